@@ -26,6 +26,8 @@ export interface RunningExecutor {
 
 /** What a run is given. */
 export interface RunOptions {
+  /** An installed `backup-executor`, in place of that of this checkout. */
+  readonly program?: string | undefined;
   readonly args: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
   /** Files to write for this run alone; `{name}` in the values of `env` stands for their paths, as does `{folder}`. */
@@ -50,7 +52,9 @@ export async function startExecutor(options: RunOptions): Promise<RunningExecuto
     }),
   ]);
   const variables = Object.fromEntries(env) as Record<string, string>;
-  const child = spawn(process.execPath, [PROGRAM, ...options.args], {
+  const [command, ...first] =
+    options.program === undefined ? ([process.execPath, PROGRAM] as const) : ([options.program] as const);
+  const child = spawn(command, [...first, ...options.args], {
     env: { PATH: process.env.PATH, BACKUP_REPORT_FILE: reportFile, ...variables },
     stdio: ['ignore', 'pipe', 'pipe'],
   });

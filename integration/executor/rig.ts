@@ -3,13 +3,13 @@ import type { ObjectInfo } from '../../src/stores/store.ts';
 import type { OpenBaoServer } from '../servers/openbao.ts';
 import type { StoreServer } from '../servers/store-server.ts';
 import { openFor, patient } from '../stores/backups.ts';
-import { startExecutor, targetEnv, type Run, type RunningExecutor } from './program.ts';
+import { startExecutor, targetEnv, type Run, type RunningExecutor, type RunOptions } from './program.ts';
 
 /** Name of the cluster in all object keys. */
 export const CLUSTER = 'tested';
 
 /** What may differ from run to run. */
-export interface RigOptions {
+export interface RigOptions extends Pick<RunOptions, 'program'> {
   /** In place of the cluster's own addresses: those of a proxy. */
   readonly addresses?: readonly string[];
   readonly target?: Partial<TargetInput>;
@@ -49,9 +49,10 @@ export class Rig {
     args: readonly string[],
     options: RigOptions & { readonly token?: string } = {},
   ): Promise<RunningExecutor> {
-    const { addresses = this.openbao.addresses, token, env } = options;
+    const { addresses = this.openbao.addresses, token, env, program } = options;
     const credentials = options.credentials ?? this.store.credentials;
     return startExecutor({
+      program,
       args,
       files: { ...credentials, 'openbao.pem': this.openbao.ca ?? '', jwt: await this.openbao.jwt() },
       env: {

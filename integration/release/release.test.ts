@@ -11,6 +11,9 @@ import { ensureTools } from '../../scripts/kind/tools.ts';
 import { release } from '../../scripts/release.ts';
 import { findCrane } from '../../scripts/release/images.ts';
 import { run } from '../../scripts/run.ts';
+import { Rig } from '../executor/rig.ts';
+import { Folder } from '../servers/folder.ts';
+import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
 
 const { version } = packageJson;
@@ -121,6 +124,31 @@ test('the bill of materials lists what is in the bundles, whether or not it is n
     IMAGES.debianArm64,
   ]);
   expect(new Set(packages.map(({ SPDXID }) => SPDXID)).size).toBe(packages.length);
+});
+
+test.each([
+  ['the archive of the release', () => join(published().folder, `openbao-operator-programs-${version}.tgz`)],
+  // It has the last commit, and not what has changed since.
+  ['a Git URL', () => `git+file://${join(import.meta.dirname, '../..')}`],
+])('npm installs programs from %s that back up, list and restore', async (_name, source) => {
+  await using prefix = await Folder.start();
+  await run('npm', ['install', '--global', `--prefix=${prefix.address}`, '--prefer-offline', source()], {
+    cwd: prefix.address,
+  });
+  const installed = (name: string): string => join(prefix.address, 'bin', name);
+  expect(await run(installed('kubectl-openbao'), ['--version'])).toBe(version);
+
+  const program = installed('backup-executor');
+  await using openbao = await OpenBaoServer.start();
+  const rig = await Rig.on(openbao, prefix);
+  await openbao.setSecret('greeting', 'as it was');
+  const { report } = await rig.run(['backup'], { program });
+  expect((await rig.run(['list'], { program })).stdout).toContain(report?.backup?.key ?? 'a backup');
+  await openbao.setSecret('greeting', 'later');
+  await using fresh = await OpenBaoServer.start({ sealKey: openbao.sealKey });
+  const restore = await rig.with(fresh).run(['restore'], { program, token: await fresh.adminToken() });
+  expect(restore).toMatchObject({ exitCode: 0 });
+  expect(await fresh.secret('greeting')).toBe('as it was');
 });
 
 test('what is published is not published again, and a registry has to be one', async () => {

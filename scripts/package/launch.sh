@@ -12,4 +12,6 @@ node=node
 for own in "$package"/node_modules/node-linux-*/bin/node; do
   if [ -x "$own" ]; then node=$own; fi
 done
-exec "$node" "$package/dist/$name.mjs" "$@"
+# The archive of a release has bundles. An installation from Git has the source, since npm cannot build what it installs globally.
+if [ ! -d "$package/src" ]; then exec "$node" "$package/dist/$name.mjs" "$@"; fi
+exec "$node" --disable-warning=ExperimentalWarning --import="$package/scripts/package/strip-types.js" "$package/src/main/$name.ts" "$@"
