@@ -48,7 +48,9 @@ REH-2: A rehearsal has no login to the cluster, and its pod no token of Kubernet
 REH-3: The condition BackupRestorable, .status.backup.rehearsal and metrics have the result, with recovery time and age of the data.
 REH-4: BackupRestorable is not True when the seal key is lost, or the latest backup is damaged or needs another seal key.
 REH-5: One rehearsal of a cluster runs at a time, and none blocks a backup.
+REH-6: A rehearsal revokes no lease and rotates no password of a living cluster.
 REH-7: With spec.network.isolated data is restored only where network policies are enforced, so that a copy cannot harm a living cluster.
+REH-8: A rehearsal unseals backups with a seal that needs a network, although its copy has none.
 IMG-1: spec.backup.executorImage names the image that makes backups.
 HELM-1: helm install brings the controller, the provisioner, and the name of the backup executor's image.
 KIT-1: Tests get a cluster of kind with OpenBao, MinIO, fake-gcs-server and Azurite from a TypeScript harness.

@@ -7,7 +7,7 @@ import { PostgresServer } from '../servers/postgres.ts';
 import { until } from '../servers/until.ts';
 import { targetEnv } from '../executor/program.ts';
 import { CLUSTER, Rig } from '../executor/rig.ts';
-import { Sandbox } from './sandbox.ts';
+import { Sandbox, transitSealAt } from './sandbox.ts';
 
 /** A user of the database, as OpenBao gives it out. */
 interface User {
@@ -39,18 +39,22 @@ async function connect(openbao: OpenBaoServer, postgres: PostgresServer): Promis
 }
 
 /**
- * Starts OpenBao for a rehearsal, and lets it run on when that has ended: it shall have time for all that it would do. Its log goes to
- * /tmp/copy.log.
+ * Starts OpenBao for a rehearsal, and lets it run on when that has ended: it shall have time for all that it would do. So does the server
+ * that asks the seal, which has a network, after its restart. The log of the copy goes to /tmp/copy.log.
  */
 const PATIENT_SERVER = `#!/bin/sh
-sed "s#$PWD/data#/tmp/copy#" server.json > /tmp/server.json
-mkdir /tmp/copy
-/openbao/bao server -config=/tmp/server.json > /tmp/copy.log 2>&1
+name=$(basename "$PWD" | cut -d- -f1)
+mkdir -p /tmp/$name
+sed "s#$PWD/data#/tmp/$name#" server.json > /tmp/$name.json
+if [ $name = copy ] || grep -q disabled server.json; then stay=setsid; fi
+$stay /openbao/bao server -config=/tmp/$name.json > /tmp/$name.log 2>&1
 `;
 
-test('a rehearsal leaves the database of a living cluster alone, which a restore beside it does not', async () => {
+test('REH-6: a rehearsal leaves the database of a living cluster alone, which a restore beside it does not', async () => {
   await using postgres = await PostgresServer.start();
-  await using living = await OpenBaoServer.start({ tls: true });
+  await using keeper = await OpenBaoServer.start();
+  const seal = await transitSealAt(keeper);
+  await using living = await OpenBaoServer.start({ tls: true, config: { seal } });
   await using folder = await Folder.start();
   const rig = await Rig.on(living, folder);
   await connect(living, postgres);
@@ -69,7 +73,6 @@ test('a rehearsal leaves the database of a living cluster alone, which a restore
   const work = async (): Promise<boolean[]> => [await postgres.lets(app), await postgres.lets(service)];
 
   await using sandbox = await Sandbox.start(folder.address);
-  const seal = [{ static: { current_key_id: 'test-key', current_key: living.sealKey } }];
   await writeFile(join(folder.address, 'seal.json'), JSON.stringify({ seal }));
   await writeFile(join(folder.address, 'server'), PATIENT_SERVER, { mode: 0o755 });
   const rehearsal = await sandbox.execute(
@@ -85,7 +88,7 @@ test('a rehearsal leaves the database of a living cluster alone, which a restore
   });
   expect(await work()).toEqual([true, true]);
 
-  await using copy = await OpenBaoServer.start({ tls: true, sealKey: living.sealKey });
+  await using copy = await OpenBaoServer.start({ tls: true, config: { seal } });
   const restore = await rig.with(copy).run(['restore'], { token: await copy.adminToken() });
   expect(restore).toMatchObject({ exitCode: 0 });
   await until('the restored cluster has shut out the users of the living one', async () =>

@@ -7,13 +7,29 @@ import { CLUSTER, Rig } from '../executor/rig.ts';
 import { Folder } from '../servers/folder.ts';
 import { MinioServer } from '../servers/minio.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
-import { Sandbox } from './sandbox.ts';
+import { Sandbox, transitSealAt } from './sandbox.ts';
+
+/** Plugins that members may have beside their seal. A rehearsal has neither their folder nor their registry. */
+const OTHER_PLUGINS = {
+  plugin_directory: '/openbao/data/plugins',
+  plugin_auto_download: true,
+  plugin: [{ secret: { aws: { image: 'localhost:1/aws', version: 'v1', sha256sum: 'a'.repeat(64) } } }],
+};
+
+/** Overwrites ten bytes near the end of the latest backup, and tells the keys of all backups. */
+async function damageLatest({ bucket }: Rig): Promise<string[]> {
+  const keys = (await readdir(bucket, { recursive: true })).filter((key) => key.endsWith('.snap')).sort();
+  const file = join(bucket, keys.at(-1) ?? '');
+  const bytes = await readFile(file);
+  await writeFile(file, bytes.fill(7, bytes.length - 110, bytes.length - 100));
+  return keys;
+}
 
 /** Rehearses the latest backup of a cluster with a seal, and tells the report. */
 async function rehearse(rig: Rig, folder: Folder, seal: object | undefined, ...args: string[]) {
   await using sandbox = await Sandbox.start(folder.address);
   const file = join(folder.address, 'seal.json');
-  await writeFile(file, JSON.stringify({ seal: [seal] }));
+  await writeFile(file, JSON.stringify({ seal: [seal], ...OTHER_PLUGINS }));
   const given = seal === undefined ? [] : [`--seal-file=${file}`];
   const report = join(folder.address, 'report.json');
   const { exitCode } = await sandbox.execute(
@@ -36,12 +52,7 @@ test('a static seal opens the copy, in which a known secret is read; a damaged b
   expect(whole).toMatchObject({ exitCode: 0, rehearsal: { level: 4, mounts: expect.any(Number) } });
 
   expect(await rig.run(['backup'])).toMatchObject({ exitCode: 0 });
-  const [older, newer] = (await readdir(rig.bucket, { recursive: true }))
-    .filter((key) => key.endsWith('.snap'))
-    .sort();
-  const file = join(rig.bucket, newer ?? '');
-  const bytes = await readFile(file);
-  await writeFile(file, bytes.fill(0, 10_000, 10_010));
+  const [older, newer] = await damageLatest(rig);
   expect(await rehearse(rig, folder, seal, secret)).toMatchObject({
     exitCode: 17,
     failure: { code: 'snapshot-unproven' },
@@ -56,26 +67,35 @@ test('a static seal opens the copy, in which a known secret is read; a damaged b
   });
 });
 
-test('a transit seal is reached from the copy, and without its settings the copy stays sealed', async () => {
+test('REH-8: a seal that needs a network opens the copy, and a lost key is told from a damaged backup', async () => {
   await using keeper = await OpenBaoServer.start();
-  await keeper.write('sys/mounts/transit', { type: 'transit' });
-  await keeper.write('transit/keys/seal', {});
-  const transit = {
-    address: keeper.nodes[0]?.addressForContainers(),
-    token: await keeper.adminToken(),
-    mount_path: 'transit/',
-    key_name: 'seal',
-  };
-  await using openbao = await OpenBaoServer.start({ config: { seal: { transit } } });
+  const seal = await transitSealAt(keeper);
+  await using openbao = await OpenBaoServer.start({ config: { seal } });
   await using folder = await Folder.start();
   const rig = await Rig.on(openbao, folder);
+  await openbao.setSecret('canary', 'sings');
+  await openbao.write('sys/rotate', {});
   expect(await rig.run(['backup'])).toMatchObject({ exitCode: 0 });
-  const opened = await rehearse(rig, folder, { transit });
-  expect(opened).toMatchObject({ exitCode: 0, rehearsal: { level: 3 } });
-  const sealed = await rehearse(rig, folder, undefined);
-  expect(sealed).toMatchObject({
+  const opened = await rehearse(rig, folder, seal, '--secret=secret/canary');
+  expect(opened).toMatchObject({ exitCode: 0, rehearsal: { level: 4 } });
+  expect(await rehearse(rig, folder, undefined)).toMatchObject({
     exitCode: 0,
     rehearsal: { level: 2, why: expect.stringContaining('transit seal') },
+  });
+
+  const failed = (message: RegExp) => ({ code: 'rehearsal-failed', message: expect.stringMatching(message) });
+  await keeper.write('transit/keys/other', {});
+  expect(await rehearse(rig, folder, { transit: { ...seal.transit, key_name: 'other' } })).toMatchObject({
+    exitCode: 44,
+    failure: failed(/transit seal did not unseal the backup.*message authentication failed/),
+    rehearsal: { level: 2 },
+  });
+
+  expect(await rig.run(['backup'])).toMatchObject({ exitCode: 0 });
+  const [older, newer] = await damageLatest(rig);
+  expect(await rehearse(rig, folder, { transit: { ...seal.transit, token: 'revoked' } })).toMatchObject({
+    failure: { code: 'snapshot-unproven' },
+    rehearsal: { level: 2, key: older, damaged: [newer], why: expect.stringContaining('permission denied') },
   });
 });
 

@@ -6,10 +6,19 @@ import { IMAGES } from '../../emulators/images.ts';
 import { ensureImages } from '../../scripts/images.ts';
 import { pinnedNode } from '../../scripts/pinned-node.ts';
 import { run } from '../../scripts/run.ts';
+import type { OpenBaoServer } from '../servers/openbao.ts';
 import { ownerLabel } from '../servers/orphans.ts';
 
 const REPOSITORY = resolve(import.meta.dirname, '../..');
 const BASE = process.arch === 'arm64' ? 'debianArm64' : 'debianAmd64';
+
+/** Gives a server a transit engine with the key `seal`, and tells the stanza of a seal that uses it. */
+export async function transitSealAt(keeper: OpenBaoServer): Promise<{ readonly transit: object }> {
+  await keeper.write('sys/mounts/transit', { type: 'transit' });
+  await keeper.write('transit/keys/seal', {});
+  const address = keeper.nodes[0]?.addressForContainers();
+  return { transit: { address, token: await keeper.adminToken(), mount_path: 'transit/', key_name: 'seal' } };
+}
 
 /** What a command in a container came to. */
 export interface Ended {

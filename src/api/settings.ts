@@ -218,7 +218,15 @@ export const SETTINGS = {
     value: 'FILE',
     env: 'REHEARSAL_SEAL_FILE',
     field: 'spec.backup.rehearsal.sealSecretRef',
-    says: 'configuration of the servers in JSON, of which only the seal and plugins are used; without it the copy stays sealed',
+    says: 'configuration of the servers in JSON, of which only the seal and its plugin are used; without it the copy stays sealed',
+    parse: text,
+  },
+  pluginDir: {
+    flag: 'plugin-dir',
+    value: 'DIR',
+    env: 'REHEARSAL_PLUGIN_DIR',
+    says: 'folder with the plugin of the seal',
+    default: 'plugin_directory in --seal-file',
     parse: text,
   },
   knownSecret: {

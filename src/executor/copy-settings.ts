@@ -1,40 +1,84 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, statfsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { delimiter, join } from 'node:path';
-import * as z from 'zod';
-import { SEALS_OF_COPIES } from '../api/cluster/rehearsal.ts';
+import { delimiter, join, resolve } from 'node:path';
+import { SPACE_FACTOR } from '../api/cluster/rehearsal.ts';
 import type { SettingName, Settings } from '../api/settings.ts';
 import { Failure, messageOf } from '../base/failure.ts';
 import { parseJson } from '../base/json.ts';
+import { formatBytes } from '../base/units.ts';
 import type { Manifest } from '../snapshot/manifest.ts';
 import type { CopyInput } from '../sandbox/copy.ts';
+import { sealIn, type Seal } from '../sandbox/seal-configuration.ts';
 
 /** Settings of commands that start a copy of a cluster. */
-export const COPY_SETTINGS = ['serverBinary', 'sealFile', 'workDir'] as const satisfies SettingName[];
+export const COPY_SETTINGS = [
+  'serverBinary',
+  'sealFile',
+  'pluginDir',
+  'workDir',
+] as const satisfies SettingName[];
 
 /** Variables with this prefix are for the server alone: a seal may need other credentials than the store. */
 const SERVER_ENV = 'REHEARSAL_ENV_';
+
+/** Variables that clouds give to a pod with a workload identity, and those that lead through a proxy. A seal needs them as the store does. */
+const SHARED_ENV = [
+  /^AWS_(ROLE_ARN|WEB_IDENTITY_TOKEN_FILE|(DEFAULT_)?REGION|STS_REGIONAL_ENDPOINTS|CONTAINER_\w+)$/,
+  /^AZURE_(CLIENT_ID|TENANT_ID|FEDERATED_TOKEN_FILE|AUTHORITY_HOST)$/,
+  /^ALIBABA_CLOUD_(ROLE_ARN|OIDC_\w+)$/,
+  /^GOOGLE_APPLICATION_CREDENTIALS$/,
+  /^(HTTPS?|NO)_PROXY$/i,
+];
 
 /** What the settings say of a copy. */
 export type GivenCopy = Pick<CopyInput, 'program' | 'folder' | 'seal' | 'env'>;
 
 /**
  * Reads the settings of a copy.
- * @param manifest of the backup, whose seal decides whether the copy is to open it
+ * @param manifest of the backup, whose seal decides whether the copy is to open it, and whose size has to fit
  * @throws {Failure} `config`
  */
 export function copySettings(settings: Settings, env: NodeJS.ProcessEnv, manifest?: Manifest): GivenCopy {
-  const { serverBinary, sealFile, workDir: folder = tmpdir() } = settings;
-  const forServer = Object.entries(env).flatMap(([name, value]) =>
-    name.startsWith(SERVER_ENV) && value !== undefined ? [[name.slice(SERVER_ENV.length), value]] : [],
-  );
-  const canOpen = manifest === undefined || SEALS_OF_COPIES.has(manifest.seal.type);
+  const { serverBinary, sealFile, pluginDir, workDir: folder = tmpdir() } = settings;
+  requireRoom(folder, manifest);
+  const canOpen = sealFile !== undefined && manifest?.seal.type !== 'shamir';
   return {
     program: serverBinary ?? findProgram(env.PATH ?? ''),
     folder,
-    seal: canOpen && sealFile !== undefined ? readSealConfiguration(sealFile) : undefined,
-    env: Object.fromEntries(forServer) as Record<string, string>,
+    seal: canOpen ? readSeal(sealFile, pluginDir) : undefined,
+    env: serverEnvironment(env),
   };
+}
+
+/** A copy must not fill a disk that it may share with a running OpenBao. */
+function requireRoom(folder: string, manifest: Manifest | undefined): void {
+  let free: number;
+  try {
+    const { bavail, bsize } = statfsSync(folder);
+    free = bavail * bsize;
+  } catch (error) {
+    throw new Failure('config', `--work-dir: ${messageOf(error)}`, {
+      cause: error,
+      hint: 'Name a folder that exists.',
+    });
+  }
+  const needed = SPACE_FACTOR * (manifest?.bytes ?? 0);
+  if (needed <= free) return;
+  throw new Failure(
+    'config',
+    `--work-dir: a copy of this backup needs ${formatBytes(needed)}, but ${folder} has ${formatBytes(free)} free`,
+    { hint: 'Name a folder on a larger volume. In Kubernetes, the copy uses the disk of its node.' },
+  );
+}
+
+function serverEnvironment(env: NodeJS.ProcessEnv): GivenCopy['env'] {
+  const all = Object.entries(env).map(([name, value = '']) => [name, value] as const);
+  return Object.fromEntries([
+    ...all.filter(([name]) => SHARED_ENV.some((shared) => shared.test(name))),
+    ...all.flatMap(([name, value]) =>
+      name.startsWith(SERVER_ENV) ? [[name.slice(SERVER_ENV.length), value] as const] : [],
+    ),
+  ]);
 }
 
 function findProgram(path: string): string {
@@ -47,20 +91,19 @@ function findProgram(path: string): string {
   });
 }
 
-const sealSchema = z.looseObject({ seal: z.unknown().refine((seal) => seal !== undefined) });
-
-function readSealConfiguration(file: string): CopyInput['seal'] {
+function readSeal(file: string, pluginDir: string | undefined): Seal {
   let text: string;
   try {
     text = readFileSync(file, 'utf8');
   } catch (error) {
     throw new Failure('config', `--seal-file: ${messageOf(error)}`, { cause: error });
   }
-  const { data } = sealSchema.safeParse(parseJson(text));
-  if (data === undefined) {
+  const seal = sealIn(parseJson(text));
+  if (seal === undefined) {
     throw new Failure('config', `--seal-file: ${file} has no seal in JSON`, {
       hint: 'Write it like {"seal": [{"transit": {"address": "…"}}]}, with the settings that the servers have.',
     });
   }
-  return Object.fromEntries(Object.entries(data).filter(([name]) => /^(seal|plugin.*)$/.test(name)));
+  if (pluginDir === undefined) return seal;
+  return { ...seal, pluginSettings: { ...seal.pluginSettings, plugin_directory: resolve(pluginDir) } };
 }

@@ -1,10 +1,11 @@
 import * as z from 'zod';
-import { SEALS_OF_COPIES } from '../api/cluster/rehearsal.ts';
+import { DEVICE_SEAL } from '../api/cluster/rehearsal.ts';
 import { CANARY_PATH, readCanary } from '../api/canary.ts';
 import type { ReportedRehearsal } from '../api/report.ts';
 import { asFailure, Failure, sentence, type FailureCode } from '../base/failure.ts';
 import type { OpenBaoNode } from '../openbao/node.ts';
-import { openCopy, readCopy, type Copy } from '../sandbox/copy.ts';
+import { openCopy, type Copy } from '../sandbox/copy.ts';
+import { takeSnapshot } from '../sandbox/requests.ts';
 import { requireDescribed, type Manifest } from '../snapshot/manifest.ts';
 import type { StateContents } from '../snapshot/state.ts';
 import type { ObjectStore } from '../stores/store.ts';
@@ -124,7 +125,7 @@ async function examine(
       `${manifest.key}: the copy has the data of cluster ${clusterId}, but the backup is of ${manifest.cluster.id}`,
     );
   }
-  const { contents } = await prove(await readCopy(node, token, signal));
+  const { contents } = await prove(await takeSnapshot(node, token, signal));
   requireContents(manifest, contents);
   const canary = await findCanary(node, token, signal);
   if (secret !== undefined && (await node.request('GET', secret, { token, signal })) === undefined) {
@@ -155,9 +156,9 @@ async function findCanary(node: OpenBaoNode, token: string, signal: AbortSignal)
 function whySealed({ seal: { type } }: Manifest): string {
   if (type === 'shamir')
     return 'the cluster has a Shamir seal: only people with its unseal keys can open the copy';
-  return SEALS_OF_COPIES.has(type)
-    ? `the ${type} seal of the cluster is not configured for rehearsals`
-    : `the ${type} seal is out of reach: a copy has no network`;
+  return type === DEVICE_SEAL
+    ? `the ${type} seal needs a device and its library: run backup-executor rehearse --seal-file on a machine that has both`
+    : `the ${type} seal of the cluster is not configured for rehearsals`;
 }
 
 /** Part of the entries that has to be there again. Engines delete what has expired when they start. */

@@ -1,22 +1,15 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { Readable } from 'node:stream';
-import { pipeline } from 'node:stream/promises';
-import { createGzip } from 'node:zlib';
-import * as z from 'zod';
-import { Failure } from '../base/failure.ts';
-import { sleep } from '../base/time.ts';
-import { answerTo } from '../openbao/connection.ts';
+import { asFailure, Failure } from '../base/failure.ts';
 import type { OpenBaoNode } from '../openbao/node.ts';
-import { refused } from '../openbao/refusal.ts';
-import { shortText } from '../openbao/short-text.ts';
-import { DEFAULT_SNAPSHOT_LIMITS, readSnapshot } from '../openbao/snapshot.ts';
 import type { ProvenArchive } from '../snapshot/archive.ts';
+import { readCoreEntries } from './core-entries.ts';
+import { migrateSeal, RECOVERY_ENTRIES, type MigratedSeal } from './migrate-seal.ts';
 import { confineNetwork } from './no-network.ts';
-import { makeRootToken, readRecoveryKey } from './recovery-key.ts';
+import { initialize, makeRootToken, sendSnapshot, takeSnapshot } from './requests.ts';
 import { rewriteBackup } from './rewrite-backup.ts';
-import { startServer, type SealConfiguration, type Server } from './server.ts';
-import { relaySeal } from './transit-relay.ts';
+import { sealStanzas, type Seal } from './seal-configuration.ts';
+import { startServer, waitUntilActive, waitUntilSealed, type Server } from './server.ts';
 
 /** What a copy is made of. */
 export interface CopyInput {
@@ -25,10 +18,10 @@ export interface CopyInput {
   /** An existing folder with room for the data three times. */
   readonly folder: string;
   /** Seal of the cluster that was backed up; undefined if it is a Shamir seal, or is not known. */
-  readonly seal: SealConfiguration | undefined;
+  readonly seal: Seal | undefined;
   /** What the seal reads from the environment. */
   readonly env: Readonly<Record<string, string>>;
-  /** The bytes of the backup. */
+  /** The bytes of the backup. For a seal that needs a network, its beginning is read twice. */
   readonly chunks: () => Promise<AsyncIterable<Buffer>>;
   /** Called when the backup is proven, and when OpenBao has taken it. */
   readonly reached: (stage: 'proven' | 'taken') => void;
@@ -44,146 +37,81 @@ export interface Copy {
   readonly close: () => Promise<void>;
 }
 
-const initSchema = z.object({
-  root_token: z.string(),
-  keys: z.array(z.string()).default([]),
-  recovery_keys: z.array(z.string()).default([]),
-});
-
-/** Milliseconds that OpenBao may need to open the data that it took. */
-const OPENING = 5 * 60_000;
-const POLL = 200;
+type Loaded = Pick<Copy, 'archive' | 'open'>;
 
 /**
  * Starts a copy of a cluster from a backup.
  *
  * It runs without a network. A copy would otherwise revoke leases that its old data calls expired, and rotate passwords, although the
- * living cluster uses them.
+ * living cluster uses them. So only a static seal unseals the copy itself: every other one is asked before the copy starts.
  * @throws {Failure} `snapshot-unproven` for a damaged backup, `restore-refused` if OpenBao does not take it, `rehearsal-failed` if
  *   it does not open with it
  */
 export async function openCopy(input: CopyInput): Promise<Copy> {
-  const { seal, env, signal } = input;
+  const { seal, signal } = input;
   await using resources = new AsyncDisposableStack();
   const folder = await mkdtemp(join(input.folder, 'copy-'));
   resources.defer(() => rm(folder, { recursive: true, force: true }));
   const confine = await confineNetwork(folder, signal);
-  const relayed = await relaySeal(seal ?? {}, env, folder);
-  resources.defer(relayed.close);
-  const server = await startServer({ ...input, ...relayed, folder, confine });
-  resources.defer(server.stop);
-  const copy = await load(server, input);
+  const isStatic = seal?.type === 'static';
+  const migrated =
+    seal === undefined || isStatic
+      ? undefined
+      : await migrateSeal({ ...input, seal, folder: join(folder, 'seal') }).catch(asFailure);
+  signal.throwIfAborted();
+  const stanzas = isStatic ? sealStanzas({ ...seal, plugins: [] }) : {};
+  const server = resources.use(await startServer({ ...input, stanzas, folder, confine }));
+  const copy = await (isStatic ? loadWithStaticSeal(server, input) : loadWithShamir(server, migrated, input));
   const left = resources.move();
   return { ...copy, node: server.node, close: () => left.disposeAsync() };
 }
 
-async function load(server: Server, input: CopyInput): Promise<Pick<Copy, 'archive' | 'open'>> {
+/** The recovery key of the empty server goes into the data, where it makes a root token. */
+async function loadWithStaticSeal(server: Server, input: CopyInput): Promise<Loaded> {
   const { node } = server;
-  const { seal, signal, reached } = input;
-  const { token, recoveryKey } = await initialize(node, seal !== undefined, signal);
-  const own = await waitUntilOpen(server, undefined, signal);
-  const added =
-    recoveryKey === undefined ? Buffer.alloc(0) : await readRecoveryKey(await readCopy(node, token, signal));
-  const proven = (): void => reached('proven');
-  const archive = await sendBackup(node, token, { chunks: await input.chunks(), added, proven, signal });
-  reached('taken');
-  if (recoveryKey === undefined) return { archive };
-  const clusterId = await waitUntilOpen(server, own, signal);
-  return { archive, open: { clusterId, token: await makeRootToken(node, recoveryKey, signal) } };
+  const { signal } = input;
+  const { token, key } = await initialize(node, 'auto', signal);
+  const own = await waitUntilActive(server, undefined, signal);
+  const added = await readCoreEntries(await takeSnapshot(node, token, signal), RECOVERY_ENTRIES);
+  const archive = await sendBackup(node, token, added, input);
+  const clusterId = await waitUntilActive(server, own, signal);
+  return { archive, open: { clusterId, token: await makeRootToken(node, key, signal) } };
 }
 
-/** Sets an empty server up. Its data is replaced soon, but its recovery key stays. */
-async function initialize(
-  node: OpenBaoNode,
-  unsealsItself: boolean,
-  signal: AbortSignal,
-): Promise<{ readonly token: string; readonly recoveryKey: string | undefined }> {
-  const body = unsealsItself
-    ? { recovery_shares: 1, recovery_threshold: 1 }
-    : { secret_shares: 1, secret_threshold: 1 };
-  const made = initSchema.parse(await node.request('PUT', 'sys/init', { body, signal }));
-  const { root_token: token, keys, recovery_keys: recoveryKeys } = made;
-  if (!unsealsItself) await node.request('PUT', 'sys/unseal', { body: { key: keys[0] }, signal });
-  return { token, recoveryKey: recoveryKeys[0] };
-}
-
-/** What OpenBao logs when the seal does not open the data that was restored. It does not try again. */
-const WITHOUT_KEY = /restore failed to get stored keys/;
-
-/** Waits until a server is unsealed and active with data of another cluster, and tells its id. */
-async function waitUntilOpen(
-  { node, errors }: Server,
-  before: string | undefined,
-  signal: AbortSignal,
-): Promise<string> {
-  const deadline = performance.now() + OPENING;
-  for (;;) {
-    const health = await node.health(signal).catch(() => undefined);
-    signal.throwIfAborted();
-    const { clusterId, sealed, standby } = health ?? {};
-    if (sealed === false && standby === false && clusterId !== undefined && clusterId !== before)
-      return clusterId;
-    const isHopeless = before !== undefined && WITHOUT_KEY.test(errors());
-    if (isHopeless || performance.now() > deadline) throw notOpened(sealed === true, errors());
-    await sleep(POLL, signal);
-  }
-}
-
-function notOpened(isSealed: boolean, errors: string): Failure {
-  const what = isSealed ? 'stayed sealed' : 'did not become active';
-  return new Failure(
-    'rehearsal-failed',
-    `the copy took the backup, but ${what}: ${errors || 'it gave no reason'}`,
-    {
-      hint: 'If it names the seal: the backup needs the seal key under which it was made.',
-    },
-  );
-}
-
-/** A copy that is slow to respond keeps no leader from stepping down. */
-const SNAPSHOT_LIMITS = { ...DEFAULT_SNAPSHOT_LIMITS, healthSilence: 60_000, floorRate: 0 };
-
-/** A snapshot of a copy. */
-export async function readCopy(
-  node: OpenBaoNode,
-  token: string,
-  signal: AbortSignal,
-): Promise<AsyncIterable<Buffer>> {
-  return (await readSnapshot(node, token, SNAPSHOT_LIMITS, signal)).chunks;
-}
-
-/** What is sent to a copy. */
-interface Sending {
-  readonly chunks: AsyncIterable<Buffer>;
-  readonly added: Buffer;
-  readonly proven: () => void;
-  readonly signal: AbortSignal;
+/** @param migrated undefined leaves the copy sealed; a failure is thrown once it is known that the backup itself is not damaged */
+async function loadWithShamir(
+  server: Server,
+  migrated: MigratedSeal | Failure | undefined,
+  input: CopyInput,
+): Promise<Loaded> {
+  const { node } = server;
+  const { signal } = input;
+  const { token } = await initialize(node, 'shamir', signal);
+  const own = await waitUntilActive(server, undefined, signal);
+  const added = migrated === undefined || migrated instanceof Failure ? Buffer.alloc(0) : migrated.entries;
+  const archive = await sendBackup(node, token, added, input);
+  if (migrated === undefined) return { archive };
+  if (migrated instanceof Failure) throw migrated;
+  const { unsealKey: key } = migrated;
+  await waitUntilSealed(server, signal);
+  await node.request('PUT', 'sys/unseal', { body: { key }, signal });
+  const clusterId = await waitUntilActive(server, own, signal);
+  return { archive, open: { clusterId, token: await makeRootToken(node, key, signal) } };
 }
 
 async function sendBackup(
   node: OpenBaoNode,
   token: string,
-  { chunks, added, proven, signal }: Sending,
+  added: Buffer,
+  { chunks, reached, signal }: CopyInput,
 ): Promise<ProvenArchive> {
   let archive: ProvenArchive | undefined;
-  const path = 'sys/storage/raft/snapshot-force';
-  const request = node.begin({ method: 'POST', path, headers: { 'x-vault-token': token }, signal });
-  const answer = answerTo(request);
-  // A damaged backup breaks the request off: the failure comes from what sends it.
-  answer.catch(() => undefined);
-  const files = rewriteBackup(chunks, added, (whole) => {
+  const tar = rewriteBackup(await chunks(), added, (whole) => {
     archive = whole;
-    proven();
+    reached('proven');
   });
-  // OpenBao takes gzip only. Packing would cost more than it saves on the way to the same machine.
-  await pipeline(Readable.from(files), createGzip({ level: 0 }), request);
-  const response = await answer;
-  const { statusCode: status = 0 } = response;
-  const body = await shortText(response);
-  if (status >= 300) {
-    const { message } = refused({ server: 'the copy', method: 'POST', path, status, body });
-    throw new Failure('restore-refused', message);
-  }
+  await sendSnapshot(node, token, tar, signal);
   if (archive === undefined) throw new Failure('internal', 'the copy took a backup that was not proven');
+  reached('taken');
   return archive;
 }

@@ -2,9 +2,12 @@ import { expect, test } from '@jest/globals';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { readState, type ProvenArchive } from '../snapshot/archive.ts';
+import type { ProvenArchive } from '../snapshot/archive.ts';
 import { StateReader } from '../snapshot/state.ts';
-import { rewriteBackup } from './rewrite-backup.ts';
+import { readState } from '../snapshot/testing/read-state.ts';
+import { readCoreEntries } from './core-entries.ts';
+import { KEY_ENTRIES } from './migrate-seal.ts';
+import { rewriteBackup, snapshotOf } from './rewrite-backup.ts';
 
 const backup = await readFile(join(import.meta.dirname, '../snapshot/testing/openbao-2.4.0.tar.gz'));
 const chunksOf = async function* (bytes: Buffer, size: number) {
@@ -58,4 +61,30 @@ test('a damaged backup gives no snapshot that a server would take', async () => 
   damaged[8_000] = (damaged[8_000] ?? 0) ^ 1;
   await expect(rewrite(damaged)).rejects.toMatchObject({ code: 'snapshot-unproven' });
   await expect(rewrite(backup.subarray(0, -9))).rejects.toMatchObject({ code: 'snapshot-unproven' });
+});
+
+test.each([1, 513, 100_000])(
+  'REH-6: a server with a network gets the keys of a backup and nothing else, from pieces of %d bytes',
+  async (size) => {
+    const entries = await readCoreEntries(chunksOf(backup, size), KEY_ENTRIES);
+    const keys: string[] = [];
+    const reader = new StateReader((key) => keys.push(key.toString()));
+    reader.write(entries);
+    expect(reader.contents).toEqual({ entries: 6, mounts: 0 });
+    expect(keys).toEqual([
+      ...['core/cluster/local/info', 'core/hsm/barrier-unseal-keys', 'core/keyring'],
+      ...['core/raft/tls', 'core/root-key', 'core/seal-config'],
+    ]);
+    expect(Buffer.concat(snapshotOf(entries)).includes(entries)).toBe(true);
+  },
+);
+
+test('the keys are read from the beginning of a backup, and one that ends before them is damaged', async () => {
+  const whole = await readCoreEntries(chunksOf(backup, 500), KEY_ENTRIES);
+  const { state } = await readState([backup]);
+  const large = gzipSync(Buffer.concat(snapshotOf(Buffer.concat([state, Buffer.alloc(8e6)]))), { level: 0 });
+  expect(await readCoreEntries(chunksOf(large.subarray(0, 4e6), 65_536), KEY_ENTRIES)).toEqual(whole);
+  await expect(readCoreEntries(chunksOf(backup.subarray(0, 1_000), 500), KEY_ENTRIES)).rejects.toMatchObject({
+    code: 'snapshot-unproven',
+  });
 });

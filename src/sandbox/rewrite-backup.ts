@@ -35,6 +35,33 @@ export async function* rewriteBackup(
   }
 }
 
+/** A snapshot with these entries and no others, as a tar archive. */
+export function snapshotOf(state: Buffer): Buffer[] {
+  const meta = Buffer.from(JSON.stringify({ Version: 1, Index: 1, Term: 1, Size: state.length }));
+  const files = [
+    ['meta.json', meta],
+    ['state.bin', state],
+  ] as const;
+  const sums = sumsFile(files.map(([name, content]) => [name, sha256(content)]));
+  return [
+    ...files.flatMap(([name, content]) => tarFile(name, content)),
+    ...tarFile('SHA256SUMS', sums),
+    Buffer.alloc(2 * TAR_BLOCK),
+  ];
+}
+
+function tarFile(name: string, content: Buffer): Buffer[] {
+  return [tarHeader(name, content.length), content, Buffer.alloc(-content.length & (TAR_BLOCK - 1))];
+}
+
+function sumsFile(sums: Iterable<readonly [name: string, sum: string]>): Buffer {
+  return Buffer.from([...sums].map(([name, sum]) => `${sum}  ${name}\n`).join(''));
+}
+
+function sha256(content: Buffer): string {
+  return createHash('sha256').update(content).digest('hex');
+}
+
 /** Writes the files of a snapshot as it reads them. */
 class Rewriter implements TarListener {
   readonly #added: Buffer;
@@ -82,7 +109,8 @@ class Rewriter implements TarListener {
     const copy = Buffer.from(bytes);
     if (this.#name === 'state.bin') this.#addState(copy);
     else this.#small = Buffer.concat([this.#small, copy]);
-    if (this.#left === 0 && this.#name !== 'state.bin') this.#writeSmall();
+    if (this.#left === 0 && this.#name !== 'state.bin')
+      this.#written.push(...tarFile(this.#name, this.#smallContent()));
   }
 
   end(): void {
@@ -98,20 +126,12 @@ class Rewriter implements TarListener {
     this.#written.push(Buffer.alloc(-this.#bytes & (TAR_BLOCK - 1)));
   }
 
-  #writeSmall(): void {
-    const content = this.#smallContent();
-    const padding = Buffer.alloc(-content.length & (TAR_BLOCK - 1));
-    this.#written.push(tarHeader(this.#name, content.length), content, padding);
-  }
-
   #smallContent(): Buffer {
-    if (this.#name === 'SHA256SUMS') {
-      return Buffer.from([...this.#sums].map(([name, sum]) => `${sum}  ${name}\n`).join(''));
-    }
+    if (this.#name === 'SHA256SUMS') return sumsFile(this.#sums);
     if (this.#name !== 'meta.json') return this.#small;
     const meta = parseJson(this.#small.toString()) as { readonly Size: number };
     const content = Buffer.from(JSON.stringify({ ...meta, Size: meta.Size + this.#added.length }));
-    this.#sums.set('meta.json', createHash('sha256').update(content).digest('hex'));
+    this.#sums.set('meta.json', sha256(content));
     return content;
   }
 }

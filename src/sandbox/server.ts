@@ -4,13 +4,12 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import type { Readable } from 'node:stream';
 import { Failure, messageOf } from '../base/failure.ts';
 import { sleep } from '../base/time.ts';
+import { formatDuration } from '../base/units.ts';
 import { OpenBaoNode } from '../openbao/node.ts';
 import type { Confine } from './no-network.ts';
-
-/** What a server's configuration says of its seal, and of plugins that the seal needs. */
-export type SealConfiguration = Readonly<Record<string, unknown>>;
 
 /** An OpenBao, or Vault, to start for a while. */
 export interface ServerInput {
@@ -18,8 +17,8 @@ export interface ServerInput {
   readonly program: string;
   /** For its data. */
   readonly folder: string;
-  /** Empty for a Shamir seal. */
-  readonly seal: SealConfiguration;
+  /** What its configuration says of the seal; empty for a Shamir seal. */
+  readonly stanzas: object;
   /** What its seal reads from the environment. */
   readonly env: Readonly<Record<string, string>>;
   readonly confine: Confine;
@@ -27,11 +26,11 @@ export interface ServerInput {
 }
 
 /** A server that runs beside this program and ends with it. */
-export interface Server {
+export interface Server extends AsyncDisposable {
   readonly node: OpenBaoNode;
   /** The last errors in its log. */
   readonly errors: () => string;
-  readonly stop: () => Promise<void>;
+  readonly hasEnded: () => boolean;
 }
 
 const POLL = 100;
@@ -39,8 +38,12 @@ const POLL = 100;
 const START = 60_000;
 /** Milliseconds that a request may take. The first ones of a server wait for its election. */
 const PATIENCE = 60_000;
+/** Milliseconds that OpenBao may need to open the data that it took. */
+const OPENING = 5 * 60_000;
 /** Lines of the log that a failure quotes. */
 const QUOTED = 4;
+/** Characters of an error with several lines that a failure quotes. */
+const LONGEST = 600;
 /** Errors that each server logs while its data is replaced. */
 const USUAL = /cannot find peer|Raft RPC layer closed/;
 
@@ -54,59 +57,128 @@ export async function startServer(input: ServerInput): Promise<Server> {
     string,
   ];
   await Promise.all([data, temporary].map((path) => mkdir(path, { recursive: true })));
-  await writeFile(file, JSON.stringify(configuration(data, api, raft, input.seal)), { mode: 0o600 });
+  await writeFile(file, JSON.stringify(configuration(data, api, raft, input.stanzas)), { mode: 0o600 });
   const [command, args] = confine(program, 'server', `-config=${file}`);
   const child = spawn(command, args, {
     cwd: folder,
     // Not the variables of this program: they have the credentials of the store.
     env: { PATH: process.env.PATH, HOME: folder, TMPDIR: temporary, ...env },
     stdio: ['ignore', 'pipe', 'pipe'],
+    // A process group of its own, so that its plugins end with it.
+    detached: true,
   });
   const errors: string[] = [];
-  for (const stream of [child.stdout, child.stderr]) {
-    createInterface(stream).on('line', (line) => {
-      if (/\[ERROR\]|^Error|panic:/.test(line) && !USUAL.test(line))
-        errors.push(line.replace(/^\S+ \[ERROR\] +/, ''));
-      errors.splice(0, errors.length - QUOTED);
-    });
-  }
+  for (const stream of [child.stdout, child.stderr]) keepErrors(stream, errors);
   const ended = once(child, 'close').catch((error: unknown) => errors.push(messageOf(error)));
   const node = new OpenBaoNode({ timeout: PATIENCE }, `http://127.0.0.1:${api}`);
   const server: Server = {
     node,
     errors: () => errors.join('; '),
-    stop: async () => {
+    hasEnded: () => child.exitCode !== null || child.signalCode !== null,
+    [Symbol.asyncDispose]: async () => {
       node.close();
-      // Its data is thrown away.
-      child.kill('SIGKILL');
+      killGroup(child.pid);
       await ended;
     },
   };
-  const isUp = await responds(node, () => child.exitCode !== null, signal).catch(() => false);
-  if (isUp) return server;
-  await server.stop();
+  const health = await poll(server, START, signal, (answer) => answer).catch(() => undefined);
+  if (health !== undefined) return server;
+  const what = server.hasEnded() ? 'did not start' : `did not respond within ${formatDuration(START)}`;
+  await server[Symbol.asyncDispose]();
   signal.throwIfAborted();
-  throw new Failure(
-    'rehearsal-failed',
-    `the copy of OpenBao did not start: ${server.errors() || 'it gave no reason'}`,
-    { hint: 'Check that the version of its image fits the backup, and the settings of the seal.' },
+  throw serverFailure(
+    server,
+    what,
+    'Check that the version of its image fits the backup, and the settings of the seal.',
   );
 }
 
-/** Waits until a server responds. False if it does not, or has ended. */
-async function responds(node: OpenBaoNode, hasEnded: () => boolean, signal: AbortSignal): Promise<boolean> {
-  const deadline = performance.now() + START;
-  while (!hasEnded() && performance.now() < deadline) {
-    const health = await node.health(signal).catch(() => undefined);
-    if (health !== undefined) return true;
-    await sleep(POLL, signal);
-  }
-  return false;
+/** Keeps the last errors in a log. The cause is often on the lines that follow, which have no time. */
+function keepErrors(log: Readable, errors: string[]): void {
+  let isKept = false;
+  createInterface(log).on('line', (line) => {
+    const continues = isKept && !/^\S+ \[[A-Z]+\]/.test(line);
+    isKept = continues || (/\[ERROR\]|^Error|panic:/i.test(line) && !USUAL.test(line));
+    if (!isKept) return;
+    const text = `${continues ? errors.pop() : ''} ${line.replace(/^(\S+ \[ERROR\]|\s*\|)/, '')}`;
+    errors.push(text.replace(/\s+/g, ' ').trim().slice(0, LONGEST));
+    errors.splice(0, errors.length - QUOTED);
+  });
 }
 
-function configuration(data: string, api: number, raft: number, seal: SealConfiguration): object {
+/** Raft has written all that the server has answered, so it needs no time to stop. */
+function killGroup(leader: number | undefined): void {
+  try {
+    if (leader !== undefined) process.kill(-leader, 'SIGKILL');
+  } catch {
+    // All of them have ended.
+  }
+}
+
+type Health = Awaited<ReturnType<OpenBaoNode['health']>>;
+
+/** Asks a server for its health until `find` has something. Undefined if the server ends, or the time is over, before that. */
+async function poll<T>(
+  { node, hasEnded }: Server,
+  milliseconds: number,
+  signal: AbortSignal,
+  find: (health: Health) => T | undefined,
+): Promise<T | undefined> {
+  const deadline = performance.now() + milliseconds;
+  while (!hasEnded() && performance.now() < deadline) {
+    const health = await node.health(signal).catch(() => undefined);
+    const found = health && find(health);
+    if (found !== undefined) return found;
+    await sleep(POLL, signal);
+  }
+  return undefined;
+}
+
+/** What OpenBao logs when the seal does not open the data that was restored. It does not try again. */
+const WITHOUT_KEY = /restore failed to get stored keys/;
+
+/**
+ * Waits until a server is unsealed and active.
+ * @param before id of the cluster whose data it is replacing
+ * @returns the id of the cluster whose data it has
+ * @throws {Failure} `rehearsal-failed`
+ */
+export async function waitUntilActive(
+  server: Server,
+  before: string | undefined,
+  signal: AbortSignal,
+): Promise<string> {
+  const id = await poll(server, OPENING, signal, ({ clusterId, sealed, standby }) => {
+    if (WITHOUT_KEY.test(server.errors()))
+      throw serverFailure(server, 'stayed sealed', 'The backup needs the seal key under which it was made.');
+    return !sealed && !standby && clusterId !== before ? clusterId : undefined;
+  });
+  if (id === undefined) throw serverFailure(server, 'did not become active', TOO_SMALL);
+  return id;
+}
+
+/**
+ * Waits until a server with a Shamir seal has applied data that needs another unseal key.
+ * @throws {Failure} `rehearsal-failed`
+ */
+export async function waitUntilSealed(server: Server, signal: AbortSignal): Promise<void> {
+  const isSealed = await poll(server, OPENING, signal, ({ sealed }) => sealed || undefined);
+  if (isSealed === undefined) throw serverFailure(server, 'did not apply the backup', TOO_SMALL);
+}
+
+const TOO_SMALL = 'Check that it has enough memory and disk space, and that its version fits the backup.';
+
+function serverFailure({ errors }: Server, what: string, hint: string): Failure {
+  return new Failure(
+    'rehearsal-failed',
+    `the throwaway OpenBao ${what}: ${errors() || 'it gave no reason'}`,
+    { hint },
+  );
+}
+
+function configuration(data: string, api: number, raft: number, stanzas: object): object {
   return {
-    ...seal,
+    ...stanzas,
     api_addr: `http://127.0.0.1:${api}`,
     cluster_addr: `http://127.0.0.1:${raft}`,
     // Only Vault knows it. A pod may not lock memory.

@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { readState } from './archive.ts';
 import { StateReader } from './state.ts';
+import { readState } from './testing/read-state.ts';
 
 const real = await readFile(join(import.meta.dirname, 'testing/openbao-2.4.0.tar.gz'));
 

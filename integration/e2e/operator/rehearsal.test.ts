@@ -155,7 +155,7 @@ test('RET-3: of a cluster that was wiped and filled again, the good backups stay
   expect(await run('backup', 'accepted')).toMatchObject({ count: 2 });
 });
 
-test('REH-1: the copy of a cluster with a transit seal unseals itself as its members do', async () => {
+test('REH-8: a rehearsal uses a transit seal as the members do, under a ServiceAccount of its own', async () => {
   await bao().request('POST', 'sys/mounts/transit', { type: 'transit' });
   await bao().request('POST', 'transit/keys/seal');
   const token = await bao().adminToken();
@@ -163,7 +163,8 @@ test('REH-1: the copy of a cluster with a transit seal unseals itself as its mem
   const address = `https://bao.${space().name}.svc:8200`;
   const config = { address, mount_path: 'transit/', key_name: 'seal', tls_skip_verify: 'true' };
   const unseal = { type: 'transit', config, credentialsSecretRef: { name: 'transit' } };
-  const backup = { ...(await store().backupFrom(space())), rehearsal: {} };
+  const rehearsal = { serviceAccountTemplate: { metadata: {} } };
+  const backup = { ...(await store().backupFrom(space())), rehearsal };
   await using sealed = await ManagedCluster.start(space(), 'sealed', { unseal, backup });
   for (const part of ['backup', 'rehearsal']) {
     await space().kubectl('create', 'job', `--from=cronjob/sealed-${part}`, `transit-${part}`);
@@ -171,4 +172,9 @@ test('REH-1: the copy of a cluster with a transit seal unseals itself as its mem
   }
   const { status } = await sealed.until('was rehearsed', (now) => now.backup?.rehearsal?.level !== undefined);
   expect(status?.backup?.rehearsal?.level).toBe(4);
+  const account = await space().kubectl(
+    ...['get', 'pods', '--selector=batch.kubernetes.io/job-name=transit-rehearsal'],
+    '--output=jsonpath={.items[0].spec.serviceAccountName}',
+  );
+  expect(account).toBe('sealed-rehearsal-serviceaccount');
 });

@@ -92,21 +92,25 @@ const containers = (says: string) =>
     .optional()
     .meta({ description: says, ...byName() });
 
+const accountTemplate = z.object({
+  metadata: z
+    .object({
+      annotations: textMap('Annotations of the ServiceAccount, such as eks.amazonaws.com/role-arn.'),
+      labels: textMap('Labels of the ServiceAccount.'),
+    })
+    .describe('Metadata of the ServiceAccount.'),
+});
+
+/** A field that describes a ServiceAccount which the operator creates. */
+export function serviceAccountTemplate(says: string): z.ZodOptional<typeof accountTemplate> {
+  return accountTemplate.optional().describe(says);
+}
+
 /** What the pods of members have besides OpenBao, under the names that Kubernetes and its operators use. */
 export const podFields = {
-  serviceAccountTemplate: z
-    .object({
-      metadata: z
-        .object({
-          annotations: textMap('Annotations of the ServiceAccount, such as eks.amazonaws.com/role-arn.'),
-          labels: textMap('Labels of the ServiceAccount.'),
-        })
-        .describe('Metadata of the ServiceAccount.'),
-    })
-    .optional()
-    .describe(
-      'ServiceAccount of the members, for a seal that uses workload identity. Members restart when its annotations change.',
-    ),
+  serviceAccountTemplate: serviceAccountTemplate(
+    'ServiceAccount of the members, for a seal that uses workload identity. Members restart when its annotations change.',
+  ),
   env: serverVariables
     .optional()
     .describe('Additional environment variables of OpenBao, such as HTTPS_PROXY or GOMEMLIMIT.'),

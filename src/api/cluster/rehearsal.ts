@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { duration, resources, secretRef, shaped, withRules, words, type CelRule } from '../schema.ts';
-import { serverVariables } from './pod.ts';
+import { serverVariables, serviceAccountTemplate } from './pod.ts';
 import { schedule } from './schedule.ts';
 
 const secretPath = withRules(
@@ -12,8 +12,11 @@ const secretPath = withRules(
   { rule: "!self.startsWith('v1/')", message: 'write the path without v1/, such as secret/data/canary' },
 );
 
-/** Seals that open a copy without a network: the key is at hand, or the executor asks for it. Others call the service of a cloud, or a device. */
-export const SEALS_OF_COPIES: ReadonlySet<string> = new Set(['static', 'transit']);
+/** The only seal of members that a rehearsal pod cannot use: the library of the device is in the image of the members. */
+export const DEVICE_SEAL = 'pkcs11';
+
+/** Bytes of disk space that a copy and its spool take for each byte of a backup. */
+export const SPACE_FACTOR = 3;
 
 /** `spec.backup.rehearsal` of an OpenBaoCluster. */
 export const rehearsalSchema = z.object({
@@ -38,6 +41,10 @@ export const rehearsalSchema = z.object({
     'external: Secret with seal.json, which has the seal stanza of the servers in JSON, and the files that it names, under ' +
       '/openbao/unseal. Without it, no copy is unsealed.',
   ).optional(),
+  serviceAccountTemplate: serviceAccountTemplate(
+    'Gives rehearsals their own ServiceAccount, <cluster>-rehearsal-serviceaccount, for a seal that uses workload identity. Without ' +
+      'it they use that of backups.',
+  ),
   timeout: duration('Maximum duration of a rehearsal.').default('1h'),
   resources: resources(
     'Resource requests and limits of the rehearsal pod. The default is the memory of a member and a backup pod, and disk space for ' +

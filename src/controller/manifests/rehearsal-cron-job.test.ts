@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { specOf } from '../../api/cluster/resource.ts';
 import { merge, SMALLEST } from '../../api/testing/examples.ts';
 import { namesOf } from '../model/names.ts';
-import { rehearsalCronJob } from './rehearsal-cron-job.ts';
+import { rehearsalAccount, rehearsalCronJob } from './rehearsal-cron-job.ts';
 
 /** What a rehearsal is made of, for a cluster with these fields beside those of the smallest one. */
 function rehearsalOf(spec: object, rehearsal: object = {}, bytes?: number) {
@@ -11,15 +11,21 @@ function rehearsalOf(spec: object, rehearsal: object = {}, bytes?: number) {
   const { backup } = whole;
   if (backup?.rehearsal === undefined) throw new Error('has no rehearsals');
   const common = { names: namesOf({ metadata }), image: 'executor', audience: 'openbao', origin: 'uid' };
-  const cronJob = rehearsalCronJob({
-    ...{ ...common, spec: whole, backup, rehearsal: backup.rehearsal, server: 'openbao:2.6.2', bytes },
-  });
+  const input = {
+    ...common,
+    spec: whole,
+    backup,
+    rehearsal: backup.rehearsal,
+    server: 'openbao:2.7.0',
+    bytes,
+  };
+  const cronJob = rehearsalCronJob(input);
   const pod = cronJob.spec.jobTemplate.spec?.template.spec;
   const container = pod?.containers[0];
   const { env = [], volumeMounts = [] } = container ?? {};
   const variables = Object.fromEntries(env.map(({ name, value }) => [name, value]));
   const mounts = Object.fromEntries(volumeMounts.map(({ name, mountPath }) => [mountPath, name]));
-  return { cronJob, pod, container, variables, mounts };
+  return { cronJob, pod, container, variables, mounts, account: rehearsalAccount(input) };
 }
 
 test('REH-2: a rehearsal has neither a login to the cluster, nor its addresses, nor a token of Kubernetes', () => {
@@ -55,7 +61,7 @@ test('the copy gets the variables of the members, and those for rehearsals take 
     { name: 'VAULT_ADDR', value: 'https://a' },
     { name: 'GOMAXPROCS', value: '2' },
   ];
-  const { container, variables, mounts } = rehearsalOf(
+  const { pod, container, variables, mounts } = rehearsalOf(
     { unseal, env },
     { env: [{ name: 'VAULT_ADDR', value: 'https://b' }] },
   );
@@ -65,12 +71,69 @@ test('the copy gets the variables of the members, and those for rehearsals take 
   });
   expect(container?.envFrom).toEqual([{ prefix: 'REHEARSAL_ENV_', secretRef: { name: 'transit' } }]);
   expect(mounts).not.toHaveProperty('/openbao/unseal');
+  // Their CA, and not their key.
+  expect(pod?.volumes?.find(({ name }) => name === mounts['/openbao/tls'])?.secret).toEqual({
+    secretName: 'bao-tls',
+    items: [{ key: 'ca.crt', path: 'ca.crt' }],
+  });
 });
 
-test('a copy gets no seal that it cannot reach without a network', () => {
-  const { variables, mounts } = rehearsalOf({ unseal: { type: 'awskms' } });
+test('a rehearsal gets the seal of a cloud, but not that of a device', () => {
+  expect(rehearsalOf({ unseal: { type: 'awskms' } }).variables).toHaveProperty('REHEARSAL_SEAL_FILE');
+  const { variables, mounts } = rehearsalOf({ unseal: { type: 'pkcs11' } });
   expect(variables).not.toHaveProperty('REHEARSAL_SEAL_FILE');
   expect(mounts).toEqual({ '/tmp': 'work' });
+});
+
+const sha256 = 'a'.repeat(64);
+
+test('the plugin of a seal is copied out of the image of the members, and its path is never read by a shell', () => {
+  const file = '/opt/my plugins/$(kms)';
+  const { pod, variables } = rehearsalOf({ unseal: { type: 'awskms', plugin: { file, sha256 } } });
+  expect(pod?.initContainers?.[0]?.command).toEqual([
+    ...['sh', '-c', expect.stringMatching(/ && cp "\$0" \/tmp\/plugins$/)],
+    file,
+  ]);
+  expect(variables).toMatchObject({ REHEARSAL_PLUGIN_DIR: '/tmp/plugins' });
+});
+
+test('of the init containers of the members, only that which brings the plugin runs, and without their data', () => {
+  const at = (name: string) => ({ name, mountPath: `/openbao/${name}` });
+  const { pod } = rehearsalOf({
+    unseal: { type: 'awskms', plugin: { file: '/openbao/plugins/kms', sha256 } },
+    volumes: ['plug', 'plugins'].map((name) => ({ name, emptyDir: {} })),
+    volumeMounts: [at('plug'), at('plugins')],
+    initContainers: [
+      { name: 'other', image: 'other', volumeMounts: [at('plug')] },
+      { name: 'backup', image: 'kms', volumeMounts: [at('data'), at('plugins')] },
+    ],
+  });
+  const mount = { name: 'member-0', mountPath: '/openbao/plugins' };
+  expect(pod?.initContainers).toMatchObject([
+    { name: 'plugin-0', image: 'kms', volumeMounts: [mount] },
+    { name: 'openbao', volumeMounts: expect.arrayContaining([{ ...mount, readOnly: true }]) },
+  ]);
+  expect(pod?.volumes?.filter(({ name }) => name.startsWith('member-'))).toEqual([
+    { name: 'member-0', emptyDir: {} },
+  ]);
+});
+
+test('the plugin of a seal is downloaded with the credentials that members have for its registry', () => {
+  const plugin = { image: 'localhost:5000/kms', version: 'v1', sha256, pullSecretRef: { name: 'login' } };
+  const { pod, variables, mounts } = rehearsalOf({ unseal: { type: 'awskms', plugin } });
+  expect(variables).toMatchObject({ REHEARSAL_ENV_DOCKER_CONFIG: '/openbao/registry' });
+  expect(variables).not.toHaveProperty('REHEARSAL_PLUGIN_DIR');
+  expect(mounts).toMatchObject({ '/openbao/registry': 'registry' });
+  expect(pod?.volumes?.find(({ name }) => name === 'registry')?.secret?.secretName).toBe('login');
+});
+
+test('rehearsals have the identity of backups, unless they are given their own', () => {
+  const usual = rehearsalOf({});
+  expect([usual.account, usual.pod?.serviceAccountName]).toEqual([undefined, 'bao-backup-serviceaccount']);
+  const annotations = { 'eks.amazonaws.com/role-arn': 'arn:aws:iam::111122223333:role/rehearsal' };
+  const { account, pod } = rehearsalOf({}, { serviceAccountTemplate: { metadata: { annotations } } });
+  expect(account?.metadata).toMatchObject({ name: 'bao-rehearsal-serviceaccount', annotations });
+  expect(pod?.serviceAccountName).toBe('bao-rehearsal-serviceaccount');
 });
 
 test('a copy of external servers has the seal that the user gives, or none', () => {

@@ -1,29 +1,24 @@
-import { SEALS_OF_COPIES, type RehearsalSpec } from '../../api/cluster/rehearsal.ts';
-import type { ClusterSpec } from '../../api/cluster/spec.ts';
+import { SPACE_FACTOR, type RehearsalSpec } from '../../api/cluster/rehearsal.ts';
 import { SETTINGS } from '../../api/settings.ts';
 import { parseBytes } from '../../base/units.ts';
-import type { CronJob, Job } from '../../kube/kinds.ts';
+import type { CronJob, Job, ServiceAccount } from '../../kube/kinds.ts';
 import type { Manifest } from '../../kube/object.ts';
 import { scheduleTrouble } from '../model/backup-schedule.ts';
 import { placeOf, TARGET } from '../model/backup-target.ts';
 import { labelsOf, selectorOf } from '../model/names.ts';
 import { PATHS } from '../model/server-pod.ts';
 import { NEVER } from './backup-cron-job.ts';
-import { CONFIGURATION_FILE } from './configuration.ts';
 import { executorJob, memoryFor, type ExecutorInput } from './executor-pod.ts';
-import { CONFINED } from './stateful-set.ts';
+import { rehearsalSeal, type RehearsalSeal, type SealInput } from './rehearsal-seal.ts';
+import { CONFINED, registryVolumes } from './stateful-set.ts';
 
 type PodSpec = NonNullable<NonNullable<Job['spec']>['template']['spec']>;
 type Container = PodSpec['containers'][number];
-type Volume = NonNullable<PodSpec['volumes']>[number];
 type Mount = NonNullable<Container['volumeMounts']>[number];
 type Resources = NonNullable<Container['resources']>;
 
 /** What a rehearsal is made of. */
-export interface RehearsalInput extends ExecutorInput {
-  readonly rehearsal: RehearsalSpec;
-  /** Image of the OpenBao that opens the backup. */
-  readonly server: string;
+export interface RehearsalInput extends ExecutorInput, SealInput {
   /** Size of the latest backup, as far as it is known. */
   readonly bytes?: number | undefined;
 }
@@ -31,8 +26,7 @@ export interface RehearsalInput extends ExecutorInput {
 /** The folder that the copy writes to; OpenBao spools what it restores there as well. */
 const WORK = '/tmp';
 const PROGRAM = `${WORK}/server`;
-/** File with the seal stanza in the Secret of `sealSecretRef`. */
-const SEAL_FILE = 'seal.json';
+const PLUGINS = `${WORK}/plugins`;
 /** What variables begin with that the executor gives to the copy, without this. */
 const FOR_SERVER = 'REHEARSAL_ENV_';
 
@@ -40,8 +34,6 @@ const MEBIBYTE = 2 ** 20;
 const GIBIBYTE = 2 ** 30;
 /** Bytes that the program of a server takes at most: OpenBao's has 130 MB, Vault's 500 MB. */
 const PROGRAM_SIZE = GIBIBYTE / 2;
-/** Bytes that a server and its spool take for each byte of a backup. */
-const SPACE_FACTOR = 3;
 
 /**
  * The CronJob that rehearses restores; `kubectl create job --from=cronjob/<cluster>-rehearsal` starts one on demand. Its pods have no
@@ -71,16 +63,33 @@ export function rehearsalCronJob(input: RehearsalInput): Manifest<CronJob> {
   };
 }
 
+/** The identity of rehearsals, if they have their own: with the right to use the seal, that of backups could read every backup. */
+export function rehearsalAccount({ names, rehearsal }: RehearsalInput): Manifest<ServiceAccount> | undefined {
+  const { metadata } = rehearsal.serviceAccountTemplate ?? {};
+  return (
+    metadata && {
+      metadata: {
+        name: names.rehearsalAccount,
+        namespace: names.namespace,
+        annotations: metadata.annotations,
+        labels: { ...metadata.labels, ...labelsOf(names.cluster, 'rehearsal') },
+      },
+      automountServiceAccountToken: false,
+    }
+  );
+}
+
 function rehearsalJob(input: RehearsalInput): NonNullable<Job['spec']> {
   const { names, backup, rehearsal, server } = input;
   const { timeout } = rehearsal;
+  const account = rehearsal.serviceAccountTemplate ? names.rehearsalAccount : names.backupAccount;
   const job = executorJob(
-    { ...input, backup: { ...backup, timeout, retention: {} }, isOffline: true },
+    { ...input, backup: { ...backup, timeout, retention: {} }, account, isOffline: true },
     'rehearse',
   );
   const { metadata, spec } = job.template;
   const { containers = [], volumes = [] } = spec ?? {};
-  const seal = sealOf(input);
+  const seal = rehearsalSeal(input);
   const resources = resourcesOf(input);
   const work: Mount = { name: 'work', mountPath: WORK };
   return {
@@ -91,20 +100,21 @@ function rehearsalJob(input: RehearsalInput): NonNullable<Job['spec']> {
         ...spec,
         affinity: oneAtATime(input),
         initContainers: [
+          ...seal.initContainers.map((one) => ({ resources, ...one })),
           {
             name: 'openbao',
             image: server,
-            command: ['sh', '-c', `cp "$(command -v bao || command -v vault)" ${PROGRAM}`],
+            command: copyPrograms(seal.plugin),
             resources,
             securityContext: { ...CONFINED, readOnlyRootFilesystem: true },
             terminationMessagePolicy: 'FallbackToLogsOnError',
-            volumeMounts: [work],
+            volumeMounts: [work, ...(seal.plugin === undefined ? [] : seal.mounts)],
           },
         ],
         containers: containers.map((executor) => ({
           ...executor,
           resources,
-          env: [...(executor.env ?? []), ...settingsOf(rehearsal, seal.file), ...serverVariables(input)],
+          env: [...(executor.env ?? []), ...settingsOf(rehearsal, seal), ...serverVariables(input)],
           envFrom: credentialsOf(input),
           volumeMounts: [...(executor.volumeMounts ?? []), work, ...seal.mounts],
         })),
@@ -116,6 +126,13 @@ function rehearsalJob(input: RehearsalInput): NonNullable<Job['spec']> {
       },
     },
   };
+}
+
+/** A command that copies the server out of its image, and the plugin of the seal if that is a file. */
+function copyPrograms(plugin: string | undefined): string[] {
+  const server = `cp "$(command -v bao || command -v vault)" ${PROGRAM}`;
+  if (plugin === undefined) return ['sh', '-c', server];
+  return ['sh', '-c', `${server} && mkdir -p ${PLUGINS} && cp "$0" ${PLUGINS}`, plugin];
 }
 
 /**
@@ -131,19 +148,24 @@ function oneAtATime({ names }: RehearsalInput): PodSpec['affinity'] {
   };
 }
 
-function settingsOf({ secretPath }: RehearsalSpec, sealFile: string | undefined): Container['env'] & object {
+function settingsOf({ secretPath }: RehearsalSpec, seal: RehearsalSeal): Container['env'] & object {
   const settings = [
     [SETTINGS.serverBinary, PROGRAM],
     [SETTINGS.workDir, WORK],
-    [SETTINGS.sealFile, sealFile],
+    [SETTINGS.sealFile, seal.file],
+    [SETTINGS.pluginDir, seal.plugin && PLUGINS],
     [SETTINGS.knownSecret, secretPath],
   ] as const;
   return settings.flatMap(([{ env: name }, value]) => (value === undefined ? [] : [{ name, value }]));
 }
 
 /** Variables of the members, with which they reach their seal, and those for rehearsals, which take precedence. */
-function serverVariables({ spec, rehearsal }: RehearsalInput): Container['env'] & object {
-  const all = [...(spec.env ?? []), ...(rehearsal.env ?? [])];
+function serverVariables({ spec, rehearsal, server }: RehearsalInput): Container['env'] & object {
+  const registry = registryVolumes(spec, server).map(() => ({
+    name: 'DOCKER_CONFIG',
+    value: PATHS.registry,
+  }));
+  const all = [...registry, ...(spec.env ?? []), ...(rehearsal.env ?? [])];
   const byName = new Map(all.map((variable) => [variable.name, variable]));
   return [...byName.values()].map((variable) => ({ ...variable, name: `${FOR_SERVER}${variable.name}` }));
 }
@@ -152,63 +174,6 @@ function serverVariables({ spec, rehearsal }: RehearsalInput): Container['env'] 
 function credentialsOf({ spec: { unseal } }: RehearsalInput): Container['envFrom'] {
   const { credentialsSecretRef: ref } = unseal;
   return ref && [{ prefix: FOR_SERVER, secretRef: { name: ref.name } }];
-}
-
-/** Files in the pod. */
-interface Files {
-  readonly volumes: readonly Volume[];
-  readonly mounts: readonly Mount[];
-}
-
-const NO_FILES: Files = { volumes: [], mounts: [] };
-
-/** What the copy needs to unseal itself, where members have it; no `file` where it cannot. */
-function sealOf({ names, spec, rehearsal }: RehearsalInput): Files & { readonly file?: string } {
-  const { sealSecretRef } = rehearsal;
-  const key = (secretName: string): Volume => ({
-    name: 'unseal',
-    secret: { secretName, defaultMode: 0o440 },
-  });
-  const unseal: Mount = { name: 'unseal', mountPath: PATHS.unseal, readOnly: true };
-  if (spec.external !== undefined) {
-    if (sealSecretRef === undefined) return NO_FILES;
-    const file = `${PATHS.unseal}/${SEAL_FILE}`;
-    return { file, volumes: [key(sealSecretRef.name)], mounts: [unseal] };
-  }
-  if (!SEALS_OF_COPIES.has(spec.unseal.type)) return NO_FILES;
-  const isStatic = spec.unseal.type === 'static';
-  const files = filesOf(spec);
-  return {
-    file: `${PATHS.config}/${CONFIGURATION_FILE}`,
-    volumes: [
-      { name: 'config', configMap: { name: names.config } },
-      ...(isStatic ? [key(names.unsealKey)] : []),
-      ...files.volumes,
-    ],
-    mounts: [
-      { name: 'config', mountPath: PATHS.config, readOnly: true },
-      ...(isStatic ? [unseal] : []),
-      ...files.mounts,
-    ],
-  };
-}
-
-/** Files that users have given to the members, such as the key of a service account. Disks are theirs alone, and so is their identity. */
-function filesOf({ volumes = [], volumeMounts = [] }: ClusterSpec): Files {
-  const hasFiles = (volume: Volume): boolean =>
-    volume.secret !== undefined ||
-    volume.configMap !== undefined ||
-    volume.projected?.sources?.every(({ serviceAccountToken }) => serviceAccountToken === undefined) === true;
-  // The executor has volumes too, perhaps with the same names.
-  const given = (volumes as readonly Volume[]).filter(hasFiles);
-  const nameOf = ({ name }: { readonly name: string }): string =>
-    `member-${given.findIndex((volume) => volume.name === name)}`;
-  return {
-    volumes: given.map((volume) => ({ ...volume, name: nameOf(volume) })),
-    mounts: (volumeMounts as readonly Mount[])
-      .filter(({ name }) => given.some((volume) => volume.name === name))
-      .map((mount) => ({ ...mount, name: nameOf(mount), readOnly: true })),
-  };
 }
 
 /** What both containers ask for, one after the other: the memory of a member beside that of a backup, and disk space. */

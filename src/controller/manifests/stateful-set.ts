@@ -130,7 +130,7 @@ function configurationVolumes(names: ClusterNames, readsFolders: boolean): PodSp
 }
 
 /** The credentials with which OpenBao downloads the plugin of its seal, if there are any. */
-function registryVolumes(spec: ClusterSpec, image: string): NonNullable<PodSpec['volumes']> {
+export function registryVolumes(spec: ClusterSpec, image: string): NonNullable<PodSpec['volumes']> {
   const secretName = sealPluginOf(spec, image)?.pullSecretRef?.name;
   const items = [{ key: '.dockerconfigjson', path: 'config.json' }];
   return secretName === undefined ? [] : [{ name: 'registry', secret: { secretName, items } }];
@@ -176,7 +176,7 @@ function podSpec({ names, spec, image, readsFolders = false }: MembersInput): Po
 export const CONFINED = { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } };
 
 /** A container of the user's. Without a `securityContext` of its own it has one that the level `restricted` lets in. */
-function beside(container: Beside): Container {
+export function beside(container: Beside): Container {
   return { securityContext: CONFINED, ...container };
 }
 

@@ -30,6 +30,8 @@ export interface ClusterNames {
   readonly isolated: string;
   /** The contract names it, and roles in OpenBao are bound to it. */
   readonly backupAccount: string;
+  /** Exists only if the spec asks for it. */
+  readonly rehearsalAccount: string;
 }
 
 /** Port of the API. */
@@ -71,6 +73,7 @@ export function namesOf(
     rehearsal: `${name}-rehearsal`,
     isolated: `${name}-isolated`,
     backupAccount: `${name}-backup-serviceaccount`,
+    rehearsalAccount: `${name}-rehearsal-serviceaccount`,
   };
 }
 

@@ -7,7 +7,7 @@ import type { Manifest } from '../../../kube/object.ts';
 import { backupAccount, backupCronJob } from '../../manifests/backup-cron-job.ts';
 import { executorJob, type ExecutorInput } from '../../manifests/executor-pod.ts';
 import { storageBlocked, storageHint } from '../../manifests/network-policies.ts';
-import { rehearsalCronJob } from '../../manifests/rehearsal-cron-job.ts';
+import { rehearsalAccount, rehearsalCronJob } from '../../manifests/rehearsal-cron-job.ts';
 import {
   ACCEPTED,
   afterInventory,
@@ -74,6 +74,7 @@ export function backupObjects(ctx: ClusterContext, held: boolean, refused: Refus
   if (spec.backup === undefined) return [];
   const input = executorInput(ctx, spec.backup);
   const rehearsal = rehearsalInput(ctx, input);
+  const account = rehearsal && rehearsalAccount(rehearsal);
   const unlessRefused = (type: Refusal['type'], object: Desired): Desired => ({
     ...object,
     refused: (failure) => {
@@ -87,6 +88,7 @@ export function backupObjects(ctx: ClusterContext, held: boolean, refused: Refus
   return [
     unlessRefused('BackupReady', desired(ServiceAccount, backupAccount(names, spec.backup))),
     unlessRefused('BackupReady', desired(CronJob, backupCronJob({ ...input, held }))),
+    ...(account === undefined ? [] : [unlessRefused('BackupRestorable', desired(ServiceAccount, account))]),
     ...(rehearsal === undefined
       ? []
       : [unlessRefused('BackupRestorable', desired(CronJob, rehearsalCronJob(rehearsal)))]),

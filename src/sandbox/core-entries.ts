@@ -1,0 +1,62 @@
+import { ArchiveProof } from '../snapshot/archive.ts';
+import { entryAt } from '../snapshot/state.ts';
+
+/** Entries are sorted by their keys, and this one would follow the last in `core/`. */
+const AFTER_CORE = 'core0';
+
+/**
+ * Some of the entries that OpenBao keeps about itself, as they stand in `state.bin`. They come early in a snapshot: the rest is not
+ * read, so nothing is proven.
+ * @param names their keys, without `core/`
+ * @throws {Failure} `snapshot-unproven` if what was read is damaged
+ */
+export async function readCoreEntries(
+  chunks: AsyncIterable<Buffer>,
+  names: readonly string[],
+): Promise<Buffer> {
+  const picker = new EntryPicker(new Set(names.map((name) => `core/${name}`)));
+  let isState = false;
+  const proof = new ArchiveProof({
+    begin: (name) => (isState = name === 'state.bin'),
+    data: (bytes) => {
+      if (isState) picker.write(bytes);
+    },
+    end: () => undefined,
+  });
+  try {
+    for await (const chunk of chunks) {
+      await proof.write(chunk);
+      if (picker.isDone) break;
+    }
+    if (!picker.isDone) await proof.end();
+    return Buffer.concat(picker.found);
+  } finally {
+    proof.destroy();
+  }
+}
+
+/** Keeps the entries with certain keys, and no more than one other entry at a time. */
+class EntryPicker {
+  readonly found: Buffer[] = [];
+  isDone = false;
+  readonly #keys: ReadonlySet<string>;
+  #rest = Buffer.alloc(0);
+
+  constructor(keys: ReadonlySet<string>) {
+    this.#keys = keys;
+  }
+
+  write(bytes: Buffer): void {
+    if (this.isDone) return;
+    this.#rest = Buffer.concat([this.#rest, bytes]);
+    for (let entry = entryAt(this.#rest, 0); entry !== undefined; entry = entryAt(this.#rest, 0)) {
+      if (entry === 'unknown' || entry.key.toString('latin1') >= AFTER_CORE) {
+        this.isDone = true;
+        return;
+      }
+      if (entry.end > this.#rest.length) return;
+      if (this.#keys.has(entry.key.toString('latin1'))) this.found.push(this.#rest.subarray(0, entry.end));
+      this.#rest = this.#rest.subarray(entry.end);
+    }
+  }
+}

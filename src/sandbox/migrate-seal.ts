@@ -1,0 +1,106 @@
+import { existsSync } from 'node:fs';
+import { mkdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { asFailure, Failure } from '../base/failure.ts';
+import { readCoreEntries } from './core-entries.ts';
+import { initialize, makeRootToken, sendSnapshot, takeSnapshot } from './requests.ts';
+import { snapshotOf } from './rewrite-backup.ts';
+import { sealStanzas, type Seal } from './seal-configuration.ts';
+import { startServer, waitUntilActive, type Server, type ServerInput } from './server.ts';
+
+/**
+ * All of a backup that a server with a network ever gets: the encrypted keys, and the name of the cluster. It has no mounts, leases,
+ * tokens or audit devices then, and so nothing to act on.
+ */
+export const KEY_ENTRIES: readonly string[] = [
+  'cluster/local/info',
+  'hsm/barrier-unseal-keys',
+  'keyring',
+  'master',
+  'raft/tls',
+  'root-key',
+  'seal-config',
+];
+/** The recovery key of a server. The seal has encrypted it, so it fits all data under the same seal. */
+export const RECOVERY_ENTRIES: readonly string[] = ['recovery-config', 'recovery-key'];
+/** The root key as a seal has encrypted it, and the kind of that seal. */
+const SEAL_ENTRIES = ['hsm/barrier-unseal-keys', 'seal-config'];
+
+/** What lets a copy open a backup without the seal of its cluster. */
+export interface MigratedSeal {
+  /** Entries of `state.bin` that replace those of the backup. */
+  readonly entries: Buffer;
+  readonly unsealKey: string;
+}
+
+/** The seal to ask, and for which backup. */
+export interface MigrationInput extends Omit<ServerInput, 'stanzas' | 'confine'> {
+  readonly seal: Seal;
+  readonly chunks: () => Promise<AsyncIterable<Buffer>>;
+}
+
+/**
+ * Has the seal of a cluster decrypt the root key in a backup, and puts that under a new Shamir key. OpenBao does both, by its own seal
+ * migration, so this works for each seal that it has or takes from a plugin. The cluster and the backup do not change.
+ * @throws {Failure} `rehearsal-failed` if the seal cannot be reached, or does not decrypt the key; that of the store or the backup
+ */
+export async function migrateSeal(input: MigrationInput): Promise<MigratedSeal> {
+  const { folder, signal } = input;
+  const keys = await readCoreEntries(await input.chunks(), KEY_ENTRIES);
+  const seal = await withPluginFolder(input.seal, folder);
+  const start = (options: Seal['options']): Promise<Server> =>
+    startServer({
+      ...input,
+      stanzas: sealStanzas({ ...seal, options }),
+      confine: (program, ...args) => [program, args],
+    });
+  try {
+    const unsealKey = await restoreKeys(await start(seal.options), keys, signal);
+    const entries = await migrate(await start({ ...seal.options, disabled: 'true' }), unsealKey, signal);
+    return { entries, unsealKey };
+  } catch (error) {
+    signal.throwIfAborted();
+    throw new Failure(
+      'rehearsal-failed',
+      `the ${seal.type} seal did not unseal the backup: ${asFailure(error).message}`,
+      {
+        cause: error,
+        hint:
+          'Check that the rehearsal reaches the seal, that its credentials or workload identity may encrypt and decrypt with the key, ' +
+          'and that this is the key under which the backup was made.',
+      },
+    );
+  }
+}
+
+/** OpenBao downloads plugins into a folder that has to exist, and that of the members is on their volumes. */
+async function withPluginFolder(seal: Seal, folder: string): Promise<Seal> {
+  const { plugin_directory: given } = seal.pluginSettings;
+  if (typeof given === 'string' && existsSync(given)) return seal;
+  const own = join(folder, 'plugins');
+  await mkdir(own, { recursive: true });
+  return { ...seal, pluginSettings: { ...seal.pluginSettings, plugin_directory: own } };
+}
+
+/**
+ * Gives an empty server the keys of the backup, and stops it once its seal has decrypted them.
+ * @returns its recovery key
+ */
+async function restoreKeys(started: Server, keys: Buffer, signal: AbortSignal): Promise<string> {
+  await using server = started;
+  const { token, key } = await initialize(server.node, 'auto', signal);
+  const own = await waitUntilActive(server, undefined, signal);
+  const recovery = await readCoreEntries(await takeSnapshot(server.node, token, signal), RECOVERY_ENTRIES);
+  await sendSnapshot(server.node, token, snapshotOf(Buffer.concat([keys, recovery])), signal);
+  await waitUntilActive(server, own, signal);
+  return key;
+}
+
+/** Makes the recovery key of a server whose seal is disabled its unseal key, and stops it. */
+async function migrate(started: Server, key: string, signal: AbortSignal): Promise<Buffer> {
+  await using server = started;
+  await server.node.request('PUT', 'sys/unseal', { body: { key, migrate: true }, signal });
+  await waitUntilActive(server, undefined, signal);
+  const token = await makeRootToken(server.node, key, signal);
+  return await readCoreEntries(await takeSnapshot(server.node, token, signal), SEAL_ENTRIES);
+}

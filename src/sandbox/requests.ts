@@ -1,0 +1,85 @@
+import { Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { createGzip } from 'node:zlib';
+import * as z from 'zod';
+import { Failure } from '../base/failure.ts';
+import { answerTo } from '../openbao/connection.ts';
+import type { OpenBaoNode } from '../openbao/node.ts';
+import { refused } from '../openbao/refusal.ts';
+import { shortText } from '../openbao/short-text.ts';
+import { DEFAULT_SNAPSHOT_LIMITS, readSnapshot } from '../openbao/snapshot.ts';
+
+const initSchema = z.object({
+  root_token: z.string(),
+  keys: z.array(z.string()).default([]),
+  recovery_keys: z.array(z.string()).default([]),
+});
+
+/**
+ * Initializes an empty server, and unseals it.
+ * @returns its root token, and its only recovery key or, with a Shamir seal, unseal key
+ */
+export async function initialize(
+  node: OpenBaoNode,
+  seal: 'auto' | 'shamir',
+  signal: AbortSignal,
+): Promise<{ readonly token: string; readonly key: string }> {
+  const body =
+    seal === 'auto'
+      ? { recovery_shares: 1, recovery_threshold: 1 }
+      : { secret_shares: 1, secret_threshold: 1 };
+  const made = initSchema.parse(await node.request('PUT', 'sys/init', { body, signal }));
+  const [key = ''] = seal === 'auto' ? made.recovery_keys : made.keys;
+  if (seal === 'shamir') await node.request('PUT', 'sys/unseal', { body: { key }, signal });
+  return { token: made.root_token, key };
+}
+
+const attemptSchema = z.object({ nonce: z.string(), otp: z.string() });
+const tokenSchema = z.object({ encoded_token: z.string() });
+
+/** A root token, made with the only recovery or unseal key of a server. */
+export async function makeRootToken(node: OpenBaoNode, key: string, signal: AbortSignal): Promise<string> {
+  const begun = await node.request('PUT', 'sys/generate-root/attempt', { body: {}, signal });
+  const { nonce, otp } = attemptSchema.parse(begun);
+  const done = await node.request('PUT', 'sys/generate-root/update', { body: { key, nonce }, signal });
+  const token = Buffer.from(tokenSchema.parse(done).encoded_token, 'base64');
+  return Buffer.from(token.map((byte, at) => byte ^ otp.charCodeAt(at))).toString();
+}
+
+/** A copy that is slow to respond keeps no leader from stepping down. */
+const SNAPSHOT_LIMITS = { ...DEFAULT_SNAPSHOT_LIMITS, healthSilence: 60_000, floorRate: 0 };
+
+/** A snapshot of a server in the sandbox. */
+export async function takeSnapshot(
+  node: OpenBaoNode,
+  token: string,
+  signal: AbortSignal,
+): Promise<AsyncIterable<Buffer>> {
+  return (await readSnapshot(node, token, SNAPSHOT_LIMITS, signal)).chunks;
+}
+
+/**
+ * Has a server replace its data, which it does after it has answered.
+ * @param tar the snapshot, not compressed
+ * @throws {Failure} `restore-refused`, or that of `tar`
+ */
+export async function sendSnapshot(
+  node: OpenBaoNode,
+  token: string,
+  tar: AsyncIterable<Buffer> | Iterable<Buffer>,
+  signal: AbortSignal,
+): Promise<void> {
+  const path = 'sys/storage/raft/snapshot-force';
+  const request = node.begin({ method: 'POST', path, headers: { 'x-vault-token': token }, signal });
+  const answer = answerTo(request);
+  // A damaged backup breaks the request off: the failure comes from what sends it.
+  answer.catch(() => undefined);
+  // OpenBao takes gzip only. Packing would cost more than it saves on the way to the same machine.
+  await pipeline(Readable.from(tar), createGzip({ level: 0 }), request);
+  const response = await answer;
+  const { statusCode: status = 0 } = response;
+  const body = await shortText(response);
+  if (status < 300) return;
+  const { message } = refused({ server: 'the copy', method: 'POST', path, status, body });
+  throw new Failure('restore-refused', message);
+}
