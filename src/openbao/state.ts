@@ -1,5 +1,5 @@
 import { asFailure, Failure } from '../base/failure.ts';
-import type { OpenBaoNode, SealStatus } from './node.ts';
+import type { Health, OpenBaoNode, SealStatus } from './node.ts';
 
 /** Health as the server reports it, or unreachable. */
 export interface ServerState {
@@ -9,6 +9,7 @@ export interface ServerState {
   readonly says: string;
   /** Where it says that the active server is; only of an active one or a standby, as all below. */
   readonly leaderAddress?: string;
+  readonly product?: Health['product'];
   readonly version?: string;
   readonly clusterId?: string | undefined;
   readonly appliedIndex?: number;
@@ -22,7 +23,7 @@ export interface ServerState {
 export async function askState(node: OpenBaoNode, signal: AbortSignal): Promise<ServerState> {
   const { address } = node;
   try {
-    const { initialized, sealed, clusterId, version } = await node.health(signal);
+    const { initialized, sealed, clusterId, product, version } = await node.health(signal);
     if (!initialized) return { address, role: 'uninitialized', says: 'is not initialized' };
     if (sealed) {
       const seal = await node.sealStatus(signal).catch(() => undefined);
@@ -34,7 +35,7 @@ export async function askState(node: OpenBaoNode, signal: AbortSignal): Promise<
     const says = isSelf
       ? 'is the leader'
       : `is a standby ${leaderAddress ? `of ${leaderAddress}` : 'without a leader'}`;
-    return { address, role: isSelf ? 'active' : 'standby', says, clusterId, version, ...leadership };
+    return { address, role: isSelf ? 'active' : 'standby', says, clusterId, product, version, ...leadership };
   } catch (error) {
     const failure = asFailure(error);
     return { address, role: 'unknown', says: failure.message.replace(`${address}: `, ''), failure };

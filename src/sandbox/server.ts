@@ -183,6 +183,8 @@ function configuration(data: string, api: number, raft: number, stanzas: object)
     cluster_addr: `http://127.0.0.1:${raft}`,
     // Only Vault knows it. A pod may not lock memory.
     disable_mlock: true,
+    // Only Vault knows it. From 2.0 on it asks for a token to make the first one.
+    enable_unauthenticated_access: ['generate-root'],
     log_level: 'warn',
     storage: [{ raft: { path: data, node_id: 'copy', performance_multiplier: 1 } }],
     listener: [

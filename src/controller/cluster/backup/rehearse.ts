@@ -37,9 +37,8 @@ function serverImage({ operator, cluster, sets, spec }: ClusterContext, { image 
   const { settings } = operator;
   if (image !== undefined) return image;
   if (spec.external === undefined) return imageIn(sets.active) ?? wantedImage(spec, settings);
-  const { version = settings.openbaoVersion } = cluster.status ?? {};
-  // The first release of OpenBao was 2.0.
-  return /^[01]\./.test(version) ? `hashicorp/vault:${version}` : imageOf(version, settings);
+  const { product, version = settings.openbaoVersion } = cluster.status ?? {};
+  return product === 'vault' ? `hashicorp/vault:${version}` : imageOf(version, settings);
 }
 
 /** What is known of the backups when rehearsals are reconciled. */

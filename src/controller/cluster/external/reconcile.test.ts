@@ -69,6 +69,19 @@ const answering =
     kube.openbao.intercept = (request) => (request.path === path ? answer() : undefined);
   };
 
+test.each([
+  [{ version: '1.14.8' }, /^hashicorp\/vault:1\.14\.8$/],
+  [{ version: '2.0.1', enterprise: false }, /^hashicorp\/vault:2\.0\.1$/],
+  [{ version: '2.0.1' }, /openbao:2\.0\.1$/],
+])('backups of servers that say %j are rehearsed with %s', async (says, image) => {
+  const kube = external({ backup: { ...SPEC.backup, rehearsal: {} } });
+  answering('sys/health', () => ({ body: { initialized: true, ...says } }))(kube);
+  await kube.reconcile('backups');
+  await kube.reconcile('backups');
+  const pod = kube.get(CronJob, 'backups-rehearsal')?.spec.jobTemplate.spec?.template.spec;
+  expect(pod?.initContainers?.[0]?.image).toMatch(image);
+});
+
 const untrusted = (): never => {
   throw Object.assign(new Error('unable to verify'), { code: 'UNABLE_TO_VERIFY_LEAF_SIGNATURE' });
 };

@@ -23,10 +23,10 @@ export async function askServers({ openbao, signal }: ClusterContext): Promise<r
   return states;
 }
 
-/** What the status has of servers. What is not known now is left out, except for the version. */
+/** What the status has of servers. What is not known now is left out, except for what they run. */
 export type ServerFacts = Pick<
   ClusterStatus,
-  'version' | 'members' | 'leader' | 'sealed' | 'initialized' | 'clusterId'
+  'product' | 'version' | 'members' | 'leader' | 'sealed' | 'initialized' | 'clusterId'
 >;
 
 /** What the answers of servers say about their cluster. */
@@ -34,8 +34,8 @@ export function factsIn(states: readonly ServerState[], before: ClusterStatus = 
   const known = states.filter(({ role }) => role !== 'unknown');
   const open = known.filter(isOpen);
   const leader = states.find(({ role }) => role === 'active');
-  const { version = before.version, clusterId = before.clusterId } = leader ?? open[0] ?? {};
-  const now = { leader: leader?.address, version, clusterId };
+  const { product, version, clusterId } = leader ?? open[0] ?? before;
+  const now = { leader: leader?.address, product, version, clusterId };
   const initialized = open.length > 0 || before.initialized === true;
   if (known.length === 0) return { ...now, initialized, members: undefined, sealed: undefined };
   const members = `${open.length}/${states.length}`;
