@@ -6,11 +6,14 @@ import { expect, test } from '@jest/globals';
 import { missingImage, laterVersion } from '../../emulators/versions.ts';
 import { run } from '../../scripts/run.ts';
 import { troubleOf } from '../../src/controller/model/members.ts';
-import { Job, Pod, ServiceAccount } from '../../src/kube/kinds.ts';
+import { Job, Pod, Service, ServiceAccount } from '../../src/kube/kinds.ts';
 import type { Overview } from '../../src/kubectl/overview.ts';
 import { shared } from '../servers/shared.ts';
-import { applyCluster, ManagedCluster, untilCondition } from './harness/managed.ts';
+import { followCard } from './harness/card.ts';
+import { applyCluster, ManagedCluster, untilCondition, type SpecInput } from './harness/managed.ts';
 import { TestNamespace } from './harness/namespace.ts';
+import { nodeOf } from './harness/node.ts';
+import { SERVICES } from './harness/stores/manifests.ts';
 import { StoreInCluster } from './harness/stores/store.ts';
 
 const PROGRAM = join(import.meta.dirname, '../../src/main/kubectl-openbao.ts');
@@ -84,14 +87,32 @@ test('backs up, waits for the proof, and then shows a healthy cluster', async ()
   expect(shown.stdout).toContain(key);
 });
 
-test('REC-2: prints a card that leads to the latest backup, and has no secret', async () => {
-  const { code, stdout } = await plugin('card');
-  const { status } = await bao().until('has a backup', ({ backup }) => backup?.lastSuccess !== undefined);
-  expect({ code, stdout }).toEqual({
-    code: 0,
-    stdout: expect.stringContaining(status?.backup?.lastSuccess?.key ?? 'none'),
+test('REC-2: the commands of the card restore the latest backup without Kubernetes, and it has no secret', async () => {
+  await bao().setSecret('in-the-safe', 'as it was');
+  const token = await bao().adminToken();
+  const { key } = JSON.parse((await plugin('backup', '--wait', '--output=json')).stdout) as {
+    readonly key: string;
+  };
+  const { spec } = await bao().until('knows it', ({ backup }) => backup?.lastSuccess?.key === key);
+  await bao().setSecret('in-the-safe', 'later');
+  const { code, stdout: card } = await plugin('card');
+  expect({ code, card }).toEqual({ code: 0, card: expect.stringContaining(key) });
+  const { credentials, namespace } = s3();
+  const sealKey = await space().kubectl('get', 'secret', 'bao-unseal-key', '--output=jsonpath={.data.key}');
+  for (const secret of [sealKey, ...Object.values(credentials)]) expect(card).not.toContain(secret);
+
+  const bucket = (spec as SpecInput).backup?.target.bucket ?? '';
+  const service = await space().client.get(Service, { namespace, name: SERVICES.s3 });
+  const node = nodeOf(await space().until(Pod, 'bao-0', 'is there', () => true));
+  const network = { node, hosts: `${service?.spec?.clusterIP} ${bucket}.${namespace}.svc` };
+  const printed = await followCard(card, {
+    credentials,
+    sealKey,
+    network,
+    token,
+    secret: 'secret/in-the-safe',
   });
-  for (const secret of Object.values(s3().credentials)) expect(stdout).not.toContain(secret);
+  expect(printed).toMatch(/as it was$/);
 });
 
 test(
