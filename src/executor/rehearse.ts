@@ -76,7 +76,7 @@ async function tryBackup(work: RehearsalWork, manifest: Manifest): Promise<Rehea
       reached: (stage) => (level = stage === 'proven' ? 1 : 2),
       signal,
     });
-    seconds = (performance.now() - began) / 1_000;
+    seconds = Math.round(performance.now() - began) / 1_000;
     requireDescribed(manifest, copy.archive);
     if (copy.open !== undefined) level = 3;
     found = await examine(copy, manifest, work);
