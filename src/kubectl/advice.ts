@@ -3,7 +3,8 @@ import type { Condition } from '../api/condition.ts';
 import type { OpenBaoRestore } from '../api/restore.ts';
 import { loginCommands, partsOf } from '../controller/model/backup-login.ts';
 import type { Member } from '../controller/model/members.ts';
-import { namesOf, type ClusterNames } from '../controller/model/names.ts';
+import { namesOf, type ClusterNames, type Component } from '../controller/model/names.ts';
+import { isTrue } from '../kube/conditions.ts';
 import type { Stored } from '../kube/object.ts';
 import { kubectlCommand } from './access.ts';
 import { shownSpecOf, type Scene, type ShownSpec } from './scene.ts';
@@ -44,6 +45,9 @@ export function adviceFor(
   const conditions = new Map(status?.conditions?.map((condition) => [condition.type, condition]));
   const onMembers = adviceOnMembers(members, subject, now);
   const stalled = adviceOn(conditions.get('Stalled'), 'True', subject);
+  // Servers that others run are no members, and the user may not be allowed to list pods.
+  const hasLeader =
+    members.length === 0 ? isTrue(status?.conditions, 'Ready') : members.some(({ active }) => active);
   return [
     ...silence(scene, subject),
     ...joined([...stalled, ...onMembers]),
@@ -53,7 +57,9 @@ export function adviceFor(
       : ['Ready', 'OperatorAccess'].flatMap((type) =>
           adviceOn(lasting(conditions.get(type), now), 'False', subject),
         )),
-    ...adviceOnBackups(conditions, subject, members.length === 0 || members.some(({ active }) => active)),
+    ...adviceOnBackups(conditions, subject, hasLeader),
+    ...adviceOn(conditions.get('RetentionHeld'), 'True', subject),
+    ...adviceOnRehearsals(conditions.get('BackupRestorable'), subject),
     ...adviceOnRestore(restore, subject),
   ];
 }
@@ -104,11 +110,16 @@ const describe: Commands = ({ kubectl, names }) => [kubectl(`describe openbaoclu
 const edit: Commands = ({ kubectl, names }) => [kubectl(`edit openbaocluster ${names.cluster}`)];
 const doctor: Commands = ({ kubectl, names }) => [kubectl(`openbao doctor ${names.cluster}`)];
 const backUp: Commands = ({ kubectl, names }) => [kubectl(`openbao backup ${names.cluster} --wait`)];
-const describeBackupPods: Commands = ({ kubectl, names }) => [
-  kubectl(
-    `describe pods --selector=app.kubernetes.io/instance=${names.cluster},app.kubernetes.io/component=backup`,
-  ),
+const rehearse: Commands = ({ kubectl, names }) => [
+  kubectl(`create job --from=cronjob/${names.rehearsal} retry-$(date +%H%M%S)`),
 ];
+const describeAll =
+  (kinds: string, component: Component): Commands =>
+  ({ kubectl, names }) => [
+    kubectl(
+      `describe ${kinds} --selector=app.kubernetes.io/instance=${names.cluster},app.kubernetes.io/component=${component}`,
+    ),
+  ];
 
 /** How a Secret is made, by the provider of the store that it opens. */
 const SECRET_DATA: Record<string, string> = {
@@ -159,7 +170,7 @@ const COMMANDS: Readonly<Record<string, Commands>> = {
   LastRunFailed: (subject) => [...doctor(subject), ...backUp(subject)],
   Late: backUp,
   NoBackupYet: backUp,
-  PodStuck: describeBackupPods,
+  PodStuck: describeAll('pods', 'backup'),
   LoginRefused: ({ kubectl }) => [kubectl('openbao logs --from=operator')],
 };
 
@@ -224,6 +235,21 @@ function adviceOnBackups(
   const isNew = health?.reason === 'NoBackupYet';
   if (!isNew) return adviceOn(health, 'False', subject);
   return canBackUp ? adviceOn(health, health.status, subject) : [];
+}
+
+/** What helps, by the reason why backups are not known to be restorable. */
+const REHEARSAL_COMMANDS: Readonly<Record<string, Commands>> = {
+  BackupDamaged: (subject) => [...backUp(subject), ...rehearse(subject)],
+  RehearsalFailed: rehearse,
+  TooOld: rehearse,
+  PodStuck: describeAll('jobs,pods', 'rehearsal'),
+  ScheduleNotValid: edit,
+};
+
+function adviceOnRehearsals(restorable: Condition | undefined, subject: Subject): Advice[] {
+  if (restorable?.status !== 'False') return [];
+  const commands = REHEARSAL_COMMANDS[restorable.reason] ?? describe;
+  return [{ says: `Backups may not be restorable: ${restorable.message}`, commands: commands(subject) }];
 }
 
 function adviceOnRestore(restore: Stored<OpenBaoRestore> | undefined, { kubectl }: Subject): Advice[] {

@@ -51,6 +51,8 @@ export interface Backups extends Pick<BackupStatus, 'nextRun' | 'dueSince' | 'co
   readonly failure: BackupStatus['lastFailure'];
   readonly schedule: string | undefined;
   readonly suspended: boolean;
+  /** Undefined where none are wanted. */
+  readonly rehearsal: BackupStatus['rehearsal'];
 }
 
 /** A cluster in short, with what needs attention. */
@@ -110,6 +112,7 @@ function backupsOf(spec: NonNullable<ShownSpec['backup']>, status: BackupStatus)
     failure: failedRuns(status).count > 0 ? lastFailure : undefined,
     schedule: spec.schedule,
     suspended: spec.suspend === true,
+    rehearsal: spec.rehearsal && (status.rehearsal ?? {}),
     nextRun,
     dueSince,
     count,

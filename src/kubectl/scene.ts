@@ -28,6 +28,7 @@ export interface ShownSpec {
   readonly backup?: {
     readonly schedule?: string;
     readonly suspend?: boolean;
+    readonly rehearsal?: object;
     readonly authPath?: string;
     readonly jwtAuthRole?: string;
     readonly tokenSecretRef?: { readonly name: string };

@@ -104,6 +104,74 @@ test('a first backup is not asked for while there is no leader', () => {
   expect(attention.map(({ says }) => says.split(':')[0])).toEqual(['stuck-0']);
 });
 
+/** The healthy cluster with rehearsals, other conditions, and the result of its last rehearsal. */
+function withConditions(conditions: readonly object[], rehearsal?: object): Partial<Scene> {
+  const { cluster } = sceneOf('prod');
+  const { backup, ...spec } = cluster.spec as { readonly backup: object };
+  const status = {
+    ...cluster.status,
+    conditions: conditions.map((one) => ({ lastTransitionTime: '2026-12-18T09:00:00Z', ...one })),
+    backup: { ...cluster.status?.backup, rehearsal },
+  };
+  return {
+    cluster: {
+      ...cluster,
+      spec: { ...spec, backup: { ...backup, rehearsal: {} } },
+      status,
+    } as typeof cluster,
+  };
+}
+
+test('a first backup is not asked for while Kubernetes creates no member', () => {
+  const scene = withConditions([
+    { type: 'Ready', status: 'False', reason: 'MembersMissing', message: 'exceeded quota' },
+    { type: 'BackupHealthy', status: 'Unknown', reason: 'NoBackupYet', message: 'no backup' },
+  ]);
+  expect(overviewOf(sceneOf('prod', { ...scene, pods: [] })).attention).toMatchObject([
+    { says: 'exceeded quota' },
+  ]);
+});
+
+test.each([
+  [
+    'BackupRestorable',
+    'False',
+    'RehearsalFailed',
+    'no key',
+    /^kubectl create job --from=cronjob\/prod-rehearsal /,
+  ],
+  [
+    'BackupRestorable',
+    'False',
+    'BackupDamaged',
+    'cut off',
+    /^kubectl openbao backup prod --wait\n.*prod-rehearsal/,
+  ],
+  ['BackupRestorable', 'False', 'PodStuck', 'quota', /^kubectl describe jobs,pods .*component=rehearsal$/],
+  ['BackupRestorable', 'False', 'SealKeyMissing', 'no key', /^kubectl describe openbaocluster prod$/],
+  ['RetentionHeld', 'True', 'EntriesLost', 'If it is right, run\nkubectl annotate', /^kubectl annotate$/],
+])('REH-4: a cluster is not healthy while %s is %s: %s', (type, status, reason, message, command) => {
+  const { state, attention } = overviewOf(
+    sceneOf('prod', withConditions([{ type, status, reason, message }])),
+  );
+  expect(state).toBe('needs attention');
+  expect(attention.flatMap(({ commands }) => commands).join('\n')).toMatch(command);
+});
+
+test('the last rehearsal is shown, and a failure since then', () => {
+  expect(shown('prod', withConditions([]))).toContain('Rehearsal no restore has been rehearsed yet');
+  const time = sceneOf('prod').now.toISOString();
+  const rehearsal = {
+    time,
+    level: 4,
+    message: 'was restored',
+    lastFailure: { time, code: 'rehearsal-failed' },
+  };
+  expect(shown('prod', withConditions([], rehearsal))).toMatch(
+    /\nRehearsal last run failed .* ago \(rehearsal-failed\)\n +level 4 of 4, .* ago: was restored$/,
+  );
+});
+
 test('commands lead to the cluster that was asked for', () => {
   const typed = ['--context=east', '--namespace=prod'];
   expect(shown('stuck', { typed })).toContain('kubectl describe pod stuck-0 --context=east --namespace=prod');

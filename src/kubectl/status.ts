@@ -19,6 +19,7 @@ export function describeCluster(overview: Overview, now: Date): string {
       ? part('Servers', serversIn(overview, overview.servers))
       : [...part('Members', membersIn(overview)), ...part('Seal', [sealIn(overview)])]),
     ...part('Backups', backupsIn(overview.backups, now)),
+    ...part('Rehearsal', rehearsalIn(overview.backups?.rehearsal, now)),
     ...part('Upgrade', upgradeIn(overview, now)),
     ...part('Restore', restoreIn(overview, now)),
     ...(unseen.length === 0 ? [] : part('Not shown', [`you may not list ${unseen.join(' and ')}`])),
@@ -130,6 +131,19 @@ function backupsIn(backups: Backups | undefined, now: Date): string[] {
     ...(!count || target === undefined
       ? []
       : [`${count} stored${bytes === undefined ? '' : ` (${formatBytes(bytes)})`} in ${target}`]),
+  ];
+}
+
+function rehearsalIn(rehearsal: Backups['rehearsal'], now: Date): string[] {
+  if (rehearsal === undefined) return [];
+  const { time, level = 0, message = '', lastFailure } = rehearsal;
+  return [
+    ...(lastFailure === undefined
+      ? []
+      : [`last run failed ${ageOf(lastFailure.time, now)} ago (${lastFailure.code})`]),
+    time === undefined
+      ? 'no restore has been rehearsed yet'
+      : `level ${level} of 4, ${ageOf(time, now)} ago: ${message}`,
   ];
 }
 
