@@ -7,6 +7,7 @@ import { CLUSTER, Rig } from '../executor/rig.ts';
 import { Folder } from '../servers/folder.ts';
 import { MinioServer } from '../servers/minio.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
+import { until } from '../servers/until.ts';
 import { Sandbox, transitSealAt } from './sandbox.ts';
 
 /** Plugins that members may have beside their seal. A rehearsal has neither their folder nor their registry. */
@@ -97,6 +98,29 @@ test('REH-8: a seal that needs a network opens the copy, and a lost key is told 
     failure: { code: 'snapshot-unproven' },
     rehearsal: { level: 2, key: older, damaged: [newer], why: expect.stringContaining('permission denied') },
   });
+});
+
+test('a copy does not outlive an executor that is killed', async () => {
+  await using openbao = await OpenBaoServer.start();
+  await using folder = await Folder.start();
+  const rig = await Rig.on(openbao, folder);
+  expect(await rig.run(['backup'])).toMatchObject({ exitCode: 0 });
+  await using sandbox = await Sandbox.start(folder.address);
+  const env = { ...targetEnv(folder.target(rig.bucket)), BACKUP_CLUSTER: CLUSTER };
+  const rehearsal = sandbox.execute(['rehearse', '--server-binary=/openbao/bao'], env);
+  // The parents of servers that run, and are no zombies.
+  const parents = async (): Promise<string> =>
+    (
+      await sandbox.run([
+        'sh',
+        '-c',
+        "sed -n 's/.* (bao) [^Z] \\([0-9]*\\).*/\\1/p' /proc/*/stat 2>/dev/null",
+      ])
+    ).output.trim();
+  const executor = await until('the copy runs', async () => (await parents()) || undefined);
+  await sandbox.run(['sh', '-c', `kill -9 ${executor}`]);
+  expect(await rehearsal).toMatchObject({ exitCode: 137 });
+  await until('the copy has ended', async () => (await parents()) === '');
 });
 
 test('REH-7: a network from which the store can be reached is not isolated', async () => {

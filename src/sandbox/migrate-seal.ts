@@ -3,6 +3,7 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { asFailure, Failure } from '../base/failure.ts';
 import { readCoreEntries } from './core-entries.ts';
+import { withNetwork } from './no-network.ts';
 import { initialize, makeRootToken, sendSnapshot, takeSnapshot } from './requests.ts';
 import { snapshotOf } from './rewrite-backup.ts';
 import { sealStanzas, type Seal } from './seal-configuration.ts';
@@ -52,7 +53,7 @@ export async function migrateSeal(input: MigrationInput): Promise<MigratedSeal> 
     startServer({
       ...input,
       stanzas: sealStanzas({ ...seal, options }),
-      confine: (program, ...args) => [program, args],
+      confine: withNetwork,
     });
   try {
     const unsealKey = await restoreKeys(await start(seal.options), keys, signal);

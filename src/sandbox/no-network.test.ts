@@ -36,7 +36,7 @@ test.each([
   const filter = networkFilter(name);
   const ask = (number: number, ...args: number[]) => judge(filter, processor, number, ...args);
   expect(ask(call.read, 3, 0, 100)).toBe(ALLOWED);
-  // To listen on IPv4 and IPv6, and to use Unix sockets and names of interfaces.
+  // To listen on IPv4 and IPv6, and on Unix sockets, and to read names of interfaces.
   for (const [family, type] of [
     [2, STREAM],
     [10, STREAM],
@@ -52,7 +52,7 @@ test.each([
     [40, STREAM],
   ] as const)
     expect(ask(call.socket, family, type | CLOSE_ON_EXEC)).toBe(REFUSED);
-  expect(ask(call.connect, 3, 0, 11)).toBe(ALLOWED);
+  expect(ask(call.connect, 3, 0, 11)).toBe(REFUSED);
   expect(ask(call.connect, 3, 0, 16)).toBe(REFUSED);
   expect(ask(call.connect, 3, 0, 28)).toBe(REFUSED);
   expect(ask(call.sendto, 3, 0, 10, 0, 0, 0)).toBe(ALLOWED);

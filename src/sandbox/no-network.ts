@@ -20,7 +20,7 @@ const X32 = 0x40000000;
 const FAMILY = { unix: 1, inet: 2, inet6: 10, netlink: 16 } as const;
 const SOCK_STREAM = 1;
 const SOCK_TYPE_MASK = 0xf;
-/** An IP address needs at least as many bytes in a call. A Unix socket needs fewer if its path has at most 12 characters. */
+/** An IP address needs at least as many bytes in a call. That of the kernel, which tells the names of interfaces, needs fewer. */
 const IP_ADDRESS_BYTES = 16;
 const MSG_FASTOPEN = 0x20000000;
 
@@ -49,8 +49,8 @@ interface Step {
 }
 
 /**
- * A filter for system calls, as the kernel takes it. A program under it cannot reach any IP address, nor can its children. It can
- * listen, and use Unix sockets with short paths.
+ * A filter for system calls, as the kernel takes it. A program under it cannot open any connection, nor can its children. It can
+ * listen.
  */
 export function networkFilter(processor: keyof typeof PROCESSORS): Buffer {
   const calls = PROCESSORS[processor];
@@ -61,7 +61,7 @@ export function networkFilter(processor: keyof typeof PROCESSORS): Buffer {
     { code: IF_AT_LEAST, value: X32, yes: 'refuse' },
     { code: IF_EQUAL, value: IO_URING_SETUP, yes: 'refuse' },
     { code: IF_EQUAL, value: calls.sendmmsg, yes: 'refuse' },
-    { code: IF_EQUAL, value: calls.connect, yes: 'connect' },
+    { code: IF_EQUAL, value: calls.connect, yes: 'refuse' },
     { code: IF_EQUAL, value: calls.sendto, yes: 'sendto' },
     { code: IF_EQUAL, value: calls.sendmsg, yes: 'sendmsg' },
     { code: IF_EQUAL, value: calls.socket, no: 'allow' },
@@ -74,8 +74,6 @@ export function networkFilter(processor: keyof typeof PROCESSORS): Buffer {
     { label: 'inet', code: LOAD, value: argument(1) },
     { code: AND, value: SOCK_TYPE_MASK },
     { code: IF_EQUAL, value: SOCK_STREAM, yes: 'allow', no: 'refuse' },
-    { label: 'connect', code: LOAD, value: argument(2) },
-    { code: IF_AT_LEAST, value: IP_ADDRESS_BYTES, yes: 'refuse', no: 'allow' },
     { label: 'sendto', code: LOAD, value: argument(5) },
     { code: IF_AT_LEAST, value: IP_ADDRESS_BYTES, yes: 'refuse', no: 'allow' },
     { label: 'sendmsg', code: LOAD, value: argument(2) },
@@ -97,23 +95,30 @@ function encode({ code, value, yes, no }: Step, index: number, steps: readonly S
   return bytes;
 }
 
-/** A command line that runs a program without a network. */
+/** A command line that runs a program with restrictions. */
 export type Confine = (program: string, ...args: readonly string[]) => readonly [string, readonly string[]];
 
+/** The kernel ends the program with this one, however that ends: it has the keys of a cluster in its memory. */
+function setpriv(...options: readonly string[]): Confine {
+  const own = join(dirname(process.execPath), 'setpriv');
+  return (program, ...args) => [
+    existsSync(own) ? own : 'setpriv',
+    ['--no-new-privs', '--pdeathsig=KILL', ...options, program, ...args],
+  ];
+}
+
+/** For a server that has no data to act on. */
+export const withNetwork: Confine = setpriv();
+
 /**
- * Prepares {@link Confine}, and proves that it holds: a program that runs so must not reach a port that is open.
+ * Prepares to run programs without a network, and proves that it holds: such a program must not reach a port that is open.
  * @param folder for the filter
  * @throws {Failure} `config` if this machine has no `setpriv` that takes filters; `network-open` if the network stays open
  */
 export async function confineNetwork(folder: string, signal: AbortSignal): Promise<Confine> {
   const filter = join(folder, 'no-network.bpf');
   await writeFile(filter, networkFilter(process.arch as keyof typeof PROCESSORS));
-  const own = join(dirname(process.execPath), 'setpriv');
-  const setpriv = existsSync(own) ? own : 'setpriv';
-  const confine: Confine = (program, ...args) => [
-    setpriv,
-    ['--no-new-privs', '--seccomp-filter', filter, program, ...args],
-  ];
+  const confine = setpriv('--seccomp-filter', filter);
   await requireClosed(confine, signal);
   return confine;
 }
