@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, statfsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { delimiter, join, resolve } from 'node:path';
+import { delimiter, join } from 'node:path';
 import { SPACE_FACTOR } from '../api/cluster/rehearsal.ts';
 import type { SettingName, Settings } from '../api/settings.ts';
 import { Failure, messageOf } from '../base/failure.ts';
@@ -105,5 +105,5 @@ function readSeal(file: string, pluginDir: string | undefined): Seal {
     });
   }
   if (pluginDir === undefined) return seal;
-  return { ...seal, pluginSettings: { ...seal.pluginSettings, plugin_directory: resolve(pluginDir) } };
+  return { ...seal, pluginSettings: { ...seal.pluginSettings, plugin_directory: pluginDir } };
 }

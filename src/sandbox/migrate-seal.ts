@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { asFailure, Failure } from '../base/failure.ts';
 import { readCoreEntries } from './core-entries.ts';
 import { withNetwork } from './no-network.ts';
@@ -77,10 +77,9 @@ export async function migrateSeal(input: MigrationInput): Promise<MigratedSeal> 
 /** OpenBao downloads plugins into a folder that has to exist, and that of the members is on their volumes. */
 async function withPluginFolder(seal: Seal, folder: string): Promise<Seal> {
   const { plugin_directory: given } = seal.pluginSettings;
-  if (typeof given === 'string' && existsSync(given)) return seal;
-  const own = join(folder, 'plugins');
-  await mkdir(own, { recursive: true });
-  return { ...seal, pluginSettings: { ...seal.pluginSettings, plugin_directory: own } };
+  const plugins = typeof given === 'string' && existsSync(given) ? resolve(given) : join(folder, 'plugins');
+  await mkdir(plugins, { recursive: true });
+  return { ...seal, pluginSettings: { ...seal.pluginSettings, plugin_directory: plugins } };
 }
 
 /**
