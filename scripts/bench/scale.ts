@@ -12,6 +12,7 @@ import { join } from 'node:path';
 import { DEFAULT_AUDIENCE } from '../../src/api/audience.ts';
 import { sleep } from '../../src/base/time.ts';
 import { OpenBaoClusters } from '../../src/controller/cluster/status.ts';
+import { RESYNC_INTERVAL } from '../../src/controller/model/maintenance-schedule.ts';
 import { KubeClient } from '../../src/kube/client.ts';
 import { connect } from '../../src/kube/connection.ts';
 import { Deployment, Namespace } from '../../src/kube/kinds.ts';
@@ -31,8 +32,8 @@ const RELEASE = { namespace: 'openbao-system', name: 'openbao-operator' } as con
 const CLUSTERS_EACH = 2;
 /** What the chart allows the operator by default, in MiB. */
 const MEMORY_LIMIT = 256;
-/** Milliseconds that the figures are taken over: each cluster is reconciled every five minutes. */
-const MEASURED = Number(process.env.MEASURED_SECONDS ?? 300) * 1_000;
+/** Milliseconds that the figures are taken over: each cluster is reconciled once in them. */
+const MEASURED = Number(process.env.MEASURED_SECONDS ?? RESYNC_INTERVAL / 1_000) * 1_000;
 
 /** A running operator. */
 interface Operator {

@@ -5,6 +5,7 @@ import type { Result } from '../../kube/controller.ts';
 import { isRefusal } from '../../kube/failure.ts';
 import type { Stored } from '../../kube/object.ts';
 import { contextOf, type ClusterContext } from '../model/context.ts';
+import { RESYNC_INTERVAL } from '../model/maintenance-schedule.ts';
 import { observeMembers, type Member } from '../model/members.ts';
 import type { Operator } from '../model/operator.ts';
 import { restoresOf } from '../model/restores.ts';
@@ -17,9 +18,7 @@ import { reconcileExternal } from './external/reconcile.ts';
 import { productionFinding } from './production.ts';
 import { clusterFindings, stalledFinding, unservedFindings, writeStatus } from './status.ts';
 
-/** Milliseconds after which a cluster is reconciled although nothing changed: certificates end, schedules pass. */
-export const RESYNC_INTERVAL = 5 * 60_000;
-/** The same while members are missing, or something has to be corrected. */
+/** Milliseconds after which a cluster is reconciled again while members are missing, or something has to be corrected. */
 export const RECHECK_INTERVAL = 15_000;
 /** The same while the operator may not work in the namespace. */
 const RIGHTS_POLL_INTERVAL = 10_000;

@@ -296,14 +296,14 @@ test('a cluster is reconciled again within seconds while a member is missing, an
     return kube.reconcile('bao');
   };
   expect(await againWith(2)).toBe(15_000);
-  expect(await againWith()).toBe(300_000);
+  expect(await againWith()).toBe(600_000);
 });
 
 test('a cluster that waits for its first member costs no more than one that is well', async () => {
   const kube = new MemoryKube();
   kube.putCluster('bao', { replicas: 3 });
   await kube.reconcile('bao');
-  expect(await kube.reconcile('bao')).toBe(300_000);
+  expect(await kube.reconcile('bao')).toBe(600_000);
 });
 
 test('a cluster that serves costs three requests each time, beside those for what the operator watches', async () => {

@@ -7,6 +7,7 @@ import { keyOf, refOf, type Key } from '../../kube/object.ts';
 import { hasPolicies, networkObjects } from '../manifests/network-policies.ts';
 import { commonObjects, memberObjects, type MembersNow } from '../manifests/objects.ts';
 import { contextOf, type ClusterContext } from '../model/context.ts';
+import { RESYNC_INTERVAL } from '../model/maintenance-schedule.ts';
 import type { Member } from '../model/members.ts';
 import type { Operator } from '../model/operator.ts';
 import { isBeingRestored, restoresOf } from '../model/restores.ts';
@@ -21,14 +22,7 @@ import { backupObjects, reconcileBackups, type BackupResult } from './backup/rec
 import { refusedFindings, type Refusal } from './backup/refusals.ts';
 import { ensureSecrets } from './ensure-secrets.ts';
 import { reconcileExternal } from './external/reconcile.ts';
-import {
-  readMembers,
-  RECHECK_INTERVAL,
-  reconcilePaused,
-  reportFailure,
-  RESYNC_INTERVAL,
-  waitForRights,
-} from './pause.ts';
+import { readMembers, RECHECK_INTERVAL, reconcilePaused, reportFailure, waitForRights } from './pause.ts';
 import { replaceOutdated, type Wait } from './replace.ts';
 import { lastFinding, reportStatus } from './report.ts';
 import { planScale, scaleMembers, type Scaled, type ScalePlan } from './scale.ts';

@@ -3,6 +3,12 @@ import type { Stored } from '../../kube/object.ts';
 
 type Metadata = Stored<OpenBaoCluster>['metadata'];
 
+/**
+ * Milliseconds after which a cluster is reconciled and maintained although nothing changed: certificates end, schedules pass. Each time
+ * takes up to six requests, which leaves room for watches within one request a minute.
+ */
+export const RESYNC_INTERVAL = 10 * 60_000;
+
 /** Milliseconds after which an entry that is overdue is dropped: its cluster is gone. */
 const KEPT = 50 * 60_000;
 

@@ -3,6 +3,7 @@ import type { Finding } from '../../kube/conditions.ts';
 import { healthSchema } from '../../openbao/node.ts';
 import type { ClusterContext } from '../model/context.ts';
 import { isLoginTried } from '../model/backup-login.ts';
+import { RESYNC_INTERVAL } from '../model/maintenance-schedule.ts';
 import { memberNames } from '../model/names.ts';
 import { checkBackupRole } from './backup-role.ts';
 import { identityOf } from './operator-login.ts';
@@ -10,9 +11,7 @@ import { giveVotes, joinedFinding, readPeers, removePeers } from './raft.ts';
 import type { Send } from '../model/openbao.ts';
 import { fingerprint, updateOwnLogin, updateTokenKeys } from './token-keys.ts';
 
-/** Milliseconds between two sessions in a cluster where nothing changes. */
-const MAINTENANCE_INTERVAL = 5 * 60_000;
-/** The same while the operator or backups cannot log in: that may be fixed at any time, without an event in Kubernetes. */
+/** Milliseconds between two sessions while the operator or backups cannot log in: that may be fixed at any time, without an event. */
 const LOGIN_RETRY_INTERVAL = 10_000;
 /** The same while members are about to leave. */
 const SHRINK_POLL_INTERVAL = 2_000;
@@ -59,7 +58,7 @@ export async function maintainRaft(ctx: ClusterContext, input: MaintenanceInput)
     })
     .catch(lockedOut);
   const isWell = maintenance.findings.every(({ status }) => status === 'True');
-  const { requeueAfter = isWell ? MAINTENANCE_INTERVAL : LOGIN_RETRY_INTERVAL } = maintenance;
+  const { requeueAfter = isWell ? RESYNC_INTERVAL : LOGIN_RETRY_INTERVAL } = maintenance;
   operator.maintenanceSchedule.record(cluster.metadata, now, requeueAfter);
   return { ...maintenance, requeueAfter };
 }
