@@ -132,28 +132,20 @@ test('a first backup is not asked for while Kubernetes creates no member', () =>
   ]);
 });
 
+const UNRESTORABLE = { type: 'BackupRestorable', status: 'False', message: 'why' };
+
 test.each([
+  ['RehearsalFailed', UNRESTORABLE, /^kubectl create job --from=cronjob\/prod-rehearsal /],
+  ['BackupDamaged', UNRESTORABLE, /^kubectl openbao backup prod --wait\n.*prod-rehearsal/],
+  ['PodStuck', UNRESTORABLE, /^kubectl describe jobs,pods .*component=rehearsal$/],
+  ['SealKeyMissing', UNRESTORABLE, /^kubectl describe openbaocluster prod$/],
   [
-    'BackupRestorable',
-    'False',
-    'RehearsalFailed',
-    'no key',
-    /^kubectl create job --from=cronjob\/prod-rehearsal /,
+    'EntriesLost',
+    { type: 'RetentionHeld', status: 'True', message: 'If it is right, run\nkubectl annotate' },
+    /^kubectl annotate$/,
   ],
-  [
-    'BackupRestorable',
-    'False',
-    'BackupDamaged',
-    'cut off',
-    /^kubectl openbao backup prod --wait\n.*prod-rehearsal/,
-  ],
-  ['BackupRestorable', 'False', 'PodStuck', 'quota', /^kubectl describe jobs,pods .*component=rehearsal$/],
-  ['BackupRestorable', 'False', 'SealKeyMissing', 'no key', /^kubectl describe openbaocluster prod$/],
-  ['RetentionHeld', 'True', 'EntriesLost', 'If it is right, run\nkubectl annotate', /^kubectl annotate$/],
-])('REH-4: a cluster is not healthy while %s is %s: %s', (type, status, reason, message, command) => {
-  const { state, attention } = overviewOf(
-    sceneOf('prod', withConditions([{ type, status, reason, message }])),
-  );
+])('REH-4: a cluster is not healthy with the reason %s', (reason, condition, command) => {
+  const { state, attention } = overviewOf(sceneOf('prod', withConditions([{ ...condition, reason }])));
   expect(state).toBe('needs attention');
   expect(attention.flatMap(({ commands }) => commands).join('\n')).toMatch(command);
 });
