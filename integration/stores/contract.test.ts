@@ -68,6 +68,18 @@ describe.each(KINDS)('ObjectStore: $name', ({ start, stranger, sweeps }) => {
     expect(await content(store, 'ns/one.snap')).toEqual(CONTENT);
   });
 
+  test('lets a read end after its beginning, and gives the whole object to the next one', async () => {
+    const store = await fresh();
+    await upload(store, 'one.snap', CONTENT);
+    const run = new AbortController();
+    for await (const chunk of (await store.read('one.snap', run.signal)).chunks) {
+      expect(chunk.equals(CONTENT.subarray(0, chunk.length))).toBe(true);
+      break;
+    }
+    run.abort();
+    expect((await content(store, 'one.snap')).equals(CONTENT)).toBe(true);
+  });
+
   test('leaves nothing of an upload that was given up', async () => {
     const store = await fresh();
     const begun = await store.begin('ns/one.snap', patient);
