@@ -58,8 +58,8 @@ const RulesReview: Kind<KubeObject> = {
 
 /** Objects in one answer of a list. */
 const PAGE = 500;
-/** The shortest time that a watch lasts, as API servers have it by default; the longest is twice that. */
-const WATCH_SECONDS = 1_800;
+/** The shortest time that a watch lasts; the longest is twice that. Each end costs two requests, and each namespace has 12 watches. */
+const WATCH_SECONDS = 7_200;
 
 /**
  * Objects of the Kubernetes API. Every call is bounded in time, tries passing faults again, and fails with a
@@ -118,7 +118,7 @@ export class KubeClient {
   }
 
   /**
-   * What changes from a {@link Snapshot} on; resolves once the server answers. The server ends it after 30 to 60 minutes.
+   * What changes from a {@link Snapshot} on; resolves once the server answers. The server ends it after two to four hours.
    * Fails with reason Expired or Gone when the server has forgotten that moment: then a new snapshot is due.
    */
   async watch<T extends KubeObject>(

@@ -27,7 +27,7 @@ const STEADY = 10_000;
 
 /**
  * All objects of a kind, kept up to date until stopped, whatever happens to the API server. What a watch might
- * have missed is found when it ends, after 30 to 60 minutes, or when the API server was away: all objects are listed again then.
+ * have missed is found when it ends, after two to four hours, or when the API server was away: all objects are listed again then.
  */
 export class Informer<T extends KubeObject> {
   readonly kind: Kind<T>;

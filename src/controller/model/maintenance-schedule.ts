@@ -5,7 +5,7 @@ type Metadata = Stored<OpenBaoCluster>['metadata'];
 
 /**
  * Milliseconds after which a cluster is reconciled and maintained although nothing changed: certificates end, schedules pass. Each time
- * takes up to six requests, which leaves room for watches within one request a minute.
+ * takes some eight requests, which leaves room for watches within one request a minute.
  */
 export const RESYNC_INTERVAL = 10 * 60_000;
 
