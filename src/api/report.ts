@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { productSchema } from './product.ts';
 import { parseJson } from '../base/json.ts';
 
 const count = z.int().min(0);
@@ -57,7 +58,7 @@ const heldSchema = z.object({
 });
 
 const serverSchema = z.object({
-  product: z.enum(['openbao', 'vault']),
+  product: productSchema,
   version: z.string(),
   /** OpenBao's own ID of the cluster; a sealed server does not tell it. */
   clusterId: z.string().optional(),

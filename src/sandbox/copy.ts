@@ -3,10 +3,9 @@ import { join } from 'node:path';
 import { asFailure, Failure } from '../base/failure.ts';
 import type { OpenBaoNode } from '../openbao/node.ts';
 import type { ProvenArchive } from '../snapshot/archive.ts';
-import { readCoreEntries } from './core-entries.ts';
-import { migrateSeal, RECOVERY_ENTRIES, type MigratedSeal } from './migrate-seal.ts';
+import { migrateSeal, type MigratedSeal } from './migrate-seal.ts';
 import { confineNetwork } from './no-network.ts';
-import { initialize, makeRootToken, sendSnapshot, takeSnapshot } from './requests.ts';
+import { initialize, initializeWithSeal, makeRootToken, sendSnapshot } from './requests.ts';
 import { rewriteBackup } from './rewrite-backup.ts';
 import { sealStanzas, type Seal } from './seal-configuration.ts';
 import { startServer, waitUntilActive, waitUntilSealed, type Server } from './server.ts';
@@ -70,10 +69,8 @@ export async function openCopy(input: CopyInput): Promise<Copy> {
 async function loadWithStaticSeal(server: Server, input: CopyInput): Promise<Loaded> {
   const { node } = server;
   const { signal } = input;
-  const { token, key } = await initialize(node, 'auto', signal);
-  const own = await waitUntilActive(server, undefined, signal);
-  const added = await readCoreEntries(await takeSnapshot(node, token, signal), RECOVERY_ENTRIES);
-  const archive = await sendBackup(node, token, added, input);
+  const { token, key, clusterId: own, recovery } = await initializeWithSeal(server, signal);
+  const archive = await sendBackup(node, token, recovery, input);
   const clusterId = await waitUntilActive(server, own, signal);
   return { archive, open: { clusterId, token: await makeRootToken(node, key, signal) } };
 }

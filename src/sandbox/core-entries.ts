@@ -1,4 +1,4 @@
-import { ArchiveProof } from '../snapshot/archive.ts';
+import { ArchiveProof, stateListener } from '../snapshot/archive.ts';
 import { entryAt } from '../snapshot/state.ts';
 
 /** Entries are sorted by their keys, and this one would follow the last in `core/`. */
@@ -15,14 +15,7 @@ export async function readCoreEntries(
   names: readonly string[],
 ): Promise<Buffer> {
   const picker = new EntryPicker(new Set(names.map((name) => `core/${name}`)));
-  let isState = false;
-  const proof = new ArchiveProof({
-    begin: (name) => (isState = name === 'state.bin'),
-    data: (bytes) => {
-      if (isState) picker.write(bytes);
-    },
-    end: () => undefined,
-  });
+  const proof = new ArchiveProof(stateListener((bytes) => picker.write(bytes)));
   try {
     for await (const chunk of chunks) {
       await proof.write(chunk);

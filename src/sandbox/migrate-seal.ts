@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import { asFailure, Failure } from '../base/failure.ts';
 import { readCoreEntries } from './core-entries.ts';
 import { withNetwork } from './no-network.ts';
-import { initialize, makeRootToken, sendSnapshot, takeSnapshot } from './requests.ts';
+import { initializeWithSeal, makeRootToken, sendSnapshot, takeSnapshot } from './requests.ts';
 import { snapshotOf } from './rewrite-backup.ts';
 import { sealStanzas, type Seal } from './seal-configuration.ts';
 import { startServer, waitUntilActive, type Server, type ServerInput } from './server.ts';
@@ -22,8 +22,6 @@ export const KEY_ENTRIES: readonly string[] = [
   'root-key',
   'seal-config',
 ];
-/** The recovery key of a server. The seal has encrypted it, so it fits all data under the same seal. */
-export const RECOVERY_ENTRIES: readonly string[] = ['recovery-config', 'recovery-key'];
 /** The root key as a seal has encrypted it, and the kind of that seal. */
 const SEAL_ENTRIES = ['hsm/barrier-unseal-keys', 'seal-config'];
 
@@ -88,9 +86,7 @@ async function withPluginFolder(seal: Seal, folder: string): Promise<Seal> {
  */
 async function restoreKeys(started: Server, keys: Buffer, signal: AbortSignal): Promise<string> {
   await using server = started;
-  const { token, key } = await initialize(server.node, 'auto', signal);
-  const own = await waitUntilActive(server, undefined, signal);
-  const recovery = await readCoreEntries(await takeSnapshot(server.node, token, signal), RECOVERY_ENTRIES);
+  const { token, key, clusterId: own, recovery } = await initializeWithSeal(server, signal);
   await sendSnapshot(server.node, token, snapshotOf(Buffer.concat([keys, recovery])), signal);
   await waitUntilActive(server, own, signal);
   return key;

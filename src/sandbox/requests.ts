@@ -8,6 +8,8 @@ import type { OpenBaoNode } from '../openbao/node.ts';
 import { refused } from '../openbao/refusal.ts';
 import { shortText } from '../openbao/short-text.ts';
 import { DEFAULT_SNAPSHOT_LIMITS, readSnapshot } from '../openbao/snapshot.ts';
+import { readCoreEntries } from './core-entries.ts';
+import { waitUntilActive, type Server } from './server.ts';
 
 const initSchema = z.object({
   root_token: z.string(),
@@ -32,6 +34,28 @@ export async function initialize(
   const [key = ''] = seal === 'auto' ? made.recovery_keys : made.keys;
   if (seal === 'shamir') await node.request('PUT', 'sys/unseal', { body: { key }, signal });
   return { token: made.root_token, key };
+}
+
+/** The recovery key of a server. The seal has encrypted it, so it fits all data under the same seal. */
+const RECOVERY_ENTRIES = ['recovery-config', 'recovery-key'];
+
+/**
+ * Initializes an empty server that unseals itself, and waits until it is active.
+ * @returns also the id of its cluster, and the entries that carry its recovery key into other data
+ */
+export async function initializeWithSeal(
+  server: Server,
+  signal: AbortSignal,
+): Promise<{
+  readonly token: string;
+  readonly key: string;
+  readonly clusterId: string;
+  readonly recovery: Buffer;
+}> {
+  const { token, key } = await initialize(server.node, 'auto', signal);
+  const clusterId = await waitUntilActive(server, undefined, signal);
+  const recovery = await readCoreEntries(await takeSnapshot(server.node, token, signal), RECOVERY_ENTRIES);
+  return { token, key, clusterId, recovery };
 }
 
 const attemptSchema = z.object({ nonce: z.string(), otp: z.string() });

@@ -8,7 +8,7 @@ import type { Readable } from 'node:stream';
 import { Failure, messageOf } from '../base/failure.ts';
 import { sleep } from '../base/time.ts';
 import { formatDuration } from '../base/units.ts';
-import { OpenBaoNode } from '../openbao/node.ts';
+import { OpenBaoNode, type Health } from '../openbao/node.ts';
 import type { Confine } from './no-network.ts';
 
 /** An OpenBao, or Vault, to start for a while. */
@@ -114,8 +114,6 @@ function killGroup(leader: number | undefined): void {
     // All of them have ended.
   }
 }
-
-type Health = Awaited<ReturnType<OpenBaoNode['health']>>;
 
 /** Asks a server for its health until `find` has something. Undefined if the server ends, or the time is over, before that. */
 async function poll<T>(

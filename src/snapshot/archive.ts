@@ -73,6 +73,18 @@ export class ArchiveProof {
   }
 }
 
+/** A listener for `state.bin` alone. Its bytes are used again after each call. */
+export function stateListener(onBytes: (bytes: Buffer) => void): TarListener {
+  let isState = false;
+  return {
+    begin: (name) => (isState = name === 'state.bin'),
+    data: (bytes) => {
+      if (isState) onBytes(bytes);
+    },
+    end: () => undefined,
+  };
+}
+
 function both(first: TarListener, second: TarListener): TarListener {
   return {
     begin: (name, bytes) => {

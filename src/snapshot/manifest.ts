@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { productSchema } from '../api/product.ts';
 import { Failure } from '../base/failure.ts';
 import { parseJson } from '../base/json.ts';
 import type { ProvenArchive } from './archive.ts';
@@ -34,7 +35,7 @@ const manifestSchema = z.object({
   /** Its version when the backup was made; absent where the run was killed before it could write the manifest itself. */
   openbao: z.object({ version: line.optional() }),
   /** What the server is; absent for OpenBao. Versions of the two say nothing about each other. */
-  product: z.enum(['openbao', 'vault']).optional().catch(undefined),
+  product: productSchema.optional().catch(undefined),
   seal: z.object({
     type: z.string(),
     /** The key that a restore of this snapshot needs; absent if the seal names none. */

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { productSchema } from '../product.ts';
 import { commonStatus } from '../condition.ts';
 
 const count = z.int().min(0);
@@ -122,7 +123,7 @@ const upgrade = z.object({
 /** `status` of an OpenBaoCluster. */
 export const clusterStatusSchema = z.object({
   ...commonStatus,
-  product: z.enum(['openbao', 'vault']).optional().describe('external: what the servers run.'),
+  product: productSchema.optional().describe('external: what the servers run.'),
   version: z.string().optional().describe('Version that all members run.'),
   members: z.string().optional().describe('Ready and desired members, such as 3/3.'),
   replicas: count.optional().describe('Number of members that have a pod, ready or not.'),

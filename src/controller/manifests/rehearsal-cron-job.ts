@@ -6,11 +6,10 @@ import type { Manifest } from '../../kube/object.ts';
 import { scheduleTrouble } from '../model/backup-schedule.ts';
 import { placeOf, TARGET } from '../model/backup-target.ts';
 import { labelsOf, selectorOf } from '../model/names.ts';
-import { PATHS } from '../model/server-pod.ts';
 import { NEVER } from './backup-cron-job.ts';
 import { executorJob, memoryFor, type ExecutorInput } from './executor-pod.ts';
 import { rehearsalSeal, type RehearsalSeal, type SealInput } from './rehearsal-seal.ts';
-import { CONFINED, registryVolumes } from './stateful-set.ts';
+import { CONFINED, registryVariables } from './stateful-set.ts';
 
 type PodSpec = NonNullable<NonNullable<Job['spec']>['template']['spec']>;
 type Container = PodSpec['containers'][number];
@@ -161,11 +160,7 @@ function settingsOf({ secretPath }: RehearsalSpec, seal: RehearsalSeal): Contain
 
 /** Variables of the members, with which they reach their seal, and those for rehearsals, which take precedence. */
 function serverVariables({ spec, rehearsal, server }: RehearsalInput): Container['env'] & object {
-  const registry = registryVolumes(spec, server).map(() => ({
-    name: 'DOCKER_CONFIG',
-    value: PATHS.registry,
-  }));
-  const all = [...registry, ...(spec.env ?? []), ...(rehearsal.env ?? [])];
+  const all = [...registryVariables(spec, server), ...(spec.env ?? []), ...(rehearsal.env ?? [])];
   const byName = new Map(all.map((variable) => [variable.name, variable]));
   return [...byName.values()].map((variable) => ({ ...variable, name: `${FOR_SERVER}${variable.name}` }));
 }

@@ -136,6 +136,11 @@ export function registryVolumes(spec: ClusterSpec, image: string): NonNullable<P
   return secretName === undefined ? [] : [{ name: 'registry', secret: { secretName, items } }];
 }
 
+/** What leads OpenBao to {@link registryVolumes}. */
+export function registryVariables(spec: ClusterSpec, image: string): NonNullable<Container['env']> {
+  return registryVolumes(spec, image).map(() => ({ name: 'DOCKER_CONFIG', value: PATHS.registry }));
+}
+
 function podSpec({ names, spec, image, readsFolders = false }: MembersInput): PodSpec {
   return {
     serviceAccountName: names.cluster,
@@ -203,7 +208,7 @@ function server(
       field('BAO_K8S_NAMESPACE', 'metadata.namespace'),
       { name: 'BAO_API_ADDR', value: `https://${host}:${API_PORT}` },
       { name: 'BAO_CLUSTER_ADDR', value: `https://${host}:${RAFT_PORT}` },
-      ...registryVolumes(spec, image).map(() => ({ name: 'DOCKER_CONFIG', value: PATHS.registry })),
+      ...registryVariables(spec, image),
       ...(spec.env ?? []),
     ],
     envFrom:

@@ -1,0 +1,4 @@
+import * as z from 'zod';
+
+/** What a server runs. */
+export const productSchema = z.enum(['openbao', 'vault']);
