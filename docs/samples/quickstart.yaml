@@ -1,5 +1,5 @@
-# Three members of OpenBao with a backup every minute, and a MinIO for the backups. For tests only: this file contains keys and
-# passwords, and MinIO loses its data when its pod ends. In another namespace than `default`, change bound_subject.
+# Three members of OpenBao with a backup every minute, and SeaweedFS as their S3 store. For tests only: this file contains keys and
+# passwords, and the store loses its data when its pod ends. In another namespace than `default`, change bound_subject.
 apiVersion: openbao.org/v1alpha1
 kind: OpenBaoCluster
 metadata:
@@ -10,10 +10,10 @@ spec:
     jwtAuthRole: backup
     retention: { maxCount: 5 }
     target:
-      endpoint: http://minio:9000
+      endpoint: http://seaweedfs:8333
       bucket: openbao-backups
       usePathStyle: true
-      credentialsSecretRef: { name: minio }
+      credentialsSecretRef: { name: seaweedfs }
   selfInit:
     requests:
       # Backups log in with a token of their ServiceAccount. The operator fills in the keys that such tokens are signed with.
@@ -67,46 +67,50 @@ spec:
 apiVersion: v1
 kind: Secret
 metadata:
-  name: minio
+  name: seaweedfs
 stringData: { accessKeyId: only-for-trying, secretAccessKey: only-for-trying }
 ---
 apiVersion: v1
 kind: Service
 metadata:
-  name: minio
+  name: seaweedfs
 spec:
-  selector: { app: minio }
-  ports: [{ port: 9000 }]
+  selector: { app: seaweedfs }
+  ports: [{ port: 8333 }]
 ---
 apiVersion: v1
 kind: Pod
 metadata:
-  name: minio
-  labels: { app: minio }
+  name: seaweedfs
+  labels: { app: seaweedfs }
 spec:
   automountServiceAccountToken: false
-  enableServiceLinks: false
+  terminationGracePeriodSeconds: 1
   securityContext:
     runAsNonRoot: true
     runAsUser: 1000
     fsGroup: 1000
     seccompProfile: { type: RuntimeDefault }
-  initContainers:
-    # To MinIO a folder is a bucket, and Kubernetes makes one for each subPath.
-    - name: bucket
-      image: &image minio/minio:RELEASE.2025-09-07T16-13-09Z
-      command: [minio, --version]
-      securityContext: &restricted { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
-      volumeMounts: [{ name: data, mountPath: /bucket, subPath: openbao-backups }]
   containers:
-    - name: minio
-      image: *image
-      command: [minio, server, /data]
+    - name: seaweedfs
+      image: chrislusf/seaweedfs:4.18
+      command: [weed, server, -dir=/data, -volume.max=100, -master.telemetry=false]
+      # Only the S3 gateway checks credentials, so the other servers listen on loopback.
+      args: [-ip=127.0.0.1, -s3, -s3.ip.bind=0.0.0.0, -s3.port.iceberg=0]
       env:
-        - name: MINIO_ROOT_USER
-          valueFrom: { secretKeyRef: { name: minio, key: accessKeyId } }
-        - name: MINIO_ROOT_PASSWORD
-          valueFrom: { secretKeyRef: { name: minio, key: secretAccessKey } }
-      securityContext: *restricted
-      volumeMounts: [{ name: data, mountPath: /data }]
-  volumes: [{ name: data, emptyDir: {} }]
+        - name: AWS_ACCESS_KEY_ID
+          valueFrom: { secretKeyRef: { name: seaweedfs, key: accessKeyId } }
+        - name: AWS_SECRET_ACCESS_KEY
+          valueFrom: { secretKeyRef: { name: seaweedfs, key: secretAccessKey } }
+      lifecycle:
+        postStart:
+          exec:
+            command:
+              - sh
+              - -c
+              - until echo s3.bucket.create -name openbao-backups | weed shell -master=127.0.0.1:9333 | grep 'created bucket'; do sleep 1; done
+      readinessProbe: { httpGet: { path: /healthz, port: 8333 }, periodSeconds: 2 }
+      resources: { requests: { cpu: 10m, memory: 128Mi } }
+      securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
+      volumeMounts: [{ name: data, mountPath: /data }, { name: tmp, mountPath: /tmp }]
+  volumes: [{ name: data, emptyDir: {} }, { name: tmp, emptyDir: {} }]

@@ -19,7 +19,7 @@ spec:
   source:
     cluster: bao
     target:
-      endpoint: http://minio:9000
+      endpoint: http://seaweedfs:8333
       bucket: openbao-backups
       usePathStyle: true
-      credentialsSecretRef: { name: minio }
+      credentialsSecretRef: { name: seaweedfs }
