@@ -33,6 +33,11 @@ export default {
   maxWorkers: 2,
   // Real servers on a busy machine; what tests wait for says more than Jest does. It takes no such setting for one project.
   testTimeout: 400_000,
+  // With --coverage. V8 adds a third to the tests' processor time; Babel's instrumentation more than doubles it.
+  coverageProvider: 'v8',
+  // Files that no test loads count too.
+  collectCoverageFrom: ['src/**/*.ts', '!**/*.test.ts', '!**/testing/**'],
+  coverageReporters: ['json-summary', 'lcovonly', ['text', { file: 'coverage.txt' }]],
   projects: [
     { ...base, displayName: 'unit', roots: ['<rootDir>/src', '<rootDir>/scripts', '<rootDir>/emulators'] },
     {

@@ -1,82 +1,81 @@
 /**
  * Runs tiers of tests and counts over all of them: `node scripts/run-tests.ts unit integration`.
  *
- * Files of the tiers that need servers get a second chance, alone, when they fail: a busy machine can make a real server
- * miss a deadline. What passes only then is named as unsteady, so that it gets mended. Results are added to the file
- * named by TEST_RESULTS, and counted with what is there already; without tiers that is all that happens.
+ * Arguments with a slash limit the run to those files, `--shard 1/4` to a part of each tier. `--summary` runs nothing,
+ * and reports the last run of the tiers from test-results/. The last line is always `N passed, N failed`.
+ *
+ * Results are also added to the file named by TEST_RESULTS, and counted with what is there already; without tiers that
+ * is all that happens.
  */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { appendFile, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join, relative } from 'node:path';
+import { appendFile, readFile } from 'node:fs/promises';
+import { parseArgs } from 'node:util';
 import { countOf, formatResults, isGreen, parseResults, type TestResult } from './conformance/results.ts';
+import { script } from './script.ts';
+import {
+  clearTier,
+  coverageFolderOf,
+  loadCoverage,
+  loadTier,
+  saveSummary,
+  saveTier,
+} from './testing/results-folder.ts';
+import { summarize } from './testing/summary.ts';
+import { requireShard, runTier, type TierRun } from './testing/tier.ts';
 
-/** What jest writes with `--json`, as far as it is read here. */
-interface Results {
-  readonly testResults: readonly {
-    readonly name: string;
-    readonly status: 'passed' | 'failed';
-    readonly assertionResults: readonly {
-      readonly ancestorTitles: readonly string[];
-      readonly title: string;
-      readonly status: string;
-      /** Milliseconds. */
-      readonly duration?: number | null;
-    }[];
-  }[];
-}
+const SHARED_RESULTS = process.env.TEST_RESULTS || undefined;
 
-async function jest(tier: string, files: readonly string[], more: readonly string[]): Promise<Results> {
-  const report = join(tmpdir(), `tests-${tier}-${process.pid}.json`);
-  // Without force, something that a failed test has left open would keep Jest from ending.
-  const options = [`--selectProjects=${tier}`, '--json', `--outputFile=${report}`, '--forceExit', ...more];
-  const child = spawn('jest', [...options, '--', ...files], {
-    stdio: ['ignore', 2, 2],
-    env: { ...process.env, NODE_OPTIONS: '--experimental-vm-modules --disable-warning=ExperimentalWarning' },
-  });
-  await once(child, 'exit');
-  const text = await readFile(report, 'utf8').catch(() => undefined);
-  if (text === undefined) throw new Error(`jest ended without results for the tier ${tier}`);
-  await rm(report);
-  return JSON.parse(text) as Results;
-}
-
-/** A file that could not even be loaded, or whose preparation failed, counts as one failed test at least. */
-function resultsOf({ name, status, assertionResults }: Results['testResults'][number]): TestResult[] {
-  const file = relative(join(import.meta.dirname, '..'), name);
-  const results = assertionResults.map((test): TestResult => {
-    const names = [...test.ancestorTitles, test.title];
-    const isOver = test.status === 'passed' || test.status === 'failed';
-    return { file, names, status: isOver ? test.status : 'skipped', seconds: (test.duration ?? 0) / 1_000 };
-  });
-  const isExplained = status === 'passed' || results.some((result) => result.status === 'failed');
-  return isExplained ? results : [...results, { file, names: [], status: 'failed', seconds: 0 }];
-}
-
-async function runTier(tier: string, files: readonly string[]): Promise<TestResult[]> {
-  // What one file of these does to the whole cluster would be felt by another.
-  const { testResults: first } = await jest(tier, files, tier === 'disruption' ? ['--runInBand'] : []);
-  const failed = first.filter(({ status }) => status === 'failed').map(({ name }) => name);
-  if (tier === 'unit' || failed.length === 0) return first.flatMap(resultsOf);
-  process.stderr.write(`\n${failed.length} file(s) of ${tier} failed; each gets a second chance, alone.\n`);
-  const { testResults: second } = await jest(tier, failed, ['--runInBand']);
-  for (const { name, status } of second) {
-    if (status === 'passed') process.stderr.write(`UNSTEADY: ${name} passed only at the second try\n`);
+async function runTiers(
+  tiers: readonly string[],
+  patterns: readonly string[],
+  shard: string,
+): Promise<TierRun[]> {
+  const runs: TierRun[] = [];
+  for (const tier of tiers) {
+    await clearTier(tier);
+    // The coverage of some files would be taken for that of the tier.
+    const isMeasured = tier === 'unit' && patterns.length === 0 && shard === '';
+    const run = await runTier(tier, {
+      patterns,
+      shard,
+      ...(isMeasured && { coverageFolder: coverageFolderOf(tier) }),
+    });
+    if (run === undefined) {
+      process.stdout.write(`${tier}: no file in shard ${shard}\n`);
+      continue;
+    }
+    await saveTier(run);
+    if (SHARED_RESULTS !== undefined) await appendFile(SHARED_RESULTS, formatResults(run.results));
+    runs.push(run);
   }
-  return [...first.filter(({ name }) => !failed.includes(name)), ...second].flatMap(resultsOf);
+  return runs;
 }
 
-const tiers = process.argv.slice(2).filter((arg) => !arg.includes('/'));
-const files = process.argv.slice(2).filter((arg) => arg.includes('/'));
-const kept = process.env.TEST_RESULTS;
-const all = kept === undefined ? [] : parseResults(await readFile(kept, 'utf8').catch(() => ''));
-for (const tier of tiers) {
-  const results = await runTier(tier, files);
-  if (kept !== undefined) await appendFile(kept, formatResults(results));
-  all.push(...results);
-  if (!isGreen(results)) process.exitCode = 1;
-  process.stdout.write(`${tier}: ${countOf(results)}\n`);
+async function readSharedResults(): Promise<TestResult[]> {
+  return SHARED_RESULTS === undefined
+    ? []
+    : parseResults(await readFile(SHARED_RESULTS, 'utf8').catch(() => ''));
 }
-if (!isGreen(all)) process.exitCode = 1;
-process.stdout.write(`${countOf(all)}\n`);
+
+await script(async () => {
+  const { values, positionals } = parseArgs({
+    allowPositionals: true,
+    options: { shard: { type: 'string', default: '' }, summary: { type: 'boolean', default: false } },
+  });
+  requireShard(values.shard);
+  const tiers = positionals.filter((arg) => !arg.includes('/'));
+  const patterns = positionals.filter((arg) => arg.includes('/'));
+  const unknown = tiers.find((tier) => !/^[a-z\d]+$/.test(tier));
+  if (unknown !== undefined) {
+    throw new Error(`${unknown} is no tier. Name a project of jest.config.js, or a file with its folder.`);
+  }
+  const earlier = values.summary ? [] : await readSharedResults();
+  const runs = await (values.summary
+    ? Promise.all(tiers.map(loadTier))
+    : runTiers(tiers, patterns, values.shard));
+  const all = [...earlier, ...runs.flatMap(({ results }) => results)];
+  const coverage = tiers.includes('unit') ? await loadCoverage('unit') : undefined;
+  const summary = `${[...summarize(runs, coverage), countOf(all)].join('\n')}\n`;
+  if (runs.length > 0) await saveSummary(summary);
+  process.stdout.write(summary);
+  if (!isGreen(all) || !runs.every(({ results }) => isGreen(results))) process.exitCode = 1;
+});

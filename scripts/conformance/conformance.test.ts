@@ -45,7 +45,7 @@ test('KIT-3: each promise gets a verdict from its tests, and a release fails on 
 
 test('KIT-3: people and programs are told the same', () => {
   const all = rows();
-  expect(summaryOf(all)).toBe('5 promises: 1 kept, 2 broken, 1 not run, 1 open');
+  expect(summaryOf(all)).toBe('5 promises: 1 kept, 0 flaky, 2 broken, 1 not run, 1 open');
   expect(asTable(all)).toContain('✗ b.test.ts: its tests could not begin');
   expect(JSON.parse(asJson(all, { version: '1' }))).toMatchObject({ version: '1', promises: all });
   const parser = new XMLParser({ ignoreAttributes: false, attributeNamePrefix: '' });
@@ -57,6 +57,21 @@ test('KIT-3: people and programs are told the same', () => {
   expect(first).toEqual({ name: `${IDS[0]}: says <X-1> & more`, classname: 'promises', time: '1.500' });
   expect(second?.failure).toEqual({ message: `broken; a.test.ts: ${IDS[1]}: a group › that fails` });
   expect(last?.skipped).toEqual({ message: 'open' });
+});
+
+test('a flaky file makes all its promises flaky; one that fails twice only those whose own tests recovered', () => {
+  const verdicts = (other: TestResult['status'], retried: string): string[] =>
+    judge(PROMISES, FILES, [
+      ended('a.test.ts', 'retried', retried),
+      ended('a.test.ts', 'passed', `${IDS[0]}: one`),
+      ended('a.test.ts', 'passed', `${IDS[1]}: two`),
+      ended('a.test.ts', other, 'other'),
+      ended('b.test.ts', 'passed', `${IDS[2]}: three`),
+    ])
+      .slice(0, 3)
+      .map(({ verdict }) => verdict);
+  expect(verdicts('passed', 'other')).toEqual(['flaky', 'flaky', 'kept']);
+  expect(verdicts('failed', `${IDS[0]}: one`)).toEqual(['flaky', 'kept', 'kept']);
 });
 
 test('results are counted, whichever run has written them', () => {

@@ -1,13 +1,14 @@
 import { idsIn, type Promises } from './promises.ts';
-import type { TestResult } from './results.ts';
+import { flakyFiles, type TestResult } from './results.ts';
 
 /**
  * - kept: it has tests, and all of them passed
+ * - flaky: its tests passed, but one of their files only at the second try
  * - broken: one of its tests failed, or could not begin
  * - not run: it has tests, and some of them were not run
  * - open: it has no test
  */
-export type Verdict = 'kept' | 'broken' | 'not run' | 'open';
+export type Verdict = 'kept' | 'flaky' | 'broken' | 'not run' | 'open';
 
 /** One promise with what shows it. */
 export interface Row {
@@ -18,6 +19,8 @@ export interface Row {
   readonly tests: readonly TestResult[];
   /** Files with tests of it that were not run. */
   readonly missing: readonly string[];
+  /** What failed at the first try: its own tests, and any test of its flaky files. */
+  readonly firstFailures: readonly TestResult[];
 }
 
 /**
@@ -29,21 +32,29 @@ export function judge(
   files: ReadonlyMap<string, readonly string[]>,
   results: readonly TestResult[],
 ): Row[] {
+  const flaky = flakyFiles(results);
+  const counted = results.filter(({ status }) => status === 'passed' || status === 'failed');
+  const retried = results.filter(({ status }) => status === 'retried');
   return Object.entries(promises).map(([id, says]) => {
     const own = [...files].filter(([, ids]) => ids.includes(id)).map(([file]) => file);
-    const tests = results.filter(
-      ({ file, names, status }) =>
-        status !== 'skipped' &&
-        // Where no test could begin, nobody knows their names.
-        (names.length === 0 ? own.includes(file) : names.some((name) => idsIn(name).includes(id))),
+    // Where no test could begin, nobody knows their names.
+    const isOwn = ({ file, names }: TestResult): boolean =>
+      names.length === 0 ? own.includes(file) : names.some((name) => idsIn(name).includes(id));
+    const tests = counted.filter(isOwn);
+    const wasRun = (file: string): boolean => tests.some((test) => test.file === file);
+    const missing = own.filter((file) => !wasRun(file));
+    // Tests of one file may depend on each other, so a flaky file proves none of its promises.
+    const firstFailures = retried.filter(
+      (test) => isOwn(test) || (flaky.includes(test.file) && wasRun(test.file)),
     );
-    const missing = own.filter((file) => !tests.some((test) => test.file === file));
-    return { id, says, verdict: verdictOf(tests, missing), tests, missing };
+    const evidence = { tests, missing, firstFailures };
+    return { id, says, verdict: verdictOf(evidence), ...evidence };
   });
 }
 
-function verdictOf(tests: readonly TestResult[], missing: readonly string[]): Verdict {
+function verdictOf({ tests, missing, firstFailures }: Omit<Row, 'id' | 'says' | 'verdict'>): Verdict {
   if (tests.some(({ status }) => status === 'failed')) return 'broken';
+  if (firstFailures.length > 0) return 'flaky';
   if (missing.length > 0) return 'not run';
   return tests.length > 0 ? 'kept' : 'open';
 }

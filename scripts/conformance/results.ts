@@ -4,8 +4,23 @@ export interface TestResult {
   readonly file: string;
   /** The names of its groups and its own; none for a file whose tests could not begin. */
   readonly names: readonly string[];
-  readonly status: 'passed' | 'failed' | 'skipped';
+  /** `retried` is a failure at the first try. It is not counted: the second try has results of its own. */
+  readonly status: 'passed' | 'failed' | 'skipped' | 'retried';
   readonly seconds: number;
+  /** Why it failed. */
+  readonly message?: string;
+}
+
+/** The name of a test, after those of its groups. */
+export function nameOf({ names }: TestResult): string {
+  return names.length === 0 ? 'its tests could not begin' : names.join(' › ');
+}
+
+/** The files that failed at their first try and passed at their second. */
+export function flakyFiles(results: readonly TestResult[]): string[] {
+  const filesWith = (wanted: TestResult['status']): Set<string> =>
+    new Set(results.filter(({ status }) => status === wanted).map(({ file }) => file));
+  return [...filesWith('retried').difference(filesWith('failed'))];
 }
 
 /** Passed and failed tests, as every run ends with them. */

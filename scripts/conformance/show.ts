@@ -1,24 +1,24 @@
-import XMLBuilder from 'fast-xml-builder';
 import type { Row, Verdict } from './judge.ts';
-import type { TestResult } from './results.ts';
+import { junitDocument } from './junit.ts';
+import { nameOf, type TestResult } from './results.ts';
 
-const MARKS: Record<Verdict, string> = { kept: '✓', broken: '✗', 'not run': '-', open: '○' };
+const MARKS: Record<Verdict, string> = { kept: '✓', flaky: '~', broken: '✗', 'not run': '-', open: '○' };
 
-const nameOf = ({ names }: TestResult): string =>
-  names.length === 0 ? 'its tests could not begin' : names.join(' › ');
 const describe = (test: TestResult): string => `${test.file}: ${nameOf(test)}`;
+const describeFirst = (test: TestResult): string => `${describe(test)} (failed at the first try)`;
 
 /** The table for people: each promise, and below it what shows it. */
 export function asTable(rows: readonly Row[]): string {
-  const lines = rows.flatMap(({ id, says, verdict, tests, missing }) => [
+  const lines = rows.flatMap(({ id, says, verdict, tests, missing, firstFailures }) => [
     `${MARKS[verdict]} ${verdict.padEnd(7)}  ${id.padEnd(6)}  ${says}`,
     ...tests.map((test) => `${' '.repeat(19)}${test.status === 'passed' ? '✓' : '✗'} ${describe(test)}`),
+    ...firstFailures.map((test) => `${' '.repeat(19)}~ ${describeFirst(test)}`),
     ...missing.map((file) => `${' '.repeat(19)}- ${file}: not run`),
   ]);
   return [...lines, '', summaryOf(rows)].join('\n');
 }
 
-/** `47 promises: 46 kept, 0 broken, 0 not run, 1 open`. */
+/** `47 promises: 46 kept, 0 flaky, 0 broken, 0 not run, 1 open`. */
 export function summaryOf(rows: readonly Row[]): string {
   const counts = Object.keys(MARKS).map(
     (verdict) => `${rows.filter((row) => row.verdict === verdict).length} ${verdict}`,
@@ -41,7 +41,7 @@ export function asJson(rows: readonly Row[], about: object): string {
 export function asJunit(rows: readonly Row[], gaps: readonly Row[]): string {
   const testcase = rows.map((row) => {
     const failed = row.tests.filter(({ status }) => status === 'failed').map(describe);
-    const why = { '@message': [row.verdict, ...failed].join('; ') };
+    const why = { '@message': [row.verdict, ...failed, ...row.firstFailures.map(describeFirst)].join('; ') };
     return {
       '@name': `${row.id}: ${row.says}`,
       '@classname': 'promises',
@@ -56,6 +56,5 @@ export function asJunit(rows: readonly Row[], gaps: readonly Row[]): string {
     '@skipped': rows.filter(({ verdict }) => verdict !== 'kept').length - gaps.length,
     testcase,
   };
-  const builder = new XMLBuilder({ ignoreAttributes: false, attributeNamePrefix: '@', format: true });
-  return `<?xml version="1.0" encoding="UTF-8"?>\n${builder.build({ testsuites: { testsuite: suite } })}`;
+  return junitDocument([suite]);
 }

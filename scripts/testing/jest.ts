@@ -1,0 +1,107 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join, relative } from 'node:path';
+import { stripVTControlCharacters } from 'node:util';
+import type { TestResult } from '../conformance/results.ts';
+import { run } from '../run.ts';
+
+const JEST = join(import.meta.dirname, '../../node_modules/jest/bin/jest.js');
+const ENV = { NODE_OPTIONS: '--experimental-vm-modules --disable-warning=ExperimentalWarning' };
+
+/** One file in what Jest writes with `--json`, as far as it is read here. Times are in milliseconds. */
+interface FileReport {
+  readonly name: string;
+  readonly status: string;
+  readonly message: string;
+  readonly startTime: number;
+  readonly endTime: number;
+  readonly assertionResults: readonly {
+    readonly ancestorTitles: readonly string[];
+    readonly title: string;
+    readonly status: string;
+    readonly duration?: number | null;
+    readonly failureMessages: readonly string[];
+  }[];
+}
+
+/** One try of one test file. */
+export interface FileRun {
+  /** Path from the working directory. */
+  readonly file: string;
+  /** Wall time, with set-up and hooks. */
+  readonly seconds: number;
+  readonly results: readonly TestResult[];
+}
+
+/** One run of Jest. */
+export interface JestRun {
+  readonly files: readonly FileRun[];
+  /** Why the run failed, if no file explains it: a crash, or a failed global set-up or teardown. */
+  readonly error?: string;
+}
+
+/** Whether a test of the file failed, or the file as a whole. */
+export function hasFailed({ results }: FileRun): boolean {
+  return results.some(({ status }) => status === 'failed');
+}
+
+/** Runs Jest in the working directory, with its output on the standard error. Failures are returned, not thrown. */
+export async function runJest(options: readonly string[], patterns: readonly string[]): Promise<JestRun> {
+  const folder = await mkdtemp(join(tmpdir(), 'tests-'));
+  try {
+    const report = join(folder, 'report.json');
+    // Without force, something that a failed test has left open would keep Jest from ending.
+    const args = [JEST, ...options, '--json', `--outputFile=${report}`, '--forceExit', '--', ...patterns];
+    const child = spawn(process.execPath, args, { stdio: ['ignore', 2, 2], env: { ...process.env, ...ENV } });
+    const [code, signal] = (await once(child, 'exit')) as [number | null, NodeJS.Signals | null];
+    const files = (await readReport(report)).map(fileRunOf);
+    if (files.length > 0 && (code === 0 || files.some(hasFailed))) return { files };
+    const causes = 'it crashed, found no tests, or its global set-up or teardown failed';
+    return { files, error: `Jest exited with ${code ?? signal}: ${causes}. See its output above.` };
+  } finally {
+    await rm(folder, { recursive: true });
+  }
+}
+
+/** The files that {@link runJest} would run, by their absolute paths. */
+export async function listTests(options: readonly string[], patterns: readonly string[]): Promise<string[]> {
+  const args = [JEST, ...options, '--listTests', '--json', '--', ...patterns];
+  return JSON.parse(await run(process.execPath, args, { env: ENV })) as string[];
+}
+
+async function readReport(path: string): Promise<readonly FileReport[]> {
+  try {
+    return (JSON.parse(await readFile(path, 'utf8')) as { testResults: FileReport[] }).testResults;
+  } catch {
+    // A crash leaves no report, or half of one.
+    return [];
+  }
+}
+
+/** A file that could not even be loaded, or whose preparation failed, counts as one failed test at least. */
+function fileRunOf(report: FileReport): FileRun {
+  const file = relative(process.cwd(), report.name);
+  const results = report.assertionResults.map((test): TestResult => {
+    const common = {
+      file,
+      names: [...test.ancestorTitles, test.title],
+      seconds: (test.duration ?? 0) / 1_000,
+    };
+    if (test.status !== 'failed')
+      return { ...common, status: test.status === 'passed' ? 'passed' : 'skipped' };
+    return {
+      ...common,
+      status: 'failed',
+      message: stripVTControlCharacters(test.failureMessages.join('\n')),
+    };
+  });
+  if (report.status !== 'passed' && !results.some(({ status }) => status === 'failed')) {
+    const message = stripVTControlCharacters(report.message) || 'It skips tests. Run or remove them.';
+    results.push({ file, names: [], status: 'failed', seconds: 0, message });
+  }
+  // Jest reports no time for a file that failed outside of its tests.
+  const inTests = results.reduce((sum, { seconds }) => sum + seconds, 0);
+  return { file, results, seconds: Math.max((report.endTime - report.startTime) / 1_000, inTests) };
+}

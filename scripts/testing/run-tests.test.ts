@@ -1,0 +1,150 @@
+/** Runs scripts/run-tests.ts, and with it a real Jest, on a small project in a temporary folder. */
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { afterEach, beforeEach, expect, test } from '@jest/globals';
+import { XMLParser } from 'fast-xml-parser';
+import { gapsIn, judge } from '../conformance/judge.ts';
+import { parseResults } from '../conformance/results.ts';
+import { asJson, asJunit, asTable } from '../conformance/show.ts';
+import { requireShard } from './tier.ts';
+
+// Not written out before a colon: that would be read as a promise of this project.
+const ID = 'X-1';
+const PASSING = `test('passes', () => {});`;
+const FIRST_TIME = `const fs = require('node:fs');
+const isFirst = !fs.existsSync(__filename + '.tried');
+fs.writeFileSync(__filename + '.tried', '');`;
+const FLAKY = `${FIRST_TIME}
+test('${ID}: a backup is restored', () => { if (isFirst) throw new Error('timeout <\\0>'); });
+${PASSING}`;
+
+const { default: realConfig } = (await import(join(import.meta.dirname, '../../jest.config.js'))) as {
+  default: object;
+};
+
+let folder: string;
+
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'run-tests-'));
+});
+afterEach(() => rmSync(folder, { recursive: true }));
+
+const read = (path: string): string => readFileSync(join(folder, path), 'utf8');
+
+/** Writes a project in which each folder is a tier. */
+function writeProject(files: Readonly<Record<string, string>>, settings: object = {}): void {
+  const projects = [...new Set(Object.keys(files).map(dirname))].map((tier) => ({
+    displayName: tier,
+    roots: [`<rootDir>/${tier}`],
+    ...settings,
+  }));
+  const config = { ...realConfig, projects, maxWorkers: 1, cacheDirectory: join(folder, 'cache') };
+  for (const [path, text] of Object.entries({ ...files, 'jest.config.json': JSON.stringify(config) })) {
+    mkdirSync(dirname(join(folder, path)), { recursive: true });
+    writeFileSync(join(folder, path), text);
+  }
+}
+
+function runTests(...args: readonly string[]): {
+  status: number | null;
+  stdout: string;
+  count: string | undefined;
+} {
+  const { status, stdout } = spawnSync(
+    process.execPath,
+    [join(import.meta.dirname, '../run-tests.ts'), ...args],
+    {
+      cwd: folder,
+      encoding: 'utf8',
+      env: { ...process.env, TEST_RESULTS: join(folder, 'shared.jsonl') },
+    },
+  );
+  return { status, stdout, count: stdout.trimEnd().split('\n').at(-1) };
+}
+
+test('a flaky file passes CI with its first failure on record, and blocks a release', () => {
+  writeProject({ 'integration/flaky.test.js': FLAKY });
+  const { stdout, ...end } = runTests('integration');
+  expect(end).toEqual({ status: 0, count: '2 passed, 0 failed' });
+  expect(stdout).toMatch(/FLAKY: integration\/flaky.test.js .*\n.*a backup is restored\n.*Error: timeout/);
+  expect(stdout).toMatch(/Slowest files:\n +\d+\.\d s {2}integration\/flaky.test.js/);
+  expect(read('test-results/summary.txt')).toBe(stdout);
+  expect(read('test-results/integration/results.jsonl')).toBe(read('shared.jsonl'));
+  const junit = read('test-results/integration/junit.xml');
+  expect(junit).not.toContain('\0');
+  expect(new XMLParser().parse(junit)).toHaveProperty(
+    'testsuites.testsuite.testcase.0.flakyFailure',
+    expect.stringContaining('Error: timeout <'),
+  );
+
+  const files = new Map([['integration/flaky.test.js', [ID]]]);
+  const rows = judge({ [ID]: 'Backups can be restored.' }, files, parseResults(read('shared.jsonl')));
+  expect(gapsIn(rows, true)).toEqual([]);
+  expect(gapsIn(rows, false)).toEqual(rows);
+  expect(asTable(rows)).toMatch(
+    /^~ flaky .*\n.*\n.*failed at the first try.*\n\n1 promises: 0 kept, 1 flaky/,
+  );
+  expect(JSON.parse(asJson(rows, {}))).toMatchObject({
+    promises: [{ verdict: 'flaky', firstFailures: [{ message: expect.stringContaining('timeout') }] }],
+  });
+  expect(asJunit(rows, gapsIn(rows, true))).toContain('<skipped message="flaky; ');
+  expect(asJunit(rows, gapsIn(rows, false))).toContain('<failure message="flaky; ');
+
+  // As at the end of .ci/run, where a tier has not even started.
+  expect(runTests('--summary', 'integration')).toMatchObject({ status: 0, stdout });
+  expect(runTests('--summary', 'integration', 'e2e')).toMatchObject({
+    status: 1,
+    count: '2 passed, 1 failed',
+  });
+});
+
+test('the coverage of the unit tier counts source files that no test loads', () => {
+  const source = 'exports.one = 1;\n';
+  const files = {
+    'src/a.test.js': `require('./loaded.ts'); ${PASSING}`,
+    'src/loaded.ts': source,
+    'src/unloaded.ts': source,
+  };
+  writeProject(files, { displayName: 'unit' });
+  expect(runTests('unit').stdout).toContain('Coverage of the unit tier: 50% of lines (1 of 2)');
+  expect(read('test-results/unit/coverage/coverage.txt')).toContain('unloaded.ts');
+});
+
+test('a failed global set-up counts as a failure, also for whoever counts later', () => {
+  const files = {
+    'e2e/a.test.js': PASSING,
+    'e2e/setup.js': `module.exports = () => { throw new Error('no'); };`,
+  };
+  writeProject(files, { globalSetup: '<rootDir>/e2e/setup.js' });
+  expect(runTests('e2e')).toMatchObject({ status: 1, count: '0 passed, 1 failed' });
+  expect(runTests()).toMatchObject({ status: 1, count: '0 passed, 1 failed' });
+});
+
+test('a crash at the second try leaves the first failure standing', () => {
+  writeProject({
+    'e2e/a.test.js': `${FIRST_TIME}
+      test('fails', () => { if (isFirst) throw new Error('first'); process.kill(process.pid, 'SIGKILL'); });`,
+  });
+  const { stdout, ...end } = runTests('e2e');
+  expect(end).toEqual({ status: 1, count: '0 passed, 2 failed' });
+  expect(stdout).toMatch(/Error: first[^]*Jest exited with SIGKILL/);
+});
+
+test('shards together run each file once, and one may have no file of a tier', () => {
+  const files = ['disruption/a.test.js', 'e2e/b.test.js', 'e2e/c.test.js'];
+  writeProject(Object.fromEntries(files.map((file) => [file, PASSING])));
+  const runs = ['1/2', '2/2'].map((shard) => runTests('e2e', 'disruption', '--shard', shard));
+  expect(runs.map(({ status }) => status)).toEqual([0, 0]);
+  expect(runs[1]?.stdout).toContain('disruption: no file in shard 2/2');
+  expect(
+    parseResults(read('shared.jsonl'))
+      .map(({ file }) => file)
+      .sort(),
+  ).toEqual(files);
+});
+
+test.each(['1', '0/4', '5/4', '1/0', 'a/b'])('%s is refused as a shard', (shard) => {
+  expect(() => requireShard(shard)).toThrow(`SHARD is ${shard}`);
+});

@@ -1,0 +1,89 @@
+import type { TestResult } from '../conformance/results.ts';
+import { hasFailed, listTests, runJest, type FileRun, type JestRun } from './jest.ts';
+
+/** The run of a tier, which is a project of jest.config.js. */
+export interface TierRun {
+  readonly tier: string;
+  /** Wall time, with global set-up and second tries. */
+  readonly seconds: number;
+  /** Seconds of wall time by file, of both tries together. */
+  readonly files: Readonly<Record<string, number>>;
+  readonly results: readonly TestResult[];
+}
+
+/** How {@link runTier} runs a tier. */
+export interface TierOptions {
+  /** Limits it to the files whose paths match one of these. */
+  readonly patterns: readonly string[];
+  /** Limits it to a part, such as `1/4`; empty for all. */
+  readonly shard: string;
+  /** Measures coverage, and writes it into this folder. */
+  readonly coverageFolder?: string;
+}
+
+/** @throws unless the shard is empty or like `1/4` */
+export function requireShard(shard: string): void {
+  const [, index, count] = /^([1-9]\d*)\/([1-9]\d*)$/.exec(shard) ?? [];
+  if (shard === '' || Number(index) <= Number(count)) return;
+  throw new Error(
+    `SHARD is ${shard}, which is no shard. Give its number and the total, from 1/4 to 4/4 for four.`,
+  );
+}
+
+/** A tier without results of its own. It counts as one failed test, so that the count cannot be green. */
+export function failedTier(tier: string, message: string): TierRun {
+  return { tier, seconds: 0, files: {}, results: [tierFailure(tier, message)] };
+}
+
+function tierFailure(tier: string, message: string): TestResult {
+  return { file: 'jest.config.js', names: [`the ${tier} tier`], status: 'failed', seconds: 0, message };
+}
+
+/**
+ * Runs a tier. Files that need servers get a second try, alone, when they fail: a busy machine can make a real server
+ * miss a deadline. Their first failures stay in the results, as `retried`.
+ * @returns undefined if the tier has no file in the shard
+ */
+export async function runTier(tier: string, options: TierOptions): Promise<TierRun | undefined> {
+  const { patterns, shard, coverageFolder } = options;
+  const started = performance.now();
+  const project = `--selectProjects=${tier}`;
+  const args = [project];
+  if (shard !== '') {
+    args.push(`--shard=${shard}`);
+    if ((await listTests(args, patterns)).length === 0) return undefined;
+  }
+  // What one file of these does to the whole cluster would be felt by another.
+  if (tier === 'disruption') args.push('--runInBand');
+  if (coverageFolder !== undefined) args.push('--coverage', `--coverageDirectory=${coverageFolder}`);
+  const first = await runJest(args, patterns);
+  const second = tier === 'unit' ? { files: [] } : await retry(project, first);
+  const files = first.files.map((one) =>
+    merge(
+      one,
+      second.files.find(({ file }) => file === one.file),
+    ),
+  );
+  const errors = [first, second].flatMap(({ error }: JestRun) => (error === undefined ? [] : [error]));
+  return {
+    tier,
+    seconds: (performance.now() - started) / 1_000,
+    files: Object.fromEntries(files.map(({ file, seconds }) => [file, seconds])),
+    results: [...files.flatMap(({ results }) => results), ...errors.map((error) => tierFailure(tier, error))],
+  };
+}
+
+async function retry(project: string, first: JestRun): Promise<JestRun> {
+  const failed = first.files.filter(hasFailed).map(({ file }) => file);
+  if (failed.length === 0) return { files: [] };
+  process.stderr.write(`\n${failed.length} file(s) failed; each gets a second try, alone.\n`);
+  return runJest([project, '--runInBand', '--runTestsByPath'], failed);
+}
+
+function merge(first: FileRun, second: FileRun | undefined): FileRun {
+  if (second === undefined) return first;
+  const retried = first.results
+    .filter(({ status }) => status === 'failed')
+    .map((result): TestResult => ({ ...result, status: 'retried' }));
+  return { ...second, seconds: first.seconds + second.seconds, results: [...retried, ...second.results] };
+}
