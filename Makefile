@@ -1,6 +1,8 @@
 # Every program comes from node_modules, the pinned Node too: a clone needs make and any npm.
 export PATH := $(CURDIR)/node_modules/.bin:$(PATH)
 PACKAGES := node_modules/.package-lock.json
+# Node with the chart's default OpenBao where a registry responds, unless OPENBAO_IMAGE names another.
+WITH_OPENBAO := node --import ./scripts/default-openbao.ts
 
 .DEFAULT_GOAL := help
 .PHONY: help
@@ -11,19 +13,27 @@ $(PACKAGES): package-lock.json
 	@npm ci >&2
 	@touch $@
 
-.PHONY: check unit test e2e
+.PHONY: check lint-workflows unit integration test e2e
 check: $(PACKAGES) ## Types, lint and format
 	npm run check
-unit: $(PACKAGES) ## Unit tests
+lint-workflows: $(PACKAGES) ## Checks the GitHub workflows with actionlint
+	node scripts/lint-workflows.ts
+unit: $(PACKAGES) ## Unit tests, with coverage
 	node scripts/run-tests.ts unit
+integration: $(PACKAGES) ## Integration tests against real servers
+	$(WITH_OPENBAO) scripts/requirements.ts test
+	$(WITH_OPENBAO) scripts/run-tests.ts integration
 test: $(PACKAGES) ## Unit tests, and integration tests against real servers
-	node scripts/run-tests.ts unit integration
-e2e: $(PACKAGES) ## End-to-end tests in a Kubernetes cluster; KEEP=1 leaves there what they made
-	node scripts/run-tests.ts e2e disruption
+	$(WITH_OPENBAO) scripts/requirements.ts test
+	$(WITH_OPENBAO) scripts/run-tests.ts unit integration
+e2e: $(PACKAGES) ## End-to-end tests in a Kubernetes cluster; SHARD=1/4 runs a quarter, KEEP=1 leaves what they made
+	$(WITH_OPENBAO) scripts/requirements.ts e2e
+	$(WITH_OPENBAO) scripts/run-tests.ts e2e disruption --shard '$(SHARD)'
 
 .PHONY: conformance
-conformance: $(PACKAGES) ## Holds every promise to its tests; CHART=… VERSION=… tests a release
-	node scripts/conformance.ts --chart '$(CHART)' --version '$(VERSION)'
+conformance: $(PACKAGES) ## Holds every promise to its tests; CHART=… VERSION=… gives a candidate its verdict
+	$(WITH_OPENBAO) scripts/requirements.ts e2e
+	$(WITH_OPENBAO) scripts/conformance.ts --chart '$(CHART)' --version '$(VERSION)'
 
 .PHONY: answers
 answers: $(PACKAGES) ## Records for unit tests what an OpenBao answers: OPENBAO_IMAGE=openbao/openbao:2.6.2
@@ -31,17 +41,19 @@ answers: $(PACKAGES) ## Records for unit tests what an OpenBao answers: OPENBAO_
 
 .PHONY: demo quickstart bench bench-scale
 demo: $(PACKAGES) ## In Kubernetes: installs a cluster, backs it up, loses it, and brings it back
-	node scripts/demo.ts
+	$(WITH_OPENBAO) scripts/demo.ts
 quickstart: $(PACKAGES) ## Backs up a real OpenBao, and restores the backup into a fresh one
-	node scripts/quickstart.ts
+	$(WITH_OPENBAO) scripts/quickstart.ts
 bench: images ## Measures backups against curl reading the same snapshot
-	node scripts/bench/bench.ts
+	$(WITH_OPENBAO) scripts/bench/bench.ts
 bench-scale: $(PACKAGES) ## Measures one operator with 400 clusters in 200 namespaces
-	node scripts/bench/scale.ts
+	$(WITH_OPENBAO) scripts/bench/scale.ts
 
-.PHONY: images engine engine-stop
+.PHONY: images nightly-image engine engine-stop
 images: $(PACKAGES) ## Pulls the images of the test servers
-	node scripts/images.ts
+	$(WITH_OPENBAO) scripts/images.ts
+nightly-image: $(PACKAGES) ## Prints the image of OpenBao's latest nightly build
+	@node scripts/nightly-image.ts
 engine: $(PACKAGES) ## Finds a Docker engine, and says how to use it
 	@node scripts/engine.ts start
 engine-stop: $(PACKAGES) ## Ends the private engine of scripts/fallback, if one runs
@@ -49,21 +61,23 @@ engine-stop: $(PACKAGES) ## Ends the private engine of scripts/fallback, if one 
 
 .PHONY: kind-up kind-down kind-status kind-plan
 kind-up: $(PACKAGES) ## Creates a Kubernetes cluster, with kubectl and helm, and says how to use it
-	@node scripts/kind.ts up
+	@$(WITH_OPENBAO) scripts/kind.ts up
 kind-down: $(PACKAGES) ## Removes that cluster; what it was made of stays
 	@node scripts/kind.ts down
 kind-status: $(PACKAGES) ## Shows the cluster's node and pods
 	@node scripts/kind.ts status
 kind-plan: $(PACKAGES) ## Says what kind-up would pull, build and create, and why
-	@node scripts/kind.ts up --plan
+	@$(WITH_OPENBAO) scripts/kind.ts up --plan
 
-.PHONY: app-images bundle docs release
+.PHONY: app-images bundle docs release release-version
 app-images: $(PACKAGES) ## Builds the images of the operator and the backup executor
 	node scripts/app-images.ts
 bundle: $(PACKAGES) ## Bundles each program into dist/, with its Node
 	node scripts/bundle.ts
-release: $(PACKAGES) ## Builds a release into release/; REGISTRY=ghcr.io/example publishes it there
+release: $(PACKAGES) ## Builds a candidate into release/; REGISTRY=ghcr.io/example publishes it, after its conformance
 	node scripts/release.ts $(REGISTRY)
+release-version: $(PACKAGES) ## Prints the version, and fails unless TAG=v0.2.0 names it
+	@node scripts/tagged-version.ts "$$TAG"
 docs: $(PACKAGES) ## Makes reference pages and CRDs from the code
 	node scripts/docs.ts
 
