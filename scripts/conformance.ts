@@ -5,7 +5,8 @@
  * scripts/run-tests.ts has left there, and fails only on promises that are broken. The table is printed, and written
  * for programs as promises.json and promises.xml (JUnit) into `--output`.
  *
- * `--chart` and `--version` test a release in place of this checkout, as far as tests in a cluster go.
+ * `--chart` and `--version` test a release in place of this checkout, as far as tests in a cluster go. If the chart is that of a
+ * candidate of `make release`, the JSON is also written beside it, as the verdict that publishing requires.
  */
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -16,6 +17,8 @@ import { gapsIn, judge } from './conformance/judge.ts';
 import { readPromises, testFiles } from './conformance/promises.ts';
 import { parseResults, type TestResult } from './conformance/results.ts';
 import { asJson, asJunit, asTable } from './conformance/show.ts';
+import { CandidateRun } from './release/candidate-run.ts';
+import { readCheckout } from './release/checkout.ts';
 import { run } from './run.ts';
 import { script } from './script.ts';
 
@@ -62,7 +65,13 @@ await script(async () => {
       version: { type: 'string', default: '' },
     },
   });
-  const { results: made, output, chart, version } = values;
+  const { results: made, output, chart } = values;
+  const candidate = made === undefined ? await CandidateRun.begin(chart, values.version) : undefined;
+  // Without a version, the tests would build images over those of the candidate.
+  const { version, tested } = candidate ?? {
+    version: values.version,
+    tested: { full: made === undefined, ...(await readCheckout()) },
+  };
   const files = testFiles();
   const results =
     made === undefined
@@ -71,9 +80,10 @@ await script(async () => {
   const rows = judge(readPromises(), files, results);
   const gaps = gapsIn(rows, made !== undefined);
   await mkdir(output, { recursive: true });
-  const about = { version: version || packageJson.version, ...(chart !== '' && { chart }) };
+  const about = { version: version || packageJson.version, ...(chart !== '' && { chart }), ...tested };
   await writeFile(join(output, 'promises.json'), asJson(rows, about));
   await writeFile(join(output, 'promises.xml'), asJunit(rows, gaps));
   process.stdout.write(`${asTable(rows)}\n`);
+  await candidate?.end(asJson(rows, about));
   if (gaps.length > 0) process.exitCode = 1;
 });

@@ -1,11 +1,12 @@
 /**
- * Writes the files that are made from the code, reference pages and the chart's CRDs, and the default version of OpenBao into
- * the chart's values and the guide of upgrades: `node scripts/docs.ts`.
+ * Writes the files that are made from the code, reference pages and the chart's CRDs, README and annotations, and the default
+ * version of OpenBao into the chart's values and the guide of upgrades: `node scripts/docs.ts`.
  * With `--check` it writes nothing and fails if a file is not what the code says.
  */
 import { readFile, writeFile } from 'node:fs/promises';
 import { format, resolveConfig } from 'prettier';
 import { laterVersion } from '../emulators/versions.ts';
+import packageJson from '../package.json' with { type: 'json' };
 import { DEFAULT_OPENBAO_VERSION } from '../src/api/cluster/spec.ts';
 import { KINDS } from '../src/api/kinds.ts';
 import { SETTINGS, type Setting } from '../src/api/settings.ts';
@@ -16,7 +17,8 @@ import { crdTemplate } from './docs/crds.ts';
 import { dashboard } from './docs/dashboard.ts';
 import { metricsPage } from './docs/metrics.ts';
 import { readValues, valueRows, valuesSchema } from './docs/values.ts';
-import { IMAGES_NEEDED } from './release/chart.ts';
+import { describeChart, IMAGES_NEEDED } from './release/chart.ts';
+import { installCommand } from './release/helm.ts';
 
 const MADE = '<!-- Made by scripts/docs.ts from the code: change it there. -->';
 const cell = (text: string): string => text.replaceAll('|', '\\|');
@@ -71,12 +73,28 @@ const HELPERS = (await readFile('chart/templates/_helpers.tpl', 'utf8')).replace
   DEFAULT_OPENBAO_VERSION,
 );
 
-function chartValues(): string {
+const VALUES_TABLE = [
+  '<!-- Made by scripts/docs.ts from chart/values.yaml: change it there. -->',
+  'Helm refuses a value that is not listed here, but below `global`.',
+  ['| value | what it is | default |', '| --- | --- | --- |', ...valueRows(VALUES)].join('\n'),
+].join('\n\n');
+
+/** What `helm show readme` and Artifact Hub show. It has no relative links: they would lead out of the package. */
+function chartReadme(): string {
   return [
-    '# Values of the chart',
-    '<!-- Made by scripts/docs.ts from chart/values.yaml: change it there. -->',
-    'Helm refuses a value that is not listed here, but below `global`.',
-    ['| value | what it is | default |', '| --- | --- | --- |', ...valueRows(VALUES)].join('\n'),
+    '# openbao-operator',
+    MADE,
+    'Runs [OpenBao](https://openbao.org) on Kubernetes, with automatic unsealing, upgrades, and backups to S3, Google Cloud Storage or ' +
+      'Azure. Every backup is verified before it is stored, and restores can be rehearsed on a schedule.',
+    '## Install',
+    '`CHART` is the `oci://` address, the package or the folder of this chart.',
+    `\`\`\`sh\n${installCommand()}\nhelm test openbao-operator --namespace openbao-system --logs\n\`\`\``,
+    'Helm prints an OpenBaoCluster to paste, and the next command. `kubectl explain openbaocluster.spec` lists its fields. The manual is ' +
+      'the folder `docs/` of the repository.',
+    '## Upgrade and uninstall',
+    '`helm upgrade` also upgrades the CRDs. `helm uninstall` keeps them, and so every cluster, unless `crds.keep` is false.',
+    '## Values',
+    VALUES_TABLE,
   ].join('\n\n');
 }
 
@@ -103,7 +121,9 @@ const FORMATTED = {
   'docs/reference/exit-codes.md': exitCodes(),
   'docs/reference/metrics.md': metricsPage(MADE),
   'docs/reference/settings.md': settings(),
-  'docs/reference/values.md': chartValues(),
+  'docs/reference/values.md': `# Values of the chart\n\n${VALUES_TABLE}`,
+  'chart/Chart.yaml': describeChart(await readFile('chart/Chart.yaml', 'utf8'), packageJson.version),
+  'chart/README.md': chartReadme(),
   'chart/files/dashboard.json': JSON.stringify(dashboard()),
   'chart/values.schema.json': JSON.stringify(valuesSchema(VALUES)),
 };

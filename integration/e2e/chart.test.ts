@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { parse, parseAllDocuments, stringify } from 'yaml';
-import { packageChart } from '../../scripts/release.ts';
+import { packageChart } from '../../scripts/release/helm.ts';
 import { run } from '../../scripts/run.ts';
 import { KINDS } from '../../src/api/kinds.ts';
 import { selectorOf } from '../../src/controller/model/names.ts';
@@ -72,6 +72,15 @@ function podsOf(all: readonly KubeObject[]): PodSpec[] {
 
 test('the chart passes the lint of Helm', async () => {
   expect(await run('helm', ['lint', CHART, '--strict'])).toContain('0 chart(s) failed');
+});
+
+test('Helm shows the README and where the chart is from, without a warning', async () => {
+  const lines: string[] = [];
+  const shown = await run('helm', ['show', 'all', CHART], { onLine: (line) => lines.push(line) });
+  expect(lines.filter((line) => /symbolic link/i.test(line))).toEqual([]);
+  for (const part of ['home: https://', 'sources:', 'artifacthub.io/crds:', '## Values']) {
+    expect(shown).toContain(part);
+  }
 });
 
 test('the CRDs come with the chart and stay without it, unless told otherwise', async () => {

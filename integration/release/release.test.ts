@@ -1,16 +1,28 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { appendFile, cp, readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { parse } from 'yaml';
 import packageJson from '../../package.json' with { type: 'json' };
 import { IMAGES } from '../../emulators/images.ts';
-import { ensureTools } from '../../scripts/kind/tools.ts';
-import { release } from '../../scripts/release.ts';
-import { findCrane } from '../../scripts/release/images.ts';
+import { appImages } from '../../scripts/app-images.ts';
+import type { Verdict } from '../../scripts/conformance/judge.ts';
+import { readPromises } from '../../scripts/conformance/promises.ts';
+import { asJson } from '../../scripts/conformance/show.ts';
+import { buildCandidate, publish } from '../../scripts/release.ts';
+import { CandidateRun } from '../../scripts/release/candidate-run.ts';
+import {
+  CANDIDATE_FILE,
+  chartFile,
+  fileDigests,
+  readCandidate,
+  writeCandidate,
+} from '../../scripts/release/candidate.ts';
+import type { Checkout } from '../../scripts/release/checkout.ts';
+import { VERDICT_FILE, type Tested } from '../../scripts/release/gate.ts';
 import { run } from '../../scripts/run.ts';
+import { ensureTool } from '../../scripts/tools.ts';
 import { Rig } from '../executor/rig.ts';
 import { Folder } from '../servers/folder.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
@@ -18,50 +30,80 @@ import { shared } from '../servers/shared.ts';
 
 const { version } = packageJson;
 
-/** A registry on this machine, with a release in it. */
-class PublishedRelease implements AsyncDisposable {
-  readonly folder: string;
-  readonly registry: string;
-  readonly #stop: () => Promise<unknown>;
+/** Made up, since tests also run in trees with changes. */
+const CHECKOUT = { commit: '0'.repeat(40), clean: true };
 
-  private constructor(folder: string, registry: string, stop: () => Promise<unknown>) {
-    this.folder = folder;
-    this.registry = registry;
-    this.#stop = stop;
-  }
+/** Names of their own: `make conformance` runs this file while the images of a real candidate are on the engine. */
+const CANDIDATE_IMAGES = appImages(`release-test-${process.pid}`);
 
-  static async make(): Promise<PublishedRelease> {
-    const folder = await mkdtemp(join(tmpdir(), 'release-'));
-    const options = ['--address=127.0.0.1:0', `--disk=${folder}`];
-    const server = spawn(await findCrane(), ['registry', 'serve', ...options], {
-      stdio: ['ignore', 'ignore', 'pipe'],
+const crane = async (...args: string[]): Promise<string> => run(await ensureTool('crane'), args);
+
+/** Starts a registry on this machine, which lasts as long as `resources`, and gives its address. */
+async function startRegistry(folder: string, resources: AsyncDisposableStack): Promise<string> {
+  const options = ['--address=127.0.0.1:0', `--disk=${folder}`];
+  const server = spawn(await ensureTool('crane'), ['registry', 'serve', ...options], {
+    stdio: ['ignore', 'ignore', 'pipe'],
+  });
+  const ended = once(server, 'exit');
+  resources.defer(async () => {
+    server.kill();
+    await ended;
+  });
+  // It logs each request there, and would end if it could not.
+  return new Promise<string>((resolve) => {
+    server.stderr.on('data', (text) => {
+      const port = /serving on port (\d+)/.exec(String(text))?.[1];
+      if (port !== undefined) resolve(`localhost:${port}`);
     });
-    const ended = once(server, 'exit');
-    // It says each request there, and would end if it could not.
-    const port = await new Promise<string>((resolve) => {
-      server.stderr.on('data', (text) => {
-        const found = /serving on port (\d+)/.exec(String(text))?.[1];
-        if (found !== undefined) resolve(found);
-      });
-    });
-    const stop = async (): Promise<void> => {
-      server.kill();
-      await ended;
-      await rm(folder, { recursive: true });
-    };
-    const published = new PublishedRelease(join(folder, 'release'), `localhost:${port}/example`, stop);
-    await release(published.folder, published.registry);
-    return published;
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.#stop();
-  }
+  });
 }
 
-const published = shared(() => PublishedRelease.make());
-const crane = async (...args: string[]): Promise<string> => run(await findCrane(), args);
+const beginRun = (folder: string, checkout: () => Checkout = () => CHECKOUT) =>
+  CandidateRun.begin(join(folder, chartFile(version)), version, () => Promise.resolve(checkout()));
+
+/** Writes a verdict as `make conformance` does, with the same result for each promise. */
+async function giveVerdict(
+  folder: string,
+  verdict: Verdict = 'kept',
+  change: Partial<Tested> = {},
+): Promise<void> {
+  const conformance = await beginRun(folder);
+  const rows = Object.entries(readPromises()).map(([id, says]) => ({
+    id,
+    says,
+    verdict,
+    tests: [],
+    missing: [],
+    firstFailures: [],
+  }));
+  await conformance?.end(asJson(rows, { ...conformance.tested, ...change }));
+}
+
+/** A registry on this machine with a release in it, and the candidate as it was before. */
+const published = shared(async () => {
+  await using resources = new AsyncDisposableStack();
+  const scratch = resources.use(await Folder.start()).address;
+  const host = await startRegistry(scratch, resources);
+  const [candidate, folder] = [join(scratch, 'candidate'), join(scratch, 'release')];
+  await buildCandidate(candidate, CHECKOUT, CANDIDATE_IMAGES);
+  resources.defer(async () => {
+    await run('docker', ['rmi', ...Object.values(CANDIDATE_IMAGES)]);
+  });
+  await giveVerdict(candidate);
+  await cp(candidate, folder, { recursive: true });
+  const registry = `${host}/example`;
+  await publish(folder, registry, CHECKOUT);
+  return Object.assign(resources.move(), { host, registry, candidate, folder });
+});
+
 const read = (file: string): Promise<string> => readFile(join(published().folder, file), 'utf8');
+
+/** A copy of the candidate with its verdict. */
+async function copyCandidate(): Promise<Folder> {
+  const copy = await Folder.start();
+  await cp(published().candidate, copy.address, { recursive: true });
+  return copy;
+}
 
 test.each(['openbao-operator', 'backup-executor'])(
   'one name leads machines of each kind to their %s',
@@ -78,7 +120,7 @@ test.each(['openbao-operator', 'backup-executor'])(
 
 test('the chart installs these images, whatever becomes of their tags', async () => {
   const { folder, registry } = published();
-  const { helm } = await ensureTools();
+  const helm = await ensureTool('helm');
   const chart = `oci://${registry}/charts/openbao-operator`;
   const values = parse(await run(helm, ['show', 'values', chart, '--plain-http'])) as {
     readonly image: object;
@@ -152,7 +194,68 @@ test.each([
 });
 
 test('what is published is not published again, and a registry has to be one', async () => {
-  const { folder, registry } = published();
-  await expect(release(folder, registry)).rejects.toThrow('is published already');
-  await expect(release(folder, 'https://example.com')).rejects.toThrow('REGISTRY is https://example.com');
+  const { candidate, folder, registry } = published();
+  for (const each of [candidate, folder]) {
+    await expect(publish(each, registry, CHECKOUT)).rejects.toThrow('is published already');
+  }
+  await expect(publish(folder, 'https://localhost', CHECKOUT)).rejects.toThrow(
+    'REGISTRY is https://localhost',
+  );
+});
+
+test.each(Object.entries(CANDIDATE_IMAGES))(
+  'the published %s is the image that was tested',
+  async (target, image) => {
+    const tested = await run('docker', ['image', 'inspect', '--format={{json .RootFS.Layers}}', image]);
+    const platform = `--platform=linux/${process.arch === 'arm64' ? 'arm64' : 'amd64'}`;
+    const config = await crane('config', platform, `${published().registry}/${target}:v${version}`);
+    expect(JSON.parse(config)).toMatchObject({ rootfs: { diff_ids: JSON.parse(tested) as string[] } });
+  },
+);
+
+test('the published chart differs from the tested one only in its images', async () => {
+  const linesOf = async (folder: string): Promise<string[]> =>
+    (await run('tar', ['-xOf', join(folder, chartFile(version))])).split('\n');
+  const [tested, pinned] = [await linesOf(published().candidate), await linesOf(published().folder)];
+  expect(pinned).toHaveLength(tested.length);
+  const changed = pinned.filter((line, index) => line !== tested[index]);
+  expect(changed.map((line) => line.trim().split(':')[0]).sort()).toEqual(
+    ['digest', 'image', 'repository'].flatMap((field) => [field, field]),
+  );
+});
+
+test.each<[string, (folder: string) => Promise<unknown>]>([
+  ['holds no candidate', (folder) => rm(join(folder, CANDIDATE_FILE))],
+  ['has no conformance verdict', beginRun],
+  ['(flaky)', (folder) => giveVerdict(folder, 'flaky')],
+  ['is for commit 1111111', (folder) => giveVerdict(folder, 'kept', { commit: '1'.repeat(40) })],
+  [`was built: ${chartFile(version)}`, (folder) => appendFile(join(folder, chartFile(version)), ' ')],
+  [
+    'was built: the image backup-executor',
+    async (folder) => {
+      const candidate = await readCandidate(folder);
+      const images = { ...CANDIDATE_IMAGES, 'backup-executor': CANDIDATE_IMAGES['openbao-operator'] };
+      if (candidate !== undefined) await writeCandidate(folder, { ...candidate, images });
+    },
+  ],
+])('a refusal leaves the registry and the files as they were: %s', async (cause, spoil) => {
+  const { host } = published();
+  await using copy = await copyCandidate();
+  await spoil(copy.address);
+  const state = async (): Promise<unknown> => [
+    (await crane('catalog', host)).split('\n').sort(),
+    await fileDigests(copy.address, await readdir(copy.address)),
+  ];
+  const before = await state();
+  await expect(publish(copy.address, `${host}/refused`, CHECKOUT)).rejects.toThrow(cause);
+  expect(await state()).toEqual(before);
+});
+
+test('a tree that changes while the tests run gets no verdict', async () => {
+  await using copy = await copyCandidate();
+  let clean = true;
+  const conformance = await beginRun(copy.address, () => ({ ...CHECKOUT, clean }));
+  clean = false;
+  await expect(conformance?.end('{}')).rejects.toThrow('uncommitted changes');
+  expect(await readdir(copy.address)).not.toContain(VERDICT_FILE);
 });

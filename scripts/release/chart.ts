@@ -1,46 +1,85 @@
-import { parseAllDocuments, parseDocument, stringify } from 'yaml';
+import { isScalar, parseAllDocuments, parseDocument, stringify, type Document } from 'yaml';
 import { API_VERSION, GROUP } from '../../src/api/cluster/resource.ts';
 import { DEFAULT_OPENBAO_VERSION } from '../../src/api/cluster/spec.ts';
 import { KINDS } from '../../src/api/kinds.ts';
-import { APP_IMAGES } from '../app-images.ts';
+import { APP_IMAGES, type AppImages } from '../app-images.ts';
 
 /** Every image that an installation may pull, by what it is for. */
 export const IMAGES_NEEDED = { ...APP_IMAGES, openbao: `openbao/openbao:${DEFAULT_OPENBAO_VERSION}` };
 
-/**
- * Chart.yaml with what Artifact Hub shows of the chart.
- * @param chart as it is
- * @param sample manifests of which the first one is the example
- * @param changelog whose first entries are the changes
- * @param needed all images that an installation may pull, by what they are for
- */
-export function describeChart(
-  chart: string,
-  sample: string,
-  changelog: string,
-  needed: Readonly<Record<string, string>>,
-): string {
+/** Where the values name each of our images. */
+const IMAGE_VALUES = { 'openbao-operator': ['image'], 'backup-executor': ['executor', 'image'] } as const;
+
+/** Artifact Hub takes lists as YAML inside of a string. */
+const list = (value: unknown): string => stringify(value, { lineWidth: 0 });
+
+function annotate(chart: string, annotations: Readonly<Record<string, string>>): Document {
   const document = parseDocument(chart);
-  const list = (value: unknown): string => stringify(value, { lineWidth: 0 });
-  const annotations = {
-    category: 'security',
-    license: 'Apache-2.0',
-    operator: 'true',
-    operatorCapabilities: 'Full Lifecycle',
-    images: list(Object.entries(needed).map(([name, image]) => ({ name, image }))),
-    crds: list(
-      KINDS.map(({ kind, plural, says }) => ({
-        ...{ kind, version: API_VERSION.replace(`${GROUP}/`, ''), name: `${plural}.${GROUP}` },
-        displayName: kind,
-        description: says,
-      })),
-    ),
+  for (const [name, value] of Object.entries(annotations)) {
+    document.setIn(['annotations', `artifacthub.io/${name}`], value);
+  }
+  return document;
+}
+
+/** Chart.yaml with what follows from the code: the version, the kinds and the images. */
+export function describeChart(chart: string, version: string): string {
+  const crds = KINDS.map(({ kind, plural, says }) => ({
+    ...{ kind, version: API_VERSION.replace(`${GROUP}/`, ''), name: `${plural}.${GROUP}` },
+    displayName: kind,
+    description: says,
+  }));
+  const document = annotate(withImageList(chart, APP_IMAGES), { crds: list(crds) });
+  for (const field of ['version', 'appVersion']) document.set(field, version);
+  return document.toString({ lineWidth: 0 });
+}
+
+/** What only the package of a release has in its Chart.yaml. */
+export interface ReleaseNotes {
+  /** Manifests of which the first one is the example. */
+  readonly sample: string;
+  /** Its first entries are the changes. */
+  readonly changelog: string;
+  /** The web address of the repository. */
+  readonly url: string | undefined;
+}
+
+/** Chart.yaml with the example, the changes and the repository of a release. */
+export function describeRelease(chart: string, { sample, changelog, url }: ReleaseNotes): string {
+  const document = annotate(chart, {
     crdsExamples: list([parseAllDocuments(sample)[0]?.toJS()]),
     changes: list(changesIn(changelog)),
-  };
-  const named = Object.entries(annotations).map(([name, value]) => [`artifacthub.io/${name}`, value]);
-  document.set('annotations', document.createNode(Object.fromEntries(named)));
+  });
+  if (url !== undefined) {
+    document.set('home', url);
+    document.set('sources', [url]);
+  }
   return document.toString({ lineWidth: 0 });
+}
+
+/** Chart.yaml with these as our own among the images that Artifact Hub lists. */
+export function withImageList(chart: string, images: AppImages): string {
+  const all = Object.entries({ ...IMAGES_NEEDED, ...images }).map(([name, image]) => ({ name, image }));
+  return annotate(chart, { images: list(all) }).toString({ lineWidth: 0 });
+}
+
+/**
+ * values.yaml with other images, and nothing else changed.
+ * @param images as `registry/name@sha256:…`
+ */
+export function withImages(values: string, images: AppImages): string {
+  let pinned = values;
+  for (const [target, path] of Object.entries(IMAGE_VALUES)) {
+    const [repository = '', digest = ''] = images[target as keyof AppImages].split('@');
+    pinned = withValue(withValue(pinned, [...path, 'repository'], repository), [...path, 'digest'], digest);
+  }
+  return pinned;
+}
+
+/** Replaces one scalar in the text: writing the document again would format all others anew. */
+function withValue(values: string, path: readonly string[], value: string): string {
+  const node = parseDocument(values).getIn(path, true);
+  if (!isScalar(node) || !node.range) throw new Error(`values.yaml has no ${path.join('.')}: add it there.`);
+  return `${values.slice(0, node.range[0])}'${value}'${values.slice(node.range[1])}`;
 }
 
 /** The entries of the newest version. */

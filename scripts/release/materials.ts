@@ -4,9 +4,9 @@ import type { BundledPackage } from '../bundle.ts';
 export interface Product {
   readonly name: string;
   readonly version: string;
-  /** The Node that runs it. */
+  /** The Node that runs it, and that the CA certificates are from. */
   readonly node: string;
-  /** The images, one for each processor, that the C library, the certificates and setpriv are from. */
+  /** The images, one for each processor, that the C library and setpriv are from. */
   readonly bases: readonly string[];
 }
 

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { installCommand } from './release.ts';
+import { installCommand } from './helm.ts';
 
 test.each([
   ['ghcr.io/example', 'oci://ghcr.io/example/charts/openbao-operator'],
