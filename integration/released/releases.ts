@@ -4,5 +4,8 @@ export interface Release {
   readonly commit: string;
 }
 
-/** The releases from which the tests upgrade. */
-export const RELEASES: readonly Release[] = [{ version: '0.1.0', commit: '862b518' }];
+/** The releases from which the tests upgrade, the oldest first. Two different programs have been 0.1.0. */
+export const RELEASES: readonly Release[] = [
+  { version: '0.1.0', commit: '862b518' },
+  { version: '0.1.0', commit: 'c0d98c8' },
+];

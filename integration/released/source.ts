@@ -1,7 +1,8 @@
-import { mkdtemp, readFile, rm, symlink } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { appImages, buildImages, missingImages, type AppImages } from '../../scripts/app-images.ts';
+import { writeCaBundle } from '../../scripts/bundle.ts';
 import { step } from '../../scripts/progress.ts';
 import { run } from '../../scripts/run.ts';
 import type { Release } from './releases.ts';
@@ -47,8 +48,19 @@ export async function ensureReleasedImages(release: Release): Promise<AppImages>
     await installPackages(folder, at);
     await run(process.execPath, ['scripts/bundle.ts'], { cwd: folder, onLine: at });
   });
+  await replaceCaBundle(folder);
   await buildImages(folder, images, { version, revision: commit });
   return images;
+}
+
+/** The Dockerfiles of 0.1.0 copy CA certificates from Debian's slim image, which has none. They get those of today's images. */
+async function replaceCaBundle(folder: string): Promise<void> {
+  const path = join(folder, 'Dockerfile');
+  const dockerfile = await readFile(path, 'utf8');
+  const fromBase = 'COPY --from=debian /etc/ssl/certs/ca-certificates.crt';
+  if (!dockerfile.includes(fromBase)) return;
+  await writeCaBundle(join(folder, 'dist'));
+  await writeFile(path, dockerfile.replace(fromBase, 'COPY dist/ca-certificates.crt'));
 }
 
 /** Gives a folder the packages of its lock file: those that are installed here, if bundles get the same of both. */

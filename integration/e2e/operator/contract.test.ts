@@ -4,10 +4,14 @@ import { expect, test } from '@jest/globals';
 import { APP_IMAGES } from '../../../scripts/app-images.ts';
 import { DEFAULT_AUDIENCE } from '../../../src/api/audience.ts';
 import { CronJob, Pod } from '../../../src/kube/kinds.ts';
+import type { Stored } from '../../../src/kube/object.ts';
+import { RELEASES } from '../../released/releases.ts';
 import { shared } from '../../servers/shared.ts';
 import { endOf } from '../harness/job.ts';
 import { ManagedCluster, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
+import { nodeOf, onNode } from '../harness/node.ts';
+import { loadReleasedExecutor } from '../harness/release.ts';
 import { newAwsBucket } from '../harness/stores/aws.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 
@@ -16,29 +20,42 @@ const MANIFEST = join(import.meta.dirname, 'contract.yaml');
 /** What it names: its role lets in only this namespace, and it is for AWS. */
 const NAMED = { namespace: 'openbao', cluster: 'backup-cluster', bucket: 'openbao-backups' } as const;
 const ACCOUNT = 'backup-cluster-backup-serviceaccount';
+/** The programs that were released as its `executorImage`, the newest first. */
+const [PINNED, ...EARLIER] = RELEASES.filter(({ version }) => version === '0.1.0').toReversed();
 
 const space = shared(() => TestNamespace.create(NAMED.namespace, { exactName: true }));
 const store = shared(() => StoreInCluster.open('s3'));
 const bao = shared(async () => {
+  if (PINNED === undefined) throw new Error('releases.ts lacks 0.1.0, whose executor the manifest pins');
+  // Before the manifest: the node would look for a missing image in a public registry.
+  await loadReleasedExecutor(PINNED);
   await newAwsBucket(store(), NAMED.bucket);
   await space().apply(store().secret('s3-credentials'));
   await space().applyText(await readFile(MANIFEST, 'utf8'));
   return ManagedCluster.reach(space(), NAMED.cluster, 3);
 });
 
-/** Makes a backup by hand and gives the image that made it. */
-async function backUp(job: string, tries = 5): Promise<string | undefined> {
+/** Makes a backup by hand and gives its key, and the pod that made it. */
+async function backUp(job: string, tries = 5): Promise<{ key: string | undefined; pod: Stored<Pod> }> {
   await space().kubectl('create', 'job', '--from=cronjob/backup-cluster-backup', job);
-  const { succeeded, failure } = await endOf(space(), job);
+  const { succeeded, failure, report } = await endOf(space(), job);
   // On a busy machine an election may outlast the tries of a run.
   if (tries > 1 && failure?.code === 'no-leader') return backUp(`${job}-again`, tries - 1);
   expect({ succeeded, failure }).toEqual({ succeeded: true, failure: undefined });
   const labels = `batch.kubernetes.io/job-name=${job}`;
   const [pod] = await space().client.list(Pod, { namespace: NAMED.namespace, labels });
-  return pod?.spec?.containers[0]?.image;
+  if (pod === undefined) throw new Error(`the Job ${job} has no pod`);
+  return { key: report?.backup?.key, pod };
 }
 
-/** Makes one after `executorImage` was changed. */
+/** The commit of the program that a pod ran, whatever its image was called: containerd copies the labels of images to containers. */
+async function commitOf(pod: Stored<Pod>): Promise<string | undefined> {
+  const id = pod.status?.containerStatuses?.[0]?.containerID?.replace('containerd://', '') ?? '';
+  const info = await onNode(nodeOf(pod), 'ctr', '--namespace=k8s.io', 'containers', 'info', id);
+  return (JSON.parse(info) as { Labels: Record<string, string> }).Labels['org.opencontainers.image.revision'];
+}
+
+/** Makes one after `executorImage` was changed, and gives the image that made it. */
 async function backUpWith(job: string, executorImage: string | null): Promise<string | undefined> {
   const patch = JSON.stringify({ spec: { backup: { executorImage } } });
   await space().kubectl('patch', 'obc', NAMED.cluster, '--type=merge', `--patch=${patch}`);
@@ -49,7 +66,7 @@ async function backUpWith(job: string, executorImage: string | null): Promise<st
     `has the image ${wanted}`,
     ({ spec }) => spec.jobTemplate.spec?.template.spec?.containers[0]?.image === wanted,
   );
-  return backUp(job);
+  return (await backUp(job)).pod.spec?.containers[0]?.image;
 }
 
 /** Logs in as backups do, with the token of an account, and gives what OpenBao then lets one do at a path. */
@@ -66,7 +83,8 @@ async function capabilities(path: string, account: string, audience: string): Pr
 
 test('SELF-5, S3-1: a manifest from the guide, pasted as it stands, ends in a proven backup', async () => {
   await untilCondition(space(), NAMED.cluster, { type: 'BackupReady', status: 'True' });
-  await backUp('manual-backup-1');
+  const { pod } = await backUp('manual-backup-1');
+  expect(await commitOf(pod)).toBe(PINNED?.commit);
   const { message } = await untilCondition(space(), NAMED.cluster, { type: 'BackupHealthy', status: 'True' });
   const keys = (await store().objects(NAMED.bucket)).map(({ key }) => key).sort();
   expect(keys).toEqual([expect.stringMatching(/^clusters\/backup-cluster\/.*\.snap$/), `${keys[0]}.json`]);
@@ -98,6 +116,14 @@ test('SELF-4: the role lets in no other audience, account or namespace', async (
   await elsewhere.kubectl('create', 'serviceaccount', ACCOUNT);
   const jwt = await elsewhere.kubectl('create', 'token', ACCOUNT, `--audience=${DEFAULT_AUDIENCE}`);
   await expect(bao().login('backup', jwt)).rejects.toThrow(/kubernetes.io\/namespace/);
+});
+
+test.each(EARLIER)('the executor of $commit, which had the same tag, makes backups too', async (release) => {
+  await loadReleasedExecutor(release);
+  const { key, pod } = await backUp(`manual-${release.commit}`);
+  expect(await commitOf(pod)).toBe(release.commit);
+  expect(key).toMatch(/^clusters\/backup-cluster\/.*\.snap$/);
+  await bao().until(`reports the backup ${key ?? ''}`, ({ backup }) => backup?.lastSuccess?.key === key);
 });
 
 test('IMG-1, HELM-1: executorImage names the image of backups, and the chart does where it is left out', async () => {
