@@ -1,6 +1,4 @@
 import { createHash, randomBytes } from 'node:crypto';
-import https from 'node:https';
-import { CreateBucketCommand, S3Client } from '@aws-sdk/client-s3';
 import { fromTemporaryCredentials } from '@aws-sdk/credential-providers';
 import { MinioContainer } from '@testcontainers/minio';
 import { IMAGES } from '../../emulators/images.ts';
@@ -9,7 +7,8 @@ import { authority } from './certificates.ts';
 import { copies, prepare, publishedAddress } from './container.ts';
 import { HOST_FROM_CONTAINERS, publishKeys } from './discovery.ts';
 import { serviceAccount, tokenIssuer } from './identities.ts';
-import { newBucketName, type Reach, type StoreServer } from './store-server.ts';
+import { KEYS, S3Server } from './s3-server.ts';
+import type { Reach } from './store-server.ts';
 
 const PORT = 9000;
 /** Buckets are also reached as `<bucket>.minio.test`, by processes that import `loopback-names.ts`. */
@@ -18,8 +17,6 @@ const DOMAIN = 'minio.test';
 const STS_AUDIENCE = 'sts.minio.test';
 /** The one key that it encrypts objects with, for those who ask for that. */
 export const KMS_KEY = 'test-key';
-/** What every MinIO here is started with. */
-export const KEYS = { accessKeyId: 'test-root', secretAccessKey: 'test-root-secret' };
 
 /** How a test wants its MinIO. */
 export interface MinioOptions {
@@ -29,25 +26,13 @@ export interface MinioOptions {
 }
 
 /** A real MinIO: S3 with multipart uploads, preconditions, checksums, policies and STS. */
-export class MinioServer implements StoreServer {
-  readonly name: string;
-  readonly address: string;
-  readonly credentials: Readonly<Record<string, string>>;
-  /** May do everything: to look at what the server really has. */
-  readonly client: S3Client;
+export class MinioServer extends S3Server {
   /** The role for web identities, which may do everything. MinIO derives its name from the audience. */
   readonly roleArn = `arn:minio:iam:::role/${createHash('sha1').update(STS_AUDIENCE).digest('base64url')}`;
-  readonly #resource: AsyncDisposable;
 
   /** One that runs already, wherever that is. */
-  constructor({ address, ca, resource }: Reach) {
-    this.name = `MinIO over ${ca ? 'https' : 'http'}`;
-    this.address = address;
-    this.credentials = { ...KEYS, ...(ca && { caCert: ca }) };
-    // The SDK writes into what it is given.
-    const credentials = { ...KEYS };
-    this.client = new S3Client({ ...this.#clientSettings(), credentials, forcePathStyle: true });
-    this.#resource = resource;
+  constructor(reach: Reach) {
+    super('MinIO', reach);
   }
 
   static async start({ tls = false, webIdentity = false }: MinioOptions = {}): Promise<MinioServer> {
@@ -88,15 +73,6 @@ export class MinioServer implements StoreServer {
     return new MinioServer({ address, ca: ca?.pem, resource: resources.move() });
   }
 
-  async newBucket(name = newBucketName()): Promise<string> {
-    await this.client.send(new CreateBucketCommand({ Bucket: name }));
-    return name;
-  }
-
-  target(bucket: string, overrides: Partial<TargetInput> = {}): TargetInput {
-    return { provider: 's3', endpoint: this.address, bucket, usePathStyle: true, ...overrides };
-  }
-
   /** The target that addresses the bucket in the host name; see `loopback-names.ts`. */
   virtualHostTarget(bucket: string, overrides: Partial<TargetInput> = {}): TargetInput {
     const endpoint = this.address.replace('127.0.0.1', DOMAIN);
@@ -117,7 +93,7 @@ export class MinioServer implements StoreServer {
         RoleSessionName: 'test',
         Policy: JSON.stringify({ Version: '2012-10-17', Statement: [statement] }),
       },
-      clientConfig: this.#clientSettings(),
+      clientConfig: this.clientSettings(),
     });
     const { accessKeyId, secretAccessKey, sessionToken = '' } = await assume();
     return { ...this.credentials, accessKeyId, secretAccessKey, sessionToken };
@@ -126,19 +102,5 @@ export class MinioServer implements StoreServer {
   /** The projected token of a pod, which {@link roleArn} takes when the server was started with `webIdentity`. */
   webIdentityToken(): Promise<string> {
     return tokenIssuer().sign(serviceAccount('openbao', 'backup', STS_AUDIENCE));
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    this.client.destroy();
-    await this.#resource[Symbol.asyncDispose]();
-  }
-
-  #clientSettings(): { endpoint: string; region: string; requestHandler: { httpsAgent: https.Agent } } {
-    const { caCert } = this.credentials;
-    return {
-      endpoint: this.address,
-      region: 'us-east-1',
-      requestHandler: { httpsAgent: new https.Agent({ ...(caCert && { ca: caCert }) }) },
-    };
   }
 }

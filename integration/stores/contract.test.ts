@@ -9,6 +9,7 @@ import { FakeGcsServer } from '../servers/fake-gcs.ts';
 import { Folder } from '../servers/folder.ts';
 import { LocalServer } from '../servers/local-server.ts';
 import { MinioServer } from '../servers/minio.ts';
+import { startSeaweedFs } from '../servers/seaweedfs.ts';
 import { shared } from '../servers/shared.ts';
 import type { StoreServer } from '../servers/store-server.ts';
 import { until } from '../servers/until.ts';
@@ -27,6 +28,8 @@ interface Kind {
   readonly stranger?: Readonly<Record<string, string>>;
   /** Whether abandoned uploads can be seen and ended. */
   readonly sweeps: boolean;
+  /** Whether an administrator's write creates a bucket that is missing. */
+  readonly createsBuckets?: boolean;
 }
 
 const S3 = { stranger: { secretAccessKey: 'of somebody else' }, sweeps: true };
@@ -36,6 +39,7 @@ const AZURE = { stranger: { accountKey: randomBytes(64).toString('base64') }, sw
 const KINDS: readonly Kind[] = [
   { name: 's3 over http', start: () => MinioServer.start(), ...S3 },
   { name: 's3 over https', start: () => MinioServer.start({ tls: true }), ...S3 },
+  { name: 'SeaweedFS over http', start: startSeaweedFs, ...S3, createsBuckets: true },
   { name: 'gcs over http', start: () => FakeGcsServer.start(), ...GCS },
   { name: 'gcs over https', start: () => FakeGcsServer.start({ tls: true }), ...GCS },
   { name: 'azure over http', start: () => AzuriteServer.start(), ...AZURE },
@@ -45,13 +49,17 @@ const KINDS: readonly Kind[] = [
 
 freshEnvironment();
 
-describe.each(KINDS)('ObjectStore: $name', ({ start, stranger, sweeps }) => {
+describe.each(KINDS)('ObjectStore: $name', ({ start, stranger, sweeps, createsBuckets }) => {
   const server = shared(start);
 
   /** A store with a bucket of its own. */
   async function fresh(overrides: Partial<TargetInput> = {}): Promise<ObjectStore> {
     const target = server().target(await server().newBucket(), { partSize: 5 * MIB, ...overrides });
     return openFor(target, server().credentials);
+  }
+
+  async function toMissingBucket(): Promise<ObjectStore> {
+    return openFor(server().target(`${await server().newBucket()}-gone`), server().credentials);
   }
 
   test('shows an object only after its commit, and gives back what was written', async () => {
@@ -170,7 +178,7 @@ describe.each(KINDS)('ObjectStore: $name', ({ start, stranger, sweeps }) => {
     for (const begun of [left, others]) await begun.write(CONTENT);
     const [past, future] = [-1, 1].map((hours) => new Date(Date.now() + hours * 3_600_000)) as [Date, Date];
     expect(await store.sweep('ours/', past, patient)).toEqual({ ended: [], finished: [] });
-    // Azure knows of an upload only when its first part has arrived.
+    // Azure knows of an upload, and SeaweedFS of its age, only when its first part has arrived.
     const swept = async (): Promise<readonly string[] | false> => {
       const { ended } = await store.sweep('ours/', future, patient);
       return (!sweeps || ended.length > 0) && ended;
@@ -185,13 +193,24 @@ describe.each(KINDS)('ObjectStore: $name', ({ start, stranger, sweeps }) => {
   test('says that an object or a bucket is missing', async () => {
     const store = await fresh();
     await expect(content(store, 'none.snap')).rejects.toMatchObject({ code: 'object-missing' });
-    const target = server().target(`${await server().newBucket()}-gone`);
-    const nowhere = await openFor(target, server().credentials);
-    const missing = { code: 'bucket-missing' };
-    await expect(keys(nowhere)).rejects.toMatchObject(missing);
-    await expect(nowhere.begin('one.snap', patient)).rejects.toMatchObject(missing);
-    await expect(nowhere.putNew('one.json', Buffer.from('x'), patient)).rejects.toMatchObject(missing);
+    const nowhere = await toMissingBucket();
+    await expect(keys(nowhere)).rejects.toMatchObject({ code: 'bucket-missing' });
   });
+
+  if (createsBuckets) {
+    test('keeps what is written to a missing bucket, which the server creates', async () => {
+      const store = await toMissingBucket();
+      await upload(store, 'one.snap', CONTENT);
+      expect((await content(store, 'one.snap')).equals(CONTENT)).toBe(true);
+    });
+  } else {
+    test('refuses to write to a missing bucket', async () => {
+      const nowhere = await toMissingBucket();
+      const missing = { code: 'bucket-missing' };
+      await expect(nowhere.begin('one.snap', patient)).rejects.toMatchObject(missing);
+      await expect(nowhere.putNew('one.json', Buffer.from('x'), patient)).rejects.toMatchObject(missing);
+    });
+  }
 
   if (stranger) {
     test('says that the store refuses the credentials', async () => {

@@ -3,6 +3,7 @@ import {
   GetObjectCommand,
   ListMultipartUploadsCommand,
   ListObjectsV2Command,
+  ListPartsCommand,
   PutObjectCommand,
   type _Object,
   type GetObjectCommandOutput,
@@ -18,7 +19,7 @@ import { PartUpload } from '../common/upload.ts';
 import type { ObjectBody, ObjectInfo, ObjectStore, StoreAccess, Swept, Upload } from '../store.ts';
 import { S3Requests } from './client.ts';
 import { statusOf } from './failure.ts';
-import { abortMultipart, S3Upload } from './upload.ts';
+import { abortMultipart, S3Upload, type Multipart } from './upload.ts';
 
 /** The most parts that S3 accepts in one object. */
 const MAX_PARTS = 10_000;
@@ -140,8 +141,9 @@ export class S3Store implements ObjectStore {
     const finished: string[] = [];
     for (const { Key, UploadId, Initiated } of await this.#findUploads(prefix, signal)) {
       if (Key === undefined || !Key.startsWith(prefix)) continue;
-      if (Initiated === undefined || Initiated >= before) continue;
       const multipart = { Bucket: this.#requests.bucket, Key, UploadId };
+      const begun = Initiated ?? (await this.#firstPartTime(multipart, signal));
+      if (begun === undefined || begun >= before) continue;
       if (await this.head(Key, signal)) finished.push(Key);
       // Stores list an upload for a moment after its end.
       else if (await abortMultipart(this.#requests, multipart, signal)) ended.push(Key);
@@ -151,6 +153,25 @@ export class S3Store implements ObjectStore {
 
   close(): void {
     this.#requests.client.destroy();
+  }
+
+  /**
+   * When the first part of an upload arrived, for stores that do not list when it began (SeaweedFS). The time in its key would not
+   * do: a copy of an old backup is a new upload. Undefined if the upload has no part, or has ended meanwhile.
+   */
+  async #firstPartTime(multipart: Multipart, signal: AbortSignal): Promise<Date | undefined> {
+    const purpose = { permission: 's3:ListMultipartUploadParts', key: multipart.Key, signal };
+    try {
+      const { Parts } = await this.#requests.ask(purpose, () =>
+        this.#requests.client.send(new ListPartsCommand({ ...multipart, MaxParts: 1 }), {
+          abortSignal: signal,
+        }),
+      );
+      return Parts?.[0]?.LastModified;
+    } catch (error) {
+      if (statusOf(error) !== 404) throw error;
+      return undefined;
+    }
   }
 
   /** MinIO lists uploads only for an exact key or for the whole bucket: if none are found, the whole bucket is listed. */

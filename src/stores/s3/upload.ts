@@ -17,7 +17,7 @@ import type { S3Requests } from './client.ts';
 import { isUnknownFeature, statusOf } from './failure.ts';
 
 /** A multipart upload as the store knows it. */
-interface Multipart {
+export interface Multipart {
   readonly Bucket: string;
   readonly Key: string;
   readonly UploadId: string | undefined;

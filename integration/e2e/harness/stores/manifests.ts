@@ -6,7 +6,7 @@ import { desired, type Desired } from '../../../../src/kube/apply.ts';
 import { ConfigMap, Pod, Secret, Service } from '../../../../src/kube/kinds.ts';
 import { ACCOUNT } from '../../../servers/azurite.ts';
 import type { Certificate } from '../../../servers/certificates.ts';
-import { KEYS } from '../../../servers/minio.ts';
+import { KEYS } from '../../../servers/s3-server.ts';
 
 type Container = NonNullable<Pod['spec']>['containers'][number];
 
