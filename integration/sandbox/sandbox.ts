@@ -6,7 +6,7 @@ import { IMAGES } from '../../emulators/images.ts';
 import { ensureImages } from '../../scripts/images.ts';
 import { pinnedNode } from '../../scripts/pinned-node.ts';
 import { run } from '../../scripts/run.ts';
-import type { OpenBaoServer } from '../servers/openbao.ts';
+import { SERVER_IMAGES, type OpenBaoServer, type ServerProgram } from '../servers/openbao.ts';
 import { ownerLabel } from '../servers/orphans.ts';
 
 const REPOSITORY = resolve(import.meta.dirname, '../..');
@@ -20,6 +20,13 @@ export async function transitSealAt(keeper: OpenBaoServer): Promise<{ readonly t
   return { transit: { address, token: await keeper.adminToken(), mount_path: 'transit/', key_name: 'seal' } };
 }
 
+/** Copies a server's program out of its image. Its folder there depends on the version, and newer images do not run as root. */
+async function copyProgram(program: ServerProgram, folder: string): Promise<void> {
+  const options = ['--rm', '--pull=never', '--network=none', '--user=0', `--volume=${folder}:/out`];
+  const copy = `cp "$(command -v ${program})" /out/`;
+  await run('docker', ['run', ...options, '--entrypoint=sh', SERVER_IMAGES[program], '-c', copy]);
+}
+
 /** What a command in a container came to. */
 export interface Ended {
   readonly exitCode: number;
@@ -28,7 +35,7 @@ export interface Ended {
 
 /**
  * What the image of the executor is made of, with the executor of this checkout: a place for rehearsals, which need a later `setpriv`
- * than this machine may have. OpenBao's program is `/openbao/bao`. Its network is open.
+ * than this machine may have. The server's program is in `/openbao`. Its network is open.
  */
 export class Sandbox implements AsyncDisposable {
   readonly #container: StartedTestContainer;
@@ -39,19 +46,25 @@ export class Sandbox implements AsyncDisposable {
     this.#resources = resources;
   }
 
-  /** @param folders of this machine that it sees under their own paths */
-  static async start(...folders: readonly string[]): Promise<Sandbox> {
+  /**
+   * Starts one with `/openbao/bao`.
+   * @param folders of this machine that it sees under their own paths
+   */
+  static start(...folders: readonly string[]): Promise<Sandbox> {
+    return Sandbox.startWith('bao', ...folders);
+  }
+
+  /** As {@link start}, with the program of either server. */
+  static async startWith(program: ServerProgram, ...folders: readonly string[]): Promise<Sandbox> {
     await ensureImages([BASE]);
     await using resources = new AsyncDisposableStack();
-    const program = await mkdtemp(join(tmpdir(), 'openbao-'));
-    resources.defer(() => rm(program, { recursive: true }));
-    const image = await run('docker', ['create', IMAGES.openbao]);
-    await run('docker', ['cp', '--follow-link', `${image}:/bin/bao`, program]);
-    await run('docker', ['rm', image]);
+    const bin = await mkdtemp(join(tmpdir(), 'openbao-'));
+    resources.defer(() => rm(bin, { recursive: true }));
+    await copyProgram(program, bin);
     const mounts = [REPOSITORY, ...folders].map((path) => ({ source: path, target: path }));
     const started = await new GenericContainer(IMAGES[BASE])
       .withLabels(ownerLabel)
-      .withBindMounts([...mounts, { source: program, target: '/openbao' }])
+      .withBindMounts([...mounts, { source: bin, target: '/openbao' }])
       .withEntrypoint(['sleep', 'infinity'])
       .start();
     resources.defer(async () => {

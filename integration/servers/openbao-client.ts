@@ -69,7 +69,7 @@ export class OpenBaoClient {
   /** Logs in with a JWT and gives the token. */
   async login(role: string, jwt: string): Promise<string> {
     const answer = await this.ask('auth/jwt/login', { method: 'POST', body: { role, jwt } });
-    const { auth } = json(answer, `login as ${role}`) as { auth: { client_token: string } };
+    const { auth } = jsonOf(answer, `login as ${role}`) as { auth: { client_token: string } };
     return auth.client_token;
   }
 
@@ -97,12 +97,12 @@ export class OpenBaoClient {
 
   /** The `data` at a path. */
   async read(path: string): Promise<unknown> {
-    const { data } = json(await this.request('GET', path), `GET ${path}`) as { data: unknown };
+    const { data } = jsonOf(await this.request('GET', path), `GET ${path}`) as { data: unknown };
     return data;
   }
 
   async write(path: string, data: object): Promise<void> {
-    json(await this.request('POST', path, data), `POST ${path}`);
+    jsonOf(await this.request('POST', path, data), `POST ${path}`);
   }
 
   /** All servers of the Raft cluster. */
@@ -115,7 +115,7 @@ export class OpenBaoClient {
   async secret(name: string): Promise<string | undefined> {
     const answer = await this.request('GET', `secret/${name}`);
     if (answer.status === 404) return undefined;
-    return (json(answer, `GET secret/${name}`) as { data: { value: string } }).data.value;
+    return (jsonOf(answer, `GET secret/${name}`) as { data: { value: string } }).data.value;
   }
 
   setSecret(name: string, value: string): Promise<void> {
@@ -143,7 +143,7 @@ export class OpenBaoClient {
 }
 
 /** The body of a good answer; an error with the server's words for any other. */
-function json(answer: HttpAnswer, what: string): unknown {
+export function jsonOf(answer: HttpAnswer, what: string): unknown {
   const text = answer.body.toString();
   if (answer.status >= 300) throw new Error(`OpenBao answered ${answer.status} to ${what}: ${text}`);
   return text === '' ? undefined : JSON.parse(text);

@@ -92,7 +92,7 @@ function nodeConfig({ name, names, sealKey, certificate, ca, listener, config }:
 }
 
 /** Lets in those whose tokens the test process signs. */
-function testTrust(): Trust {
+export function testTrust(): Trust {
   const keys = [tokenIssuer().publicKey];
   return { issuer: 'https://kubernetes.default.svc', keys, backup: BACKUP_ACCOUNT };
 }

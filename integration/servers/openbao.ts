@@ -10,6 +10,12 @@ import { serviceAccount, tokenIssuer } from './identities.ts';
 import { OpenBaoClient, stateOf, STATES, type NodeState } from './openbao-client.ts';
 import { ADMIN_AUDIENCE, API_PORT, BACKUP_ACCOUNT, nodeFiles } from './openbao-config.ts';
 import { until } from './until.ts';
+import { initializeVault, VAULT_CONFIG } from './vault.ts';
+
+/** The image of each server, by the name of its program. */
+export const SERVER_IMAGES = { bao: IMAGES.openbao, vault: IMAGES.vault } as const;
+/** The program of OpenBao, or that of Vault. */
+export type ServerProgram = keyof typeof SERVER_IMAGES;
 
 /** How a test wants its cluster. */
 export interface OpenBaoOptions {
@@ -25,6 +31,8 @@ export interface OpenBaoOptions {
   readonly config?: Readonly<Record<string, unknown>>;
   /** Another image than the pinned one. */
   readonly image?: string;
+  /** `vault` starts a Vault instead, which has no static seal: `config` has to name another auto seal. */
+  readonly program?: ServerProgram;
 }
 
 /** One node of a running cluster. */
@@ -115,6 +123,7 @@ export class OpenBaoServer extends OpenBaoClient {
 
     const [first = '', ...others] = names;
     const leader = await launch(first);
+    if (options.program === 'vault') await initializeVault(leader.address, ca);
     await until(`${first} is initialized and active`, async () => (await leader.state()) === 'active');
     const nodes = [leader, ...(await Promise.all(others.map(launch)))];
     const server = new OpenBaoServer(nodes, { ca, sealKey }, resources.move());
@@ -202,6 +211,8 @@ interface Cluster {
 
 async function startNode(name: string, cluster: Cluster): Promise<OpenBaoNode> {
   const { options, names, sealKey, ca, network } = cluster;
+  const { program = 'bao', image = SERVER_IMAGES[program] } = options;
+  const isVault = program === 'vault';
   const files = nodeFiles({
     name,
     names,
@@ -209,18 +220,20 @@ async function startNode(name: string, cluster: Cluster): Promise<OpenBaoNode> {
     ca,
     certificate: ca ? await (await authority()).issue(name, 'localhost', '127.0.0.1') : undefined,
     listener: options.listener ?? {},
-    config: options.config ?? {},
+    config: { ...(isVault && VAULT_CONFIG), ...options.config },
   });
-  const node = container(options.image ?? IMAGES.openbao, API_PORT, {
+  const node = container(image, API_PORT, {
     tls: ca !== undefined,
     path: '/v1/sys/health',
     statuses: Object.keys(STATES).map(Number),
   })
-    .withEntrypoint(['bao'])
+    .withEntrypoint([program])
     .withCommand(['server', '-config=/test/config.json'])
     .withUser('0')
     .withExtraHosts([HOST_FROM_CONTAINERS])
     .withCopyContentToContainer(copies(files));
+  // The published program has this file capability, and cannot be executed in a container without it.
+  if (isVault) node.withAddedCapabilities('IPC_LOCK');
   if (network) node.withNetwork(network).withNetworkAliases(name);
   return new OpenBaoNode(name, await node.start(), ca);
 }

@@ -50,6 +50,8 @@ test.each<[string, number, string[], boolean]>([
   ['GET', 404, [], true],
   ['GET', 404, ['no handler for route "auth/jwt/role/backup". route entry not found.'], true],
   ['POST', 404, ['no handler for route "auth/jwt/role/backup". route entry not found.'], false],
+  ['LIST', 404, ['enterprise-only feature'], true],
+  ['POST', 404, ['enterprise-only feature'], false],
   ['GET', 404, ['unsupported path'], false],
   ['GET', 400, [], false],
 ])('whether %s with the answer %i %j finds nothing', (method, status, errors, expected) => {

@@ -45,6 +45,8 @@ function errorsOf(json: unknown): readonly unknown[] | undefined {
 export function isNothing({ method, status, body }: Pick<Refusal, 'method' | 'status' | 'body'>): boolean {
   if (status !== 404) return false;
   const words = wordsOf(body);
+  // Vault Community has nothing at the paths of Vault Enterprise, such as sys/namespaces.
+  if (words === 'enterprise-only feature') return method === 'GET' || method === 'LIST';
   return words === '' || (method === 'GET' && words.startsWith('no handler for route'));
 }
 

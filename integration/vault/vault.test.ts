@@ -1,0 +1,111 @@
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { beforeAll, expect, test } from '@jest/globals';
+import type { ExecutorReport } from '../../src/api/report.ts';
+import { targetEnv } from '../executor/program.ts';
+import { CLUSTER, Rig } from '../executor/rig.ts';
+import { Sandbox, transitSealAt } from '../sandbox/sandbox.ts';
+import { Folder } from '../servers/folder.ts';
+import { OpenBaoServer } from '../servers/openbao.ts';
+import { shared } from '../servers/shared.ts';
+import { until } from '../servers/until.ts';
+
+/** Vault has no static seal, so an OpenBao serves it a transit seal. */
+let seal: object;
+const keeper = shared(() => OpenBaoServer.start());
+beforeAll(async () => {
+  seal = await transitSealAt(keeper());
+});
+const startVault = (): Promise<OpenBaoServer> => OpenBaoServer.start({ program: 'vault', config: { seal } });
+const vault = shared(startVault);
+const folder = shared(() => Folder.start());
+const sandbox = shared(() => Sandbox.startWith('vault', folder().address));
+
+let rig: Rig;
+/** Keys of two backups. Between them a secret of each KV version was changed, and a policy added. */
+let older: string;
+let newer: string;
+
+beforeAll(async () => {
+  rig = await Rig.on(vault(), folder());
+  await writeFile(join(folder().address, 'seal.json'), JSON.stringify({ seal }));
+  await vault().write('sys/mounts/apps', { type: 'kv', options: { version: '2' } });
+  await until('the new engine has upgraded its storage', async () => {
+    const { status } = await vault().request('GET', 'apps/config');
+    return status === 200;
+  });
+  await vault().setSecret('constant', 'never changes');
+  older = await backUpWith('as it was');
+  await vault().write('sys/policies/acl/reader', { policy: 'path "apps/*" { capabilities = ["read"] }' });
+  newer = await backUpWith('later');
+});
+
+/** Writes a value into two secrets, makes a backup and returns its key. */
+async function backUpWith(value: string): Promise<string> {
+  await vault().setSecret('greeting', value);
+  await vault().write('apps/data/db', { data: { password: value } });
+  const { exitCode, report } = await rig.run(['backup']);
+  expect({ exitCode, report }).toMatchObject({ exitCode: 0, report: { ok: true } });
+  return report?.backup?.key ?? '';
+}
+
+/** Runs a command that opens backups in a copy of Vault. It has to succeed. */
+async function inCopy(command: string, ...args: readonly string[]): Promise<ExecutorReport> {
+  const { address } = folder();
+  const report = join(address, `${command}-report.json`);
+  const ended = await sandbox().execute(
+    [
+      command,
+      ...args,
+      '--server-binary=/openbao/vault',
+      `--seal-file=${address}/seal.json`,
+      `--report-file=${report}`,
+    ],
+    { ...targetEnv(folder().target(rig.bucket)), BACKUP_CLUSTER: CLUSTER },
+  );
+  if (ended.exitCode !== 0) throw new Error(`${command} exited with ${ended.exitCode}: ${ended.output}`);
+  return JSON.parse(await readFile(report, 'utf8')) as ExecutorReport;
+}
+
+// The tests change nothing that they share, and mostly wait for Raft elections.
+test.concurrent('a rehearsal opens a backup of Vault and reads a known secret', async () => {
+  const { rehearsal } = await inCopy('rehearse', '--secret=secret/greeting');
+  expect(rehearsal).toMatchObject({ level: 4, key: newer });
+});
+
+test.concurrent('recover returns a secret of Vault as it was in an earlier backup', async () => {
+  const file = join(folder().address, 'db.json');
+  await inCopy('recover', 'apps/db', `--backup=${older}`, `--file=${file}`);
+  // Only its owner, the container's root, may read the file.
+  const { output } = await sandbox().run(['cat', file]);
+  expect(JSON.parse(output)).toEqual({ password: 'as it was' });
+});
+
+test.concurrent(
+  'compare names what differs between two backups of Vault, which has no namespaces',
+  async () => {
+    const same = { added: [], removed: [], changed: [] };
+    expect(await inCopy('compare', older, newer)).toMatchObject({
+      compared: {
+        parts: {
+          namespaces: same,
+          'secrets engines': same,
+          'auth methods': same,
+          policies: { ...same, added: ['reader'] },
+          secrets: { ...same, changed: ['apps/db', 'secret/greeting'] },
+        },
+      },
+    });
+  },
+);
+
+test.concurrent(
+  'a restore gives a fresh Vault the secrets of the backup, and not those written later',
+  async () => {
+    await using fresh = await startVault();
+    const restore = await rig.with(fresh).run(['restore', older], { token: await fresh.adminToken() });
+    expect(restore).toMatchObject({ exitCode: 0, report: { ok: true } });
+    expect(await fresh.secret('greeting')).toBe('as it was');
+    expect(await vault().secret('greeting')).toBe('later');
+  },
+);
