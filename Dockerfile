@@ -1,4 +1,4 @@
-# The images of both programs. `make app-images` makes dist/ first, with Node in it, and then these.
+# The images of both programs. `make app-images` makes dist/ first, with Node and its CAs in it, and then these.
 # They hold no shell and no package manager: from the base come the C library, what it needs, and setpriv, which takes the network
 # from copies of OpenBao.
 ARG BASE=debian:trixie-slim
@@ -9,10 +9,10 @@ COPY --from=debian /usr/lib/*-linux-gnu/ld-linux-*.so.* /lib64/
 COPY --from=debian /usr/lib/*-linux-gnu/ld-linux-*.so.* /usr/lib/*-linux-gnu/libc.so.6 /usr/lib/*-linux-gnu/libm.so.6 \
   /usr/lib/*-linux-gnu/libdl.so.2 /usr/lib/*-linux-gnu/libpthread.so.0 /usr/lib/*-linux-gnu/libgcc_s.so.1 \
   /usr/lib/*-linux-gnu/libstdc++.so.6 /lib/
-COPY --from=debian /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
 COPY --from=debian /usr/lib/*-linux-gnu/libcap-ng.so.0 /lib/
 COPY LICENSE /
 COPY dist/ /app/
+COPY dist/ca-certificates.crt /etc/ssl/certs/
 COPY --from=debian /usr/bin/setpriv /app/
 # Libraries look for configuration in a home folder; this user has none.
 ENV HOME=/ SSL_CERT_FILE=/etc/ssl/certs/ca-certificates.crt

@@ -1,32 +1,30 @@
-/** OpenBao where no variable names another one. The second is what clusters are upgraded to. */
-export const PINNED_OPENBAO = {
-  openbao: 'openbao/openbao:2.4.0',
-  nextOpenbao: 'openbao/openbao:2.4.1',
-} as const;
-
-/** The variables that name other images of OpenBao for tests, examples and measurements. */
-export const OPENBAO_VARIABLES = {
-  openbao: 'OPENBAO_IMAGE',
-  nextOpenbao: 'OPENBAO_NEXT_IMAGE',
-} as const satisfies Record<keyof typeof PINNED_OPENBAO, string>;
+import { BUILDABLE_OPENBAO, OPENBAO_VARIABLES } from './openbao.ts';
 
 /**
- * Every image that this project runs beside its own, pinned, by the name under which it is published.
- * Code and tests name an image only by this list. `make images` puts them all on the engine; see README.md.
+ * Every image that this project runs beside its own, pinned, by the name under which it is published. Those below
+ * `localhost/` are not published, and always built. Code and tests name an image only by this list; see README.md.
  */
 export const IMAGES = {
   debian: 'debian:bookworm-slim',
   // Bases of our own images, for one processor each.
   debianAmd64: 'amd64/debian:trixie-slim',
   debianArm64: 'arm64v8/debian:trixie-slim',
-  openbao: process.env[OPENBAO_VARIABLES.openbao] || PINNED_OPENBAO.openbao,
-  nextOpenbao: process.env[OPENBAO_VARIABLES.nextOpenbao] || PINNED_OPENBAO.nextOpenbao,
-  minio: 'minio/minio:RELEASE.2025-09-07T16-13-09Z',
+  // The base of stand-ins for images that are published on Alpine.
+  busybox: 'localhost/openbao-operator/busybox:test',
+  openbao: process.env[OPENBAO_VARIABLES.openbao] || BUILDABLE_OPENBAO.openbao,
+  nextOpenbao: process.env[OPENBAO_VARIABLES.nextOpenbao] || BUILDABLE_OPENBAO.nextOpenbao,
+  vault: 'hashicorp/vault:2.0.1',
+  // Its makers have withdrawn their images.
+  minio: 'localhost/openbao-operator/minio:test',
+  seaweedfs: 'chrislusf/seaweedfs:4.18',
   fakeGcsServer: 'fsouza/fake-gcs-server:1.56.1',
   azurite: 'mcr.microsoft.com/azure-storage/azurite:3.37.0',
   postgres: 'postgres:15.15-bookworm',
-  kindNode: 'kindest/node:v1.34.2',
+  kindNode: 'kindest/node:v1.34.3',
 } as const;
 
 /** The name that code knows an image by. */
 export type ImageKey = keyof typeof IMAGES;
+
+/** The base of our own images on this machine's processor. */
+export const NATIVE_BASE = process.arch === 'arm64' ? 'debianArm64' : 'debianAmd64';

@@ -1,7 +1,8 @@
 import semver from 'semver';
 import { isOlder } from '../src/base/version.ts';
 import { versionOf } from '../src/controller/model/image-version.ts';
-import { IMAGES, OPENBAO_VARIABLES } from './images.ts';
+import { IMAGES } from './images.ts';
+import { OPENBAO_VARIABLES } from './openbao.ts';
 
 /** The version of OpenBao that clusters run, and the one that they are upgraded to: what the tags of both images say. */
 export const VERSIONS = { openbao: versionIn('openbao'), nextOpenbao: versionIn('nextOpenbao') } as const;

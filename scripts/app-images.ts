@@ -1,11 +1,12 @@
 /** Builds the images of our own programs from this checkout: `node scripts/app-images.ts`. */
 import { join } from 'node:path';
-import { IMAGES } from '../emulators/images.ts';
+import { IMAGES, NATIVE_BASE } from '../emulators/images.ts';
 import packageJson from '../package.json' with { type: 'json' };
 import { bundle } from './bundle.ts';
 import { digestFiles } from './digest.ts';
 import { ensureEngine } from './engine.ts';
 import { ensureImages } from './images.ts';
+import { pullImage } from './images/registry.ts';
 import { step } from './progress.ts';
 import { ProgramFailure, run } from './run.ts';
 import { script } from './script.ts';
@@ -70,7 +71,7 @@ export async function buildImages(
   origin: Origin,
   architecture?: Architecture,
 ): Promise<void> {
-  const base = BASES[architecture ?? (process.arch === 'arm64' ? 'arm64' : 'amd64')];
+  const base = architecture === undefined ? NATIVE_BASE : BASES[architecture];
   await ensureImages([base]);
   const { version, revision, source } = origin;
   const values = { BASE: IMAGES[base], VERSION: version, REVISION: revision };
@@ -98,7 +99,7 @@ export async function missingImages(images: AppImages): Promise<string[]> {
 
 async function pullImages(): Promise<void> {
   for (const name of await missingImages(APP_IMAGES)) {
-    await step(`Pull ${name}`, (at) => run('docker', ['pull', name], { onLine: at }));
+    await step(`Pull ${name}`, (at) => pullImage(name, at));
   }
 }
 

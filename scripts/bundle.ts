@@ -1,6 +1,7 @@
 /** Bundles each program of src/main into one file in dist/, with the Node that runs it: `node scripts/bundle.ts`. */
-import { cp, readdir, readFile, rm } from 'node:fs/promises';
+import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { rootCertificates } from 'node:tls';
 import { build, type Metafile, type Plugin } from 'esbuild';
 import { script } from './script.ts';
 import { pinnedNode } from './pinned-node.ts';
@@ -66,7 +67,13 @@ export async function bundle(): Promise<BundledPackage[]> {
     },
   });
   await cp(pinnedNode(), join(ROOT, 'dist/node'));
+  await writeCaBundle(join(ROOT, 'dist'));
   return packagesIn(metafile);
+}
+
+/** Writes Node's public CAs as `ca-certificates.crt`. OpenBao needs them in rehearsals, and Debian's slim image has none. */
+export async function writeCaBundle(folder: string): Promise<void> {
+  await writeFile(join(folder, 'ca-certificates.crt'), `${rootCertificates.join('\n')}\n`);
 }
 
 async function packagesIn({ outputs }: Metafile): Promise<BundledPackage[]> {

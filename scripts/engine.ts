@@ -1,5 +1,6 @@
 /** Finds a Docker engine, or starts one of our own: `node scripts/engine.ts start`, and `stop` for that one. */
 import { join } from 'node:path';
+import { messageOf } from '../src/base/failure.ts';
 import { cacheFolder } from './cache.ts';
 import { answers } from './engine-answers.ts';
 import { installDocker, PrivateEngine } from './fallback/engine/private-engine.ts';
@@ -24,6 +25,7 @@ export interface Engine {
 export async function ensureEngine(): Promise<Engine> {
   const found = await findEngine();
   if (found) return found;
+  if (process.platform !== 'linux' || process.getuid?.() !== 0) throw new Error(await whyNoEngine());
   await installDocker();
   return (await findEngine()) ?? startPrivateEngine();
 }
@@ -40,6 +42,17 @@ export async function findEngine(): Promise<Engine | undefined> {
 /** The engine in our cache, whether it runs or not. */
 export function privateEngine(): PrivateEngine {
   return new PrivateEngine(join(cacheFolder(), 'engine'));
+}
+
+/** Why Docker cannot be used, with the fix. Only root gets a private engine. */
+async function whyNoEngine(): Promise<string> {
+  const output = await run('docker', ['version'], { signal: AbortSignal.timeout(20_000) }).catch(messageOf);
+  if (output.includes('is not installed'))
+    return 'Docker is not installed: https://docs.docker.com/engine/install';
+  if (/permission denied/i.test(output)) {
+    return 'You have no permission to use Docker. Run `sudo usermod --append --groups docker $USER`, and log in again.';
+  }
+  return 'No Docker engine responds. Start it with `sudo systemctl start docker`, or check DOCKER_HOST and `docker context ls`.';
 }
 
 async function startPrivateEngine(): Promise<Engine> {

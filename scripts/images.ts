@@ -2,111 +2,51 @@
  * Puts the images of `emulators/images.ts` on the engine: `node scripts/images.ts`.
  * With `--plan` it only says what it would do, and why.
  */
-import { IMAGES, OPENBAO_VARIABLES, type ImageKey } from '../emulators/images.ts';
+import type { ImageKey } from '../emulators/images.ts';
 import { ensureEngine } from './engine.ts';
-import { buildImage, fingerprint, RECIPE_LABEL } from './fallback/images/build.ts';
-import { preflight } from './fallback/images/preflight.ts';
-import { RECIPES, type Recipe } from './fallback/images/recipes.ts';
-import { decide, registryOf, type Decision } from './images/plan.ts';
+import { buildImage } from './fallback/images/build.ts';
+import { JOBS } from './images/jobs.ts';
+import { pullImage } from './images/registry.ts';
+import { missingFor, requireAll } from './images/requirements.ts';
+import { registryOf } from './images/plan.ts';
+import { surveyImages, type Planned } from './images/survey.ts';
 import { step } from './progress.ts';
-import { ProgramFailure, run } from './run.ts';
 import { script } from './script.ts';
-
-/** What the integration tests run, and the base that their images are built on. */
-const SERVERS: readonly ImageKey[] = ['debian', 'openbao', 'minio', 'fakeGcsServer', 'azurite', 'postgres'];
-
-/** Milliseconds that a registry may take to answer: a slower one would be no help. */
-const PATIENCE = 5_000;
-
-/** A decision about an image of the list. */
-type Planned = Decision & { readonly key: ImageKey; readonly recipe: Recipe | undefined };
+import type { ToolName } from './tools.ts';
 
 /**
- * Puts those images on the engine that are not there as they should be. Where all are, that takes a moment.
- * @param keys in an order in which each can be built on those before it
+ * Puts those images on the engine that are not there as they should be, and the bases of those that are built.
+ * @param tools programs that the caller will get afterwards: what they require is checked now too
  * @returns where each came from, by its name
- * @throws for an image that can neither be pulled nor built, before anything is done
+ * @throws with all that the machine lacks, before anything is done
  */
 export async function ensureImages(
-  keys: readonly ImageKey[] = SERVERS,
+  keys: readonly ImageKey[] = JOBS.test.images,
+  tools: readonly ToolName[] = [],
 ): Promise<ReadonlyMap<string, string>> {
   const planned = await planImages(keys);
-  const missing = planned.find(({ way }) => way === 'missing');
-  if (missing !== undefined) throw unavailable(missing);
-  await preflight(planned.flatMap(({ way, recipe }) => (way === 'build' && recipe ? [recipe] : [])));
+  requireAll(await missingFor(planned, tools));
   const origins = new Map<string, string>();
-  // One after the other: a build keeps the whole machine busy.
-  for (const image of planned) origins.set(image.name, await obtain(image));
+  // Pulls come first, so that a refused one fails before a long build.
+  const isBuilt = ({ way }: Planned): number => Number(way === 'build');
+  for (const image of planned.toSorted((one, other) => isBuilt(one) - isBuilt(other))) {
+    origins.set(image.name, await obtain(image));
+  }
   return origins;
 }
 
 /** What {@link ensureImages} would do, and why. */
-export async function planImages(keys: readonly ImageKey[] = SERVERS): Promise<Planned[]> {
+export async function planImages(keys: readonly ImageKey[] = JOBS.test.images): Promise<Planned[]> {
   await ensureEngine();
-  const wanted = await Promise.all(
-    keys.map(async (key) => {
-      const recipe: Recipe | undefined = RECIPES[key];
-      return { key, name: IMAGES[key], recipe: recipe && (await fingerprint(recipe)) };
-    }),
-  );
-  const images = await findImages(wanted.map(({ name }) => name));
-  const missing = wanted.filter((image) => decide(image, { images, registries: new Set() }).way !== 'keep');
-  const registries = await answering(new Set(missing.map(({ name }) => registryOf(name))));
-  return wanted.map((image) => {
-    return { key: image.key, recipe: RECIPES[image.key], ...decide(image, { images, registries }) };
-  });
+  return surveyImages(keys);
 }
 
-/** Says which variable names an image that cannot be had, and the ways out. */
-function unavailable({ key, name, because }: Pick<Planned, 'key' | 'name' | 'because'>): Error {
-  const variable = new Map<string, string>(Object.entries(OPENBAO_VARIABLES)).get(key);
-  return new Error(
-    `${variable ?? key} names ${name}: ${because}. ` +
-      'Put the image on the engine with docker pull or docker load, or name another one.',
-  );
-}
-
-/** Those images that the engine has, with the recipes that built them. */
-async function findImages(names: readonly string[]): Promise<Map<string, string | undefined>> {
-  const there = new Map<string, string | undefined>();
-  for (const name of names) {
-    try {
-      const labels = await run('docker', ['image', 'inspect', '--format', '{{json .Config.Labels}}', name]);
-      there.set(name, (JSON.parse(labels) as Record<string, string> | null)?.[RECIPE_LABEL]);
-    } catch (error) {
-      if (!(error instanceof ProgramFailure && /no such image/i.test(error.output))) throw error;
-    }
-  }
-  return there;
-}
-
-async function answering(registries: ReadonlySet<string>): Promise<Set<string>> {
-  const answers = await Promise.all(
-    [...registries].map(async (registry) => {
-      try {
-        const { status } = await fetch(`https://${registry}/v2/`, { signal: AbortSignal.timeout(PATIENCE) });
-        // 401 asks for a login, which the engine does by itself for public images.
-        return status === 200 || status === 401 ? [registry] : [];
-      } catch {
-        return [];
-      }
-    }),
-  );
-  return new Set(answers.flat());
-}
-
-async function obtain({ key, recipe, name, way, because }: Planned): Promise<string> {
-  if (way === 'keep') return because;
+async function obtain({ recipe, name, way, because }: Planned): Promise<string> {
   if (way === 'pull') {
-    try {
-      await step(`Pull ${name}`, (at) => run('docker', ['pull', name], { onLine: at }));
-      return `pulled from ${registryOf(name)}`;
-    } catch (error) {
-      if (!(error instanceof ProgramFailure) || recipe === undefined) throw error;
-      process.stderr.write(`${error.message}\nSo it is built.\n`);
-    }
+    await step(`Pull ${name}`, (at) => pullImage(name, at));
+    return `pulled from ${registryOf(name)}`;
   }
-  if (recipe === undefined) throw unavailable({ key, name, because });
+  if (way !== 'build' || recipe === undefined) return because;
   await step(`Build ${name}`, (at) => buildImage(name, recipe, at));
   return `built here by scripts/fallback/images/${recipe.folder}`;
 }

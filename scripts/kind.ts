@@ -9,6 +9,7 @@ import { DEFAULT_OPENBAO_VERSION } from '../src/api/cluster/spec.ts';
 import { APP_IMAGES, buildAppImages } from './app-images.ts';
 import { findEngine } from './engine.ts';
 import { ensureImages, planImages } from './images.ts';
+import { JOBS } from './images/jobs.ts';
 import { clusterOf, createCluster, deleteCluster, isWhole, type Cluster } from './kind/cluster.ts';
 import { ensureTools, findTools } from './kind/tools.ts';
 import { step } from './progress.ts';
@@ -16,11 +17,6 @@ import { run } from './run.ts';
 import { script } from './script.ts';
 
 export type { Cluster };
-
-/** What a cluster is made of, with what that is built on. */
-const PARTS = ['debian', 'kindNode'] as const;
-/** What pods of the samples in docs/ need beside our own images. */
-const FOR_SAMPLES = ['openbao', 'minio'] as const;
 
 /** Of the cluster that everything here uses; kind itself reads the same variable. */
 const NAME = process.env.KIND_CLUSTER_NAME || 'openbao-operator';
@@ -30,7 +26,7 @@ const NAME = process.env.KIND_CLUSTER_NAME || 'openbao-operator';
  * Clusters of different names live side by side.
  */
 export async function ensureCluster({ name = NAME }: { readonly name?: string } = {}): Promise<Cluster> {
-  await ensureImages(PARTS);
+  await ensureImages(['kindNode']);
   const cluster = clusterOf(name, await ensureTools());
   if (!(await isWhole(cluster))) {
     await step(`Create the cluster ${name}`, (at) => createCluster(cluster, at));
@@ -40,11 +36,13 @@ export async function ensureCluster({ name = NAME }: { readonly name?: string } 
 
 /** A cluster in which the operator of this checkout can be installed, and the samples work. */
 export async function ensureSampleCluster(): Promise<Cluster> {
-  const cluster = await ensureCluster();
-  await ensureImages(FOR_SAMPLES);
+  await ensureImages(JOBS.demo.images, JOBS.demo.tools);
   await buildAppImages();
-  await cluster.loadOpenBao('openbao');
-  await cluster.loadImage(IMAGES.minio, ...Object.values(APP_IMAGES));
+  const cluster = await ensureCluster();
+  await step('Load the images into the cluster', async () => {
+    await cluster.loadOpenBao('openbao');
+    await cluster.loadImage(IMAGES.seaweedfs, ...Object.values(APP_IMAGES));
+  });
   return cluster;
 }
 
@@ -60,24 +58,21 @@ async function up(): Promise<void> {
   if (option === '') return;
   process.stderr.write(
     `\nThe cluster has OpenBao ${VERSIONS.openbao}, and the chart's default is ${DEFAULT_OPENBAO_VERSION}. ` +
-      `Where no registry answers, add this to helm install:\n${option.trim()}\n`,
+      `Where no registry responds, add this to helm install:\n${option.trim()}\n`,
   );
 }
 
 /** Says what `up` would do, and why. */
 async function plan(): Promise<void> {
-  for (const { name, way, because } of await planImages([...PARTS, ...FOR_SAMPLES]))
-    say(`${name}  ${way}: ${because}`);
-  const { tools, there } = await findTools();
-  say(
-    `kind, kubectl, helm  ${there ? 'keep: they are there' : 'build: they are not there in these versions'}`,
-  );
+  for (const { name, way, because } of await planImages(JOBS.demo.images)) say(`${name}  ${way}: ${because}`);
+  const { tools, there } = findTools();
+  say(`kind, kubectl, helm  ${there ? 'keep: they are there' : 'get: they are not there in these versions'}`);
   const whole = there && (await isWhole(clusterOf(NAME, tools)));
   say(`cluster ${NAME}  ${whole ? 'keep: it runs' : 'create: there is none, or it is not whole'}`);
 }
 
 async function status(): Promise<void> {
-  const { tools, there } = await findTools();
+  const { tools, there } = findTools();
   const cluster = clusterOf(NAME, tools);
   if (!there || !(await findEngine()) || !(await isWhole(cluster))) {
     say(`No cluster ${NAME} runs. \`make kind-up\` creates it.`);
@@ -96,7 +91,7 @@ function sayHowToUse({ kubeconfig, kubectl }: Cluster): void {
 }
 
 async function down(): Promise<void> {
-  const { tools } = await findTools();
+  const { tools } = findTools();
   if (await findEngine()) await deleteCluster(clusterOf(NAME, tools));
 }
 

@@ -1,9 +1,9 @@
-import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
 import { aptDownload } from './apt.ts';
-import { cacheFolder } from './cache.ts';
+import { cacheFolder, fillOnce } from './cache.ts';
 import { step } from './progress.ts';
-import { run } from './run.ts';
+import { run, succeeds } from './run.ts';
 
 /** Prometheus, and the program that tests its rules. */
 export interface Prometheus {
@@ -17,36 +17,23 @@ export interface Prometheus {
  * @throws {Error} that says what is missing
  */
 export async function ensurePrometheus(): Promise<Prometheus> {
-  const installed = { prometheus: 'prometheus', promtool: 'promtool' };
-  if (await works(installed)) return installed;
+  if (await isInstalled()) return { prometheus: 'prometheus', promtool: 'promtool' };
   const folder = join(cacheFolder(), 'prometheus');
-  const extracted = {
-    prometheus: join(folder, 'usr/bin/prometheus'),
-    promtool: join(folder, 'usr/bin/promtool'),
-  };
-  if (await works(extracted)) return extracted;
-  await mkdir(dirname(folder), { recursive: true });
-  const scratch = await mkdtemp(`${folder}-`);
-  try {
-    await step('Get Prometheus', async (at) => {
+  await fillOnce(folder, (scratch) =>
+    step('Get Prometheus', async (at) => {
       const file = await aptDownload('prometheus', scratch, at);
       await run('dpkg', ['--extract', file, scratch]);
       await rm(file);
-    });
-    // All at once, so that an interrupted run leaves no half of it.
-    await rm(folder, { recursive: true, force: true });
-    await rename(scratch, folder);
-  } finally {
-    await rm(scratch, { recursive: true, force: true });
-  }
-  return extracted;
+    }),
+  );
+  return { prometheus: join(folder, 'usr/bin/prometheus'), promtool: join(folder, 'usr/bin/promtool') };
 }
 
-async function works({ prometheus, promtool }: Prometheus): Promise<boolean> {
-  try {
-    for (const program of [prometheus, promtool]) await run(program, ['--version']);
-    return true;
-  } catch {
-    return false;
-  }
+/** Whether {@link ensurePrometheus} has a way to get it. */
+export async function isPrometheusAvailable(): Promise<boolean> {
+  return (await isInstalled()) || succeeds('apt-get', '--version');
+}
+
+async function isInstalled(): Promise<boolean> {
+  return (await succeeds('prometheus', '--version')) && succeeds('promtool', '--version');
 }

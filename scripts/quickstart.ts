@@ -31,7 +31,7 @@ async function executor(args: readonly string[], env: Readonly<Record<string, st
 }
 
 async function main(): Promise<void> {
-  await ensureImages(['debian', 'openbao', 'minio']);
+  await ensureImages(['openbao', 'minio']);
   const folder = await mkdtemp(join(tmpdir(), 'quickstart-'));
   await using cleanUp = new AsyncDisposableStack();
   cleanUp.defer(() => rm(folder, { recursive: true }));

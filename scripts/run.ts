@@ -70,3 +70,14 @@ export async function run(
     for (const name of ENDING) process.off(name, passOn);
   }
 }
+
+/** Whether a program is installed, and ends well with these arguments. */
+export async function succeeds(program: string, ...args: readonly string[]): Promise<boolean> {
+  try {
+    await run(program, args);
+    return true;
+  } catch (error) {
+    if (error instanceof ProgramFailure) return false;
+    throw error;
+  }
+}

@@ -3,6 +3,7 @@ import { IMAGES } from '../../emulators/images.ts';
 import { requireNewerVersion } from '../../emulators/versions.ts';
 import { APP_IMAGES, buildAppImages } from '../../scripts/app-images.ts';
 import { ensureImages } from '../../scripts/images.ts';
+import { JOBS } from '../../scripts/images/jobs.ts';
 import { ensureCluster } from '../../scripts/kind.ts';
 import { installOperator } from './harness/release.ts';
 import { startStores } from './harness/stores/start.ts';
@@ -13,16 +14,15 @@ import { startStores } from './harness/stores/start.ts';
  */
 export default async function setup(): Promise<void> {
   requireNewerVersion();
+  await ensureImages(JOBS.e2e.images, JOBS.e2e.tools);
   const cluster = await ensureCluster();
   process.env.KUBECONFIG = cluster.kubeconfig;
   process.env.PATH = `${dirname(cluster.kubectl)}:${process.env.PATH ?? ''}`;
-  await ensureImages();
-  await ensureImages(['nextOpenbao']);
   await buildAppImages();
   await cluster.loadOpenBao('openbao');
   await cluster.loadOpenBao('nextOpenbao');
-  const { minio, fakeGcsServer, azurite } = IMAGES;
-  await cluster.loadImage(minio, fakeGcsServer, azurite, ...Object.values(APP_IMAGES));
+  const { minio, seaweedfs, fakeGcsServer, azurite } = IMAGES;
+  await cluster.loadImage(minio, seaweedfs, fakeGcsServer, azurite, ...Object.values(APP_IMAGES));
   await startStores();
   await installOperator();
 }

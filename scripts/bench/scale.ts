@@ -22,7 +22,7 @@ import { APP_IMAGES, buildAppImages } from '../app-images.ts';
 import { ensureEngine } from '../engine.ts';
 import { ensureCluster } from '../kind.ts';
 import { deleteCluster } from '../kind/cluster.ts';
-import { ensureTools } from '../kind/tools.ts';
+import { ensureTool } from '../tools.ts';
 import { step } from '../progress.ts';
 import { run } from '../run.ts';
 import { script } from '../script.ts';
@@ -206,7 +206,7 @@ async function main([count = '200']: readonly string[]): Promise<void> {
   const connection = await connect({ KUBECONFIG });
   const client = new KubeClient(connection, { agent: 'bench' });
   cleanUp.defer(() => client.close());
-  const { helm } = await ensureTools();
+  const helm = await ensureTool('helm');
   const none = ['controller', 'provisioner'].map((part) => `--set=${part}.replicas=0`);
   await run(
     helm,

@@ -1,9 +1,8 @@
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import { OPENBAO_VARIABLES } from '../../emulators/images.ts';
+import { CURRENT_OPENBAO, OPENBAO_VARIABLES } from '../../emulators/openbao.ts';
 import { OpenBaoServer } from '../../integration/servers/openbao.ts';
-import { DEFAULT_OPENBAO_VERSION } from '../../src/api/cluster/spec.ts';
 import type { LeaderAddress } from './leader.ts';
 
 /** A server with a snapshot of a known size. */
@@ -14,7 +13,7 @@ export interface Source extends AsyncDisposable {
 }
 
 /** What is measured: the version that clusters get by default, unless the variable names another image. */
-export const OPENBAO = process.env[OPENBAO_VARIABLES.openbao] || `openbao/openbao:${DEFAULT_OPENBAO_VERSION}`;
+export const OPENBAO = process.env[OPENBAO_VARIABLES.openbao] || CURRENT_OPENBAO.openbao;
 
 /** A real OpenBao that holds so many bytes of random secrets. */
 export async function realSource(bytes: number): Promise<Source> {

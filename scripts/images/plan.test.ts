@@ -29,30 +29,35 @@ describe('a machine that reaches the registry', () => {
     expect(decide(image, machine([], 'registry-1.docker.io'))).toEqual({
       name: image.name,
       way: 'pull',
-      because: 'it is not there, and registry-1.docker.io answers',
+      because: 'it is not there, and registry-1.docker.io responds',
     });
   });
 
   test('pulls what an older recipe has built', () => {
     expect(decide(image, machine([[image.name, 'old']], 'registry-1.docker.io'))).toMatchObject({
       way: 'pull',
-      because: 'its recipe has changed, and registry-1.docker.io answers',
+      because: 'its recipe has changed, and registry-1.docker.io responds',
     });
   });
 });
 
 describe('a machine that does not reach the registry', () => {
-  test('builds what is missing, though another registry answers', () => {
+  test('builds what is missing, though another registry responds', () => {
     expect(decide(image, machine([], 'mcr.microsoft.com'))).toEqual({
       name: image.name,
       way: 'build',
-      because: 'it is not there, and registry-1.docker.io does not answer',
+      because: 'it is not there, and registry-1.docker.io does not respond',
     });
   });
 
   test('builds again what an older recipe has built', () => {
     expect(decide(image, machine([[image.name, 'old']]))).toMatchObject({ way: 'build' });
   });
+});
+
+test('an image that nobody publishes is built, whichever registry responds', () => {
+  const minio = { name: 'localhost/openbao-operator/minio:test', recipe: 'new' };
+  expect(decide(minio, machine([], 'localhost', 'registry-1.docker.io')).way).toBe('build');
 });
 
 describe('an image without a recipe', () => {
@@ -66,7 +71,7 @@ describe('an image without a recipe', () => {
     expect(decide(given, machine([], 'registry-1.docker.io')).way).toBe('pull');
     expect(decide(given, machine([]))).toMatchObject({
       way: 'missing',
-      because: 'it is not there, and registry-1.docker.io does not answer',
+      because: 'it is not there, and registry-1.docker.io does not respond',
     });
   });
 });

@@ -1,3 +1,6 @@
+/** The registry of images whose name has none. */
+export const DOCKER_HUB = 'registry-1.docker.io';
+
 /** An image that is wanted, and the recipe that would build it now; undefined where there is none. */
 export interface Wanted {
   readonly name: string;
@@ -23,14 +26,17 @@ export interface Decision {
 export function registryOf(name: string): string {
   const [host = '', ...path] = name.split('/');
   const isHost = path.length > 0 && /[.:]|^localhost$/.test(host);
-  return isHost && host !== 'docker.io' ? host : 'registry-1.docker.io';
+  return isHost && host !== 'docker.io' ? host : DOCKER_HUB;
 }
 
 /** An image's name with its registry, as nodes of Kubernetes list it. */
 export function fullName(name: string): string {
-  return registryOf(name) !== 'registry-1.docker.io' || name.startsWith('docker.io/')
-    ? name
-    : `docker.io/${name}`;
+  return registryOf(name) !== DOCKER_HUB || name.startsWith('docker.io/') ? name : `docker.io/${name}`;
+}
+
+/** Whether an image only ever comes from its recipe. */
+export function isUnpublished({ name, recipe }: Wanted): boolean {
+  return recipe !== undefined && name.startsWith('localhost/');
 }
 
 /** Keeps an image that is there as it should be, pulls it where that is possible, and builds it where it is not. */
@@ -43,7 +49,9 @@ export function decide({ name, recipe }: Wanted, { images, registries }: Machine
   }
   const registry = registryOf(name);
   const cause = images.has(name) ? 'its recipe has changed' : 'it is not there';
-  if (registries.has(registry)) return { name, way: 'pull', because: `${cause}, and ${registry} answers` };
+  if (isUnpublished({ name, recipe }))
+    return { name, way: 'build', because: `${cause}, and nobody publishes it` };
+  if (registries.has(registry)) return { name, way: 'pull', because: `${cause}, and ${registry} responds` };
   const way = recipe === undefined ? 'missing' : 'build';
-  return { name, way, because: `${cause}, and ${registry} does not answer` };
+  return { name, way, because: `${cause}, and ${registry} does not respond` };
 }

@@ -10,7 +10,7 @@ import { fullName } from '../images/plan.ts';
 import type { Tools } from './tools.ts';
 
 /** For each step of coming up. A machine at rest needs 15 s for all of them; one under load is not given up. */
-const PATIENCE = '--timeout=300s';
+const TIMEOUT = '--timeout=300s';
 
 /** The clusters' own Docker network, so that its removal takes nothing from clusters of others. */
 const NETWORK = 'openbao-operator-kind';
@@ -31,7 +31,7 @@ export function clusterOf(name: string, tools: Tools): Cluster {
   const node = `${name}-control-plane`;
   const loadImage = async (...names: string[]): Promise<void> => {
     const missing = await notOn(node, names);
-    if (missing.length > 0) await run(tools.kind, ['load', 'docker-image', `--name=${name}`, ...missing]);
+    if (missing.length > 0) await importImages(node, missing);
   };
   return {
     ...tools,
@@ -45,6 +45,18 @@ export function clusterOf(name: string, tools: Tools): Cluster {
   };
 }
 
+/**
+ * Copies images of the engine to a node. `kind load` would import all platforms of an image, and fail where the engine
+ * has the index of a pulled image but only one platform, as with Docker's containerd image store.
+ */
+async function importImages(node: string, names: readonly string[]): Promise<void> {
+  // kind picks the snapshotter that suits the machine's file system.
+  const snapshotter = `$(sed -n 's/^ *snapshotter = "\\(.*\\)"/\\1/p' /etc/containerd/config.toml)`;
+  const onNode = `ctr --namespace=k8s.io images import --snapshotter="${snapshotter}" -`;
+  const pipe = 'docker save "${@:3}" | docker exec --interactive --privileged "$1" sh -c "$2"';
+  await run('bash', ['-o', 'pipefail', '-c', pipe, 'bash', node, onNode, ...names]);
+}
+
 /** Gives an image on a node a further name. */
 export async function tagImage(node: string, image: string, name: string): Promise<void> {
   const [from, to] = [image, name].map(fullName);
@@ -55,10 +67,7 @@ export async function tagImage(node: string, image: string, name: string): Promi
   ]);
 }
 
-/**
- * Those images that a node has not, or has in another build. (kind looks as well, but with a program that the node built
- * here lacks, and then copies them all.)
- */
+/** Those images that a node has not, or has in another build. */
 async function notOn(node: string, names: readonly string[]): Promise<string[]> {
   const [list, ids] = await Promise.all([
     run('docker', ['exec', node, 'ctr', '--namespace=k8s.io', 'images', 'list']),
@@ -71,7 +80,8 @@ async function notOn(node: string, names: readonly string[]): Promise<string[]> 
   const wanted = ids.split('\n');
   return names.filter((name, index) => {
     const digest = digestOf(name);
-    return digest === undefined || digest !== digestOf(wanted[index]);
+    // With the containerd image store, the engine's id is that digest itself.
+    return digest === undefined || ![wanted[index], digestOf(wanted[index])].includes(digest);
   });
 }
 
@@ -107,7 +117,7 @@ export async function createCluster(cluster: Cluster, at: (text: string) => void
     onLine: at,
   });
   const kubectl = (...args: string[]): Promise<string> =>
-    run(cluster.kubectl, [`--kubeconfig=${kubeconfig}`, ...args, PATIENCE], { onLine: at });
+    run(cluster.kubectl, [`--kubeconfig=${kubeconfig}`, ...args, TIMEOUT], { onLine: at });
   await kubectl('wait', '--for=condition=Ready', 'node', '--all');
   await kubectl('rollout', 'status', '--namespace=kube-system', 'deployment/coredns');
   // Until then pods are refused.

@@ -1,14 +1,11 @@
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { link } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
 import { IMAGES } from '../../emulators/images.ts';
 import { ownerLabel } from '../../integration/servers/orphans.ts';
-import { cacheFolder } from '../cache.ts';
-import { fingerprint, folderOf } from '../fallback/images/build.ts';
-import { compile } from '../fallback/images/kind-node.ts';
-import { RECIPES } from '../fallback/images/recipes.ts';
-import { step } from '../progress.ts';
+import { cacheFolder, fillOnce } from '../cache.ts';
 import { run } from '../run.ts';
+import { ensureTool, toolPath } from '../tools.ts';
 
 /** Paths of the programs that handle a cluster, side by side in one folder. */
 export interface Tools {
@@ -17,33 +14,24 @@ export interface Tools {
   readonly helm: string;
 }
 
+/** Those that do not come with the node. */
+export const CLUSTER_TOOLS = ['kind', 'helm'] as const;
+
 /** Where the programs are or will be: other pins lead to another folder. */
-export async function findTools(): Promise<{ readonly tools: Tools; readonly there: boolean }> {
-  const folder = join(cacheFolder(), 'bin', await fingerprint(RECIPES.kindNode));
+export function findTools(): { readonly tools: Tools; readonly there: boolean } {
+  const pins = CLUSTER_TOOLS.map((name) => basename(dirname(toolPath(name))));
+  const folder = join(cacheFolder(), 'bin', [IMAGES.kindNode.replace(/.*:/, 'kubectl-'), ...pins].join('_'));
   const tools = { kind: join(folder, 'kind'), kubectl: join(folder, 'kubectl'), helm: join(folder, 'helm') };
   return { tools, there: existsSync(folder) };
 }
 
-/** Compiles kind and helm and takes kubectl out of the node's image, unless that was done before. */
+/** Gets kind and helm, and takes kubectl out of the node's image, unless that was done before. */
 export async function ensureTools(): Promise<Tools> {
-  const { tools, there } = await findTools();
-  if (there) return tools;
-  const folder = dirname(tools.kind);
-  await mkdir(dirname(folder), { recursive: true });
-  const scratch = await mkdtemp(`${folder}-`);
-  try {
-    await step('Get kind, kubectl and helm', async (at) => {
-      const workplace = { pins: folderOf(RECIPES.kindNode), scratch, context: scratch, at };
-      await compile('kind', workplace);
-      await compile('helm', workplace);
-      at('kubectl');
-      await copyFromImage(IMAGES.kindNode, '/usr/bin/kubectl', join(scratch, 'kubectl'));
-    });
-    // All at once, so that an interrupted run leaves no half of it.
-    await rename(scratch, folder);
-  } finally {
-    await rm(scratch, { recursive: true, force: true });
-  }
+  const { tools } = findTools();
+  await fillOnce(dirname(tools.kind), async (folder) => {
+    for (const name of CLUSTER_TOOLS) await link(await ensureTool(name), join(folder, name));
+    await copyFromImage(IMAGES.kindNode, '/usr/bin/kubectl', join(folder, 'kubectl'));
+  });
   return tools;
 }
 

@@ -5,7 +5,7 @@ import { sleep } from '../../../src/base/time.ts';
 import { aptInstall } from '../../apt.ts';
 import { answers } from '../../engine-answers.ts';
 import { step } from '../../progress.ts';
-import { run } from '../../run.ts';
+import { run, succeeds } from '../../run.ts';
 import { runcWithout, withheldCapabilities } from './capabilities.ts';
 
 /** Milliseconds. A busy machine with many containers needs them. */
@@ -124,14 +124,8 @@ export class PrivateEngine {
 /**
  * Installs Docker as root of Debian or Ubuntu, unless it is there. Where services are started with their packages, an
  * engine runs afterwards.
- * @throws where a private engine could not be started
  */
 export async function installDocker(): Promise<void> {
-  if (process.platform !== 'linux' || process.getuid?.() !== 0) {
-    throw new Error(
-      'No Docker engine answers. Start Docker and see that you may use it, or set DOCKER_HOST; root gets a private engine here.',
-    );
-  }
   if (await isInstalled()) return;
   await step('Install Docker (docker.io)', async (at) => {
     await aptInstall(['docker.io'], at);
@@ -140,13 +134,8 @@ export async function installDocker(): Promise<void> {
   });
 }
 
-async function isInstalled(): Promise<boolean> {
-  try {
-    await run('sh', ['-c', 'PATH=$PATH:/usr/sbin:/sbin; command -v docker && command -v dockerd']);
-    return true;
-  } catch {
-    return false;
-  }
+function isInstalled(): Promise<boolean> {
+  return succeeds('sh', '-c', 'PATH=$PATH:/usr/sbin:/sbin; command -v docker && command -v dockerd');
 }
 
 /** Removes the network interface that Docker leaves behind, unless another engine has it by now. */

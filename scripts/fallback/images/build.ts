@@ -1,13 +1,14 @@
-import { cp, mkdir, mkdtemp, rm } from 'node:fs/promises';
+import { cp, glob, mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { digestFiles } from '../../digest.ts';
 import { run } from '../../run.ts';
-import { bundleNpm, compileGo, installDebian, type Workplace } from './contents.ts';
-import { gatherNode } from './kind-node.ts';
-import type { Recipe } from './recipes.ts';
+import { ensureTool } from '../../tools.ts';
+import { fetchFromConda } from '../../tools/conda.ts';
+import { bundleNpm, compileGo, copyKindFiles, installDebian, type Workplace } from './contents.ts';
+import { RECIPES, type Recipe } from './recipes.ts';
 
-/** Says on an image which recipe has built it. */
+/** The label that records which recipe built an image. */
 export const RECIPE_LABEL = 'openbao-operator.recipe';
 
 const PINS = '{Dockerfile,**/*.{go,json,mod,sh,sum,yaml}}';
@@ -15,14 +16,16 @@ const PINS = '{Dockerfile,**/*.{go,json,mod,sh,sum,yaml}}';
 /** The folder with a recipe's pins. */
 export const folderOf = ({ folder }: Recipe): string => join(import.meta.dirname, folder);
 
-/** A short name for all that a recipe says, the files in its folder included. An image that was built by another one is built again. */
-export function fingerprint(recipe: Recipe): Promise<string> {
-  return digestFiles(folderOf(recipe), PINS, JSON.stringify(recipe));
+/** A digest of a recipe, its folder and its bases. An image that was built by another one is built again. */
+export async function fingerprint(recipe: Recipe): Promise<string> {
+  const bases = (recipe.bases ?? []).flatMap((key) => RECIPES[key] ?? []);
+  const seed = JSON.stringify([recipe, await Promise.all(bases.map(fingerprint))]);
+  return digestFiles(folderOf(recipe), PINS, seed);
 }
 
 /**
  * Builds an image by its recipe.
- * @param at is told what the work is at
+ * @param at receives the progress
  */
 export async function buildImage(name: string, recipe: Recipe, at: (text: string) => void): Promise<void> {
   const scratch = await mkdtemp(join(tmpdir(), 'image-'));
@@ -30,31 +33,27 @@ export async function buildImage(name: string, recipe: Recipe, at: (text: string
     const context = join(scratch, 'context');
     const pins = folderOf(recipe);
     await mkdir(context);
-    await cp(join(pins, 'Dockerfile'), join(context, 'Dockerfile'));
-    await make(recipe, { pins, scratch, context, at });
-    at('docker build');
-    const label = `${RECIPE_LABEL}=${await fingerprint(recipe)}`;
-    // Without BuildKit, which is a package of its own and would ask the registry for the base.
-    const env = { DOCKER_BUILDKIT: '0' };
-    const options = [`--label=${label}`, `--tag=${name}`];
-    if (recipe.from === 'debian' && recipe.architecture !== undefined) {
-      options.push(`--platform=linux/${recipe.architecture}`);
+    for await (const file of glob('{Dockerfile,*.{json,sh,yaml}}', { cwd: pins })) {
+      await cp(join(pins, file), join(context, file));
     }
-    await run('docker', ['build', ...options, context], { env, onLine: at });
+    await gather(recipe, { pins, scratch, context, at });
+    at('docker build');
+    const options = ['--force-rm', `--label=${RECIPE_LABEL}=${await fingerprint(recipe)}`, `--tag=${name}`];
+    const architecture = recipe.debian?.architecture;
+    if (architecture !== undefined) options.push(`--platform=linux/${architecture}`);
+    // Without BuildKit, which is a package of its own and would ask the registry for the base.
+    await run('docker', ['build', ...options, context], { env: { DOCKER_BUILDKIT: '0' }, onLine: at });
   } finally {
     await rm(scratch, { recursive: true, force: true });
   }
 }
 
-function make(recipe: Recipe, workplace: Workplace): Promise<void> {
-  switch (recipe.from) {
-    case 'go':
-      return compileGo(recipe, workplace);
-    case 'npm':
-      return bundleNpm(recipe, workplace);
-    case 'debian':
-      return installDebian(recipe, workplace);
-    case 'kind':
-      return gatherNode(workplace);
-  }
+async function gather(recipe: Recipe, workplace: Workplace): Promise<void> {
+  const { conda, go = [], tool, npm, debian, kindFiles } = recipe;
+  if (conda) await fetchFromConda(conda, workplace.context, workplace.at);
+  if (tool) await cp(await ensureTool(tool.name), join(workplace.context, tool.name));
+  if (npm) await bundleNpm(npm, workplace);
+  if (debian) await installDebian(debian, workplace);
+  if (kindFiles) await copyKindFiles(kindFiles, workplace);
+  for (const program of go) await compileGo(program, workplace);
 }

@@ -1,11 +1,11 @@
 import { cp, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { build as bundle } from 'esbuild';
-import { retry } from '../../../src/base/time.ts';
 import { aptInstall } from '../../apt.ts';
 import { pinnedNode } from '../../pinned-node.ts';
-import { ProgramFailure, run, type RunOptions } from '../../run.ts';
-import type { Recipe } from './recipes.ts';
+import { run } from '../../run.ts';
+import { countPackages, go, QUICK_BUILD } from '../../tools/go.ts';
+import type { GoProgram, Recipe } from './recipes.ts';
 
 /** Where an image's contents are made. */
 export interface Workplace {
@@ -19,35 +19,34 @@ export interface Workplace {
   readonly at: (text: string) => void;
 }
 
-type RecipeFrom<Source extends Recipe['from']> = Extract<Recipe, { from: Source }>;
-
-/** Compiles a program, which then needs no library. Go keeps what it has compiled and fetched in its own caches. */
-export async function compileGo(recipe: RecipeFrom<'go'>, { pins, context, at }: Workplace): Promise<void> {
-  const texts = Object.entries(recipe.variables ?? {}).map(([name, text]) => `-X ${name}=${text}`);
+/** Compiles a program, which then needs no library. */
+export async function compileGo(wanted: GoProgram, { pins, context, at }: Workplace): Promise<void> {
+  const { program, source, variables = {}, optimized } = wanted;
+  const texts = Object.entries(variables).map(([name, text]) => `-X ${name}=${text}`);
   const flags = ['-v', '-trimpath', '-buildvcs=false', `-ldflags=${['-s -w', ...texts].join(' ')}`];
-  if (recipe.hasty) flags.push('-gcflags=all=-l -dwarf=false');
-  let compiled = 0;
-  await go(['build', ...flags, `-o=${join(context, recipe.program)}`, recipe.source], {
+  flags.push(optimized ? '-gcflags=all=-dwarf=false' : QUICK_BUILD);
+  await go(['build', ...flags, `-o=${join(context, program)}`, source], {
     cwd: pins,
-    // An older Go fetches the one that go.mod asks for, though Debian's is told not to.
-    env: { CGO_ENABLED: '0', GOFLAGS: '', GOTOOLCHAIN: process.env.GOTOOLCHAIN ?? 'auto' },
-    onLine: (line) =>
-      at(line.startsWith('go: ') ? line.slice(4) : `${++compiled} packages compiled: ${line}`),
+    onLine: countPackages((text) => at(`${program}: ${text}`)),
   });
 }
 
-/** What Go says when a download broke off. It never tries again by itself. */
-const BROKEN_OFF = /stream error|unexpected EOF|connection (reset|refused)|timeout|\b50[0-4] /i;
-
-/** Runs `go`, again if the network was at fault; what it has by then it does not fetch anew. */
-export function go(args: readonly string[], options: RunOptions): Promise<string> {
-  const worthwhile = (error: unknown): boolean =>
-    error instanceof ProgramFailure && BROKEN_OFF.test(error.output);
-  return retry(() => run('go', args, options), { attempts: 4, firstDelay: 5_000, worthwhile });
+/** Copies the files that the module of kind has for a node. */
+export async function copyKindFiles(module: string, { scratch, context }: Workplace): Promise<void> {
+  const { Dir } = JSON.parse(await go(['mod', 'download', '-json', module], { cwd: scratch })) as {
+    readonly Dir: string;
+  };
+  // Go keeps modules read-only, and nothing could be removed from a copy that is so too.
+  await run('cp', [
+    '--recursive',
+    '--no-preserve=mode',
+    join(Dir, 'images/base/files'),
+    join(context, 'kind'),
+  ]);
 }
 
 /** Bundles a script into one file, which starts in half the time, and puts the Node beside it that runs this project. */
-export async function bundleNpm(recipe: RecipeFrom<'npm'>, workplace: Workplace): Promise<void> {
+export async function bundleNpm(recipe: NonNullable<Recipe['npm']>, workplace: Workplace): Promise<void> {
   const { pins, scratch, context, at } = workplace;
   for (const file of ['package.json', 'package-lock.json']) await cp(join(pins, file), join(scratch, file));
   at('npm ci');
@@ -65,15 +64,11 @@ export async function bundleNpm(recipe: RecipeFrom<'npm'>, workplace: Workplace)
   await cp(pinnedNode(), join(context, 'node'));
 }
 
-/** Unpacks what debootstrap leaves to the second stage, which would run on the other processor, and gathers the certificates. */
+/** Unpacks the one library we need that debootstrap leaves to its second stage, which cannot run here. */
 async function unpackRest(root: string): Promise<void> {
-  const unpack = [
-    'for package in var/cache/apt/archives/{ca-certificates,libstdc++6}_*.deb; do',
-    '  dpkg-deb --fsys-tarfile "$package" | tar --extract --keep-directory-symlink',
-    'done',
-    'cat usr/share/ca-certificates/mozilla/*.crt > etc/ssl/certs/ca-certificates.crt',
-  ];
-  await run('bash', ['-ec', unpack.join('\n')], { cwd: root });
+  const unpack =
+    'dpkg-deb --fsys-tarfile var/cache/apt/archives/libstdc++6_*.deb | tar --extract --keep-directory-symlink';
+  await run('bash', ['-o', 'pipefail', '-c', unpack], { cwd: root });
 }
 
 /** What a container has no use for, as in Debian's own slim images. */
@@ -88,20 +83,27 @@ const LEFT_OUT = [
   './var/lib/apt/lists/*',
 ];
 
-/** Installs a minimal Debian with certificates and the recipe's packages, as `root.tar`. */
-export async function installDebian(recipe: RecipeFrom<'debian'>, workplace: Workplace): Promise<void> {
+/** Installs a minimal Debian as `root.tar`: the packages of the published slim image, and no others. */
+export async function installDebian(
+  recipe: NonNullable<Recipe['debian']>,
+  workplace: Workplace,
+): Promise<void> {
   const { scratch, context, at } = workplace;
   await run('debootstrap', ['--version']).catch(() =>
     aptInstall(['debootstrap', 'debian-archive-keyring'], at),
   );
   const root = join(scratch, 'root');
   await mkdir(root);
+  const native = process.arch === 'arm64' ? 'arm64' : 'amd64';
+  const { architecture = native, release } = recipe;
+  const options = [
+    '--variant=minbase',
+    `--arch=${architecture}`,
+    ...(architecture === native ? [] : ['--foreign']),
+  ];
   // In a namespace of its own, so that no mount is left when it is interrupted.
-  const { architecture, packages = [] } = recipe;
-  const options = ['--variant=minbase', `--include=${['ca-certificates', ...packages].join()}`];
-  if (architecture !== undefined) options.push('--foreign', `--arch=${architecture}`);
-  await run('unshare', ['--mount', 'debootstrap', ...options, recipe.release, root], { onLine: at });
-  if (architecture !== undefined) await unpackRest(root);
+  await run('unshare', ['--mount', 'debootstrap', ...options, release, root], { onLine: at });
+  if (architecture !== native) await unpackRest(root);
   at('tar');
   const leftOut = LEFT_OUT.map((pattern) => `--exclude=${pattern}`);
   await run('tar', [

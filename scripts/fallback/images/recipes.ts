@@ -1,70 +1,99 @@
-import { PINNED_OPENBAO, IMAGES, type ImageKey } from '../../../emulators/images.ts';
+import { IMAGES, type ImageKey } from '../../../emulators/images.ts';
+import { BUILDABLE_OPENBAO } from '../../../emulators/openbao.ts';
+import { TOOLS, type ToolName } from '../../tools.ts';
+import type { CondaPrograms } from '../../tools/conda.ts';
+
+/** A program that is compiled in the versions of a `go.mod`. */
+export interface GoProgram {
+  readonly program: string;
+  /** The main package. */
+  readonly source: string;
+  /** Texts that are set in the program, by the names of its variables. */
+  readonly variables?: Readonly<Record<string, string>>;
+  /** Whether to compile with inlining, which takes twice as long: for servers whose speed is measured. */
+  readonly optimized?: true;
+}
 
 /**
  * How an image is built where it cannot be pulled. `folder`, in here, holds the Dockerfile and the exact versions of
- * what goes in; the Dockerfile finds `program` beside itself.
+ * what goes in. The Dockerfile finds beside itself what the other fields make.
  */
-export type Recipe = { readonly folder: string } & (
-  | {
-      readonly from: 'go';
-      readonly program: string;
-      /** The main package. */
-      readonly source: string;
-      /** Texts that are set in the program, by the names of its variables. */
-      readonly variables?: Readonly<Record<string, string>>;
-      /** Whether to compile in half the time, without inlining, what then runs slower. */
-      readonly hasty?: true;
-    }
-  /** `source` is the script that is bundled into one file. Node comes with it. */
-  | { readonly from: 'npm'; readonly program: string; readonly source: string }
-  /**
-   * A file system made of a release's packages, as `root.tar`: a minimal system, and `packages`. With `architecture` they are unpacked and not set up: none
-   * of their programs runs here, and an image gets only files from there.
-   */
-  | {
-      readonly from: 'debian';
-      readonly release: string;
-      readonly architecture?: 'amd64' | 'arm64';
-      readonly packages?: readonly string[];
-    }
-  /** The programs in `folder`, and the files that the module of kind has for a node, as `kind`. */
-  | { readonly from: 'kind' }
-);
+export interface Recipe {
+  readonly folder: string;
+  /** The images that its Dockerfile starts from. */
+  readonly bases?: readonly ImageKey[];
+  readonly conda?: CondaPrograms;
+  readonly go?: readonly GoProgram[];
+  readonly tool?: { readonly name: ToolName; readonly pins: object };
+  /** `source` is the script that is bundled into the file `program`. Node comes with it. */
+  readonly npm?: { readonly program: string; readonly source: string };
+  /** A minimal system, as `root.tar`. For another processor than this machine's, packages are only unpacked. */
+  readonly debian?: { readonly release: string; readonly architecture?: 'amd64' | 'arm64' };
+  /** The module of kind, whose files for a node become `kind/`. */
+  readonly kindFiles?: string;
+}
 
-/** OpenBao, which calls itself what the tag of its image says; undefined for an image that a variable names. */
-function openbao(key: keyof typeof PINNED_OPENBAO): Recipe | undefined {
-  if (IMAGES[key] !== PINNED_OPENBAO[key]) return undefined;
-  const version = IMAGES[key].replace(/.*:/, '');
+const tagOf = (key: ImageKey): string => IMAGES[key].replace(/.*:v?/, '');
+
+/** OpenBao, which reports the version in its image's tag; undefined for versions that cannot be built. */
+function openbao(key: keyof typeof BUILDABLE_OPENBAO): Recipe | undefined {
+  if (IMAGES[key] !== BUILDABLE_OPENBAO[key]) return undefined;
+  const source = 'github.com/openbao/openbao';
+  const variables = { [`${source}/version.fullVersion`]: tagOf(key) };
   return {
     folder: 'openbao',
-    from: 'go',
-    program: 'bao',
-    source: 'github.com/openbao/openbao',
-    variables: { 'github.com/openbao/openbao/version.fullVersion': version },
+    bases: ['busybox'],
+    go: [{ program: 'bao', source, variables, optimized: true }],
+  };
+}
+
+/** An image with one program of conda-forge, in the version of its tag. */
+function fromConda(key: 'vault' | 'seaweedfs', program: string): Recipe {
+  return {
+    folder: key,
+    bases: ['debian', 'busybox'],
+    conda: { packages: [`${key}=${tagOf(key)}`], programs: [program] },
   };
 }
 
 /** Images without a recipe are never built. */
-export const RECIPES = {
-  debian: { folder: 'debian', from: 'debian', release: 'bookworm' },
-  debianAmd64: { folder: 'debian', from: 'debian', release: 'trixie', architecture: 'amd64' },
-  debianArm64: { folder: 'debian', from: 'debian', release: 'trixie', architecture: 'arm64' },
+export const RECIPES: Readonly<Record<ImageKey, Recipe | undefined>> = {
+  debian: { folder: 'debian', debian: { release: 'bookworm' } },
+  debianAmd64: { folder: 'debian', debian: { release: 'trixie', architecture: 'amd64' } },
+  debianArm64: { folder: 'debian', debian: { release: 'trixie', architecture: 'arm64' } },
+  busybox: { folder: 'busybox', bases: ['debian'] },
   openbao: openbao('openbao'),
   // The same source, since the Go proxy has no later one: only the last step of the build is done again.
   nextOpenbao: openbao('nextOpenbao'),
-  minio: { folder: 'minio', from: 'go', program: 'minio', source: 'github.com/minio/minio' },
+  vault: fromConda('vault', 'vault'),
+  minio: { folder: 'minio', bases: ['debian'], tool: { name: 'minio', pins: TOOLS.minio } },
+  seaweedfs: fromConda('seaweedfs', 'weed'),
   fakeGcsServer: {
     folder: 'fake-gcs-server',
-    from: 'go',
-    program: 'fake-gcs-server',
-    source: 'github.com/fsouza/fake-gcs-server',
+    bases: ['busybox'],
+    go: [{ program: 'fake-gcs-server', source: 'github.com/fsouza/fake-gcs-server' }],
   },
   azurite: {
     folder: 'azurite',
-    from: 'npm',
-    program: 'azurite-blob',
-    source: 'azurite/dist/src/blob/main.js',
+    bases: ['debian', 'busybox'],
+    npm: { program: 'azurite-blob', source: 'azurite/dist/src/blob/main.js' },
   },
-  postgres: { folder: 'postgres', from: 'debian', release: 'bookworm', packages: ['postgresql-15'] },
-  kindNode: { folder: 'kind-node', from: 'kind' },
-} as const satisfies Readonly<Record<ImageKey, Recipe | undefined>>;
+  postgres: { folder: 'postgres', bases: ['debian'] },
+  kindNode: {
+    folder: 'kind-node',
+    bases: ['debian'],
+    conda: {
+      packages: ['client', 'node', 'server'].map((part) => `kubernetes-${part}=${tagOf('kindNode')}`),
+      programs: [
+        ...['kubeadm', 'kubectl', 'kubelet'],
+        ...['kube-apiserver', 'kube-controller-manager', 'kube-proxy', 'kube-scheduler'],
+      ],
+    },
+    go: [
+      { program: 'coredns', source: './coredns' },
+      { program: 'etcd', source: 'go.etcd.io/etcd/server/v3' },
+      { program: 'volume-provisioner', source: './volume-provisioner' },
+    ],
+    kindFiles: TOOLS.kind.go,
+  },
+};

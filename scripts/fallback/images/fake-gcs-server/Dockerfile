@@ -1,4 +1,4 @@
-FROM debian:bookworm-slim
-COPY fake-gcs-server /usr/bin/
+FROM localhost/openbao-operator/busybox:test
+COPY fake-gcs-server /bin/
 EXPOSE 4443
 ENTRYPOINT ["fake-gcs-server", "-data", "/data"]

@@ -3,15 +3,16 @@ FROM debian:bookworm-slim
 RUN echo force-unsafe-io >/etc/dpkg/dpkg.cfg.d/speed \
  && apt-get update \
  && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \
-    ca-certificates conntrack containerd containernetworking-plugins ethtool iproute2 iptables jq kmod nftables \
-    procps runc systemd systemd-sysv \
+    catatonit ca-certificates conntrack containerd containernetworking-plugins ethtool iproute2 iptables jq kmod \
+    nftables procps runc systemd systemd-sysv \
  && rm -r /var/cache/apt/* /var/lib/apt/lists/*
 # images/base/files of the kind module, as Go has fetched it
 COPY kind/ /
 COPY pod-network.json /etc/cni/net.d/10-pods.conflist
 COPY pod-network.yaml /kind/manifests/default-cni.yaml
 COPY storage.yaml /kind/manifests/default-storage.yaml
-COPY coredns etcd kubernetes pause /usr/bin/
+COPY kubeadm kubectl kubelet volume-provisioner /usr/bin/
+COPY coredns etcd kube-apiserver kube-controller-manager kube-proxy kube-scheduler /kind/programs/
 COPY install.sh images.sh /kind/
 RUN sh /kind/install.sh && sh /kind/images.sh
 # systemd looks for this name to know that it is in a container, and leaves on this signal.

@@ -6,10 +6,8 @@ work=$(mktemp -d)
 root=$work/root
 mkdir -p "$root/usr/local/bin" "$root/usr/sbin" "$root/tmp"
 
-cp /usr/bin/kubernetes /usr/bin/etcd /usr/bin/coredns /usr/bin/pause "$root/usr/local/bin/"
-for part in kube-apiserver kube-controller-manager kube-scheduler kube-proxy; do
-  ln -s kubernetes "$root/usr/local/bin/$part"
-done
+mv /kind/programs/* "$root/usr/local/bin/"
+cp /usr/bin/catatonit "$root/usr/local/bin/pause"
 
 # kube-proxy calls iptables, which comes with its libraries and extensions.
 extensions=$(dirname "$(find /usr/lib -name libxt_comment.so)")
@@ -31,10 +29,11 @@ names=$(
 )
 for name in $names; do
   program=$(basename "${name%:*}")
-  jq --null-input --arg program "/usr/local/bin/$program" --arg digest "sha256:$digest" \
+  if [ "$program" = pause ]; then flags='["-P"]'; else flags='[]'; fi
+  jq --null-input --arg program "/usr/local/bin/$program" --argjson flags "$flags" --arg digest "sha256:$digest" \
     --arg architecture "$(dpkg --print-architecture)" '{
       $architecture, os: "linux",
-      config: {Env: ["PATH=/usr/local/bin:/usr/sbin"], Entrypoint: [$program]},
+      config: {Env: ["PATH=/usr/local/bin:/usr/sbin"], Entrypoint: ([$program] + $flags)},
       rootfs: {type: "layers", diff_ids: [$digest]}
     }' >"$work/$program.json"
   jq --null-input --arg name "$name" --arg config "$program.json" \

@@ -1,9 +1,8 @@
 #!/bin/sh
-# Makes a node out of Debian, kind's files and our programs. The steps are those of kind's own Dockerfile.
+# Makes a node out of Debian, kind's files and the programs. The steps are those of kind's own Dockerfile.
 set -eu
 
 chmod 0755 /usr/local/bin/* /kind/bin/*
-for part in kubeadm kubectl kubelet volume-provisioner; do ln -s kubernetes "/usr/bin/$part"; done
 kubelet --version | grep --only-matching 'v[0-9.]*' >/kind/version
 
 # Where kind's files look for what Debian has elsewhere.

@@ -1,8 +1,8 @@
-FROM debian:bookworm-slim
+FROM localhost/openbao-operator/busybox:test
 # The user, its numbers and its folders are those of the published image.
-RUN groupadd --gid 1000 openbao \
- && useradd --uid 100 --gid openbao --no-create-home openbao \
- && install --directory --owner openbao --group openbao /openbao/config /openbao/file /openbao/logs
-COPY bao /usr/bin/
+RUN echo openbao:x:100:1000::/home/openbao:/sbin/nologin >>/etc/passwd \
+ && echo openbao:x:1000: >>/etc/group \
+ && mkdir -p /openbao/config /openbao/file /openbao/logs \
+ && chown -R openbao:openbao /openbao
+COPY bao /bin/
 EXPOSE 8200
-CMD ["bao", "server", "-dev", "-dev-listen-address=0.0.0.0:8200"]

@@ -1,7 +1,9 @@
+// Binds claims to folders of the node. Unlike the provisioner of the published node it starts no pod for each.
 package main
 
 import (
 	"context"
+	"log"
 	"os"
 	"path/filepath"
 
@@ -40,16 +42,12 @@ func (folders) Delete(_ context.Context, volume *v1.PersistentVolume) error {
 }
 
 // Serves claims until the process ends. Systemd starts it again for as long as there is no cluster yet.
-func provisionVolumes() error {
+func main() {
 	config, err := clientcmd.BuildConfigFromFlags("", "/etc/kubernetes/admin.conf")
 	if err != nil {
-		return err
+		log.Fatal(err)
 	}
-	client, err := kubernetes.NewForConfig(config)
-	if err != nil {
-		return err
-	}
+	client := kubernetes.NewForConfigOrDie(config)
 	ctx := context.Background()
 	controller.NewProvisionController(ctx, client, "kind-node/folder", folders{}, controller.LeaderElection(false)).Run(ctx)
-	return nil
 }

@@ -1,0 +1,31 @@
+/** An image that is built here must not offer more than the published one. Where images are pulled, this checks the facts. */
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { expect, test } from '@jest/globals';
+import { IMAGES, NATIVE_BASE } from '../../emulators/images.ts';
+import { run } from '../../scripts/run.ts';
+
+const inImage = (image: string, program: string, ...args: string[]): Promise<string> =>
+  run('docker', ['run', '--rm', '--network=none', `--entrypoint=${program}`, image, ...args]);
+
+test.each([
+  ['debian', 'bookworm'],
+  [NATIVE_BASE, 'trixie'],
+] as const)('%s has no package that the published %s-slim lacks', async (key, release) => {
+  const published = (await readFile(join(import.meta.dirname, `${release}-slim.txt`), 'utf8')).split('\n');
+  const packages = await inImage(IMAGES[key], 'dpkg-query', '--show', '--showformat=${Package}\\n');
+  expect(packages.split('\n')).toContain('libc6');
+  expect(packages.split('\n').filter((name) => !published.includes(name))).toEqual([]);
+});
+
+test.each([
+  ['openbao', 'bao'],
+  ['vault', 'vault'],
+  ['seaweedfs', 'weed'],
+  ['fakeGcsServer', 'fake-gcs-server'],
+  ['azurite', 'azurite-blob'],
+] as const)('%s has %s and BusyBox, like the published image on Alpine', async (key, program) => {
+  const script = 'for name; do command -v "$name" >/dev/null && echo "$name"; done; readlink /bin/sh';
+  const found = await inImage(IMAGES[key], 'sh', '-c', script, 'sh', program, 'bash', 'perl', 'apt-get');
+  expect(found.split('\n')).toEqual([program, '/bin/busybox']);
+});

@@ -1,0 +1,24 @@
+import { NATIVE_BASE, type ImageKey } from '../../emulators/images.ts';
+import { CLUSTER_TOOLS } from '../kind/tools.ts';
+import type { ToolName } from '../tools.ts';
+
+/** The images and programs that a target of `make` uses. */
+export interface Job {
+  readonly images: readonly ImageKey[];
+  readonly tools: readonly ToolName[];
+}
+
+const STORES = ['minio', 'seaweedfs', 'fakeGcsServer', 'azurite'] as const;
+
+/** What `make demo`, `make test` and `make e2e` use. */
+export const JOBS = {
+  demo: { images: ['kindNode', NATIVE_BASE, 'openbao', 'seaweedfs'], tools: CLUSTER_TOOLS },
+  test: {
+    images: ['debian', 'debianAmd64', 'debianArm64', 'openbao', 'vault', ...STORES, 'postgres'],
+    tools: ['crane', 'helm'],
+  },
+  e2e: {
+    images: ['debian', 'kindNode', NATIVE_BASE, 'openbao', 'nextOpenbao', ...STORES],
+    tools: CLUSTER_TOOLS,
+  },
+} as const satisfies Record<string, Job>;

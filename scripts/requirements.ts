@@ -1,0 +1,33 @@
+/** Names all that the machine lacks for a job, before anything long starts: `node scripts/requirements.ts test`. */
+import { messageOf } from '../src/base/failure.ts';
+import { ensureEngine } from './engine.ts';
+import { JOBS } from './images/jobs.ts';
+import { missingFor, requireAll } from './images/requirements.ts';
+import { surveyImages } from './images/survey.ts';
+import { isPrometheusAvailable } from './prometheus.ts';
+import { script } from './script.ts';
+
+/** @throws with all that is missing, and the fix for each */
+export async function checkRequirements(job: keyof typeof JOBS): Promise<void> {
+  const { images, tools } = JOBS[job];
+  const missing = await ensureEngine().then(
+    (): string[] => [],
+    (error: unknown) => [messageOf(error)],
+  );
+  const planned = missing.length === 0 ? await surveyImages(images) : [];
+  missing.push(...(await missingFor(planned, tools)));
+  if (job !== 'demo' && !(await isPrometheusAvailable())) {
+    missing.push(
+      'Tests of the alerts need prometheus and promtool on the PATH: https://prometheus.io/download',
+    );
+  }
+  requireAll(missing);
+}
+
+if (import.meta.main) {
+  await script(async () => {
+    const job = process.argv[2] ?? '';
+    if (!(job in JOBS)) throw new Error(`Name one of: ${Object.keys(JOBS).join(', ')}`);
+    await checkRequirements(job as keyof typeof JOBS);
+  });
+}
