@@ -1,89 +1,50 @@
 /**
- * The README's promise on a real Kubernetes: `make demo`. A cluster is installed, backed up, lost with its volumes, and
- * brought back from the bucket. It runs the commands that a user would type, shows and counts them.
+ * The README's first command, `make demo`: on a real Kubernetes a cluster is installed, backed up, lost with its volumes,
+ * and restored from the bucket. It shows the commands that a user would type.
  */
-import { dirname } from 'node:path';
 import { formatDuration } from '../src/base/units.ts';
+import { lossAndRestore, play, SECRET, shellIn, type Chapter, type Shell } from './demo/story.ts';
 import { ensureSampleCluster, versionOption } from './kind.ts';
 import { step } from './progress.ts';
-import { run } from './run.ts';
+import { checkRequirements } from './requirements.ts';
 import { script } from './script.ts';
 
-/** What the sample keeps in the secret that is lost and found again. */
-const SECRET = 'hello from the backup';
+/** The demo's own namespace, so that it never touches what a user has made in the test cluster. */
+const NAMESPACE = 'openbao-demo';
+const MARK = 'openbao-operator.made-by=demo';
 
-/** What happens, and the commands for it. */
-const STORY: readonly (readonly [what: string, ...commands: string[]])[] = [
-  [
-    'Install the operator',
-    `helm upgrade --install openbao-operator ./chart --namespace openbao-system --create-namespace --wait${versionOption()}`,
-  ],
-  [
-    'Start an OpenBao of three members, with a secret in it',
-    'kubectl apply --filename docs/samples/quickstart.yaml',
-    'kubectl wait --for=condition=BackupReady openbaocluster/bao --timeout=10m',
-  ],
-  [
-    'Back it up by hand',
-    'kubectl create job --from=cronjob/bao-backup by-hand',
-    'kubectl wait --for=condition=Complete job/by-hand --timeout=5m',
-  ],
-  [
-    'Lose it, volumes and all; the bucket and the seal key are left',
-    'kubectl delete openbaocluster bao',
-    'kubectl delete pvc --selector=app.kubernetes.io/instance=bao',
-  ],
-  [
-    'Restore the backup into a new one',
-    "kubectl get secret bao-unseal-key --output=yaml | sed 's/bao-/copy-/' | kubectl apply -f - -f docs/samples/restore.yaml",
-    'kubectl wait --for=condition=Complete openbaorestore/copy --timeout=10m',
-  ],
-  [
-    'Log in to it, and read the secret',
-    "kubectl exec copy-0 -- sh -c 'export BAO_CACERT=/openbao/tls/ca.crt; " +
-      'export BAO_TOKEN=$(bao login -token-only -method=userpass username=admin password=only-for-trying); ' +
-      "bao read -field=value secret/greeting'",
-  ],
+const INSTALL: Chapter = [
+  'Install the operator',
+  `helm upgrade --install openbao-operator ./chart --namespace openbao-system --create-namespace --wait${versionOption()}`,
 ];
 
-/** Removes all that the story has made, but for the operator. */
-const CLEAN_UP = [
-  'kubectl delete --ignore-not-found --filename docs/samples/restore.yaml --filename docs/samples/quickstart.yaml',
-  "kubectl delete pvc,secret --selector='app.kubernetes.io/name=openbao,app.kubernetes.io/instance in (bao, copy)'",
-];
+/** Removes what an earlier run has left, finished or not, and creates the namespace. */
+async function startOver(shell: Shell): Promise<void> {
+  // A killed Helm leaves a record that blocks every later one.
+  const pending = 'owner=helm,name=openbao-operator,status in (pending-install,pending-upgrade)';
+  await shell(`kubectl delete secret --namespace=openbao-system --selector='${pending}'`);
+  await shell(`kubectl delete namespace --selector=${MARK} --timeout=5m`);
+  await shell(
+    `kubectl create namespace ${NAMESPACE} --dry-run=client --output=yaml |
+      kubectl label --local --filename=- --output=yaml ${MARK} | kubectl create --filename=-`,
+  );
+}
 
 await script(async () => {
-  const { kubeconfig, kubectl } = await ensureSampleCluster();
-  const env = { KUBECONFIG: kubeconfig, PATH: `${dirname(kubectl)}:${process.env.PATH ?? ''}` };
-  const shell = (command: string): Promise<string> => run('bash', ['-o', 'pipefail', '-c', command], { env });
-
-  const there = await shell(
-    'kubectl get openbaoclusters --output=name --ignore-not-found 2>/dev/null || true',
-  );
-  if (/\/(bao|copy)$/m.test(there)) {
-    throw new Error(
-      `The namespace default has clusters of these names already. Remove them first:\n${CLEAN_UP.join('\n')}`,
-    );
-  }
+  await checkRequirements('demo');
+  const cluster = await ensureSampleCluster();
+  await using shell = await shellIn(cluster, NAMESPACE);
+  await step(`Create the namespace ${NAMESPACE}`, () => startOver(shell));
   const began = performance.now();
-  let count = 0;
-  let last = '';
-  try {
-    for (const [what, ...commands] of STORY) {
-      process.stdout.write(`\n${what}\n`);
-      for (const command of commands) {
-        count += 1;
-        last = await step(`$ ${command}`, () => shell(command));
-      }
-    }
-    process.stdout.write(`\n${last}\n\n`);
-    if (!last.includes(SECRET)) throw new Error(`the secret is not "${SECRET}", as it was before the loss`);
-    const time = formatDuration(performance.now() - began);
-    process.stdout.write(`The secret is back, after ${count} commands and ${time}.\n`);
-  } finally {
-    await step('Remove what was made', async () => {
-      for (const command of CLEAN_UP) await shell(command);
-    });
-  }
-  process.stdout.write('The Kubernetes cluster stays, with the operator: `make kind-down` removes it.\n');
+  const secret = await play([INSTALL, ...lossAndRestore(NAMESPACE)], shell).catch((cause: unknown) => {
+    throw new Error(
+      `The demo failed. \`make kind-status\` shows the pods of ${NAMESPACE}; \`make demo\` starts over.`,
+      { cause },
+    );
+  });
+  if (secret !== SECRET) throw new Error(`The secret is "${secret}", and was "${SECRET}" before the loss.`);
+  process.stdout.write(
+    `\nThe test cluster keeps running: \`make kind-status\` shows how to use it, \`make kind-down\` removes it.\n` +
+      `The secret is back, ${formatDuration(performance.now() - began)} after the installation began:\n\n${secret}\n`,
+  );
 });

@@ -1,0 +1,13 @@
+import { expect, test } from '@jest/globals';
+import { lossAndRestore, play, shellIn } from '../../scripts/demo/story.ts';
+import { ensureCluster } from '../../scripts/kind.ts';
+import { shared } from '../servers/shared.ts';
+import { TestNamespace } from './harness/namespace.ts';
+
+const space = shared(() => TestNamespace.create('demo'));
+
+test('the commands of `make demo` lose a cluster with its volumes, and read its secret again', async () => {
+  await using shell = await shellIn(await ensureCluster(), space().name);
+  expect(await play(lossAndRestore(space().name), shell)).toBe('hello from the backup');
+  expect(await shell('kubectl get pvc --output=name')).not.toContain('bao-');
+}, 1_200_000);
