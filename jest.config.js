@@ -29,7 +29,7 @@ const inCluster = {
 };
 
 export default {
-  // More servers at a time than two test files start make each other slow.
+  // Whole tiers run with those of scripts/testing/tier.ts.
   maxWorkers: 2,
   // Real servers on a busy machine; what tests wait for says more than Jest does. It takes no such setting for one project.
   testTimeout: 400_000,

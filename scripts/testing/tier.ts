@@ -21,6 +21,15 @@ export interface TierOptions {
   readonly coverageFolder?: string;
 }
 
+/** How many files of a tier run at a time, where it differs from jest.config.js. Jest has no such setting for a project. */
+const CONCURRENCY: Readonly<Record<string, readonly string[]>> = {
+  // These mostly wait, for elections, probes and timeouts.
+  integration: ['--maxWorkers=3'],
+  e2e: ['--maxWorkers=3'],
+  // What one file of these does to the whole cluster would be felt by another.
+  disruption: ['--runInBand'],
+};
+
 /** @throws unless the shard is empty or like `1/4` */
 export function requireShard(shard: string): void {
   const [, index, count] = /^([1-9]\d*)\/([1-9]\d*)$/.exec(shard) ?? [];
@@ -53,8 +62,7 @@ export async function runTier(tier: string, options: TierOptions): Promise<TierR
     args.push(`--shard=${shard}`);
     if ((await listTests(args, patterns)).length === 0) return undefined;
   }
-  // What one file of these does to the whole cluster would be felt by another.
-  if (tier === 'disruption') args.push('--runInBand');
+  args.push(...(CONCURRENCY[tier] ?? []));
   if (coverageFolder !== undefined) args.push('--coverage', `--coverageDirectory=${coverageFolder}`);
   const first = await runJest(args, patterns);
   const second = tier === 'unit' ? { files: [] } : await retry(project, first);
