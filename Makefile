@@ -50,7 +50,7 @@ bench-scale: $(PACKAGES) ## Measures one operator with 400 clusters in 200 names
 	$(WITH_OPENBAO) scripts/bench/scale.ts
 
 .PHONY: images nightly-image engine engine-stop
-images: $(PACKAGES) ## Pulls the images of the test servers
+images: $(PACKAGES) ## Pulls or builds the images of the test servers
 	$(WITH_OPENBAO) scripts/images.ts
 nightly-image: $(PACKAGES) ## Prints the image of OpenBao's latest nightly build
 	@node scripts/nightly-image.ts
@@ -65,7 +65,7 @@ kind-up: $(PACKAGES) ## Creates a Kubernetes cluster, with kubectl and helm, and
 kind-down: $(PACKAGES) ## Removes that cluster; what it was made of stays
 	@node scripts/kind.ts down
 kind-status: $(PACKAGES) ## Shows the cluster's node and pods
-	@node scripts/kind.ts status
+	@$(WITH_OPENBAO) scripts/kind.ts status
 kind-plan: $(PACKAGES) ## Says what kind-up would pull, build and create, and why
 	@$(WITH_OPENBAO) scripts/kind.ts up --plan
 

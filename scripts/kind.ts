@@ -54,12 +54,6 @@ export function versionOption(): string {
 
 async function up(): Promise<void> {
   sayHowToUse(await ensureSampleCluster());
-  const option = versionOption();
-  if (option === '') return;
-  process.stderr.write(
-    `\nThe cluster has OpenBao ${VERSIONS.openbao}, and the chart's default is ${DEFAULT_OPENBAO_VERSION}. ` +
-      `Where no registry responds, add this to helm install:\n${option.trim()}\n`,
-  );
 }
 
 /** Says what `up` would do, and why. */
@@ -87,7 +81,7 @@ async function status(): Promise<void> {
 
 function sayHowToUse({ kubeconfig, kubectl }: Cluster): void {
   process.stderr.write('\nTo use it by hand:\n');
-  say(`export KUBECONFIG=${kubeconfig} PATH=${dirname(kubectl)}:$PATH`);
+  say(`export KUBECONFIG=${kubeconfig} PATH=${dirname(kubectl)}:$PATH OPENBAO_VERSION=${VERSIONS.openbao}`);
 }
 
 async function down(): Promise<void> {
