@@ -25,7 +25,7 @@ export interface TierOptions {
 const CONCURRENCY: Readonly<Record<string, readonly string[]>> = {
   // These mostly wait, for elections, probes and timeouts.
   integration: ['--maxWorkers=3'],
-  e2e: ['--maxWorkers=3'],
+  e2e: ['--maxWorkers=4'],
   // What one file of these does to the whole cluster would be felt by another.
   disruption: ['--runInBand'],
 };
