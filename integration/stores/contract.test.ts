@@ -180,13 +180,18 @@ describe.each(KINDS)('ObjectStore: $name', ({ start, stranger, sweeps, createsBu
     expect(await store.sweep('ours/', past, patient)).toEqual({ ended: [], finished: [] });
     // Azure knows of an upload, and SeaweedFS of its age, only when its first part has arrived.
     const swept = async (): Promise<readonly string[] | false> => {
-      const { ended } = await store.sweep('ours/', future, patient);
+      const { ended } = await store.sweep('ours/', future, patient, (key) => key.endsWith('.snap'));
       return (!sweeps || ended.length > 0) && ended;
     };
+    const foreign = await store.begin('ours/foreign.tar', patient);
+    await foreign.write(CONTENT);
     expect(await until('the upload is swept', swept)).toEqual(sweeps ? ['ours/left.snap'] : []);
     await others.commit();
     expect(await content(store, 'others/busy.snap')).toEqual(CONTENT);
     await left.abort();
+    await foreign.commit();
+    expect(await content(store, 'ours/foreign.tar')).toEqual(CONTENT);
+    await store.delete('ours/foreign.tar', patient);
     expect(await keys(store)).toEqual(['others/busy.snap']);
   });
 

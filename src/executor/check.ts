@@ -4,7 +4,7 @@ import type { ReportedResult, ReportedServer } from '../api/report.ts';
 import { findLeader, withNodes } from '../openbao/leader.ts';
 import { login, type Credentials, type Session } from '../openbao/login.ts';
 import type { ClusterAccess, OpenBaoNode } from '../openbao/node.ts';
-import { clusterPrefix, type ClusterPlace } from '../snapshot/keys.ts';
+import { checkPrefix, clusterPrefix, type ClusterPlace } from '../snapshot/keys.ts';
 import type { ObjectStore } from '../stores/store.ts';
 import { readCatalogue } from './catalogue.ts';
 import { newestOf, takeStock } from './housekeeping.ts';
@@ -166,7 +166,7 @@ async function lookAtBackups(
 /** Tries each right with a small object of its own, which it removes again. */
 async function tryRights(store: ObjectStore, place: ClusterPlace, signal: AbortSignal): Promise<Finding[]> {
   const prefix = clusterPrefix(place);
-  const key = `${prefix}check-${randomBytes(4).toString('hex')}`;
+  const key = `${checkPrefix(prefix)}${randomBytes(4).toString('hex')}`;
   const body = Buffer.from('written by the command check; may be deleted\n');
   const right = (name: Right, look: () => Promise<string>): Promise<Finding> =>
     find(`store: ${name}`, name !== 'write', look).then((finding) =>

@@ -45,6 +45,16 @@ test('a clock that is ahead makes no backup too old, and no upload abandoned', a
   expect(done).toMatchObject({ deleted: [old.key], swept: [] });
 });
 
+test('only uploads of our own backups are aborted, however old those of others are', async () => {
+  const [made, { key }] = [backup(0), backup(9 * DAY)];
+  const store = storeWith(made);
+  const beside = (name: string): string => key.replace(/[^/]+$/, name);
+  const ours = [key, manifestKey(key), beside('check-0a1b2c3d-upload')];
+  const foreign = ['my notes.tar', 'sub/$&', 'check-list.txt'].map(beside);
+  for (const each of [...ours, ...foreign]) store.uploads.set(each, ago(9 * DAY));
+  expect((await keep(store, made)).swept).toEqual(ours);
+});
+
 test('of a manifest without its object nothing else is deleted, and only when no copy can be under way', async () => {
   const [gone, coming, made] = [backup(3 * DAY), backup(2 * DAY), backup(0)];
   const store = storeWith(gone, made);

@@ -1,6 +1,6 @@
 import type { Inventory, ReportedBackup } from '../api/report.ts';
 import { asFailure, Failure } from '../base/failure.ts';
-import { clusterPrefix, type ClusterPlace } from '../snapshot/keys.ts';
+import { clusterPrefix, isOwnKey, type ClusterPlace } from '../snapshot/keys.ts';
 import type { Manifest } from '../snapshot/manifest.ts';
 import { hasLimit, planRetention, type RetentionPolicy } from '../snapshot/retention.ts';
 import type { Rewind } from '../snapshot/rewind.ts';
@@ -100,7 +100,7 @@ export async function keepHouse(work: HousekeepingWork): Promise<HousekeepingDon
   await step('retention', retain, isGrowing);
   await step('abandoned uploads', async () => {
     const before = new Date(end.getTime() - policy.abandonedAfter);
-    const { ended, finished } = await store.sweep(prefix, before, signal);
+    const { ended, finished } = await store.sweep(prefix, before, signal, (key) => isOwnKey(key, prefix));
     done.swept.push(...ended);
     // MinIO lists an upload for a moment after its end, our own included.
     const others = finished.filter((key) => key !== made.key);

@@ -85,6 +85,8 @@ function partitionOf(target: Target): string {
 function s3Policy(target: Target, below: string): object {
   const arn = `arn:${partitionOf(target)}:s3:::${target.bucket}`;
   const writing = ['s3:PutObject', ...(target.tags === undefined ? [] : ['s3:PutObjectTagging'])];
+  // Some stores, such as SeaweedFS, date an upload only by its parts.
+  if (!isAws(target)) writing.push('s3:ListMultipartUploadParts');
   return {
     Version: '2012-10-17',
     Statement: [

@@ -87,3 +87,16 @@ function isMade(parts: KeyParts, key: string): boolean {
 export function manifestKey(key: string): string {
   return `${key}.json`;
 }
+
+/** What the keys of the objects of `check` begin with, below a cluster's prefix. */
+export function checkPrefix(prefix: string): string {
+  return `${prefix}check-`;
+}
+
+/** Whether a key is that of a snapshot, a manifest or an object of `check`, directly below a cluster's prefix. */
+export function isOwnKey(key: string, prefix: string): boolean {
+  const check = checkPrefix(prefix);
+  if (key.startsWith(check)) return /^[0-9a-f]{8}(-upload)?$/.test(key.slice(check.length));
+  const parts = parseObjectKey(key.replace(/\.json$/, ''));
+  return parts !== undefined && clusterPrefix(parts) === prefix;
+}

@@ -47,12 +47,16 @@ export interface ObjectStore {
   /**
    * Aborts uploads below `prefix` that began before `before` and were never committed, as far as the store lists them. An
    * upload whose key exists as an object is left unchanged.
+   * @param only limits it to the keys that this accepts
    */
-  sweep(prefix: string, before: Date, signal: AbortSignal): Promise<Swept>;
+  sweep(prefix: string, before: Date, signal: AbortSignal, only?: KeyFilter): Promise<Swept>;
 
   /** Closes idle connections. */
   close(): void;
 }
+
+/** Selects objects or uploads by their keys. */
+export type KeyFilter = (key: string) => boolean;
 
 /** What {@link ObjectStore.sweep} found, by the keys of the uploads. */
 export interface Swept {

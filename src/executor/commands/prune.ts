@@ -14,7 +14,7 @@ export const pruneCommand: Command = {
   summary: 'delete the backups that exceed the retention limits',
   details:
     'The newest verified backup is always kept, and so is everything without a manifest. ' +
-    'Ages are counted up to the last change in the store.',
+    'Ages are counted up to the last change in the store. Unfinished uploads are removed by backup, not here.',
   settings: [
     ...STORE_SETTINGS,
     ...PLACE_SETTINGS,

@@ -14,7 +14,7 @@ import { patientAgent } from '../common/connection.ts';
 import { MEANINGS } from '../common/failure.ts';
 import { Requests } from '../common/requests.ts';
 import { PartUpload } from '../common/upload.ts';
-import type { ObjectBody, ObjectInfo, ObjectStore, StoreAccess, Swept, Upload } from '../store.ts';
+import type { KeyFilter, ObjectBody, ObjectInfo, ObjectStore, StoreAccess, Swept, Upload } from '../store.ts';
 import { accountFor } from './credentials.ts';
 import { AZURE, isExisting, isRefused, lacksPermission } from './failure.ts';
 import { AzureUpload, crc64, type BlobMarks } from './upload.ts';
@@ -142,11 +142,17 @@ export class AzureStore implements ObjectStore {
    * Deletes blobs that have blocks but were never committed. The list shows them as empty objects, and only a request for
    * one tells that it does not exist. If the service does not allow that, it deletes them a week after their last block.
    */
-  async sweep(prefix: string, before: Date, signal: AbortSignal): Promise<Swept> {
+  async sweep(
+    prefix: string,
+    before: Date,
+    signal: AbortSignal,
+    only: KeyFilter = () => true,
+  ): Promise<Swept> {
     const ended: string[] = [];
     for await (const found of this.#list({ prefix, includeUncommitedBlobs: true }, signal)) {
       const { key, bytes, modified } = found;
-      if (bytes > 0 || !(modified < before) || (await this.head(key, signal)) !== undefined) continue;
+      if (!only(key) || bytes > 0 || !(modified < before) || (await this.head(key, signal)) !== undefined)
+        continue;
       const blob = this.#client.getBlobClient(key);
       // If it is committed at this moment, it is no longer that old.
       const old = { abortSignal: signal, conditions: { ifUnmodifiedSince: before } };

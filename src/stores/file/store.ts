@@ -5,7 +5,7 @@ import { Failure } from '../../base/failure.ts';
 import { untilAborted } from '../../base/time.ts';
 import { MEANINGS } from '../common/failure.ts';
 import { PartUpload } from '../common/upload.ts';
-import type { ObjectBody, ObjectInfo, ObjectStore, StoreAccess, Swept, Upload } from '../store.ts';
+import type { KeyFilter, ObjectBody, ObjectInfo, ObjectStore, StoreAccess, Swept, Upload } from '../store.ts';
 import { codeOf, fileFailure, Folder } from './folder.ts';
 import { FileUpload } from './upload.ts';
 
@@ -81,11 +81,16 @@ export class FileStore implements ObjectStore {
     });
   }
 
-  async sweep(prefix: string, before: Date, signal: AbortSignal): Promise<Swept> {
+  async sweep(
+    prefix: string,
+    before: Date,
+    signal: AbortSignal,
+    only: KeyFilter = () => true,
+  ): Promise<Swept> {
     const ended: string[] = [];
     for await (const { key, path, partial } of this.#folder.entries(prefix)) {
       signal.throwIfAborted();
-      const left = partial ? await describe(key, path) : undefined;
+      const left = partial && only(key) ? await describe(key, path) : undefined;
       if (left === undefined || left.modified >= before) continue;
       await rm(path, { force: true });
       ended.push(key);

@@ -16,7 +16,7 @@ import type { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import type { Target } from '../../api/target.ts';
 import { PartUpload } from '../common/upload.ts';
-import type { ObjectBody, ObjectInfo, ObjectStore, StoreAccess, Swept, Upload } from '../store.ts';
+import type { KeyFilter, ObjectBody, ObjectInfo, ObjectStore, StoreAccess, Swept, Upload } from '../store.ts';
 import { S3Requests } from './client.ts';
 import { statusOf } from './failure.ts';
 import { abortMultipart, S3Upload, type Multipart } from './upload.ts';
@@ -136,11 +136,17 @@ export class S3Store implements ObjectStore {
    * of the finished object when such an upload is aborted. No key is used twice, so an object with the key of an upload is
    * what that upload made.
    */
-  async sweep(prefix: string, before: Date, signal: AbortSignal): Promise<Swept> {
+  async sweep(
+    prefix: string,
+    before: Date,
+    signal: AbortSignal,
+    only: KeyFilter = () => true,
+  ): Promise<Swept> {
     const ended: string[] = [];
     const finished: string[] = [];
+    const isWanted = (key: string): boolean => key.startsWith(prefix) && only(key);
     for (const { Key, UploadId, Initiated } of await this.#findUploads(prefix, signal)) {
-      if (Key === undefined || !Key.startsWith(prefix)) continue;
+      if (Key === undefined || !isWanted(Key)) continue;
       const multipart = { Bucket: this.#requests.bucket, Key, UploadId };
       const begun = Initiated ?? (await this.#firstPartTime(multipart, signal));
       if (begun === undefined || begun >= before) continue;

@@ -1,5 +1,5 @@
 import { Failure } from '../../base/failure.ts';
-import type { ObjectBody, ObjectInfo, ObjectStore, Swept, Upload } from '../store.ts';
+import type { KeyFilter, ObjectBody, ObjectInfo, ObjectStore, Swept, Upload } from '../store.ts';
 
 /** Objects in memory, for tests of what is done with a store. The stores themselves are tested with real servers. */
 export class MemoryStore implements ObjectStore {
@@ -47,8 +47,10 @@ export class MemoryStore implements ObjectStore {
     return Promise.resolve();
   }
 
-  sweep(prefix: string, before: Date): Promise<Swept> {
-    const old = [...this.uploads].filter(([key, begun]) => key.startsWith(prefix) && begun < before);
+  sweep(prefix: string, before: Date, _signal: AbortSignal, only: KeyFilter = () => true): Promise<Swept> {
+    const old = [...this.uploads].filter(
+      ([key, begun]) => key.startsWith(prefix) && only(key) && begun < before,
+    );
     const keys = old.map(([key]) => key);
     return Promise.resolve({
       ended: keys.filter((key) => !this.#objects.has(key)),
