@@ -43,7 +43,7 @@ export async function planImages(keys: readonly ImageKey[] = JOBS.test.images): 
 
 async function obtain({ recipe, name, way, because }: Planned): Promise<string> {
   if (way === 'pull') {
-    await step(`Pull ${name}`, (at) => pullImage(name, at));
+    await step(`Pull ${name}`, (at) => pullImage(name, at, recipe?.debian?.architecture));
     return `pulled from ${registryOf(name)}`;
   }
   if (way !== 'build' || recipe === undefined) return because;

@@ -54,11 +54,20 @@ const REFUSALS: readonly (readonly [RegExp, string])[] = [
 
 /**
  * Pulls an image. A refused one is never replaced by a build: that would hide what users get.
+ * @param architecture of an image that may not be for this machine's; Docker finds none in its index otherwise
  * @throws with cause and fix
  */
-export async function pullImage(name: string, at: (text: string) => void): Promise<void> {
+export async function pullImage(
+  name: string,
+  at: (text: string) => void,
+  architecture?: string,
+): Promise<void> {
   try {
-    await run('docker', ['pull', name], { onLine: at });
+    await run(
+      'docker',
+      ['pull', ...(architecture === undefined ? [] : [`--platform=linux/${architecture}`]), name],
+      { onLine: at },
+    );
   } catch (cause) {
     if (!(cause instanceof ProgramFailure)) throw cause;
     const [, reason = 'did not send it. Check the connection of the Docker engine'] =

@@ -1,7 +1,8 @@
-import { statfs } from 'node:fs/promises';
+import { mkdir, statfs } from 'node:fs/promises';
 import { homedir, tmpdir } from 'node:os';
 import { OPENBAO_VARIABLES } from '../../emulators/openbao.ts';
 import { formatBytes } from '../../src/base/units.ts';
+import { cacheFolder } from '../cache.ts';
 import { run, succeeds } from '../run.ts';
 import { needsGo, type ToolName } from '../tools.ts';
 import type { Planned } from './survey.ts';
@@ -27,7 +28,7 @@ export async function missingFor(planned: readonly Planned[], tools: readonly To
   const allTools = [...tools, ...recipes.flatMap(({ tool }) => tool?.name ?? [])];
   const compiles = recipes.some(({ go }) => go) || (await Promise.all(allTools.map(needsGo))).includes(true);
   if (compiles) missing.push(...(await missingGo()));
-  const isFirstRun = planned.some(({ way }) => way !== 'keep');
+  const isFirstRun = compiles || planned.some(({ way }) => way !== 'keep');
   if (isFirstRun) missing.push(...(await missingSpace(DISK.images + (compiles ? DISK.compiling : 0))));
   return missing;
 }
@@ -55,11 +56,13 @@ async function missingGo(): Promise<string[]> {
   return [`Go ${found}, and 1.21 or newer is needed to compile kind and other tools: https://go.dev/dl`];
 }
 
-/** Caches are in the home folder, builds in the temporary one, and images where the engine keeps them. */
+/** Go's caches are in the home folder, builds in the temporary one, and images where the engine keeps them. */
 async function missingSpace(needed: number): Promise<string[]> {
   const engine = await run('docker', ['info', '--format={{.DockerRootDir}}']).catch(() => '');
+  await mkdir(cacheFolder(), { recursive: true });
   const folders = new Map([
-    [homedir(), needed],
+    [cacheFolder(), needed],
+    [homedir(), needed - DISK.images],
     [engine, DISK.images],
     [tmpdir(), 2e9],
   ]);
