@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { IMAGES } from '../emulators/images.ts';
 import packageJson from '../package.json' with { type: 'json' };
+import { messageOf } from '../src/base/failure.ts';
 import { appImages, buildImages, type AppImages } from './app-images.ts';
 import { bundle } from './bundle.ts';
 import { step } from './progress.ts';
@@ -87,7 +88,15 @@ export async function publish(folder: string, registry: string, checkout: Checko
 /** The chart is pushed last: where it is, the whole release is, and people may have installed it. */
 async function requireNewRelease(registry: string): Promise<void> {
   const chart = `${registry}/charts/openbao-operator:${version}`;
-  const digest = await run(await ensureTool('crane'), ['digest', chart]).catch(() => undefined);
+  const digest = await run(await ensureTool('crane'), ['digest', chart]).catch((cause: unknown) => {
+    // GitHub's registry denies access to a package that does not exist yet.
+    if (/MANIFEST_UNKNOWN|NAME_UNKNOWN|NOT_FOUND|404 Not Found|DENIED/.test(messageOf(cause)))
+      return undefined;
+    throw new Error(
+      `Nothing was published: the registry did not report whether ${chart} exists. Try again.`,
+      { cause },
+    );
+  });
   if (digest === undefined) return;
   throw new Error(
     `${chart} is published already. Write the next version into package.json and run \`make docs\`, or delete that chart first.`,

@@ -11,8 +11,15 @@ concurrency:
   group: release-${{ github.ref }}
 
 jobs:
+  # Conformance runs only the files that show a promise.
+  servers:
+    uses: ./.github/workflows/servers.yml
+    with:
+      name: release
+
   # One job, because what is published are the images on this runner's engine: those that were tested.
   release:
+    needs: servers
     runs-on: ubuntu-24.04
     timeout-minutes: 240
     permissions:
@@ -32,7 +39,7 @@ jobs:
         run: |
           version=$(make release-version TAG="$GITHUB_REF_NAME")
           echo "VERSION=$version" >> "$GITHUB_ENV"
-      - run: make check
+      - run: make check unit
       - name: Build the candidate
         run: make release
       - name: Test the candidate

@@ -259,3 +259,10 @@ test('a tree that changes while the tests run gets no verdict', async () => {
   await expect(conformance?.end('{}')).rejects.toThrow('uncommitted changes');
   expect(await readdir(copy.address)).not.toContain(VERDICT_FILE);
 });
+
+test('nothing is published while the registry cannot report what it has', async () => {
+  await using copy = await copyCandidate();
+  await expect(publish(copy.address, 'localhost:1/example', CHECKOUT)).rejects.toThrow(
+    'did not report whether',
+  );
+});

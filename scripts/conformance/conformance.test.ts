@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { XMLParser } from 'fast-xml-parser';
 import { gapsIn, judge, type Row } from './judge.ts';
 import { readPromises, testFiles } from './promises.ts';
-import { countOf, formatResults, isGreen, parseResults, type TestResult } from './results.ts';
+import { countOf, failuresIn, formatResults, isGreen, parseResults, type TestResult } from './results.ts';
 import { asJson, asJunit, asTable, summaryOf } from './show.ts';
 
 const IDS = ['X-1', 'X-2', 'X-3', 'X-4', 'X-5'] as const;
@@ -87,4 +87,14 @@ test('every promise has a test, and tests name no promise that is none', () => {
   const tested = new Set([...testFiles().values()].flat());
   expect([...tested].filter((id) => !ids.includes(id))).toEqual([]);
   expect(ids.filter((id) => !tested.has(id))).toEqual([]);
+});
+
+test('a verdict records every failure, also of tests that show no promise', () => {
+  const results = [
+    ended('a.test.ts', 'passed', 'fine'),
+    ended('a.test.ts', 'retried', 'twice'),
+    ended('a.test.ts', 'failed', 'twice'),
+    ended('b.test.ts', 'retried'),
+  ];
+  expect(failuresIn(results)).toEqual(['a.test.ts: twice', 'b.test.ts: the file as a whole']);
 });

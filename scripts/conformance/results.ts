@@ -47,3 +47,11 @@ export function parseResults(text: string): TestResult[] {
 export function formatResults(results: readonly TestResult[]): string {
   return results.map((result) => `${JSON.stringify(result)}\n`).join('');
 }
+
+/** The tests that failed at any try, each once, as `file: name`. */
+export function failuresIn(results: readonly TestResult[]): string[] {
+  const failed = results.filter(({ status }) => status === 'failed' || status === 'retried');
+  return [
+    ...new Set(failed.map(({ file, names }) => `${file}: ${names.join(' › ') || 'the file as a whole'}`)),
+  ];
+}

@@ -50,6 +50,8 @@ test.each<[string, Partial<ReleaseVerdict>]>([
   ['was made with --results', { full: false }],
   ['is for commit bbbbbbb, and HEAD is aaaaaaa', { commit: 'b'.repeat(40) }],
   ['was made in a tree with uncommitted changes', { clean: false }],
+  ['is for OpenBao 2.4.0', { openbao: '2.4.0' }],
+  ['tests have failed: a.test.ts: without a promise.', { failures: ['a.test.ts: without a promise'] }],
   ['is for another chart', { chartDigest: 'sha256:5' }],
   ['another image of backup-executor.', { imageIds: { ...imageIds, 'backup-executor': 'sha256:5' } }],
   ['another image of openbao-operator and backup-executor.', { imageIds: undefined }],

@@ -1,5 +1,6 @@
 import { join, relative } from 'node:path';
 import * as z from 'zod';
+import { DEFAULT_OPENBAO_VERSION } from '../../src/api/cluster/spec.ts';
 import { readPromises } from '../conformance/promises.ts';
 import {
   chartFile,
@@ -22,6 +23,10 @@ const verdictSchema = z.object({
   clean: z.boolean(),
   chartDigest: z.string().optional(),
   imageIds: z.record(z.string(), z.string().optional()).optional(),
+  /** The version of OpenBao that the tests ran. */
+  openbao: z.string(),
+  /** Every test that failed at any try, whether or not it shows a promise. */
+  failures: z.array(z.string()),
   promises: z.array(z.object({ id: z.string(), verdict: z.string() })),
 });
 
@@ -31,9 +36,10 @@ export type ReleaseVerdict = Readonly<z.output<typeof verdictSchema>>;
 /** What a verdict records about the run and its subject. */
 export type Tested = Omit<ReleaseVerdict, 'promises'>;
 
-/** What a verdict records about a full run on a candidate. */
+/** What a verdict has to record about a full run on a candidate. */
 export function testedOf({ version }: Candidate, { commit, clean, files, imageIds }: Observed): Tested {
-  return { full: true, commit, clean, chartDigest: files[chartFile(version)], imageIds };
+  const chartDigest = files[chartFile(version)];
+  return { full: true, commit, clean, chartDigest, imageIds, openbao: DEFAULT_OPENBAO_VERSION, failures: [] };
 }
 
 /** The command that gives the candidate in a folder its verdict. */
@@ -107,8 +113,11 @@ export function verdictProblem(
     const found = verdict.promises.find((row) => row.id === id)?.verdict ?? 'not in the verdict';
     return found === 'kept' ? [] : [`${id} (${found})`];
   });
-  if (gaps.length === 0) return undefined;
-  return `not every promise is kept: ${gaps.join(', ')}. Fix these, then run \`make release\` and \`${command}\`.`;
+  const fix = `Fix these, then run \`make release\` and \`${command}\`.`;
+  if (gaps.length > 0) return `not every promise is kept: ${gaps.join(', ')}. ${fix}`;
+  return verdict.failures.length > 0
+    ? `tests have failed: ${verdict.failures.join('; ')}. ${fix}`
+    : undefined;
 }
 
 function mismatchOf(verdict: Tested, wanted: Tested): string | undefined {
@@ -117,6 +126,9 @@ function mismatchOf(verdict: Tested, wanted: Tested): string | undefined {
     return `is for commit ${short(verdict.commit)}, and HEAD is ${short(wanted.commit)}`;
   }
   if (!verdict.clean) return 'was made in a tree with uncommitted changes';
+  if (verdict.openbao !== wanted.openbao) {
+    return `is for OpenBao ${verdict.openbao}, and the chart's default is ${wanted.openbao}. Pull or load that image, and unset OPENBAO_IMAGE`;
+  }
   if (verdict.chartDigest !== wanted.chartDigest) return 'is for another chart';
   const others = differing(wanted.imageIds ?? {}, verdict.imageIds ?? {});
   return others.length > 0 ? `is for another image of ${others.join(' and ')}` : undefined;

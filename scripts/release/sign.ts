@@ -1,7 +1,16 @@
+import { join } from 'node:path';
 import { ProgramFailure, run } from '../run.ts';
 
 /** Without a key cosign asks the person, or uses the identity of the CI job. */
 const KEY = process.env.COSIGN_KEY ? [`--key=${process.env.COSIGN_KEY}`] : [];
+
+const signBlob = (path: string): string[] => [
+  'sign-blob',
+  '--yes',
+  ...KEY,
+  `--bundle=${path}.sigstore.json`,
+  path,
+];
 
 /**
  * Signs what is in a registry and attaches the bill of materials to it. Everything is named by its digest, since a tag may move.
@@ -13,18 +22,29 @@ export async function signPushed(names: readonly string[], materials: string): P
     ['sign', '--yes', '--recursive', ...KEY, name],
     ['attest', '--yes', ...KEY, '--type=spdxjson', `--predicate=${materials}`, name],
   ]);
+  const lines = commands.map((command) => `cosign ${command.join(' ')}`);
   if (await works('cosign', 'version')) {
-    for (const command of commands) await run('cosign', command);
+    for (const [index, command] of commands.entries()) {
+      await run('cosign', command).catch((cause: unknown) => {
+        const left = [
+          ...lines.slice(index),
+          `cosign ${signBlob(join(materials, '../SHA256SUMS')).join(' ')}`,
+        ];
+        throw new Error(
+          `The release is published, but not completely signed. Finish it with:\n${left.join('\n')}`,
+          { cause },
+        );
+      });
+    }
     return undefined;
   }
-  const lines = commands.map((command) => `cosign ${command.join(' ')}`);
   return `Images and chart are not signed, because cosign is not installed. Install it from https://docs.sigstore.dev, then run:\n${lines.join('\n')}`;
 }
 
 /** Signs a file with cosign, else with the first key of GnuPG; returns as {@link signPushed}. */
 export async function signFile(path: string): Promise<string | undefined> {
   if (await works('cosign', 'version')) {
-    await run('cosign', ['sign-blob', '--yes', ...KEY, `--bundle=${path}.sigstore.json`, path]);
+    await run('cosign', signBlob(path));
   } else if (await works('gpg', '--list-secret-keys', '--with-colons')) {
     await run('gpg', ['--batch', '--yes', '--armor', '--detach-sign', path]);
   } else {

@@ -97,7 +97,8 @@ function fileRunOf(report: FileReport): FileRun {
       message: stripVTControlCharacters(test.failureMessages.join('\n')),
     };
   });
-  if (report.status !== 'passed' && !results.some(({ status }) => status === 'failed')) {
+  const isIncomplete = report.status !== 'passed' || results.some(({ status }) => status === 'skipped');
+  if (isIncomplete && !results.some(({ status }) => status === 'failed')) {
     const message = stripVTControlCharacters(report.message) || 'It skips tests. Run or remove them.';
     results.push({ file, names: [], status: 'failed', seconds: 0, message });
   }
