@@ -14,20 +14,28 @@ export async function surveyImages(keys: readonly ImageKey[]): Promise<Planned[]
   const reachable = new Map<string, boolean>();
   const plan = async (key: ImageKey): Promise<void> => {
     if (planned.has(key)) return;
-    const [name, recipe] = [IMAGES[key], RECIPES[key]];
-    const wanted = { name, recipe: recipe && (await fingerprint(recipe)) };
-    const images = await findImage(name);
-    let decision = decide(wanted, { images, registries: new Set() });
-    if (decision.way !== 'keep' && !isUnpublished(wanted)) {
-      const registry = registryOf(name);
-      reachable.set(registry, reachable.get(registry) ?? (await isReachable(registry)));
-      if (reachable.get(registry)) decision = decide(wanted, { images, registries: new Set([registry]) });
-    }
+    const recipe = RECIPES[key];
+    const decision = await decideOn(IMAGES[key], recipe, reachable);
     if (decision.way === 'build') for (const base of recipe?.bases ?? []) await plan(base);
     planned.set(key, { key, recipe, ...decision });
   };
   for (const key of keys) await plan(key);
   return [...planned.values()];
+}
+
+/** @param reachable remembers the registries that were tried: none is, for an image that stays */
+async function decideOn(
+  name: string,
+  recipe: Recipe | undefined,
+  reachable: Map<string, boolean>,
+): Promise<Decision> {
+  const wanted = { name, recipe: recipe && (await fingerprint(recipe)) };
+  const images = await findImage(name);
+  const offline = decide(wanted, { images, registries: new Set() });
+  if (offline.way === 'keep' || isUnpublished(wanted)) return offline;
+  const registry = registryOf(name);
+  reachable.set(registry, reachable.get(registry) ?? (await isReachable(registry)));
+  return reachable.get(registry) ? decide(wanted, { images, registries: new Set([registry]) }) : offline;
 }
 
 /** The image with the recipe that built it, if the engine has it. */
