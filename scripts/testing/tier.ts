@@ -23,9 +23,8 @@ export interface TierOptions {
 
 /** How many files of a tier run at a time, where it differs from jest.config.js. Jest has no such setting for a project. */
 const CONCURRENCY: Readonly<Record<string, readonly string[]>> = {
-  // These mostly wait, for elections, probes and timeouts.
+  // These mostly wait. The cluster tests do not: with four at a time on two cores, OpenBao loses elections.
   integration: ['--maxWorkers=3'],
-  e2e: ['--maxWorkers=4'],
   // What one file of these does to the whole cluster would be felt by another.
   disruption: ['--runInBand'],
 };
