@@ -27,9 +27,8 @@ export async function missingFor(planned: readonly Planned[], tools: readonly To
   }
   const allTools = [...tools, ...recipes.flatMap(({ tool }) => tool?.name ?? [])];
   const compiles = recipes.some(({ go }) => go) || (await Promise.all(allTools.map(needsGo))).includes(true);
-  if (compiles) missing.push(...(await missingGo()));
-  const isFirstRun = compiles || planned.some(({ way }) => way !== 'keep');
-  if (isFirstRun) missing.push(...(await missingSpace(DISK.images + (compiles ? DISK.compiling : 0))));
+  if (compiles) missing.push(...(await missingGo()), ...(await missingSpace(DISK.images + DISK.compiling)));
+  else if (planned.some(({ way }) => way !== 'keep')) missing.push(...(await missingSpace(DISK.images)));
   return missing;
 }
 
