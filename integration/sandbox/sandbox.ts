@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { GenericContainer, type StartedTestContainer } from 'testcontainers';
-import { IMAGES } from '../../emulators/images.ts';
+import { IMAGES, NATIVE_BASE } from '../../emulators/images.ts';
 import { ensureImages } from '../../scripts/images.ts';
 import { pinnedNode } from '../../scripts/pinned-node.ts';
 import { run } from '../../scripts/run.ts';
@@ -10,7 +10,6 @@ import { SERVER_IMAGES, type OpenBaoServer, type ServerProgram } from '../server
 import { ownerLabel } from '../servers/orphans.ts';
 
 const REPOSITORY = resolve(import.meta.dirname, '../..');
-const BASE = process.arch === 'arm64' ? 'debianArm64' : 'debianAmd64';
 
 /** Gives a server a transit engine with the key `seal`, and tells the stanza of a seal that uses it. */
 export async function transitSealAt(keeper: OpenBaoServer): Promise<{ readonly transit: object }> {
@@ -56,13 +55,13 @@ export class Sandbox implements AsyncDisposable {
 
   /** As {@link start}, with the program of either server. */
   static async startWith(program: ServerProgram, ...folders: readonly string[]): Promise<Sandbox> {
-    await ensureImages([BASE]);
+    await ensureImages([NATIVE_BASE]);
     await using resources = new AsyncDisposableStack();
     const bin = await mkdtemp(join(tmpdir(), 'openbao-'));
     resources.defer(() => rm(bin, { recursive: true }));
     await copyProgram(program, bin);
     const mounts = [REPOSITORY, ...folders].map((path) => ({ source: path, target: path }));
-    const started = await new GenericContainer(IMAGES[BASE])
+    const started = await new GenericContainer(IMAGES[NATIVE_BASE])
       .withLabels(ownerLabel)
       .withBindMounts([...mounts, { source: bin, target: '/openbao' }])
       .withEntrypoint(['sleep', 'infinity'])
