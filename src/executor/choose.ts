@@ -1,5 +1,5 @@
-import * as z from 'zod';
 import { Failure } from '../base/failure.ts';
+import { parseTime } from '../base/parse-time.ts';
 import { clusterPrefix, parseObjectKey, type ClusterPlace } from '../snapshot/keys.ts';
 import type { Manifest } from '../snapshot/manifest.ts';
 import type { ObjectStore } from '../stores/store.ts';
@@ -38,7 +38,7 @@ export const BEFORE: CommandOption = {
 /** What a command line asks for. */
 export function choiceOf({ argument, options, settings, now }: CommandInput): Choice {
   const withoutManifest = options.withoutManifest === true;
-  const before = timeOf(options.before);
+  const before = typeof options.before === 'string' ? parseTime(options.before, '--before') : undefined;
   if (before !== undefined && argument !== LATEST) {
     throw new Failure('config', '--before works only with latest, but a key is given', {
       hint: 'Remove one of them.',
@@ -46,16 +46,6 @@ export function choiceOf({ argument, options, settings, now }: CommandInput): Ch
   }
   const place = (): ClusterPlace => placeOf(settings);
   return { wanted: argument, place, origin: settings.origin, before, now: now(), withoutManifest };
-}
-
-/** A time without a zone would mean another one on each machine. */
-function timeOf(text: string | boolean | undefined): Date | undefined {
-  if (typeof text !== 'string') return undefined;
-  const time = z.iso.datetime({ offset: true }).safeParse(text);
-  if (time.success) return new Date(time.data);
-  throw new Failure('config', `--before: "${text}" is not a time with its zone`, {
-    hint: 'Write it like 2026-12-18T09:30:00Z or 2026-12-18T10:30:00+01:00.',
-  });
 }
 
 /**

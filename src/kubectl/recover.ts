@@ -8,6 +8,7 @@ import {
   type RecoveredVersion,
 } from '../api/recovered.ts';
 import { readReport } from '../api/report.ts';
+import { confirm } from '../base/prompt.ts';
 import { Failure } from '../base/failure.ts';
 import { trimSlashes } from '../base/paths.ts';
 import { writePrivateFile } from '../base/private-file.ts';
@@ -26,7 +27,6 @@ import {
   type Living,
   type Present,
 } from './living.ts';
-import { confirm } from './restore.ts';
 import { failureFrom, jobByHand, untilRuns } from './run-job.ts';
 import { stampOf } from './text.ts';
 

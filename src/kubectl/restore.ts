@@ -1,7 +1,8 @@
-import { createInterface } from 'node:readline/promises';
 import { isExternal, type OpenBaoCluster } from '../api/cluster/resource.ts';
 import type { OpenBaoRestore } from '../api/restore.ts';
 import { Failure } from '../base/failure.ts';
+import { parseTime } from '../base/parse-time.ts';
+import type { Question } from '../base/prompt.ts';
 import { sleep } from '../base/time.ts';
 import { formatBytes } from '../base/units.ts';
 import { OpenBaoClusters } from '../controller/cluster/status.ts';
@@ -66,12 +67,7 @@ export function chooseBackup({ status }: Pick<OpenBaoCluster, 'status'>, { backu
 }
 
 function latestBefore(before: string, recent: readonly BackupMade[]): Choice {
-  const time = Date.parse(before);
-  if (Number.isNaN(time)) {
-    throw new Failure('config', `--before: "${before}" is not a time`, {
-      hint: 'Write it like 2026-12-18T09:30:00Z.',
-    });
-  }
+  const time = parseTime(before, '--before').getTime();
   const known = recent.find((made) => made.kind !== 'pre-restore' && Date.parse(made.time) < time);
   // Older ones are in the bucket, where the operator finds them.
   return known === undefined
@@ -111,15 +107,6 @@ export function describeRestore(
   ].join('\n');
 }
 
-/** What people are asked before something is replaced. */
-export interface Question {
-  readonly asks: string;
-  /** The only answer that agrees. */
-  readonly answer: string;
-  /** What holds after any other. */
-  readonly otherwise: string;
-}
-
 /** Asks for the name of the cluster, so that an answer out of habit replaces nothing. */
 export function restoreQuestion({ metadata: { name } }: Stored<OpenBaoCluster>): Question {
   return {
@@ -127,29 +114,6 @@ export function restoreQuestion({ metadata: { name } }: Stored<OpenBaoCluster>):
     answer: name,
     otherwise: 'nothing was restored',
   };
-}
-
-/**
- * Goes on only if people agree.
- * @throws {Failure} `config` where there is no terminal, `interrupted` for any other answer
- */
-export async function confirm(
-  { asks, answer, otherwise }: Question,
-  { stdin, stderr }: Pick<NodeJS.Process, 'stdin' | 'stderr'>,
-  signal: AbortSignal,
-): Promise<void> {
-  if (!stdin.isTTY) {
-    throw new Failure('config', `${otherwise}: there is no terminal to ask on`, {
-      hint: 'Add --yes to agree without being asked.',
-    });
-  }
-  const lines = createInterface({ input: stdin, output: stderr });
-  try {
-    const given = await lines.question(`\n${asks}: `, { signal });
-    if (given.trim() !== answer) throw new Failure('interrupted', otherwise);
-  } finally {
-    lines.close();
-  }
 }
 
 /**

@@ -3,6 +3,7 @@ import tab from '@bomb.sh/tab/commander';
 import { Argument, Command, CommanderError, Option } from 'commander';
 import { describeCompared } from '../api/difference.ts';
 import { asFailure, Failure, FAILURES, sentence } from '../base/failure.ts';
+import { confirm } from '../base/prompt.ts';
 import { findCluster, listClusters, openAccess, WHERE_ELSE, type PlaceFlags } from '../kubectl/access.ts';
 import { backUpNow } from '../kubectl/backup.ts';
 import { describeCard, stepsOf } from '../kubectl/card-text.ts';
@@ -16,7 +17,6 @@ import { recover, type RecoverOptions } from '../kubectl/recover.ts';
 import { collectReport, writeArchive } from '../kubectl/report.ts';
 import {
   chooseBackup,
-  confirm,
   createRestore,
   describeRestore,
   requireLogin,

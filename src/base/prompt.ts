@@ -1,0 +1,34 @@
+import { createInterface } from 'node:readline/promises';
+import { Failure } from './failure.ts';
+
+/** What people are asked before something is replaced. */
+export interface Question {
+  readonly asks: string;
+  /** The only answer that agrees. */
+  readonly answer: string;
+  /** What holds after any other. */
+  readonly otherwise: string;
+}
+
+/**
+ * Goes on only if people agree.
+ * @throws {Failure} `config` where there is no terminal, `interrupted` for any other answer
+ */
+export async function confirm(
+  { asks, answer, otherwise }: Question,
+  { stdin, stderr }: Pick<NodeJS.Process, 'stdin' | 'stderr'>,
+  signal: AbortSignal,
+): Promise<void> {
+  if (!stdin.isTTY) {
+    throw new Failure('config', `${otherwise}: there is no terminal to ask on`, {
+      hint: 'Add --yes to agree without being asked.',
+    });
+  }
+  const lines = createInterface({ input: stdin, output: stderr });
+  try {
+    const given = await lines.question(`\n${asks}: `, { signal });
+    if (given.trim() !== answer) throw new Failure('interrupted', otherwise);
+  } finally {
+    lines.close();
+  }
+}
