@@ -24,8 +24,10 @@ const backupSchema = z.object({
   source: z.object({ role: z.string(), address: z.string() }).optional(),
   /** UID of the OpenBaoCluster that made it. */
   origin: z.string().optional(),
-  /** ID of the seal key that it needs. */
+  /** ID of the seal key that signed its checksums. */
   sealKeyId: z.string().optional(),
+  /** ID of the seal key that encrypts its root key, if that is another one. A restore needs both. */
+  rootSealKeyId: z.string().optional(),
   provenBy: z.string(),
 });
 
@@ -46,6 +48,12 @@ const inventorySchema = z.object({
   newest: z.string().optional(),
   /** Key of the oldest backup. */
   oldest: z.string().optional(),
+  /** Backups that retention deleted in this run. */
+  deleted: count.optional(),
+  /** Key of the newest object that is named like a backup, is newer than `newest`, and cannot be used. */
+  unusable: z.string().optional(),
+  /** Backups of an earlier cluster with this name and other data, until a restore or `--accepted-backup` settles them. */
+  predecessor: z.object({ count, newest: z.string(), finished: z.iso.datetime() }).optional(),
 });
 
 const heldSchema = z.object({
@@ -55,6 +63,8 @@ const heldSchema = z.object({
   message: z.string(),
   /** Key of the newest backup. `--accepted-backup` with it accepts what was seen. */
   key: z.string(),
+  /** Key of the last backup that has the lost data. */
+  lastGood: z.string().optional(),
 });
 
 const serverSchema = z.object({
@@ -88,6 +98,8 @@ const rehearsalSchema = z.object({
   why: z.string().optional(),
   /** Newer backups that could not be used. */
   damaged: z.array(z.string()).readonly().optional(),
+  /** What a real restore needs and the copy did not try, such as audit devices. */
+  notTried: z.array(z.string()).readonly().optional(),
 });
 
 /**
@@ -107,7 +119,10 @@ const resultSchema = z.looseObject({
   /** The newest backups, newest first. */
   recent: z.array(backupSchema).readonly().optional().catch(undefined),
   /** The stored backup that was read to its end and verified. */
-  verified: z.object({ key: z.string(), sealKeyId: z.string().optional() }).optional().catch(undefined),
+  verified: backupSchema
+    .pick({ key: true, sealKeyId: true, rootSealKeyId: true })
+    .optional()
+    .catch(undefined),
   /** The backup that replaced the data; `proven` if the run saw that the old data is gone. */
   restored: z.object({ key: z.string(), proven: z.boolean() }).optional().catch(undefined),
   rehearsal: rehearsalSchema.optional().catch(undefined),

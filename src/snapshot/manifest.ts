@@ -38,8 +38,10 @@ const manifestSchema = z.object({
   product: productSchema.optional().catch(undefined),
   seal: z.object({
     type: z.string(),
-    /** The key that a restore of this snapshot needs; absent if the seal names none. */
+    /** The key that signed the checksums; absent if the seal names none. */
     keyId: z.string().optional(),
+    /** The key that encrypts the stored root key; absent if the seal names none, and in backups of earlier releases. */
+    rootKeyId: z.string().optional().catch(undefined),
   }),
   started: time,
   finished: time,

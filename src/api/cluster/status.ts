@@ -22,6 +22,10 @@ const backupMade = z.object({
     .optional()
     .describe('Member that sent the snapshot.'),
   sealKeyId: z.string().optional().describe('ID of its seal key.'),
+  rootSealKeyId: z
+    .string()
+    .optional()
+    .describe('ID of an earlier seal key that still encrypts its root key. A restore needs both keys.'),
   provenBy: z.string().optional().describe('How the stored object was verified.'),
 });
 
@@ -55,6 +59,10 @@ const rehearsal = z.object({
     .describe('Age of the data in seconds at that time: the recovery point.'),
   message: z.string().optional().describe('Result in words.'),
   sealKeyId: z.string().optional().describe('ID of the seal key that opened the backup.'),
+  notTried: z
+    .array(z.string())
+    .optional()
+    .describe('What a real restore needs and the rehearsal did not try, such as audit devices.'),
   lastFailure: z
     .object({
       time,
@@ -90,9 +98,20 @@ const backup = z.object({
       reason: z.string().describe('OtherCluster, LogWentBack or EntriesLost.'),
       message: z.string().describe('What differs from the backup before it.'),
       backup: z.string().describe('Object key of the latest backup, to be accepted or investigated.'),
+      lastGood: z.string().optional().describe('Object key of the last backup that has the lost data.'),
     })
     .optional()
     .describe('Why old backups are not deleted at present.'),
+  predecessor: z
+    .object({
+      count: count.describe('Number of its backups.'),
+      backup: z.string().describe('Object key of its latest backup.'),
+      time: time.describe('Completion time of that backup.'),
+    })
+    .optional()
+    .describe(
+      'Backups of an earlier cluster with this name, until one is restored or the new data is accepted.',
+    ),
   countedJobs: z.array(z.string()).optional().describe('UIDs of Jobs that this status already includes.'),
 });
 
