@@ -25,8 +25,21 @@ test('a history that was given up for an old backup is not the latest, though it
   expect(latestBackup([lost, ...since], NOW, { before: new Date('2026-12-18T01:30:00Z') })?.key).toBe('lost');
 });
 
-test('a clock that was far ahead makes a backup the latest only until there is another one', () => {
+test('a clock that was far ahead never makes a backup the latest', () => {
   const ahead = made('ahead', 20, 24 * 365);
-  expect(latestBackup([made('a', 10, 1), ahead], NOW)?.key).toBe('ahead');
+  expect(latestBackup([made('a', 10, 1), ahead], NOW)?.key).toBe('a');
+  expect(latestBackup([ahead], NOW)).toBeUndefined();
   expect(latestBackup([made('a', 10, 1), made('b', 30, 2), ahead], NOW)?.key).toBe('b');
+});
+
+test('after a clock that was ahead is corrected, the backup that the store received last is the latest', () => {
+  const ahead = { ...made('ahead', 10, 5), stored: new Date('2026-12-18T01:00:00Z') };
+  const next = { ...made('next', 20, 2), stored: new Date('2026-12-18T02:00:00Z') };
+  expect(latestBackup([next, ahead], NOW)?.key).toBe('next');
+});
+
+test('the order in which backups were copied does not decide which is the latest', () => {
+  const lost = { ...made('lost', 10_000, 1), stored: new Date('2026-12-18T09:00:05Z') };
+  const since = { ...made('since', 4_001, 2), stored: new Date('2026-12-18T09:00:00Z') };
+  expect(latestBackup([lost, since], NOW)?.key).toBe('since');
 });

@@ -3,24 +3,43 @@ import { manifestKey, parseObjectKey } from '../snapshot/keys.ts';
 import type { Manifest } from '../snapshot/manifest.ts';
 import { surpasses } from '../snapshot/retention.ts';
 import type { ObjectInfo, ObjectStore } from '../stores/store.ts';
-import { readManifest } from './manifests.ts';
+import { missingManifest, readManifest } from './manifests.ts';
 import { isFaultOfObject } from './object-faults.ts';
 
 /** Manifests that are read at the same time. */
 const READERS = 8;
 
+/** A backup in a catalogue. Its `key` is where it was found. */
+export type ListedBackup = Manifest & {
+  /** When the store received the snapshot, by the store's clock. */
+  readonly stored?: Date | undefined;
+};
+
+/** Something that is named like a backup and cannot be restored as it is. */
+export interface Unusable {
+  /** Key of the snapshot, even if only its manifest exists. */
+  readonly key: string;
+  readonly reason: 'damaged' | 'archived' | 'unreadable' | 'no-manifest' | 'no-snapshot' | 'future';
+  /** The error for a command that needs it. */
+  readonly failure: Failure;
+  /** When the store received it, by the store's clock. */
+  readonly stored: Date;
+}
+
 /** What a bucket holds of one cluster. */
 export interface Catalogue {
   /** Backups: an object with a manifest that fits its size. The oldest key comes first. */
-  readonly backups: readonly Manifest[];
+  readonly backups: readonly ListedBackup[];
   /** Snapshots without a manifest: their run was killed before it could write one, or is about to. */
   readonly orphans: readonly ObjectInfo[];
   /** Manifests without their snapshot: its deletion was interrupted, or it has not been copied here yet. */
   readonly withoutObject: readonly ObjectInfo[];
   /** What is named like a backup and is none, or has a manifest that cannot be read, in words. It is left alone. */
   readonly strange: readonly string[];
-  /** Keys of snapshots whose manifest the store does not give out. */
-  readonly locked: readonly string[];
+  /** Snapshots whose manifest is in an archive tier. Only their keys are known: time, kind, and the start of the cluster ID. */
+  readonly archived: readonly ObjectInfo[];
+  /** Everything that is named like a backup and is not in `backups`. The oldest key comes first. */
+  readonly unusable: readonly Unusable[];
   /** When the store last took an object of this cluster, by its own clock. */
   readonly touched: Date;
   /** When it took each snapshot, by their keys. */
@@ -47,7 +66,28 @@ export async function readCatalogue(
   const withoutObject = [...manifests].filter(([key]) => !snapshots.has(key)).map(([, object]) => object);
   const whole = [...snapshots.values()].filter(({ key }) => manifests.has(key));
   const modified = new Map([...snapshots].map(([key, object]) => [key, object.modified]));
-  return { orphans, withoutObject, touched, modified, ...(await readManifests(store, whole, signal)) };
+  const { backups, failed } = await readManifests(store, whole, signal);
+  const unusable = [...failed, ...orphans.map(withoutManifest), ...withoutObject.map(withoutSnapshot)].sort(
+    byKey,
+  );
+  const strange = failed.map(({ failure }) => failure.message).sort();
+  const archivedKeys = new Set(failed.filter(({ reason }) => reason === 'archived').map(({ key }) => key));
+  const archived = whole.filter(({ key }) => archivedKeys.has(key));
+  return { backups, orphans, withoutObject, strange, archived, unusable, touched, modified };
+}
+
+const byKey = (a: { readonly key: string }, b: { readonly key: string }): number => (a.key < b.key ? -1 : 1);
+
+function withoutManifest({ key, modified }: ObjectInfo): Unusable {
+  return { key, reason: 'no-manifest', failure: missingManifest(key), stored: modified };
+}
+
+function withoutSnapshot(manifest: ObjectInfo): Unusable {
+  const key = manifest.key.replace(/\.json$/, '');
+  const failure = new Failure('object-missing', `${key}: has a manifest, but the snapshot is missing`, {
+    hint: 'It was deleted, or has not been copied here yet.',
+  });
+  return { key, reason: 'no-snapshot', failure, stored: manifest.modified };
 }
 
 /**
@@ -58,39 +98,36 @@ export function endOfAges({ touched }: Catalogue, now: Date): Date {
   return touched < now ? touched : now;
 }
 
-/** What is known of an object all the same: that it is no backup, or one that can be brought back. */
-const SETTLED: ReadonlySet<FailureCode> = new Set(['not-a-backup', 'object-archived']);
+const REASONS: Partial<Record<FailureCode, Unusable['reason']>> = {
+  'not-a-backup': 'damaged',
+  'object-archived': 'archived',
+};
 
 async function readManifests(
   store: ObjectStore,
   objects: readonly ObjectInfo[],
   signal: AbortSignal,
-): Promise<Pick<Catalogue, 'backups' | 'strange' | 'locked'>> {
-  const backups: Manifest[] = [];
-  const strange: string[] = [];
-  const locked: string[] = [];
-  let refusal: Failure | undefined;
+): Promise<{ readonly backups: ListedBackup[]; readonly failed: Unusable[] }> {
+  const backups: ListedBackup[] = [];
+  const failed: Unusable[] = [];
   const left = objects.values();
   const readOn = async (): Promise<void> => {
     for (const object of left) {
+      const { key, modified: stored } = object;
       try {
-        backups.push(...(await readListed(store, object, signal)));
+        for (const manifest of await readListed(store, object, signal)) backups.push({ ...manifest, stored });
       } catch (error) {
-        if (!(await isFaultOfObject(error, { store, key: object.key, signal }))) throw error;
+        if (!(await isFaultOfObject(error, { store, key, signal }))) throw error;
         const failure = asFailure(error);
-        if (!SETTLED.has(failure.code)) {
-          refusal = failure;
-          locked.push(object.key);
-        }
-        strange.push(failure.message);
+        failed.push({ key, reason: REASONS[failure.code] ?? 'unreadable', failure, stored });
       }
     }
   };
   await Promise.all(Array.from({ length: READERS }, readOn));
-  // Where nothing can be read, it is the store or the right to read, and not one object.
-  if (refusal !== undefined && backups.length === 0) throw refusal;
-  backups.sort((a, b) => (a.key < b.key ? -1 : 1));
-  return { backups, strange: strange.sort(), locked };
+  // If nothing can be read, the cause is the store or a missing permission, not one object.
+  const unreadable = failed.find(({ reason }) => reason === 'unreadable');
+  if (unreadable !== undefined && backups.length === 0) throw unreadable.failure;
+  return { backups: backups.sort(byKey), failed };
 }
 
 /** The manifest of a snapshot that was listed with it; none when both were deleted since. */
@@ -108,8 +145,13 @@ async function readListed(store: ObjectStore, object: ObjectInfo, signal: AbortS
   );
 }
 
-/** Milliseconds by which clocks of machines differ that are set right. */
-const SKEW = 10 * 60_000;
+/** Milliseconds by which correctly set clocks may differ. */
+export const SKEW = 10 * 60_000;
+
+/** Whether a time is further ahead than clock skew explains. */
+export function isFuture(time: Date, now: Date): boolean {
+  return time.getTime() > now.getTime() + SKEW;
+}
 
 /** What narrows down the latest backup. */
 export interface Wish {
@@ -124,10 +166,10 @@ export interface Wish {
  * holds data that was deleted on purpose: that has to be asked for by its key.
  */
 export function latestBackup(
-  backups: readonly Manifest[],
+  backups: readonly ListedBackup[],
   now: Date,
   { before, origin }: Wish = {},
-): Manifest | undefined {
+): ListedBackup | undefined {
   const eligible = backups.filter(
     ({ kind, finished }) => kind !== 'pre-restore' && (before === undefined || finished < before),
   );
@@ -136,23 +178,25 @@ export function latestBackup(
 }
 
 /**
- * The newest backup of the cluster that made the last one. Its place in the Raft log alone does not tell: the log of a
- * lost cluster that was restored from an old backup runs behind that of the history which was given up.
+ * The newest backup of the cluster that made the last one; never one that is dated in the future. The Raft index alone is not
+ * enough: a lost cluster that was restored from an old backup has a lower index than the history that it gave up.
  */
-export function newestBackup(backups: readonly Manifest[], now: Date): Manifest | undefined {
-  const id = lastOf(backups, now)?.cluster.id;
-  const own = backups.filter(({ cluster }) => cluster.id === id);
-  return lastOf(
-    own.filter((each) => !own.some((other) => surpasses(other, each))),
-    now,
-  );
+export function newestBackup(backups: readonly ListedBackup[], now: Date): ListedBackup | undefined {
+  const past = backups.filter(({ finished }) => !isFuture(finished, now));
+  const id = lastOf(past)?.cluster.id;
+  // Newest first, so that the search for a surpassing backup ends early.
+  const own = past.filter(({ cluster }) => cluster.id === id).reverse();
+  return lastOf(own.filter((each) => !own.some((other) => surpasses(other, each))).reverse());
 }
 
-/** The one that was finished last. A clock that was far ahead is not believed, unless there is nothing else. */
-function lastOf(backups: readonly Manifest[], now: Date): Manifest | undefined {
-  const past = backups.filter(({ finished }) => finished.getTime() <= now.getTime() + SKEW);
-  return (past.length > 0 ? past : backups).reduce<Manifest | undefined>(
-    (last, each) => (last === undefined || each.finished >= last.finished ? each : last),
-    undefined,
-  );
+/** The one that was finished last. */
+function lastOf(backups: readonly ListedBackup[]): ListedBackup | undefined {
+  return backups
+    .toSorted((a, b) => timeOf(a) - timeOf(b) || a.finished.getTime() - b.finished.getTime())
+    .at(-1);
+}
+
+/** A backup was not made after the store received it. This corrects a clock that was ahead, and holds for copies too. */
+function timeOf({ finished, stored = finished }: ListedBackup): number {
+  return Math.min(finished.getTime(), stored.getTime());
 }

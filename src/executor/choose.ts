@@ -1,12 +1,14 @@
 import { Failure } from '../base/failure.ts';
 import { parseTime } from '../base/parse-time.ts';
-import { clusterPrefix, parseObjectKey, type ClusterPlace } from '../snapshot/keys.ts';
+import { clusterPrefix, type ClusterPlace } from '../snapshot/keys.ts';
 import type { Manifest } from '../snapshot/manifest.ts';
 import type { ObjectStore } from '../stores/store.ts';
-import { latestBackup, readCatalogue, type Wish } from './catalogue.ts';
+import { latestBackup, readCatalogue, SKEW, type ListedBackup, type Unusable } from './catalogue.ts';
 import type { CommandInput, CommandOption } from './command.ts';
-import { readManifest } from './manifests.ts';
+import { missingManifest, readManifest } from './manifests.ts';
 import { placeOf } from './place.ts';
+import { predecessorBackups } from './predecessor.ts';
+import { futureBackups, mayBeRunning, newerUnusable, type Listing, type Search } from './unusable.ts';
 
 /** The word that stands for the newest backup of a cluster. */
 export const LATEST = 'latest';
@@ -19,14 +21,26 @@ export interface ChosenBackup {
 }
 
 /** How a backup is asked for. */
-export interface Choice extends Wish {
+export interface Choice extends Search {
   /** Key of an object, or {@link LATEST}. */
   readonly wanted: string;
   /** Where to look for the latest. */
   readonly place: () => ClusterPlace;
-  readonly now: Date;
-  /** Take an object that has no manifest too. */
+  /** Take an object whose manifest is missing or invalid too. */
   readonly withoutManifest: boolean;
+  /** The setting `acceptedBackup`. */
+  readonly accepted?: string | undefined;
+  /** Only warn of a predecessor's backups: for a command that tests the backups of the current cluster. */
+  readonly ignorePredecessor?: boolean;
+  /** Receives what the user should know and what does not prevent the choice. */
+  readonly warn?: (warning: string) => void;
+}
+
+/** One step back in the history of a cluster. */
+export interface Candidate {
+  readonly manifest: Manifest;
+  /** Unusable backups between this one and the previous candidate, newest first. The caller has to report them. */
+  readonly skipped: readonly Unusable[];
 }
 
 /** The option of commands that take {@link LATEST}. */
@@ -36,30 +50,93 @@ export const BEFORE: CommandOption = {
 };
 
 /** What a command line asks for. */
-export function choiceOf({ argument, options, settings, now }: CommandInput): Choice {
-  const withoutManifest = options.withoutManifest === true;
+export function choiceOf({ argument, options, settings, now, tell }: CommandInput): Choice {
   const before = typeof options.before === 'string' ? parseTime(options.before, '--before') : undefined;
   if (before !== undefined && argument !== LATEST) {
     throw new Failure('config', '--before works only with latest, but a key is given', {
       hint: 'Remove one of them.',
     });
   }
-  const place = (): ClusterPlace => placeOf(settings);
-  return { wanted: argument, place, origin: settings.origin, before, now: now(), withoutManifest };
+  return {
+    wanted: argument,
+    place: () => placeOf(settings),
+    origin: settings.origin,
+    accepted: settings.acceptedBackup,
+    before,
+    now: now(),
+    withoutManifest: options.withoutManifest === true,
+    warn: (warning) => tell(`warning: ${warning}`),
+  };
 }
 
 /**
- * Finds the backup that was asked for.
- * @throws {Failure} `object-missing`, or `not-a-backup` for an object without a manifest
+ * Finds the backup that was asked for. `latest` is the latest, or an error.
+ * @throws {Failure} `object-missing`; `not-a-backup` for an object without a manifest; the error of a newer backup that is
+ *   unusable; `config` if more than one backup can be meant
  */
 export async function chooseBackup(
   store: ObjectStore,
   choice: Choice,
   signal: AbortSignal,
 ): Promise<ChosenBackup> {
-  if (choice.wanted === LATEST) return chooseLatest(store, choice, signal);
+  if (choice.wanted !== LATEST) return chooseByKey(store, choice, signal);
+  const listing = await readCatalogue(store, clusterPrefix(choice.place()), signal);
+  const { manifest, skipped } = chooseLatest(store, listing, choice);
+  const [newer] = skipped;
+  if (newer === undefined) return { key: manifest.key, manifest };
+  const { message, hint } = newer.failure;
+  const code = newer.reason === 'unreadable' ? 'store-forbidden' : newer.failure.code;
+  throw new Failure(
+    code,
+    `${newer.key} is newer than ${manifest.key}, and cannot be used: ${message.replace(`${newer.key}: `, '')}`,
+    {
+      hint: [hint, olderHint(manifest)].filter(Boolean).join(' '),
+      cause: newer.failure,
+    },
+  );
+}
+
+/**
+ * The backup that was asked for and, if that is `latest`, all older ones, newest first. Unlike {@link chooseBackup} it goes
+ * on past unusable backups, and names them.
+ * @throws {Failure} as {@link chooseBackup} if there is no usable backup at all, or more than one can be meant
+ */
+export async function* backupsToTry(
+  store: ObjectStore,
+  choice: Choice,
+  signal: AbortSignal,
+): AsyncGenerator<Candidate> {
+  if (choice.wanted !== LATEST) {
+    const { manifest } = await chooseByKey(store, choice, signal);
+    if (manifest !== undefined) yield { manifest, skipped: [] };
+    return;
+  }
+  const listing = await readCatalogue(store, clusterPrefix(choice.place()), signal);
+  let next: Candidate | undefined = chooseLatest(store, listing, choice);
+  // Never go on from the cluster's own backups to those of a predecessor.
+  const foreign = new Set(predecessorsOf(listing, next.manifest, choice));
+  let backups = listing.backups.filter((backup) => !foreign.has(backup));
+  while (next !== undefined) {
+    yield next;
+    const { key, started }: Manifest = next.manifest;
+    backups = backups.filter((backup) => backup.key !== key);
+    next = stepBack({ backups, unusable: listing.unusable }, { ...choice, before: started });
+  }
+}
+
+/** The sentence that offers an older backup in place of an unusable one. */
+export function olderHint({ key }: Manifest): string {
+  return `The next older backup is ${key}: to use it, name its key.`;
+}
+
+async function chooseByKey(store: ObjectStore, choice: Choice, signal: AbortSignal): Promise<ChosenBackup> {
   const key = choice.wanted.replace(/^\/+/, '');
-  const manifest = await readManifest(store, key, signal);
+  const manifest = await readManifest(store, key, signal).catch((error: unknown) => {
+    const isInvalid = error instanceof Failure && ['not-a-backup', 'object-archived'].includes(error.code);
+    if (!isInvalid || !choice.withoutManifest) throw error;
+    choice.warn?.(`ignoring the manifest: ${error.message}`);
+    return undefined;
+  });
   if (manifest !== undefined) return { key, manifest };
   if ((await store.head(key, signal)) === undefined) {
     throw new Failure('object-missing', `${key}: no such object in ${store.location}`, {
@@ -67,46 +144,90 @@ export async function chooseBackup(
     });
   }
   if (choice.withoutManifest) return { key };
-  throw new Failure('not-a-backup', `${key}: has no manifest, so it is not a verified backup`, {
-    hint: 'The run may have been interrupted before writing it. To verify and use it anyway, add --without-manifest.',
-  });
+  throw missingManifest(key);
 }
 
-/** Old data must not be restored in silence because newer backups may not be read. */
-function requireNewest(
-  { key, cluster, origin: maker }: Manifest,
-  locked: readonly string[],
-  { before, origin }: Wish,
-): void {
-  const isOwn = origin !== undefined && maker === origin;
-  const newer = locked.find((other) => {
-    const { kind, clusterId = '', time = new Date(0) } = parseObjectKey(other) ?? {};
-    if (isOwn && !cluster.id.startsWith(clusterId)) return false;
-    return kind !== 'pre-restore' && (before === undefined || time < before) && other > key;
-  });
-  if (newer === undefined) return;
-  throw new Failure('store-forbidden', `${newer} is newer than ${key}, and its manifest cannot be read`, {
-    hint: 'Make it readable, or name the backup that you want by its key.',
-  });
+function stepBack(listing: Listing, search: Search): Candidate | undefined {
+  const manifest = latestBackup(listing.backups, search.now, search);
+  if (manifest === undefined) return undefined;
+  const skipped = newerUnusable(listing, manifest, search).filter((each) => !mayBeRunning(each, search.now));
+  return { manifest, skipped };
 }
 
-async function chooseLatest(
-  store: ObjectStore,
-  { place, origin, before, now }: Choice,
-  signal: AbortSignal,
-): Promise<ChosenBackup> {
-  const prefix = clusterPrefix(place());
-  const { backups, orphans, strange, locked } = await readCatalogue(store, prefix, signal);
-  const manifest = latestBackup(backups, now, { before, origin });
-  if (manifest !== undefined) {
-    requireNewest(manifest, locked, { before, origin });
-    return { key: manifest.key, manifest };
+function chooseLatest(store: ObjectStore, listing: Listing, choice: Choice): Candidate {
+  const { now, warn } = choice;
+  const found = stepBack(listing, choice);
+  if (found === undefined) throw noBackup(store, listing, choice);
+  requireDecided(listing, found.manifest, choice);
+  requireOrder(listing, found.manifest, choice);
+  for (const each of newerUnusable(listing, found.manifest, choice)) {
+    if (mayBeRunning(each, now))
+      warn?.(`${each.key} is newer and has no manifest yet; its run may still be going`);
   }
+  for (const { key, failure } of futureBackups(listing.backups, now)) {
+    if (!found.skipped.some((each) => each.key === key)) warn?.(failure.message);
+  }
+  return found;
+}
+
+function noBackup(store: ObjectStore, listing: Listing, choice: Choice): Failure {
+  const { before, place } = choice;
+  const unusable = newerUnusable(listing, undefined, choice);
+  const [newest] = unusable;
+  if (newest?.reason === 'archived' || newest?.reason === 'unreadable') return newest.failure;
   const when = before === undefined ? '' : ` from before ${before.toISOString()}`;
-  throw new Failure('object-missing', `there is no backup${when} below ${prefix} in ${store.location}`, {
+  const where = `below ${clusterPrefix(place())} in ${store.location}`;
+  return new Failure('object-missing', `there is no backup${when} ${where}`, {
     hint:
-      orphans.length > 0
-        ? `There are ${orphans.length} snapshots without a manifest: name one, with --without-manifest.`
-        : (strange[0] ?? 'Check --path-prefix, --namespace and --cluster.'),
+      newest === undefined
+        ? 'Check --path-prefix, --namespace and --cluster.'
+        : `${unusable.length} cannot be used. The newest: ${newest.failure.message}. ${newest.failure.hint ?? ''}`.trim(),
   });
+}
+
+/** The backups of the predecessor of the cluster that made `chosen`. */
+function predecessorsOf({ backups }: Listing, chosen: Manifest, { now, accepted }: Choice): ListedBackup[] {
+  return chosen.origin === undefined
+    ? []
+    : predecessorBackups(backups, { now, accepted, origin: chosen.origin });
+}
+
+/** A cluster that was created again makes backups of its empty data before anybody restores the old data. */
+function requireDecided(listing: Listing, chosen: Manifest, choice: Choice): void {
+  const earlier = latestBackup(predecessorsOf(listing, chosen, choice), choice.now, {
+    before: choice.before,
+  });
+  if (earlier === undefined) return;
+  const message =
+    `${LATEST} can mean two backups: ${chosen.key} of the newest cluster with this name, ` +
+    `or ${earlier.key} of an earlier one, which has other data`;
+  if (choice.ignorePredecessor) return choice.warn?.(message);
+  throw new Failure('config', message, {
+    hint:
+      'Name the key of the one that you want (source.key of an OpenBaoRestore). If the earlier data is no longer needed, ' +
+      `set --accepted-backup (spec.backup.retention.acceptedBackup) to ${chosen.key}.`,
+  });
+}
+
+/** A backup with an earlier date can be the newer one, if its clock was behind. */
+function requireOrder({ backups }: Listing, chosen: ListedBackup, { before }: Choice): void {
+  const { stored, finished } = chosen;
+  // The times of a copy of the bucket are those of the copying.
+  if (stored === undefined || stored.getTime() > finished.getTime() + SKEW) return;
+  const rival = backups.findLast(
+    ({ stored: time = stored, ...other }) =>
+      other.kind !== 'pre-restore' &&
+      other.origin === chosen.origin &&
+      other.cluster.id === chosen.cluster.id &&
+      other.raft.index > chosen.raft.index &&
+      other.finished < finished &&
+      time > stored &&
+      (before === undefined || time < before),
+  );
+  if (rival === undefined) return;
+  throw new Failure(
+    'config',
+    `${LATEST} can mean two backups: ${chosen.key} has the later date, but ${rival.key} was stored later and has a higher Raft index`,
+    { hint: 'A clock was probably wrong. Name the key of the one that you want, or make a new backup.' },
+  );
 }

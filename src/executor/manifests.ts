@@ -1,5 +1,5 @@
 import { Failure } from '../base/failure.ts';
-import { manifestKey } from '../snapshot/keys.ts';
+import { isSameBackup, manifestKey } from '../snapshot/keys.ts';
 import { parseManifest, type Manifest } from '../snapshot/manifest.ts';
 import type { ObjectStore } from '../stores/store.ts';
 
@@ -9,7 +9,8 @@ const MAX_MANIFEST = 64 * 1024;
 const WRITE_TIME = 20_000;
 
 /**
- * The manifest of a backup, or undefined when there is none.
+ * The manifest of a backup, or undefined when there is none. Its `key` is always the given one, even if the backup was copied
+ * from another prefix: whatever reads or deletes it must not reach the original.
  * @throws {Failure} `not-a-backup` when it cannot be read as one, or belongs to another object
  */
 export async function readManifest(
@@ -26,10 +27,17 @@ export async function readManifest(
     throw error;
   }
   const manifest = parseManifest(text, name);
-  if (manifest.key !== key) {
+  if (!isSameBackup(manifest.key, key)) {
     throw new Failure('not-a-backup', `${name}: describes ${manifest.key} instead of the object next to it`);
   }
-  return manifest;
+  return { ...manifest, key };
+}
+
+/** The error for a snapshot that has no manifest. */
+export function missingManifest(key: string): Failure {
+  return new Failure('not-a-backup', `${key}: has no manifest, so it is not a verified backup`, {
+    hint: 'The run may have been interrupted before writing it. To verify and use it anyway, name its key and add --without-manifest.',
+  });
 }
 
 async function readSmall(store: ObjectStore, key: string, signal: AbortSignal): Promise<string> {

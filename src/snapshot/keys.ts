@@ -83,6 +83,14 @@ function isMade(parts: KeyParts, key: string): boolean {
   }
 }
 
+/**
+ * Whether `found` can be a copy of the backup that was written as `original`. The prefix may differ; namespace, cluster and
+ * file name are the same, as far as the copy has kept these folders.
+ */
+export function isSameBackup(original: string, found: string): boolean {
+  return `/${original}`.endsWith(`/${found.split('/').slice(-3).join('/')}`);
+}
+
 /** Where the manifest of a backup is. It is written last: an object without one is not a backup. */
 export function manifestKey(key: string): string {
   return `${key}.json`;
