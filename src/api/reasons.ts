@@ -51,6 +51,9 @@ export const CLUSTER_CONDITIONS = {
       DataMissing:
         'The volumes of all members were lost. Recover them, or ' +
         '[rebuild the cluster from a backup](../restore.md#the-cluster-does-not-come-back). Save the seal key before you delete anything.',
+      QuorumLost:
+        'Most members have lost their data, so no leader can be elected. The message names the member that still has it. Delete no ' +
+        'volume: [recover from that member](../restore.md#recover-a-lost-quorum).',
       LastCopy:
         'The volume of a member is being deleted, and the other members may not have its data. ' +
         '[Save it](../troubleshooting.md#a-volume-is-being-deleted-and-holds-the-only-copy).',
@@ -87,6 +90,16 @@ export const CLUSTER_CONDITIONS = {
       Joined: 'They are.',
       NotJoined:
         'A member was removed from the Raft cluster and is running again with stale data. Delete its volume and pod.',
+    },
+  },
+  CertificatesValid: {
+    says: 'Whether the TLS certificates of the members are valid and not about to expire. `status.certificateExpiry` has the time.',
+    reasons: {
+      Valid: 'They are.',
+      ExpiresSoon:
+        'A certificate expires soon, and the operator does not renew it. The message names its Secret and the fix.',
+      Expired: 'A certificate has expired. The message names its Secret and the fix.',
+      NotChecked: 'The operator cannot read the certificate. The message has the cause.',
     },
   },
   BackupHealthy: {

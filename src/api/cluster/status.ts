@@ -150,6 +150,9 @@ export const clusterStatusSchema = z.object({
   sealed: z.boolean().optional().describe('Whether any member is sealed.'),
   initialized: z.boolean().optional().describe('Whether OpenBao has been initialized.'),
   clusterId: z.string().optional().describe('Cluster ID of OpenBao.'),
+  certificateExpiry: time
+    .optional()
+    .describe('When the server certificate or its CA expires, whichever is first.'),
   tokenKeys: z
     .array(z.string())
     .optional()
