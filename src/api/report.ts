@@ -100,6 +100,10 @@ const rehearsalSchema = z.object({
   damaged: z.array(z.string()).readonly().optional(),
   /** What a real restore needs and the copy did not try, such as audit devices. */
   notTried: z.array(z.string()).readonly().optional(),
+  /** Product and version of the copy, such as `OpenBao 2.6.2`. */
+  program: z.string().optional(),
+  /** ID of an earlier seal key that encrypts the backup's root key. A restore needs it too. */
+  rootSealKeyId: z.string().optional(),
 });
 
 /**

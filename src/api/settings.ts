@@ -241,7 +241,7 @@ export const SETTINGS = {
     flag: 'work-dir',
     value: 'DIR',
     env: 'REHEARSAL_DIR',
-    says: 'folder for the data of the copy, with room for three times the size of the backup',
+    says: 'folder for the data of the copy, with room for five times the size of the backup',
     default: 'the folder for temporary files',
     parse: text,
   },
