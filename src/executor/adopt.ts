@@ -1,6 +1,6 @@
 import { Failure, messageOf } from '../base/failure.ts';
 import { parseObjectKey } from '../snapshot/keys.ts';
-import type { Manifest } from '../snapshot/manifest.ts';
+import { describeArchive, type Manifest } from '../snapshot/manifest.ts';
 import type { ObjectInfo, ObjectStore } from '../stores/store.ts';
 import type { Catalogue } from './catalogue.ts';
 import { proveObject } from './copy.ts';
@@ -54,23 +54,16 @@ async function describe(
   if (parts === undefined || !made.cluster.id.startsWith(parts.clusterId)) {
     throw new Failure('not-a-backup', 'its key names another cluster id');
   }
-  const { bytes, sha256, entries, raft, contents, sealKeyId } = await proveObject(store, orphan.key, {
-    signal,
-  });
+  const archive = await proveObject(store, orphan.key, { signal });
   return {
     version: 1,
     key: orphan.key,
     kind: parts.kind,
-    bytes,
-    sha256,
-    entries: [...entries],
-    raft,
-    contents,
+    ...describeArchive(archive, made.seal.type),
     cluster: made.cluster,
     // The version of its day is not known any more.
     openbao: {},
     product: made.product,
-    seal: { type: made.seal.type, keyId: sealKeyId },
     started: parts.time,
     finished: orphan.modified,
     executor: made.executor,

@@ -6,7 +6,7 @@ import type { ClusterAccess, OpenBaoNode } from '../openbao/node.ts';
 import type { SnapshotLimits } from '../openbao/snapshot.ts';
 import { openSnapshot } from '../openbao/snapshot-source.ts';
 import { objectKey, type ClusterPlace, type BackupKind } from '../snapshot/keys.ts';
-import type { Manifest } from '../snapshot/manifest.ts';
+import { describeArchive, type Manifest } from '../snapshot/manifest.ts';
 import type { ObjectStore, StoredObject } from '../stores/store.ts';
 import { UploadLost } from '../stores/failures.ts';
 import { copySnapshot } from './copy.ts';
@@ -118,16 +118,11 @@ async function copyAndDescribe(work: Try, leader: OpenBaoNode, token: string): P
     version: 1,
     key,
     kind,
-    bytes: archive.bytes,
-    sha256: archive.sha256,
-    entries: [...archive.entries],
-    raft: archive.raft,
-    contents: archive.contents,
+    ...describeArchive(archive, seal.type),
     cluster: { id: clusterId, name: health.clusterName ?? '' },
     ...(origin === undefined ? {} : { origin }),
     openbao: { version: health.version },
     product: health.product,
-    seal: { type: seal.type, ...(archive.sealKeyId === undefined ? {} : { keyId: archive.sealKeyId }) },
     started,
     finished: work.now(),
     leaderSeconds: held / 1_000,

@@ -160,7 +160,9 @@ export function newestOf(backups: readonly Manifest[], now: Date, origin?: strin
     .slice(0, RECENT)
     .map(summaryOf)
     .map((backup, place) =>
-      place === 0 ? backup : { ...backup, source: undefined, origin: undefined, sealKeyId: undefined },
+      place === 0
+        ? backup
+        : { ...backup, source: undefined, origin: undefined, sealKeyId: undefined, rootSealKeyId: undefined },
     );
 }
 
@@ -168,6 +170,7 @@ export function newestOf(backups: readonly Manifest[], now: Date, origin?: strin
 export function summaryOf(manifest: Manifest): ReportedBackup {
   const { key, kind, bytes, sha256, leaderSeconds, source, origin, provenBy } = manifest;
   const [started, finished] = [manifest.started.toISOString(), manifest.finished.toISOString()];
-  const { keyId: sealKeyId } = manifest.seal;
-  return { key, kind, bytes, sha256, started, finished, leaderSeconds, source, origin, sealKeyId, provenBy };
+  const { keyId, rootKeyId } = manifest.seal;
+  const keys = { sealKeyId: keyId, rootSealKeyId: rootKeyId === keyId ? undefined : rootKeyId };
+  return { key, kind, bytes, sha256, started, finished, leaderSeconds, source, origin, ...keys, provenBy };
 }

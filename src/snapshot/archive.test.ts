@@ -47,6 +47,9 @@ describe('a whole snapshot', () => {
     const bytes = readFileSync(new URL('testing/openbao-2.4.0.tar.gz', import.meta.url));
     expect(await prove(bytes)).toEqual({
       contents: { entries: 30, mounts: 1 },
+      engines: [expect.objectContaining({ id: 'd5d3d25b-9f6f-4fcc-1b01-2f8bc9df0869', entries: 4 })],
+      sealableNamespaces: 0,
+      rootKeyId: 'k1',
       bytes: 16_314,
       sha256: createHash('sha256').update(bytes).digest('hex'),
       entries: [
@@ -101,6 +104,11 @@ describe('what is no whole snapshot', () => {
   const text = SUMS.content.toString();
 
   test.each<[string, Buffer, string]>([
+    [
+      'an archive without entries',
+      snapshot(snapshotFiles({ stateBytes: 0 })),
+      'has no entries: state.bin is empty',
+    ],
     ['an empty answer', Buffer.alloc(0), 'is empty'],
     [
       'a page of HTML',

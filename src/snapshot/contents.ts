@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { parseJson } from '../base/json.ts';
 import { sealKeyId } from './seal.ts';
-import { StateReader, type StateContents } from './state.ts';
+import { StateReader, type StateSummary } from './state.ts';
 import type { TarListener } from './tar.ts';
 import { unproven } from './unproven.ts';
 
@@ -55,15 +55,13 @@ class ArchiveFile {
 }
 
 /** What the files of a snapshot say, once they are verified. */
-export interface ProvenContents {
+export interface ProvenContents extends StateSummary {
   readonly entries: readonly ArchiveEntry[];
   /** The last entry of the Raft log in the snapshot. */
   readonly raft: { readonly index: number; readonly term: number };
   readonly members: readonly RaftMember[];
-  /** The seal key that the snapshot needs, where the seal names it. */
+  /** The seal key that signed the checksums, if the seal names it. A restore needs `rootKeyId` too. */
   readonly sealKeyId?: string;
-  /** Missing where `state.bin` is not written in the way that we know. */
-  readonly contents?: StateContents | undefined;
 }
 
 /** One file in the archive. */
@@ -132,13 +130,13 @@ export class ContentsProof implements TarListener {
         'No server would restore it. Fix the seal error that is in the OpenBao log, then take a new snapshot.',
       );
     }
+    if (state.bytes === 0) throw unproven('has no entries: state.bin is empty');
     const keyId = sealKeyId(sealed.content);
-    const { contents } = this.#state;
     this.#proven = {
       entries: [...this.#files.values()].map(({ name, bytes, sha256 }) => ({ name, bytes, sha256 })),
       ...readMeta(meta.content.toString('utf8'), state.bytes),
       ...(keyId === undefined ? {} : { sealKeyId: keyId }),
-      contents,
+      ...this.#state.summary,
     };
   }
 

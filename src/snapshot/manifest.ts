@@ -3,6 +3,7 @@ import { productSchema } from '../api/product.ts';
 import { Failure } from '../base/failure.ts';
 import { parseJson } from '../base/json.ts';
 import type { ProvenArchive } from './archive.ts';
+import { formatEngineList } from './engine-list.ts';
 import { BACKUP_KINDS } from './keys.ts';
 
 const sha256 = z.string().regex(/^[0-9a-f]{64}$/, 'is not a SHA-256 in hex');
@@ -24,7 +25,19 @@ const manifestSchema = z.object({
   /** The last entry of the Raft log that the snapshot holds. */
   raft: z.object({ index: count, term: count }),
   /** What OpenBao had stored: absent in backups of earlier releases. */
-  contents: z.object({ entries: count, mounts: count }).optional().catch(undefined),
+  contents: z
+    .object({
+      /** Without tokens and leases. Where `engines` is absent, cubbyholes and the tokens of sealable namespaces are included. */
+      entries: count,
+      /** Secrets engines outside of sealable namespaces. Where `engines` is absent, cubbyholes are included. */
+      mounts: count,
+      /** Entries that are certificates issued by PKI engines. */
+      certificates: count.optional().catch(undefined),
+      /** Counts per secrets engine, as {@link formatEngineList} writes them; absent in backups of earlier releases. */
+      engines: z.string().optional().catch(undefined),
+    })
+    .optional()
+    .catch(undefined),
   cluster: z.object({
     /** OpenBao's own id of the cluster: a rebuilt cluster has another one under the same name. */
     id: line.min(1),
@@ -87,6 +100,32 @@ export function parseManifest(text: string, name = 'manifest'): Manifest {
     'not-a-backup',
     `${name}: is not a backup manifest: ${field}: ${issue?.message ?? 'is not valid'}`,
   );
+}
+
+/** The fields of a manifest that come from its verified archive. */
+export function describeArchive(
+  archive: ProvenArchive,
+  sealType: string,
+): Pick<Manifest, 'bytes' | 'sha256' | 'entries' | 'raft' | 'contents' | 'seal'> {
+  const { bytes, sha256, entries, raft, contents, engines = [], sealKeyId, rootKeyId } = archive;
+  return {
+    bytes,
+    sha256,
+    entries: [...entries],
+    raft,
+    contents: contents && {
+      entries: contents.entries,
+      // Earlier releases find no engines in sealable namespaces, and fail a rehearsal that finds fewer than this.
+      mounts: contents.mounts - engines.filter(({ sealable }) => sealable).length,
+      certificates: engines.reduce((sum, { certificates }) => sum + certificates, 0),
+      engines: formatEngineList(engines),
+    },
+    seal: {
+      type: sealType,
+      ...(sealKeyId !== undefined && { keyId: sealKeyId }),
+      ...(rootKeyId !== undefined && { rootKeyId }),
+    },
+  };
 }
 
 /**

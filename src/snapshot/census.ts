@@ -1,0 +1,164 @@
+/** What one secrets engine has stored. */
+export interface EngineContents {
+  /** The mount's `uuid` in `sys/mounts`. */
+  readonly id: string;
+  /** Storage ID of its namespace; absent in the root namespace. */
+  readonly namespace?: string;
+  /** Whether its namespace has a seal of its own. */
+  readonly sealable: boolean;
+  /** All its entries. */
+  readonly entries: number;
+  /** Entries that are certificates issued by a PKI engine. A tidy removes them. */
+  readonly certificates: number;
+  /** Secrets of a KV engine of version 2; 0 for other engines. */
+  readonly secrets: number;
+  /** Versions of these secrets that are not destroyed. */
+  readonly versions: number;
+}
+
+/** Totals of `state.bin`. Tokens, leases and cubbyholes are not counted. */
+export interface StateContents {
+  readonly entries: number;
+  /** Secrets engines that have stored something. */
+  readonly mounts: number;
+}
+
+/** Bounds memory. Further engines count in the totals only. */
+const MAX_ENGINES = 50_000;
+
+const KEY = /^(?:namespaces\/([^/]+)\/)?(?:([^/]+)\/(?:([^/]+)(\/)?)?)?/;
+const ENGINE_ID = /^[\w-]{1,64}$/;
+/** Cubbyholes are folders named by 24 random letters and digits. Hex IDs of that length are somebody's data. */
+const CUBBYHOLE = /^(?![0-9a-f]{24})[0-9A-Za-z]{24}\//;
+/** The cubbyhole of a token with a custom ID is named by a SHA-1. */
+const HASHED_CUBBYHOLE = /^[0-9a-f]{40}\//;
+/** KV version 2 stores everything below a second UUID. */
+const UUID_FOLDER_BYTES = 37;
+
+const METADATA = Buffer.from('/metadata/');
+const VERSIONS = Buffer.from('/versions/');
+const CERTS = Buffer.from('certs/');
+const REVOKED = Buffer.from('revoked/');
+const ISSUERS = Buffer.from('config/issuers');
+
+/** Whether `key` has these bytes at an index. Unlike `subarray`, it allocates nothing. */
+export function hasAt(key: Buffer, part: Buffer, at = 0): boolean {
+  if (key.length < at + part.length) return false;
+  for (let index = part.length - 1; index >= 0; index -= 1) {
+    if (key[at + index] !== part[index]) return false;
+  }
+  return true;
+}
+
+/** The mount table that lists an engine. Vault stores each table as one encrypted entry, so there it is unknown. */
+type MountTable = 'mounts' | 'local-mounts';
+
+/** Counts the keys of one engine. Its type is encrypted, so it is inferred from the keys. */
+class EngineCounter {
+  readonly #name: Pick<EngineContents, 'id' | 'namespace' | 'sealable'>;
+  readonly #isLocal: boolean;
+  readonly #counts = { entries: 0, certificates: 0, secrets: 0, versions: 0 };
+  #isCubbyhole: boolean;
+  #isPki = false;
+
+  constructor(name: Pick<EngineContents, 'id' | 'namespace' | 'sealable'>, table: MountTable | undefined) {
+    this.#name = name;
+    this.#isLocal = table === 'local-mounts';
+    this.#isCubbyhole = table !== 'mounts';
+  }
+
+  /** Undefined for the cubbyhole engine. */
+  get contents(): EngineContents | undefined {
+    if (this.#isCubbyhole) return undefined;
+    return { ...this.#name, ...this.#counts, ...(!this.#isPki && { certificates: 0 }) };
+  }
+
+  /** @param at where the engine's own part of the key begins */
+  add(key: Buffer, at: number): void {
+    this.#counts.entries += 1;
+    this.#isCubbyhole &&= this.#isCubbyholeKey(key.toString('latin1', at, at + 41));
+    const folder = at + UUID_FOLDER_BYTES - 1;
+    if (hasAt(key, VERSIONS, folder)) this.#counts.versions += 1;
+    else if (hasAt(key, METADATA, folder)) this.#counts.secrets += 1;
+    else if (hasAt(key, CERTS, at) || hasAt(key, REVOKED, at)) this.#counts.certificates += 1;
+    else if (key.length === at + ISSUERS.length) this.#isPki ||= hasAt(key, ISSUERS, at);
+  }
+
+  #isCubbyholeKey(path: string): boolean {
+    return CUBBYHOLE.test(path) || (this.#isLocal && HASHED_CUBBYHOLE.test(path));
+  }
+}
+
+/** Counts storage keys, in total and per secrets engine. Keys must come sorted, as they do in a snapshot. */
+export class Census {
+  readonly #engines: EngineContents[] = [];
+  readonly #tables = new Map<string, MountTable>();
+  #entries = 0;
+  #mounts = 0;
+  #sealableNamespaces = 0;
+  #lastSealable: string | undefined;
+  /** Prefix of the keys that are counted like the last one. */
+  #group: Buffer | undefined;
+  #engine: EngineCounter | undefined;
+  #isData = true;
+
+  /** Totals so far. */
+  get contents(): StateContents {
+    const open = this.#engine?.contents;
+    return { entries: this.#entries + (open?.entries ?? 0), mounts: this.#mounts + (open ? 1 : 0) };
+  }
+
+  /** Engines so far, without cubbyholes. */
+  get engines(): readonly EngineContents[] {
+    const open = this.#engine?.contents;
+    return open ? [...this.#engines, open] : this.#engines;
+  }
+
+  /** Namespaces with a seal of their own. */
+  get sealableNamespaces(): number {
+    return this.#sealableNamespaces;
+  }
+
+  /** Counts the next key. */
+  add(key: Buffer): void {
+    if (this.#group === undefined || !hasAt(key, this.#group)) this.#beginGroup(key);
+    if (this.#engine) this.#engine.add(key, this.#group?.length ?? 0);
+    else if (this.#isData) this.#entries += 1;
+  }
+
+  #beginGroup(key: Buffer): void {
+    this.#endEngine();
+    const [prefix = '', namespace, area, name = '', slash] = KEY.exec(key.toString('latin1', 0, 512)) ?? [];
+    const isFolder = slash !== undefined;
+    this.#group = isFolder && area !== 'core' ? Buffer.from(prefix, 'latin1') : undefined;
+    this.#isData = !(isFolder && /^sys\/(expire|token)$/.test(`${area}/${name}`));
+    if (area === 'core') this.#readCore(namespace, name, key.toString('latin1', prefix.length, 512));
+    else if (area === 'logical' && isFolder) this.#beginEngine(namespace, name);
+  }
+
+  /** `core/` sorts before `logical/`, so both facts are known before an engine begins. */
+  #readCore(namespace: string | undefined, name: string, rest: string): void {
+    if (name === 'keyring' && namespace !== undefined) {
+      this.#lastSealable = namespace;
+      this.#sealableNamespaces += 1;
+    }
+    const isMount = name === 'mounts' || name === 'local-mounts';
+    if (isMount && this.#tables.size < MAX_ENGINES) this.#tables.set(rest, name);
+  }
+
+  #beginEngine(namespace: string | undefined, id: string): void {
+    if (!ENGINE_ID.test(id)) return;
+    const sealable = namespace !== undefined && namespace === this.#lastSealable;
+    const name = { id, ...(namespace !== undefined && { namespace }), sealable };
+    this.#engine = new EngineCounter(name, this.#tables.get(id));
+  }
+
+  #endEngine(): void {
+    const engine = this.#engine?.contents;
+    this.#engine = undefined;
+    if (engine === undefined) return;
+    this.#entries += engine.entries;
+    this.#mounts += 1;
+    if (this.#engines.length < MAX_ENGINES) this.#engines.push(engine);
+  }
+}

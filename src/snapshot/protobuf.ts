@@ -1,0 +1,42 @@
+/** A varint, and the index of the first byte after it. */
+export interface Varint {
+  readonly value: number;
+  readonly end: number;
+}
+
+/** The longest varint that Protocol Buffers allows. */
+const MAX_VARINT_BYTES = 10;
+const [VARINT, LENGTH_DELIMITED] = [0, 2];
+/** Sizes of the wire types fixed64 and fixed32. */
+const FIXED_BYTES: Readonly<Record<number, number>> = { 1: 8, 5: 4 };
+
+/** The varint at an index; undefined if it is incomplete. One that is too long has the value `Infinity`. */
+export function varintAt(bytes: Buffer, start: number): Varint | undefined {
+  let value = 0;
+  for (let at = start, unit = 1; at < bytes.length; at += 1, unit *= 128) {
+    if (at - start === MAX_VARINT_BYTES) return { value: Infinity, end: at };
+    const byte = bytes[at] ?? 0;
+    value += (byte % 128) * unit;
+    if (byte < 128) return { value, end: at + 1 };
+  }
+  return undefined;
+}
+
+/** The length-delimited field with this number; empty if it is missing or the message is malformed. */
+export function bytesField(message: Buffer, wanted: number): Buffer {
+  for (let tag = varintAt(message, 0); tag !== undefined;) {
+    const { start, end } = valueAt(message, tag);
+    if (end > message.length) break;
+    if (tag.value === wanted * 8 + LENGTH_DELIMITED) return message.subarray(start, end);
+    tag = varintAt(message, end);
+  }
+  return Buffer.alloc(0);
+}
+
+/** Where the value after a tag is. It ends at `Infinity` if it is malformed. */
+function valueAt(message: Buffer, tag: Varint): { readonly start: number; readonly end: number } {
+  const type = tag.value % 8;
+  const number = type === VARINT || type === LENGTH_DELIMITED ? varintAt(message, tag.end) : undefined;
+  if (number === undefined) return { start: tag.end, end: tag.end + (FIXED_BYTES[type] ?? Infinity) };
+  return { start: number.end, end: number.end + (type === VARINT ? 0 : number.value) };
+}
