@@ -102,6 +102,8 @@ export interface ObjectInfo {
   readonly bytes: number;
   /** When it was stored, by the store's clock. */
   readonly modified: Date;
+  /** Set by {@link ObjectStore.list} for an object in a storage class that has to be restored before it can be read. */
+  readonly archived?: true;
 }
 
 /** An object that is being read. Leaving the loop over `chunks` early ends the request. */

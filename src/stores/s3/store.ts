@@ -204,6 +204,7 @@ export class S3Store implements ObjectStore {
   }
 }
 
-function infoOf({ Key, Size, LastModified }: _Object): ObjectInfo {
-  return { key: Key ?? '', bytes: Size ?? 0, modified: LastModified ?? new Date(0) };
+function infoOf({ Key, Size, LastModified, StorageClass }: _Object): ObjectInfo {
+  const info = { key: Key ?? '', bytes: Size ?? 0, modified: LastModified ?? new Date(0) };
+  return StorageClass === 'GLACIER' || StorageClass === 'DEEP_ARCHIVE' ? { ...info, archived: true } : info;
 }
