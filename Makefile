@@ -3,6 +3,8 @@ export PATH := $(CURDIR)/node_modules/.bin:$(PATH)
 PACKAGES := node_modules/.package-lock.json
 # Node with the chart's default OpenBao where a registry responds, unless OPENBAO_IMAGE names another.
 WITH_OPENBAO := node --import ./scripts/default-openbao.ts
+# What `make e2e` runs.
+TIERS := e2e disruption
 
 .DEFAULT_GOAL := help
 .PHONY: help
@@ -28,7 +30,7 @@ test: $(PACKAGES) ## Unit tests, and integration tests against real servers
 	$(WITH_OPENBAO) scripts/run-tests.ts unit integration
 e2e: $(PACKAGES) ## End-to-end tests in a Kubernetes cluster; SHARD=1/4 runs a quarter, KEEP=1 leaves what they made
 	$(WITH_OPENBAO) scripts/requirements.ts e2e
-	$(WITH_OPENBAO) scripts/run-tests.ts e2e disruption --shard "$$SHARD"
+	$(WITH_OPENBAO) scripts/run-tests.ts $(TIERS) --shard "$$SHARD"
 
 .PHONY: conformance
 conformance: $(PACKAGES) ## Holds every promise to its tests; CHART=… VERSION=… gives a candidate its verdict

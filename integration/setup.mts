@@ -1,4 +1,6 @@
+import { bundlePrograms } from '../scripts/bundle.ts';
 import { ensureImages } from '../scripts/images.ts';
+import { BUNDLES } from './bundles.ts';
 import { removeOrphans } from './servers/orphans.ts';
 
 /**
@@ -7,6 +9,7 @@ import { removeOrphans } from './servers/orphans.ts';
  */
 export default async function setup(): Promise<void> {
   await ensureImages();
+  await bundlePrograms(BUNDLES);
   // Ports are published on this machine; without this testcontainers asks a container of its own for the address.
   process.env.TESTCONTAINERS_HOST_OVERRIDE = '127.0.0.1';
   await removeOrphans();

@@ -37,15 +37,23 @@ export interface BundledPackage {
  * @returns the packages that are in it, each version once
  */
 export async function bundle(): Promise<BundledPackage[]> {
+  const metafile = await bundlePrograms(join(ROOT, 'dist'));
+  await cp(pinnedNode(), join(ROOT, 'dist/node'));
+  await writeCaBundle(join(ROOT, 'dist'));
+  return packagesIn(metafile);
+}
+
+/** Replaces a folder by the bundles of all programs. */
+export async function bundlePrograms(outdir: string): Promise<Metafile> {
   const programs = (await readdir(join(ROOT, 'src/main'))).filter(
     (name) => name.endsWith('.ts') && !name.endsWith('.test.ts'),
   );
   // Chunks of before would stay beside the new ones, and get into an image.
-  await rm(join(ROOT, 'dist'), { recursive: true, force: true });
+  await rm(outdir, { recursive: true, force: true });
   const { metafile } = await build({
     absWorkingDir: ROOT,
     entryPoints: programs.map((name) => `src/main/${name}`),
-    outdir: 'dist',
+    outdir,
     outExtension: { '.js': '.mjs' },
     bundle: true,
     // One chunk for each SDK: a run loads only that of its store.
@@ -66,9 +74,7 @@ export async function bundle(): Promise<BundledPackage[]> {
       js: "import { createRequire as requireFrom } from 'node:module'; const require = requireFrom(import.meta.url);",
     },
   });
-  await cp(pinnedNode(), join(ROOT, 'dist/node'));
-  await writeCaBundle(join(ROOT, 'dist'));
-  return packagesIn(metafile);
+  return metafile;
 }
 
 /** Writes Node's public CAs as `ca-certificates.crt`. OpenBao needs them in rehearsals, and Debian's slim image has none. */

@@ -111,6 +111,7 @@ export async function createCluster(cluster: Cluster, at: (text: string) => void
   await deleteCluster(cluster);
   await mkdir(dirname(kubeconfig), { recursive: true });
   const options = [`--name=${name}`, `--image=${IMAGES.kindNode}`, `--kubeconfig=${kubeconfig}`];
+  options.push(`--config=${join(import.meta.dirname, 'cluster.yaml')}`);
   // A kind that outlived an interrupted run must not remove the new cluster when it fails, as it does without --retain.
   await run(kind, ['create', 'cluster', '--retain', ...options], {
     env: { KIND_EXPERIMENTAL_DOCKER_NETWORK: NETWORK },

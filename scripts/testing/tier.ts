@@ -23,8 +23,9 @@ export interface TierOptions {
 
 /** How many files of a tier run at a time, where it differs from jest.config.js. Jest has no such setting for a project. */
 const CONCURRENCY: Readonly<Record<string, readonly string[]>> = {
-  // These mostly wait. The cluster tests do not: with four at a time on two cores, OpenBao loses elections.
+  // Both wait for servers much of the time. Three files keep two cores busy; with four, deadlines are missed.
   integration: ['--maxWorkers=3'],
+  e2e: ['--maxWorkers=3'],
   // What one file of these does to the whole cluster would be felt by another.
   disruption: ['--runInBand'],
 };

@@ -4,6 +4,7 @@ import { desired, type Desired } from '../../../src/kube/apply.ts';
 import { ConfigMap, Pod, Service, StatefulSet } from '../../../src/kube/kinds.ts';
 import { until } from '../../servers/until.ts';
 import type { NamespaceAccess } from './access.ts';
+import { CPU_SHARE } from './cpu-share.ts';
 
 const CONFIGURATION = `
   disable_mlock = true
@@ -122,7 +123,7 @@ function objects(name: string, { seal = '', secrets = [] }: ForeignOptions): Des
   };
   const spec = {
     securityContext: UNPRIVILEGED,
-    containers: [container],
+    containers: [{ ...container, resources: CPU_SHARE }],
     volumes: [
       { name: 'config', configMap: { name } },
       { name: 'data', emptyDir: {} },

@@ -11,6 +11,7 @@ import { Secret } from '../../../src/kube/kinds.ts';
 import type { Stored } from '../../../src/kube/object.ts';
 import { ADMIN_AUDIENCE, selfInit } from '../../servers/openbao-config.ts';
 import type { NamespaceAccess } from './access.ts';
+import { CPU_SHARE } from './cpu-share.ts';
 import { ForwardedOpenBao } from './forwarded-openbao.ts';
 import type { PortForward } from './port-forward.ts';
 
@@ -49,7 +50,8 @@ export class ManagedCluster extends ForwardedOpenBao implements AsyncDisposable 
     const { backupAccount } = namesOf({ metadata: { name, namespace: space.name, uid: '', generation: 1 } });
     const issuer = await readTokenIssuer(space.client, space.name, AbortSignal.timeout(60_000));
     const backup = { namespace: space.name, name: backupAccount, audience: DEFAULT_AUDIENCE };
-    const given = { replicas: 1, selfInit: { requests: selfInit({ ...issuer, backup }) }, ...spec } as const;
+    const requests = selfInit({ ...issuer, backup });
+    const given = { replicas: 1, resources: CPU_SHARE, selfInit: { requests }, ...spec } as const;
     await applyCluster(space, name, given);
     return ManagedCluster.reach(space, name, given.replicas ?? 3);
   }

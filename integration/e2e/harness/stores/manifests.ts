@@ -7,6 +7,7 @@ import { ConfigMap, Pod, Secret, Service } from '../../../../src/kube/kinds.ts';
 import { ACCOUNT } from '../../../servers/azurite.ts';
 import type { Certificate } from '../../../servers/certificates.ts';
 import { KEYS } from '../../../servers/s3-server.ts';
+import { CPU_SHARE } from '../cpu-share.ts';
 
 type Container = NonNullable<Pod['spec']>['containers'][number];
 
@@ -133,6 +134,7 @@ function store(provider: keyof typeof SERVICES, containers: readonly Container[]
         },
         containers: containers.map((container, index) => ({
           ...container,
+          resources: CPU_SHARE,
           // The last one is the one that clients talk to.
           ...(index === last && { readinessProbe: { tcpSocket: { port }, periodSeconds: 1 } }),
           securityContext: {
