@@ -33,6 +33,8 @@ const backupSchema = z.object({
 
 /** What only the run itself knows of its backup. */
 const madeSchema = backupSchema.extend({
+  /** Set if the key of the root key was read: only then does a missing `rootSealKeyId` mean `sealKeyId`. */
+  rootKeyRead: z.boolean().optional(),
   raftIndex: count.optional(),
   /** Parts as sent to the store. */
   parts: count.optional(),

@@ -26,6 +26,10 @@ const backupMade = z.object({
     .string()
     .optional()
     .describe('ID of an earlier seal key that still encrypts its root key. A restore needs both keys.'),
+  rootKeyRead: z
+    .boolean()
+    .optional()
+    .describe('Whether the run read which seal key encrypts the root key. Older executors do not.'),
   provenBy: z.string().optional().describe('How the stored object was verified.'),
 });
 
