@@ -71,3 +71,26 @@ test('a check before the first run shows that there is no backup yet', async () 
     `openbao_cluster_created_timestamp_seconds{} ${day('2026-12-01')}`,
   ]);
 });
+
+test('a rehearsal sets BackupRestorable, and nothing that is about backup runs', async () => {
+  const before = await after('backup', '2026-12-02T03:00:11Z', { backup });
+  const added = async (end: FailureCode | ReportedResult): Promise<string[]> => {
+    const lines = await after('rehearse', '2026-12-02T04:00:00Z', end);
+    expect(lines).toEqual(expect.arrayContaining(before));
+    return lines.filter((line) => !before.includes(line));
+  };
+  const failed = [
+    'openbao_cluster_condition{type="BackupRestorable",status="False",reason="RehearsalFailed"} 1',
+  ];
+  expect(await added('object-missing')).toEqual(failed);
+  const finished = '2026-12-02T04:00:00Z';
+  const rehearsal = { key: 'k', made: backup.started, finished, level: 4, seconds: 9 } as const;
+  expect(await added({ rehearsal: { ...rehearsal, made: '2026-12-01T03:00:00Z' } })).toEqual(failed);
+  expect(await added({ rehearsal })).toEqual([
+    'openbao_cluster_condition{type="BackupRestorable",status="True",reason="Opened"} 1',
+    `openbao_cluster_rehearsal_last_success_timestamp_seconds{} ${day(finished)}`,
+    'openbao_cluster_rehearsal_duration_seconds{} 9',
+    'openbao_cluster_rehearsal_data_age_seconds{} 3600',
+    'openbao_cluster_rehearsal_level{} 4',
+  ]);
+});

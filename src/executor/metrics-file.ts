@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { Gauge, Registry } from 'prom-client';
 import { CLUSTER_METRICS, FILE_METRICS, type MetricText } from '../api/metrics.ts';
@@ -14,7 +15,7 @@ type Lines = Map<string, { readonly name: MetricName; readonly labels: Labels; r
 
 /** A run that has ended. */
 export interface EndedRun {
-  /** `check` finds out whether backups could be made; only `backup` makes one. */
+  /** `check` finds out whether backups could be made; only `backup` makes one; `rehearse` restores one. */
   readonly command: string;
   readonly data: ReportedResult | undefined;
   readonly failure: Failure | undefined;
@@ -34,15 +35,13 @@ export async function saveMetrics(path: string, settings: Settings, run: EndedRu
   const set: Setter = (name, value, labels = {}) => {
     if (value !== undefined) lines.set(labels.type ?? name, { name, labels, value });
   };
-  const created = lines.get('openbao_cluster_created_timestamp_seconds')?.value ?? secondsOf(run.now);
-  set('openbao_cluster_created_timestamp_seconds', created);
-  set('openbao_cluster_condition', 1, readiness(run));
-  if (run.command === 'backup') describeRun(set, run, settings, lines);
+  if (run.command === 'rehearse') describeRehearsal(set, run, lines);
+  else describeBackups(set, run, settings, lines);
   const { count, bytes } = run.data?.inventory ?? {};
   set('openbao_backup_stored_copies', count);
   set('openbao_backup_stored_bytes', bytes);
-  set('openbao_cluster_condition', 1, health(lines));
-  const temporary = `${path}.tmp`;
+  // A backup and a rehearsal may end at the same time.
+  const temporary = `${path}.${randomUUID()}.tmp`;
   writeFileSync(temporary, await textOf(lines, cluster));
   renameSync(temporary, path);
 }
@@ -51,6 +50,44 @@ export async function saveMetrics(path: string, settings: Settings, run: EndedRu
 type Setter = (name: MetricName, value: number | undefined, labels?: Labels) => void;
 
 const secondsOf = (time: Date | string): number => new Date(time).getTime() / 1_000;
+
+function describeBackups(set: Setter, run: EndedRun, settings: Settings, lines: Lines): void {
+  const created = lines.get('openbao_cluster_created_timestamp_seconds')?.value ?? secondsOf(run.now);
+  set('openbao_cluster_created_timestamp_seconds', created);
+  set('openbao_cluster_condition', 1, readiness(run));
+  if (run.command === 'backup') describeRun(set, run, settings, lines);
+  set('openbao_cluster_condition', 1, health(lines));
+}
+
+/** The level from which on the copy of a rehearsal was unsealed. */
+const OPENED = 3;
+
+/** The condition BackupRestorable and the figures of a rehearsal, as the operator has them. */
+function describeRehearsal(set: Setter, { data, failure }: EndedRun, lines: Lines): void {
+  const restorable = (status: string, reason: string): void =>
+    set('openbao_cluster_condition', 1, { type: 'BackupRestorable', status, reason });
+  const rehearsal = data?.rehearsal;
+  if (failure?.code === 'interrupted') return;
+  if (failure !== undefined || rehearsal === undefined) {
+    return restorable('False', rehearsal?.damaged === undefined ? 'RehearsalFailed' : 'BackupDamaged');
+  }
+  const { made, finished, seconds, level } = rehearsal;
+  // Rehearsing an older backup must not end an alert about the latest one.
+  if (secondsOf(made) < lastBackupStart(lines) - 1) return;
+  if (level < OPENED) restorable('Unknown', 'NotOpened');
+  else restorable('True', 'Opened');
+  set('openbao_cluster_rehearsal_last_success_timestamp_seconds', secondsOf(finished));
+  set('openbao_cluster_rehearsal_duration_seconds', seconds);
+  set('openbao_cluster_rehearsal_data_age_seconds', Math.round(secondsOf(finished) - secondsOf(made)));
+  set('openbao_cluster_rehearsal_level', level);
+}
+
+function lastBackupStart(lines: Lines): number {
+  const valueOf = (name: MetricName): number => lines.get(name)?.value ?? 0;
+  return (
+    valueOf('openbao_backup_last_success_timestamp_seconds') - valueOf('openbao_backup_duration_seconds')
+  );
+}
 
 function describeRun(set: Setter, { now, data, failure }: EndedRun, settings: Settings, lines: Lines): void {
   const { interval = parseDuration(SETTINGS.interval.default, '--interval') } = settings;
