@@ -95,7 +95,11 @@ async function prometheusAfter11Minutes(metrics: string, folder: string): Promis
 test('Prometheus warns while the store of a machine is away, by the metrics that its service writes', async () => {
   await using source = await Machines.start(1);
   await using host = await Host.start();
-  expect(await host.backUp(source)).toMatchObject({ exitCode: 0, stderr: '' });
+  expect(await host.backUp(source)).toMatchObject({
+    exitCode: 0,
+    stderr: '',
+    report: { backup: { kind: 'scheduled' } },
+  });
   await rename(host.bucket, `${host.bucket}-away`);
   expect((await host.backUp(source)).exitCode).toBe(23);
   expect(await readFile(host.metrics, 'utf8')).toMatch(/openbao_backup_last_success_timestamp_seconds\{/);
@@ -163,7 +167,7 @@ test('three servers with a Shamir seal are restored into new ones, whose listene
     await new Promise((done) => setTimeout(done, 3_000));
     await target.unsealAll(backup.key);
   });
-  expect(restored.exitCode).toBe(0);
+  expect(restored).toMatchObject({ exitCode: 0, report: { restored: { standbysToRestart: [] } } });
   expect(restored.stderr.match(/: is sealed\. .*bao operator unseal -address=https:\S+$/gm)).toHaveLength(3);
   for (const node of target.nodes) {
     const secret = await target.ask('GET', 'secret/a', undefined, { token: backup.token, node });

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { ExecutorReport } from '../../src/api/report.ts';
 import type { TargetInput } from '../../src/api/target.ts';
+import { shellWord } from '../../src/base/shell.ts';
 
 /** A run of the executor that has ended. */
 export interface Run {
@@ -32,6 +33,8 @@ export interface RunOptions {
   readonly env?: Readonly<Record<string, string>>;
   /** Files to write for this run alone; `{name}` in the values of `env` stands for their paths, as does `{folder}`. */
   readonly files?: Readonly<Record<string, string>>;
+  /** Runs it on a pseudo-terminal, and types one of these at each prompt. All output is in `stdout` then. */
+  readonly typed?: readonly string[] | undefined;
 }
 
 const PROGRAM = resolve(import.meta.dirname, '../../src/main/backup-executor.ts');
@@ -52,12 +55,17 @@ export async function startExecutor(options: RunOptions): Promise<RunningExecuto
     }),
   ]);
   const variables = Object.fromEntries(env) as Record<string, string>;
-  const [command, ...first] =
-    options.program === undefined ? ([process.execPath, PROGRAM] as const) : ([options.program] as const);
-  const child = spawn(command, [...first, ...options.args], {
+  const [command = '', ...args] = commandLine(options);
+  const child = spawn(command, args, {
     env: { PATH: process.env.PATH, BACKUP_REPORT_FILE: reportFile, ...variables },
-    stdio: ['ignore', 'pipe', 'pipe'],
   });
+  const typed = [...(options.typed ?? [])];
+  if (options.typed === undefined) child.stdin.end();
+  else
+    child.stdout.on(
+      'data',
+      (text: string) => text.includes('Type "') && child.stdin.write(typed.shift() ?? '\n'),
+    );
   const output = { stdout: '', stderr: '' };
   child.stdout.setEncoding('utf8').on('data', (text: string) => (output.stdout += text));
   child.stderr.setEncoding('utf8').on('data', (text: string) => (output.stderr += text));
@@ -73,6 +81,12 @@ export async function startExecutor(options: RunOptions): Promise<RunningExecuto
     };
   };
   return { pid: child.pid ?? 0, ended: end(), kill: (signal) => child.kill(signal) };
+}
+
+function commandLine({ program, args, typed }: RunOptions): string[] {
+  const line = [...(program === undefined ? [process.execPath, PROGRAM] : [program]), ...args];
+  if (typed === undefined) return line;
+  return ['script', '--quiet', '--return', '--command', line.map(shellWord).join(' '), '/dev/null'];
 }
 
 /** Runs the executor to its end. */

@@ -1,7 +1,8 @@
-import { expect, test } from '@jest/globals';
+import { describe, expect, test } from '@jest/globals';
 import { VERSIONS } from '../../emulators/versions.ts';
 import { manifestKey } from '../../src/snapshot/keys.ts';
 import { FaultProxy } from '../faults/proxy.ts';
+import { send } from '../servers/http.ts';
 import { MinioServer } from '../servers/minio.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
@@ -54,4 +55,78 @@ test('a backup of a newer OpenBao is refused before anything is sent', async () 
     exitCode: 41,
     stderr: expect.stringMatching(`was made by OpenBao 99\\..*the cluster runs ${VERSIONS.openbao}`),
   });
+});
+
+describe('with a secret that was written after the backup', () => {
+  const rig = shared(async () => {
+    const made = await Rig.on(openbao(), minio());
+    await openbao().setSecret('greeting', 'backed up');
+    expect(await made.run(['backup'])).toMatchObject({ exitCode: 0 });
+    await openbao().setSecret('greeting', 'later');
+    return { made, [Symbol.asyncDispose]: () => Promise.resolve() };
+  });
+  const expectUnchanged = async (): Promise<void> => {
+    expect(await openbao().secret('greeting')).toBe('later');
+    expect(await rig().made.objects()).toHaveLength(2);
+  };
+
+  test.each([
+    ['another word', 'y\n'],
+    ['Ctrl-C', '\u0003'],
+    ['Ctrl-D', '\u0004'],
+  ])('a terminal shows server, backup and loss, and %s changes nothing', async (_what, keys) => {
+    const run = await rig().made.run(['restore'], { token: await openbao().adminToken(), typed: [keys] });
+    expect(run.stdout).toContain(`Server  ${openbao().addresses.join()}`);
+    expect(run.stdout).toMatch(/Backup {2}default\/tested\/.*Lost {4}everything written since 20/s);
+    expect(run.exitCode).toBe(3);
+    await expectUnchanged();
+  });
+
+  test('a login that may not back up is asked a second time', async () => {
+    await openbao().write('sys/policies/acl/restore', {
+      policy: 'path "sys/storage/raft/snapshot" { capabilities = ["update"] }',
+    });
+    const { body } = await openbao().request('POST', 'auth/token/create', { policies: ['restore'] });
+    const token = (JSON.parse(body.toString()) as { auth: { client_token: string } }).auth.client_token;
+    const run = await rig().made.run(['restore'], { token, typed: ['restore\n', 'no\n'] });
+    expect(run).toMatchObject({
+      exitCode: 3,
+      stdout: expect.stringMatching(/cannot be undone.*server-forbidden/),
+    });
+    await expectUnchanged();
+  });
+
+  test('--dry-run changes nothing, and finds a login that may not restore', async () => {
+    const run = await rig().made.run(['restore', '--dry-run'], { token: await openbao().adminToken() });
+    expect(run).toMatchObject({
+      exitCode: 0,
+      stdout: expect.stringContaining('Lost '),
+      report: { dryRun: true },
+    });
+    expect(run.report?.restored).toBeUndefined();
+    expect(await rig().made.run(['restore', '--dry-run'])).toMatchObject({ exitCode: 14 });
+    await expectUnchanged();
+  });
+});
+
+test('a restore on a terminal backs up first, and names exactly the standbys that keep the old mounts', async () => {
+  await using three = await OpenBaoServer.start({ nodes: 3 });
+  const rig = await Rig.on(three, minio());
+  const token = await three.adminToken();
+  await three.setSecret('greeting', 'backed up');
+  expect(await rig.run(['backup'])).toMatchObject({ exitCode: 0 });
+  await three.request('DELETE', 'sys/mounts/secret');
+
+  const { exitCode, stdout, report } = await rig.run(['restore'], { token, typed: ['restore\n'] });
+  expect(exitCode).toBe(0);
+  const stale: string[] = [];
+  for (const address of three.addresses) {
+    const { status } = await send(`${address}/v1/secret/greeting`, { headers: { 'x-vault-token': token } });
+    if (status === 404) stale.push(address);
+  }
+  const [saved] = (await rig.objects()).filter(({ key }) => key.includes('pre-restore'));
+  expect(report?.restored).toMatchObject({ standbysToRestart: stale, preRestoreBackup: saved?.key });
+  expect(stdout).toContain(`to undo: backup-executor restore ${saved?.key}`);
+  expect(stdout.includes('unsealed and up to date')).toBe(stale.length === 0);
+  expect(stdout.includes('Restart these standbys')).toBe(stale.length > 0);
 });

@@ -9,7 +9,7 @@ import { startExecutor, targetEnv, type Run, type RunningExecutor, type RunOptio
 export const CLUSTER = 'tested';
 
 /** What may differ from run to run. */
-export interface RigOptions extends Pick<RunOptions, 'program'> {
+export interface RigOptions extends Pick<RunOptions, 'program' | 'typed'> {
   /** In place of the cluster's own addresses: those of a proxy. */
   readonly addresses?: readonly string[];
   readonly target?: Partial<TargetInput>;
@@ -49,10 +49,11 @@ export class Rig {
     args: readonly string[],
     options: RigOptions & { readonly token?: string } = {},
   ): Promise<RunningExecutor> {
-    const { addresses = this.openbao.addresses, token, env, program } = options;
+    const { addresses = this.openbao.addresses, token, env, program, typed } = options;
     const credentials = options.credentials ?? this.store.credentials;
     return startExecutor({
       program,
+      typed,
       args,
       files: { ...credentials, 'openbao.pem': this.openbao.ca ?? '', jwt: await this.openbao.jwt() },
       env: {

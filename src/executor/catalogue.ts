@@ -13,6 +13,8 @@ const READERS = 8;
 export type ListedBackup = Manifest & {
   /** When the store received the snapshot, by the store's clock. */
   readonly stored?: Date | undefined;
+  /** Whether the store lists the snapshot in an archive tier. A temporary copy of it may be readable. */
+  readonly archived?: boolean | undefined;
 };
 
 /** Something that is named like a backup and cannot be restored as it is. */
@@ -113,9 +115,10 @@ async function readManifests(
   const left = objects.values();
   const readOn = async (): Promise<void> => {
     for (const object of left) {
-      const { key, modified: stored } = object;
+      const { key, modified: stored, archived } = object;
       try {
-        for (const manifest of await readListed(store, object, signal)) backups.push({ ...manifest, stored });
+        for (const manifest of await readListed(store, object, signal))
+          backups.push({ ...manifest, stored, archived });
       } catch (error) {
         if (!(await isFaultOfObject(error, { store, key, signal }))) throw error;
         const failure = asFailure(error);

@@ -1,3 +1,4 @@
+import type { SettingName } from '../api/settings.ts';
 import { Failure } from '../base/failure.ts';
 import { parseTime } from '../base/parse-time.ts';
 import { clusterPrefix, type ClusterPlace } from '../snapshot/keys.ts';
@@ -49,6 +50,15 @@ export const BEFORE: CommandOption = {
   says: `with ${LATEST}: the newest backup that was finished before it, such as 2026-12-18T09:30:00Z`,
 };
 
+/** The option of commands that can do without a manifest. */
+export const WITHOUT_MANIFEST: CommandOption = {
+  flags: '--without-manifest',
+  says: 'with a key: accept an object whose manifest is missing or invalid',
+};
+
+/** Settings that decide whose backup {@link LATEST} is. */
+export const LATEST_SETTINGS = ['origin', 'acceptedBackup'] as const satisfies SettingName[];
+
 /** What a command line asks for. */
 export function choiceOf({ argument, options, settings, now, tell }: CommandInput): Choice {
   const before = typeof options.before === 'string' ? parseTime(options.before, '--before') : undefined;
@@ -90,7 +100,7 @@ export async function chooseBackup(
     code,
     `${newer.key} is newer than ${manifest.key}, and cannot be used: ${message.replace(`${newer.key}: `, '')}`,
     {
-      hint: [hint, olderHint(manifest)].filter(Boolean).join(' '),
+      hint: olderHint(manifest, hint),
       cause: newer.failure,
     },
   );
@@ -124,16 +134,20 @@ export async function* backupsToTry(
   }
 }
 
-/** The sentence that offers an older backup in place of an unusable one. */
-export function olderHint({ key }: Manifest): string {
-  return `The next older backup is ${key}: to use it, name its key.`;
+/** Adds the offer of an older backup to the hint for an unusable one. */
+export function olderHint({ key }: Manifest, hint = ''): string {
+  return `${hint} The next older backup is ${key}: to use it, name its key.`.trim();
 }
 
 async function chooseByKey(store: ObjectStore, choice: Choice, signal: AbortSignal): Promise<ChosenBackup> {
   const key = choice.wanted.replace(/^\/+/, '');
   const manifest = await readManifest(store, key, signal).catch((error: unknown) => {
     const isInvalid = error instanceof Failure && ['not-a-backup', 'object-archived'].includes(error.code);
-    if (!isInvalid || !choice.withoutManifest) throw error;
+    if (!isInvalid) throw error;
+    if (!choice.withoutManifest) {
+      const hint = error.hint ?? 'To verify and use the snapshot anyway, add --without-manifest.';
+      throw new Failure(error.code, error.message, { hint, cause: error });
+    }
     choice.warn?.(`ignoring the manifest: ${error.message}`);
     return undefined;
   });
@@ -187,9 +201,8 @@ function noBackup(store: ObjectStore, listing: Listing, choice: Choice): Failure
 
 /** The backups of the predecessor of the cluster that made `chosen`. */
 function predecessorsOf({ backups }: Listing, chosen: Manifest, { now, accepted }: Choice): ListedBackup[] {
-  return chosen.origin === undefined
-    ? []
-    : predecessorBackups(backups, { now, accepted, origin: chosen.origin });
+  const earlier = predecessorBackups(backups, { now, accepted, origin: chosen.origin });
+  return earlier.includes(chosen) ? [] : earlier;
 }
 
 /** A cluster that was created again makes backups of its empty data before anybody restores the old data. */
@@ -205,7 +218,7 @@ function requireDecided(listing: Listing, chosen: Manifest, choice: Choice): voi
   throw new Failure('config', message, {
     hint:
       'Name the key of the one that you want (source.key of an OpenBaoRestore). If the earlier data is no longer needed, ' +
-      `set --accepted-backup (spec.backup.retention.acceptedBackup) to ${chosen.key}.`,
+      `set --accepted-backup (the annotation openbao.org/accepted-backup of the OpenBaoCluster) to ${chosen.key}.`,
   });
 }
 

@@ -1,12 +1,12 @@
 import { posix } from 'node:path';
 import type { Inventory } from '../api/report.ts';
 import { parseObjectKey } from '../snapshot/keys.ts';
-import { isFuture, newestBackup, type ListedBackup } from './catalogue.ts';
+import { isFuture, latestBackup, newestBackup, type ListedBackup } from './catalogue.ts';
 
 /** The cluster whose predecessor is searched. */
 export interface Successor {
   readonly now: Date;
-  /** Without it, the cluster is the one that made the newest backup. */
+  /** Without it, the cluster is the one that made the latest backup. */
   readonly origin?: string | undefined;
   /** OpenBao's ID of the live cluster, if known. Its backups have the ID only from the next one on. */
   readonly clusterId?: string | undefined;
@@ -31,7 +31,7 @@ export function findPredecessor(
  * predecessor's newest backup or any of the new cluster.
  */
 export function predecessorBackups(backups: readonly ListedBackup[], successor: Successor): ListedBackup[] {
-  const { now, clusterId, origin = newestBackup(backups, now)?.origin } = successor;
+  const { now, clusterId, origin = latestBackup(backups, now)?.origin } = successor;
   const own = backups.filter((backup) => backup.origin === origin);
   const ids = new Set([...own.map(({ cluster }) => cluster.id), ...(clusterId ? [clusterId] : [])]);
   const others = backups.filter((backup) => backup.origin !== origin);

@@ -3,7 +3,7 @@ import { asFailure, sentence, type Failure } from '../base/failure.ts';
 import { AnsweringServer } from '../openbao/testing/answering-server.ts';
 import type { Manifest } from '../snapshot/manifest.ts';
 import type { ObjectStore } from '../stores/store.ts';
-import { restoreBackup } from './restore.ts';
+import { planRestore } from './restore.ts';
 
 const RAFT = { ha_enabled: true, is_self: true, raft_applied_index: 7 };
 
@@ -20,7 +20,7 @@ async function restoreInto(
   };
   await using server = await AnsweringServer.start((_method, path) => ({ body: answers[path] }));
   const read = jest.fn(() => Promise.reject(new Error('the store is away')));
-  const restoring = restoreBackup({
+  const restoring = planRestore({
     cluster: { addresses: [server.address], timeout: 5_000 },
     credentials: () => ({ kind: 'token', token: 's.token' }),
     store: { read } as unknown as ObjectStore,

@@ -5,19 +5,20 @@ import { formatBytes, formatDuration } from '../base/units.ts';
 import { isOlder, minorOf } from '../base/version.ts';
 import { findLeader } from '../openbao/leader.ts';
 import { login, type Credentials } from '../openbao/login.ts';
-import type { ClusterAccess, OpenBaoNode } from '../openbao/node.ts';
+import type { ClusterAccess, Health, OpenBaoNode } from '../openbao/node.ts';
 import {
+  checkRestorePolicy,
   DEFAULT_READ_TIMEOUT,
   postSnapshot,
   readTimeoutOf,
   type PostedSnapshot,
 } from '../openbao/restore.ts';
 import { waitUntilRestored, type RestoredCluster } from '../openbao/wait-until-restored.ts';
-import type { ProvenArchive } from '../snapshot/archive.ts';
 import { requireDescribed } from '../snapshot/manifest.ts';
 import type { ObjectStore } from '../stores/store.ts';
 import type { ChosenBackup } from './choose.ts';
 import { proveObject } from './copy.ts';
+import type { RestorePlan, RestoreTarget } from './restore-plan.ts';
 
 /** What a restore is made of. */
 export interface RestoreWork {
@@ -35,30 +36,49 @@ export interface RestoreWork {
   readonly signal: AbortSignal;
 }
 
-/** A cluster that runs on the data of a backup. */
-export interface Restored {
-  readonly archive: ProvenArchive;
-  readonly cluster: RestoredCluster;
-}
-
 /**
- * Restores a backup: proves the object, posts it to the active server, and waits until every server is back.
- *
- * The object is read twice, so that not one byte of a damaged one reaches the server.
- * @throws {Failure} before anything was touched: `object-…`, `not-a-backup`, `snapshot-unproven`, `restore-refused`;
- *   `restore-dropped` when OpenBao has not applied it; `restore-unsettled` when the cluster is not well afterwards
+ * Finds the active server and verifies the backup. It changes nothing.
+ * @throws {Failure} `object-…`, `not-a-backup`, `snapshot-unproven`, `restore-refused`
  */
-export async function restoreBackup(work: RestoreWork): Promise<Restored> {
+export async function planRestore(work: RestoreWork): Promise<RestorePlan> {
   const { store, backup, signal, tell } = work;
-  // The proof of a large backup takes minutes. A target that cannot take it is refused before.
-  (await findTarget(work)).close();
+  // Verifying a large backup takes minutes, so check the server first.
+  const { leader, target } = await findTarget(work);
+  leader.close();
   tell(`verifying ${backup.key}`);
   const began = performance.now();
   const archive = await proveObject(store, backup.key, { progress: work.progress, signal });
   const readingTook = performance.now() - began;
   if (backup.manifest !== undefined) requireDescribed(backup.manifest, archive);
+  return { target, backup, archive, readingTook };
+}
 
-  return retry(() => replaceData(work, archive, readingTook), {
+/**
+ * Checks that the login works and may restore, without sending anything.
+ * @throws {Failure} `login-refused`, `server-forbidden`
+ */
+export async function requirePermission(work: RestoreWork): Promise<void> {
+  const leader = await patientlyFindLeader(work);
+  try {
+    const session = await login(leader, work.credentials(), work.signal);
+    const isChecked = await checkRestorePolicy(leader, session.token, work).finally(() => session.end());
+    if (!isChecked)
+      work.tell('warning: the login may not read its own capabilities, so its policy was not checked');
+  } finally {
+    leader.close();
+  }
+}
+
+/**
+ * Posts a verified backup to the active server, and waits until every server is back.
+ *
+ * The object is read a second time, so that not one byte of a damaged one reaches the server.
+ * @throws {Failure} `restore-refused` or `snapshot-unproven` when the data is unchanged; `restore-dropped` when OpenBao has not
+ *   applied it; `restore-unsettled` when the cluster is not healthy afterwards
+ */
+export function restoreBackup(work: RestoreWork, plan: RestorePlan): Promise<RestoredCluster> {
+  const { signal, tell } = work;
+  return retry(() => replaceData(work, plan), {
     attempts: 2,
     firstDelay: 1_000,
     // Its data is as before: this is the same restore, not another one.
@@ -71,15 +91,13 @@ export async function restoreBackup(work: RestoreWork): Promise<Restored> {
   });
 }
 
-async function replaceData(
-  work: RestoreWork,
-  archive: ProvenArchive,
-  readingTook: number,
-): Promise<Restored> {
+async function replaceData(work: RestoreWork, plan: RestorePlan): Promise<RestoredCluster> {
   const { store, backup, signal, tell } = work;
-  const leader = await findTarget(work);
+  const { archive, readingTook } = plan;
+  const { leader, target } = await findTarget(work);
   let posted: PostedSnapshot;
   try {
+    requireSameCluster(plan.target, target);
     const session = await login(leader, work.credentials(), signal);
     try {
       await warnOfTimeout(leader, session.token, { bytes: archive.bytes, readingTook }, work);
@@ -96,23 +114,32 @@ async function replaceData(
   } finally {
     leader.close();
   }
-  tell('waiting for every server to be unsealed and up to date');
-  return {
-    archive,
-    cluster: await waitUntilRestored(work.cluster, posted, {
-      timeout: work.timeout,
-      progress: tell,
-      signal,
-    }),
-  };
+  tell('waiting for every server to be unsealed and to have the data');
+  return waitUntilRestored(work.cluster, posted, { timeout: work.timeout, progress: tell, signal });
+}
+
+/** Minutes may have passed since the server was shown to the user. */
+function requireSameCluster(planned: RestoreTarget, found: RestoreTarget): void {
+  if (found.clusterId === planned.clusterId) return;
+  throw new Failure(
+    'restore-refused',
+    `${found.address}: belongs to cluster ${found.clusterId ?? ''}, but the restore began with ${planned.clusterId ?? ''}`,
+    { hint: 'Nothing was sent. Check --address, and whether somebody else has restored meanwhile.' },
+  );
 }
 
 /** The active server, if it may take the backup. Close it when done. */
-async function findTarget(work: RestoreWork): Promise<OpenBaoNode> {
+async function findTarget(
+  work: RestoreWork,
+): Promise<{ readonly leader: OpenBaoNode; readonly target: RestoreTarget }> {
   const leader = await patientlyFindLeader(work);
   try {
-    if (!work.force) await requireNewEnough(leader, work.backup, work.signal);
-    return leader;
+    const health = await leader.health(work.signal);
+    if (!work.force) requireNewEnough(health, work.backup);
+    return {
+      leader,
+      target: { address: leader.address, version: health.version, clusterId: health.clusterId },
+    };
   } catch (error) {
     leader.close();
     throw error;
@@ -131,13 +158,8 @@ function patientlyFindLeader({ cluster, signal }: RestoreWork): Promise<OpenBaoN
 }
 
 /** Data that a newer OpenBao has written may not be understood by an older one, and nothing in the server prevents it. */
-async function requireNewEnough(
-  leader: OpenBaoNode,
-  { key, manifest }: ChosenBackup,
-  signal: AbortSignal,
-): Promise<void> {
+function requireNewEnough({ version, product }: Health, { key, manifest }: ChosenBackup): void {
   const made = manifest?.openbao.version;
-  const { version, product } = await leader.health(signal);
   const maker = manifest?.product ?? 'openbao';
   if (maker === 'vault' && product === 'openbao') {
     throw new Failure(

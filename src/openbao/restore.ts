@@ -72,6 +72,32 @@ function durationOf(setting: string | number): number {
   return Number.isNaN(seconds) ? parseDuration(String(setting), 'http_read_timeout') : seconds * 1_000;
 }
 
+const restorePath = (force: boolean): string => `sys/storage/raft/snapshot${force ? '-force' : ''}`;
+
+const capabilitiesSchema = z.object({ data: z.object({ capabilities: z.array(z.string()) }) });
+
+/**
+ * Checks that a token may restore.
+ * @returns false if the token may not read its own capabilities
+ * @throws {Failure} `server-forbidden` if it may not restore
+ */
+export async function checkRestorePolicy(
+  leader: OpenBaoNode,
+  token: string,
+  { force, signal }: Pick<PostOptions, 'force' | 'signal'>,
+): Promise<boolean> {
+  const path = restorePath(force);
+  const request = { token, body: { paths: [path] }, signal };
+  const response = await leader.request('POST', 'sys/capabilities-self', request).catch(() => undefined);
+  signal.throwIfAborted();
+  const capabilities = capabilitiesSchema.safeParse(response).data?.data.capabilities;
+  if (capabilities === undefined) return false;
+  if (capabilities.some((name) => ['update', 'root'].includes(name))) return true;
+  throw new Failure('server-forbidden', `${leader.address}: the login may not restore`, {
+    hint: `Its policy needs: path "${path}" { capabilities = ["update"] }`,
+  });
+}
+
 /**
  * Sends a snapshot to the active server, once.
  *
@@ -86,7 +112,7 @@ export async function postSnapshot(
   options: PostOptions,
 ): Promise<PostedSnapshot> {
   const { force, sealType, signal } = options;
-  const path = `sys/storage/raft/snapshot${force ? '-force' : ''}`;
+  const path = restorePath(force);
   const marker = await leaveMarker(leader, token, signal).catch(withoutMarker);
   const line = await lineTo(leader, signal);
   try {
@@ -173,7 +199,7 @@ const SHAMIR_FIX =
 const FIXES: readonly [RegExp, string][] = [
   [
     OTHER_SEAL,
-    'The snapshot was taken under another seal key. Configure that key on the servers first; with --force a server without it ends up sealed.',
+    'The snapshot was taken under another seal key. Configure that key on the servers first. Do not use --force: it replaces the data, and a server without the key stays sealed.',
   ],
   [
     /i\/o timeout/i,

@@ -5,6 +5,7 @@ import { readLagging } from './replication.ts';
 import { withNodes } from './leader.ts';
 import type { ClusterAccess } from './node.ts';
 import type { PostedSnapshot } from './restore.ts';
+import { hasStandbyReads } from './standby-reads.ts';
 import { askState, type ServerState } from './state.ts';
 import { readMarker, type MarkerState, type RestoreMarker } from './restore-marker.ts';
 
@@ -25,6 +26,10 @@ export interface RestoredCluster {
   readonly servers: number;
   /** Whether it is proven that the old data is gone. */
   readonly proven: boolean;
+  /** Whether its standbys serve reads, and so need a restart after a restore. */
+  readonly hasStandbyReads: boolean;
+  /** Addresses of the standbys that apply the old policies and mounts until they are restarted. */
+  readonly standbysToRestart: readonly string[];
 }
 
 const DEFAULT_TIMEOUT = 120_000;
@@ -49,14 +54,16 @@ export async function waitUntilRestored(
   const { timeout = DEFAULT_TIMEOUT, waited = 0, signal } = options;
   const tell = onChange(options.progress);
   const start = performance.now();
+  const wereSealed = new Set<string>();
   for (;;) {
     const elapsed = performance.now() - start;
     const hasBegun = waited + elapsed > APPLY_STARTED;
     const { states, markerState } = await observe(cluster, posted.marker, signal);
     tell(states);
+    states.filter(({ role }) => role === 'sealed').forEach(({ address }) => wereSealed.add(address));
     const missing =
       whatIsMissing(states) ?? dataTrouble(markerState, hasBegun) ?? (await whoLags(cluster, signal));
-    if (missing === undefined) return settled(states, markerState === 'gone');
+    if (missing === undefined) return settled(states, markerState === 'gone', wereSealed);
     // From then on a server that took the snapshot is silent or has other data, unless it crashed.
     if ((missing === OLD_DATA && hasBegun) || elapsed > timeout) {
       throw unsettled(states, missing, waited + elapsed);
@@ -65,9 +72,23 @@ export async function waitUntilRestored(
   }
 }
 
-function settled(states: readonly ServerState[], proven: boolean): RestoredCluster {
+/** @param wereSealed addresses of servers that were unsealed since the restore, which reloads everything */
+function settled(
+  states: readonly ServerState[],
+  proven: boolean,
+  wereSealed: ReadonlySet<string>,
+): RestoredCluster {
   const [{ clusterId = '' } = {}] = states;
-  return { clusterId, servers: states.length, proven };
+  const reading = states.filter(hasStandbyReads);
+  const stale = reading.filter(({ role, address }) => role === 'standby' && !wereSealed.has(address));
+  const standbysToRestart = stale.map(({ address }) => address);
+  return {
+    clusterId,
+    servers: states.length,
+    proven,
+    hasStandbyReads: reading.length > 0,
+    standbysToRestart,
+  };
 }
 
 /** Passes on what each server says, if it is something else than before. */

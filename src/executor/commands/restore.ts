@@ -1,8 +1,26 @@
+import process from 'node:process';
+import { confirm, type Question } from '../../base/prompt.ts';
+import { shellWord } from '../../base/shell.ts';
 import { parseDuration } from '../../base/units.ts';
-import { clusterAccess, loginCredentials, storeOf } from '../access.ts';
-import { BEFORE, chooseBackup, choiceOf, LATEST } from '../choose.ts';
-import { PLACE_SETTINGS, SERVER_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
-import { restoreBackup } from '../restore.ts';
+import { DEFAULT_SNAPSHOT_LIMITS } from '../../openbao/snapshot.ts';
+import type { RestoredCluster } from '../../openbao/wait-until-restored.ts';
+import { clusterAccess, loginCredentials } from '../access.ts';
+import { makeBackup } from '../backup.ts';
+import { BEFORE, LATEST, LATEST_SETTINGS, WITHOUT_MANIFEST } from '../choose.ts';
+import {
+  PLACE_SETTINGS,
+  SERVER_SETTINGS,
+  STORE_SETTINGS,
+  type Command,
+  type CommandInput,
+  type CommandResult,
+} from '../command.ts';
+import { placeOf } from '../place.ts';
+import { obtainConsent } from '../restore-consent.ts';
+import { describePlan, type RestorePlan } from '../restore-plan.ts';
+import { planRestore, requirePermission, restoreBackup, type RestoreWork } from '../restore.ts';
+import { rootKeyWarning, rootSealKeyOf } from '../root-key.ts';
+import { withBackup } from '../with-backup.ts';
 
 const DEFAULT_WAIT = '5m';
 
@@ -11,17 +29,24 @@ export const restoreCommand: Command = {
   name: 'restore',
   summary: 'replace the data of an OpenBao cluster with a backup',
   details:
-    'The backup is verified before any of it is sent, and the command waits until every given server is unsealed and up ' +
-    'to date. Give the addresses of all servers. Afterwards tokens and policies are those of the backup.',
+    'The backup is verified before any of it is sent. On a terminal the command shows what is lost, asks, and backs up the ' +
+    'current data first. Give the addresses of all servers: it waits for each, and names the standbys that you have to restart. ' +
+    'Afterwards tokens and policies are those of the backup.',
   argument: { name: 'key', says: `key of the object, or ${LATEST}`, default: LATEST },
-  settings: [...SERVER_SETTINGS, ...STORE_SETTINGS, ...PLACE_SETTINGS, 'origin'],
+  settings: [...SERVER_SETTINGS, ...STORE_SETTINGS, ...PLACE_SETTINGS, ...LATEST_SETTINGS],
   options: [
     BEFORE,
     {
-      flags: '--force',
-      says: 'restore although the backup was made under another seal key, or by a newer OpenBao',
+      flags: '--dry-run',
+      says: 'verify backup, server and login, show what would be lost, and change nothing',
     },
-    { flags: '--without-manifest', says: 'accept an object that has no manifest' },
+    { flags: '--yes', says: 'do not ask on a terminal' },
+    { flags: '--skip-backup', says: 'on a terminal, do not back up the current data first' },
+    {
+      flags: '--force',
+      says: 'skip the checks of seal key and version; needed for a backup of a different cluster with a Shamir seal',
+    },
+    WITHOUT_MANIFEST,
     {
       flags: '--wait <duration>',
       says: `how long to wait for the cluster to recover (default: ${DEFAULT_WAIT})`,
@@ -31,41 +56,120 @@ export const restoreCommand: Command = {
     const { settings, options, env, tell, progress, signal } = input;
     const cluster = clusterAccess(settings);
     const credentials = () => loginCredentials(settings, env);
-    // One that is missing is to be told before the store is opened.
+    // Fail early if credentials are missing.
     credentials();
     const timeout = parseDuration(typeof options.wait === 'string' ? options.wait : DEFAULT_WAIT, '--wait');
-    const store = await storeOf(settings);
-    try {
-      const backup = await chooseBackup(store, choiceOf(input), signal);
-      const force = options.force === true;
-      const restored = await restoreBackup({
-        cluster,
-        credentials,
-        store,
-        backup,
-        force,
-        timeout,
-        tell,
-        progress,
-        signal,
-      });
-      const { clusterId, servers, proven } = restored.cluster;
-      return {
-        data: {
-          restored: { key: backup.key, raftIndex: restored.archive.raft.index, clusterId, servers, proven },
-        },
-        text: [
-          `Restored: ${backup.key}`,
-          `  cluster ${clusterId}, ${servers} server(s) unsealed and up to date`,
-          ...(proven
-            ? []
-            : [
-                '  note: could not confirm that the cluster has the data of the backup; read a secret to check',
-              ]),
-        ].join('\n'),
-      };
-    } finally {
-      store.close();
-    }
+    const force = options.force === true;
+    return await withBackup(input, async (backup, store) => {
+      const work = { cluster, credentials, store, backup, force, timeout, tell, progress, signal };
+      const plan = await planRestore(work);
+      if (options.dryRun === true) return dryRun(input, work, plan);
+      if (process.stdin.isTTY) tell(`\n${describePlan(plan, undoOf(input), input.now())}`);
+      const warning = rootKeyWarning(plan.archive);
+      if (warning !== undefined) tell(`warning: ${warning}`);
+      const preRestoreBackup = process.stdin.isTTY ? await askAndBackUp(input, work) : undefined;
+      return resultOf(plan, await restoreBackup(work, plan), preRestoreBackup);
+    });
   },
 };
+
+function undoOf({ options }: CommandInput): string {
+  if (options.skipBackup === true) return 'not possible: --skip-backup is given';
+  return process.stdin.isTTY
+    ? 'the current data is backed up first, if login and store allow it'
+    : 'not possible: without a terminal the current data is not backed up first';
+}
+
+async function dryRun(input: CommandInput, work: RestoreWork, plan: RestorePlan): Promise<CommandResult> {
+  await requirePermission(work);
+  const { backup, archive, target } = plan;
+  const warning = rootKeyWarning(archive);
+  const verified = { key: backup.key, sealKeyId: archive.sealKeyId, rootSealKeyId: rootSealKeyOf(archive) };
+  return {
+    data: { dryRun: true, verified, target },
+    text: [
+      describePlan(plan, undoOf(input), input.now()),
+      ...(warning === undefined ? [] : [`warning: ${warning}`]),
+      '',
+      'Dry run: nothing was restored. OpenBao checks the seal key only when it gets the backup.',
+    ].join('\n'),
+  };
+}
+
+function askAndBackUp(input: CommandInput, work: RestoreWork): Promise<string | undefined> {
+  const { settings, options, version, now, tell, signal } = input;
+  const ask = (question: Question): Promise<void> => confirm(question, process, signal);
+  // No retention follows: it might delete the backup that is to be restored.
+  const backUp = async (): Promise<string> => {
+    const where = { place: placeOf(settings), origin: settings.origin };
+    const made = await makeBackup({
+      ...work,
+      ...where,
+      kind: 'pre-restore',
+      limits: DEFAULT_SNAPSHOT_LIMITS,
+      version,
+      now,
+    });
+    return made.manifest.key;
+  };
+  return obtainConsent({
+    ask: options.yes === true ? undefined : ask,
+    backUp: options.skipBackup === true ? undefined : backUp,
+    log: tell,
+    signal,
+  });
+}
+
+function resultOf(
+  { backup: { key }, archive }: RestorePlan,
+  cluster: RestoredCluster,
+  preRestoreBackup: string | undefined,
+): CommandResult {
+  const { clusterId, servers, proven, standbysToRestart } = cluster;
+  const rootSealKeyId = rootSealKeyOf(archive);
+  const restored = {
+    key,
+    raftIndex: archive.raft.index,
+    clusterId,
+    servers,
+    proven,
+    standbysToRestart,
+    rootSealKeyId,
+    preRestoreBackup,
+  };
+  return {
+    data: { restored },
+    text: [
+      `Restored: ${key}`,
+      ...describeServers(cluster),
+      ...(proven
+        ? []
+        : ['  note: could not confirm that the cluster has the data of the backup; read a secret to check']),
+      ...(rootSealKeyId === undefined
+        ? []
+        : [`  note: every server needs seal key ${JSON.stringify(rootSealKeyId)} at its next start`]),
+      ...(preRestoreBackup === undefined
+        ? []
+        : [`  to undo: backup-executor restore ${shellWord(preRestoreBackup)}`]),
+    ].join('\n'),
+  };
+}
+
+function describeServers({
+  clusterId,
+  servers,
+  standbysToRestart,
+  hasStandbyReads,
+}: RestoredCluster): string[] {
+  const unsealed = `  cluster ${clusterId}, ${servers} server(s) unsealed`;
+  const others = hasStandbyReads
+    ? ['  If the cluster has standbys that --address does not name, restart them.']
+    : [];
+  if (standbysToRestart.length === 0) return [`${unsealed} and up to date`, ...others];
+  return [
+    unsealed,
+    '  Restart these standbys now, one at a time. Until then they apply the policies and mounts from before the restore:',
+    ...standbysToRestart.map((address) => `    ${address}`),
+    ...others,
+  ];
+}
