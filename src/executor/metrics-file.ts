@@ -69,7 +69,8 @@ function describeRehearsal(set: Setter, { data, failure }: EndedRun, lines: Line
   const rehearsal = data?.rehearsal;
   if (failure?.code === 'interrupted') return;
   if (failure !== undefined || rehearsal === undefined) {
-    return restorable('False', rehearsal?.damaged === undefined ? 'RehearsalFailed' : 'BackupDamaged');
+    restorable('False', rehearsal?.damaged === undefined ? 'RehearsalFailed' : 'BackupDamaged');
+    return;
   }
   const { made, finished, seconds, level } = rehearsal;
   // Rehearsing an older backup must not end an alert about the latest one.

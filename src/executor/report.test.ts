@@ -71,13 +71,19 @@ describe('a report that is too long', () => {
       },
     ];
   }
+  const factsOf = ({ backup, inventory, held, rehearsal }: ReportedResult): unknown[] => [
+    backup,
+    inventory,
+    held?.lastGood,
+    rehearsal?.damaged?.[0],
+  ];
   const fit = (data: ReportedResult, failure?: Failure): string =>
     fitReport(reportOf('backup', { data, text: '' }, failure));
 
   test('loses older entries of recent, and nothing else', () => {
-    const [{ held: _held, ...data } = {}] = reports('production', 'a note');
+    const data: ReportedResult = { ...reports('production', 'a note')[0], held: undefined };
     const { recent = [], ...rest } = readReport(fit(data)) ?? {};
-    expect({ ...rest, recent: data.recent }).toMatchObject(data);
+    expect({ held: undefined, ...rest, recent: data.recent }).toMatchObject(data);
     expect(recent).toEqual(data.recent?.slice(0, recent.length));
     expect(recent.length).toBeGreaterThan(1);
     expect(recent.length).toBeLessThan(5);
@@ -90,12 +96,10 @@ describe('a report that is too long', () => {
       for (const data of [1, 18, 45].flatMap((length) => reports('n'.repeat(length), text))) {
         const json = fit(data, new Failure('retention-failed', text, { hint: text }));
         expect(Buffer.byteLength(json)).toBeLessThanOrEqual(2_400);
-        const report = readReport(json);
-        expect(report?.failure).toMatchObject({ code: 'retention-failed', exitCode: 30 });
-        expect(report?.failure?.message.replaceAll(letter, '')).toBe('…');
-        expect([report?.backup, report?.inventory]).toEqual([data.backup, data.inventory]);
-        expect(report?.held?.lastGood).toBe(data.held?.lastGood);
-        expect(report?.rehearsal?.damaged?.[0]).toBe(data.rehearsal?.damaged?.[0]);
+        const report = readReport(json) ?? {};
+        expect(report.failure).toMatchObject({ code: 'retention-failed', exitCode: 30 });
+        expect(report.failure?.message.replaceAll(letter, '')).toBe('…');
+        expect(factsOf(report)).toEqual(factsOf(data));
       }
     },
   );

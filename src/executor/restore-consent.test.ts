@@ -18,7 +18,9 @@ async function stepsOf(typed: string[] | undefined, backupFails?: FailureCode): 
       steps.push('back up');
       return backupFails ? Promise.reject(new Failure(backupFails, 'no')) : Promise.resolve('key');
     },
-    log: (line) => void (line.includes('cannot be undone') && steps.push('warn')),
+    log: (line) => {
+      if (line.includes('cannot be undone')) steps.push('warn');
+    },
     signal: new AbortController().signal,
   }).catch((error: unknown) => asFailure(error).code);
   return [...steps, result ?? 'no backup'];

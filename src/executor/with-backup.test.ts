@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 import type { Settings } from '../api/settings.ts';
 import { clusterPrefix, manifestKey } from '../snapshot/keys.ts';
-import { pack, snapshotFiles } from '../snapshot/testing/generate.ts';
+import { pack, snapshotFiles, sumsOf, type PlainFile } from '../snapshot/testing/generate.ts';
 import type { Command, CommandInput, CommandResult } from './command.ts';
 import { listCommand } from './commands/list.ts';
 import { verifyCommand } from './commands/verify.ts';
@@ -98,3 +98,33 @@ test('list has a line for an unusable backup, and does not call an older one the
   expect(text).toContain(`${newest.key}  (unusable: damaged)\n`);
   expect(data.unusable).toEqual([{ key: `main/${newest.key}`, reason: 'damaged' }]);
 });
+
+/** A snapshot whose checksums are signed with the seal key k2, and whose only entry is the root key. */
+function withRootKeyUnder(sealKeyId: string): Buffer {
+  type Files = [meta: PlainFile, state: PlainFile, sums: PlainFile, sealed: PlainFile];
+  const sized = (bytes: Buffer): Buffer => Buffer.concat([Buffer.of(bytes.length), bytes]);
+  const [, , , rootKey] = snapshotFiles({ stateBytes: 1, sealKeyId }) as Files;
+  const name = Buffer.from('core/hsm/barrier-unseal-keys');
+  const content = sized(
+    Buffer.concat([Buffer.of(0x0a), sized(name), Buffer.of(0x12), sized(rootKey.content)]),
+  );
+  const [meta, , , sealed] = snapshotFiles({ stateBytes: content.length, sealKeyId: 'k2' }) as Files;
+  const state = { name: 'state.bin', content };
+  return Buffer.concat([...pack([meta, state, sumsOf([state, meta]), sealed], 1)]);
+}
+
+test.each([
+  ['k1', 'k1'],
+  ['k2', undefined],
+])(
+  'verify names a root key under %s only if it differs from the key of the checksums',
+  async (id, rootSealKeyId) => {
+    writeFileSync(join(bucket, 'saved.snap'), withRootKeyUnder(id));
+    const { data, text } = await run(verifyCommand, {
+      argument: 'saved.snap',
+      options: { withoutManifest: true },
+    });
+    expect(data.verified).toMatchObject({ sealKeyId: 'k2', rootSealKeyId });
+    expect(text.includes('Every server needs both')).toBe(rootSealKeyId !== undefined);
+  },
+);
