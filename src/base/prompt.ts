@@ -26,7 +26,9 @@ export async function confirm(
   }
   const lines = createInterface({ input: stdin, output: stderr });
   try {
-    const given = await lines.question(`\n${asks}: `, { signal });
+    // Ctrl-C and Ctrl-D reject the question.
+    const given = await lines.question(`\n${asks}: `, { signal }).catch(() => '');
+    signal.throwIfAborted();
     if (given.trim() !== answer) throw new Failure('interrupted', otherwise);
   } finally {
     lines.close();
