@@ -103,10 +103,11 @@ test('list has a line for an unusable backup, and does not call an older one the
 function withRootKeyUnder(sealKeyId: string): Buffer {
   type Files = [meta: PlainFile, state: PlainFile, sums: PlainFile, sealed: PlainFile];
   const sized = (bytes: Buffer): Buffer => Buffer.concat([Buffer.of(bytes.length), bytes]);
-  const [, , , rootKey] = snapshotFiles({ stateBytes: 1, sealKeyId }) as Files;
-  const name = Buffer.from('core/hsm/barrier-unseal-keys');
+  const field = (number: number, bytes: Buffer): Buffer =>
+    Buffer.concat([Buffer.of(number * 8 + 2), sized(bytes)]);
+  const rootKey = field(5, field(3, Buffer.from(sealKeyId)));
   const content = sized(
-    Buffer.concat([Buffer.of(0x0a), sized(name), Buffer.of(0x12), sized(rootKey.content)]),
+    Buffer.concat([field(1, Buffer.from('core/hsm/barrier-unseal-keys')), field(2, rootKey)]),
   );
   const [meta, , , sealed] = snapshotFiles({ stateBytes: content.length, sealKeyId: 'k2' }) as Files;
   const state = { name: 'state.bin', content };
