@@ -107,3 +107,45 @@ describe('a manifest', () => {
     expect(shown[5]).toBe('type userpass');
   });
 });
+
+describe('fields in which users write anything', () => {
+  const config = {
+    previous_key_id: '3d137fef',
+    previous_key: 'planted-previous',
+    pin: 'planted-pin',
+    current_key: 'file:///seal/key',
+    novel: 'planted-option',
+  };
+  const env = [
+    { name: 'BAO_HSM_PIN', value: 'pin-1234' },
+    { name: 'DB_PASS', value: 'pass-1234' },
+    { name: 'WHATEVER', value: 'planted-variable' },
+    { name: 'BAO_LOG_LEVEL', value: 'debug' },
+    { name: 'FROM_SECRET', valueFrom: { secretKeyRef: { name: 'a', key: 'b' } } },
+  ];
+  const sidecar = {
+    command: ['sh', '-c', 'login planted-script'],
+    args: ['--password', 'planted-flag', '-pplanted', '--dsn=planted'],
+  };
+  const manifest = { spec: { unseal: { type: 'static', config }, env, sidecars: [sidecar] } };
+  const redactor = new Redactor();
+  redactor.learn(manifest);
+
+  test('show only what is known to be harmless', () => {
+    const text = redactor.json(manifest);
+    expect(text).not.toMatch(/planted|1234/);
+    expect(JSON.parse(text)).toMatchObject({
+      spec: {
+        unseal: { type: 'static', config: { previous_key_id: '3d137fef', current_key: 'file:///seal/key' } },
+        env: [{}, {}, { name: 'WHATEVER' }, env[3], env[4]],
+        sidecars: [{ args: ['--password', REDACTED, REDACTED, `--dsn=${REDACTED}`] }],
+      },
+    });
+  });
+
+  test('are hidden in logs too', () => {
+    const log =
+      'planted-previous planted-pin planted-option pin-1234 pass-1234 planted-variable planted-flag';
+    expect(redactor.text(`${log} debug 3d137fef`)).toBe(`${`${REDACTED} `.repeat(7)}debug 3d137fef`);
+  });
+});

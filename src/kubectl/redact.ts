@@ -1,11 +1,12 @@
 import { SECRET_FIELD } from '../telemetry/log.ts';
+import { harmlessPartOf, isHarmlessSealOption, isHarmlessVariable } from './harmless.ts';
 
 /** Stands where a secret was. */
 export const REDACTED = '[redacted]';
 
 /** Names of fields and variables with a secret beside those that never reach a log: here are also those of other programs. */
 const SECRET_NAME =
-  /(secret|secret_?id|(api|private|account|access|sas|shared|encryption)[-_]?key|signature)$/i;
+  /(secret|secret_?id|(api|private|account|access|sas|shared|encryption)[-_]?key|signature|(^|[-_])(pin|pass|passwd|pwd))$/i;
 
 /** The end of a name that a secret is assigned to in a text. */
 const ASSIGNED =
@@ -36,6 +37,19 @@ const COPY = 'kubectl.kubernetes.io/last-applied-configuration';
 /** Requests of `selfInit` that set up logins and policies: only fields with the name of a secret hold one. */
 const SET_UP = /^(sys\/|auth\/[^/]+\/(role|config)\b)/;
 
+/** Shorter values of unknown variables are hidden where they are set, but not looked for in logs, which they would shred. */
+const MIN_UNKNOWN_LENGTH = 12;
+
+/** The options of a seal, without those that may open it. */
+export function redactSealOptions(options: object): Record<string, unknown> {
+  return Object.fromEntries(
+    Object.entries(options).map(([name, value]) => [
+      name,
+      isHarmlessSealOption(name, value) ? value : REDACTED,
+    ]),
+  );
+}
+
 /** Takes secrets out of all that goes into a report. It learns those that manifests hold, to find them in logs too. */
 export class Redactor {
   readonly #known = new Set<string>();
@@ -59,7 +73,7 @@ export class Redactor {
       (name, inner: unknown) => {
         if (name === COPY || name === 'managedFields') return undefined;
         if (holdsSecret(name, inner)) return REDACTED;
-        return isSecretVariable(inner) ? { ...inner, value: REDACTED } : inner;
+        return redactFreeForm(name, inner);
       },
       2,
     );
@@ -79,6 +93,7 @@ export class Redactor {
     if (typeof path === 'string' && data !== undefined) this.learn(data, isSecret || !SET_UP.test(path));
     if (isSecretVariable(fields)) this.learn(fields.value, true);
     for (const [name, inner] of Object.entries(fields)) {
+      this.learn(freeFormSecrets(name, inner), true);
       if (inner !== data) this.learn(inner, isSecret || holdsSecret(name, inner));
     }
   }
@@ -108,4 +123,42 @@ function isSecretVariable(value: unknown): value is { readonly name: string; rea
   if (typeof value !== 'object' || value === null) return false;
   const { name, value: inner } = value as { readonly name?: unknown; readonly value?: unknown };
   return typeof name === 'string' && inner !== undefined && isSecretName(name);
+}
+
+/** Fields of a container with its command line. */
+const COMMAND_LINES: ReadonlySet<string> = new Set(['args', 'command']);
+
+/** A field in which users write anything, reduced to what is known to be harmless. Other fields stay as they are. */
+function redactFreeForm(name: string, value: unknown): unknown {
+  const options = sealOptionsIn(name, value);
+  if (options !== undefined) return { ...(value as object), config: redactSealOptions(options) };
+  if (!Array.isArray(value)) return isSecretVariable(value) ? { ...value, value: REDACTED } : value;
+  if (COMMAND_LINES.has(name)) return value.map((argument) => redactArgument(String(argument)));
+  if (name !== 'env') return value;
+  return value.map((one: unknown) => (isUnknownVariable(one) ? { ...one, value: REDACTED } : one));
+}
+
+function redactArgument(argument: string): string {
+  const shown = harmlessPartOf(argument);
+  return shown === argument ? shown : shown + REDACTED;
+}
+
+/** The values in such a field that are also looked for in logs. */
+function freeFormSecrets(name: string, value: unknown): unknown[] {
+  const options = Object.entries(sealOptionsIn(name, value) ?? {});
+  if (!Array.isArray(value))
+    return options.filter((option) => !isHarmlessSealOption(...option)).map(([, text]) => text as unknown);
+  if (COMMAND_LINES.has(name))
+    return value.filter((_argument, at) => at > 0 && isSecretName(String(value[at - 1])));
+  const variables = name === 'env' ? value.filter(isUnknownVariable) : [];
+  return variables.map((one) => one.value).filter((text) => text.length >= MIN_UNKNOWN_LENGTH);
+}
+
+function sealOptionsIn(name: string, value: unknown): object | undefined {
+  return name === 'unseal' ? (value as { readonly config?: object } | null | undefined)?.config : undefined;
+}
+
+function isUnknownVariable(variable: unknown): variable is { readonly name: string; readonly value: string } {
+  const { name, value } = (variable ?? {}) as { readonly name?: unknown; readonly value?: unknown };
+  return typeof value === 'string' && !isHarmlessVariable(String(name));
 }
