@@ -1,4 +1,5 @@
 import { stringify } from 'yaml';
+import { shellWord } from '../base/shell.ts';
 import { formatDuration } from '../base/units.ts';
 import type { RehearsalStatus } from '../controller/model/rehearsals.ts';
 import type { Card, CardSeal } from './card.ts';
@@ -29,13 +30,12 @@ export function describeCard(card: Card, now: Date): string {
       `${minuteOf(backup.time)}, ${backup.bytes.toLocaleString('en')} bytes, SHA-256`,
       backup.sha256,
     ),
-    ...part('Seal', ...sealIn(card)),
+    ...part('Seal', ...sealIn(card), previousKeyIn(card.seal)),
     ...part('Images', images.openbao, images.executor),
     ...part('Rehearsal', rehearsalIn(rehearsal)),
     '',
-    'WHEN KUBERNETES IS GONE',
-    '',
-    'On a machine with Docker, in an empty folder. Replace each … first.',
+    'WHEN KUBERNETES IS GONE: keep the manifest for a new one (manual: Restore).',
+    'Until then, on a machine with Docker, in an empty folder. Replace each … first.',
     // From the first column on: an indented END would not end what is in between.
     ...stepsOf(card).flatMap(({ title, commands }, at) => ['', `# ${at + 1}. ${title}`, ...commands]),
   ].join('\n');
@@ -69,12 +69,21 @@ function sealIn({ seal, namespace }: Card): (string | undefined)[] {
       secret && `Keep the Secret ${secret} elsewhere as a file seal.env, with NAME=VALUE for each key.`,
     ];
   }
+  if (seal.keyMissing === true) {
+    return [
+      `static${id}. WARNING: the Secret ${secret ?? ''} does not have this key, and nothing else opens the backup. Find it, and keep a copy elsewhere.`,
+    ];
+  }
   return [
     `static${id}. The key is not on this card: keep a copy elsewhere, which this prints:`,
     `kubectl get secret ${secret ?? ''} --namespace=${namespace} --output=jsonpath='{.data.key}'`,
     sha256 && 'SHA-256 of the key:',
     sha256,
   ];
+}
+
+function previousKeyIn({ previousKeyId }: CardSeal): string | undefined {
+  return previousKeyId && `Keep the earlier key ${previousKeyId} too: a restore needs both.`;
 }
 
 const LEVELS = ['', 'the backup is complete', 'a server took it', 'it was opened', 'a known secret was read'];
@@ -97,7 +106,7 @@ const ADDRESS = 'http://127.0.0.1:8200';
 /** The way from an empty folder to a server with the data of the latest backup. */
 export function stepsOf(card: Card): Step[] {
   const { settings, seal, images, credentials } = card;
-  const executor = `run --rm --network container:bao ${images.executor}`;
+  const executor = `run --rm --network container:bao ${shellWord(images.executor)}`;
   const isShamir = seal.type === 'shamir';
   const folder = credentials.keys.length > 0 && { 'credentials-dir': 'credentials' };
   return [
@@ -121,10 +130,16 @@ export function stepsOf(card: Card): Step[] {
         'END',
       ],
     },
-    { title: 'A new server, and its first token', commands: startOf(card, isShamir ? 'key' : 'recovery') },
     {
-      title: 'The latest backup, which is verified first',
-      commands: linesOf(`${executor} restore --config backups.yaml${isShamir ? ' --force --wait 1h' : ''}`),
+      title: 'A new server, and its first token. If it exits, see: docker logs bao',
+      commands: startOf(card, isShamir ? 'key' : 'recovery'),
+    },
+    {
+      title: 'Restore. If the latest is from after the loss, add --before TIME',
+      commands: [
+        ...linesOf(`executor() { ${executor} "$@" --config backups.yaml; }`),
+        `executor list && executor restore${isShamir ? ' --force --wait 1h' : ''}`,
+      ],
     },
     ...(isShamir ? [UNSEAL] : []),
     {
@@ -149,6 +164,9 @@ function keysFor({ credentials: { keys }, seal }: Card): string[] {
     `mkdir data${keys.length > 0 ? ' credentials' : ''}`,
     ...keys.map((key) => (FILES.has(key) ? `cp … credentials/${key}` : `printf %s '…' > credentials/${key}`)),
     ...(seal.type === 'static' ? ["echo '…' | base64 -d > seal.key; sha256sum seal.key"] : []),
+    ...(seal.type === 'static' && seal.previousKeyId !== undefined
+      ? ["echo '…' | base64 -d > previous.key"]
+      : []),
     ...(hasVariables(seal) ? [`cp … seal.env`] : []),
   ];
 }
@@ -165,11 +183,11 @@ function startOf({ seal, images }: Card, shares: 'key' | 'recovery'): string[] {
     `export BAO_ADDR=${ADDRESS}`,
     'run() { docker run -u 0 -v "$PWD:/w" -w /w -e BAO_ADDR -e BAO_TOKEN "$@"; }',
     ...linesOf(
-      `run -d --name bao -p 127.0.0.1:8200:8200 ${variables}--entrypoint bao ${images.openbao} server -config server.json`,
+      `run -d --name bao -p 127.0.0.1:8200:8200 ${variables}--entrypoint bao ${shellWord(images.openbao)} server -config server.json`,
     ),
-    // It does not respond at once.
+    // It does not respond at once, and never if it has exited.
     ...linesOf(
-      `until docker exec bao bao operator init -${shares}-shares=1 -${shares}-threshold=1 > new.txt; do sleep 1; done`,
+      `until docker exec bao bao operator init -${shares}-shares=1 -${shares}-threshold=1 > new.txt; do sleep 1; docker top bao > /dev/null || break; done`,
     ),
     ...(shares === 'key'
       ? ["docker exec bao bao operator unseal $(sed -n 's/^Unseal Key 1: //p' new.txt)"]

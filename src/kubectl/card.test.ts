@@ -12,7 +12,11 @@ const SCENES = JSON.parse(readFileSync(join(import.meta.dirname, 'testing/scenes
   string,
   { readonly cluster: Stored<OpenBaoCluster>; readonly pods: readonly unknown[] }
 >;
-const { cluster, pods } = SCENES.prod as (typeof SCENES)[string];
+const { cluster: recorded, pods } = SCENES.prod as (typeof SCENES)[string];
+/** The ID of the key in SECRETS. */
+const KEY_ID = '4bb06f8e';
+const cluster = structuredClone(recorded);
+Object.assign(cluster.status?.backup?.lastSuccess ?? {}, { sealKeyId: KEY_ID });
 const NOW = new Date('2026-12-21T09:00:00Z');
 /** Lines that a sheet of paper has. */
 const PAGE = 66;
@@ -81,7 +85,7 @@ test('the settings are those that reading the bucket takes, and the key is named
     namespace: 'prod',
     cluster: 'prod',
   });
-  expect(card.seal).toMatchObject({ type: 'static', keyId: 'b484e07f', secret: 'prod-unseal-key' });
+  expect(card.seal).toMatchObject({ type: 'static', keyId: KEY_ID, secret: 'prod-unseal-key' });
   expect(text).toContain('4bb06f8e4e3a7715d201d573d0aa423762e55dabd61a2c02278fa56cc6d294e0');
   expect(text).toContain('WARNING: this store seems to run in the same Kubernetes cluster');
   const outside = {
@@ -93,7 +97,7 @@ test('the settings are those that reading the bucket takes, and the key is named
 test('without the right to read Secrets the usual keys are named', async () => {
   const { card, text } = await cardOf(cluster, {});
   expect(card.credentials).toEqual({ secret: 's3', keys: ['accessKeyId', 'secretAccessKey'] });
-  expect(text).toContain('key ID b484e07f');
+  expect(text).toContain(`key ID ${KEY_ID}`);
 });
 
 test('the configuration of another seal is on the card, without a token that stands in it', async () => {
@@ -130,4 +134,48 @@ test('there is no card without a backup, and what was saved before a restore is 
     code: 'config',
     hint: 'Back up first: kubectl openbao backup prod --wait',
   });
+});
+
+test('after a change of the key, both keys are on the card and in the configuration', async () => {
+  const lastSuccess = { ...cluster.status?.backup?.lastSuccess, rootSealKeyId: '3d137fef' };
+  const unseal = { config: { previous_key_id: '3d137fef', previous_key: 'planted-key' } };
+  // The second is the status of an executor that does not read the root key.
+  for (const one of [changed({}, { lastSuccess }), changed({ unseal })]) {
+    const { card, text, commands } = await cardOf(one);
+    expect(text).toContain('Keep the earlier key 3d137fef too');
+    expect(card.seal.configuration).toMatchObject({
+      seal: [
+        {
+          static: {
+            current_key_id: KEY_ID,
+            previous_key_id: '3d137fef',
+            previous_key: 'file://previous.key',
+          },
+        },
+      ],
+    });
+    expect(commands).toContain('> previous.key');
+    expect(text).not.toContain('planted-key');
+  }
+});
+
+test('warns if the Secret is gone or has another key than the backup needs', async () => {
+  for (const { card, text } of [await cardOf(recorded), await cardOf(cluster, {})]) {
+    expect(text.replace(/\s+/g, ' ')).toContain('the Secret prod-unseal-key does not have this key');
+    expect(card.seal.sha256).toBeUndefined();
+  }
+});
+
+test('shows no option of a seal that is not known to be harmless', async () => {
+  const config = { lib: '/lib/p11.so', token_label: 'bao', pin: 'planted-pin' };
+  const { card } = await cardOf(changed({ unseal: { type: 'pkcs11', config } }));
+  expect(card.seal.configuration).toMatchObject({ seal: [{ pkcs11: { ...config, pin: '[redacted]' } }] });
+});
+
+test('quotes the images in its commands', async () => {
+  const { card } = await cardOf(cluster);
+  const steps = stepsOf({ ...card, images: { openbao: 'a:1;echo', executor: '$(echo)' } });
+  const commands = steps.flatMap((step) => step.commands).join('\n');
+  expect(commands).toContain("'a:1;echo'");
+  expect(commands).toContain("'$(echo)'");
 });

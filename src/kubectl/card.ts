@@ -14,13 +14,13 @@ import { placeOf } from '../controller/model/backup-target.ts';
 import { EXECUTOR } from '../controller/model/job-failure.ts';
 import { namesOf } from '../controller/model/names.ts';
 import type { RehearsalStatus } from '../controller/model/rehearsals.ts';
-import { keyIn } from '../controller/model/secrets.ts';
+import { digestOf, keyIn } from '../controller/model/secrets.ts';
 import { imageIn } from '../controller/model/server-pod.ts';
 import { isRefusal } from '../kube/failure.ts';
 import { Secret } from '../kube/kinds.ts';
 import type { Stored } from '../kube/object.ts';
 import { kubectlCommand, type Access, type Reader } from './access.ts';
-import { Redactor } from './redact.ts';
+import { Redactor, redactSealOptions } from './redact.ts';
 import { findBackupCronJob } from './run-job.ts';
 import { lookAtOne } from './scene.ts';
 
@@ -49,8 +49,12 @@ export interface CardSeal {
   /** `static`, `transit`, …; of servers that others run only `shamir` is known. */
   readonly type: string | undefined;
   readonly keyId: string | undefined;
-  /** SHA-256 of a static key; undefined for other seals, and where we may not read the Secret. */
+  /** An earlier key that the backup needs too, since it encrypts the root key. */
+  readonly previousKeyId?: string | undefined;
+  /** SHA-256 of the static key `keyId`; undefined for other seals, and where its Secret cannot be read or has another key. */
   readonly sha256?: string | undefined;
+  /** Set if the Secret does not have the static key `keyId`. */
+  readonly keyMissing?: true;
   /** The Secret with the static key, or with the variables that OpenBao reaches the seal with. */
   readonly secret?: string | undefined;
   /** What the configuration of a server needs for it. */
@@ -66,7 +70,8 @@ export async function readCard(access: Access<Reader>, cluster: Stored<OpenBaoCl
   const { namespace, name } = cluster.metadata;
   const { version, clusterId, backup: history = {} } = cluster.status ?? {};
   const spec = specOf(cluster, version);
-  const { key, time, bytes, sha256, sealKeyId: keyId } = latestIn(history, access, name);
+  const backup = latestIn(history, access, name);
+  const { key, time, bytes, sha256 } = backup;
   const target = (spec.backup as BackupSpec).target;
   const openbao = await openbaoImage(access, cluster, spec);
   const { rehearsal } = history;
@@ -78,7 +83,7 @@ export async function readCard(access: Access<Reader>, cluster: Stored<OpenBaoCl
     settings: { ...settingsFor(target), namespace, cluster: name },
     credentials: await credentialsOf(access, namespace, target),
     backup: { key, time, bytes, sha256 },
-    seal: await sealOf(access, { cluster, spec, openbao, keyId }),
+    seal: await sealOf(access, { cluster, spec, openbao, backup }),
     images: { openbao, executor },
     rehearsal: rehearsal?.time === undefined ? undefined : rehearsal,
   };
@@ -148,14 +153,14 @@ function settingsFor(target: Target): Record<string, string> {
   return Object.fromEntries(settings);
 }
 
-/** A Secret, if we may read it. Its values never leave this file. */
+/** A Secret: null if it does not exist, undefined if we may not read it. Its values never leave this file. */
 async function readSecret(
   { client }: Pick<Access<Reader>, 'client'>,
   namespace: string,
   name: string,
-): Promise<Stored<Secret> | undefined> {
+): Promise<Stored<Secret> | null | undefined> {
   try {
-    return await client.get(Secret, { namespace, name });
+    return (await client.get(Secret, { namespace, name })) ?? null;
   } catch (error) {
     if (isRefusal(error, 'Forbidden')) return undefined;
     throw error;
@@ -182,24 +187,59 @@ interface Sealed {
   readonly spec: ClusterSpec;
   /** Image of the members. */
   readonly openbao: string;
-  /** The seal key that the backup names. */
-  readonly keyId: string | undefined;
+  readonly backup: BackupMade;
 }
 
-async function sealOf(access: Access<Reader>, { cluster, spec, openbao, keyId }: Sealed): Promise<CardSeal> {
+async function sealOf(access: Access<Reader>, sealed: Sealed): Promise<CardSeal> {
+  const { spec, openbao, backup } = sealed;
+  const ids = { keyId: backup.sealKeyId, previousKeyId: backup.rootSealKeyId };
   // Shamir is the only seal without a key of its own.
   if (spec.external !== undefined)
-    return { type: keyId === undefined ? 'shamir' : undefined, keyId, configuration: {} };
-  const { type, config, credentialsSecretRef } = spec.unseal;
-  if (type !== 'static') {
-    const configuration = { ...pluginSettings(spec, openbao, 'plugins'), seal: [{ [type]: config ?? {} }] };
-    const shown = parseJson(new Redactor().json(configuration)) as typeof configuration;
-    return { type, keyId, secret: credentialsSecretRef?.name, configuration: shown };
-  }
+    return { type: ids.keyId === undefined ? 'shamir' : undefined, ...ids, configuration: {} };
+  const { type, config = {}, credentialsSecretRef } = spec.unseal;
+  if (type === 'static') return staticSealOf(access, sealed);
+  const seal = [{ [type]: redactSealOptions(config) }];
+  const configuration = { ...pluginSettings(spec, openbao, 'plugins'), seal };
+  const shown = parseJson(new Redactor().json(configuration)) as typeof configuration;
+  return { type, ...ids, secret: credentialsSecretRef?.name, configuration: shown };
+}
+
+async function staticSealOf(access: Access<Reader>, { cluster, spec, backup }: Sealed): Promise<CardSeal> {
   const { namespace, unsealKey: secret } = namesOf(cluster);
   const found = await readSecret(access, namespace, secret);
-  const key = found && keyIn(found);
-  const sha256 = key && createHash('sha256').update(key).digest('hex');
-  const seal = { current_key_id: keyId ?? sha256?.slice(0, 8), current_key: 'file://seal.key' };
-  return { type, keyId, sha256, secret, configuration: { seal: [{ static: seal }] } };
+  const key = keyWithId(found, spec, backup.sealKeyId);
+  const keyId = backup.sealKeyId ?? (key && digestOf(key));
+  const previousKeyId = previousKeyOf(spec, backup);
+  const previous = previousKeyId !== undefined && {
+    previous_key_id: previousKeyId,
+    previous_key: 'file://previous.key',
+  };
+  const seal = [{ static: { current_key_id: keyId, current_key: 'file://seal.key', ...previous } }];
+  return {
+    ...{ type: 'static', keyId, previousKeyId, secret, configuration: { seal } },
+    sha256: key && createHash('sha256').update(key).digest('hex'),
+    ...(found !== undefined && key === undefined && { keyMissing: true }),
+  };
+}
+
+/** The key in the Secret, if the members use it under that ID. */
+function keyWithId(
+  secret: Stored<Secret> | null | undefined,
+  spec: ClusterSpec,
+  id: string | undefined,
+): Buffer | undefined {
+  const key = secret ? keyIn(secret) : undefined;
+  const { current_key: other, current_key_id: given } = spec.unseal.config ?? {};
+  if (key === undefined || other !== undefined) return undefined;
+  return id === undefined || id === (given ?? digestOf(key)) ? key : undefined;
+}
+
+/** Older executors do not report the key of the root key, so a configured previous key may be needed. */
+function previousKeyOf(
+  { unseal }: ClusterSpec,
+  { sealKeyId, rootSealKeyId, rootKeyRead }: BackupMade,
+): string | undefined {
+  const configured = unseal.config?.previous_key_id;
+  if (rootSealKeyId !== undefined || rootKeyRead === true) return rootSealKeyId;
+  return typeof configured === 'string' && configured !== sealKeyId ? configured : undefined;
 }

@@ -36,7 +36,7 @@ export async function followCard(card: string, kit: CardKit): Promise<string> {
     )
     .replace('-p 127.0.0.1:8200:8200', `--network container:${kit.network.node}`)
     .replace('docker run', 'docker run -v "$PWD/hosts:/etc/hosts"')
-    .replace(/(?<=--name |container:)bao\b|bao(?= bao )/g, name);
+    .replace(/(?<=--name |container:|docker top )bao\b|bao(?= bao )/g, name);
   try {
     for (const [key, value] of Object.entries(kit.credentials))
       await writeFile(join(folder, `kit-${key}`), value);
