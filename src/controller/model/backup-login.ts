@@ -1,6 +1,7 @@
 import type { BackupSpec } from '../../api/cluster/backup.ts';
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import { trimSlashes } from '../../base/paths.ts';
+import { shellWord } from '../../base/shell.ts';
 import type { ClusterNames } from './names.ts';
 
 type Login = Pick<BackupSpec, 'authPath' | 'jwtAuthRole' | 'tokenSecretRef' | 'appRoleSecretRef'>;
@@ -53,23 +54,38 @@ export function loginCommands({ names, backup, audience }: LoginInput): string[]
     const role = `auth/${path}/role/backup`;
     return [
       WRITE_POLICY,
-      `bao write ${role} token_policies=backup`,
-      `bao read -field=role_id ${role}/role-id`,
-      `bao write -force -field=secret_id ${role}/secret-id`,
+      bao('write', role, 'token_policies=backup'),
+      bao('read', '-field=role_id', `${role}/role-id`),
+      bao('write', '-force', '-field=secret_id', `${role}/secret-id`),
     ];
   }
   const { namespace, backupAccount: account } = names;
-  const role = `bao write auth/${path}/role/${backup.jwtAuthRole ?? 'backup'}`;
+  const role = `auth/${path}/role/${backup.jwtAuthRole ?? 'backup'}`;
   // A path does not tell the type of its method, but people name one after the other.
   const binding = /jwt|oidc/i.test(path)
-    ? `role_type=jwt user_claim=sub bound_audiences=${audience} bound_subject=${subjectOf({ namespace, account })}`
-    : `audience=${audience} bound_service_account_names=${account} bound_service_account_namespaces=${namespace}`;
-  return [WRITE_POLICY, `${role} ${binding} token_policies=backup`];
+    ? [
+        'role_type=jwt',
+        'user_claim=sub',
+        `bound_audiences=${audience}`,
+        `bound_subject=${subjectOf({ namespace, account })}`,
+      ]
+    : [
+        `audience=${audience}`,
+        `bound_service_account_names=${account}`,
+        `bound_service_account_namespaces=${namespace}`,
+      ];
+  return [WRITE_POLICY, bao('write', role, ...binding, 'token_policies=backup')];
+}
+
+/** A command on one line. Tenants choose path and role, and an administrator pastes it. */
+function bao(...args: readonly string[]): string {
+  return ['bao', ...args.map((argument) => shellWord(argument.replace(/\p{Cc}/gu, '?')))].join(' ');
 }
 
 /** A message that ends with commands, each on a line of its own. */
 export function withCommands(message: string, commands: readonly string[]): string {
-  return [`${message}:`, ...commands].join('\n');
+  // The message may quote a server, whose lines must not pass for commands.
+  return [`${message.replace(/\s*\p{Cc}+\s*/gu, ' ')}:`, ...commands].join('\n');
 }
 
 /** The two parts of a message that {@link withCommands} has made; others have no commands. */
