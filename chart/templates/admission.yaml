@@ -10,7 +10,8 @@ spec:
     resourceRules:
       - { apiGroups: [openbao.org], apiVersions: ['*'], operations: [CREATE, UPDATE], resources: [openbaoclusters] }
   validations:
-    - expression: "has(object.metadata.deletionTimestamp) || object.spec.profile == 'Hardened'"
+    # A profile is about servers, and an external cluster brings none.
+    - expression: "has(object.metadata.deletionTimestamp) || has(object.spec.external) || object.spec.profile == 'Hardened'"
       messageExpression: >-
         'the namespace ' + object.metadata.namespace + ' is labelled openbao.org/profile=Hardened:
         set spec.profile to Hardened, or use another namespace'

@@ -4,6 +4,7 @@ apiVersion: openbao.org/v1alpha1
 kind: OpenBaoCluster
 metadata:
   name: openbao-backups
+  namespace: openbao
 spec:
   external:
     addresses: ['http://openbao-internal:8200'] # with https: and caSecretRef for a private CA

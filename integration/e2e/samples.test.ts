@@ -15,7 +15,9 @@ const space = shared(() => TestNamespace.create('samples'));
 /** A sample, for the namespace of this test where it names one. */
 async function sample(file: string): Promise<string> {
   const text = await readFile(join(SAMPLES, file), 'utf8');
-  return text.replace(/(?<=:serviceaccount:)default/g, space().name);
+  return text
+    .replace(/(?<=:serviceaccount:)default/g, space().name)
+    .replace(/^ {2}namespace: openbao\n/m, '');
 }
 
 /** Every manifest that stands in a page; a part of one is put into its place in a small cluster. */
@@ -44,7 +46,7 @@ test('the API server accepts every sample', async () => {
   for (const file of files) {
     // The API server does not know kinds of others without their CRDs.
     if (['cert-manager.yaml', 'gateway.yaml'].includes(file)) continue;
-    await space().kubectl('apply', '--dry-run=server', `--filename=${join(SAMPLES, file)}`);
+    await space().applyText(await sample(file), '--dry-run=server');
   }
 });
 

@@ -97,4 +97,7 @@ test('a namespace for hardened clusters takes no others, and its clusters say wh
       (error: unknown) => messageOf(error).includes(says),
     ),
   );
+  const external = { addresses: ['https://openbao-internal:8200'] };
+  const backup = { jwtAuthRole: 'backup', target: { bucket: 'backups' } };
+  await applyCluster(space(), 'theirs', { external, backup }, '--dry-run=server');
 });

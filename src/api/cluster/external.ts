@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { secretRef, shaped, withRules, type CelRule } from '../schema.ts';
 
 const address = shaped(
-  /^https?:\/\/[^\s/?#@,]+\/?$/,
+  /^https?:\/\/[^\s/\\?#@,]+\/?$/,
   'is not the address of a server: write it like https://openbao-internal:8200, without a path or password',
   300,
 );

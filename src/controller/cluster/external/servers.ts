@@ -10,12 +10,15 @@ import type { ClusterContext } from '../../model/context.ts';
 const TIMEOUT = 5_000;
 /** Rounds of questions until one of them meets the leader: behind a load balancer each may lead to another server. */
 const ROUNDS = 10;
+/** Milliseconds after which no further round starts. A slow standby would otherwise hold a worker for minutes. */
+const ROUNDS_DEADLINE = 2_000;
 
 /** Asks servers that others run what they are, for which no login is needed. */
 export async function askServers({ openbao, signal }: ClusterContext): Promise<readonly ServerState[]> {
   const access = { ...(await openbao.access()), timeout: TIMEOUT };
   let states: readonly ServerState[] = [];
-  for (let round = 0; round < ROUNDS; round += 1) {
+  const deadline = performance.now() + ROUNDS_DEADLINE;
+  for (let round = 0; round < ROUNDS && performance.now() < deadline; round += 1) {
     states = await askStates(access, signal);
     signal.throwIfAborted();
     if (states.some(({ role }) => role === 'active') || states.every(({ role }) => role !== 'standby')) break;
