@@ -85,6 +85,7 @@ describe('retention', () => {
     expect(since.at(-1)?.[1].held).toEqual({
       reason: 'EntriesLost',
       key: newest,
+      lastGood: good[1],
       message: expect.any(String),
     });
     const prune = await rig.run(['prune', '--max-count=2']);

@@ -65,7 +65,7 @@ test('of a manifest without its object nothing else is deleted, and only when no
   expect(deletion.mock.calls.map(([key]) => key)).toEqual([manifestKey(gone.key)]);
 });
 
-test.each(['object-archived', 'store-forbidden', 'store-failed', 'store-unreachable'] as const)(
+test.each(['store-forbidden', 'store-failed', 'store-unreachable'] as const)(
   'a backup whose manifest cannot be read (%s) is left alone, and keeps nobody from the others',
   async (code) => {
     const [locked, old, made] = [backup(3 * DAY), backup(2 * DAY), backup(0)];
@@ -241,9 +241,10 @@ test('while the newest backup seems to have lost data, nothing is deleted until 
     reason: 'EntriesLost',
     message: `${third.key}: has 40 entries, but the older ${second.key} has 900`,
     key: made.key,
+    lastGood: second.key,
   };
   expect(await keep(store, made, { policy: ONE })).toMatchObject({ deleted: [], held });
   const accepted = await keep(store, made, { policy: ONE, accepted: made.key });
   const deleted = [manifestKey(first.key), second.key, third.key];
-  expect(accepted).toMatchObject({ deleted, held: undefined });
+  expect(accepted).toMatchObject({ deleted, held: undefined, inventory: { deleted: 2 } });
 });

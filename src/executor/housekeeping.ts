@@ -1,14 +1,15 @@
 import type { Inventory, ReportedBackup } from '../api/report.ts';
 import { asFailure, Failure } from '../base/failure.ts';
-import { clusterPrefix, isOwnKey, type ClusterPlace } from '../snapshot/keys.ts';
+import { clusterPrefix, isOwnKey, parseObjectKey, type ClusterPlace } from '../snapshot/keys.ts';
 import type { Manifest } from '../snapshot/manifest.ts';
-import { hasLimit, planRetention, type RetentionPolicy } from '../snapshot/retention.ts';
-import type { Rewind } from '../snapshot/rewind.ts';
-import { ObjectProtected } from '../stores/failures.ts';
+import { hasLimit, type RetentionPlan, type RetentionPolicy } from '../snapshot/retention.ts';
 import type { ObjectStore } from '../stores/store.ts';
 import { adoptOrphans } from './adopt.ts';
-import { endOfAges, newestBackup, readCatalogue } from './catalogue.ts';
-import { deleteBackups } from './prune.ts';
+import { endOfAges, newestBackup, readCatalogue, type Catalogue } from './catalogue.ts';
+import { planFor } from './plan.ts';
+import { findPredecessor, type Successor } from './predecessor.ts';
+import { applyPlan, isOnlyProtected } from './prune.ts';
+import { findUnusable } from './unusable.ts';
 
 /** What is done after a backup was made, and never before: a run that fails deletes nothing. */
 export interface HousekeepingWork {
@@ -24,15 +25,15 @@ export interface HousekeepingWork {
 }
 
 /** What was done, as far as it was permitted and went well. */
-export interface HousekeepingDone {
+export interface HousekeepingDone extends Pick<RetentionPlan, 'holdsAll'> {
   /** Keys of backups that retention deleted. */
   readonly deleted: readonly string[];
   /** Keys of snapshots whose runs were killed before they could write the manifest; it is written now. */
   readonly adopted: readonly string[];
   /** Keys of abandoned uploads that were ended. */
   readonly swept: readonly string[];
-  /** Why retention deleted nothing. */
-  readonly held?: Rewind | undefined;
+  /** Why retention kept more than the limits allow. */
+  readonly held?: RetentionPlan['held'];
   /** Absent when the credentials may not look. */
   readonly inventory?: Inventory;
   /** The newest backups; absent like the inventory. */
@@ -52,8 +53,8 @@ export async function keepHouse(work: HousekeepingWork): Promise<HousekeepingDon
     notes: [],
   };
   const failures: Failure[] = [];
-  let backups: Manifest[] | undefined;
-  let held: Rewind | undefined;
+  let catalogue: Catalogue | undefined;
+  let plan: RetentionPlan | undefined;
   const { store, made, accepted, policy, signal, now } = work;
   /** Does one step. A missing optional permission becomes a note; any other failure is kept, and the next step runs. */
   const step = async (
@@ -65,7 +66,7 @@ export async function keepHouse(work: HousekeepingWork): Promise<HousekeepingDon
       await act();
     } catch (error) {
       const cause = asFailure(error);
-      const isFine = cause.cause instanceof ObjectProtected || !isNeeded();
+      const isFine = isOnlyProtected(cause) || !isNeeded();
       if (cause.code === 'store-forbidden' && isFine)
         done.notes.push(`${name}: not permitted (${cause.message})`);
       else failures.push(retentionFailure(name, cause));
@@ -78,24 +79,17 @@ export async function keepHouse(work: HousekeepingWork): Promise<HousekeepingDon
   let end = now;
 
   const retain = async (): Promise<void> => {
-    const catalogue = await readCatalogue(store, prefix, signal);
+    catalogue = await readCatalogue(store, prefix, signal);
     end = endOfAges(catalogue, now);
-    backups = [...catalogue.backups];
     const { adopted, notes } = await adoptOrphans(store, catalogue, made, signal);
-    backups.push(...adopted);
+    const backups = [...catalogue.backups, ...adopted].sort((a, b) => (a.key < b.key ? -1 : 1));
+    catalogue = { ...catalogue, backups };
     done.adopted.push(...adopted.map(({ key }) => key));
     done.notes.push(...catalogue.strange, ...notes);
-    const { withoutObject, modified } = catalogue;
-    // Of all these only the one just made was proven now. A backup that claims to be newer does not displace others.
-    const manifests = backups.filter(({ started }) => started <= made.started);
-    const { cluster, origin } = made;
-    const stored = { clusterId: cluster.id, origin, manifests, withoutObject, accepted, modified };
-    const plan = planRetention(stored, policy, end);
-    ({ held } = plan);
-    await deleteBackups(store, plan, {
-      deleted: (key) => done.deleted.push(key),
-      signal,
-    });
+    const checked = await planFor({ store, prefix, catalogue, policy, made, accepted, now, signal });
+    ({ plan } = checked);
+    done.notes.push(...checked.notes);
+    await applyPlan(store, checked, { deleted: (key) => done.deleted.push(key), signal });
   };
   await step('retention', retain, isGrowing);
   await step('abandoned uploads', async () => {
@@ -107,13 +101,28 @@ export async function keepHouse(work: HousekeepingWork): Promise<HousekeepingDon
     if (others.length > 0) done.notes.push(stillListed(others));
   });
 
-  const left = backups?.filter(({ key }) => !done.deleted.includes(key));
   return {
     ...done,
-    held,
-    ...(left === undefined ? {} : { inventory: takeStock(left, now), recent: newestOf(left, now) }),
+    held: plan?.held,
+    holdsAll: plan?.holdsAll ?? false,
+    ...(catalogue && describeRest(catalogue, done.deleted, work)),
     ...(failures[0] === undefined ? {} : { failure: failures[0] }),
   };
+}
+
+/** What the bucket holds after retention. */
+function describeRest(
+  catalogue: Catalogue,
+  deleted: readonly string[],
+  { made, accepted, now }: HousekeepingWork,
+): Pick<HousekeepingDone, 'inventory' | 'recent'> {
+  const gone = new Set(deleted);
+  const left = catalogue.backups.filter(({ key }) => !gone.has(key));
+  const unusable = catalogue.unusable.filter(({ key }) => !gone.has(key) && !gone.has(`${key}.json`));
+  const stock = takeStock(left, now, { unusable, origin: made.origin, clusterId: made.cluster.id, accepted });
+  // A manifest without its snapshot is no backup.
+  const count = deleted.filter((key) => parseObjectKey(key) !== undefined).length;
+  return { inventory: { ...stock, deleted: count }, recent: newestOf(left, now) };
 }
 
 function retentionFailure(step: string, cause: Failure): Failure {
@@ -130,8 +139,18 @@ function stillListed([first = '', ...more]: readonly string[]): string {
   return `${which}: the store still lists the upload of this finished object. Do not abort that upload`;
 }
 
-/** Counts backups. */
-export function takeStock(backups: readonly Manifest[], now: Date): Inventory {
+/** Who takes stock, and what else the catalogue has found. */
+export interface StockOptions extends Omit<Successor, 'now'> {
+  readonly unusable?: Catalogue['unusable'];
+}
+
+/** Counts backups, and points out a newer one that is unusable and those of a predecessor. */
+export function takeStock(backups: readonly Manifest[], now: Date, options: StockOptions = {}): Inventory {
+  const unusable = findUnusable(
+    { backups, unusable: options.unusable ?? [] },
+    { now, origin: options.origin },
+  );
+  const predecessor = findPredecessor(backups, { ...options, now });
   const newest = newestBackup(backups, now);
   const oldest = backups.reduce<Manifest | undefined>(
     (first, each) => (first === undefined || each.key < first.key ? each : first),
@@ -142,6 +161,8 @@ export function takeStock(backups: readonly Manifest[], now: Date): Inventory {
     bytes: backups.reduce((sum, { bytes }) => sum + bytes, 0),
     ...(newest === undefined ? {} : { newest: newest.key }),
     ...(oldest === undefined ? {} : { oldest: oldest.key }),
+    ...(unusable === undefined ? {} : { unusable }),
+    ...(predecessor === undefined ? {} : { predecessor }),
   };
 }
 

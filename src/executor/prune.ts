@@ -1,11 +1,13 @@
 import { asFailure, Failure } from '../base/failure.ts';
 import { manifestKey, parseObjectKey } from '../snapshot/keys.ts';
-import type { Deletion, RetentionPlan } from '../snapshot/retention.ts';
+import type { Deletion } from '../snapshot/retention.ts';
 import { ObjectProtected } from '../stores/failures.ts';
 import type { ObjectStore } from '../stores/store.ts';
+import { mark, markerKey } from './markers.ts';
+import type { CheckedPlan } from './plan.ts';
 
 /**
- * Deletes what a plan gives up, one backup after the other; when one fails, the others are still deleted.
+ * Marks the backups with lost data, and deletes what a plan gives up. When one deletion fails, the others still happen.
  *
  * The object goes first and its manifest last, so a deletion that is broken off leaves a manifest without an object:
  * that does not count as a backup, and a later run deletes it.
@@ -13,27 +15,35 @@ import type { ObjectStore } from '../stores/store.ts';
  * The plan may be hours old, so each deletion asks the store again whether its reason still holds.
  * @throws {Failure} `store-forbidden` when deleting is not permitted, `retention-failed` when some could not be deleted
  */
-export async function deleteBackups(
+export async function applyPlan(
   store: ObjectStore,
-  plan: RetentionPlan,
+  { plan, verified, marked }: CheckedPlan,
   options: { readonly deleted: (key: string) => void; readonly signal: AbortSignal },
 ): Promise<void> {
+  const { withLostData = [] } = plan;
+  for (const key of withLostData.filter((each) => !marked.has(each))) await mark(store, key, options.signal);
+  const needed = [...(verified === undefined ? [] : [verified]), ...withLostData];
   const failures: Failure[] = [];
   for (const deletion of plan.delete) {
     const { key } = deletion;
     try {
-      if (!(await stillHolds(store, deletion, options.signal))) continue;
+      if (!(await stillHolds(store, deletion, needed, options.signal))) continue;
       await store.delete(key, options.signal);
       if (parseObjectKey(key)) await store.delete(manifestKey(key), options.signal);
       options.deleted(key);
+      if (marked.has(key)) await store.delete(markerKey(key), options.signal);
     } catch (error) {
       options.signal.throwIfAborted();
       failures.push(asFailure(error));
     }
   }
+  throwFirst(failures, plan.delete.length);
+}
+
+function throwFirst(failures: readonly Failure[], planned: number): void {
   const [first] = failures.toSorted((a, b) => Number(isProtected(a)) - Number(isProtected(b)));
   if (first === undefined) return;
-  const message = `${failures.length} of ${plan.delete.length} old backups could not be deleted: ${first.message}`;
+  const message = `${failures.length} of ${planned} old backups could not be deleted: ${first.message}`;
   const isForbidden = failures.every(({ code }) => code === 'store-forbidden');
   const hint = isForbidden && first.hint !== undefined ? first.hint : 'The next run tries again.';
   throw new Failure(isForbidden ? 'store-forbidden' : 'retention-failed', message, { cause: first, hint });
@@ -41,19 +51,29 @@ export async function deleteBackups(
 
 const isProtected = (failure: unknown): boolean => failure instanceof ObjectProtected;
 
+/** Whether {@link applyPlan} failed only because the store protects backups from deletion for a time. */
+export function isOnlyProtected({ code, cause }: Failure): boolean {
+  return code === 'store-forbidden' && isProtected(cause);
+}
+
 /**
- * Whether a backup still has a newer one beside it, or a manifest still lacks its object.
- * @throws {Failure} `retention-failed` when the newer backup is gone: deleting this one might delete the last
+ * Whether the backups that replace this one still exist, or a manifest still lacks its object.
+ * @param needed keys of the verified backup and of those with lost data
+ * @throws {Failure} `retention-failed` when one of them is gone: this backup might be the last with its data
  */
 async function stillHolds(
   store: ObjectStore,
   { key, newer }: Deletion,
+  needed: readonly string[],
   signal: AbortSignal,
 ): Promise<boolean> {
   if (newer === undefined) return (await store.head(key.replace(/\.json$/, ''), signal)) === undefined;
-  for (const needed of [newer, manifestKey(newer)]) {
-    if ((await store.head(needed, signal)) !== undefined) continue;
-    throw new Failure('retention-failed', `${key} was kept: ${needed}, which is newer, is gone`);
+  for (const backup of new Set([newer, ...needed])) {
+    for (const object of [backup, manifestKey(backup)]) {
+      if ((await store.head(object, signal)) !== undefined) continue;
+      const role = backup === newer ? 'is newer' : 'replaces it';
+      throw new Failure('retention-failed', `${key} was kept: ${object}, which ${role}, is gone`);
+    }
   }
   return true;
 }

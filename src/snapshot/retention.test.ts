@@ -1,4 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
+import { inOrder } from './history.ts';
 import type { Manifest } from './manifest.ts';
 import { planRetention, type RetentionPlan, type RetentionPolicy, type StoredBackups } from './retention.ts';
 import { aManifest } from './testing/manifest.ts';
@@ -9,7 +10,8 @@ const NOW = new Date('2026-12-18T03:00:00Z');
 const CLUSTER = aManifest().cluster;
 
 function planOf(stored: Partial<StoredBackups>, policy: Partial<RetentionPolicy>): RetentionPlan {
-  const empty = { clusterId: CLUSTER.id, origin: undefined, manifests: [], withoutObject: [] };
+  const verified = inOrder(stored.manifests ?? []).at(-1);
+  const empty = { verified, manifests: [], withoutObject: [] };
   return planRetention({ ...empty, ...stored }, { abandonedAfter: DAY, ...policy }, NOW);
 }
 
@@ -103,11 +105,19 @@ test('a rebuilt cluster leaves the backups of its predecessor alone, and says so
 test('a cluster that was restored elsewhere rotates out none of the backups of the one that lives on', () => {
   const living = [backup(40, 2, { origin: 'a' }), backup(30, 3, { origin: 'a' })];
   const rehearsed = [backup(41, 1, { origin: 'b' }), backup(42, 0, { origin: 'b' })];
-  const plan = planOf({ origin: 'b', manifests: [...living, ...rehearsed] }, { maxCount: 1, maxAge: 1 });
+  const plan = planOf({ manifests: [...living, ...rehearsed] }, { maxCount: 1, maxAge: 1 });
   expect(plan.delete.map(({ key }) => key)).toEqual(['41@1']);
   const because =
     'belongs to another OpenBaoCluster, which may still exist. Delete it manually if it is no longer needed';
   expect(plan.keep).toContainEqual({ key: '30@3', because });
+});
+
+test('only backups that are older than the verified one are deleted or counted', () => {
+  const manifests = [backup(10, 4), backup(20, 3), backup(30, 2), backup(40, 1), backup(50, 0)];
+  const keys = (verified?: Manifest) =>
+    planOf({ manifests, verified }, { maxCount: 2 }).delete.map(({ key }) => key);
+  expect(keys(manifests[2])).toEqual(['10@4']);
+  expect(keys(undefined)).toEqual([]);
 });
 
 test('each decision has its reason', () => {

@@ -1,7 +1,8 @@
 import { formatDuration } from '../base/units.ts';
-import type { BackupKind } from './keys.ts';
+import { inOrder, type StoredTimes } from './history.ts';
+import { parseObjectKey, type BackupKind } from './keys.ts';
+import { findLosses, type Hold, type Losses } from './losses.ts';
 import type { Manifest } from './manifest.ts';
-import { findRewind, type Rewind, type RewindOptions } from './rewind.ts';
 
 /** Which backups are deleted. Without `maxCount` and `maxAge` all are kept; 0 means the same as absent. */
 export interface RetentionPolicy {
@@ -14,14 +15,19 @@ export interface RetentionPolicy {
 }
 
 /** The backups of a cluster that exist. */
-export interface StoredBackups extends RewindOptions {
-  /** OpenBao's id of the cluster as it is now. Copies of another one with the same name are left alone. */
-  readonly clusterId: string;
-  /** The OpenBaoCluster that makes backups now. A copy that was restored elsewhere has the same id, and must not delete the others. */
-  readonly origin: string | undefined;
+export interface StoredBackups {
+  /** The backup that this run has verified. Only older ones of its cluster and origin are deleted. */
+  readonly verified: Manifest | undefined;
   readonly manifests: readonly Manifest[];
+  /** Backups that failed a check in this run, with the cause. They stay, and displace no other. */
+  readonly doubted?: ReadonlyMap<string, string>;
+  /** Backups whose manifest is in an archive tier. `isMarked` if an earlier run found them to have lost data. */
+  readonly archived?: readonly { readonly key: string; readonly isMarked: boolean }[];
   /** Manifests without their snapshot, and when they were stored. */
   readonly withoutObject: readonly { readonly key: string; readonly modified: Date }[];
+  /** Key of a backup that a person has accepted. Losses up to it do not count. */
+  readonly accepted?: string | undefined;
+  readonly modified?: StoredTimes | undefined;
 }
 
 /** What happens to one backup, or to a manifest without its snapshot. The reason follows its key in messages. */
@@ -38,8 +44,12 @@ export interface Deletion extends Decision {
 
 /** What a run of retention does. */
 export interface RetentionPlan {
-  /** Why nothing is deleted. */
-  readonly held?: Rewind;
+  /** Why more is kept than the limits allow. */
+  readonly held?: Hold;
+  /** Whether the hold keeps all backups, and not just those in `withLostData`. */
+  readonly holdsAll?: boolean;
+  /** Keys of the backups that have data which newer ones lack. */
+  readonly withLostData?: readonly string[];
   readonly keep: readonly Decision[];
   readonly delete: readonly Deletion[];
 }
@@ -47,53 +57,47 @@ export interface RetentionPlan {
 /** How many pre-upgrade backups are kept, and how many pre-restore ones. */
 const KEPT_BEFORE_CHANGES = 3;
 
-/** Kinds that are counted together: many upgrades must not displace the scheduled backups, nor the other way round. */
-const GROUPS: readonly (readonly BackupKind[])[] = [
-  ['scheduled', 'manual'],
-  ['pre-upgrade'],
-  ['pre-restore'],
-];
+/** A backup that the limits apply to. An archived one has no manifest. */
+interface Candidate {
+  readonly key: string;
+  readonly kind: BackupKind;
+  readonly started: Date;
+  readonly manifest?: Manifest;
+}
 
 /** Whether a backup is deleted, and why. */
 type Verdict = Deletion & { readonly goes: boolean };
 
+const stay = (key: string, because: string): Verdict => ({ key, because, goes: false });
+
 /**
- * Decides which backups to delete: those beyond the limit, and those that are too old. A backup that no other surpasses (see
- * {@link surpasses}) is always kept, so the newest of each group is never deleted. While the newest ones seem to have lost data, all
- * are kept.
+ * Gives each backup a reason to be kept; one that has none is deleted. The reasons, in this order: it is not an older backup of the
+ * verified one's cluster; it is within the limits; it has data that was lost since.
  */
 export function planRetention(stored: StoredBackups, policy: RetentionPolicy, now: Date): RetentionPlan {
-  const { clusterId, origin, manifests, withoutObject } = stored;
-  const ofOrigin = manifests.filter((manifest) => manifest.origin === origin);
-  const own = ofOrigin.filter(({ cluster }) => cluster.id === clusterId);
-  const verdicts: Verdict[] = [
-    ...withoutObject.map(({ key, modified }) =>
-      now.getTime() - modified.getTime() > policy.abandonedAfter
-        ? { key, goes: true, because: 'its snapshot no longer exists' }
-        : { key, goes: false, because: 'its snapshot may still be on its way' },
-    ),
-    ...GROUPS.flatMap((kinds) =>
-      judge(
-        own.filter(({ kind }) => kinds.includes(kind)),
-        policy,
-        now,
-      ),
-    ),
-    ...manifests
-      .filter((manifest) => !own.includes(manifest))
-      .map((manifest) => leaveAlone(manifest, clusterId)),
-  ].sort((a, b) => (a.key < b.key ? -1 : 1));
-  const pick = (goes: boolean): Deletion[] =>
-    verdicts
-      .filter((verdict) => verdict.goes === goes)
-      .map(({ key, because, newer }) => ({ key, because, ...(newer !== undefined && { newer }) }));
-  const held = hasLimit(policy) ? findRewind(ofOrigin, stored) : undefined;
-  if (held === undefined) return { keep: pick(false), delete: pick(true) };
-  const keep = verdicts.map(({ key, because, goes }) => ({
-    key,
-    because: goes ? `${because}, but retention is held` : because,
-  }));
-  return { held, keep, delete: [] };
+  const leftovers = stored.withoutObject.map(({ key, modified }) =>
+    now.getTime() - modified.getTime() > policy.abandonedAfter
+      ? { key, goes: true, because: 'its snapshot no longer exists' }
+      : stay(key, 'its snapshot may still be on its way'),
+  );
+  const { verified, manifests, archived = [], doubted = new Map<string, string>(), accepted } = stored;
+  if (verified === undefined) {
+    const all = [...manifests, ...archived].map(({ key }) => stay(key, 'no backup was verified in this run'));
+    return planOf([...leftovers, ...all]);
+  }
+  const history = historyOf(stored, verified);
+  const { candidates, exempt } = sortOut(stored, verified, history);
+  const groups = Map.groupBy(candidates, ({ kind }) => (kind === 'manual' ? 'scheduled' : kind));
+  const limited = [...groups.values()].flatMap((group) => applyLimits(group, policy, now));
+  const verdicts = [...leftovers, ...exempt, ...limited];
+  if (!hasLimit(policy)) return planOf(verdicts);
+  const marked = archived.filter(({ isMarked }) => isMarked).map(({ key }) => key);
+  const losses = findLosses(history, { verified, accepted, doubted, marked });
+  const { held, isTotal, withData } = losses;
+  return {
+    ...(held && { held, holdsAll: isTotal, withLostData: [...withData] }),
+    ...planOf(verdicts.map((verdict) => rescue(verdict, verified, losses))),
+  };
 }
 
 /** Whether backups are deleted at all. */
@@ -101,34 +105,99 @@ export function hasLimit({ maxCount = 0, maxAge = 0 }: RetentionPolicy): boolean
   return maxCount > 0 || maxAge > 0;
 }
 
-/** A cluster that was rebuilt under its old name must not delete the only backups of its predecessor. */
-function leaveAlone({ key, cluster }: Manifest, clusterId: string): Verdict {
-  const whose =
-    cluster.id === clusterId
-      ? 'belongs to another OpenBaoCluster, which may still exist'
-      : `belongs to another cluster that had this name (${cluster.id})`;
-  return { key, goes: false, because: `${whose}. Delete it manually if it is no longer needed` };
+function planOf(verdicts: readonly Verdict[]): RetentionPlan {
+  const pick = (goes: boolean): Deletion[] =>
+    verdicts
+      .filter((verdict) => verdict.goes === goes)
+      .map(({ key, because, newer }) => ({ key, because, ...(newer !== undefined && { newer }) }))
+      .sort((a, b) => (a.key < b.key ? -1 : 1));
+  return { keep: pick(false), delete: pick(true) };
 }
 
-function judge(group: readonly Manifest[], policy: RetentionPolicy, now: Date): Verdict[] {
-  const { maxCount = 0, maxAge = 0 } = policy;
-  const last = group.filter((each) => !group.some((other) => surpasses(other, each)));
-  return group.map((manifest) => {
+/** The backups of the verified one's origin, oldest first, up to that one. */
+function historyOf({ manifests, modified }: StoredBackups, verified: Manifest): Manifest[] {
+  const others = manifests.filter(({ key, origin }) => origin === verified.origin && key !== verified.key);
+  const all = inOrder([...others, verified], modified);
+  return all.slice(0, all.indexOf(verified) + 1);
+}
+
+/** Separates the backups that the limits apply to from those that stay in any case. */
+function sortOut(
+  { manifests, archived = [], doubted }: StoredBackups,
+  verified: Manifest,
+  history: readonly Manifest[],
+): { readonly candidates: Candidate[]; readonly exempt: Verdict[] } {
+  const candidates: Candidate[] = [];
+  const exempt: Verdict[] = [];
+  const older = new Set(history.filter(({ started }) => started <= verified.started).map(({ key }) => key));
+  for (const manifest of manifests) {
     const { key, kind, started } = manifest;
-    const stay = (because: string): Verdict => ({ key, goes: false, because });
-    const go = (because: string): Verdict => {
-      const newer = last.find((each) => surpasses(each, manifest))?.key;
-      return { key, goes: true, because, ...(newer !== undefined && { newer }) };
-    };
-    if (!hasLimit(policy)) return stay('no limit is set');
-    const newer = group.filter((other) => surpasses(other, manifest)).length;
-    if (newer === 0) return stay('no other backup is newer');
-    const count = kind.startsWith('pre-') ? KEPT_BEFORE_CHANGES : maxCount || Infinity;
-    if (newer >= count) return go(`${newer} backups are newer, and the limit is ${count}`);
+    const because =
+      whyForeign(manifest, verified) ??
+      doubted?.get(key) ??
+      (older.has(key) ? undefined : 'is dated after the backup that was verified in this run');
+    if (because === undefined) candidates.push({ key, kind, started, manifest });
+    else exempt.push(stay(key, because));
+  }
+  // A key does not name the origin, so it is not enough where two origins share a cluster ID.
+  const { id } = verified.cluster;
+  const isShared = manifests.some(({ cluster, origin }) => cluster.id === id && origin !== verified.origin);
+  for (const { key } of archived) {
+    const parts = parseObjectKey(key);
+    if (parts && id.startsWith(parts.clusterId) && !isShared && parts.time < verified.started)
+      candidates.push({ key, kind: parts.kind, started: parts.time });
+    else
+      exempt.push(
+        stay(key, 'is archived, and its key does not show that it is an older backup of this cluster'),
+      );
+  }
+  return { candidates, exempt };
+}
+
+/** A cluster that was rebuilt under its old name, or restored elsewhere, must not delete the other one's backups. */
+function whyForeign({ cluster, origin }: Manifest, verified: Manifest): string | undefined {
+  const advice = 'Delete it manually if it is no longer needed';
+  if (cluster.id !== verified.cluster.id)
+    return `belongs to another cluster that had this name (${cluster.id}). ${advice}`;
+  if (origin !== verified.origin)
+    return `belongs to another OpenBaoCluster, which may still exist. ${advice}`;
+  return undefined;
+}
+
+/** Applies the limits to kinds that are counted together: many upgrades must not displace scheduled backups, nor the reverse. */
+function applyLimits(group: readonly Candidate[], policy: RetentionPolicy, now: Date): Verdict[] {
+  if (!hasLimit(policy)) return group.map(({ key }) => stay(key, 'no limit is set'));
+  const { maxCount = 0, maxAge = 0 } = policy;
+  const last = group.filter((each) => !group.some((other) => displaces(other, each)));
+  return group.map((candidate) => {
+    const { key, kind, started } = candidate;
+    const newer = last.find((each) => displaces(each, candidate))?.key;
+    if (newer === undefined) return stay(key, 'no other backup is newer');
+    const go = (because: string): Verdict => ({ key, goes: true, because, newer });
+    const count = group.filter((other) => displaces(other, candidate)).length;
+    const limit = kind.startsWith('pre-') ? KEPT_BEFORE_CHANGES : maxCount || Infinity;
+    if (count >= limit) return go(`${count} backups are newer, and the limit is ${limit}`);
     if (maxAge > 0 && now.getTime() - started.getTime() > maxAge)
       return go(`is older than ${formatDuration(maxAge)}`);
-    return stay('is within the limits');
+    return stay(key, 'is within the limits');
   });
+}
+
+/** Archived backups are judged by the time in their keys. They cannot be checked, so they displace no readable one. */
+function displaces(one: Candidate, other: Candidate): boolean {
+  if (other.manifest === undefined) return one.started > other.started;
+  return one.manifest !== undefined && surpasses(one.manifest, other.manifest);
+}
+
+/** Keeps a backup that exceeds the limits, if there is a reason. */
+function rescue(verdict: Verdict, verified: Manifest, losses: Losses): Verdict {
+  const { key, goes, because } = verdict;
+  if (!goes) return verdict;
+  if (losses.isTotal) return stay(key, `${because}, but retention is held`);
+  if (key === verified.key) return stay(key, `${because}, but it was verified in this run`);
+  if (losses.withData.has(key)) return stay(key, `${because}, but it has data that newer backups lack`);
+  if (losses.evidence.has(key)) return stay(key, `${because}, but it shows when data was lost or accepted`);
+  return verdict;
 }
 
 /**

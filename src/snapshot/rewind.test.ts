@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals';
+import { inOrder, sinceAccepted } from './history.ts';
 import type { Manifest } from './manifest.ts';
 import { findRewind, type Rewind } from './rewind.ts';
 import { aManifest } from './testing/manifest.ts';
@@ -23,11 +24,9 @@ function backup(day: number, text: string): Manifest {
 
 /** What is found in the backups of successive days, with the day of the key. */
 function found(days: readonly string[], accepted?: string): string | undefined {
-  const rewind = findRewind(
-    days.map((text, day) => backup(day, text)),
-    { accepted },
-  );
-  return rewind && `${rewind.reason} ${rewind.key}`;
+  const history = days.map((text, day) => backup(day, text));
+  const rewind = findRewind(sinceAccepted(history, accepted));
+  return rewind && `${rewind.reason} ${history.at(-1)?.key}`;
 }
 
 const NEWEST: Readonly<Record<string, Rewind['reason']>> = {
@@ -54,13 +53,14 @@ test.each(Object.entries(NEWEST))('%s is found until a person accepts it: %s', (
 test('a message names the first such backup and the last good one, so that it stays the same', () => {
   const days = ['A 500', 'A 700', 'A 310', 'A 320'].map((text, day) => backup(day, text));
   const message = 'ns/bao/002: has Raft index 310, but the older ns/bao/001 has 700';
-  expect(findRewind(days, {})?.message).toBe(message);
-  expect(findRewind(days.slice(0, 3), {})?.message).toBe(message);
+  expect(findRewind(days)).toMatchObject({ message, lastGood: 'ns/bao/001' });
+  expect(findRewind(days.slice(0, 3))?.message).toBe(message);
 });
 
 test.each([
   ['a log that has grown past its old end has not brought the data back', ['A 700', 'A 310', 'A 710']],
   ['nor has one with half of the entries', ['A 700', 'A 710 40', 'A 720 60']],
+  ['nor have new entries', ['A 700', 'A 710 40', 'A 720 95']],
   ['a cluster that comes back from an older backup', ['A 500', 'A 700', 'B 40', 'A 510']],
 ])('%s', (_what, days) => {
   expect(found(days)).toBeDefined();
@@ -73,7 +73,7 @@ test.each([
   ['a deliberate restore of another cluster', ['B 40', 'B 41 pre-restore', 'A 300', 'A 310']],
   ['new servers with the latest backup', ['A 700', 'B 40 pre-restore', 'A 701', 'A 702']],
   ['the latest backup, restored after an older one', ['A 700', 'A 310', 'A 320 pre-restore', 'A 701']],
-  ['entries that have come back', ['A 700', 'A 710 40', 'A 720 95']],
+  ['entries that a restore has brought back', ['A 700', 'A 710 40 pre-restore', 'A 720 95']],
   ['what earlier releases have seen', ['A 700 old', 'B 40 old', 'B 50', 'B 60']],
   ['an earlier release before this one', ['A 700 old', 'A 710 3']],
 ])('nothing is found in %s', (_what, days) => {
@@ -88,11 +88,15 @@ test('a clock that was wrong for a time is no rewind: the store knows the order'
   // The second of four backups, by their names, was made last but one, by a clock that was days behind.
   const backups = ['A 100', 'A 130', 'A 110', 'A 120', 'A 140'].map((text, day) => backup(day, text));
   const taken = [1, 4, 2, 3, 5].map((day, at) => [backups[at]?.key ?? '', new Date(day * DAY)] as const);
-  expect(findRewind(backups, { modified: new Map(taken) })).toBeUndefined();
-  expect(findRewind(backups, {})?.reason).toBe('LogWentBack');
+  expect(findRewind(inOrder(backups, new Map(taken)))).toBeUndefined();
+  expect(findRewind(inOrder(backups))?.reason).toBe('LogWentBack');
+});
+
+test('a key from before the bucket was copied to another prefix still accepts', () => {
+  expect(found(['A 700', 'B 40'], 'old/prefix/ns/bao/001')).toBeUndefined();
 });
 
 test('two runs at the same time have no order', () => {
   const [first, second] = [backup(1, 'A 101'), backup(2, 'A 100')];
-  expect(findRewind([first, { ...second, started: first.started }], {})).toBeUndefined();
+  expect(findRewind([first, { ...second, started: first.started }])).toBeUndefined();
 });

@@ -1,97 +1,84 @@
+import { parseEngineList } from './engine-list.ts';
+import { LOST, REGAINED } from './engine-loss.ts';
 import type { Manifest } from './manifest.ts';
 
-/** Backups seem to have lost data, so that the older ones may be the good ones. */
+/** The cluster as a whole seems to have lost data, so the older backups may be the good ones. */
 export interface Rewind {
   readonly reason: 'OtherCluster' | 'LogWentBack' | 'EntriesLost';
-  /** The first backup with it, what it lacks, and the last one from before. */
+  /** Names the first affected backup, what it lacks, and the last one before it. */
   readonly message: string;
-  /** The newest backup. A person who accepts it accepts all that came before. */
-  readonly key: string;
+  /** Key of the last backup that has the data. */
+  readonly lastGood: string;
 }
-
-/** What {@link findRewind} is told beside the manifests. */
-export interface RewindOptions {
-  /** Key of a backup that a person has accepted: older ones are not compared any more. */
-  readonly accepted?: string | undefined;
-  /** When the store took each backup, by its own clock. */
-  readonly modified?: ReadonlyMap<string, Date> | undefined;
-}
-
-/** A backup with a smaller part of the entries of the last good one has lost data. */
-const LOST = 0.5;
-/** One with this part of them, after that, has its data back. */
-const REGAINED = 0.9;
 
 /**
- * Goes through the backups of one place and origin, oldest first, and compares each with the last good one.
+ * Compares each backup of one origin with the last good one.
  *
- * The log of a cluster goes on after a restore, and the restore of the latest backup into new servers goes on where that ended. It
- * goes back when an older one is restored into new servers. Backups of earlier releases, which have not counted their entries, are
- * never suspicious: what happened then was not reported.
+ * The Raft log continues after a restore, also of the latest backup into new servers. It goes back when an older backup is restored
+ * into new servers. Backups of releases that did not count entries never start a hold.
+ * @param history oldest first
  */
-export function findRewind(
-  manifests: readonly Manifest[],
-  { accepted = '', modified }: RewindOptions,
-): Rewind | undefined {
-  const all = manifests.toSorted((a, b) => (a.key < b.key ? -1 : 1));
-  const newest = all.at(-1)?.key ?? '';
-  const [first, ...others] = all.filter(({ key }) => !accepts(accepted, newest) || key >= accepted);
+export function findRewind([first, ...others]: readonly Manifest[]): Rewind | undefined {
   if (first === undefined) return undefined;
   let [good, previous] = [first, first];
-  let found: Loss | undefined;
+  let found: Rewind | undefined;
   for (const next of others) {
-    if (!isLater(next, good, modified)) continue;
-    const isRestored = previous.kind === 'pre-restore';
+    // Concurrent runs have no order.
+    if (next.started < good.finished && good.started < next.finished) continue;
+    found = found === undefined ? loss(good, previous, next) : remaining(found, { good, previous, next });
     previous = next;
-    found = found === undefined ? loss(good, next, isRestored) : remaining(found, good, next, isRestored);
     if (found === undefined) good = next;
   }
-  return found && { ...found, key: newest };
+  return found;
 }
 
-/** What one backup lacks of another. */
-type Loss = Omit<Rewind, 'key'>;
-
-function loss(good: Manifest, next: Manifest, isRestored: boolean): Loss | undefined {
-  // What a deliberate restore has replaced is in the backup that was made before it, and newer backups do not displace that one.
-  if (isRestored || next.contents === undefined) return undefined;
+function loss(good: Manifest, previous: Manifest, next: Manifest): Rewind | undefined {
+  // What a restore replaced on purpose is in the backup that was made before it, and newer backups do not displace that one.
+  if (previous.kind === 'pre-restore' || next.contents === undefined) return undefined;
   return differenceOf(good, next, LOST);
 }
 
-/** What is left of a loss: a restore may have brought the data back. */
-function remaining(found: Loss, good: Manifest, next: Manifest, isRestored: boolean): Loss | undefined {
+type Step = Readonly<Record<'good' | 'previous' | 'next', Manifest>>;
+
+/** What is left of a loss. Only a restore ends it: a log or an engine that grows brings nothing back. */
+function remaining(found: Rewind, step: Step): Rewind | undefined {
+  const { good, next } = step;
   if (next.contents === undefined) return found;
-  // A log that went back grows again, and that brings nothing back.
-  if (found.reason === 'LogWentBack' && !isRestored) return found;
+  if (found.reason !== 'OtherCluster' && !isRestored(step)) return found;
   const now = differenceOf(good, next, found.reason === 'EntriesLost' ? REGAINED : LOST);
   return now?.reason === found.reason ? found : now;
 }
 
-/** Whether a text names a backup of this place that is not from the future: a slip must not switch the comparison off for ever. */
-function accepts(accepted: string, newest: string): boolean {
-  const folder = newest.slice(0, newest.lastIndexOf('/') + 1);
-  return accepted.startsWith(folder) && accepted <= newest;
+/** A restore shows by its backup, or by a KV engine of version 2 that had vanished and is back. */
+function isRestored({ good, previous, next }: Step): boolean {
+  if (previous.kind === 'pre-restore') return true;
+  const [had, lacked, has] = [good, previous, next].map(({ contents }) => parseEngineList(contents?.engines));
+  if (!had || !lacked || !has) return false;
+  return had.entries().some(([id, { secrets }]) => secrets > 0 && !lacked.has(id) && has.has(id));
 }
 
-/**
- * Whether a backup was surely made after another one. A clock may have been wrong for a time; then the clock of the store tells. Two
- * runs at the same time have no order.
- */
-function isLater(next: Manifest, good: Manifest, modified: RewindOptions['modified']): boolean {
-  const [stored = next.finished, before = good.finished] = [modified?.get(next.key), modified?.get(good.key)];
-  return next.started >= good.finished && stored >= before;
-}
-
-function differenceOf(good: Manifest, next: Manifest, part: number): Loss | undefined {
+function differenceOf(good: Manifest, next: Manifest, share: number): Rewind | undefined {
+  const lastGood = good.key;
   if (next.cluster.id !== good.cluster.id) {
-    return { reason: 'OtherCluster', message: `${next.key}: is of another cluster than ${good.key}` };
+    return {
+      reason: 'OtherCluster',
+      message: `${next.key}: is of another cluster than ${lastGood}`,
+      lastGood,
+    };
   }
   if (next.raft.index < good.raft.index) {
-    const message = `${next.key}: has Raft index ${next.raft.index}, but the older ${good.key} has ${good.raft.index}`;
-    return { reason: 'LogWentBack', message };
+    const message = `${next.key}: has Raft index ${next.raft.index}, but the older ${lastGood} has ${good.raft.index}`;
+    return { reason: 'LogWentBack', message, lastGood };
   }
-  const [left = Infinity, had = 0] = [next.contents?.entries, good.contents?.entries];
-  if (left >= had * part) return undefined;
-  const message = `${next.key}: has ${left} entries, but the older ${good.key} has ${had}`;
-  return { reason: 'EntriesLost', message };
+  const [left = Infinity, had = 0] = [entriesOf(next, good), entriesOf(good, next)];
+  if (left >= had * share) return undefined;
+  const message = `${next.key}: has ${left} entries, but the older ${lastGood} has ${had}`;
+  return { reason: 'EntriesLost', message, lastGood };
+}
+
+/** Issued certificates are left out if both backups count them: a tidy is no loss. */
+function entriesOf({ contents }: Manifest, other: Manifest): number | undefined {
+  if (contents === undefined) return undefined;
+  const { entries, certificates = 0 } = contents;
+  return other.contents?.certificates === undefined ? entries : entries - certificates;
 }

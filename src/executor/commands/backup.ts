@@ -129,6 +129,6 @@ function textOf({ manifest, stored }: BackupMade, done: HousekeepingDone, settin
     ...count(done.adopted, 'manifests written for runs that were killed'),
     ...count(done.swept, 'abandoned uploads ended'),
     ...done.notes.map((note) => `  note: ${note}`),
-    ...(done.held === undefined ? [] : [explainHold(done.held, settings)]),
+    ...(done.held === undefined ? [] : [explainHold(done.held, settings, done.holdsAll)]),
   ].join('\n');
 }

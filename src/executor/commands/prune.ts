@@ -1,19 +1,19 @@
-import { Failure } from '../../base/failure.ts';
+import { asFailure, Failure } from '../../base/failure.ts';
 import { clusterPrefix } from '../../snapshot/keys.ts';
-import { planRetention } from '../../snapshot/retention.ts';
 import { storeOf } from '../access.ts';
-import { endOfAges, newestBackup, readCatalogue } from '../catalogue.ts';
+import { readCatalogue } from '../catalogue.ts';
 import { PLACE_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
 import { explainHold } from '../hold.ts';
 import { placeOf, policyOf } from '../place.ts';
-import { deleteBackups } from '../prune.ts';
+import { planFor } from '../plan.ts';
+import { applyPlan, isOnlyProtected } from '../prune.ts';
 
 /** `prune`: applies retention without making a backup. */
 export const pruneCommand: Command = {
   name: 'prune',
   summary: 'delete the backups that exceed the retention limits',
   details:
-    'The newest verified backup is always kept, and so is everything without a manifest. ' +
+    'Before anything is deleted, the newest backup is read and verified. It is always kept, and so is everything without a manifest. ' +
     'Ages are counted up to the last change in the store. Unfinished uploads are removed by backup, not here.',
   settings: [
     ...STORE_SETTINGS,
@@ -34,30 +34,36 @@ export const pruneCommand: Command = {
     const store = await storeOf(settings);
     try {
       const catalogue = await readCatalogue(store, prefix, signal);
-      const { backups, withoutObject, modified } = catalogue;
-      const { cluster, origin } = newestBackup(backups, now()) ?? {};
-      const whose = settings.origin ?? origin;
-      const manifests = backups.filter(({ started }) => started <= now());
-      const accepted = settings.acceptedBackup;
-      const stored = {
-        clusterId: cluster?.id ?? '',
-        origin: whose,
-        manifests,
-        withoutObject,
+      const { origin, acceptedBackup: accepted } = settings;
+      const checked = await planFor({
+        store,
+        prefix,
+        catalogue,
+        policy,
+        origin,
         accepted,
-        modified,
-      };
-      const plan = planRetention(stored, policy, endOfAges(catalogue, now()));
+        now: now(),
+        signal,
+      });
+      const { plan } = checked;
+      const notes = [...checked.notes];
       const dryRun = options.dryRun === true;
       const deleted = new Set<string>();
-      if (!dryRun) await deleteBackups(store, plan, { deleted: (key) => deleted.add(key), signal });
+      try {
+        if (!dryRun) await applyPlan(store, checked, { deleted: (key) => deleted.add(key), signal });
+      } catch (error) {
+        const failure = asFailure(error);
+        if (!isOnlyProtected(failure)) throw error;
+        notes.push(`retention: not permitted (${failure.message})`);
+      }
       const gone = plan.delete.filter(({ key }) => dryRun || deleted.has(key));
       return {
-        data: { dryRun, ...plan, delete: gone },
+        data: { dryRun, ...plan, delete: gone, notes },
         text: [
-          ...(plan.held === undefined ? [] : [explainHold(plan.held, settings)]),
+          ...(plan.held === undefined ? [] : [explainHold(plan.held, settings, plan.holdsAll)]),
           ...gone.map(({ key, because }) => `${dryRun ? 'would delete' : 'deleted'}  ${key}: ${because}`),
           ...plan.keep.map(({ key, because }) => `${dryRun ? 'would keep' : 'kept'}  ${key}: ${because}`),
+          ...notes.map((note) => `note: ${note}`),
         ].join('\n'),
       };
     } finally {

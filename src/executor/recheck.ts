@@ -1,0 +1,67 @@
+import * as z from 'zod';
+import { asFailure, Failure } from '../base/failure.ts';
+import { parseJson } from '../base/json.ts';
+import { ArchiveProof } from '../snapshot/archive.ts';
+import { requireDescribed, type Manifest } from '../snapshot/manifest.ts';
+import type { ObjectStore } from '../stores/store.ts';
+import { proveObject } from './copy.ts';
+import { isFaultOfObject } from './object-faults.ts';
+
+/** OpenBao writes `meta.json` first. This leaves room for the first block of compressed data. */
+const MAX_START_BYTES = 256 * 1024;
+
+const metaSchema = z.object({ Index: z.int(), Term: z.int() });
+
+/**
+ * Checks a stored backup against its manifest.
+ * @param depth `full` reads all of it; `start` reads only the Raft position, and accepts an archived snapshot
+ * @returns why it failed, or undefined if it passed
+ * @throws {Failure} if the store itself fails
+ */
+export async function recheck(
+  store: ObjectStore,
+  manifest: Manifest,
+  { depth, signal }: { readonly depth: 'full' | 'start'; readonly signal: AbortSignal },
+): Promise<Failure | undefined> {
+  const { key } = manifest;
+  try {
+    if (depth === 'full') requireDescribed(manifest, await proveObject(store, key, { signal }));
+    else await requireStart((await store.read(key, signal)).chunks, manifest);
+    return undefined;
+  } catch (error) {
+    if (!(await isFaultOfObject(error, { store, key, signal }))) throw error;
+    const failure = asFailure(error);
+    return depth === 'start' && failure.code === 'object-archived' ? undefined : failure;
+  }
+}
+
+async function requireStart(chunks: AsyncIterable<Buffer>, { raft }: Manifest): Promise<void> {
+  const { data } = metaSchema.safeParse(parseJson(await readMeta(chunks)));
+  if (data?.Index === raft.index && data.Term === raft.term) return;
+  throw new Failure('not-a-backup', 'the snapshot does not begin with the Raft index of its manifest');
+}
+
+/** The text of `meta.json`, or as much of it as is at the start of a snapshot. */
+async function readMeta(chunks: AsyncIterable<Buffer>): Promise<string> {
+  const files: string[] = [];
+  let meta = '';
+  const proof = new ArchiveProof({
+    begin: (name) => files.push(name),
+    data: (bytes) => {
+      if (files.at(-1) === 'meta.json') meta += bytes.toString('latin1');
+    },
+    end: () => undefined,
+  });
+  let read = 0;
+  try {
+    for await (const chunk of chunks) {
+      await proof.write(chunk);
+      read += chunk.length;
+      if (files.length > 1 || read > MAX_START_BYTES) return meta;
+    }
+    await proof.end();
+    return meta;
+  } finally {
+    proof.destroy();
+  }
+}

@@ -1,0 +1,160 @@
+import { MAX_LISTED_ENGINES, parseEngineList, type EngineCounts } from './engine-list.ts';
+import type { Manifest } from './manifest.ts';
+
+/** A secrets engine has vanished or lost most of its data. */
+export interface EngineLoss {
+  readonly message: string;
+  /** The last backup with the data. */
+  readonly lastGood: Manifest;
+  /** How many entries were lost. */
+  readonly size: number;
+  /** Keys of the backups that have the data. */
+  readonly withData: readonly string[];
+  /** Keys of the backups that show the loss. Without them, a later run could take growth for a recovery. */
+  readonly evidence: readonly string[];
+}
+
+/** Less than this share of an earlier count is a loss. */
+export const LOST = 0.5;
+/** This share of an earlier count is about the same data. */
+export const REGAINED = 0.9;
+
+const MEASURES = ['entries', 'secrets', 'versions'] as const;
+
+interface Sample {
+  readonly backup: Manifest;
+  readonly count: number;
+}
+
+interface Drop {
+  /** The count that the others are compared with. */
+  readonly good: Sample;
+  /** The last sample before the drop. */
+  readonly last: Sample;
+  readonly first: Sample;
+  /** The last of the low samples that follow the drop without a break. */
+  low: Sample;
+  /** Backups after restores that did not bring the data back. */
+  readonly restores: string[];
+}
+
+/** Follows one count of one engine through a history. */
+class Trend {
+  drops: Drop[] = [];
+  #peak: Sample;
+  #last: Sample;
+
+  constructor(first: Sample) {
+    this.#peak = first;
+    this.#last = first;
+  }
+
+  get count(): number {
+    return this.#last.count;
+  }
+
+  /** @param isRestored whether a restore came before this sample. Nothing else ends a drop: new entries are not the lost ones. */
+  add(sample: Sample, isRestored: boolean): void {
+    if (isRestored) this.drops = this.drops.filter(({ good }) => sample.count < good.count * REGAINED);
+    for (const drop of this.drops) {
+      if (isRestored) drop.restores.push(sample.backup.key);
+      if (drop.low === this.#last && sample.count < drop.good.count * LOST) drop.low = sample;
+    }
+    // What a restore replaced on purpose is in the backup that was made before it.
+    const isDrop = !isRestored && sample.count < this.#peak.count * LOST;
+    if (isDrop) this.drops.push(this.#dropTo(sample));
+    if (isRestored || isDrop || sample.count >= this.#peak.count) this.#peak = sample;
+    this.#last = sample;
+  }
+
+  #dropTo(sample: Sample): Drop {
+    const last = this.#last;
+    const isSudden = last.count >= this.#peak.count * REGAINED && sample.count < last.count * LOST;
+    return { good: isSudden ? last : this.#peak, last, first: sample, low: sample, restores: [] };
+  }
+}
+
+/** Follows all counts of one engine. */
+class EngineTrend {
+  readonly #id: string;
+  readonly #trends: (readonly [keyof EngineCounts, Trend])[];
+  #isVersioned = false;
+  #isAbsent = false;
+
+  constructor(id: string, backup: Manifest) {
+    this.#id = id;
+    this.#trends = MEASURES.map((measure) => [measure, new Trend({ backup, count: 0 })]);
+  }
+
+  /** @param counts a number if the engine is not listed: the most that it can have */
+  add(backup: Manifest, counts: EngineCounts | number, afterRestore: boolean): void {
+    const isListed = typeof counts !== 'number';
+    // KV version 2 always stores its configuration, so only a restore brings it back.
+    const isRestored = afterRestore || (this.#isVersioned && this.#isAbsent && isListed);
+    for (const [measure, trend] of this.#trends) {
+      trend.add({ backup, count: isListed ? counts[measure] : Math.min(counts, trend.count) }, isRestored);
+    }
+    this.#isAbsent = counts === 0;
+    if (isListed && counts.secrets > 0) this.#isVersioned = true;
+  }
+
+  get losses(): EngineLoss[] {
+    return this.#trends.flatMap(([measure, { drops }]) =>
+      drops.map(({ good, last, first, low, restores }) => ({
+        message:
+          `${first.backup.key}: has ${first.count} ${measure} in secrets engine ${this.#id}, ` +
+          `but the older ${good.backup.key} has ${good.count}`,
+        lastGood: good.backup,
+        size: good.count - first.count,
+        withData: [good.backup.key, last.backup.key],
+        evidence: [low.backup.key, ...restores],
+      })),
+    );
+  }
+}
+
+/**
+ * Finds the secrets engines that have vanished, or have less than half of what they had at their largest. Each engine is judged by
+ * itself, so growth elsewhere hides nothing.
+ * @param history oldest first
+ * @returns the largest loss first
+ */
+export function findEngineLosses(history: readonly Manifest[]): EngineLoss[] {
+  const engines = new Map<string, EngineTrend>();
+  const losses: EngineLoss[] = [];
+  let unlisted: Manifest | undefined;
+  let afterRestore = false;
+  for (const backup of history) {
+    const listed = parseEngineList(backup.contents?.engines);
+    if (listed !== undefined) {
+      addBackup(engines, backup, listed, afterRestore);
+      if (!afterRestore) losses.push(...mountLoss(unlisted, backup));
+      afterRestore = false;
+    }
+    unlisted = listed === undefined || listed.size >= MAX_LISTED_ENGINES ? backup : undefined;
+    if (backup.kind === 'pre-restore') afterRestore = true;
+  }
+  return [...losses, ...engines.values().flatMap((engine) => engine.losses)].sort((a, b) => b.size - a.size);
+}
+
+function addBackup(
+  engines: Map<string, EngineTrend>,
+  backup: Manifest,
+  listed: ReadonlyMap<string, EngineCounts>,
+  afterRestore: boolean,
+): void {
+  for (const id of listed.keys()) {
+    if (!engines.has(id)) engines.set(id, new EngineTrend(id, backup));
+  }
+  // A full list leaves out the smallest engines.
+  const most = listed.size < MAX_LISTED_ENGINES ? 0 : ([...listed.values()].at(-1)?.entries ?? 0);
+  for (const [id, engine] of engines) engine.add(backup, listed.get(id) ?? most, afterRestore);
+}
+
+/** Of a backup that does not list all its engines, only their number can be compared. */
+function mountLoss(before: Manifest | undefined, next: Manifest): EngineLoss[] {
+  const [had = 0, left = Infinity] = [before?.contents?.mounts, next.contents?.mounts];
+  if (before === undefined || left >= had) return [];
+  const message = `${next.key}: has ${left} secrets engines, but the older ${before.key} has ${had}`;
+  return [{ message, lastGood: before, size: 0, withData: [before.key], evidence: [next.key] }];
+}

@@ -1,0 +1,45 @@
+import type { Manifest } from './manifest.ts';
+
+/** When the store received each snapshot, by its own clock. */
+export type StoredTimes = ReadonlyMap<string, Date>;
+
+/**
+ * Backups in the order in which they were made. Their own dates decide, unless both the Raft log and the store's clock contradict
+ * them. None of the three is reliable alone: clocks are wrong, restores reset the log, and copies are stored in any order.
+ */
+export function inOrder(manifests: readonly Manifest[], modified?: StoredTimes): Manifest[] {
+  const stored = ({ key, finished }: Manifest): Date => modified?.get(key) ?? finished;
+  const isLater = (one: Manifest, other: Manifest): boolean =>
+    one.cluster.id === other.cluster.id && one.raft.index > other.raft.index && stored(one) > stored(other);
+  const byDate = manifests.toSorted(
+    (a, b) => a.started.getTime() - b.started.getTime() || (a.key < b.key ? -1 : 1),
+  );
+  const history: Manifest[] = [];
+  for (const next of byDate) {
+    history.splice(history.findLastIndex((each) => !isLater(each, next)) + 1, 0, next);
+  }
+  return history;
+}
+
+/** A key without its path prefix, which differs in a copied bucket. */
+const nameOf = (key: string): string => key.split('/').slice(-3).join('/');
+
+/** The part of a history from the accepted backup on. That backup may have been deleted since. */
+export function sinceAccepted(history: readonly Manifest[], accepted = ''): readonly Manifest[] {
+  const at = history.findIndex(({ key }) => nameOf(key) === nameOf(accepted));
+  if (at >= 0) return history.slice(at);
+  const newest = history.at(-1)?.key ?? '';
+  return history.slice(history.findIndex(({ key }) => !isAccepted(key, { accepted, newest })));
+}
+
+/**
+ * Whether a backup is dated before the accepted one. A key of another cluster or from the future accepts nothing: a typo must not
+ * disable the comparison for good.
+ */
+export function isAccepted(
+  key: string,
+  { accepted = '', newest }: { readonly accepted?: string | undefined; readonly newest: string },
+): boolean {
+  const [name, limit, last] = [nameOf(key), nameOf(accepted), nameOf(newest)];
+  return limit.startsWith(last.slice(0, last.lastIndexOf('/') + 1)) && name < limit && limit <= last;
+}

@@ -1,0 +1,70 @@
+import { findEngineLosses } from './engine-loss.ts';
+import { isAccepted, sinceAccepted } from './history.ts';
+import type { Manifest } from './manifest.ts';
+import { findRewind, type Rewind } from './rewind.ts';
+
+/** Why retention keeps more than its limits allow. */
+export interface Hold extends Rewind {
+  /** The newest backup. Accepting it accepts all earlier losses. */
+  readonly key: string;
+}
+
+/** What the backups of a cluster seem to have lost, and nobody has accepted. */
+export interface Losses {
+  readonly held?: Hold | undefined;
+  /** Whether the cluster as a whole is affected. Then nothing is deleted. */
+  readonly isTotal: boolean;
+  /** Keys of the backups that have lost data. */
+  readonly withData: ReadonlySet<string>;
+  /** Keys of the backups that later runs need in order to reach the same result. */
+  readonly evidence: ReadonlySet<string>;
+}
+
+/** What {@link findLosses} needs besides the history. */
+export interface LossOptions {
+  readonly verified: Manifest;
+  readonly accepted?: string | undefined;
+  /** Backups whose manifest may be wrong. It must neither hide a loss nor be needed to see one. */
+  readonly doubted: ReadonlyMap<string, unknown>;
+  /** Keys of backups that an earlier run found to have lost data, and whose manifest is archived. */
+  readonly marked: readonly string[];
+}
+
+/**
+ * All losses in a history.
+ * @param history the backups of one origin, oldest first, up to the verified one
+ */
+export function findLosses(history: readonly Manifest[], options: LossOptions): Losses {
+  const { verified, accepted, doubted } = options;
+  const { key } = verified;
+  const open = sinceAccepted(history, accepted);
+  const views = doubted.size === 0 ? [open] : [open.filter((each) => !doubted.has(each.key)), open];
+  const rewind = views.map(findRewind).find((found) => found !== undefined);
+  const engines = views
+    .flatMap(findEngineLosses)
+    .filter(({ lastGood }) => lastGood.cluster.id === verified.cluster.id);
+  const marked = options.marked.filter((each) => !isAccepted(each, { accepted, newest: key }));
+  const [partial] = [
+    ...engines.map(({ message, lastGood }) => ({ message, lastGood: lastGood.key })),
+    ...marked.map((lastGood) => ({ message: `${key}: lacks data of the archived ${lastGood}`, lastGood })),
+  ];
+  const found = rewind ?? (partial && { reason: 'EntriesLost' as const, ...partial });
+  return {
+    held: found && { ...found, key },
+    isTotal: rewind !== undefined,
+    withData: new Set([
+      ...(rewind ? [rewind.lastGood] : []),
+      ...engines.flatMap(({ withData }) => withData),
+      ...marked,
+    ]),
+    evidence: new Set([...engines.flatMap(({ evidence }) => evidence), ...misdatedAcceptance(history, open)]),
+  };
+}
+
+/** The accepted backup, if a wrong clock has put keys on the wrong side of it. Once it is deleted, only its key is left to go by. */
+function misdatedAcceptance(history: readonly Manifest[], open: readonly Manifest[]): string[] {
+  const { key = '' } = open[0] ?? {};
+  const start = history.length - open.length;
+  const isMisdated = history.some((each, at) => (at < start ? each.key > key : each.key < key));
+  return start > 0 && isMisdated ? [key] : [];
+}
