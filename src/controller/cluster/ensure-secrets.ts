@@ -18,8 +18,7 @@ import type { ClusterContext } from '../model/context.ts';
 import { certificateOf, KEPT, labelsOf, MANAGED_BY, selectorOf } from '../model/names.ts';
 import { digestOf, keyIn, type ClusterSecrets } from '../model/secrets.ts';
 import { UNSEAL_KEY_FILE } from '../model/server-pod.ts';
-import { isSetUp, volumesOf } from '../model/volumes.ts';
-import { requireSealKey } from './seal-key.ts';
+import { hasData, lostKeyFailure, requireSealKey } from './seal-key.ts';
 
 /** Makes sure that the cluster has its unseal key and its certificates. */
 export async function ensureSecrets(ctx: ClusterContext): Promise<ClusterSecrets> {
@@ -35,20 +34,12 @@ export async function ensureSecrets(ctx: ClusterContext): Promise<ClusterSecrets
  */
 async function ensureUnsealKey(
   ctx: ClusterContext,
-): Promise<Pick<ClusterSecrets, 'unsealKeyId' | 'dataKeyId'>> {
-  const { operator, cluster, names } = ctx;
+): Promise<Pick<ClusterSecrets, 'unsealKeyId' | 'dataKeyIds'>> {
+  const { names } = ctx;
   const ref = { namespace: names.namespace, name: names.unsealKey };
   let secret = await adoptSecret(ctx, ref);
-  const hasData = cluster.status?.initialized === true || volumesOf(operator, names).some(isSetUp);
-  if (secret === undefined && hasData) {
-    throw new Failure(
-      'config',
-      `Secret ${names.unsealKey} with the seal key is missing, and members cannot unseal without it`,
-      {
-        hint: 'Restore it from your copy. The operator never creates a new key for a cluster that has data.',
-      },
-    );
-  }
+  const isInitialized = hasData(ctx);
+  if (secret === undefined && isInitialized) throw lostKeyFailure(ctx);
   secret ??= await createSecret(ctx, {
     metadata: ref,
     immutable: true,
@@ -57,14 +48,14 @@ async function ensureUnsealKey(
   const key = keyIn(secret);
   if (key === undefined) {
     throw new Failure('config', `Secret ${names.unsealKey}: ${UNSEAL_KEY_FILE} is missing or empty`, {
-      hint: hasData
+      hint: isInitialized
         ? 'Delete the Secret, and create it again from your copy of the key.'
         : 'Delete the Secret to let the operator create a key, or create it again with your own.',
     });
   }
   const unsealKeyId = digestOf(key);
-  const dataKeyId = hasData ? await requireSealKey(ctx, secret, unsealKeyId) : undefined;
-  return { unsealKeyId, dataKeyId };
+  const dataKeyIds = isInitialized ? await requireSealKey(ctx, secret, unsealKeyId) : undefined;
+  return { unsealKeyId, dataKeyIds };
 }
 
 /**

@@ -11,7 +11,7 @@ import { RESYNC_INTERVAL } from '../model/maintenance-schedule.ts';
 import type { Member } from '../model/members.ts';
 import type { Operator } from '../model/operator.ts';
 import { isBeingRestored, restoresOf } from '../model/restores.ts';
-import { isObserved, isProgressing, isRollingOut } from '../model/rollout.ts';
+import { isProgressing, isRollingOut } from '../model/rollout.ts';
 import { sealKeyIds, type ClusterSecrets } from '../model/secrets.ts';
 import { imageIn } from '../model/server-pod.ts';
 import { BACKUP_LOGIN } from '../openbao/backup-role.ts';
@@ -20,9 +20,12 @@ import { NOTHING_DUE } from '../openbao/maintenance.ts';
 import { findSplitBrain } from '../openbao/raft.ts';
 import { backupObjects, reconcileBackups, type BackupResult } from './backup/reconcile.ts';
 import { refusedFindings, type Refusal } from './backup/refusals.ts';
+import { certificateExpiry } from './certificate-expiry.ts';
 import { ensureSecrets } from './ensure-secrets.ts';
 import { reconcileExternal } from './external/reconcile.ts';
+import { markSealKeys } from './mark-seal-keys.ts';
 import { readMembers, RECHECK_INTERVAL, reconcilePaused, reportFailure, waitForRights } from './pause.ts';
+import { withRaftIndexes } from './quorum.ts';
 import { replaceOutdated, type Wait } from './replace.ts';
 import { lastFinding, reportStatus } from './report.ts';
 import { planScale, scaleMembers, type Scaled, type ScalePlan } from './scale.ts';
@@ -70,13 +73,17 @@ export async function reconcileCluster(
  */
 async function reconcile(ctx: ClusterContext): Promise<number> {
   if (ctx.spec.external !== undefined) return reconcileExternal(ctx, ctx.spec.paused ? PAUSED : undefined);
-  if (ctx.spec.paused) return (await reconcilePaused(ctx, readMembers(ctx), PAUSED)) ?? RESYNC_INTERVAL;
+  if (ctx.spec.paused) {
+    const members = await withRaftIndexes(ctx, readMembers(ctx));
+    return (await reconcilePaused(ctx, members, PAUSED)) ?? RESYNC_INTERVAL;
+  }
   if (isBeingRestored(ctx.operator, ctx.names)) return reconcileDuringRestore(ctx);
   const secrets = await ensureSecrets(ctx);
   const observed = await observe(ctx, secrets);
   const plan = planFor(ctx, observed);
   const done = await act(ctx, observed, plan);
-  const reported = await reportStatus(ctx, { ...observed, ...plan, ...done });
+  const reconciled = { ...observed, ...plan, ...done, certificates: certificateExpiry(ctx, secrets) };
+  const reported = await reportStatus(ctx, reconciled);
   const isSoon = observed.setUp.needsPolling || (needsPolling(done) && !reported.stands);
   return Math.min(
     isSoon ? POLL_INTERVAL : RESYNC_INTERVAL,
@@ -95,7 +102,7 @@ interface Observed {
 }
 
 async function observe(ctx: ClusterContext, secrets: ClusterSecrets): Promise<Observed> {
-  const members = await checkCertificates(ctx, readMembers(ctx), secrets);
+  const members = await checkCertificates(ctx, await withRaftIndexes(ctx, readMembers(ctx)), secrets);
   const setUp = await observeSetUp(ctx);
   return { secrets, members, setUp, splitBrain: await findSplitBrain(ctx, members) };
 }
@@ -174,7 +181,7 @@ async function act(ctx: ClusterContext, observed: Observed, plan: Plan): Promise
     ...backupObjects(ctx, pausesBackups, refused),
     ...(await networkObjectsFor(ctx)),
   ]);
-  if (setUp.done) await markReadyMembers(ctx, observed, replicas);
+  if (setUp.done) await markData(ctx, observed);
   const changed = await changeMembers(ctx, observed, { ...plan, replicas });
   const login = lastFinding(BACKUP_LOGIN, ctx, scaled.maintenance);
   const keys = sealKeyIds(ctx.spec, secrets.unsealKeyId || undefined);
@@ -225,21 +232,12 @@ async function networkObjectsFor({ operator, names, spec, signal }: ClusterConte
   return networkObjects({ names, spec, home, kubernetes: { called, endpoints } });
 }
 
-/** Marks the volumes of members that are ready with the version and the id of the seal key that their data is of. */
-async function markReadyMembers(
-  ctx: ClusterContext,
-  { members, secrets }: Observed,
-  replicas: number,
-): Promise<void> {
-  const { operator, names, spec } = ctx;
-  const set = operator.statefulSets.get(`${names.namespace}/${names.members}`);
-  const current = members.filter((member) => member.ready && member.current);
-  // The data is under a new key only when all members have started with it.
-  const hasNewKey = secrets.dataKeyId !== undefined && isObserved(set) && current.length === replicas;
-  const sealKey = hasNewKey ? sealKeyIds(spec, secrets.unsealKeyId)[0] : secrets.dataKeyId;
+/** Marks the volumes of ready members with the version of their data, and all volumes with the seal keys that it needs. */
+async function markData(ctx: ClusterContext, { members, secrets }: Observed): Promise<void> {
   const ready = members.filter((member) => member.ready).map(({ pod }) => pod);
   const version = members.find(({ active }) => active)?.version;
-  await markVolumes(ctx, names, ready, { version, sealKey });
+  await markVolumes(ctx, ctx.names, ready, { version });
+  await markSealKeys(ctx, members, secrets);
 }
 
 /** Makes the pre-upgrade backup, replaces one outdated member, or takes new members one step on. */

@@ -8,6 +8,7 @@ import type { Member } from '../model/members.ts';
 import { memberNames, volumeOf, type ClusterNames } from '../model/names.ts';
 import type { Replication } from '../model/openbao.ts';
 import { STEP_TIMEOUT } from '../model/rollout.ts';
+import { requireSealKeyNow } from './seal-key.ts';
 
 /** What has to be known before a member is replaced. */
 export interface ReplaceInput {
@@ -246,6 +247,7 @@ export function whatIsMissing(
  * Deletes the pod of a member, so that another one takes its place. A volume that is being deleted goes with its pod: then the
  * pod stays until the other members hold the data without it. Both are asked for now, since what is known may be a moment old.
  * @returns why the pod has to stay
+ * @throws {Failure} `config` if the new pod would lack a seal key that the data needs
  */
 export async function deleteMember(
   ctx: ClusterContext,
@@ -257,6 +259,7 @@ export async function deleteMember(
   const isSafe = claim !== undefined && claim.metadata.deletionTimestamp === undefined;
   if (!isSafe && !(await isHeldByOthers(ctx, pod)))
     return `${volumeOf(pod)} is being deleted, and goes with ${pod}, which may hold the only copy of the data`;
+  await requireSealKeyNow(ctx);
   await operator.client.delete(Pod, { namespace, name: pod }, { uid }, signal);
   return undefined;
 }

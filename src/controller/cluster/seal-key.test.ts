@@ -3,7 +3,7 @@ import { ConfigMap, PersistentVolumeClaim, Pod, Secret, StatefulSet } from '../.
 import { contextOf } from '../model/context.ts';
 import { digestOf } from '../model/secrets.ts';
 import { MemoryKube } from '../testing/memory-kube.ts';
-import { clearSealKeyId } from './volumes.ts';
+import { markBeforeRestore } from './mark-seal-keys.ts';
 import { requireSealKey } from './seal-key.ts';
 import { OpenBaoClusters } from './status.ts';
 
@@ -83,7 +83,7 @@ test('where no member can tell its key, OpenBao is asked whether it was set up w
     kube.openbao.hasRecoveryLogin = isOwn;
     return requireSealKey(contextOf(kube.operator, cluster, signal), secret, digestOf('new'));
   };
-  expect(await send(true)).toBe(digestOf('new'));
+  expect(await send(true)).toEqual([digestOf('new')]);
   await expect(send(false)).rejects.toThrow('Secret bao-unseal-key has changed');
 });
 
@@ -109,7 +109,7 @@ test('members that do not serve get the key that users provide after a forced re
   await kube.reconcile('bao');
   const cluster = kube.get(OpenBaoClusters, 'bao');
   if (cluster === undefined) throw new Error('no cluster');
-  await clearSealKeyId(contextOf(kube.operator, cluster, signal));
+  await markBeforeRestore(contextOf(kube.operator, cluster, signal), true);
   expect(recorded(kube)).toBeUndefined();
   kube.putMember('bao', 'bao-0', { ready: false, labels: { 'controller-revision-hash': 'old' } });
   await swap(kube, 'of the backup');

@@ -1,105 +1,175 @@
 import * as z from 'zod';
+import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import { Failure } from '../../base/failure.ts';
-import { ConfigMap, type Pod, type Secret } from '../../kube/kinds.ts';
+import { parseJson } from '../../base/json.ts';
+import { ConfigMap, Secret, type Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
+import { textIn } from '../../kube/secret-value.ts';
 import { CONFIGURATION_FILE } from '../manifests/configuration.ts';
 import type { ClusterContext } from '../model/context.ts';
-import { isReady } from '../model/members.ts';
-import { memberNames, memberSets } from '../model/names.ts';
+import { hasNeverUnsealed, isReady } from '../model/members.ts';
+import { memberNames, volumeOf } from '../model/names.ts';
 import { isObserved } from '../model/rollout.ts';
-import { sealKeyIds } from '../model/secrets.ts';
-import { RESTART_ON, restartOnIn } from '../model/server-pod.ts';
-import { isSetUp, SEALED_BY, volumesOf } from '../model/volumes.ts';
+import { dataVolumes, readMarks, rootKeyEvidence } from '../model/seal-marks.ts';
+import { digestOf, keyIn, sealKeyIds } from '../model/secrets.ts';
+import { PATHS, RESTART_ON, restartOnIn } from '../model/server-pod.ts';
+
+const GUIDE = 'The manual shows how under "The Secret holds another seal key"';
 
 /**
- * Makes sure that members which start from now on can open the data of a cluster.
+ * Verifies that members which start from now on can open the data. It only reads.
  * @param id of the key in the Secret
- * @returns the id of the key that the data was written under; undefined while that is not known
- * @throws {Failure} `config` where the Secret holds another key, or might. Members that serve may have the only copy of the right one
+ * @returns IDs of the keys that the data needs or may need, the last known one first; empty if that is unknown
+ * @throws {Failure} `config` if members would lack one of them. Running members may have the only copy of it
  */
 export async function requireSealKey(
   ctx: ClusterContext,
   secret: Stored<Secret>,
   id: string,
-): Promise<string | undefined> {
-  const { names, spec } = ctx;
+): Promise<readonly string[]> {
+  const ids = availableKeys(ctx.spec, secret, id);
+  const known = await knownKeys(ctx);
+  const needed = known.length > 0 ? known : await keysOfMembers(ctx, secret, id);
+  if (needed.every((key) => ids.includes(key))) return needed;
+  if (await isMarkRefuted(ctx)) return [];
+  throw missingKeyFailure(ctx, ids, needed);
+}
+
+/**
+ * Runs {@link requireSealKey} on the Secret as it is now. Call it right before a member restarts: Secrets are not watched.
+ * @throws {Failure} `config` if the member could not unseal
+ */
+export async function requireSealKeyNow(ctx: ClusterContext): Promise<void> {
+  const { operator, names, spec, signal } = ctx;
+  if (spec.unseal.type !== 'static') return;
+  const ref = { namespace: names.namespace, name: names.unsealKey };
+  const secret = await operator.client.get(Secret, ref, signal);
+  const key = secret && keyIn(secret);
+  if (secret === undefined || key === undefined) throw lostKeyFailure(ctx);
+  if (hasData(ctx)) await requireSealKey(ctx, secret, digestOf(key));
+}
+
+/** Whether a cluster was initialized, by its status or its volumes. */
+export function hasData(ctx: ClusterContext): boolean {
+  return ctx.cluster.status?.initialized === true || dataVolumes(ctx).length > 0;
+}
+
+/** The error for a cluster that has data and no seal key. */
+export function lostKeyFailure({ names }: ClusterContext): Failure {
+  return new Failure(
+    'config',
+    `Secret ${names.unsealKey} with the seal key is missing, and members cannot unseal without it`,
+    {
+      hint:
+        'Restart no member. Apply your copy of the key, or copy it from a running member as the manual shows under "The Secret with ' +
+        'the seal key is gone". The operator never creates a new key for a cluster that has data.',
+    },
+  );
+}
+
+/** IDs of the keys that a new member gets. `previous_key_id` counts only together with its key. */
+function availableKeys(spec: ClusterSpec, secret: Stored<Secret>, id: string): string[] {
   const ids = sealKeyIds(spec, id);
-  const known = recordedKeys(ctx);
-  const serving = servingMembers(ctx);
-  const found =
-    known.length > 0 || serving.length === 0
-      ? known
-      : await readKeys(ctx, { ids, secret: ids[0] === id ? secret : undefined, serving });
-  const [needed] = found;
-  if (found.some((one) => ids.includes(one))) return ids.find((one) => found.includes(one));
-  if (needed !== undefined) {
-    throw new Failure(
-      'config',
-      `Secret ${names.unsealKey} holds the key ${ids.join(' and ')}, and the data needs ${needed}`,
-      {
-        hint: `Restore ${needed}, and restart no member before that: running members may have the only copy. ${GUIDE}`,
-      },
+  return hasPreviousKey(spec, secret) ? ids : ids.slice(0, 1);
+}
+
+function hasPreviousKey({ unseal, env = [] }: ClusterSpec, secret: Stored<Secret>): boolean {
+  const previous = unseal.config?.['previous_key'];
+  if (typeof previous !== 'string')
+    return (
+      unseal.credentialsSecretRef !== undefined ||
+      env.some(({ name }) => name === 'BAO_STATIC_SEAL_PREVIOUS_KEY')
     );
-  }
-  if (serving.length === 0) return undefined;
-  if (ids[0] === id && (await ctx.openbao.knowsSealKey())) return id;
+  const folder = `file://${PATHS.unseal}/`;
+  return !previous.startsWith(folder) || textIn(secret, previous.slice(folder.length)) !== undefined;
+}
+
+function missingKeyFailure(
+  { names }: ClusterContext,
+  ids: readonly string[],
+  needed: readonly string[],
+): Failure {
+  const missing = needed.filter((key) => !ids.includes(key)).join(' and ');
+  const verb = needed.length === 1 ? 'needs' : 'may need';
+  const message = `Secret ${names.unsealKey} holds the key ${ids.join(' and ')}, and the data ${verb} ${missing}`;
+  return new Failure('config', message, {
+    hint:
+      `Restore ${missing}, and restart no member before that: running members may have the only copy. ${GUIDE}. If you are changing ` +
+      `the key, keep ${missing} as previous_key in spec.unseal.config until a backup shows that the data does not need it: see ` +
+      '"Change the seal key"',
+  });
+}
+
+/** The keys that the last backup shows, or else those that the volumes name. */
+async function knownKeys(ctx: ClusterContext): Promise<readonly string[]> {
+  const marks = readMarks(ctx);
+  const evidence = rootKeyEvidence(ctx.cluster, marks);
+  // The volume of a member that is down may still have the root key under the previous key.
+  if (evidence !== undefined && (!evidence.isCurrent || doAllVolumesServe(ctx))) return [evidence.key];
+  if (marks.since !== undefined || marks.keys.length === 0) return marks.keys;
+  // Release 0.1.0 marked volumes with the new key after a mere restart.
+  return [...new Set([...(await readConfiguredKeys(ctx)).slice(1), ...marks.keys])];
+}
+
+function doAllVolumesServe(ctx: ClusterContext): boolean {
+  const serving = podsOf(ctx)
+    .filter(isReady)
+    .map(({ metadata }) => volumeOf(metadata.name));
+  return dataVolumes(ctx).every(({ metadata }) => serving.includes(metadata.name));
+}
+
+/** Whether a mark of release 0.1.0 is wrong: a member was started with that key, and stays sealed. */
+async function isMarkRefuted(ctx: ClusterContext): Promise<boolean> {
+  const marks = readMarks(ctx);
+  const isUnverified = marks.since === undefined && rootKeyEvidence(ctx.cluster, marks) === undefined;
+  const pods = podsOf(ctx);
+  if (!isUnverified || !pods.some((pod) => hasNeverUnsealed(pod, ctx.operator.now()))) return false;
+  // Members that still serve have a key to lose, so OpenBao has to confirm the one in the Secret.
+  return !pods.some(isReady) || ctx.openbao.knowsSealKey();
+}
+
+function podsOf({ operator, names }: ClusterContext): Stored<Pod>[] {
+  return memberNames(names.members)
+    .map((member) => operator.pods.get(`${names.namespace}/${member}`))
+    .filter((pod) => pod !== undefined);
+}
+
+/**
+ * The keys that ready members have, for volumes without a mark: those of the first release, or after a forced restore. A member
+ * that has two may have unsealed with either.
+ * @throws {Failure} `config` if members serve with an unknown key
+ */
+async function keysOfMembers(ctx: ClusterContext, secret: Stored<Secret>, id: string): Promise<string[]> {
+  const serving = podsOf(ctx).filter(isReady);
+  if (serving.length === 0) return [];
+  const [current = id] = sealKeyIds(ctx.spec, id);
+  const configured = await readConfiguredKeys(ctx);
+  const withPrevious = (key: string): string[] => [...new Set([...configured.slice(1), key])];
+  const written = current === id ? lastWritten(secret) : undefined;
+  if (written !== undefined && serving.some(({ metadata }) => metadata.creationTimestamp >= written))
+    return withPrevious(id);
+  if (configured.length > 0 && serving.some((pod) => isConfigured(ctx, pod))) return configured.toReversed();
+  if (current === id && (await ctx.openbao.knowsSealKey())) return withPrevious(id);
   throw new Failure(
     'config',
-    `Secret ${names.unsealKey} has changed, and OpenBao cannot confirm that its key ${id} is the right one`,
+    `Secret ${ctx.names.unsealKey} has changed, and OpenBao cannot confirm that its key ${id} is the right one`,
     { hint: `Compare it with the key of the running members before you restart any. ${GUIDE}` },
   );
 }
 
-const GUIDE = 'The manual shows how under "The Secret holds another seal key"';
-
-/** What the volumes of a cluster say, also those of members that new ones have just replaced. */
-function recordedKeys({ operator, names }: ClusterContext): string[] {
-  const { namespace, cluster } = names;
-  return memberSets(cluster)
-    .flatMap((members) => volumesOf(operator, { namespace, cluster, members }))
-    .filter(isSetUp)
-    .map(({ metadata }) => metadata.annotations?.[SEALED_BY])
-    .filter((key) => key !== undefined);
-}
-
-function servingMembers({ operator, names }: ClusterContext): Stored<Pod>[] {
-  return memberNames(names.members)
-    .map((member) => operator.pods.get(`${names.namespace}/${member}`))
-    .filter((pod) => pod !== undefined)
-    .filter(isReady);
-}
-
-const configurationSchema = z.object({
-  seal: z.tuple([z.object({ static: z.object({ current_key_id: z.string() }) })]),
-});
-
-/** What is known when members are asked for their key. */
-interface Question {
-  /** Those of {@link sealKeyIds}. */
-  readonly ids: readonly string[];
-  /** Undefined where servers do not call its key by the id that it has for us. */
-  readonly secret: Stored<Secret> | undefined;
-  readonly serving: readonly Stored<Pod>[];
-}
-
-/**
- * Finds out under which key members serve where no volume says so yet, as in clusters of the first release. A member that has started
- * with the present Secret has opened the data with its key. One that has started with the present configuration has the key that
- * this names.
- */
-async function readKeys(ctx: ClusterContext, { ids, secret, serving }: Question): Promise<string[]> {
-  const written = secret && lastWritten(secret);
-  if (written !== undefined && serving.some(({ metadata }) => metadata.creationTimestamp >= written))
-    return ids.slice(0, 1);
-  const { active } = ctx.sets;
+/** Whether a member started with the configuration that is in the ConfigMap now. */
+function isConfigured(
+  { sets: { active } }: ClusterContext,
+  { metadata: { labels = {}, annotations = {} } }: Stored<Pod>,
+): boolean {
   const [revision, restartOn] = [active?.status?.updateRevision, restartOnIn(active)];
-  const isConfigured = ({ metadata: { labels, annotations } }: Stored<Pod>): boolean =>
-    (revision !== undefined && isObserved(active) && labels?.['controller-revision-hash'] === revision) ||
-    (restartOn !== undefined && annotations?.[RESTART_ON] === restartOn);
-  return serving.some(isConfigured) ? readConfiguredKey(ctx) : [];
+  return (
+    (revision !== undefined && isObserved(active) && labels['controller-revision-hash'] === revision) ||
+    (restartOn !== undefined && annotations[RESTART_ON] === restartOn)
+  );
 }
 
-/** When the data of a Secret was written the last time; undefined where Kubernetes has not recorded it. */
+/** When the data of a Secret was last written; undefined if Kubernetes has not recorded it. */
 function lastWritten({ immutable, metadata }: Stored<Secret>): string | undefined {
   if (immutable) return metadata.creationTimestamp;
   const { managedFields = [] } = metadata;
@@ -111,10 +181,14 @@ function lastWritten({ immutable, metadata }: Stored<Secret>): string | undefine
     .at(-1);
 }
 
-async function readConfiguredKey({ operator, names, signal }: ClusterContext): Promise<string[]> {
+const staticSealSchema = z.object({ current_key_id: z.string(), previous_key_id: z.string().optional() });
+const configurationSchema = z.object({ seal: z.tuple([z.object({ static: staticSealSchema })]) });
+
+/** IDs of the static keys in the members' ConfigMap: the current one, then the previous one. */
+export async function readConfiguredKeys({ operator, names, signal }: ClusterContext): Promise<string[]> {
   const ref = { namespace: names.namespace, name: names.config };
   const configuration = await operator.client.get(ConfigMap, ref, signal);
-  const text = configuration?.data?.[CONFIGURATION_FILE] ?? '{}';
-  const { data } = configurationSchema.safeParse(JSON.parse(text));
-  return data === undefined ? [] : [data.seal[0].static.current_key_id];
+  const { data } = configurationSchema.safeParse(parseJson(configuration?.data?.[CONFIGURATION_FILE] ?? ''));
+  const seal = data?.seal[0].static;
+  return [seal?.current_key_id, seal?.previous_key_id].filter((key) => key !== undefined);
 }

@@ -7,6 +7,8 @@ import { mergeConditions, type Finding } from '../../kube/conditions.ts';
 import type { Kind } from '../../kube/object.ts';
 import type { ClusterContext } from '../model/context.ts';
 import type { Member } from '../model/members.ts';
+import type { CertificateExpiry } from './certificate-expiry.ts';
+import { quorumFinding } from './quorum.ts';
 
 /** How OpenBaoClusters are found in the API. */
 export const OpenBaoClusters: Kind<OpenBaoCluster> = {
@@ -27,6 +29,7 @@ export interface Observed {
   readonly clusterId?: string | undefined;
   readonly backup?: ClusterStatus['backup'];
   readonly upgrade?: ClusterStatus['upgrade'];
+  readonly certificates?: CertificateExpiry;
 }
 
 /** Writes the status of a cluster, if anything about it is new. This is the only place that does. */
@@ -38,8 +41,7 @@ export async function writeStatus(
   const { generation } = cluster.metadata;
   const status: ClusterStatus = {
     ...before,
-    ...(found.members && describeMembers(found.members, cluster)),
-    ...found.servers,
+    ...describeServers(found, cluster),
     ...(found.backup && { backup: found.backup }),
     ...('upgrade' in found && { upgrade: found.upgrade }),
     ...(found.tokenKeys && { tokenKeys: [...found.tokenKeys] }),
@@ -62,12 +64,33 @@ export async function writeStatus(
  * What has to be corrected first is not in progress: tools that watch objects would wait as well. And an OpenBao that was not set
  * up to its end may answer, but is not ready.
  */
-function consistent({ findings, initialized: isSetUp = true }: Observed): readonly Finding[] {
+function consistent({ initialized: isSetUp = true, certificates, ...found }: Observed): readonly Finding[] {
+  const findings = [...quorumFirst(found.findings), ...(certificates ? [certificates.finding] : [])];
   const stalled = findings.findLast(({ type }) => type === 'Stalled');
   if (stalled?.status !== 'True') return findings;
   const { reason, message } = stalled;
   const also = (type: string): Finding => ({ type, status: 'False', reason, message });
   return isSetUp ? [...findings, also('Reconciling')] : [...findings, also('Reconciling'), also('Ready')];
+}
+
+/** A lost quorum causes other findings, whose advice may be to delete a volume. Only a risk to key or volume is more urgent. */
+function quorumFirst(findings: readonly Finding[]): readonly Finding[] {
+  const lost = findings.find(({ reason }) => reason === 'QuorumLost');
+  if (lost === undefined) return findings;
+  const urgent = findings.filter(({ reason }) => reason === 'NeedsAttention' || reason === 'LastCopy');
+  const ready = findings.filter(({ type }) => type === 'Ready').slice(0, 1);
+  return [...findings, ...ready, lost, ...urgent];
+}
+
+function describeServers(
+  { members, servers, certificates }: Observed,
+  cluster: OpenBaoCluster,
+): ClusterStatus {
+  return {
+    ...(members && describeMembers(members, cluster)),
+    ...servers,
+    ...(certificates && { certificateExpiry: certificates.time }),
+  };
 }
 
 function describeMembers(members: readonly Member[], { spec }: OpenBaoCluster): ClusterStatus {
@@ -106,7 +129,9 @@ export function clusterFindings(
   const well = ready >= spec.replicas && idle === undefined;
   // Those that are too many are members until they are gone.
   const state = `${ready} of ${Math.max(members.length, spec.replicas)} members are ready`;
-  const message = [state, troubleIn(members, spec) ?? podless ?? idle].filter(Boolean).join('; ');
+  const loss = isSetUp ? findLoss(members) : undefined;
+  const trouble = loss?.reason === 'QuorumLost' ? loss.message : troubleIn(members, spec);
+  const message = [state, [trouble, podless, idle].find(Boolean)].filter(Boolean).join('; ');
   const finding = (
     type: string,
     is: boolean,
@@ -116,7 +141,7 @@ export function clusterFindings(
   return [
     finding('Ready', well, ['Serving', 'MembersMissing']),
     finding('Reconciling', left, ['Progressing', 'UpToDate']),
-    isSetUp && haveLostData(members) ? DATA_MISSING : notice,
+    loss ?? notice,
   ];
 }
 
@@ -132,7 +157,7 @@ function whyIdle(members: readonly Member[], isSetUp: boolean): string | undefin
 
 /** Members that stay sealed: at its start each one is for a moment. */
 function sealTrouble(members: readonly Member[], { unseal }: ClusterSpec): string | undefined {
-  const sealed = members.filter(({ idle, sealed: isSealed }) => idle && isSealed === true);
+  const sealed = members.filter(({ idle, empty, sealed: isSealed }) => idle && !empty && isSealed === true);
   if (sealed.length === 0) return undefined;
   const pods = sealed.map(({ pod }) => pod);
   const needed =
@@ -145,7 +170,16 @@ function sealTrouble(members: readonly Member[], { unseal }: ClusterSpec): strin
 
 function troubleIn(members: readonly Member[], spec: ClusterSpec): string | undefined {
   const troubles = members.map(({ pod, trouble }) => trouble && `${pod}: ${trouble}`);
-  return troubles.find((trouble) => trouble !== undefined) ?? sealTrouble(members, spec);
+  return (
+    troubles.find((trouble) => trouble !== undefined) ?? sealTrouble(members, spec) ?? joinTrouble(members)
+  );
+}
+
+/** Members without data report themselves as sealed too, but a restart does not help them. */
+function joinTrouble(members: readonly Member[]): string | undefined {
+  const pods = members.filter(({ empty }) => empty).map(({ pod }) => pod);
+  if (pods.length === 0) return undefined;
+  return `${pods.join(', ')}: not initialized. An empty member gets its data from the leader: see kubectl logs ${pods[0] ?? ''}`;
 }
 
 /** For a cluster of which nothing has to be corrected. */
@@ -156,8 +190,8 @@ export const NOT_STALLED: Finding = {
   message: 'the operator is not blocked',
 };
 
-function haveLostData(members: readonly Member[]): boolean {
-  return members.length > 0 && members.every(({ empty }) => empty);
+function findLoss(members: readonly Member[]): Finding | undefined {
+  return members.length > 0 && members.every(({ empty }) => empty) ? DATA_MISSING : quorumFinding(members);
 }
 
 /** The operator does not start over by itself: the volumes may be found again, and what is in them would be lost. */

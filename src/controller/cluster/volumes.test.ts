@@ -65,15 +65,14 @@ test('a storage class that does not let volumes grow is reported with the volume
   ]);
 });
 
-test('volumes are marked with the version and the seal key of their data, and keep what is not known now', async () => {
+test('volumes are marked with the version of their data, and keep what is not known now', async () => {
   const { kube, ctx } = growing();
-  await markVolumes(ctx, ctx.names, ['bao-1'], { version: '2.6.2', sealKey: 'a' });
+  await markVolumes(ctx, ctx.names, ['bao-1'], { version: '2.6.2' });
   await markVolumes(ctx, ctx.names, ['bao-1']);
   const marks = [0, 1].map((n) => kube.get(PersistentVolumeClaim, `data-bao-${n}`)?.metadata);
   expect(marks[0]?.labels).not.toHaveProperty(['openbao.org/set-up']);
   expect(marks[1]?.labels).toMatchObject({ 'openbao.org/set-up': 'true' });
   expect(marks[1]?.annotations).toMatchObject({
     'openbao.org/written-by': '2.6.2',
-    'openbao.org/sealed-by': 'a',
   });
 });

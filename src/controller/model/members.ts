@@ -18,6 +18,12 @@ export interface Member {
   readonly empty: boolean;
   /** Whether it has not served for a while, since it does not run or is sealed: nothing is lost with its pod. */
   readonly idle: boolean;
+  /** Whether it has not run for longer than any restart takes, or its node does not respond. */
+  readonly down: boolean;
+  /** Whether it has run for long enough to have found a leader. */
+  readonly settled: boolean;
+  /** Index of its last applied Raft entry. Read only after a loss of the quorum. */
+  readonly raftIndex?: number | undefined;
   /** Undefined until OpenBao has labelled the pod. */
   readonly sealed: boolean | undefined;
   readonly version: string | undefined;
@@ -72,6 +78,8 @@ function observe(pod: Stored<Pod>, { updateRevision, now, losing }: Moment): Mem
     serves: readiness.ready || serverOf(pod)?.ready === true,
     ...says,
     idle: isIdle(pod, { ...readiness, ...says }, now),
+    down: isDown(pod, now),
+    settled: runningFor(pod, now) > START,
     // At its start every member says so.
     empty: labels['openbao-initialized'] === 'false' && runningFor(pod, now) > START,
     image: imageIn(pod) ?? '',
@@ -91,6 +99,25 @@ function isIdle(
 ) {
   const runs = serverOf(pod)?.state?.running !== undefined;
   return !ready && now.getTime() - since.getTime() > START && (!runs || sealed === true);
+}
+
+function isDown(pod: Stored<Pod>, now: Date): boolean {
+  const { ready, since } = readinessOf(pod);
+  const server = serverOf(pod);
+  const isSealed = server?.state?.running !== undefined && pod.metadata.labels?.['openbao-sealed'] === 'true';
+  // The status of containers on a lost node stays as it was. Only the pod turns unready.
+  const isNodeLost = pod.status?.containerStatuses?.every((container) => container.ready) === true;
+  const isOut = server?.ready !== true || isNodeLost;
+  return !ready && isOut && !isSealed && now.getTime() - since.getTime() > RESTART;
+}
+
+/** Whether a member has data, and has stayed sealed since it started a while ago. */
+export function hasNeverUnsealed(pod: Stored<Pod>, now: Date): boolean {
+  const { labels = {} } = pod.metadata;
+  const { ready, since } = readinessOf(pod);
+  const running = runningFor(pod, now);
+  const isSealed = labels['openbao-initialized'] === 'true' && labels['openbao-sealed'] === 'true';
+  return isSealed && !ready && running > START && now.getTime() - since.getTime() >= running;
 }
 
 function readinessOf({ metadata, status }: Stored<Pod>): Pick<Member, 'ready' | 'since'> {
@@ -120,6 +147,8 @@ function saysOf(
 
 /** Milliseconds that a member may take until it knows its data. */
 const START = 60_000;
+/** Milliseconds that a restart may take, with the pull of an image. */
+const RESTART = 5 * START;
 
 function runningFor(pod: Stored<Pod>, now: Date): number {
   const since = serverOf(pod)?.state?.running?.startedAt;

@@ -13,8 +13,8 @@ export interface ClusterSecrets {
   readonly ca: string;
   /** Names the static unseal key; empty for other seals. */
   readonly unsealKeyId: string;
-  /** Names the one that the data was written under, as far as that is known. */
-  readonly dataKeyId?: string | undefined;
+  /** IDs of the static keys that the data needs; empty if that is unknown, undefined without data or with another seal. */
+  readonly dataKeyIds?: readonly string[] | undefined;
   /** Certificate of the members in PEM form. */
   readonly certificate: string;
   /** Changes with it. */

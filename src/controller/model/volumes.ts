@@ -8,8 +8,6 @@ import type { Operator } from './operator.ts';
 export const SET_UP = 'openbao.org/set-up';
 /** Annotation of such a volume: the version of OpenBao that led last, and so has written the data. */
 export const WRITTEN_BY = 'openbao.org/written-by';
-/** The same: the id of the static seal key that opens the data. */
-export const SEALED_BY = 'openbao.org/sealed-by';
 
 /** What identifies the volumes of a set of members. */
 export type SetNames = Pick<ClusterNames, 'namespace' | 'cluster' | 'members'>;

@@ -1,4 +1,4 @@
-import { Failure } from '../../base/failure.ts';
+import { Failure, sentence } from '../../base/failure.ts';
 import { Job } from '../../kube/kinds.ts';
 import type { Manifest, Stored } from '../../kube/object.ts';
 import { podOf } from '../model/job-outcome.ts';
@@ -37,14 +37,13 @@ const ACTS: Readonly<Record<Act, (ctx: RestoreContext, seen: Seen) => Promise<Pa
   },
 
   release: async (ctx, { job }) => {
-    const { operator, restore, wanted, signal } = ctx;
+    const { operator, restore, signal } = ctx;
     if (job?.job === undefined) return undefined;
     await addFinalizer(ctx);
     // A copy of this restore must not run.
     const annotations = { [BEGUN]: restore.metadata.uid };
     await operator.client.patch(OpenBaoRestores, restore.metadata, { metadata: { annotations } }, signal);
-    // The backup may need another seal key, which people have to bring afterwards.
-    if (wanted.force) await serversOf(ctx).forgetSealKey(ctx);
+    await serversOf(ctx).markSealKeys(ctx);
     await operator.client.patch(Job, job.job.metadata, { spec: { suspend: false } }, signal);
     return undefined;
   },
@@ -58,8 +57,13 @@ const ACTS: Readonly<Record<Act, (ctx: RestoreContext, seen: Seen) => Promise<Pa
 
   restart: async (ctx, { restart }) => {
     if (restart === undefined || restart.leaving) return undefined;
-    const kept = await deleteMember(ctx, restart);
-    if (kept !== undefined) return { kept };
+    try {
+      const kept = await deleteMember(ctx, restart);
+      if (kept !== undefined) return { kept };
+    } catch (error) {
+      if (!(error instanceof Failure) || error.code !== 'config') throw error;
+      return { kept: `${restart.pod} has to restart, and cannot: ${sentence(error)}`, lacksSealKey: true };
+    }
     ctx.operator.log.info({ pod: restart.pod }, 'a member restarts after a restore');
     return undefined;
   },

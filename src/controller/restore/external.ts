@@ -41,7 +41,7 @@ export const EXTERNAL: Servers = {
   // The token is the user's: only the mark goes.
   unmark: (ctx, marker) => atLeader(ctx, (leader) => eraseMarker(marker, leader, ctx.signal)),
   sealKeyIds: () => Promise.resolve(undefined),
-  forgetSealKey: () => Promise.resolve(),
+  markSealKeys: () => Promise.resolve(),
 
   observe: async (ctx, marker) => {
     const isProven = await isReplaced(ctx, marker);

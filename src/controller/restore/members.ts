@@ -4,7 +4,7 @@ import { isOlder } from '../../base/version.ts';
 import type { RestoreMarker } from '../../openbao/restore-marker.ts';
 import type { ServerState } from '../../openbao/state.ts';
 import { waitUntilRestored } from '../../openbao/wait-until-restored.ts';
-import { clearSealKeyId } from '../cluster/volumes.ts';
+import { markBeforeRestore } from '../cluster/mark-seal-keys.ts';
 import { observeMembers, type Member } from '../model/members.ts';
 import { PATHS } from '../model/server-pod.ts';
 import { readSealKeyIds } from '../model/secrets.ts';
@@ -25,8 +25,8 @@ export interface Servers {
   readonly unmark: (ctx: RestoreContext, marker: RestoreMarker) => Promise<void>;
   /** IDs of the seal keys of the cluster; undefined where only OpenBao knows whether it can open a backup. */
   readonly sealKeyIds: (ctx: RestoreContext) => Promise<readonly string[] | undefined>;
-  /** Forgets under which seal key the data is, before a backup replaces it that may need another one. */
-  readonly forgetSealKey: (ctx: RestoreContext) => Promise<void>;
+  /** Records that the data may need other seal keys, before a backup replaces it. */
+  readonly markSealKeys: (ctx: RestoreContext) => Promise<void>;
   /** Whether all servers serve the data of the backup, and what that still takes. */
   readonly observe: (ctx: RestoreContext, marker: RestoreMarker | undefined) => Promise<Partial<Seen>>;
   /** What is known when {@link observe} or an act that followed has failed. */
@@ -42,7 +42,7 @@ export const MEMBERS: Servers = {
   mark: ({ openbao }) => openbao.createRestoreToken(),
   unmark: ({ openbao }, { token }) => openbao.revokeToken(token),
   sealKeyIds: readSealKeyIds,
-  forgetSealKey: clearSealKeyId,
+  markSealKeys: (ctx) => markBeforeRestore(ctx, ctx.wanted.force),
 
   observe: async (ctx, marker) => {
     return { isProven: await isReplaced(ctx, marker), restart: memberToRestart(ctx, needsRestart) };

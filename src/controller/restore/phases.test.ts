@@ -26,6 +26,7 @@ const RUNNING: JobSeen = { name: 'undo-x', job: {} as NonNullable<JobSeen['job']
 const LOST: JobSeen = { name: 'undo-x', isAtWork: false };
 const MEMBER = { pod: 'bao-1' } as Member;
 const failure = (code: ConstructorParameters<typeof Failure>[0]): Failure => new Failure(code, 'no');
+const TWO_KEYS = { key: 'a.snap', sealKeyId: 'k1', rootSealKeyId: 'k0' };
 const UNCHANGED =
   "The cluster's data is unchanged. To retry, create a new OpenBaoRestore with source.before: '2026-12-18T09:00:00Z'";
 
@@ -57,6 +58,20 @@ test.each<[string, Partial<Seen>]>([
     'Failed: the backup needs seal key k0, but OpenBaoCluster bao uses k1. Create the Secret with the old key first, then a new ' +
       `cluster, and restore into that. ${UNCHANGED}`,
     { due: 'check', job: ended({ verified: { key: 'a.snap', sealKeyId: 'k0' } }), sealKeyIds: ['k1'] },
+  ],
+  [
+    'Failed: the root key in the backup needs seal key k0, but OpenBaoCluster bao uses k1. Add that key as previous_key in ' +
+      `spec.unseal.config first, as the manual shows under "Change the seal key". ${UNCHANGED}`,
+    { due: 'check', job: ended({ verified: TWO_KEYS }), sealKeyIds: ['k1'] },
+  ],
+  [
+    'Preparing: a.snap is verified',
+    { due: 'check', job: ended({ verified: TWO_KEYS }), sealKeyIds: ['k1', 'k0'] },
+  ],
+  [
+    "Failed: no (snapshot-unproven). The cluster's data is unchanged. This backup is damaged: create a new OpenBaoRestore with an " +
+      'older one in source.key. The cluster lists the latest in status.backup.recent',
+    { due: 'check', job: ended({}, 'snapshot-unproven') },
   ],
   ['run: Preparing: checking that the members are isolated', { due: 'isolation', job: LOST }],
   ['Preparing: checking that the members are isolated', { due: 'isolation', job: RUNNING }],
@@ -153,4 +168,11 @@ test('a deleted restore does not wait for users any longer', () => {
     phase: 'Unknown',
     message: 'the OpenBaoRestore was deleted, and the restore is not complete: unseal it',
   });
+});
+
+test('force does not skip the check of the root key, which OpenBao would not notice', () => {
+  const { wanted } = aContext({ wanted: { force: true } });
+  const seen = { wanted, due: 'check', job: ended({ verified: TWO_KEYS }) } as const;
+  expect(next('Preparing', { ...seen, sealKeyIds: ['k1'] })).toMatch(/^Failed: the root key .* k0/);
+  expect(next('Preparing', { ...seen, sealKeyIds: ['k2'] })).toBe('Preparing: a.snap is verified');
 });

@@ -6,6 +6,8 @@ import type { Outcome } from '../model/job-outcome.ts';
 import type { Member } from '../model/members.ts';
 import { ENDS, type Phase } from '../model/restores.ts';
 import { adminTokenHint } from '../openbao/admin-token.ts';
+import { failedMessage, withoutStop } from './failed-message.ts';
+import { whyKeyIsMissing } from './seal-key.ts';
 
 /** What a Job of a restore is for; its name ends so. */
 export type Purpose = 'check' | 'isolation' | 'snapshot' | 'restore';
@@ -49,6 +51,8 @@ export interface Seen {
   readonly restart?: Member | undefined;
   /** Why that member cannot restart. */
   readonly kept?: string | undefined;
+  /** Whether the cause is a missing or wrong seal key. */
+  readonly lacksSealKey?: boolean;
   /** What users have to do before all servers serve the restored data, with the command. */
   readonly userTask?: string | undefined;
   /** Whether the operator can log in to the restored data; true where it has no login. */
@@ -305,6 +309,8 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
       when: ({ kept, elapsed }) => kept !== undefined && elapsed <= SETTLE_TIMEOUT,
       tell: ({ kept = '' }) => kept,
     },
+    // Nothing restarts that member later, and it still serves the old data.
+    { when: ({ lacksSealKey }) => lacksSealKey === true, next: 'Unknown', tell: ({ kept = '' }) => kept },
     {
       when: ({ hasAccess }) => hasAccess === undefined,
       act: 'log in',
@@ -333,16 +339,10 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
 const noAccess = ({ restore, cluster = '' }: Seen): string =>
   `. The operator can no longer log in. ${adminTokenHint({ namespace: restore.metadata.namespace, cluster })}`;
 
-/** Why the cluster could not open the data of a backup. With an external seal only OpenBao itself can tell. */
 function foreignKeyIn(seen: Seen): string | undefined {
   const { wanted, sealKeyIds, cluster = '' } = seen;
-  const needed = reportOf(seen)?.verified?.sealKeyId;
-  if (wanted?.force === true || needed === undefined || sealKeyIds === undefined) return undefined;
-  if (sealKeyIds.includes(needed)) return undefined;
-  return (
-    `the backup needs seal key ${needed}, but OpenBaoCluster ${cluster} uses ${sealKeyIds.join(' and ')}. ` +
-    'Create the Secret with the old key first, then a new cluster, and restore into that'
-  );
+  const verified = reportOf(seen)?.verified;
+  return whyKeyIsMissing({ verified, sealKeyIds, cluster, isForced: wanted?.force === true });
 }
 
 /** What a step leads to: how far the restore is then, and what is new in its status. */
@@ -365,7 +365,7 @@ export function decide(seen: Seen): Step {
   const row = PHASES[before].find(({ when }) => when(seen));
   if (row === undefined) throw new Error(`no step for phase ${before}`);
   const { act, next: phase = before, tell, keep } = row;
-  const message = phase === 'Failed' ? unchanged(tell(seen), seen.restore) : tell(seen);
+  const message = phase === 'Failed' ? failedMessage(tell(seen), seen.restore, damageIn(seen)) : tell(seen);
   const poll = ENDS.has(phase) ? {} : { requeueAfter: POLL_INTERVAL };
   return { act, progress: { phase, message, ...keep?.(seen), ...poll } };
 }
@@ -376,16 +376,7 @@ export function phaseOf({ status }: Pick<OpenBaoRestore, 'status'>): keyof typeo
   return phase in PHASES ? (phase as keyof typeof PHASES) : 'Pending';
 }
 
-/**
- * What to say of a restore that has changed nothing. Backups continue then, and the latest one may hold what was to be replaced: the
- * next restore has to look before that.
- */
-function unchanged(cause: string, { metadata, spec }: Stored<OpenBaoRestore>): string {
-  const { key, before = metadata.creationTimestamp } = spec?.source ?? {};
-  const from = key === undefined ? ` with source.before: '${before}'` : '';
-  return `${withoutStop(cause)}. The cluster's data is unchanged. To retry, create a new OpenBaoRestore${from}`;
-}
-
-function withoutStop(text = ''): string {
-  return text.replace(/\.$/, '');
+/** Whether the Job that read the stored backup found it damaged. */
+function damageIn({ due, job }: Seen): boolean {
+  return due !== 'snapshot' && job?.outcome?.failure?.code === 'snapshot-unproven';
 }

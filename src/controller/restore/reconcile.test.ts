@@ -1,11 +1,12 @@
 import { describe, expect, test } from '@jest/globals';
 import { API_VERSION } from '../../api/cluster/resource.ts';
 import type { OpenBaoRestore, RestoreStatus } from '../../api/restore.ts';
-import { CronJob, Job, Pod, StatefulSet } from '../../kube/kinds.ts';
+import { CronJob, Job, Pod, Secret, StatefulSet } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../cluster/status.ts';
 import type { Operator } from '../model/operator.ts';
 import { OpenBaoRestores } from '../model/restores.ts';
+import { digestOf } from '../model/secrets.ts';
 import { MemoryKube } from '../testing/memory-kube.ts';
 import { reconcileRestore } from './reconcile.ts';
 
@@ -205,6 +206,44 @@ describe('a restore', () => {
     expect(['bao-1', 'bao-2'].filter((member) => scene.kube.get(Pod, member) === undefined)).toEqual([
       'bao-2',
     ]);
+  });
+
+  test.each([
+    ['another key', /bao-1 has to restart, and cannot: .*holds the key \w+, and the data needs/],
+    [undefined, /bao-1 has to restart, and cannot: .*is missing/],
+  ])('restarts no member while the Secret holds %s, and does not end as Completed', async (key, message) => {
+    const scene = new Scene();
+    const { kube } = scene;
+    for (const name of MEMBERS) {
+      const annotations = { 'openbao.org/sealed-by': digestOf('key') };
+      kube.putVolume('bao', name, { 'openbao.org/set-up': 'true' }, { annotations });
+    }
+    kube.putMember('bao', 'bao-1', { ready: true, labels: { ...LABELS, 'openbao-version': '2.6.2' } });
+    await scene.until('Restoring');
+    if (key === undefined) kube.delete(Secret, 'bao-unseal-key');
+    else kube.putSealKey('bao', key);
+    await scene.until('Settling');
+    await scene.reconcile();
+    expect(scene.status).toMatchObject({ phase: 'Settling', message: expect.stringMatching(message) });
+    scene.minutes = 31;
+    await scene.reconcile();
+    expect(scene.status).toMatchObject({ phase: 'Unknown', message: expect.stringMatching(message) });
+    expect(kube.get(Pod, 'bao-1')).toBeDefined();
+  });
+
+  test('that waits for a cluster without a quorum names the survivor', async () => {
+    const scene = new Scene();
+    const { kube } = scene;
+    for (const name of MEMBERS) {
+      const ready = name === 'bao-1';
+      kube.putMember('bao', name, { ready, labels: { 'openbao-initialized': String(ready) } });
+      kube.startServer(name);
+    }
+    kube.putCluster('bao', { replicas: 3 }, { initialized: true });
+    await kube.reconcile('bao');
+    await scene.reconcile();
+    expect(scene.status.phase).toBe('Pending');
+    expect(scene.status.message).toMatch(/the quorum is lost: .* bao-1 still has the data/);
   });
 
   test('asks only the members that there are, whatever number the spec has got meanwhile', async () => {

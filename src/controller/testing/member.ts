@@ -11,6 +11,8 @@ export function member(ordinal: number, more: Partial<Member> = {}): Member {
     active: false,
     empty: false,
     idle: false,
+    down: false,
+    settled: true,
     sealed: false,
     version,
     image: `openbao/openbao:${version}`,

@@ -15,6 +15,7 @@ import {
 import { reconcileCluster } from '../cluster/reconcile.ts';
 import { OpenBaoClusters } from '../cluster/status.ts';
 import { MaintenanceSchedule } from '../model/maintenance-schedule.ts';
+import { isReady } from '../model/members.ts';
 import { labelsOf, volumeOf } from '../model/names.ts';
 import type { OpenBaoTarget } from '../model/openbao.ts';
 import type { Operator } from '../model/operator.ts';
@@ -158,6 +159,14 @@ export class MemoryKube {
     const { annotations } = set?.spec?.template.metadata ?? {};
     const metadata = { name, labels: { ...labelsOf(cluster, 'server'), ...labels }, annotations };
     this.put(Pod, { metadata, status: { conditions } });
+  }
+
+  /** Lets OpenBao in the pod of a member run since the pod was created. */
+  startServer(name: string): void {
+    const pod = this.get(Pod, name);
+    if (pod === undefined) throw new Error(`there is no pod ${name}`);
+    const server = { name: 'openbao', ready: isReady(pod), state: { running: { startedAt: EARLIER } } };
+    this.put(Pod, { ...pod, status: { ...pod.status, containerStatuses: [server] } } as never);
   }
 
   #client() {

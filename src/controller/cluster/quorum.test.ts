@@ -1,0 +1,73 @@
+import { expect, test } from '@jest/globals';
+import { specOf } from '../../api/cluster/resource.ts';
+import type { Member } from '../model/members.ts';
+import { member } from '../testing/member.ts';
+import { MemoryKube } from '../testing/memory-kube.ts';
+import { clusterFindings, OpenBaoClusters } from './status.ts';
+
+const EMPTY = { ready: false, empty: true, idle: true, sealed: true };
+const DOWN = { ready: false, idle: true, down: true };
+const STARTING = { ready: false, settled: false, sealed: true };
+
+function findingsOf(states: readonly Partial<Member>[], isSetUp = true) {
+  const members = states.map((state, ordinal) => member(ordinal, state));
+  const [ready, , stalled] = clusterFindings(members, specOf({ spec: { replicas: states.length } }), isSetUp);
+  return { ready, stalled };
+}
+
+test('two empty members of three are a lost quorum, with the survivor and no advice to restart them', () => {
+  const { ready, stalled } = findingsOf([EMPTY, {}, EMPTY]);
+  const message =
+    'the quorum is lost: bao-0 is empty, bao-2 is empty. bao-1 still has the data. Delete no volume that has data, and restore no ' +
+    'backup. Recover from bao-1 as the manual shows under "Recover a lost quorum"';
+  expect(stalled).toMatchObject({ status: 'True', reason: 'QuorumLost', message });
+  expect(ready?.message).toBe(`1 of 3 members are ready; ${message}`);
+});
+
+test('members that are down may still have their data, so they come first', () => {
+  const { stalled } = findingsOf([{}, EMPTY, { ...DOWN, trouble: 'no node' }]);
+  expect(stalled?.message).toMatch(/bao-2 is down \(no node\)\..*Bring the other members back, or else/);
+});
+
+test.each<[string, Partial<Member>[], boolean?]>([
+  ['the first start', [{}, EMPTY, EMPTY], false],
+  ['a scale-up whose new members have not joined', [{ active: true }, EMPTY, EMPTY]],
+  ['a restart of the only voter during a scale-up', [{ settled: false }, EMPTY, EMPTY]],
+  ['a restart of most members', [{}, STARTING, STARTING]],
+  ['an election with one empty member', [{}, {}, EMPTY]],
+  ['an election with two of five members lost', [{}, {}, {}, EMPTY, DOWN]],
+])('%s is no lost quorum', (_what, states, isSetUp = true) => {
+  expect(findingsOf(states, isSetUp).stalled).toMatchObject({ status: 'False' });
+});
+
+test('an empty member is not called sealed', () => {
+  expect(findingsOf([{ active: true }, {}, EMPTY]).ready?.message).toBe(
+    '2 of 3 members are ready; bao-2: not initialized. An empty member gets its data from the leader: see kubectl logs bao-2',
+  );
+});
+
+test('of several survivors the one with the newest data is named, in place of any advice to delete a volume', async () => {
+  const kube = new MemoryKube();
+  const notJoined = {
+    type: 'MembersJoined',
+    status: 'False',
+    reason: 'NotJoined',
+    message: 'delete its volume',
+    lastTransitionTime: '',
+  } as const;
+  kube.putCluster('bao', { replicas: 5 }, { initialized: true, conditions: [notJoined] });
+  kube.putSealKey('bao');
+  kube.openbao.join('bao-1', 'bao-3');
+  kube.openbao.set('bao-3', { appliedIndex: 101 });
+  for (const name of ['bao-0', 'bao-1', 'bao-2', 'bao-3', 'bao-4']) {
+    const ready = kube.openbao.servers.has(name);
+    kube.putVolume('bao', name);
+    kube.putMember('bao', name, { ready, labels: { 'openbao-initialized': String(ready) } });
+    kube.startServer(name);
+  }
+  await kube.reconcile('bao');
+  const conditions = kube.get(OpenBaoClusters, 'bao')?.status?.conditions ?? [];
+  const message = expect.stringContaining('bao-1 and bao-3 still have the data, and bao-3 has the newest');
+  expect(conditions.find(({ type }) => type === 'Stalled')).toMatchObject({ reason: 'QuorumLost', message });
+  expect(conditions.find(({ type }) => type === 'Ready')).toMatchObject({ status: 'False', message });
+});

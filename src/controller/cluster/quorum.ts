@@ -1,0 +1,59 @@
+import type { Finding } from '../../kube/conditions.ts';
+import type { ClusterContext } from '../model/context.ts';
+import type { Member } from '../model/members.ts';
+import { addressOf } from '../model/names.ts';
+
+/** Members that keep a cluster without a quorum, and those that still serve its data. */
+interface LostQuorum {
+  readonly lost: readonly Member[];
+  readonly survivors: readonly Member[];
+}
+
+/** Undefined while a majority has the data, or may be back in a moment. New members of a scale-up have a leader. */
+function findLostQuorum(members: readonly Member[]): LostQuorum | undefined {
+  const lost = members.filter(({ empty, down }) => empty || down);
+  const survivors = members.filter((member) => member.serves && !lost.includes(member));
+  const isLost = lost.length >= members.length / 2 && !members.some(({ active }) => active);
+  return isLost && survivors.some(({ settled }) => settled) ? { lost, survivors } : undefined;
+}
+
+/** Adds the Raft index to the members of a cluster that has lost its quorum and has several survivors. */
+export async function withRaftIndexes(
+  { names, openbao }: ClusterContext,
+  members: readonly Member[],
+): Promise<readonly Member[]> {
+  if ((findLostQuorum(members)?.survivors.length ?? 0) < 2) return members;
+  const states = await openbao.readStates();
+  return members.map((member) => ({
+    ...member,
+    raftIndex: states.find(({ address }) => address.startsWith(addressOf(names, member.pod)))?.appliedIndex,
+  }));
+}
+
+/** `Stalled` for a cluster that has lost its quorum; undefined for any other. */
+export function quorumFinding(members: readonly Member[]): Finding | undefined {
+  const quorum = findLostQuorum(members);
+  if (quorum === undefined) return undefined;
+  const { lost, survivors } = quorum;
+  const causes = lost.map(
+    ({ pod, empty, trouble }) => `${pod} ${empty ? 'is empty' : `is down${trouble ? ` (${trouble})` : ''}`}`,
+  );
+  const first = lost.every(({ empty }) => empty)
+    ? 'Recover'
+    : 'Bring the other members back, or else recover';
+  const message =
+    `the quorum is lost: ${causes.join(', ')}. ${describeSurvivors(survivors)}. Delete no volume that has data, and restore no ` +
+    `backup. ${first} from ${namesOf(survivors)} as the manual shows under "Recover a lost quorum"`;
+  return { type: 'Stalled', status: 'True', reason: 'QuorumLost', message };
+}
+
+function describeSurvivors(survivors: readonly Member[]): string {
+  const all = `${namesOf(survivors)} still ${survivors.length === 1 ? 'has' : 'have'} the data`;
+  const [newest] = survivors.toSorted((a, b) => (b.raftIndex ?? 0) - (a.raftIndex ?? 0));
+  const isKnown = survivors.every(({ raftIndex }) => raftIndex !== undefined);
+  return newest !== undefined && isKnown ? `${all}, and ${newest.pod} has the newest` : all;
+}
+
+function namesOf(members: readonly Member[]): string {
+  return members.map(({ pod }) => pod).join(' and ');
+}
