@@ -1,8 +1,12 @@
+import { createRequire } from 'node:module';
 import { relative } from 'node:path';
-import Sequencer from '@jest/test-sequencer';
+import type sequencing from '@jest/test-sequencer';
 import { SLOW_FILES } from './slow-files.ts';
 
-type Test = Parameters<Sequencer['sort']>[0][number];
+// The package has types only for its CommonJS form.
+const { default: Sequencer } = createRequire(import.meta.url)('@jest/test-sequencer') as typeof sequencing;
+
+type Test = Parameters<InstanceType<typeof Sequencer>['sort']>[0][number];
 
 /** Starts the slowest files first, so that a tier does not end with one worker busy. In a fresh clone, Jest would go by file size. */
 export default class SlowestFirst extends Sequencer {
