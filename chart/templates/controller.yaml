@@ -6,6 +6,7 @@
   (dict "name" "OPERATOR_LOGIN_ACCOUNT" "value" (include "openbao-operator.loginAccount" .))
   (dict "name" "OPERATOR_EXECUTOR_IMAGE" "value" (include "openbao-operator.image" (list . .Values.executor.image)))
   (dict "name" "OPERATOR_OPENBAO_IMAGE" "value" (include "openbao-operator.repository" (list . .Values.openbao.image.repository)))
+  (dict "name" "OPERATOR_VAULT_IMAGE" "value" (include "openbao-operator.repository" (list . "hashicorp/vault")))
   (dict "name" "OPERATOR_OPENBAO_VERSION" "value" (include "openbao-operator.defaultVersion" .))
   (dict "name" "OPERATOR_OPENBAO_DIGESTS" "value" (join "," $digests))
   (dict "name" "OPERATOR_IMAGE_PULL_SECRETS" "value" (join "," $pullSecrets)) }}

@@ -103,9 +103,15 @@ export const CLUSTER_CONDITIONS = {
     },
   },
   BackupHealthy: {
-    says: 'Whether backups are being made. Use it for alerts.',
+    says: 'Whether backups are being made, the latest one is in the bucket, and the cluster has its seal keys. Use it for alerts.',
     reasons: {
       Proven: 'The last run made a verified backup.',
+      SealKeyMissing:
+        'The Secret with the seal key is gone, or the latest backup needs a key that the cluster does not have. Restart no member: ' +
+        '[copy the key from a running one](../troubleshooting.md#the-secret-with-the-seal-key-is-gone).',
+      BackupMissing: 'The latest backup is not in the bucket. Back up now, and find out who deleted it.',
+      BackupDamaged: 'The latest backup is in the bucket, but cannot be restored. Back up now.',
+      TooOld: 'The schedule is suspended or not set, and the latest backup is more than seven days old.',
       LastRunFailed:
         'The last run failed, or could not delete old backups: see its [failure code](../troubleshooting.md#failure-codes).',
       Late: 'A scheduled backup is missing ten minutes after `timeout`: see the [runbook](../runbooks/backup-late.md).',
@@ -153,13 +159,13 @@ export const CLUSTER_CONDITIONS = {
         'The backup is complete and a server accepts it, but nothing could unseal it: the message says what is missing, such as ' +
         '[unseal keys](../rehearsals.md#seals) that only people have.',
       NotRehearsed:
-        'No rehearsal has opened a backup yet, or the latest backups need another seal key than the one that did. Rehearse on demand.',
+        'No rehearsal has opened a backup yet, or the seal keys have changed since. Rehearse on demand.',
       BackupDamaged:
         'The latest backup cannot be used. Back up now, and see the [runbook](../runbooks/backup-not-restorable.md).',
       RehearsalFailed:
         'The last rehearsal failed. The message has its [failure code](../troubleshooting.md#failure-codes) and the fix.',
       SealKeyMissing:
-        'The latest backup needs a seal key that the cluster does not have. Restore that key, or back up now.',
+        'The latest backup needs a seal key that the cluster does not have. See `BackupHealthy`.',
       PodStuck:
         'The pod of a rehearsal cannot start: quota, disk space or image. See the message, or set `rehearsal.resources`.',
       TooOld: 'The last rehearsal is older than `rehearsal.schedule` or `afterBackups` allow.',
@@ -177,6 +183,15 @@ export const CLUSTER_CONDITIONS = {
       LogWentBack: 'The data of the latest backup is older than that of the one before it.',
       EntriesLost: 'The latest backup has less than half of the entries of the one before it.',
       NotHeld: 'Old backups are deleted as `retention` says.',
+      NotWanted: '`spec.backup` was removed.',
+    },
+  },
+  PredecessorBackups: {
+    says: 'Whether the bucket has backups of an earlier cluster with this name and other data. Only set once such backups were found.',
+    reasons: {
+      Undecided:
+        'It has, so this cluster may have been recreated empty. Restore the backup in the message, or accept the present data.',
+      Settled: 'A backup was restored, the present data was accepted, or those backups are gone.',
       NotWanted: '`spec.backup` was removed.',
     },
   },

@@ -63,6 +63,12 @@ const rehearsal = z.object({
     .describe('Age of the data in seconds at that time: the recovery point.'),
   message: z.string().optional().describe('Result in words.'),
   sealKeyId: z.string().optional().describe('ID of the seal key that opened the backup.'),
+  sealKeyIds: z
+    .array(z.string())
+    .optional()
+    .describe(
+      'IDs of the static seal keys that the cluster had. With other keys, this rehearsal does not count.',
+    ),
   notTried: z
     .array(z.string())
     .optional()
@@ -96,6 +102,24 @@ const backup = z.object({
   count: count.optional().describe('Number of backups in the bucket.'),
   bytes: count.optional().describe('Total size in bytes.'),
   recent: z.array(backupMade).optional().describe('Latest backups, newest first.'),
+  listedTime: time.optional().describe('When the bucket was last listed.'),
+  unusable: z
+    .object({
+      reason: z.string().describe('BackupMissing or BackupDamaged.'),
+      backup: z.string().describe('Its object key.'),
+    })
+    .optional()
+    .describe('The latest backup, if it cannot be restored. lastSuccess then names an earlier one.'),
+  damaged: z.array(z.string()).optional().describe('Object keys of backups that rehearsals found damaged.'),
+  lastLoss: z
+    .object({
+      time: time.describe('When it was noticed.'),
+      count: count.describe('Number of backups that vanished.'),
+    })
+    .optional()
+    .describe(
+      'The last time that more than half of the backups vanished, and retention had not deleted them.',
+    ),
   rehearsal: rehearsal.optional().describe('Rehearsals of a restore.'),
   retentionHeld: z
     .object({

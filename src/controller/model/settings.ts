@@ -12,6 +12,8 @@ export interface OperatorSettings {
   readonly executorImage: string;
   /** Image of OpenBao without its tag, unless a cluster names one. */
   readonly openbaoImage: string;
+  /** Image of Vault without its tag, for rehearsals of external servers; undefined for the public one. */
+  readonly vaultImage?: string | undefined;
   /** Version of OpenBao that a cluster runs when it names none: the default of the CRD. */
   readonly openbaoVersion: string;
   /** Digests of that image by version, where they are pinned. */
@@ -39,6 +41,7 @@ export function operatorSettings(env: NodeJS.ProcessEnv): OperatorSettings {
     loginAccount: need('OPERATOR_LOGIN_ACCOUNT'),
     executorImage: need('OPERATOR_EXECUTOR_IMAGE'),
     openbaoImage: env.OPERATOR_OPENBAO_IMAGE ?? 'openbao/openbao',
+    vaultImage: env.OPERATOR_VAULT_IMAGE,
     openbaoVersion: env.OPERATOR_OPENBAO_VERSION || DEFAULT_OPENBAO_VERSION,
     openbaoDigests: Object.fromEntries(
       namesIn(env.OPERATOR_OPENBAO_DIGESTS).map((pin) => pin.split('@') as [string, string]),
