@@ -3,6 +3,7 @@ import type { OutgoingHttpHeaders } from 'node:http';
 import type { RequestOptions } from 'node:https';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import type { HttpRequest, HttpResponse } from './http.ts';
 
 /** What a request needs to be let in: options of node:https, headers as plain names and values. */
 export type Credentials = Omit<RequestOptions, 'headers'> & { readonly headers?: OutgoingHttpHeaders };
@@ -12,13 +13,15 @@ export interface Connection {
   readonly server: URL;
   /** Authorization and TLS for the next request. Asked each time, since tokens, keys and authorities are rotated. */
   credentials(): Promise<Credentials>;
+  /** Sends a request by other means than a direct connection. A `Failure` that it throws is not retried. */
+  send?(request: HttpRequest): Promise<HttpResponse>;
 }
 
 /** Where a pod finds the identity of its ServiceAccount. */
-const SERVICE_ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
+export const SERVICE_ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
 
 /**
- * As kubectl would: the file that KUBECONFIG names; in a pod, its ServiceAccount; else ~/.kube/config.
+ * The operator's connection: the one file that KUBECONFIG names; in a pod, its ServiceAccount; else ~/.kube/config.
  * @throws {Failure} `config` when the file cannot be used
  */
 export async function connect(env: NodeJS.ProcessEnv): Promise<Connection> {

@@ -90,6 +90,14 @@ function isNonsense({ message = '' }: Status): boolean {
   return message.includes('typed patch object');
 }
 
+/** The server has stopped sending, without closing the connection. */
+export class SilenceError extends Error {}
+
+/** Whether a request failed because the server fell silent. */
+export function isSilence(error: unknown): boolean {
+  return error instanceof KubeFailure && error.cause instanceof SilenceError;
+}
+
 /** Whether `error` is the API server's refusal for one of these reasons. */
 export function isRefusal(error: unknown, ...reasons: Reason[]): error is KubeFailure {
   return error instanceof KubeFailure && reasons.includes(error.reason);

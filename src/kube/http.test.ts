@@ -2,10 +2,11 @@ import { once } from 'node:events';
 import { createSecureServer, type Http2SecureServer } from 'node:http2';
 import { createServer, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
+import { duplexPair, type Duplex } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { afterEach, beforeAll, expect, test } from '@jest/globals';
 import { authority, type Certificate } from '../../integration/servers/certificates.ts';
-import { HttpClient, type HttpResponse } from './http.ts';
+import { HttpClient, type HttpResponse, type PingTimes } from './http.ts';
 
 let ca: string;
 let certificate: Certificate;
@@ -23,10 +24,11 @@ afterEach(() => {
 /** Starts a server, and gives a function that sends requests to it. */
 async function listen(
   server: Http2SecureServer | Server,
+  ping?: PingTimes,
 ): Promise<(path: string, more?: { signal?: AbortSignal; timeout?: number }) => Promise<HttpResponse>> {
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
-  const client = new HttpClient();
+  const client = new HttpClient(ping);
   closing.push(client, server);
   const { port } = server.address() as AddressInfo;
   return (path, { signal, timeout = 5_000 } = {}) =>
@@ -93,4 +95,46 @@ test('the end of a connection ends its requests, and the next one gets a new con
   await expect(send('/broken')).rejects.toThrow();
   const { body } = await send('/');
   expect(await text(body)).toBe('fine');
+});
+
+/** A server with endless responses. `freeze` silences its present connections; new ones work. */
+function freezable(): { server: Http2SecureServer; freeze: () => void } {
+  const server = createSecureServer({ ...certificate, settings: { maxConcurrentStreams: 2 } });
+  server.on('stream', (stream) => stream.on('error', () => undefined).respond({ ':status': 200 }));
+  const links: Duplex[] = [];
+  const [accept] = server.listeners('connection') as ((socket: Duplex) => void)[];
+  server.removeAllListeners('connection').on('connection', (socket: Duplex) => {
+    const [near, far] = duplexPair();
+    socket
+      .on('error', () => undefined)
+      .pipe(near)
+      .pipe(socket);
+    links.push(socket);
+    closing.push({ close: () => [socket, near, far].map((each) => each.destroy()) });
+    accept?.call(server, far);
+  });
+  return { server, freeze: () => links.splice(0).forEach((socket) => socket.unpipe()) };
+}
+
+test('a connection with only watches is pinged again and again, so its death is noticed', async () => {
+  const { server, freeze } = freezable();
+  let pings = 0;
+  server.on('session', (session) => session.on('ping', () => (pings += 1) === 3 && freeze()));
+  const send = await listen(server, { interval: 10, timeout: 500 });
+  const { body } = await send('/');
+  await expect(text(body)).rejects.toThrow('the server does not respond');
+  expect(pings).toBe(3);
+});
+
+test('after one request without a response, no other dead connection is tried', async () => {
+  const { server, freeze } = freezable();
+  const send = await listen(server);
+  const watches = [await send('/'), await send('/'), await send('/')];
+  for (const { body } of watches) body.on('error', () => undefined);
+  // Both connections have room now.
+  const first = watches[0]?.body;
+  if (first !== undefined) await once(first.destroy(), 'close');
+  freeze();
+  await expect(send('/', { timeout: 50 })).rejects.toThrow('no data');
+  expect((await send('/')).status).toBe(200);
 });

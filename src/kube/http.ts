@@ -6,12 +6,14 @@ import {
   type ClientSessionRequestOptions,
   connect as connectHttp2,
 } from 'node:http2';
-import https from 'node:https';
+import https, { type RequestOptions } from 'node:https';
 import { isIP } from 'node:net';
 import type { Readable } from 'node:stream';
 import { type ConnectionOptions, type TLSSocket, connect as connectTls } from 'node:tls';
 import { untilAborted } from '../base/time.ts';
-import type { Credentials } from './connection.ts';
+import { SilenceError } from './failure.ts';
+
+type TlsOptions = Omit<RequestOptions, 'headers'>;
 
 /** One request as it is sent. */
 export interface HttpRequest {
@@ -20,7 +22,7 @@ export interface HttpRequest {
   readonly headers: OutgoingHttpHeaders;
   readonly body: Buffer | undefined;
   /** What TLS needs, and an `agent` if a proxy is to be passed. */
-  readonly tls: Omit<Credentials, 'headers'>;
+  readonly tls: TlsOptions;
   /** Milliseconds without a byte after which the request fails. */
   readonly timeout: number;
   readonly signal: AbortSignal | undefined;
@@ -38,8 +40,17 @@ export interface HttpResponse {
 const IDLE_TIMEOUT = 30_000;
 /** Milliseconds that a new connection may take. */
 const CONNECT_TIMEOUT = 10_000;
-/** Milliseconds that the server may take to answer a ping. */
-const PING_TIMEOUT = 10_000;
+
+/** How connections with open requests are checked, in milliseconds. */
+export interface PingTimes {
+  /** Between two pings. */
+  readonly interval: number;
+  /** For the server's response to one. */
+  readonly timeout: number;
+}
+
+/** A dead connection is noticed within 40 s; client-go needs up to 45. */
+const PING: PingTimes = { interval: 30_000, timeout: 10_000 };
 
 /**
  * Sends requests over connections that are kept. Where the server speaks HTTP/2, many requests share one: an operator has a dozen
@@ -50,7 +61,11 @@ export class HttpClient {
     'http:': { send: http.request, agent: new http.Agent({ keepAlive: true, timeout: IDLE_TIMEOUT }) },
     'https:': { send: https.request, agent: new https.Agent({ keepAlive: true, timeout: IDLE_TIMEOUT }) },
   };
-  readonly #http2 = new Http2Pool();
+  readonly #http2: Http2Pool;
+
+  constructor(ping = PING) {
+    this.#http2 = new Http2Pool(ping);
+  }
 
   /** Resolves when the answer begins. */
   async send(request: HttpRequest): Promise<HttpResponse> {
@@ -84,7 +99,7 @@ export class HttpClient {
       });
       current = sent;
       sent.on('error', reject);
-      sent.on('timeout', () => current.destroy(new Error(`no data for ${timeout / 1_000} s`)));
+      sent.on('timeout', () => current.destroy(new SilenceError(`no data for ${timeout / 1_000} s`)));
       sent.end(body);
     });
   }
@@ -95,7 +110,7 @@ interface Destination {
   /** Unique to the server and all that TLS needs. */
   readonly name: string;
   readonly url: URL;
-  readonly tls: Omit<Credentials, 'headers'>;
+  readonly tls: TlsOptions;
 }
 
 /** Connections that speak HTTP/2, as many as the server's limit of requests for each makes necessary. */
@@ -105,6 +120,11 @@ class Http2Pool {
   readonly #opening = new Map<string, Promise<void>>();
   /** Destinations that speak HTTP/1.1 only, such as a proxy that ends TLS. */
   readonly #outdated = new Set<string>();
+  readonly #ping: PingTimes;
+
+  constructor(ping: PingTimes) {
+    this.#ping = ping;
+  }
 
   /** A connection that has reserved room for one request; undefined if the server cannot speak HTTP/2. */
   async connectionFor(to: Destination, signal?: AbortSignal): Promise<Http2Connection | undefined> {
@@ -135,7 +155,10 @@ class Http2Pool {
       return;
     }
     const session = connectHttp2(to.url, { createConnection: () => socket });
-    const connection = new Http2Connection(session);
+    // Connections to one server tend to die together: otherwise each request would try the next dead one.
+    const connection = new Http2Connection(session, this.#ping, () => {
+      for (const each of this.#connections.get(to.name) ?? []) each.doubt();
+    });
     const connections = this.#connections.get(to.name) ?? [];
     this.#connections.set(to.name, connections);
     session.once('close', () => {
@@ -157,18 +180,27 @@ class Http2Pool {
 /** One connection, and the requests that share it. */
 class Http2Connection {
   readonly #session: ClientHttp2Session;
+  readonly #pingTimeout: number;
+  readonly #onSilence: () => void;
   #requests = 0;
-  /** Whether a ping is on its way: until it is answered, new requests take another connection. */
+  #isPinging = false;
+  /** Until the server responds to a ping, new requests take another connection. */
   #doubted = false;
 
-  constructor(session: ClientHttp2Session) {
+  /** @param onSilence is called when a request or a ping gets no response */
+  constructor(session: ClientHttp2Session, ping: PingTimes, onSilence: () => void) {
     this.#session = session;
+    this.#pingTimeout = ping.timeout;
+    this.#onSilence = onSilence;
     // Each request learns of it from its own stream.
     session.on('error', () => undefined);
     session.setTimeout(IDLE_TIMEOUT, () => {
       if (this.#requests === 0) session.close();
-      else this.#check();
     });
+    const pings = setInterval(() => {
+      if (this.#requests > 0) this.#ping();
+    }, ping.interval).unref();
+    session.once('close', () => clearInterval(pings));
   }
 
   /** Keeps room for a request, which has to be sent then. False if there is none. */
@@ -195,13 +227,13 @@ class Http2Connection {
       });
       stream.on('error', reject);
       stream.setTimeout(timeout, () => {
-        this.#check();
-        stream.destroy(new Error(`no data for ${timeout / 1_000} s`));
+        this.#onSilence();
+        stream.destroy(new SilenceError(`no data for ${timeout / 1_000} s`));
       });
       stream.once('close', () => {
         this.#count(-1);
         // The server may be gone without a word: others would wait for it as long as this request did.
-        if (!answered) this.#check();
+        if (!answered) this.#onSilence();
         reject(new Error('the connection was closed before the answer'));
       });
       if (body !== undefined) stream.end(body);
@@ -229,16 +261,25 @@ class Http2Connection {
     else this.#session.ref();
   }
 
-  /** Asks the server for a sign of life, and closes the connection if none comes. */
-  #check(): void {
-    const session = this.#session;
-    if (this.#doubted || session.closed || session.destroyed) return;
+  /** Takes no new requests until the server has responded to a ping. */
+  doubt(): void {
     this.#doubted = true;
-    const timer = setTimeout(() => session.destroy(new Error('the server does not answer')), PING_TIMEOUT);
-    timer.unref();
-    session.once('close', () => clearTimeout(timer));
+    this.#ping();
+  }
+
+  /** Closes the connection unless the server responds in time. */
+  #ping(): void {
+    const session = this.#session;
+    if (this.#isPinging || session.closed || session.destroyed) return;
+    this.#isPinging = true;
+    const timer = setTimeout(() => {
+      session.destroy(new SilenceError('the server does not respond'));
+      this.#onSilence();
+    }, this.#pingTimeout).unref();
+    // Also called when the session is destroyed.
     session.ping(() => {
       clearTimeout(timer);
+      this.#isPinging = false;
       this.#doubted = false;
     });
   }

@@ -1,10 +1,12 @@
+import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../base/failure.ts';
 import { sleep } from '../base/time.ts';
 import type { Logger } from '../telemetry/log.ts';
 import { pauseAfter } from './backoff.ts';
 import type { KubeClient, Selection } from './client.ts';
-import { isRefusal } from './failure.ts';
+import { isRefusal, isSilence } from './failure.ts';
 import { type Key, type Kind, type KubeObject, type Stored, keyOf } from './object.ts';
+import { LONGEST_RETRY_AFTER } from './transport.ts';
 import type { WatchEvent } from './watch.ts';
 
 export interface InformerOptions {
@@ -13,6 +15,26 @@ export interface InformerOptions {
   /** As for `kubectl -l`. */
   readonly labels?: string;
   readonly log: Logger;
+  /** For tests. */
+  readonly time?: Time;
+}
+
+/** A monotonic clock in milliseconds, and a way to wait. */
+interface Time {
+  readonly now: () => number;
+  readonly sleep: typeof sleep;
+}
+
+const MACHINE_TIME: Time = { now: () => performance.now(), sleep };
+
+/** How far the informer is with one selection. */
+interface Progress {
+  /** The version up to which all changes are known; undefined when a list is due. */
+  resourceVersion: string | undefined;
+  /** When the server accepted the current watch; undefined before that. */
+  watchingSince: number | undefined;
+  /** Attempts in a row that did not lead to a steady watch. */
+  failures: number;
 }
 
 /** Called for each change: `now` is undefined when the object is gone, `before` when it is new. Must return quickly. */
@@ -27,7 +49,7 @@ const STEADY = 10_000;
 
 /**
  * All objects of a kind, kept up to date until stopped, whatever happens to the API server. What a watch might
- * have missed is found when it ends, after two to four hours, or when the API server was away: all objects are listed again then.
+ * have missed is found when it ends, after two to four hours, or when the API server was away or silent: all objects are listed again then.
  */
 export class Informer<T extends KubeObject> {
   readonly kind: Kind<T>;
@@ -117,35 +139,40 @@ export class Informer<T extends KubeObject> {
 
   /** Runs until `signal` is aborted, and then rejects. */
   async #follow(selection: Selection, signal: AbortSignal, listed: () => void): Promise<never> {
-    /** Up to when we know all; undefined when a list is due. */
-    let resourceVersion: string | undefined;
-    let failures = 0;
+    const time = this.#options.time ?? MACHINE_TIME;
+    const progress: Progress = { resourceVersion: undefined, watchingSince: undefined, failures: 0 };
     for (;;) {
-      const begun = performance.now();
-      const resumes = resourceVersion !== undefined;
+      const resumes = progress.resourceVersion !== undefined;
+      let retryAfter = 0;
+      progress.watchingSince = undefined;
       try {
-        resourceVersion ??= await this.#list(selection, signal);
+        progress.resourceVersion ??= await this.#list(selection, signal);
         listed();
-        const from = { ...selection, resourceVersion };
+        const from = { ...selection, resourceVersion: progress.resourceVersion };
         const events = await this.#client.watch(this.kind, from, signal);
+        progress.watchingSince = time.now();
         this.#report(selection.namespace, undefined);
-        for await (const event of events) {
-          this.#take(event);
-          resourceVersion = event.object.metadata.resourceVersion;
-        }
-        resourceVersion = undefined;
+        await this.#takeAll(events, progress);
       } catch (error) {
         signal.throwIfAborted();
-        const forgotten = isRefusal(error, 'Expired', 'Gone');
-        // A server that was away may have come back with older data.
-        if (forgotten || failures > 0) resourceVersion = undefined;
-        if (!forgotten) this.#report(selection.namespace, error);
+        if (!mayResume(error, progress, time.now())) progress.resourceVersion = undefined;
+        retryAfter = retryAfterOf(error);
+        if (!isRefusal(error, 'Expired', 'Gone')) this.#report(selection.namespace, error);
         // Usual after the server was away. That it forgets what it has just listed is not, and has to wait.
-        if (forgotten && resumes) continue;
+        else if (resumes) continue;
       }
-      failures = failuresSince(begun, failures);
-      await sleep(pauseBefore(failures), signal);
+      progress.failures = wasSteady(progress, time.now()) ? 0 : progress.failures + 1;
+      await time.sleep(Math.max(retryAfter, pauseBefore(progress.failures)), signal);
     }
+  }
+
+  /** Applies the events of a watch until the server ends it. A list is due then. */
+  async #takeAll(events: AsyncIterable<WatchEvent<T>>, progress: Progress): Promise<void> {
+    for await (const event of events) {
+      this.#take(event);
+      progress.resourceVersion = event.object.metadata.resourceVersion;
+    }
+    progress.resourceVersion = undefined;
   }
 
   /** Replaces what is known by a new list, and returns its resourceVersion. */
@@ -171,7 +198,9 @@ export class Informer<T extends KubeObject> {
   #put(object: Stored<T>): void {
     const key = keyOf(object.metadata);
     const before = this.#objects.get(key);
-    if (before?.metadata.resourceVersion === object.metadata.resourceVersion) return;
+    // After a restore of etcd, the same version can have other contents.
+    const isSameVersion = before?.metadata.resourceVersion === object.metadata.resourceVersion;
+    if (isSameVersion && isDeepStrictEqual(before, object)) return;
     this.#objects.set(key, object);
     this.#tell(object, before);
   }
@@ -210,8 +239,22 @@ export class Informer<T extends KubeObject> {
   }
 }
 
-function failuresSince(begun: number, before: number): number {
-  return performance.now() - begun > STEADY ? 0 : before + 1;
+function wasSteady({ watchingSince }: Progress, now: number): boolean {
+  return watchingSince !== undefined && now - watchingSince > STEADY;
+}
+
+/**
+ * Whether a failed watch may continue without a list. A server that was away or silent may be back with older data: it accepts a watch
+ * from a version that it has not reached, and sends nothing.
+ */
+function mayResume(error: unknown, progress: Progress, now: number): boolean {
+  if (isRefusal(error, 'TooManyRequests')) return true;
+  if (isRefusal(error, 'Expired', 'Gone') || isSilence(error)) return false;
+  return progress.watchingSince !== undefined && (progress.failures === 0 || wasSteady(progress, now));
+}
+
+function retryAfterOf(error: unknown): number {
+  return isRefusal(error, 'TooManyRequests') ? Math.min(error.retryAfter ?? 0, LONGEST_RETRY_AFTER) : 0;
 }
 
 function pauseBefore(failures: number): number {

@@ -1,6 +1,7 @@
 import type { OutgoingHttpHeaders } from 'node:http';
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
+import { Failure } from '../base/failure.ts';
 import { sleep } from '../base/time.ts';
 import type { Metrics } from '../telemetry/metrics.ts';
 import { pauseAfter } from './backoff.ts';
@@ -20,7 +21,7 @@ export interface TransportOptions {
 const ATTEMPTS = 4;
 const PAUSE = { first: 250, longest: 5_000 };
 /** The longest that a server may make us wait between two attempts, in milliseconds. */
-const PATIENCE = 30_000;
+export const LONGEST_RETRY_AFTER = 30_000;
 /** Milliseconds without a byte after which an answer is given up. */
 const SILENCE = 30_000;
 /** The same for a watch, where servers send a bookmark each minute. */
@@ -101,7 +102,8 @@ export class Transport {
       'user-agent': this.#options.agent,
     };
     if (body !== undefined) Object.assign(headers, { 'content-type': type, 'content-length': body.length });
-    return this.#http.send({ url: this.#url(request), method, headers, body, tls, timeout, signal });
+    const outgoing = { url: this.#url(request), method, headers, body, tls, timeout, signal };
+    return this.#connection.send?.(outgoing) ?? this.#http.send(outgoing);
   }
 
   #url({ path, query = {} }: ApiRequest): URL {
@@ -116,6 +118,7 @@ export class Transport {
   #failure(request: ApiRequest, error: unknown, signal: AbortSignal | undefined): KubeFailure {
     signal?.throwIfAborted();
     if (error instanceof KubeFailure) return error;
+    if (error instanceof Failure) throw error;
     return KubeFailure.unreachable(`${request.verb} ${request.about}`, this.#connection.server, error);
   }
 
@@ -145,6 +148,6 @@ export function pauseBeforeRepeat(
 ): number | undefined {
   if (failure.status === 401 && attempt === 1) return 0;
   if (!failure.mayPass || attempt === ATTEMPTS) return undefined;
-  if (failure.retryAfter !== undefined) return Math.min(failure.retryAfter, PATIENCE);
+  if (failure.retryAfter !== undefined) return Math.min(failure.retryAfter, LONGEST_RETRY_AFTER);
   return wayOf(verb).once ? undefined : pauseAfter(attempt, PAUSE);
 }
