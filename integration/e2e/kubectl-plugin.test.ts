@@ -191,6 +191,8 @@ test('what only reads works for those who may only read, and no Secrets; all els
     code: 51,
     stderr: expect.stringContaining('cronjobs'),
   });
+  const impersonated = `--as=system:serviceaccount:${space().name}:reader`;
+  expect(await plugin('backup', 'bao', impersonated)).toMatchObject({ code: 51 });
   expect(await plugin('status', '--all-namespaces', reader)).toMatchObject({
     code: 51,
     stderr: expect.stringContaining('you may not list OpenBaoClusters in all namespaces'),
@@ -225,6 +227,7 @@ test('restores the latest backup when --yes says so, and not without a terminal 
   expect(await plugin('restore', 'bao')).toMatchObject({ code: 2, stderr: expect.stringContaining('--yes') });
   const { code, stderr } = await plugin('restore', 'bao', '--yes', '--wait');
   expect({ code, stderr }).toEqual({ code: 0, stderr: expect.stringContaining('Completed') });
+  expect(stderr).toMatch(/^Context \S+, server https:\/\/\S+, namespace \S+\n/);
   expect(
     await bao()
       .secret('greeting')

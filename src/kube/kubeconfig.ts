@@ -11,17 +11,9 @@ export function fromKubeconfig(file: string): Connection {
   } catch (error) {
     throw new Failure('config', `kubeconfig ${file}: ${messageOf(error)}`, { cause: error });
   }
-  return connectionOf(config, `kubeconfig ${file}`);
-}
-
-/**
- * With the current context of a kubeconfig that was read.
- * @param name what the user calls it, for messages
- */
-export function connectionOf(config: KubeConfig, name: string): Connection {
   const cluster = config.getCurrentCluster();
   if (cluster === null) {
-    throw new Failure('config', `${name}: its current context names no cluster`);
+    throw new Failure('config', `kubeconfig ${file}: its current context names no cluster`);
   }
   return {
     server: new URL(cluster.server),

@@ -1,18 +1,13 @@
-import { KubeConfig, type CoreV1Event } from '@kubernetes/client-node';
+import type { CoreV1Event } from '@kubernetes/client-node';
 import type { OpenBaoCluster } from '../api/cluster/resource.ts';
-import { Failure, messageOf } from '../base/failure.ts';
+import { Failure } from '../base/failure.ts';
 import { OpenBaoClusters } from '../controller/cluster/status.ts';
 import { KubeClient } from '../kube/client.ts';
 import { isRefusal } from '../kube/failure.ts';
-import { connectionOf } from '../kube/kubeconfig.ts';
 import type { Kind, KubeObject, Stored, Wire } from '../kube/object.ts';
-
-/** The flags that tell kubectl where to work. */
-export interface PlaceFlags {
-  readonly namespace?: string | undefined;
-  readonly context?: string | undefined;
-  readonly kubeconfig?: string | undefined;
-}
+import { asArguments, asShellWords, flagValue, type GlobalFlags } from './global-flags.ts';
+import { ProxyConnection } from './proxy-connection.ts';
+import { readKubeconfig, selectTarget, type Target } from './target.ts';
 
 /** The part of a client that cannot write. */
 export type Reader = Pick<KubeClient, 'get' | 'list' | 'read'>;
@@ -21,62 +16,48 @@ export type Reader = Pick<KubeClient, 'get' | 'list' | 'read'>;
 export interface Access<Client extends Reader = KubeClient> {
   readonly client: Client;
   readonly namespace: string;
-  /** Flags for kubectl that lead to the same place. */
+  /** Flags for kubectl that lead to the same server, identity and namespace. They may contain a token: never print them. */
   readonly flags: readonly string[];
-  /** The same for people to type: without what their kubeconfig says already. */
+  /** The same for printed commands: quoted, without secrets, and without what the kubeconfig already has. */
   readonly typed: readonly string[];
 }
 
+/** An {@link Access} that has to be closed. */
+export interface OpenAccess extends Access {
+  readonly target: Target;
+  /** Ends the connection. */
+  close(): void;
+}
+
 /**
- * Access to what kubectl would reach with the same flags.
- * @throws {Failure} `config` without a kubeconfig, or without the context in it
+ * Access to what kubectl would reach with the same flags. kubectl itself makes the connection, at the first request.
+ * @param signal ends all reads
+ * @throws {Failure} `config` without kubectl, without a kubeconfig, or without the context in it
  */
-export function openAccess(given: PlaceFlags): Access {
-  const { kubeconfig, context } = given;
-  const name = kubeconfig === undefined ? 'kubeconfig' : `kubeconfig ${kubeconfig}`;
-  const config = readConfig(kubeconfig, name);
-  if (context !== undefined) chooseContext(config, context, name);
-  const usual = config.getContextObject(config.getCurrentContext())?.namespace ?? 'default';
-  const { namespace = usual } = given;
-  const flags = [
-    ...(kubeconfig === undefined ? [] : [`--kubeconfig=${kubeconfig}`]),
-    ...(context === undefined ? [] : [`--context=${context}`]),
-  ];
+export async function openAccess(
+  given: GlobalFlags,
+  env: NodeJS.ProcessEnv,
+  signal: AbortSignal,
+): Promise<OpenAccess> {
+  const target = selectTarget(await readKubeconfig(given, signal), given, env);
+  const namespace = flagValue(given, 'namespace') ?? target.defaultNamespace;
+  const connection = new ProxyConnection(target, signal);
   return {
-    client: new KubeClient(connectionOf(config, name), { agent: 'kubectl-openbao' }),
+    client: new KubeClient(connection, { agent: 'kubectl-openbao' }),
     namespace,
-    flags: [...flags, `--namespace=${namespace}`],
-    typed: [...flags, ...(namespace === usual ? [] : [`--namespace=${namespace}`])],
+    target,
+    flags: [...asArguments({ ...target.pinned, namespace: [] }), `--namespace=${namespace}`],
+    typed: [
+      ...asShellWords({ ...given, namespace: [] }),
+      ...asShellWords({ namespace: namespace === target.defaultNamespace ? [] : [namespace] }),
+    ],
+    close: () => connection.close(),
   };
 }
 
-function chooseContext(config: KubeConfig, context: string, name: string): void {
-  if (config.getContextObject(context) === null) {
-    const known = config.getContexts().map((one) => one.name);
-    throw new Failure('config', `${name}: there is no context ${context}`, {
-      hint: `It has ${known.join(', ') || 'none'}.`,
-    });
-  }
-  config.setCurrentContext(context);
-}
-
-/** What the library assumes where it finds no kubeconfig; kubectl does so too, and it is never intended. */
-const NOWHERE = 'http://localhost:8080';
-
-function readConfig(file: string | undefined, name: string): KubeConfig {
-  const config = new KubeConfig();
-  try {
-    if (file === undefined) config.loadFromDefault();
-    else config.loadFromFile(file);
-  } catch (error) {
-    throw new Failure('config', `${name}: ${messageOf(error)}`, { cause: error });
-  }
-  if (config.getCurrentCluster()?.server === NOWHERE) {
-    throw new Failure('config', 'there is no kubeconfig that says where Kubernetes is', {
-      hint: 'Set KUBECONFIG or --kubeconfig to the file that kubectl uses.',
-    });
-  }
-  return config;
+/** Names context, server and namespace. Every command that changes something prints this line first. */
+export function describeTarget({ target, namespace }: Pick<OpenAccess, 'target' | 'namespace'>): string {
+  return `Context ${target.context ?? '(none)'}, server ${target.server}, namespace ${namespace}`;
 }
 
 /** A command of kubectl that does something in the same place, for people to copy. */

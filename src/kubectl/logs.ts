@@ -1,10 +1,27 @@
 import { isExternal, type OpenBaoCluster } from '../api/cluster/resource.ts';
+import type { Component } from '../controller/model/names.ts';
 import type { Access } from './access.ts';
+
+/** The log that each component belongs to. A new component does not compile until it is listed. */
+const SOURCE_OF: Readonly<Record<Component, 'members' | 'backups'>> = {
+  server: 'members',
+  backup: 'backups',
+  inventory: 'backups',
+  restore: 'backups',
+  verification: 'backups',
+  rehearsal: 'backups',
+  isolation: 'backups',
+};
+
+function selectorFor(source: 'members' | 'backups'): string {
+  const components = Object.entries(SOURCE_OF).flatMap(([name, its]) => (its === source ? [name] : []));
+  return `app.kubernetes.io/component in (${components.join(', ')})`;
+}
 
 /** Whose logs can be shown, with the labels of their pods. */
 export const LOG_SOURCES = {
-  members: 'app.kubernetes.io/component=server',
-  backups: 'app.kubernetes.io/component in (backup, inventory, restore, verification)',
+  members: selectorFor('members'),
+  backups: selectorFor('backups'),
   operator: 'app.kubernetes.io/name=openbao-operator',
 } as const;
 /** One of {@link LOG_SOURCES}. */

@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { BackupMade } from '../controller/model/backup-history.ts';
-import { chooseBackup, requireLogin } from './restore.ts';
+import { chooseBackup } from './choose-backup.ts';
+import { describeRestore, requireLogin } from './restore.ts';
 
 const made = (day: number): BackupMade => ({
   key: `prod/bao/${day}.snap`,
@@ -56,4 +57,44 @@ test('needs a token for external servers only', () => {
   }).toThrow('--token-secret: is needed');
   requireLogin(external, { tokenSecret: 'login' });
   requireLogin({ spec: {} }, {});
+});
+
+const predecessor = { count: 8, backup: 'prod/bao/old.snap', time: '2026-12-10T03:00:00Z' };
+const retentionHeld = { reason: 'EntriesLost', message: 'secret/ is gone', backup: newest.key };
+const lastFailure = { time: newest.time, job: 'job', code: 'code', message: '', damaged: [newest.key] };
+const withStatus = (more: object): { status: typeof status } => ({
+  status: { backup: { ...status.backup, ...more } },
+});
+
+test.each([
+  ['a predecessor', { predecessor }, /old.snap\n.*2026-12-10.*\n.*8 backups of the earlier/, 'created again'],
+  [
+    'held retention',
+    { retentionHeld: { ...retentionHeld, lastGood: 'prod/bao/a b.snap' } },
+    /--backup='prod\/bao\/a b.snap'\n.*has the lost data/,
+    'may lack data',
+  ],
+  ['held retention without a last good backup', { retentionHeld }, /--backup=\S+17.snap/, 'may lack data'],
+  ['a damaged backup', { rehearsal: { lastFailure } }, /18.snap\n.*\n.*damaged\n.*17.snap/, 'damaged'],
+])('with %s, lists the candidates and lets the user choose', (_what, more, candidates, warning) => {
+  const cluster = { metadata: { name: 'bao', namespace: 'prod' }, ...withStatus(more) };
+  expect(() => chooseBackup(cluster, {})).toThrow(
+    expect.objectContaining({ code: 'config', hint: expect.stringMatching(candidates) }),
+  );
+  expect(chooseBackup(cluster, { before: '2026-12-18' }).source).toEqual({ key: older.key });
+  const named = chooseBackup(cluster, { backup: newest.key });
+  expect(describeRestore(cluster as never, named, new Date())).toMatch(
+    new RegExp(`^Warning .*${warning}`, 'm'),
+  );
+});
+
+test('a time does not select a damaged backup', () => {
+  const cluster = withStatus({ rehearsal: { lastFailure } });
+  expect(() => chooseBackup(cluster, { before: '2026-12-19' })).toThrow(`found ${newest.key} damaged`);
+});
+
+test("takes the predecessor's latest backup while the cluster has none of its own", () => {
+  expect(chooseBackup({ status: { backup: { predecessor } } }, {}).source).toEqual({
+    key: predecessor.backup,
+  });
 });

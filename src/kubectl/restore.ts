@@ -1,23 +1,16 @@
 import { isExternal, type OpenBaoCluster } from '../api/cluster/resource.ts';
 import type { OpenBaoRestore } from '../api/restore.ts';
 import { Failure } from '../base/failure.ts';
-import { parseTime } from '../base/parse-time.ts';
 import type { Question } from '../base/prompt.ts';
 import { sleep } from '../base/time.ts';
 import { formatBytes } from '../base/units.ts';
 import { OpenBaoClusters } from '../controller/cluster/status.ts';
-import type { BackupMade } from '../controller/model/backup-history.ts';
 import { hasEnded, OpenBaoRestores } from '../controller/model/restores.ts';
 import type { Stored } from '../kube/object.ts';
 import type { Access } from './access.ts';
+import { warningsAbout, type Choice } from './choose-backup.ts';
 import { shownSpecOf } from './scene.ts';
 import { ageOf, stampOf, wrap } from './text.ts';
-
-/** Which backup is asked for. */
-export interface Wish {
-  readonly backup?: string | undefined;
-  readonly before?: string | undefined;
-}
 
 /** What a restore logs in with. */
 export interface Login {
@@ -38,41 +31,6 @@ export function requireLogin(cluster: Pick<OpenBaoCluster, 'spec'>, { tokenSecre
       hint: 'Name a Secret that has, under the key token, an OpenBao token with the capability update on sys/storage/raft/snapshot.',
     },
   );
-}
-
-/** `spec.source` of an OpenBaoRestore, and what is known of the backup that it means. */
-export interface Choice {
-  readonly source: { readonly key?: string; readonly before?: string };
-  readonly known: BackupMade | undefined;
-}
-
-/**
- * The backup to restore. One that the status knows is named by its key: it is the one that people are shown, whatever is backed up
- * while they think about it. As for the operator, what was saved before a restore is never the latest: it is the data that was replaced.
- * @throws {Failure} `config` for a time that is none, or with a key
- */
-export function chooseBackup({ status }: Pick<OpenBaoCluster, 'status'>, { backup, before }: Wish): Choice {
-  const { recent = [], lastSuccess } = status?.backup ?? {};
-  if (before !== undefined) {
-    if (backup === undefined) return latestBefore(before, recent);
-    throw new Failure('config', '--before: has no effect with --backup, which names one backup', {
-      hint: 'Remove one of them.',
-    });
-  }
-  if (backup !== undefined)
-    return { source: { key: backup }, known: recent.find(({ key }) => key === backup) };
-  if (lastSuccess === undefined || lastSuccess.kind === 'pre-restore')
-    return { source: {}, known: undefined };
-  return { source: { key: lastSuccess.key }, known: lastSuccess };
-}
-
-function latestBefore(before: string, recent: readonly BackupMade[]): Choice {
-  const time = parseTime(before, '--before').getTime();
-  const known = recent.find((made) => made.kind !== 'pre-restore' && Date.parse(made.time) < time);
-  // Older ones are in the bucket, where the operator finds them.
-  return known === undefined
-    ? { source: { before: new Date(time).toISOString() }, known }
-    : { source: { key: known.key }, known };
 }
 
 /** What a restore would do, to read before one agrees. */
@@ -96,6 +54,7 @@ export function describeRestore(
     '',
     wrap(which, 10, 'Backup'),
     ...(details === undefined ? [] : [wrap(details, 10)]),
+    ...warningsOf(cluster, source).map((warning) => wrap(warning, 10, 'Warning')),
     wrap(`everything written since ${known?.time ?? 'that backup'}`, 10, 'Lost'),
     wrap(
       hasBackups
@@ -105,6 +64,10 @@ export function describeRestore(
       'Undo',
     ),
   ].join('\n');
+}
+
+function warningsOf({ status }: Stored<OpenBaoCluster>, { key }: Choice['source']): string[] {
+  return key === undefined ? [] : warningsAbout(key, status?.backup);
 }
 
 /** Asks for the name of the cluster, so that an answer out of habit replaces nothing. */
@@ -124,17 +87,17 @@ export async function createRestore(
   { client }: Pick<Access, 'client'>,
   { metadata }: Stored<OpenBaoCluster>,
   { source }: Choice,
-  { tokenSecret }: Login = {},
+  { tokenSecret, signal }: Login & { readonly signal: AbortSignal },
 ): Promise<Stored<OpenBaoRestore>> {
   const { name, namespace, uid } = metadata;
-  const present = await client.get(OpenBaoClusters, { name, namespace });
+  const present = await client.get(OpenBaoClusters, { name, namespace }, signal);
   if (present?.metadata.uid !== uid) {
     throw new Failure('config', `the cluster ${name} was deleted or replaced in the meantime`, {
       hint: 'Look at it again before you restore.',
     });
   }
   const { apiVersion, kind } = OpenBaoRestores;
-  return client.create(OpenBaoRestores, {
+  const restore = {
     apiVersion: apiVersion as OpenBaoRestore['apiVersion'],
     kind: kind as OpenBaoRestore['kind'],
     metadata: {
@@ -142,7 +105,8 @@ export async function createRestore(
       namespace,
     } as Stored<OpenBaoRestore>['metadata'],
     spec: { cluster: name, source, ...(tokenSecret && { tokenSecretRef: { name: tokenSecret } }) },
-  });
+  };
+  return client.create(OpenBaoRestores, restore, signal);
 }
 
 /** What has to be another for users to be told: within a phase that is only what they are asked to do, which has a command. */

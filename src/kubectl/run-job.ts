@@ -9,6 +9,7 @@ import { namesOf } from '../controller/model/names.ts';
 import { CronJob, Job, Pod } from '../kube/kinds.ts';
 import type { Manifest, Ref, Stored } from '../kube/object.ts';
 import { CoreEvent, listIfAllowed, type Access, type Reader } from './access.ts';
+import { BY_HAND, findBlocker } from './blocking-pod.ts';
 
 /** Milliseconds between two looks at a Job. */
 const PAUSE = 1_000;
@@ -81,7 +82,7 @@ export function jobByHand(
   return {
     metadata: {
       ...job.metadata,
-      labels: { ...job.metadata.labels, 'app.kubernetes.io/component': 'by-hand' },
+      labels: { ...job.metadata.labels, 'app.kubernetes.io/component': BY_HAND },
     },
     spec: {
       ...job.spec,
@@ -98,7 +99,7 @@ export interface Wait {
   /** Is told what happens, once for each change. */
   readonly tell: (line: string) => void;
   readonly signal: AbortSignal;
-  /** Milliseconds after which a pod that cannot start is given up; never where it is left out. */
+  /** Milliseconds after which a pod that cannot start is given up; never where it is left out. Time behind a rehearsal does not count. */
   readonly patience?: number;
 }
 
@@ -107,7 +108,7 @@ export interface Wait {
  * @throws {Failure} when it was deleted, or its pod cannot start within `patience`
  */
 export function untilEnded(
-  access: Pick<Access, 'client'>,
+  access: Pick<Access, 'client' | 'typed'>,
   { metadata }: Stored<Job>,
   wait: Wait,
 ): Promise<Outcome> {
@@ -120,7 +121,7 @@ export function untilEnded(
  * @throws {Failure} as {@link untilEnded}, or that of a Job that has ended before
  */
 export function untilRuns(
-  access: Pick<Access, 'client'>,
+  access: Pick<Access, 'client' | 'typed'>,
   { metadata }: Stored<Job>,
   wait: Wait,
 ): Promise<string> {
@@ -136,12 +137,13 @@ export function untilRuns(
 
 /** Looks at a Job again and again until `find` has something. */
 async function follow<T>(
-  { client }: Pick<Access, 'client'>,
+  access: Pick<Access, 'client' | 'typed'>,
   { namespace, name, uid }: Stored<Job>['metadata'],
   { tell, signal, patience = Infinity }: Wait,
   find: (job: Stored<Job>, pods: readonly Stored<Pod>[]) => T | undefined,
 ): Promise<T> {
-  const begun = Date.now();
+  const { client } = access;
+  let begun = Date.now();
   let told = '';
   for (;;) {
     const job = await client.get(Job, { namespace, name }, signal);
@@ -157,8 +159,9 @@ async function follow<T>(
     if (found !== undefined) return found;
     const pod = podOf(job, pods);
     const waited = Date.now() - begun;
-    const trouble = waited > START ? await whyNotStarted({ client }, job, pod) : undefined;
-    if (trouble !== undefined && waited > patience) {
+    const { trouble, endsByItself } = await obstacleOf(access, job, pod, waited);
+    if (endsByItself) begun = Date.now();
+    else if (trouble !== undefined && waited > patience) {
       throw new Failure('config', `the pod of ${name} cannot start: ${trouble}`);
     }
     const state = stateOf(job, pod, trouble);
@@ -166,6 +169,18 @@ async function follow<T>(
     told = state;
     await sleep(PAUSE, signal);
   }
+}
+
+/** What keeps the pod of a Job from running, after `waited` milliseconds. */
+async function obstacleOf(
+  access: Pick<Access, 'client' | 'typed'>,
+  job: Stored<Job>,
+  pod: Stored<Pod> | undefined,
+  waited: number,
+): Promise<{ readonly trouble: string | undefined; readonly endsByItself: boolean }> {
+  const blocker = pod && (await findBlocker(access, pod, new Date()));
+  if (blocker !== undefined) return { trouble: blocker.message, endsByItself: blocker.endsByItself };
+  return { trouble: waited > START ? await whyNotStarted(access, job, pod) : undefined, endsByItself: false };
 }
 
 function stateOf({ spec }: Stored<Job>, pod: Stored<Pod> | undefined, trouble: string | undefined): string {

@@ -4,40 +4,44 @@ import { Argument, Command, CommanderError, Option } from 'commander';
 import { describeCompared } from '../api/difference.ts';
 import { asFailure, Failure, FAILURES, sentence } from '../base/failure.ts';
 import { confirm } from '../base/prompt.ts';
-import { findCluster, listClusters, openAccess, WHERE_ELSE, type PlaceFlags } from '../kubectl/access.ts';
+import {
+  describeTarget,
+  findCluster,
+  listClusters,
+  openAccess,
+  WHERE_ELSE,
+  type OpenAccess,
+} from '../kubectl/access.ts';
 import { backUpNow } from '../kubectl/backup.ts';
 import { describeCard, stepsOf } from '../kubectl/card-text.ts';
 import { readCard } from '../kubectl/card.ts';
+import { chooseBackup, type BackupSelector } from '../kubectl/choose-backup.ts';
 import { compare } from '../kubectl/compare.ts';
 import { describeExamination, examine } from '../kubectl/doctor.ts';
+import { globalFlagsIn, globalOptions, normalizeArguments } from '../kubectl/global-flags.ts';
 import { passToKubectl, readKubectl } from '../kubectl/kubectl.ts';
 import { logCommand, LOG_SOURCES, sourcesOf, type LogSource } from '../kubectl/logs.ts';
 import { overviewOf } from '../kubectl/overview.ts';
 import { recover, type RecoverOptions } from '../kubectl/recover.ts';
 import { collectReport, writeArchive } from '../kubectl/report.ts';
 import {
-  chooseBackup,
   createRestore,
   describeRestore,
   requireLogin,
   restoreQuestion,
   untilRestored,
   type Login,
-  type Wish,
 } from '../kubectl/restore.ts';
 import { lookAt } from '../kubectl/scene.ts';
 import { describeCluster, describeClusters } from '../kubectl/status.ts';
 import packageJson from '../../package.json' with { type: 'json' };
 
-interface CommonFlags extends PlaceFlags {
-  readonly output: 'text' | 'json';
-}
-
 const stop = new AbortController();
 const { signal } = stop;
-for (const name of ['SIGTERM', 'SIGINT'] as const) {
-  process.once(name, () => stop.abort(new Failure('interrupted', `told to stop by ${name}`)));
-}
+const interrupt = (name: string): void => stop.abort(new Failure('interrupted', `stopped by ${name}`));
+// A second Ctrl-C skips the cleanup. A closing terminal sends SIGHUP twice, and writing to it fails.
+process.once('SIGTERM', interrupt).once('SIGINT', interrupt).on('SIGHUP', interrupt);
+process.stderr.on('error', () => undefined);
 
 const print = (text: string): void => void process.stdout.write(`${text}\n`);
 const printJson = (value: unknown): void => print(JSON.stringify(value, undefined, 2));
@@ -47,9 +51,6 @@ const tell = (line: string): void => void process.stderr.write(`${line}\n`);
 const program = new Command('kubectl openbao')
   .description('Shows, backs up and restores the OpenBao clusters that openbao-operator runs.')
   .version(packageJson.version)
-  .option('-n, --namespace <name>', 'namespace of the cluster; default: that of the context')
-  .option('--context <name>', 'context of the kubeconfig')
-  .option('--kubeconfig <file>', 'kubeconfig to use; default: KUBECONFIG, or ~/.kube/config')
   .addOption(
     new Option('-o, --output <format>', 'format of the output').choices(['text', 'json']).default('text'),
   )
@@ -59,12 +60,24 @@ const program = new Command('kubectl openbao')
     'after',
     `
 CLUSTER is the name of an OpenBaoCluster. Leave it out where the namespace has only one.
+All global flags of kubectl apply, such as --as and --request-timeout: see kubectl options.
 
 Begin with:
   kubectl openbao status          what runs, and what needs attention
   kubectl openbao backup --wait   back up now
   kubectl openbao doctor          why backups fail`,
   );
+
+for (const option of globalOptions()) program.addOption(option);
+
+let opened: OpenAccess | undefined;
+
+/** Opens the access to Kubernetes. A command that changes something first names where. */
+async function begin(purpose: 'read' | 'change'): Promise<{ access: OpenAccess; output: unknown }> {
+  opened = await openAccess(globalFlagsIn(program.opts()), process.env, signal);
+  if (purpose === 'change') tell(describeTarget(opened));
+  return { access: opened, output: program.opts().output };
+}
 
 /** A command on one cluster. */
 function add(name: string, description: string): Command {
@@ -80,41 +93,37 @@ const operatorNamespace = (): Option =>
 add('status', 'show members, seal, backups, and what needs attention')
   .option('-A, --all-namespaces', 'clusters of all namespaces')
   .addHelpText('after', '\nOnly reads. With --output json and without CLUSTER it prints a list.')
-  .action(async (name: string | undefined, _options, command: Command) => {
-    const {
-      allNamespaces = false,
-      output,
-      ...flags
-    } = command.optsWithGlobals<CommonFlags & { readonly allNamespaces?: boolean }>();
-    const access = openAccess(flags);
-    const namespace = allNamespaces ? undefined : access.namespace;
-    const clusters =
-      name === undefined ? await listClusters(access, namespace) : [await findCluster(access, name)];
-    const now = new Date();
-    const overviews = (await lookAt(access, clusters, { namespace, now })).map(overviewOf);
-    const [first] = overviews;
-    if (output === 'json') printJson(name === undefined ? overviews : first);
-    else if (first === undefined)
-      print(
-        `There is no OpenBaoCluster${allNamespaces ? '.' : ` in the namespace ${access.namespace}. ${WHERE_ELSE}`}`,
-      );
-    else
-      print(
-        overviews.length === 1 ? describeCluster(first, now) : describeClusters(overviews, now, access.typed),
-      );
-  });
+  .action(
+    async (name: string | undefined, { allNamespaces = false }: { readonly allNamespaces?: boolean }) => {
+      const { access, output } = await begin('read');
+      const namespace = allNamespaces ? undefined : access.namespace;
+      const clusters =
+        name === undefined ? await listClusters(access, namespace) : [await findCluster(access, name)];
+      const now = new Date();
+      const overviews = (await lookAt(access, clusters, { namespace, now })).map(overviewOf);
+      const [first] = overviews;
+      if (output === 'json') printJson(name === undefined ? overviews : first);
+      else if (first === undefined)
+        print(
+          `There is no OpenBaoCluster${allNamespaces ? '.' : ` in the namespace ${access.namespace}. ${WHERE_ELSE}`}`,
+        );
+      else
+        print(
+          overviews.length === 1
+            ? describeCluster(first, now)
+            : describeClusters(overviews, now, access.typed),
+        );
+    },
+  );
 
 add('backup', 'back up now')
   .option('--wait', 'wait until the backup is verified, and fail if it is not')
   .addHelpText('after', '\nCreates a Job from the CronJob of the cluster. It continues if you stop waiting.')
-  .action(
-    async (name: string | undefined, { wait = false }: { readonly wait?: boolean }, command: Command) => {
-      const { output, ...flags } = command.optsWithGlobals<CommonFlags>();
-      const access = openAccess(flags);
-      const result = await backUpNow(access, await findCluster(access, name), { wait, tell, signal });
-      if (output === 'json') printJson(result);
-    },
-  );
+  .action(async (name: string | undefined, { wait = false }: { readonly wait?: boolean }) => {
+    const { access, output } = await begin('change');
+    const result = await backUpNow(access, await findCluster(access, name), { wait, tell, signal });
+    if (output === 'json') printJson(result);
+  });
 
 add('restore', 'replace all data of a cluster by a backup')
   .option('--backup <key>', 'key of the backup; default: the latest')
@@ -126,15 +135,14 @@ add('restore', 'replace all data of a cluster by a backup')
   .option('--yes', 'do not ask')
   .option('--wait', 'wait until the cluster serves the data of the backup')
   .addHelpText('after', '\nShows what will be replaced and asks first. Then it creates an OpenBaoRestore.')
-  .action(async (name: string | undefined, options: Wish & Login & RestoreFlags, command: Command) => {
-    const { output, ...flags } = command.optsWithGlobals<CommonFlags>();
-    const access = openAccess(flags);
+  .action(async (name: string | undefined, options: BackupSelector & Login & RestoreFlags) => {
+    const { access, output } = await begin('change');
     const cluster = await findCluster(access, name);
     requireLogin(cluster, options);
     const choice = chooseBackup(cluster, options);
     tell(describeRestore(cluster, choice, new Date()));
     if (options.yes !== true) await confirm(restoreQuestion(cluster), process, signal);
-    const restore = await createRestore(access, cluster, choice, options);
+    const restore = await createRestore(access, cluster, choice, { ...options, signal });
     tell(`\nOpenBaoRestore ${restore.metadata.name}: created`);
     const seen = options.wait === true ? await untilRestored(access, restore, { tell, signal }) : restore;
     if (output === 'json') printJson({ restore: seen.metadata.name, ...seen.status });
@@ -145,15 +153,15 @@ interface RestoreFlags {
   readonly wait?: boolean;
 }
 
-add('logs', 'print logs of members, backups and the operator')
+add('logs', 'print logs of members, backups, rehearsals and the operator')
   .addOption(new Option('--from <source>', 'only these').choices(Object.keys(LOG_SOURCES)))
   .option('-f, --follow', 'keep printing new lines')
   .option('--tail <lines>', 'last lines of each container', '100')
   .option('--since <duration>', 'only lines of the last 5s, 2m or 3h')
   .option('--timestamps', 'print the time of each line')
   .addOption(operatorNamespace())
-  .action(async (name: string | undefined, options: LogFlags, command: Command) => {
-    const access = openAccess(command.optsWithGlobals<CommonFlags>());
+  .action(async (name: string | undefined, options: LogFlags) => {
+    const { access } = await begin('read');
     const cluster = options.from === 'operator' ? undefined : await findCluster(access, name);
     const sources = options.from === undefined ? sourcesOf(cluster) : [options.from];
     const commands = sources.map((source) =>
@@ -183,9 +191,8 @@ add('doctor', 'try login and bucket as backups do, and print the smallest policy
     'after',
     '\nRuns a Job in the cluster, which writes a small object to the bucket and removes it again. The Job is deleted afterwards.',
   )
-  .action(async (name: string | undefined, _options, command: Command) => {
-    const { output, ...flags } = command.optsWithGlobals<CommonFlags>();
-    const access = openAccess(flags);
+  .action(async (name: string | undefined) => {
+    const { access, output } = await begin('change');
     const json = output === 'json';
     const found = await examine(access, await findCluster(access, name), { json, tell, signal });
     if (json) printJson(found);
@@ -207,9 +214,8 @@ program
     'after',
     '\nShows which versions the backup has, without their values, and asks before it writes one to the running OpenBao. Works with your own token: that of bao login, or BAO_TOKEN. Needs spec.backup.rehearsal, which says how backups are opened.',
   )
-  .action(async (path: string, name: string | undefined, options: RecoverOptions, command: Command) => {
-    const { output, ...flags } = command.optsWithGlobals<CommonFlags>();
-    const access = openAccess(flags);
+  .action(async (path: string, name: string | undefined, options: RecoverOptions) => {
+    const { access, output } = await begin('change');
     const result = await recover(
       access,
       await findCluster(access, name),
@@ -229,10 +235,8 @@ program
     'after',
     '\nNames the secrets engines, auth methods, policies and secrets that were added (+), removed (-) or changed (~), as far as your token may see them. Values are never shown.',
   )
-  .action(async (...given: [string, string, string | undefined, object, Command]) => {
-    const [one, other, name, , command] = given;
-    const { output, ...flags } = command.optsWithGlobals<CommonFlags>();
-    const access = openAccess(flags);
+  .action(async (one: string, other: string, name: string | undefined) => {
+    const { access, output } = await begin('change');
     const found = await compare(access, await findCluster(access, name), [one, other], {
       process,
       tell,
@@ -247,9 +251,8 @@ add('card', 'print what restores the cluster when Kubernetes is gone')
     'after',
     '\nOne page for the safe, without secrets: where the backups are, which seal key they need, and the commands that restore them on a machine with Docker. Print it again after you change the bucket or the seal.',
   )
-  .action(async (name: string | undefined, _options, command: Command) => {
-    const { output, ...flags } = command.optsWithGlobals<CommonFlags>();
-    const access = openAccess(flags);
+  .action(async (name: string | undefined) => {
+    const { access, output } = await begin('read');
     const card = await readCard(access, await findCluster(access, name));
     if (output === 'json') printJson({ ...card, steps: stepsOf(card) });
     else print(describeCard(card, new Date()));
@@ -262,8 +265,8 @@ add('report', 'collect what a bug report needs into one archive, without secrets
     'after',
     '\nHas specs, statuses, events and logs. Secrets are not read, and what looks like one is redacted. Look through it before you publish it.',
   )
-  .action(async (name: string | undefined, options: ReportFlags, command: Command) => {
-    const access = openAccess(command.optsWithGlobals<CommonFlags>());
+  .action(async (name: string | undefined, options: ReportFlags) => {
+    const { access } = await begin('read');
     const cluster = await findCluster(access, name);
     const { file = `openbao-report-${cluster.metadata.name}.tar.gz` } = options;
     const files = await collectReport({
@@ -287,7 +290,7 @@ interface ReportFlags {
 tab(program);
 
 try {
-  await program.parseAsync();
+  await program.parseAsync(normalizeArguments(process.argv.slice(2)), { from: 'user' });
 } catch (error) {
   if (error instanceof CommanderError) {
     process.exitCode = error.exitCode === 0 ? 0 : FAILURES.config.exit;
@@ -296,4 +299,6 @@ try {
     tell(`error: ${sentence(failure)}`);
     process.exitCode = failure.exitCode;
   }
+} finally {
+  opened?.close();
 }
