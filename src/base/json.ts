@@ -6,3 +6,20 @@ export function parseJson(text: string): unknown {
     return undefined;
   }
 }
+
+/** Part of Node 24, but not yet of TypeScript's library. */
+const { rawJSON } = JSON as unknown as { readonly rawJSON: (text: string) => unknown };
+
+/**
+ * Like {@link parseJson}, but `JSON.stringify` writes every number back with its original digits. A number that JavaScript would
+ * change, such as `9007199254740993` or `1.0`, becomes an opaque object.
+ */
+export function parseExactJson(text: string): unknown {
+  const keepDigits = (_key: string, value: unknown, { source }: { source?: string } = {}): unknown =>
+    typeof value === 'number' && source !== undefined && source !== String(value) ? rawJSON(source) : value;
+  try {
+    return JSON.parse(text, keepDigits);
+  } catch {
+    return undefined;
+  }
+}

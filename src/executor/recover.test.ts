@@ -14,7 +14,11 @@ function copyWith(answers: Answers): OpenedCopy & { readonly changes: unknown[] 
     node: {
       request: (method, path, options) => {
         if (options?.body !== undefined) changes.push({ path, body: options.body });
-        return Promise.resolve(answers[`${method} ${path}`]);
+        return Promise.resolve(
+          answers[
+            `${method} ${path}${options?.query ? `?${new URLSearchParams(options.query).toString()}` : ''}`
+          ],
+        );
       },
     },
   };

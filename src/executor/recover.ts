@@ -137,7 +137,11 @@ async function readVersions(
     // This is a copy: nothing is undone in the cluster itself.
     const body = { versions: [Number(number)] };
     if (deleted) await node.request('POST', `${base}undelete/${name}`, { token, signal, body });
-    const answer = await node.request('GET', `${base}data/${name}?version=${number}`, { token, signal });
+    const answer = await node.request('GET', `${base}data/${name}`, {
+      token,
+      signal,
+      query: { version: number },
+    });
     const { data } = versionedSchema.safeParse(answer);
     if (data !== undefined) found.push({ version: Number(number), time, deleted, data: data.data.data });
   }

@@ -4,6 +4,7 @@ import https from 'node:https';
 import { isIP, type LookupFunction } from 'node:net';
 import type { SecureContextOptions } from 'node:tls';
 import { Failure } from '../base/failure.ts';
+import { requirePlainPath } from '../base/api-path.ts';
 import { withoutPassword } from '../base/urls.ts';
 
 /** To whom requests go, and how. */
@@ -14,6 +15,8 @@ export interface Route {
   readonly ip?: string | undefined;
   /** PEM of the only authorities to trust; without it the public ones are trusted. */
   readonly ca?: string | undefined;
+  /** Unix socket to connect to, in place of the host and port of `url`. */
+  readonly socketPath?: string | undefined;
 }
 
 /**
@@ -27,8 +30,9 @@ export function trustOf(ca: string | undefined): SecureContextOptions {
 /** A request of any size. */
 export interface Call {
   readonly method: string;
-  /** Below `/v1/`. */
+  /** Below `/v1/`, not escaped: `?`, `#` and `%` are part of a name. */
   readonly path: string;
+  readonly query?: Readonly<Record<string, string>> | undefined;
   readonly headers: http.OutgoingHttpHeaders;
   readonly signal: AbortSignal;
   /**
@@ -47,11 +51,12 @@ export class Connection {
 
   /** @param single whether all requests share one connection, one after the other */
   constructor(route: Route, single: boolean) {
-    const { url, ip, ca } = route;
+    const { url, ip, ca, socketPath } = route;
     const options: https.AgentOptions = {
       keepAlive: true,
       ...(single && { maxSockets: 1 }),
       ...(ip !== undefined && { lookup: always(ip) }),
+      ...(socketPath !== undefined && { socketPath }),
     };
     this.#url = url;
     this.#agent = url.startsWith('https:')
@@ -59,9 +64,12 @@ export class Connection {
       : new http.Agent(options);
   }
 
-  /** Begins a request. The caller ends it, and owns its errors. */
-  begin({ method, path, headers, signal, sameConnection = false }: Call): http.ClientRequest {
-    const url = `${this.#url}/v1/${path}`;
+  /**
+   * Begins a request. The caller ends it, and owns its errors.
+   * @throws {Failure} `config` for a path with the segment `.` or `..`
+   */
+  begin({ method, path, query, headers, signal, sameConnection = false }: Call): http.ClientRequest {
+    const url = `${this.#url}/v1/${requestTarget(path, query)}`;
     const options = { method, headers, signal, agent: this.#agent };
     const request = url.startsWith('https:') ? https.request(url, options) : http.request(url, options);
     // An error after the answer has begun is told by the answer too. Without a listener it would end the process.
@@ -78,6 +86,12 @@ export class Connection {
   close(): void {
     this.#agent.destroy();
   }
+}
+
+function requestTarget(path: string, query: Call['query']): string {
+  requirePlainPath(path);
+  const escaped = path.split('/').map(encodeURIComponent).join('/');
+  return query === undefined ? escaped : `${escaped}?${new URLSearchParams(query).toString()}`;
 }
 
 /** Resolves every name to `ip`, in either of the two ways in which Node asks. */

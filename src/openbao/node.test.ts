@@ -1,3 +1,7 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { OpenBaoNode } from './node.ts';
 import { askState, type ServerState } from './state.ts';
@@ -64,4 +68,34 @@ test.each([
     ...stranger,
     says: 'its response to sys/leader is not from OpenBao',
   });
+});
+
+test.each([
+  ['a version with a command in it', { version: '2.6.2;echo x' }, {}],
+  ['a long version', { version: '2'.repeat(65) }, {}],
+  ['a cluster name with an escape sequence', { cluster_name: '\u001b[2J' }, {}],
+  ['a leader address with a line break', {}, { leader_address: 'https://x:8200\necho x' }],
+  ['a long leader address', {}, { leader_address: `https://${'x'.repeat(600)}` }],
+])('%s is refused', async (_what, health, leader) => {
+  const state = await stateOf({ initialized: true, version, ...health }, { ha_enabled: true, ...leader });
+  expect(state).toMatchObject({ role: 'unknown', says: expect.stringContaining('is not from OpenBao') });
+});
+
+test('the state of a server may take only a few kB', async () => {
+  const state = await stateOf({ initialized: true, version, padding: 'x'.repeat(10_000) });
+  expect(state).toMatchObject({ says: expect.stringContaining('longer than 8192 bytes') });
+});
+
+test('paths are escaped and dot segments refused, also over a unix socket', async () => {
+  const socketPath = join(tmpdir(), `node-test-${process.pid}.sock`);
+  await using server = createServer(({ url }, response) => response.end(JSON.stringify(url)));
+  await once(server.listen(socketPath), 'listening');
+  const node = new OpenBaoNode({ timeout: 5_000, socketPath }, 'http://127.0.0.1:1');
+  expect(await node.request('GET', 'kv/C#/a?b/50%/%2e%2e/a\\b', { query: { version: '1' } })).toBe(
+    '/v1/kv/C%23/a%3Fb/50%25/%252e%252e/a%5Cb?version=1',
+  );
+  for (const path of ['kv/a/../b', 'kv/./b', '..']) {
+    await expect(node.request('GET', path)).rejects.toMatchObject({ code: 'config' });
+  }
+  node.close();
 });

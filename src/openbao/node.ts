@@ -1,12 +1,12 @@
 import type { ClientRequest, OutgoingHttpHeaders } from 'node:http';
 import * as z from 'zod';
 import { Failure, messageOf } from '../base/failure.ts';
-import { parseJson } from '../base/json.ts';
+import { parseExactJson, parseJson } from '../base/json.ts';
 import { networkTrouble } from '../base/network.ts';
 import { withoutPassword } from '../base/urls.ts';
 import { answerTo, Connection, type Call } from './connection.ts';
-import { shortText } from './short-text.ts';
-import { isNothing, refused, stranger } from './refusal.ts';
+import { shortText, STATE_LIMIT } from './short-text.ts';
+import { isNothing, refused, STATE_PATH, stranger } from './refusal.ts';
 import { Wire } from './wire.ts';
 
 /** How the servers of one OpenBao cluster are reached. */
@@ -17,6 +17,8 @@ export interface ClusterAccess {
   readonly namespace?: string;
   /** PEM of the only authorities to trust; without it the public ones are trusted. */
   readonly ca?: string;
+  /** Unix socket to connect to, in place of the host and port of an address. */
+  readonly socketPath?: string;
   /** Milliseconds after which a request without an answer has failed. */
   readonly timeout: number;
   /** Takes the place of the network and of waiting in unit tests. */
@@ -39,15 +41,20 @@ export interface RawAnswer {
 // Go leaves a field out whenever somebody marks it `omitempty`: then it has its zero value. So these schemas demand only what
 // is never zero in a real answer, which is what tells OpenBao from another service.
 
+// These texts end up in status fields, image names and printed commands, so a server must not be able to send just anything.
+const versionSchema = z.string().regex(/^[\w.+~-]{1,64}$/);
+const addressSchema = z.string().regex(/^[^\s\p{C}]{0,512}$/u);
+const labelSchema = z.string().regex(/^\P{Cc}{0,256}$/u);
+
 /** Reads the answer to `sys/health`. */
 export const healthSchema = z
   .object({
     initialized: z.boolean().default(false),
     sealed: z.boolean().default(false),
     standby: z.boolean().default(false),
-    version: z.string().min(1),
-    cluster_id: z.string().optional(),
-    cluster_name: z.string().optional(),
+    version: versionSchema,
+    cluster_id: labelSchema.optional(),
+    cluster_name: labelSchema.optional(),
     /** Only Vault says whether it is that edition, from 1.16 on. */
     enterprise: z.boolean().optional(),
   })
@@ -70,7 +77,7 @@ export const leadershipSchema = z
     /** True wherever there can be a leader. */
     ha_enabled: z.boolean(),
     is_self: z.boolean().default(false),
-    leader_address: z.string().default(''),
+    leader_address: addressSchema.default(''),
     raft_applied_index: z.number().default(0),
   })
   .transform((said) => ({
@@ -87,13 +94,13 @@ export type Leadership = Readonly<z.output<typeof leadershipSchema>>;
 
 const sealSchema = z
   .object({
-    type: z.string().min(1),
+    type: labelSchema.min(1),
     initialized: z.boolean().default(false),
     sealed: z.boolean().default(false),
     /** Whether it has data of another seal, and waits for the unseal keys of that. */
     migration: z.boolean().default(false),
-    version: z.string().min(1),
-    storage_type: z.string().optional(),
+    version: versionSchema,
+    storage_type: labelSchema.optional(),
   })
   .transform(({ storage_type: storage, ...said }) => ({
     ...said,
@@ -109,12 +116,25 @@ export interface RequestOptions {
   readonly token?: string;
   /** Sent as JSON. */
   readonly body?: unknown;
+  readonly query?: Call['query'];
+  /** Keep the digits of numbers in the response: see {@link parseExactJson}. */
+  readonly exact?: boolean;
+  /** Return the body of a 404 too: KV version 2 names the version of a deleted secret there. */
+  readonly readNotFound?: boolean;
+  /** Size limit of the response in bytes. The default is 4 MiB, and a few kB for the state of a server. */
+  readonly maxBytes?: number;
   readonly signal?: AbortSignal;
 }
 
 /** Answers 200 in every state, so that the state is read from the body alone. The last two states are known to Vault from 1.19 on. */
-const HEALTH =
-  'sys/health?standbyok=true&perfstandbyok=true&sealedcode=200&uninitcode=200&haunhealthycode=200&removedcode=200';
+const HEALTH_QUERY = {
+  standbyok: 'true',
+  perfstandbyok: 'true',
+  sealedcode: '200',
+  uninitcode: '200',
+  haunhealthycode: '200',
+  removedcode: '200',
+};
 
 /** One server of OpenBao. */
 export class OpenBaoNode {
@@ -137,12 +157,15 @@ export class OpenBaoNode {
     this.#ip = ip;
     const shown = withoutPassword(this.#url);
     this.address = ip === undefined ? shown : `${shown} (${ip})`;
-    this.#connection = new Connection({ url: this.#url, ip, ca: access.ca }, single);
+    this.#connection = new Connection(
+      { url: this.#url, ip, ca: access.ca, socketPath: access.socketPath },
+      single,
+    );
   }
 
   /** State of this server; needs no token. */
   health(signal?: AbortSignal): Promise<Health> {
-    return this.#ask(HEALTH, healthSchema, signal);
+    return this.#ask('sys/health', healthSchema, signal, HEALTH_QUERY);
   }
 
   /** Who leads, as this server sees it; needs no token. */
@@ -189,7 +212,8 @@ export class OpenBaoNode {
 
   /** One new connection for large answers. */
   wire(signal: AbortSignal): Wire {
-    return new Wire({ url: this.#url, ip: this.#ip, ca: this.#access.ca }, signal);
+    const { ca, socketPath } = this.#access;
+    return new Wire({ url: this.#url, ip: this.#ip, ca, socketPath }, signal);
   }
 
   /** Closes all connections, also those in use. */
@@ -207,8 +231,8 @@ export class OpenBaoNode {
     });
   }
 
-  async #ask<T>(path: string, schema: z.ZodType<T>, signal?: AbortSignal): Promise<T> {
-    const answer = schema.safeParse(await this.request('GET', path, signal && { signal }));
+  async #ask<T>(path: string, schema: z.ZodType<T>, signal?: AbortSignal, query?: Call['query']): Promise<T> {
+    const answer = schema.safeParse(await this.request('GET', path, { query, ...(signal && { signal }) }));
     if (!answer.success) throw stranger(this.address, path);
     return answer.data;
   }
@@ -216,7 +240,7 @@ export class OpenBaoNode {
   async #exchange(
     method: string,
     path: string,
-    { token, body, signal }: RequestOptions & { readonly signal: AbortSignal },
+    { token, body, signal, query, maxBytes, ...reading }: RequestOptions & { readonly signal: AbortSignal },
   ): Promise<unknown> {
     signal.throwIfAborted();
     const content = body === undefined ? undefined : Buffer.from(JSON.stringify(body));
@@ -224,17 +248,23 @@ export class OpenBaoNode {
       ...(token !== undefined && { 'x-vault-token': token }),
       ...(content && { 'content-type': 'application/json', 'content-length': content.length }),
     };
-    const answer = await this.send({ method, path, headers, signal }, content);
-    if (isNothing({ method, ...answer })) return undefined;
+    const limit = maxBytes ?? (STATE_PATH.test(path) ? STATE_LIMIT : undefined);
+    const answer = await this.send({ method, path, query, headers, signal }, content, limit);
+    return this.#parse(method, path, answer, reading);
+  }
+
+  #parse(method: string, path: string, answer: RawAnswer, { exact, readNotFound }: RequestOptions): unknown {
+    const parse = exact ? parseExactJson : parseJson;
+    if (isNothing({ method, ...answer })) return readNotFound ? parse(answer.body) : undefined;
     if (answer.status >= 300) throw refused({ server: this.address, method, path, ...answer });
     if (answer.body === '') return undefined;
-    const json = parseJson(answer.body);
+    const json = parse(answer.body);
     if (json === undefined) throw stranger(this.address, path);
     return json;
   }
 
   /** Sends one request as it is, and reads the whole answer. */
-  protected async send(call: Call, content: Buffer | undefined): Promise<RawAnswer> {
+  protected async send(call: Call, content: Buffer | undefined, limit?: number): Promise<RawAnswer> {
     try {
       const request = this.begin(call);
       request.end(content);
@@ -242,7 +272,7 @@ export class OpenBaoNode {
       return {
         status: response.statusCode ?? 0,
         location: response.headers.location,
-        body: await shortText(response),
+        body: await shortText(response, limit),
       };
     } catch (error) {
       throw this.trouble(error);

@@ -19,7 +19,7 @@ test('a redirect is told and not followed', () => {
 });
 
 test('a proxy that redirects questions for the state is told from a standby', () => {
-  const state = { ...refusal, path: 'sys/health?standbyok=true', status: 301, location: 'https://bao/v1/x' };
+  const state = { ...refusal, path: 'sys/health', status: 301, location: 'https://bao/v1/x' };
   expect(refused(state)).toMatchObject({
     code: 'server-failed',
     message: 'https://bao: redirects to https://bao/v1/x',

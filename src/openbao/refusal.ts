@@ -19,6 +19,15 @@ export interface Refusal {
  * beginning of the body if that is not from OpenBao at all.
  */
 export function wordsOf(answer: string): string {
+  return printable(rawWordsOf(answer));
+}
+
+/** Text of a server, made safe for a terminal and a status field. */
+function printable(text: string): string {
+  return text.slice(0, 2_000).replace(/\p{Cc}/gu, ' ');
+}
+
+function rawWordsOf(answer: string): string {
   const json = parseJson(answer);
   if (json === undefined) {
     // It is shown to people, who need only its beginning.
@@ -58,7 +67,7 @@ const CHECK_ADDRESS = 'Check the address (--address): a proxy or another service
 
 /** The failure of a server whose good answer is not one that OpenBao gives. */
 export function stranger(server: string, path: string): Failure {
-  const message = `${server}: its response to ${path.replace(/\?.*/, '')} is not from OpenBao`;
+  const message = `${server}: its response to ${path} is not from OpenBao`;
   return new Failure('server-failed', message, { hint: CHECK_ADDRESS });
 }
 
@@ -72,7 +81,7 @@ export function refused(refusal: Refusal): Failure {
   const { server, method, path, status } = refusal;
   if (status >= 300 && status < 400) return redirected(refusal);
   const words = wordsOf(refusal.body);
-  const says = `${server}: ${method} ${path.replace(/\?.*/, '')}: ${status} ${words || 'without a reason'}`;
+  const says = `${server}: ${method} ${path}: ${status} ${words || 'without a reason'}`;
   if (isForeign(refusal)) return new Failure('server-failed', says, { hint: addressHint(words) });
   if (status === 403) {
     return new Failure('server-forbidden', `${server}: ${method} ${path}: ${words || 'forbidden'}`, {
@@ -91,10 +100,11 @@ function addressHint(words: string): string {
 }
 
 /** Every server tells its state itself. All else standbys may leave to the active one. */
-const STATE = /^sys\/(health|leader|seal-status)\b/;
+export const STATE_PATH = /^sys\/(health|leader|seal-status)\b/;
 
-function redirected({ server, path, location = 'none' }: Refusal): Failure {
-  if (STATE.test(path)) {
+function redirected({ server, path, location: given = 'none' }: Refusal): Failure {
+  const location = printable(given);
+  if (STATE_PATH.test(path)) {
     const hint =
       'OpenBao does not redirect this request, so a proxy does. Use the address that it redirects to.';
     return new Failure('server-failed', `${server}: redirects to ${location}`, { hint });
