@@ -14,6 +14,7 @@ import { BACKUP_LOGIN } from '../openbao/backup-role.ts';
 import { suspendRehearsals } from './backup/rehearse.ts';
 import { releaseCronJob } from './backup/release.ts';
 import { reconcileBackups, type BackupResult } from './backup/reconcile.ts';
+import { readCertificateExpiry } from './certificate-expiry.ts';
 import { reconcileExternal } from './external/reconcile.ts';
 import { productionFinding } from './production.ts';
 import { clusterFindings, stalledFinding, unservedFindings, writeStatus } from './status.ts';
@@ -102,7 +103,8 @@ export async function reconcilePaused(
     productionFinding(spec, backups.findings),
     why,
   ];
-  await writeStatus(ctx, { members, findings, backup: backups.status });
+  const certificates = await readCertificateExpiry(ctx);
+  await writeStatus(ctx, { members, findings, certificates, backup: backups.status });
   return backups.requeueAfter;
 }
 

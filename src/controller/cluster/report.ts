@@ -9,6 +9,7 @@ import { isObserved, STEP_TIMEOUT } from '../model/rollout.ts';
 import { waitingFinding, type Maintenance } from '../openbao/maintenance.ts';
 import { MEMBERS_JOINED } from '../openbao/raft.ts';
 import type { BackupResult } from './backup/reconcile.ts';
+import type { CertificateExpiry } from './certificate-expiry.ts';
 import { productionFinding } from './production.ts';
 import type { Wait } from './replace.ts';
 import type { SetUp } from './set-up.ts';
@@ -38,6 +39,7 @@ export interface Reconciled {
   readonly maintenance: Maintenance;
   readonly backups: BackupResult;
   readonly volumes: readonly Finding[];
+  readonly certificates: CertificateExpiry;
 }
 
 /** When to reconcile again, by what was reported. */
@@ -81,6 +83,7 @@ export async function reportStatus(ctx: ClusterContext, reconciled: Reconciled):
     backup: backups.status,
     upgrade: upgrade.status,
     initialized: setUp.done,
+    certificates: reconciled.certificates,
   });
   const isUpgraded = isTrue(upgrade.findings, UPGRADED);
   const times = [pods.requeueAfter, isUpgraded ? undefined : UPGRADE_POLL_INTERVAL];
