@@ -98,6 +98,7 @@ function dataOf({ manifest, stored }: BackupMade, done: HousekeepingDone): Repor
   return {
     backup: {
       ...summaryOf(manifest),
+      ...(manifest.seal.rootKeyId !== undefined && { rootKeyRead: true }),
       raftIndex: manifest.raft.index,
       parts: stored.parts,
       clusterId: manifest.cluster.id,
