@@ -118,12 +118,17 @@ export function hasBackup({ succeeded, report }: Outcome): boolean {
   return succeeded || report?.backup !== undefined;
 }
 
-function madeOf(backup: ReportedBackup): BackupMade {
+function madeOf(backup: ReportedBackup & Pick<BackupMade, 'rootKeyRead'>): BackupMade {
   const { key, kind, bytes, sha256, started, finished, leaderSeconds, source, sealKeyId, provenBy } = backup;
   const seconds = (new Date(finished).getTime() - new Date(started).getTime()) / 1_000;
   const held = leaderSeconds !== undefined && { leaderSeconds };
   const from = source && { source: { role: source.role, address: source.address } };
-  const sealed = sealKeyId !== undefined && { sealKeyId };
+  const { rootSealKeyId, rootKeyRead } = backup;
+  const sealed = {
+    ...(sealKeyId !== undefined && { sealKeyId }),
+    ...(rootSealKeyId !== undefined && { rootSealKeyId }),
+    ...(rootKeyRead === true && { rootKeyRead }),
+  };
   return { key, kind, time: finished, bytes, sha256, seconds, ...held, ...from, ...sealed, provenBy };
 }
 
