@@ -5,7 +5,7 @@ import { parseJson } from '../base/json.ts';
 import { sleep } from '../base/time.ts';
 import { leadershipSchema, OpenBaoNode, type ClusterAccess, type Leadership } from './node.ts';
 import { LEADER, type Role } from './role.ts';
-import { shortText } from './short-text.ts';
+import { shortText, STATE_LIMIT } from './short-text.ts';
 import { askState, type ServerState } from './state.ts';
 import type { Wire } from './wire.ts';
 
@@ -77,7 +77,7 @@ export async function wireTo(server: OpenBaoNode, signal: AbortSignal, role = LE
     async (wire) => {
       const { body } = await wire.get('sys/leader');
       // A server that is sealed or in trouble says something else, and has no role.
-      return leadershipSchema.safeParse(parseJson(await shortText(body))).data;
+      return leadershipSchema.safeParse(parseJson(await shortText(body, STATE_LIMIT))).data;
     },
   );
   return connection;

@@ -8,7 +8,12 @@ import type { RestoreMarker } from '../../openbao/restore-marker.ts';
 import type { ClusterNames } from './names.ts';
 
 /** Sends a request to the active member with the operator's rights; undefined for an empty answer. */
-export type Send = (method: string, path: string, body?: object) => Promise<unknown>;
+export type Send = (
+  method: string,
+  path: string,
+  body?: object,
+  query?: Readonly<Record<string, string>>,
+) => Promise<unknown>;
 
 /** A server as the Raft cluster knows it. */
 export interface Peer {

@@ -262,7 +262,8 @@ export class OpenBaoClient implements OpenBao {
 }
 
 function sendWith(leader: OpenBaoNode, token: string, signal: AbortSignal): Send {
-  return (method, path, body) => leader.request(method, path, { token, signal, ...(body && { body }) });
+  return (method, path, body, query) =>
+    leader.request(method, path, { token, signal, query, ...(body && { body }) });
 }
 
 const NO_ROLE = /invalid role name/i;
