@@ -34,11 +34,12 @@ export class Wire {
   readonly #free: Buffer<ArrayBuffer>[] = [];
 
   /** @param signal breaks the connection */
-  constructor({ url, ip, ca }: Route, signal: AbortSignal) {
+  constructor({ url, ip, ca, socketPath }: Route, signal: AbortSignal) {
     const { protocol, hostname, host, port } = new URL(url);
     const isSecure = protocol === 'https:';
     const name = hostname.replace(/^\[|\]$/g, '');
     const options = {
+      ...(socketPath !== undefined && { path: socketPath }),
       host: ip ?? name,
       port: Number(port) || (isSecure ? 443 : 80),
       onread: {
