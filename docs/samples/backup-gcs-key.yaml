@@ -1,4 +1,5 @@
 # Backups to Google Cloud Storage with the key of a service account.
+# They need egress to storage.googleapis.com and oauth2.googleapis.com.
 apiVersion: openbao.org/v1alpha1
 kind: OpenBaoCluster
 metadata:

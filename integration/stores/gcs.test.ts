@@ -89,7 +89,10 @@ describe('identity', () => {
     const [token, ...others] = tokens(proxy);
     expect(others).toEqual([]);
     const { payload } = await jwtVerify(token?.replace(/^Bearer /, '') ?? '', account.publicKey);
-    expect(payload).toMatchObject({ iss: account.email, aud: 'https://storage.googleapis.com/' });
+    expect(payload).toMatchObject({
+      iss: account.email,
+      scope: 'https://www.googleapis.com/auth/cloud-platform',
+    });
   });
 
   describe('credentials.json of a user', () => {
@@ -137,6 +140,22 @@ describe('identity', () => {
       expect(asked.map(({ body }) => body)).toEqual([expect.stringContaining('refresh_token=of-the-login')]);
     });
 
+    test('bills its quota project, unless the store refuses that', async () => {
+      await using behind = await watched(plain());
+      const message = 'Caller does not have required permission: serviceusage.services.use on project mine';
+      behind.proxy.inject({
+        when: ({ headers }) => headers['x-goog-user-project'] === 'mine',
+        answer: { status: 403, body: JSON.stringify({ error: { code: 403, message } }) },
+      });
+      const file = JSON.stringify({ ...user(), quota_project_id: 'mine' });
+      const store = await openFor(behind.target, { ...(await onlyCa()), 'credentials.json': file });
+      await expect(store.head('any', patient)).resolves.toBeUndefined();
+      expect(behind.proxy.requests.map(({ headers }) => headers['x-goog-user-project'])).toEqual([
+        'mine',
+        undefined,
+      ]);
+    });
+
     test('GCS-1: may name the service account that the user acts as', async () => {
       const impersonated = {
         type: 'impersonated_service_account',
@@ -145,7 +164,7 @@ describe('identity', () => {
       };
       expect(await seenWith(impersonated)).toEqual(['Bearer of-the-account']);
       expect(asked.at(-1)).toMatchObject({ path, authorization: 'Bearer of-the-user' });
-      expect(asked.at(-1)?.body).toContain('devstorage.read_write');
+      expect(asked.at(-1)?.body).toContain('devstorage.full_control');
     });
 
     test('acts as gcs.impersonateServiceAccount, with tokens of the service that Google has for that', async () => {

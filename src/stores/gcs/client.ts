@@ -58,16 +58,16 @@ export class GcsRequests extends Requests {
   readonly #options: GcsRequestsOptions;
   readonly #agent: http.Agent;
   readonly #gaxios = new gaxios.Gaxios();
-  #project: string | undefined;
+  /** False once the store has refused to bill the project of the target or of the credentials. */
+  #mayBill = true;
 
   constructor(options: GcsRequestsOptions) {
-    const { endpoint, bucket, project, timeout } = options;
+    const { endpoint, bucket, timeout } = options;
     const uri = `gs://${bucket}`;
     const location = `${uri}${endpoint.origin === GOOGLE.origin ? '' : ` at ${endpoint.origin}`}`;
     super({ uri, location, dialect: GOOGLE_CLOUD });
     this.#options = options;
     this.#agent = patientAgent(endpoint, timeout);
-    this.#project = project;
   }
 
   /** The bucket, for requests that end with `signal`: the methods of the library accept none. */
@@ -94,7 +94,7 @@ export class GcsRequests extends Requests {
 
   /** Sends one request once. Rejects with a {@link Refusal} or an error of the connection. */
   async send<T>(request: gaxios.GaxiosOptions, signal: AbortSignal): Promise<gaxios.GaxiosResponse<T>> {
-    const project = this.#project;
+    const billed = this.#mayBill;
     try {
       const adapter = (prepared: gaxios.GaxiosOptionsPrepared): Promise<gaxios.GaxiosResponse> =>
         this.#exchange(prepared, signal);
@@ -102,9 +102,9 @@ export class GcsRequests extends Requests {
     } catch (error) {
       // The library wraps every error that is not its own.
       const cause = (error as Error).cause ?? error;
-      if (project === undefined || !isAboutProject(cause)) throw cause;
+      if (!billed || !isAboutProject(cause)) throw cause;
       // Only buckets with "Requester Pays" need a project. Without permission to bill it, others still work without one.
-      this.#project = undefined;
+      this.#mayBill = false;
       return this.send(request, signal);
     }
   }
@@ -114,12 +114,19 @@ export class GcsRequests extends Requests {
     this.#agent.destroy();
   }
 
+  /** The token, and the project to bill: that of the target, else the quota project of the credentials. */
+  async #identityHeaders(signal: AbortSignal): Promise<Record<string, string>> {
+    const { 'x-goog-user-project': quotaProject, ...headers } = await this.#options.identity(signal);
+    const project = this.#options.project ?? quotaProject;
+    return this.#mayBill && project !== undefined ? { ...headers, 'x-goog-user-project': project } : headers;
+  }
+
   async #exchange(
     request: gaxios.GaxiosOptionsPrepared,
     signal: AbortSignal,
   ): Promise<gaxios.GaxiosResponse> {
     const { method = 'GET', url, headers, body, responseType, validateStatus } = request;
-    const identity = await this.#options.identity(signal);
+    const identity = await this.#identityHeaders(signal);
     const answer = await exchange(
       {
         method,
@@ -130,7 +137,6 @@ export class GcsRequests extends Requests {
           // The library asks for compressed content, and a proxy might then compress a backup.
           'accept-encoding': 'identity',
           ...identity,
-          ...(this.#project !== undefined && { 'x-goog-user-project': this.#project }),
         },
         ...(body && { body: Buffer.isBuffer(body) ? body : Buffer.from(body as string) }),
         agent: this.#agent,

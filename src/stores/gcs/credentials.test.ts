@@ -53,12 +53,14 @@ describe('identityFor', () => {
     },
   );
 
-  test('signs a token for Google with the key of a service account, without asking anybody', async () => {
+  test('signs a token with a scope for an emulator, without a token service', async () => {
     const { authorization = '' } = await identity(key)(signal);
-    expect(decodeJwt(authorization.replace('Bearer ', ''))).toMatchObject({
+    const claims = decodeJwt(authorization.replace('Bearer ', ''));
+    expect(claims).toMatchObject({
       iss: key.client_email,
-      aud: 'https://storage.googleapis.com/',
+      scope: 'https://www.googleapis.com/auth/cloud-platform',
     });
+    expect(claims.aud).toBeUndefined();
   });
 
   test('is nobody at an http endpoint without credentials', async () => {
@@ -75,6 +77,8 @@ describe('identityFor', () => {
       'credentials.json: field private_key is not a private key in PEM form',
     ],
     [{ ...key, type: 'gdch_service_account' }, 'credentials.json: field type is "gdch_service_account"'],
+    [{ ...key, token_uri: 'oauth2' }, 'credentials.json: field token_uri is not a URL'],
+    [{ type: 'external_account_authorized_user' }, 'credentials.json: field client_id is missing'],
     [{ type: 'authorized_user', client_id: 'a' }, 'credentials.json: field client_secret is missing'],
     [{ type: 'impersonated_service_account' }, 'credentials.json: field source_credentials is missing'],
     [acting({ type: 'authorized_user' }), 'credentials.json: field source_credentials.client_id is missing'],

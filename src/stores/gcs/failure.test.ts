@@ -81,6 +81,30 @@ describe('a refusal', () => {
   });
 });
 
+test.each([
+  'backup@data-retention.iam.gserviceaccount.com',
+  'backup@acme-storage.iam.gserviceaccount.com',
+  'hold@storage.objects.example.com',
+])('a missing permission is not misread because of the account %s', (account) => {
+  const refusal = new Refusal(403, `${account} does not have storage.objects.delete access to the object.`);
+  expect(storeFailure(refusal, GOOGLE_CLOUD, { location, subject })).toMatchObject({
+    message: `${subject}: access denied (storage.objects.delete)`,
+    hint: expect.stringContaining('Grant storage.objects.delete on the bucket'),
+  });
+});
+
+test.each([
+  [403, "Object 'b/storage.objects.x' is under active Temporary hold and cannot be deleted.", 'is protected'],
+  [403, "Object 'b/one.snap' is under active Event-Based hold and cannot be deleted.", 'is protected'],
+  [403, "The billing account of project 'on-hold-retention' is closed.", 'billing account'],
+  [403, "Access to 'b/retention policy/one.snap' is blocked.", 'is blocked'],
+  [400, "Invalid bucket name: 'hashicorp_'", 'responded with status 400'],
+  [404, 'No such object: b/requester pays/one.snap', 'there is no such object'],
+])('words in names do not decide the meaning: %i %s', (status, message, meaning) => {
+  const about = { location, subject, permission: 'storage.objects.delete' };
+  expect(storeFailure(new Refusal(status, message), GOOGLE_CLOUD, about).message).toContain(meaning);
+});
+
 test('a missing object is told from a missing bucket', () => {
   const codeOf = (message: string, permission: string): string =>
     storeFailure(new Refusal(404, message), GOOGLE_CLOUD, { location, subject, permission }).code;

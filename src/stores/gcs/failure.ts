@@ -89,26 +89,39 @@ export const GOOGLE_CLOUD: Dialect = {
     error instanceof Refusal && webPage(error.body) === undefined ? sentenceOf(error, about) : undefined,
 };
 
-/** What only the sentence in the answer tells. */
+/** The message without the names of accounts, objects and resources, which may contain any word. */
+function withoutNames(message: string): string {
+  return message.replace(/\S+@\S+|'[^']*\/[^']*'|\S+\/\S+/g, '');
+}
+
+/** The meaning of a refusal that only its message shows. */
 function sentenceOf(
   { status, message }: Refusal,
   { permission = '' }: Subject,
 ): Meaning | typeof ObjectProtected | undefined {
-  if (/user project|requester pays/i.test(message)) {
+  if (status === 404) {
+    const isAboutObject =
+      /\.(get|delete)$/.test(permission) && !/^[\w ]*bucket does not exist/i.test(message);
+    return isAboutObject ? MEANINGS.objectMissing : MEANINGS.bucketMissing;
+  }
+  const words = withoutNames(message);
+  if (/user project|requester pays/i.test(words)) {
     return { code: 'config', says: message, hint: 'Set target.gcs.project to the project that pays.' };
   }
-  if (status === 400 && /crc32c|md5|hash/i.test(message)) {
+  if (status === 400 && /\b(crc32c|md5|hash)\b/i.test(words)) {
     return { ...MEANINGS.damaged, says: `${MEANINGS.damaged.says} (${message})` };
   }
-  if (status === 403) return /retention|\bhold\b/i.test(message) ? ObjectProtected : denied(message);
-  if (status !== 404) return undefined;
-  const isAboutObject = /\.(get|delete)$/.test(permission) && !/bucket does not exist/i.test(message);
-  return isAboutObject ? MEANINGS.objectMissing : MEANINGS.bucketMissing;
+  return status === 403 ? forbidden(message, words) : undefined;
 }
 
-function denied(message: string): Meaning {
-  const permission = /storage\.\w+\.\w+/.exec(message)?.[0];
-  if (permission === undefined) return { code: 'store-forbidden', says: message };
+const PERMISSION = /(?:^|[\s'"])(storage\.(?:objects|buckets)\.\w+)/;
+const PROTECTION = /\b(?:retention policy|object retention|(?:temporary|event-based) hold)\b/i;
+
+function forbidden(message: string, words: string): Meaning | typeof ObjectProtected {
+  const permission = PERMISSION.exec(words)?.[1];
+  if (permission === undefined) {
+    return PROTECTION.test(words) ? ObjectProtected : { code: 'store-forbidden', says: message };
+  }
   const role = ROLES[permission];
   const hint = `Grant ${permission} on the bucket${role ? `, for example with ${role}` : ''}.`;
   return { ...accessDenied(permission), hint };
