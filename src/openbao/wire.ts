@@ -1,7 +1,8 @@
+import { validateHeaderValue } from 'node:http';
 import net, { isIP } from 'node:net';
 import { addAbortSignal } from 'node:stream';
 import tls from 'node:tls';
-import { AnswerReader, type AnswerHead } from './answer.ts';
+import { ResponseParser, type ResponseHead } from './response-parser.ts';
 import { trustOf, type Route } from './connection.ts';
 
 /** Bytes that are read at a time at the most. */
@@ -10,7 +11,7 @@ const READ = 2 ** 16;
 const BATCH = 2 ** 17;
 
 /** An answer whose body is read through {@link Wire}. */
-export interface WireAnswer extends AnswerHead {
+export interface WireAnswer extends ResponseHead {
   /** Each chunk is valid only until the next one is asked for. */
   readonly body: AsyncIterable<Buffer>;
 }
@@ -24,7 +25,7 @@ export interface WireAnswer extends AnswerHead {
 export class Wire {
   readonly #host: string;
   readonly #socket: net.Socket;
-  #reader = new AnswerReader(() => undefined);
+  #reader = new ResponseParser(() => undefined);
   #failure: Error | undefined;
   #news = Promise.withResolvers<undefined>();
   #filling = Buffer.allocUnsafeSlow(BATCH);
@@ -55,6 +56,8 @@ export class Wire {
           ...(isIP(name) === 0 && { servername: name }),
         })
       : net.connect(options);
+    // Only a regular close ends a body without a length; after an error it is truncated.
+    this.#socket.on('end', () => this.#reader.end());
     this.#socket.on('error', (error) => this.#end(error));
     this.#socket.on('close', () => this.#end(new Error('the connection was closed')));
     addAbortSignal(signal, this.#socket);
@@ -62,7 +65,8 @@ export class Wire {
 
   /** Asks for `/v1/<path>`. The body of the answer before has to be read to its end. */
   async get(path: string, headers: Readonly<Record<string, string>> = {}): Promise<WireAnswer> {
-    const reader = new AnswerReader((from, start, end) => this.#keep(from, start, end));
+    for (const [name, value] of Object.entries(headers)) validateHeaderValue(name, value);
+    const reader = new ResponseParser((from, start, end) => this.#keep(from, start, end));
     this.#reader = reader;
     this.#received = 0;
     const lines = Object.entries({ host: this.#host, ...headers }).map(
@@ -88,7 +92,7 @@ export class Wire {
     this.#socket.destroy();
   }
 
-  async *#bodyOf(reader: AnswerReader): AsyncGenerator<Buffer> {
+  async *#bodyOf(reader: ResponseParser): AsyncGenerator<Buffer> {
     for (;;) {
       const batch = this.#full.shift();
       if (batch) {
@@ -134,7 +138,6 @@ export class Wire {
   }
 
   #end(error: Error): void {
-    this.#reader.end();
     this.#failure ??= error;
     this.#tell();
   }
