@@ -27,7 +27,37 @@ test('the size that was said ahead is good for one file only', () => {
   ]);
 });
 
+/** A header with this text as its size, and a correct checksum. */
+function withSize(size: string): Buffer {
+  const block = tarBlock('a', 0, '0').fill(0, 124, 136).fill(' ', 148, 156);
+  block.write(size, 124);
+  block.write(`${block.reduce((sum, byte) => sum + byte, 0).toString(8)}\0`, 148);
+  return block;
+}
+
+const extended = (record: string): Buffer =>
+  Buffer.concat([tarBlock('x', record.length, 'x'), Buffer.from(record.padEnd(512, '\0'))]);
+const INVALID = 'is damaged: it contains an invalid tar header';
+
+test('a size may have fewer digits than its field', () => {
+  expect(read(withSize('17 '))).toEqual([['a', 15]]);
+});
+
 test.each<[string, Buffer, string]>([
+  ['a negative size', withSize('-5'), INVALID],
+  ['a size that is not octal', withSize('19'), INVALID],
+  ['a folder with the type of a file', tarBlock('a/', 0, '0'), 'contains "a/", which is not a regular file'],
+  ['an extended record with a wrong length', extended('11 size=5\n'), 'contains an extended tar header'],
+  [
+    'an extended header without a file',
+    Buffer.concat([extended('10 size=5\n'), Buffer.alloc(1_024)]),
+    INVALID,
+  ],
+  [
+    'two extended headers in a row',
+    Buffer.concat([extended('10 size=5\n'), extended('10 size=5\n')]),
+    INVALID,
+  ],
   ['a link', tarBlock('state.bin', 0, '2'), 'contains "state.bin", which is not a regular file'],
   [
     'another extended header',

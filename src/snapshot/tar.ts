@@ -1,3 +1,4 @@
+import type { Failure } from '../base/failure.ts';
 import { unproven } from './unproven.ts';
 
 const BLOCK_BYTES = 512;
@@ -52,6 +53,7 @@ export class TarReader {
 
   /** Two blocks of zeros end an archive. */
   #emptyBlock(): void {
+    if (this.#sizeAhead !== undefined) throw invalidHeader();
     this.#emptyBlocks += 1;
     if (this.#emptyBlocks < 2) return;
     this.#step = refuseMore;
@@ -60,18 +62,17 @@ export class TarReader {
 
   #file(block: Buffer): void {
     const type = String.fromCharCode(block.readUInt8(156));
-    const name = [textAt(block, 345, 155), textAt(block, 0, 100)].filter((part) => part !== '').join('/');
-    const size = this.#sizeAhead ?? Number.parseInt(textAt(block, 124, 12), 8);
-    if (this.#emptyBlocks > 0 || !hasRightSum(block) || !Number.isSafeInteger(size)) {
-      throw unproven('is damaged: it contains an invalid tar header');
-    }
+    const name = nameOf(block);
+    const size = this.#sizeAhead ?? octalAt(block, 124, 12);
+    if (this.#emptyBlocks > 0 || !isValidHeader(block) || !Number.isSafeInteger(size)) throw invalidHeader();
     this.#left = size;
     this.#padding = -size & (BLOCK_BYTES - 1);
     if (type === 'x' && size <= MAX_EXTENDED_BYTES) {
+      if (this.#sizeAhead !== undefined) throw invalidHeader();
       this.#step = (next) => this.#extended(next);
       return;
     }
-    if (type !== '0' && type !== '\0')
+    if (!isRegularFile(type, name))
       throw unproven(`contains ${JSON.stringify(name)}, which is not a regular file`);
     this.#sizeAhead = undefined;
     this.#listener.begin(name, size);
@@ -82,8 +83,9 @@ export class TarReader {
   #extended(bytes: Buffer): number {
     const used = this.#left + this.#padding;
     if (bytes.length < used) return 0;
-    const size = /^\d+ size=(\d+)\n$/.exec(bytes.toString('latin1', 0, this.#left))?.[1];
-    if (size === undefined) throw unproven('contains an extended tar header that OpenBao does not write');
+    const [, length, size] = /^(\d+) size=(\d+)\n$/.exec(bytes.toString('latin1', 0, this.#left)) ?? [];
+    if (Number(length) !== this.#left)
+      throw unproven('contains an extended tar header that OpenBao does not write');
     this.#sizeAhead = Number(size);
     this.#step = (next) => this.#header(next);
     return used;
@@ -105,6 +107,41 @@ function refuseMore(): never {
   throw unproven('has extra data after the end of its archive');
 }
 
+function invalidHeader(): Failure {
+  return unproven('is damaged: it contains an invalid tar header');
+}
+
+/** For tar, a name that ends with a slash is a folder whatever its type. */
+function isRegularFile(type: string, name: string): boolean {
+  return (type === '0' || type === '\0') && name !== '' && !name.endsWith('/');
+}
+
+/** Only the POSIX format has a prefix; others keep different fields there. */
+function nameOf(block: Buffer): string {
+  const prefix = textAt(block, 257, 6) === 'ustar' ? textAt(block, 345, 155) : '';
+  return `${prefix === '' ? '' : `${prefix}/`}${textAt(block, 0, 100)}`;
+}
+
+/** The number in a field of octal digits; 0 if it has only NULs, and NaN for anything else. */
+function octalAt(block: Buffer, start: number, length: number): number {
+  const field = block.toString('latin1', start, start + length);
+  if (/^\0+$/.test(field)) return 0;
+  return /^ *[0-7]+[ \0]*$/.test(field) ? Number.parseInt(field, 8) : NaN;
+}
+
+/** Offset and length of mode, owner, group, size and time. */
+const NUMERIC_FIELDS = [
+  [100, 8],
+  [108, 8],
+  [116, 8],
+  [124, 12],
+  [136, 12],
+] as const;
+
+function isValidHeader(block: Buffer): boolean {
+  return hasRightSum(block) && NUMERIC_FIELDS.every(([start, length]) => octalAt(block, start, length) >= 0);
+}
+
 function isEmpty(block: Buffer): boolean {
   return block.every((byte) => byte === 0);
 }
@@ -119,5 +156,5 @@ function textAt(block: Buffer, start: number, length: number): string {
 /** A header holds the sum of its bytes, for which the eight bytes of the sum itself count as spaces. */
 function hasRightSum(block: Buffer): boolean {
   const sum = block.reduce((total, byte, at) => total + (at >= 148 && at < 156 ? 0x20 : byte), 0);
-  return Number.parseInt(textAt(block, 148, 8), 8) === sum;
+  return octalAt(block, 148, 8) === sum;
 }
