@@ -47,13 +47,15 @@ const MILLISECONDS: Record<string, number> = {
  */
 export function parseBytes(text: string, field: string): number {
   const match = /^(\d+(?:\.\d+)?)\s*([a-z]*)$/i.exec(text.trim());
-  const unit = BYTE_UNITS[match?.[2]?.toLowerCase() ?? ''];
-  if (!match || unit === undefined) {
+  const name = match?.[2]?.toLowerCase() ?? '';
+  const unit = Object.hasOwn(BYTE_UNITS, name) ? BYTE_UNITS[name] : undefined;
+  const bytes = Math.round(Number(match?.[1]) * (unit ?? NaN));
+  if (!Number.isFinite(bytes)) {
     throw new Failure('config', `${field}: "${text}" is not a size`, {
       hint: 'Write bytes, or 10MB, or 16MiB.',
     });
   }
-  return Math.round(Number(match[1]) * unit);
+  return bytes;
 }
 
 /**
