@@ -164,10 +164,33 @@ test('snapshots get tier and tags, manifests the tags, and both the encryption s
   const properties = await Promise.all(blobs.map((blob) => blob.getProperties()));
   expect(properties.map(({ accessTier }) => accessTier)).toEqual(['Cool', 'Hot']);
   const tags = await Promise.all(blobs.map((blob) => blob.getTags()));
-  expect(tags.map((each) => each.tags)).toEqual([options.tags, options.tags]);
+  expect(tags.map((each) => each.tags)).toEqual([
+    { ...options.tags, 'openbao-backup': 'snapshot' },
+    options.tags,
+  ]);
   // Azurite knows no scopes.
   const writes = proxy.requests.filter(({ method }) => method === 'PUT');
   expect(writes.every(({ headers }) => headers['x-ms-encryption-scope'] === 'backups')).toBe(true);
+});
+
+test('a tag with @ is refused before anything is sent, and does not prevent reading', async () => {
+  await using behind = await watched(plain());
+  const store = await openFor({ ...behind.target, tags: { owner: 'ops@example.com' } }, plain().credentials);
+  const refusal = {
+    code: 'config',
+    message: expect.stringContaining('target.tags: the tag "owner" contains @'),
+  };
+  await expect(store.begin('one.snap', patient)).rejects.toMatchObject(refusal);
+  await expect(store.putNew('one.json', Buffer.from('{}'), patient)).rejects.toMatchObject(refusal);
+  expect(behind.proxy.requests).toEqual([]);
+  await expect(store.head('one.snap', patient)).resolves.toBeUndefined();
+});
+
+test('an empty response is not taken for an empty container', async () => {
+  await using behind = await watched(plain());
+  behind.proxy.inject({ answer: { status: 200 } });
+  const store = await openFor(behind.target, plain().credentials);
+  await expect(Array.fromAsync(store.list('', patient))).rejects.toMatchObject({ code: 'store-failed' });
 });
 
 test('a tier whose blobs cannot be compared is refused', async () => {

@@ -1,8 +1,15 @@
-import { GetObjectTaggingCommand, HeadObjectCommand, type HeadObjectCommandOutput } from '@aws-sdk/client-s3';
-import { describe, expect, test } from '@jest/globals';
+import {
+  GetObjectTaggingCommand,
+  HeadObjectCommand,
+  PutObjectCommand,
+  S3Client,
+  type HeadObjectCommandOutput,
+} from '@aws-sdk/client-s3';
+import { afterEach, describe, expect, jest, test } from '@jest/globals';
 import { randomBytes } from 'node:crypto';
 import { text } from 'node:stream/consumers';
 import type { TargetInput } from '../../src/api/target.ts';
+import type { ObjectStore } from '../../src/stores/store.ts';
 import type { SeenRequest } from '../faults/proxy.ts';
 import { LocalServer } from '../servers/local-server.ts';
 import { KMS_KEY, MinioServer } from '../servers/minio.ts';
@@ -42,6 +49,49 @@ test.each<[Partial<TargetInput>, object]>([
   expect(await found(bucket, 'one.snap')).toMatchObject(encryption);
   expect(await found(bucket, 'one.snap.json')).toMatchObject(encryption);
 });
+
+describe('a store that ignores the requested encryption', () => {
+  /** Opens a store whose requests lose their encryption headers before they are signed. */
+  async function ignoring(options: Partial<TargetInput>): Promise<ObjectStore> {
+    const send = Reflect.get(S3Client.prototype, 'send') as (...args: unknown[]) => Promise<unknown>;
+    const store = await openFor(server().target(await server().newBucket(), options), server().credentials);
+    jest.spyOn(S3Client.prototype, 'send').mockImplementation(function (this: S3Client, ...args: unknown[]) {
+      this.middlewareStack.remove('addTargetOptions');
+      return send.apply(this, args);
+    } as never);
+    return store;
+  }
+
+  afterEach(() => {
+    jest.restoreAllMocks();
+  });
+
+  test.each<[Partial<TargetInput>, string]>([
+    [{ serverSideEncryption: 'AES256' }, 'target.serverSideEncryption'],
+    [{ kmsKey: 'k1' }, 'target.kmsKey'],
+  ])('fails the write and keeps only what was there: %j', async (options, field) => {
+    const store = await ignoring(options);
+    const Bucket = store.location.split(/[/ ]/)[2];
+    await server().client.send(new PutObjectCommand({ Bucket, Key: 'old.json', Body: 'old' }));
+    const refusal = { code: 'config', message: expect.stringMatching(`^${field}: .* reports no encryption`) };
+    await expect(upload(store, 'one.snap', Buffer.from('data'))).rejects.toMatchObject(refusal);
+    await expect(store.putNew('one.json', Buffer.from('{}'), patient)).rejects.toMatchObject(refusal);
+    await expect(store.putNew('old.json', Buffer.from('old'), patient)).rejects.toMatchObject({
+      code: 'object-exists',
+    });
+    expect(await Array.fromAsync(store.list('', patient))).toMatchObject([{ key: 'old.json' }]);
+  });
+});
+
+test.each<Partial<TargetInput>>([{ serverSideEncryption: 'AES256' }, { kmsKey: KMS_KEY }])(
+  's3:PutObject alone is enough to verify the encryption: %j',
+  async (options) => {
+    const target = server().target(await server().newBucket(), options);
+    const store = await openFor(target, await server().temporaryCredentials('s3:PutObject'));
+    await expect(upload(store, 'one.snap', Buffer.from('data'))).resolves.toMatchObject({ bytes: 4 });
+    await expect(store.putNew('one.json', Buffer.from('{}'), patient)).resolves.toBeUndefined();
+  },
+);
 
 test('a bucket whose policy demands encryption says so, and takes backups with it', async () => {
   await using behind = await watched(server());

@@ -1,9 +1,11 @@
 import { describe, expect, test } from '@jest/globals';
 import { randomBytes } from 'node:crypto';
+import { text } from 'node:stream/consumers';
 import type { Upload } from '../../src/stores/store.ts';
-import { stallAfter } from '../faults/body-faults.ts';
+import { stallAfter, throttle, type BodyFault } from '../faults/body-faults.ts';
 import type { SeenRequest } from '../faults/proxy.ts';
 import { LocalServer } from '../servers/local-server.ts';
+import '../servers/loopback-names.ts';
 import { MinioServer } from '../servers/minio.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
@@ -106,6 +108,112 @@ describe('Ceph before 20 and SeaweedFS', () => {
       provenBy: expect.stringMatching(/^md5 of every part/),
     });
   });
+});
+
+describe('Ceph 16', () => {
+  test('completes an upload with an empty ETag, which needs no download', async () => {
+    await using behind = await watched(server());
+    const emptyETag: BodyFault = {
+      changesLength: true,
+      async *apply(body) {
+        yield Buffer.from((await text(body)).replace(/<ETag>.*<\/ETag>/, '<ETag></ETag>'));
+      },
+    };
+    behind.proxy.inject({ when: isCompletion, response: emptyETag });
+    const store = await openFor({ ...behind.target, checksum: 'MD5' }, server().credentials);
+    expect((await upload(store, 'one.snap', Buffer.from('data'))).provenBy).toMatch(/^md5 of every part/);
+    expect(behind.proxy.requests.filter(({ method }) => method === 'GET')).toEqual([]);
+  });
+
+  test('takes + in a tag literally, so a space is sent as %20', async () => {
+    await using behind = await watched(server());
+    const store = await openFor({ ...behind.target, tags: { team: 'a b+c' } }, server().credentials);
+    await store.putNew('one.json', Buffer.from('{}'), patient);
+    expect(behind.proxy.requests.find(isPut)?.headers['x-amz-tagging']).toBe('team=a%20b%2Bc');
+  });
+
+  test('refuses an unknown storage class without naming it', async () => {
+    await using behind = await watched(server());
+    const body = '<Error><Code>InvalidArgument</Code></Error>';
+    behind.proxy.inject({
+      when: ({ headers }) => 'x-amz-storage-class' in headers,
+      answer: { status: 400, body },
+    });
+    const store = await openFor({ ...behind.target, storageClass: 'COLD' }, server().credentials);
+    await expect(store.begin('one.snap', patient)).rejects.toMatchObject({
+      code: 'config',
+      message: expect.stringMatching(/^target.storageClass: .* COLD/),
+    });
+  });
+});
+
+describe('an incomplete list', () => {
+  const page = (more: string): string =>
+    `<ListBucketResult><IsTruncated>true</IsTruncated>${more}<Contents><Key>old</Key></Contents></ListBucketResult>`;
+
+  test.each([
+    ['is empty', ''],
+    ['is another document', '<Status><Ok>true</Ok></Status>'],
+    ['names no next page', page('')],
+    ['names the same page again', page('<NextContinuationToken>same</NextContinuationToken>')],
+  ])('of objects fails if it %s', async (_what, body) => {
+    await using behind = await watched(server());
+    behind.proxy.inject({ answer: { status: 200, body } });
+    const store = await openFor(behind.target, server().credentials);
+    await expect(Array.fromAsync(store.list('', patient))).rejects.toMatchObject({ code: 'store-failed' });
+  });
+
+  test('of uploads is not requested for ever', async () => {
+    await using behind = await watched(server());
+    const body = '<ListMultipartUploadsResult><IsTruncated>true</IsTruncated></ListMultipartUploadsResult>';
+    behind.proxy.inject({ answer: { status: 200, body } });
+    const store = await openFor(behind.target, server().credentials);
+    await expect(store.sweep('', new Date(), patient)).rejects.toMatchObject({ code: 'store-failed' });
+  });
+});
+
+describe('an endpoint whose host name begins with the bucket', () => {
+  const refusal = { code: 'config', hint: expect.stringContaining('Remove the bucket from target.endpoint') };
+  const below = ({ target }: Watched, domain: string): typeof target => ({
+    ...target,
+    endpoint: target.endpoint?.replace('127.0.0.1', `${target.bucket}.${domain}`),
+  });
+
+  test('gets no write if it is the host name of the bucket', async () => {
+    await using behind = await watched(server());
+    const store = await openFor(below(behind, 'minio.test'), server().credentials);
+    await expect(store.begin('one.snap', patient)).rejects.toMatchObject(refusal);
+    await expect(store.putNew('one.json', Buffer.from('{}'), patient)).rejects.toMatchObject(refusal);
+    expect(behind.proxy.requests.filter(({ method }) => method !== 'GET')).toEqual([]);
+  });
+
+  test('gets no snapshot from credentials that may not list', async () => {
+    await using behind = await watched(server());
+    const store = await openFor(
+      below(behind, 'minio.test'),
+      await server().temporaryCredentials('s3:PutObject'),
+    );
+    await expect(store.begin('one.snap', patient)).rejects.toMatchObject(refusal);
+    expect(behind.proxy.requests.filter(isPut)).toEqual([]);
+  });
+
+  test.each(['s3:*', 's3:PutObject'])(
+    'works with %s if the store only has a similar name',
+    async (action) => {
+      await using behind = await watched(server());
+      const store = await openFor(below(behind, 'other.test'), await server().temporaryCredentials(action));
+      await expect(upload(store, 'one.snap', Buffer.from('data'))).resolves.toMatchObject({ bytes: 4 });
+    },
+  );
+});
+
+test("a slow line is no timeout while the kernel's buffer drains", async () => {
+  await using behind = await watched(server());
+  // The kernel accepts most of the part at once, and needs more than twice the timeout to deliver it.
+  behind.proxy.inject({ when: isPut, request: throttle(450_000) });
+  const store = await openFor(behind.target, server().credentials, 3_000);
+  await upload(store, 'one.snap', content.subarray(0, 3 * 2 ** 20));
+  expect(behind.proxy.requests.filter(isPut)).toHaveLength(1);
 });
 
 test('Google Cloud Storage calls its empty answers to uploads web pages', async () => {

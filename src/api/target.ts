@@ -21,7 +21,7 @@ function url(says: string): z.ZodURL {
   return withRules(schema, { rule: 'self.matches("^https?://[^/ ]+")', message: NO_URL }).describe(says);
 }
 
-/** What both S3 and Azure accept in tags, and what is unambiguous in a flag. */
+/** What S3 accepts in tags, and what is unambiguous in a flag. Azure does not accept `@`; its store checks that before it writes. */
 const TAG_NAME = /^[A-Za-z0-9 +.:/_@-]{1,128}$/;
 const TAG_VALUE = /^[A-Za-z0-9 +.:/_@=-]{0,256}$/;
 

@@ -1,10 +1,10 @@
 import { Failure, type FailureDetails } from '../base/failure.ts';
 
-/** The store protects an object from deletion until a certain date. No permission is missing. */
+/** The store protects an object from deletion, until a certain date or by a hold. No permission is missing. */
 export class ObjectProtected extends Failure {
   constructor(subject: string, details: FailureDetails = {}) {
     super('store-forbidden', `${subject} is protected from deletion`, {
-      hint: 'It can be deleted once its retention or immutability policy has expired.',
+      hint: 'It can be deleted once its retention or immutability policy has expired, and no hold is on it.',
       ...details,
     });
   }

@@ -33,6 +33,7 @@ test.each([
   [answer(403, 'AuthorizationFailure'), 'store-forbidden', 'does not allow requests from this network'],
   [answer(401, 'InvalidAuthenticationInfo'), 'store-login', 'the token'],
   [answer(409, 'BlobImmutableDueToPolicy'), 'store-forbidden', 'a/one.snap is protected from deletion'],
+  [answer(409, 'BlobImmutableDueToLegalHold'), 'store-forbidden', 'a/one.snap is protected from deletion'],
   [answer(400, 'Crc64Mismatch'), 'store-unproven', 'the bytes were damaged on the way'],
   // It has nothing to do with the condition that there is no such object yet.
   [answer(412, 'LeaseIdMissing'), 'store-failed', 'responded with status 412: LeaseIdMissing'],

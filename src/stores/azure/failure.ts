@@ -53,6 +53,7 @@ export const AZURE: Dialect = {
     ConditionNotMet: MEANINGS.objectExists,
     UnauthorizedBlobOverwrite: MEANINGS.objectExists,
     BlobImmutableDueToPolicy: ObjectProtected,
+    BlobImmutableDueToLegalHold: ObjectProtected,
     InvalidBlockList: UploadLost,
     Md5Mismatch: MEANINGS.damaged,
     Crc64Mismatch: MEANINGS.damaged,

@@ -25,6 +25,12 @@ const MAX_BLOCKS = 50_000;
 /** Access tiers whose blobs can be read at once. */
 const TIERS = ['Hot', 'Cool', 'Cold'];
 
+/** The most tags that Azure accepts on one blob. */
+const MAX_TAGS = 10;
+
+/** Lets a lifecycle rule select snapshots without their manifests: Azure's rules cannot match a suffix or a size. */
+const SNAPSHOT_TAG = { 'openbao-backup': 'snapshot' };
+
 /** A container of Azure Blob Storage. */
 export class AzureStore implements ObjectStore {
   readonly provider = 'azure';
@@ -66,6 +72,7 @@ export class AzureStore implements ObjectStore {
 
   /** Checks first whether the object exists: Azure itself checks that only at the commit, when everything is sent. */
   async begin(key: string, signal: AbortSignal): Promise<Upload> {
+    refuseInvalidTags(this.#marks);
     if (await this.#exists(key, signal)) {
       const { code, says } = MEANINGS.objectExists;
       throw new Failure(code, `${this.#requests.uriOf(key)}: ${says}`);
@@ -73,13 +80,14 @@ export class AzureStore implements ObjectStore {
     const steps = new AzureUpload({
       requests: this.#requests,
       blob: this.#client.getBlockBlobClient(key),
-      marks: this.#marks,
+      marks: withSnapshotTag(this.#marks),
       tier: this.#tier,
     });
     return new PartUpload(steps, { ...this.#sending, key, maxParts: MAX_BLOCKS, signal });
   }
 
   async putNew(key: string, body: Buffer, signal: AbortSignal): Promise<void> {
+    refuseInvalidTags(this.#marks);
     const blob = this.#client.getBlockBlobClient(key);
     const options = {
       abortSignal: signal,
@@ -206,6 +214,21 @@ export class AzureStore implements ObjectStore {
       return false;
     }
   }
+}
+
+/** Azure would refuse them only after the whole upload. Reading needs no tags, so this is not checked when the store opens. */
+function refuseInvalidTags({ tags = {} }: BlobMarks): void {
+  const [name] = Object.entries(tags).find((pair) => pair.join().includes('@')) ?? [];
+  if (name === undefined) return;
+  throw new Failure('config', `target.tags: the tag "${name}" contains @, which Azure does not allow`, {
+    hint: 'Use letters, digits, spaces and + - . : / _ only.',
+  });
+}
+
+/** Only where the target has tags: writing them needs a role that other credentials may lack. */
+function withSnapshotTag(marks: BlobMarks): BlobMarks {
+  const count = Object.keys(marks.tags ?? {}).length;
+  return count === 0 || count >= MAX_TAGS ? marks : { ...marks, tags: { ...SNAPSHOT_TAG, ...marks.tags } };
 }
 
 /** The access tier as Azure spells it. */

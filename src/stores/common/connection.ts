@@ -4,6 +4,7 @@ import net from 'node:net';
 import { Readable, type Duplex } from 'node:stream';
 import tls from 'node:tls';
 import { readCertificates } from '../../base/certificates.ts';
+import { extendWhileSending } from './send-queue.ts';
 
 /**
  * Keep-alive connections to one server. Each fails with ETIMEDOUT when no byte has been transferred for `timeout`
@@ -31,6 +32,7 @@ function breakSilence<T extends http.Agent>(agent: T, timeout: number): T {
   const silence = (): Error => Object.assign(new Error(`no data for ${timeout} ms`), { code: 'ETIMEDOUT' });
   const watch = (connection: Duplex): void => {
     connection.on('timeout', () => connection.destroy(silence()));
+    if (connection instanceof net.Socket) extendWhileSending(connection, timeout);
   };
   agent.createConnection = (options, done) => {
     // Node limits connecting to a proxy, but not the TLS handshake with the server behind it.

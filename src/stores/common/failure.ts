@@ -87,7 +87,7 @@ function meaningOf(answer: Answer, { names }: Dialect, now: number): Meaning | O
   const { status, name = '', message, body = '' } = answer;
   const page = webPage(body);
   if (page !== undefined) return { ...MEANINGS.webPage, says: `${MEANINGS.webPage.says}, "${page}"` };
-  const known = names[name] ?? names[status] ?? STATUSES[status];
+  const known = (Object.hasOwn(names, name) ? names[name] : undefined) ?? names[status] ?? STATUSES[status];
   if (known !== undefined) return wrongClock(answer, known, now) ?? known;
   const words = [name, message].filter((text) => text !== '').join(': ');
   const code = status === 403 ? 'store-forbidden' : 'store-failed';

@@ -7,7 +7,8 @@ import { MEANINGS } from '../common/failure.ts';
 import { Requests, type Purpose } from '../common/requests.ts';
 import type { StoreAccess } from '../store.ts';
 import { s3Credentials } from './credentials.ts';
-import { s3Dialect, statusOf } from './failure.ts';
+import { encryptionFailure, encryptionOf, type Encryption } from './encryption.ts';
+import { ignoreForbidden, s3Dialect, statusOf } from './failure.ts';
 
 /** A request that makes an object. */
 export interface Making<T> {
@@ -22,6 +23,7 @@ export class S3Requests extends Requests {
   readonly client: S3Client;
   readonly bucket: string;
   readonly #secure: boolean;
+  readonly #encryption: Encryption;
 
   /** @throws {Failure} `config` for credentials that are incomplete or do not fit the target */
   constructor(target: Target, access: StoreAccess) {
@@ -34,6 +36,7 @@ export class S3Requests extends Requests {
     const location = `${uri} ${endpoint === undefined ? `in ${region}` : `at ${endpoint}`}`;
     super({ uri, location, dialect: s3Dialect(region) });
     this.bucket = bucket;
+    this.#encryption = encryptionOf(target);
     this.#secure = !endpoint?.startsWith('http:');
     this.client = new S3Client({
       region,
@@ -83,6 +86,20 @@ export class S3Requests extends Requests {
       if (statusOf(error) !== 400 && statusOf(error) !== 501) throw error;
       return this.find(key, signal);
     }
+  }
+
+  /**
+   * Verifies that a new object is encrypted as the target requests: some stores ignore the request.
+   * @param responses those to the requests that wrote it, oldest first; if none names an encryption, HEAD is used
+   * @throws {Failure} `config` if the store does not report that encryption
+   */
+  async verifyEncryption(key: string, responses: readonly Encryption[], signal: AbortSignal): Promise<void> {
+    if (this.#encryption.ServerSideEncryption === undefined) return;
+    const reported =
+      responses.findLast((response) => response.ServerSideEncryption !== undefined) ??
+      (await this.find(key, signal).catch(ignoreForbidden));
+    const failure = encryptionFailure(this.uriOf(key), this.#encryption, reported ?? {});
+    if (failure) throw failure;
   }
 
   /**
@@ -182,16 +199,14 @@ function addTargetOptions(target: Target): Plugin {
   };
 }
 
-function encryptionOf({ serverSideEncryption, kmsKey }: Target): object {
-  const ServerSideEncryption = serverSideEncryption ?? (kmsKey === undefined ? undefined : 'aws:kms');
-  return {
-    ...(ServerSideEncryption !== undefined && { ServerSideEncryption }),
-    ...(kmsKey !== undefined && { SSEKMSKeyId: kmsKey }),
-  };
-}
-
+/** Not `URLSearchParams`: it writes a space as `+`, which Ceph stores as it is. */
 function taggingOf({ tags }: Target): object {
-  return tags === undefined ? {} : { Tagging: new URLSearchParams(tags).toString() };
+  if (tags === undefined) return {};
+  return {
+    Tagging: Object.entries(tags)
+      .map((pair) => pair.map(encodeURIComponent).join('='))
+      .join('&'),
+  };
 }
 
 /**

@@ -115,6 +115,22 @@ export function statusOf(error: unknown): number | undefined {
   return errorIn(error).$metadata?.httpStatusCode;
 }
 
+/** For `catch` after a request that credentials with only `s3:PutObject` may not send. Other errors are thrown again. */
+export function ignoreForbidden(error: unknown): undefined {
+  if (statusOf(error) !== 403) throw error;
+  return undefined;
+}
+
+/** Names the storage class as the likely cause of a refused upload: Ceph only responds with `InvalidArgument`. */
+export function blameStorageClass(error: unknown, storageClass: string | undefined): unknown {
+  if (storageClass === undefined || errorIn(error).name !== 'InvalidArgument') return error;
+  const message = `target.storageClass: the store refused an upload with class ${storageClass} (${messageOf(error)})`;
+  return new Failure('config', message, {
+    hint: 'Use a class that the store has, or remove it. If the class exists, check target.tags and the encryption.',
+    cause: errorIn(error),
+  });
+}
+
 /** Whether a store refused a request because of a header that it does not know. */
 export function isUnknownFeature(error: unknown): boolean {
   const { name } = errorIn(error);

@@ -15,10 +15,12 @@ import { createHash } from 'node:crypto';
 import type { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import type { Target } from '../../api/target.ts';
+import { Failure } from '../../base/failure.ts';
 import { PartUpload } from '../common/upload.ts';
 import type { KeyFilter, ObjectBody, ObjectInfo, ObjectStore, StoreAccess, Swept, Upload } from '../store.ts';
 import { S3Requests } from './client.ts';
-import { statusOf } from './failure.ts';
+import type { Encryption } from './encryption.ts';
+import { blameStorageClass, ignoreForbidden, statusOf } from './failure.ts';
 import { abortMultipart, S3Upload, type Multipart } from './upload.ts';
 
 /** The most parts that S3 accepts in one object. */
@@ -32,6 +34,8 @@ export class S3Store implements ObjectStore {
   readonly #requests: S3Requests;
   readonly #target: Target;
   readonly #timeout: number;
+  /** Whether the endpoint may be the host name of the bucket itself, and that has not been tested yet. */
+  #endpointInDoubt: boolean;
 
   /**
    * Opens a bucket. Nothing is sent yet.
@@ -41,24 +45,32 @@ export class S3Store implements ObjectStore {
     this.#requests = new S3Requests(target, access);
     this.#target = target;
     this.#timeout = access.timeout;
+    this.#endpointInDoubt =
+      URL.parse(target.endpoint ?? '')?.hostname.startsWith(`${target.bucket}.`) ?? false;
     this.location = this.#requests.location;
     this.parallel = { parts: target.concurrency };
   }
 
   async begin(key: string, signal: AbortSignal): Promise<Upload> {
     const requests = this.#requests;
+    await this.#verifyEndpoint(key, signal);
     await requests.refuseExisting(key, signal);
-    const { checksum, partSize, concurrency } = this.#target;
-    const steps = await S3Upload.begin({ requests, store: this, key, best: checksum, signal });
+    const { checksum, partSize, concurrency, storageClass } = this.#target;
+    const steps = await S3Upload.begin({ requests, store: this, key, best: checksum, signal }).catch(
+      (error: unknown) => {
+        throw blameStorageClass(error, storageClass);
+      },
+    );
     const timeout = this.#timeout;
     return new PartUpload(steps, { key, partSize, concurrency, maxParts: MAX_PARTS, timeout, signal });
   }
 
   async putNew(key: string, body: Buffer, signal: AbortSignal): Promise<void> {
+    await this.#verifyEndpoint(key, signal);
     await this.#requests.refuseExisting(key, signal);
     const ContentMD5 = createHash('md5').update(body).digest('base64');
     const command = { Bucket: this.#requests.bucket, Key: key, Body: body, ContentMD5 };
-    await this.#requests.make<unknown>(
+    const made = await this.#requests.make<Encryption>(
       { permission: 's3:PutObject', key, signal },
       {
         send: (condition) =>
@@ -67,10 +79,17 @@ export class S3Store implements ObjectStore {
           }),
         findMade: async () => {
           const { chunks } = await this.read(key, signal);
-          return body.equals(await buffer(chunks)) || undefined;
+          return body.equals(await buffer(chunks)) ? {} : undefined;
         },
       },
     );
+    try {
+      await this.#requests.verifyEncryption(key, [made], signal);
+    } catch (error) {
+      // The failure to report is that of the encryption, even if the object cannot be removed.
+      await this.delete(key, signal).catch(() => undefined);
+      throw error;
+    }
   }
 
   async head(key: string, signal: AbortSignal): Promise<ObjectInfo | undefined> {
@@ -117,8 +136,8 @@ export class S3Store implements ObjectStore {
             abortSignal: signal,
           }),
       );
+      ContinuationToken = this.#nextToken(page, ContinuationToken);
       for (const object of page.Contents ?? []) yield infoOf(object);
-      ContinuationToken = page.NextContinuationToken;
     } while (ContinuationToken);
   }
 
@@ -162,6 +181,34 @@ export class S3Store implements ObjectStore {
   }
 
   /**
+   * Refuses an endpoint that is the host name of the bucket. The store would take the bucket in the path for a part of the
+   * key, and accept writes that no list shows. A list fails there, and works on a host that only happens to have that name.
+   */
+  async #verifyEndpoint(key: string, signal: AbortSignal): Promise<void> {
+    if (!this.#endpointInDoubt) return;
+    await this.list(key, signal).next().catch(ignoreForbidden);
+    this.#endpointInDoubt = false;
+  }
+
+  /** The token of the next page; undefined after the last. An incomplete list would hide the newest backups, so it fails. */
+  #nextToken(page: ListObjectsV2CommandOutput, previous: string | undefined): string | undefined {
+    const { IsTruncated, Name, KeyCount, Contents, NextContinuationToken: next } = page;
+    if ([IsTruncated, Name, KeyCount, Contents].every((field) => field === undefined)) {
+      throw this.#badList('the response is not a list of objects');
+    }
+    if (next ? next === previous : IsTruncated) {
+      throw this.#badList('the list of objects is truncated, and the store does not name its next page');
+    }
+    return next;
+  }
+
+  #badList(problem: string): Failure {
+    return new Failure('store-failed', `${this.#requests.uriOf()}: ${problem}`, {
+      hint: 'Check target.endpoint and any proxy in between. The store has to support ListObjectsV2.',
+    });
+  }
+
+  /**
    * When the first part of an upload arrived, for stores that do not list when it began (SeaweedFS). The time in its key would not
    * do: a copy of an old backup is a new upload. Undefined if the upload has no part, or has ended meanwhile.
    */
@@ -196,9 +243,11 @@ export class S3Store implements ObjectStore {
         () => this.#requests.client.send(new ListMultipartUploadsCommand(query), { abortSignal: signal }),
       );
       found.push(...(page.Uploads ?? []));
-      next = page.IsTruncated
-        ? { KeyMarker: page.NextKeyMarker, UploadIdMarker: page.NextUploadIdMarker }
-        : undefined;
+      const { IsTruncated, NextKeyMarker: KeyMarker, NextUploadIdMarker: UploadIdMarker } = page;
+      if (IsTruncated && KeyMarker === next.KeyMarker && UploadIdMarker === next.UploadIdMarker) {
+        throw this.#badList('the list of uploads is truncated, and the store does not name its next page');
+      }
+      next = IsTruncated ? { KeyMarker, UploadIdMarker } : undefined;
     }
     return found;
   }

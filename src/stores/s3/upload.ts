@@ -14,7 +14,8 @@ import type { Part } from '../common/parts.ts';
 import type { UploadSteps } from '../common/upload.ts';
 import type { ObjectStore } from '../store.ts';
 import type { S3Requests } from './client.ts';
-import { isUnknownFeature, statusOf } from './failure.ts';
+import type { Encryption } from './encryption.ts';
+import { ignoreForbidden, isUnknownFeature, statusOf } from './failure.ts';
 
 /** A multipart upload as the store knows it. */
 export interface Multipart {
@@ -43,6 +44,8 @@ export class S3Upload implements UploadSteps<StoredChecksums> {
   /** The best proof that this store can give. */
   readonly #proof: Proof;
   readonly #parts: CompletedPart[] = [];
+  /** The encryption that the store reported for the latest part. */
+  #partEncryption: Encryption = {};
   /** `completing`: the object may exist or not. `made`: it exists. */
   #state: 'sending' | 'completing' | 'made' = 'sending';
 
@@ -65,12 +68,15 @@ export class S3Upload implements UploadSteps<StoredChecksums> {
     const checksum = this.#proof.add(body);
     const command = { ...this.#multipart, ...checksum, PartNumber: number, ContentLength: body.length };
     const { client } = this.#requests;
-    const { ETag, ChecksumCRC32 } = await this.#requests.ask(this.#purpose(signal), () =>
-      client.send(new UploadPartCommand({ ...command, Body: this.#requests.bodyOf(body) }), {
-        abortSignal: signal,
-      }),
+    const { ETag, ChecksumCRC32, ServerSideEncryption, SSEKMSKeyId } = await this.#requests.ask(
+      this.#purpose(signal),
+      () =>
+        client.send(new UploadPartCommand({ ...command, Body: this.#requests.bodyOf(body) }), {
+          abortSignal: signal,
+        }),
     );
     this.#parts[number - 1] = { PartNumber: number, ETag, ChecksumCRC32 };
+    this.#partEncryption = { ServerSideEncryption, SSEKMSKeyId };
   }
 
   async complete(bytes: number, signal: AbortSignal): Promise<StoredChecksums> {
@@ -90,7 +96,11 @@ export class S3Upload implements UploadSteps<StoredChecksums> {
   }
 
   async prove(made: StoredChecksums, sent: number, signal: AbortSignal): Promise<string> {
+    await this.#requests.verifyEncryption(this.#key, [this.#partEncryption, made], signal);
     if (this.#proof.confirmedBy(made)) return this.#proof.means;
+    // Ceph 16 completes an upload with an empty ETag, but has it in HEAD.
+    const lacksETag = !made.ETag?.replaceAll('"', '');
+    if (lacksETag && (await this.#findMade(signal).catch(ignoreForbidden))) return this.#proof.means;
     const { bytes, chunks } = await this.#store.read(this.#key, signal);
     let sum = 0;
     for await (const chunk of chunks) sum = crc32(chunk, sum);
@@ -146,11 +156,19 @@ async function beginMultipart(
   checksum: { readonly ChecksumAlgorithm?: 'CRC32'; readonly ChecksumType?: 'FULL_OBJECT' } = {},
 ): Promise<Multipart & WithChecksum> {
   const place = { Bucket: requests.bucket, Key: key };
-  const { UploadId, ChecksumType } = await requests.ask({ permission: 's3:PutObject', key, signal }, () =>
-    requests.client.send(new CreateMultipartUploadCommand({ ...place, ...checksum }), {
-      abortSignal: signal,
-    }),
+  const { UploadId, ChecksumType, Key } = await requests.ask(
+    { permission: 's3:PutObject', key, signal },
+    () =>
+      requests.client.send(new CreateMultipartUploadCommand({ ...place, ...checksum }), {
+        abortSignal: signal,
+      }),
   );
+  if (Key === `${requests.bucket}/${key}`) {
+    await abortMultipart(requests, { ...place, UploadId }, signal).catch(() => signal.throwIfAborted());
+    throw new Failure('config', `${requests.uriOf(key)}: the store would write it as ${Key}`, {
+      hint: `Remove the bucket from target.endpoint, which seems to contain it (${requests.location}).`,
+    });
+  }
   if (UploadId) return { ...place, UploadId, ChecksumType };
   throw new Failure(
     'store-failed',
@@ -195,7 +213,7 @@ export async function abortMultipart(
 }
 
 /** What a store says of an object that it has. */
-interface StoredChecksums {
+interface StoredChecksums extends Encryption {
   readonly ChecksumCRC32?: string | undefined;
   readonly ETag?: string | undefined;
 }
