@@ -90,6 +90,21 @@ test('a member whose volume belongs to another user says to whom it has to belon
   expect(found?.trouble).toMatch(/^CrashLoopBackOff: .*permission denied\. .*chown -R 100:1000/);
 });
 
+test.each([
+  ['on a lost node', [true, true], '00:06', true],
+  ['whose OpenBao does not come up', [false, true], '00:06', true],
+  ['that restarts', [false, true], '00:04', false],
+  ['of which only a sidecar fails', [true, false], '00:06', false],
+])('whether an unready member %s counts as down', (_what, [server, sidecar], time, down) => {
+  const containerStatuses = [
+    { name: 'openbao', ready: server },
+    { name: 'mesh', ready: sidecar },
+  ];
+  const pod = { ...blank, status: { containerStatuses } } as unknown as Stored<Pod>;
+  const now = new Date(`2026-01-01T${time}:00Z`);
+  expect(observeMembers(names, [pod], { updateRevision: undefined, now })).toMatchObject([{ down }]);
+});
+
 test('a cluster with more members than it is to have is ready', () => {
   const members = [0, 1, 2, 3, 4].map((ordinal) => member(ordinal, { active: ordinal === 0 }));
   const [ready] = clusterFindings(members, specOf({ spec: { replicas: 3 } }), true);

@@ -103,12 +103,14 @@ function isIdle(
 
 function isDown(pod: Stored<Pod>, now: Date): boolean {
   const { ready, since } = readinessOf(pod);
-  const server = serverOf(pod);
-  const isSealed = server?.state?.running !== undefined && pod.metadata.labels?.['openbao-sealed'] === 'true';
-  // The status of containers on a lost node stays as it was. Only the pod turns unready.
-  const isNodeLost = pod.status?.containerStatuses?.every((container) => container.ready) === true;
-  const isOut = server?.ready !== true || isNodeLost;
-  return !ready && isOut && !isSealed && now.getTime() - since.getTime() > RESTART;
+  const isSealed = runningFor(pod, now) > 0 && pod.metadata.labels?.['openbao-sealed'] === 'true';
+  return !ready && !isSealed && !failsBySidecar(pod) && now.getTime() - since.getTime() > RESTART;
+}
+
+/** Whether OpenBao is ready and another container is not. On a lost node all containers keep their last status. */
+function failsBySidecar(pod: Stored<Pod>): boolean {
+  const { containerStatuses = [] } = pod.status ?? {};
+  return serverOf(pod)?.ready === true && containerStatuses.some(({ ready }) => !ready);
 }
 
 /** Whether a member has data, and has stayed sealed since it started a while ago. */
