@@ -12,6 +12,8 @@ const comparedSchema = z.object({
   /** Key of the newer backup. */
   to: z.string(),
   parts: z.record(z.enum(PARTS), z.object({ added: names, removed: names, changed: names })),
+  /** Namespaces that are `sealed` or `locked` in either backup. Absent from reports of older executors. */
+  skipped: z.array(z.object({ namespace: z.string(), reason: z.string() })).optional(),
 });
 
 /** How a backup differs from an older one, in names. */
@@ -22,8 +24,14 @@ export function readCompared(value: unknown): Compared | undefined {
   return comparedSchema.safeParse(value).data;
 }
 
+const NOT_COMPARED =
+  'Not compared: users and roles of auth methods, identities, settings, and the data of engines other than KV.';
+const OLDER_EXECUTOR =
+  'The backup executor is older than this plugin. It misses changes of the policy default, mounts that were enabled again, ' +
+  'and secrets with #, ? or % in their names.';
+
 /** The differences for people, one on each line. */
-export function describeCompared({ from, to, parts }: Compared): string {
+export function describeCompared({ from, to, parts, skipped }: Compared): string {
   const lines = PARTS.flatMap((part) => {
     const { added, removed, changed } = parts[part];
     const found = [
@@ -33,6 +41,16 @@ export function describeCompared({ from, to, parts }: Compared): string {
     ];
     return found.length === 0 ? [] : ['', part, ...found];
   });
-  const same = ['', 'Nothing was added, removed or changed.'];
-  return [`from ${from}`, `to   ${to}`, ...(lines.length === 0 ? same : lines)].join('\n');
+  const same = ['', 'No difference in namespaces, secrets engines, auth methods, policies or KV secrets.'];
+  const gaps = skipped?.map(
+    ({ namespace, reason }) => `Not compared: the namespace ${namespace}, which is ${reason}.`,
+  ) ?? [OLDER_EXECUTOR];
+  return [
+    `from ${from}`,
+    `to   ${to}`,
+    ...(lines.length === 0 ? same : lines),
+    '',
+    NOT_COMPARED,
+    ...gaps,
+  ].join('\n');
 }

@@ -1,19 +1,17 @@
 import { expect, test } from '@jest/globals';
-import {
-  apiPathOf,
-  chooseVersion,
-  describeSecret,
-  OneTimeKey,
-  readLetter,
-  sealSecret,
-  type RecoveredSecret,
-} from './recovered.ts';
+import { createOneTimeKey, encryptorFor } from './envelope.ts';
+import { describeWriteBack } from './kv-commands.ts';
+import { apiPath, namespaceIn, secretPath } from './kv-path.ts';
+import { chooseVersion, describeSecret, type RecoveredSecret } from './recovered.ts';
 
 const SECRET: RecoveredSecret = {
   path: 'secret/app/db',
   namespace: '',
   mount: 'secret/',
   engine: 2,
+  name: 'app/db',
+  metadata: {},
+  damaged: [],
   backup: 'default/bao/20261218T030000.000Z-scheduled-84fa2b11.snap',
   made: '2026-12-18T03:00:00.000Z',
   versions: [
@@ -22,24 +20,54 @@ const SECRET: RecoveredSecret = {
   ],
 };
 
-test('a letter shows where a secret is from, and only the key that it was written for opens it', () => {
-  const key = new OneTimeKey();
-  const letter = readLetter(JSON.parse(JSON.stringify(sealSecret(SECRET, key.publicKey))));
-  expect(letter.secret.path).toBe('secret/app/db');
-  expect(JSON.stringify(letter)).not.toMatch(/planted|password/);
-  expect(key.open(letter)).toEqual(SECRET);
-  expect(() => new OneTimeKey().open(letter)).toThrow();
+test('an envelope shows nothing, and opens only unchanged and with its key', async () => {
+  const key = await createOneTimeKey();
+  const envelope = await (await encryptorFor(key.publicKey))({ secret: SECRET });
+  const parts = envelope.split('.');
+  expect(parts.map((part) => Buffer.from(part, 'base64url').toString()).join()).not.toMatch(
+    /planted|password|app\/db/,
+  );
+  expect(await key.decrypt(envelope)).toEqual({ secret: SECRET });
+  await expect((await createOneTimeKey()).decrypt(envelope)).rejects.toThrow('cannot be read');
+  await expect(key.decrypt(parts.with(3, `AAAA${parts[3]?.slice(4)}`).join('.'))).rejects.toThrow(
+    'cannot be read',
+  );
 });
 
-test('a key that is none is refused, and so is a report without a letter', () => {
-  expect(() => sealSecret(SECRET, 'bm90IGEga2V5')).toThrow('--for: is not a key of kubectl openbao recover');
-  expect(() => readLetter(undefined)).toThrow('the backup executor did not send the secret');
+test('an invalid key is refused, and so is a report without an envelope', async () => {
+  await expect(encryptorFor('bm90IGEga2V5')).rejects.toThrow(
+    '--for: is not a key of kubectl openbao recover',
+  );
+  await expect((await createOneTimeKey()).decrypt(undefined)).rejects.toThrow('cannot be read');
 });
 
 test('the path of the API depends on the engine and the namespace', () => {
-  expect(apiPathOf(SECRET)).toBe('secret/data/app/db');
-  expect(apiPathOf({ ...SECRET, path: 'team/secret/app/db', namespace: 'team/' })).toBe('secret/data/app/db');
-  expect(apiPathOf({ ...SECRET, engine: 1 })).toBe('secret/app/db');
+  expect(apiPath(SECRET, 'data')).toBe('secret/data/app/db');
+  expect(apiPath({ ...SECRET, namespace: 'team/' }, 'data')).toBe('team/secret/data/app/db');
+  expect(apiPath({ ...SECRET, engine: 1 }, 'data')).toBe('secret/app/db');
+});
+
+test.each([
+  [{}, '/v1//a/', 'v1/a'],
+  [{ BAO_NAMESPACE: '/team/' }, 'kv/a', 'team/kv/a'],
+  [{ VAULT_NAMESPACE: 'team' }, 'kv/a', 'team/kv/a'],
+  [{ BAO_NAMESPACE: '', VAULT_NAMESPACE: 'team' }, 'kv/a', 'kv/a'],
+  [{ BAO_NAMESPACE: 'root' }, 'kv/a', 'kv/a'],
+])('with %j, %s means %s', (env, given, path) => {
+  expect(secretPath(namespaceIn(env), given)).toBe(path);
+});
+
+test.each(['', '/', 'kv/a/../b', './kv/a', 'kv/a\nb'])('the path %j is refused', (given) => {
+  expect(() => secretPath('team/', given)).toThrow(/path of/);
+});
+
+test('printed commands are quoted, and name namespace and metadata', () => {
+  const secret = { ...SECRET, namespace: 'team/', name: 'C# $x', metadata: { max_versions: 3 } };
+  expect(describeWriteBack(secret, 'a=b').split('\n')).toEqual([
+    "If its metadata is gone too, first run: bao kv metadata put -namespace=team -max-versions=3 'secret/C# $x'",
+    "To bring the secret back: bao kv put -namespace=team 'secret/C# $x' - < a=b",
+  ]);
+  expect(describeWriteBack({ ...SECRET, name: 'a ' }, 'f')).not.toContain('bao kv put');
 });
 
 test('the latest version is meant unless another one is named, and no value is shown', () => {

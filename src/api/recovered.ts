@@ -1,16 +1,10 @@
-import {
-  createCipheriv,
-  createDecipheriv,
-  createPublicKey,
-  diffieHellman,
-  generateKeyPairSync,
-  hkdfSync,
-  randomBytes,
-  type KeyObject,
-} from 'node:crypto';
 import * as z from 'zod';
 import { Failure } from '../base/failure.ts';
-import { parseJson } from '../base/json.ts';
+
+/** Values from `parseExactJson`. Checked without a copy, since `z.record` drops the key `__proto__`. */
+export const valuesSchema = z.custom<Readonly<Record<string, unknown>>>(
+  (value) => typeof value === 'object' && value !== null && !Array.isArray(value),
+);
 
 const versionSchema = z.object({
   /** Its number in a KV engine of version 2; version 1 has no numbers. */
@@ -19,118 +13,52 @@ const versionSchema = z.object({
   time: z.string().optional(),
   /** Whether it had been deleted when the backup was made. */
   deleted: z.boolean(),
-  data: z.record(z.string(), z.unknown()),
+  data: valuesSchema,
 });
 
-const recoveredSchema = z.object({
-  /** The secret as users write it, such as `secret/app/db`. */
+const secretSchema = z.object({
+  /** From the root namespace, such as `team/secret/app/db`. */
   path: z.string(),
-  /** Path of the OpenBao namespace with a slash at its end; empty for the root namespace. */
   namespace: z.string(),
-  /** Path of the secrets engine inside the namespace, with a slash at its end. */
   mount: z.string(),
-  /** Version of the KV engine. */
   engine: z.union([z.literal(1), z.literal(2)]),
+  name: z.string(),
+  /** ID of the secrets engine, which stays when it is moved. */
+  mountId: z.string().optional(),
   /** Object key of the backup. */
   backup: z.string(),
   /** When that backup was started. */
   made: z.string(),
+  /** Keys of newer backups that could not be searched. */
+  damaged: z.array(z.string()).readonly(),
+  /** The settings in its metadata that are not defaults, by their names in the API. */
+  metadata: valuesSchema,
   /** The newest first. */
   versions: z.array(versionSchema).readonly(),
 });
 
-/** A secret in a backup, with its values. */
-export type RecoveredSecret = Readonly<z.output<typeof recoveredSchema>>;
-/** One version of it. */
-export type RecoveredVersion = Readonly<z.output<typeof versionSchema>>;
-
-/** The path in OpenBao's API that reads a secret, without `v1/` and without its namespace. */
-export function apiPathOf({ path, namespace, mount, engine }: Omit<RecoveredSecret, 'versions'>): string {
-  return engine === 1
-    ? path.slice(namespace.length)
-    : `${mount}data/${path.slice(namespace.length + mount.length)}`;
-}
-
-const letterSchema = z.object({
-  secret: recoveredSchema.pick({
-    path: true,
-    namespace: true,
-    mount: true,
-    engine: true,
-    backup: true,
-    made: true,
-  }),
-  sealed: z.string(),
+const missSchema = z.object({
+  failure: z.object({ code: z.string(), message: z.string(), hint: z.string().optional() }),
+  /** API path that a token must be allowed to read to see the failure; absent if no secrets engine matched. */
+  readPath: z.string().optional(),
+  /** Set if the failure names the secrets of a folder: the API path that a token must be allowed to list. */
+  listPath: z.string().optional(),
 });
 
-/** What may be read before the values are: where they are from. */
-export type Letter = Readonly<z.output<typeof letterSchema>>;
+/** The result of a search in backups. */
+export const searchResultSchema = z.union([
+  z.object({ secret: secretSchema }),
+  z.object({ miss: missSchema }),
+]);
 
-const CURVE = 'x25519';
-const CIPHER = 'aes-256-gcm';
-
-/**
- * Encrypts a secret for one reader.
- * @param publicKey of a {@link OneTimeKey}
- * @throws {Failure} `config` for a key that is none
- */
-export function sealSecret({ versions, ...secret }: RecoveredSecret, publicKey: string): Letter {
-  const own = generateKeyPairSync(CURVE);
-  const key = sharedKey(own.privateKey, publicKey);
-  const iv = randomBytes(12);
-  const cipher = createCipheriv(CIPHER, key, iv);
-  const text = Buffer.concat([cipher.update(JSON.stringify(versions)), cipher.final()]);
-  const parts = [encoded(own.publicKey), iv.toString('base64url'), cipher.getAuthTag().toString('base64url')];
-  return { secret, sealed: [...parts, text.toString('base64url')].join('.') };
-}
-
-/**
- * The letter in a report.
- * @throws {Failure} `config` if it has none
- */
-export function readLetter(letter: unknown): Letter {
-  const { data } = letterSchema.safeParse(letter);
-  if (data !== undefined) return data;
-  throw new Failure('config', 'the backup executor did not send the secret', {
-    hint: 'It has another version than this plugin: upgrade the older one.',
-  });
-}
-
-/** Opens one letter. It is never stored, so a copy of the letter cannot be read later. */
-export class OneTimeKey {
-  readonly #pair = generateKeyPairSync(CURVE);
-  readonly publicKey = encoded(this.#pair.publicKey);
-
-  /** The secret with its values. */
-  open({ secret, sealed }: Letter): RecoveredSecret {
-    const [sender = '', iv = '', tag = '', text = ''] = sealed.split('.');
-    const decipher = createDecipheriv(
-      CIPHER,
-      sharedKey(this.#pair.privateKey, sender),
-      Buffer.from(iv, 'base64url'),
-    );
-    decipher.setAuthTag(Buffer.from(tag, 'base64url'));
-    const opened = Buffer.concat([decipher.update(Buffer.from(text, 'base64url')), decipher.final()]);
-    return { ...secret, versions: z.array(versionSchema).parse(parseJson(opened.toString('utf8'))) };
-  }
-}
-
-function encoded(key: KeyObject): string {
-  return key.export({ type: 'spki', format: 'der' }).toString('base64url');
-}
-
-function sharedKey(privateKey: KeyObject, publicKey: string): Buffer {
-  try {
-    const der = Buffer.from(publicKey, 'base64url');
-    const secret = diffieHellman({
-      privateKey,
-      publicKey: createPublicKey({ key: der, format: 'der', type: 'spki' }),
-    });
-    return Buffer.from(hkdfSync('sha256', secret, '', 'openbao-operator recover', 32));
-  } catch (error) {
-    throw new Failure('config', '--for: is not a key of kubectl openbao recover', { cause: error });
-  }
-}
+/** A secret in a backup, with its values. */
+export type RecoveredSecret = Readonly<z.output<typeof secretSchema>>;
+/** One version of it. */
+export type RecoveredVersion = Readonly<z.output<typeof versionSchema>>;
+/** Why a search found no secret, and who may know that. */
+export type Miss = Readonly<z.output<typeof missSchema>>;
+/** See {@link searchResultSchema}. */
+export type SearchResult = Readonly<z.output<typeof searchResultSchema>>;
 
 /**
  * The version with a number, or the latest.
@@ -150,11 +78,22 @@ export function chooseVersion(
 }
 
 /** Which versions there are, and what they have: never their values. */
-export function describeSecret({ path, backup, made, versions }: RecoveredSecret): string {
+export function describeSecret({ path, backup, made, damaged, versions }: RecoveredSecret): string {
   const rows = versions.map(({ version, time = '', deleted, data }) => {
     const written = time === '' ? '' : `, written ${time.slice(0, 16).replace('T', ' ')} UTC`;
     const name = version === undefined ? 'its only version' : `version ${version}`;
-    return `  ${name}${written}${deleted ? ', deleted' : ''}: ${Object.keys(data).join(', ')}`;
+    return `  ${name}${written}${deleted ? ', deleted' : ''}: ${describeKeys(data)}`;
   });
-  return [`${path} in ${backup}, made ${made}`, ...rows].join('\n');
+  return [
+    `${path} in ${backup}, made ${made}`,
+    ...rows,
+    ...damaged.map((key) => `  ${key} is newer, but damaged: it may have had a later value`),
+  ].join('\n');
+}
+
+/** The keys of a secret's values, for a terminal. */
+export function describeKeys(data: RecoveredVersion['data']): string {
+  return Object.keys(data)
+    .map((key) => key.replace(/\p{Cc}/gu, encodeURIComponent))
+    .join(', ');
 }

@@ -1,119 +1,116 @@
 import { createHash } from 'node:crypto';
-import * as z from 'zod';
 import { PARTS, type Compared, type Part } from '../api/difference.ts';
+import { apiPath, engineOf, type KvPath } from '../api/kv-path.ts';
 import {
-  engineOf,
   isKv,
   isPast,
-  listNames,
-  metadataSchema,
+  listKeys,
+  namespaceState,
+  readMetadata,
   readMounts,
-  type KvPlace,
+  requestCopy,
   type OpenedCopy,
-} from './recover.ts';
+} from './kv-reader.ts';
 
 /** The names in a copy, each with a short text that changes with what it stands for. */
-export type Contents = Readonly<Record<Part, ReadonlyMap<string, string>>>;
+export interface Contents extends Readonly<Record<Part, Map<string, string>>> {
+  /** Namespaces that cannot be read, with the reason. */
+  readonly skipped: Map<string, string>;
+}
 
-/** Every namespace has these, so that they say nothing. */
-const BUILT_IN: ReadonlySet<string> = new Set([
-  'sys/',
-  'identity/',
-  'cubbyhole/',
-  'token/',
-  'default',
-  'root',
-]);
-
-type Found = Record<Part, Map<string, string>>;
+/** Every namespace has these secrets engines. */
+const BUILT_IN_ENGINES: ReadonlySet<string> = new Set(['sys/', 'identity/', 'cubbyhole/']);
 
 /** Names all that a copy has, in all its namespaces. Values are read only to see whether they have changed. */
 export async function contentsOf(copy: OpenedCopy): Promise<Contents> {
-  const found = Object.fromEntries(PARTS.map((part) => [part, new Map()])) as Found;
+  const parts = Object.fromEntries(PARTS.map((part) => [part, new Map()])) as Record<
+    Part,
+    Map<string, string>
+  >;
+  const found = { ...parts, skipped: new Map<string, string>() };
   await addNamespace(copy, '', found);
   return found;
 }
 
-const namedSchema = z.object({ data: z.record(z.string(), z.looseObject({ type: z.string() })) });
-const keysSchema = z.object({ data: z.object({ keys: z.array(z.string()) }) });
-
-async function addNamespace(copy: OpenedCopy, namespace: string, found: Found): Promise<void> {
-  const ask = (method: string, path: string): Promise<unknown> =>
-    copy.node.request(method, namespace + path, { token: copy.token, signal: copy.signal });
-  const keysAt = async (path: string): Promise<string[]> =>
-    keysSchema.safeParse(await ask('LIST', path)).data?.data.keys ?? [];
-
-  const methods = namedSchema.parse(await ask('GET', 'sys/auth')).data;
-  for (const [path, { type }] of Object.entries(methods)) {
-    if (!BUILT_IN.has(path)) found['auth methods'].set(namespace + path, type);
+async function addNamespace(copy: OpenedCopy, namespace: string, found: Contents): Promise<void> {
+  // The UUID shows a mount that was disabled and enabled again, which has lost its data.
+  for (const [path, { type, uuid }] of await readMounts(copy, namespace, 'auth')) {
+    if (path !== 'token/') found['auth methods'].set(namespace + path, `${type} ${uuid}`);
   }
-  for (const name of await keysAt('sys/policies/acl')) {
-    if (BUILT_IN.has(name)) continue;
-    found.policies.set(namespace + name, digest(dataOf(await ask('GET', `sys/policies/acl/${name}`))));
+  for (const name of await listKeys(copy, `${namespace}sys/policies/acl`)) {
+    if (name !== 'root')
+      found.policies.set(namespace + name, await digestAt(copy, `${namespace}sys/policies/acl/${name}`));
   }
-  for (const [mount, engine] of Object.entries(await readMounts(copy, namespace))) {
-    if (BUILT_IN.has(mount)) continue;
-    found['secrets engines'].set(namespace + mount, `${engine.type} ${engineOf(engine)}`);
-    const place = { namespace, mount, engine: engineOf(engine) };
-    if (isKv(engine)) await addSecrets(copy, { ...place, name: '' }, found.secrets);
-  }
-  for (const name of await keysAt('sys/namespaces')) {
+  await addEngines(copy, namespace, found);
+  for (const name of await listKeys(copy, `${namespace}sys/namespaces`)) {
     found.namespaces.set(namespace + name, '');
-    await addNamespace(copy, namespace + name, found);
+    const state = await namespaceState(copy, namespace, name.slice(0, -1));
+    if (state === 'open') await addNamespace(copy, namespace + name, found);
+    else found.skipped.set(namespace + name, state);
   }
 }
 
-async function addSecrets(copy: OpenedCopy, place: KvPlace, secrets: Map<string, string>): Promise<void> {
-  const { node, token, signal } = copy;
-  const { namespace, mount, engine } = place;
-  const base = namespace + mount;
-  for (const key of await listNames(copy, place)) {
-    const name = place.name + key;
+async function addEngines(copy: OpenedCopy, namespace: string, found: Contents): Promise<void> {
+  for (const [mount, entry] of await readMounts(copy, namespace, 'mounts')) {
+    if (BUILT_IN_ENGINES.has(mount)) continue;
+    const engine = engineOf(entry);
+    found['secrets engines'].set(namespace + mount, `${entry.type} ${engine} ${entry.uuid}`);
+    if (isKv(entry)) await addSecrets(copy, { namespace, mount, engine, name: '' }, found.secrets);
+  }
+}
+
+async function addSecrets(copy: OpenedCopy, folder: KvPath, secrets: Map<string, string>): Promise<void> {
+  for (const key of await listKeys(copy, apiPath(folder, 'metadata'))) {
+    const entry = { ...folder, name: folder.name + key };
     if (key.endsWith('/')) {
-      await addSecrets(copy, { ...place, name }, secrets);
+      await addSecrets(copy, entry, secrets);
       continue;
     }
-    const path = engine === 2 ? `${base}metadata/${name}` : base + name;
-    const answer = await node.request('GET', path, { token, signal });
-    const state = engine === 2 ? latestVersion(answer) : digest(dataOf(answer));
-    if (state !== undefined) secrets.set(base + name, state);
+    const state = await (entry.engine === 2
+      ? latestVersion(copy, entry)
+      : digestAt(copy, apiPath(entry, 'data')));
+    if (state !== undefined) secrets.set(entry.namespace + entry.mount + entry.name, state);
   }
 }
 
 /** The version that readers get; undefined if it was deleted. */
-function latestVersion(answer: unknown): string | undefined {
-  const { current_version: current, versions } = metadataSchema.parse(answer).data;
-  const latest = versions[current];
-  const isGone = latest === undefined || latest.destroyed || isPast(latest.deletion_time);
+async function latestVersion(copy: OpenedCopy, secret: KvPath): Promise<string | undefined> {
+  const metadata = await readMetadata(copy, secret);
+  const latest = metadata?.versions[metadata.current_version];
+  if (latest === undefined || latest.destroyed || isPast(latest.deletion_time)) return undefined;
   // A secret that was deleted with all its versions begins at 1 again.
-  return isGone ? undefined : `${current} ${latest.created_time}`;
+  return `${metadata?.current_version} ${latest.created_time}`;
 }
 
-const dataOf = (answer: unknown): unknown => (answer as { readonly data?: unknown } | undefined)?.data;
-
-function digest(value: unknown): string {
+async function digestAt(copy: OpenedCopy, path: string): Promise<string> {
+  const response = (await requestCopy(copy, 'GET', path, { exact: true })) as
+    { readonly data?: unknown } | undefined;
   return createHash('sha256')
-    .update(JSON.stringify(value ?? ''))
+    .update(JSON.stringify(response?.data ?? ''))
     .digest('hex');
 }
 
-/** What was added, removed and changed from one backup to a later one. */
-export function compareContents(older: Contents, newer: Contents): Compared['parts'] {
+/** What was added, removed and changed from one backup to a later one. A namespace that one of them skipped is left out of both. */
+export function compareContents(older: Contents, newer: Contents): Pick<Compared, 'parts' | 'skipped'> {
+  const skipped = [...new Map([...older.skipped, ...newer.skipped])].map(([namespace, reason]) => ({
+    namespace,
+    reason,
+  }));
+  const isCompared = (name: string): boolean =>
+    !skipped.some(({ namespace }) => name !== namespace && name.startsWith(namespace));
   const parts = PARTS.map((part) => {
     const [before, after] = [older[part], newer[part]];
-    const differs = ([name, state]: [string, string]): boolean =>
-      before.has(name) && before.get(name) !== state;
+    const names = [...new Set([...before.keys(), ...after.keys()])].filter(isCompared).toSorted();
     return [
       part,
       {
-        added: [...after.keys()].filter((name) => !before.has(name)).toSorted(),
-        removed: [...before.keys()].filter((name) => !after.has(name)).toSorted(),
-        changed: [...after]
-          .filter(differs)
-          .map(([name]) => name)
-          .toSorted(),
+        added: names.filter((name) => !before.has(name)),
+        removed: names.filter((name) => !after.has(name)),
+        changed: names.filter(
+          (name) => before.has(name) && after.has(name) && before.get(name) !== after.get(name),
+        ),
       },
     ];
   });
-  return Object.fromEntries(parts) as Compared['parts'];
+  return { parts: Object.fromEntries(parts) as Compared['parts'], skipped };
 }

@@ -1,6 +1,11 @@
 import { expect, test } from '@jest/globals';
+import { Failure } from '../base/failure.ts';
+import type { Manifest } from '../snapshot/manifest.ts';
+import { runRecover } from './commands/recover.ts';
 import { compareContents, contentsOf } from './compare.ts';
-import { findSecret, type OpenedCopy } from './recover.ts';
+import { findSecret } from './find-secret.ts';
+import type { OpenedCopy } from './kv-reader.ts';
+import { searchSecret } from './recover.ts';
 
 type Answers = Readonly<Record<string, unknown>>;
 
@@ -14,11 +19,11 @@ function copyWith(answers: Answers): OpenedCopy & { readonly changes: unknown[] 
     node: {
       request: (method, path, options) => {
         if (options?.body !== undefined) changes.push({ path, body: options.body });
-        return Promise.resolve(
+        const response =
           answers[
             `${method} ${path}${options?.query ? `?${new URLSearchParams(options.query).toString()}` : ''}`
-          ],
-        );
+          ];
+        return response instanceof Failure ? Promise.reject(response) : Promise.resolve(response);
       },
     },
   };
@@ -67,36 +72,83 @@ const ANSWERS: Answers = {
 
 test('all versions are found that still have their data, also deleted ones', async () => {
   const copy = copyWith(ANSWERS);
-  const found = await findSecret(copy, 'secret/app/db');
-  expect(found).toMatchObject({ mount: 'secret/', engine: 2, namespace: '' });
-  expect(found?.versions).toEqual([
+  const versions = [
     { version: 3, time: '2026-12-03T08:00:00Z', deleted: true, data: { password: 'three' } },
     { version: 2, time: '2026-12-02T08:00:00Z', deleted: false, data: { password: 'two' } },
-  ]);
+  ];
+  expect(await findSecret(copy, 'secret/app/db')).toMatchObject({
+    secret: { mount: 'secret/', engine: 2, namespace: '', versions },
+  });
   expect(copy.changes).toEqual([{ path: 'secret/undelete/app/db', body: { versions: [3] } }]);
 });
 
-test('the path of the API means the same secret', async () => {
-  expect((await findSecret(copyWith(ANSWERS), 'secret/data/app/db'))?.path).toBe('secret/app/db');
+test('data/ is part of the name, as for bao kv get', async () => {
+  expect(await findSecret(copyWith(ANSWERS), 'secret/data/app/db')).toEqual({
+    miss: { readPath: 'secret/data/data/app/db' },
+  });
 });
 
 test('engines of version 1 and namespaces are found by the path alone', async () => {
   const one = await findSecret(copyWith(ANSWERS), 'old/thing');
-  expect(one).toMatchObject({ engine: 1, versions: [{ deleted: false, data: { a: 1 } }] });
+  expect(one).toMatchObject({ secret: { engine: 1, versions: [{ deleted: false, data: { a: 1 } }] } });
   const other = await findSecret(copyWith(ANSWERS), 'team/kv/x');
-  expect(other).toMatchObject({ path: 'team/kv/x', namespace: 'team/', mount: 'kv/' });
+  expect(other).toMatchObject({ secret: { path: 'team/kv/x', namespace: 'team/', mount: 'kv/' } });
 });
 
 test.each([
   ['secret/app', 'secret/app: is a folder, not a secret'],
+  ['secret', 'secret: is a folder, not a secret'],
   ['database/creds/app', 'database/creds/app: database/ is a secrets engine of type database'],
 ])('%s is refused: %s', async (path, message) => {
-  await expect(findSecret(copyWith(ANSWERS), path)).rejects.toMatchObject({ code: 'config', message });
+  expect(await findSecret(copyWith(ANSWERS), path)).toMatchObject({
+    miss: { failure: { code: 'config', message } },
+  });
 });
 
 test('a secret or an engine that the backup does not have is not found', async () => {
-  expect(await findSecret(copyWith(ANSWERS), 'secret/other')).toBeUndefined();
-  expect(await findSecret(copyWith(ANSWERS), 'gone/app/db')).toBeUndefined();
+  expect(await findSecret(copyWith(ANSWERS), 'secret/other')).toEqual({
+    miss: { readPath: 'secret/data/other' },
+  });
+  expect(await findSecret(copyWith(ANSWERS), 'gone/app/db')).toEqual({ miss: {} });
+});
+
+test('a damaged backup is named, and the one before it is searched', async () => {
+  const search = (...keys: string[]) =>
+    searchSecret(
+      {
+        backups: keys.map((key) => ({ key, started: new Date(0) }) as Manifest),
+        withCopy: ({ key }, read) =>
+          key === 'bad' ? Promise.reject(new Failure('snapshot-unproven', 'cut')) : read(copyWith(ANSWERS)),
+        log: () => undefined,
+      },
+      'old/thing',
+    );
+  expect(await search('bad', 'good')).toMatchObject({ secret: { backup: 'good', damaged: ['bad'] } });
+  await expect(search('bad')).rejects.toMatchObject({
+    code: 'snapshot-unproven',
+    message: 'bad: is damaged: cut',
+  });
+});
+
+test('an older plugin is refused before a backup is opened', async () => {
+  const input = { argument: 'old/thing', options: { for: 'MCowBQYDK2VuAyEA' }, env: {} };
+  await expect(runRecover(input, () => Promise.reject(new Error('searched')))).rejects.toThrow(
+    'plugin is older',
+  );
+});
+
+test('a sealed namespace is named, and its secrets do not count as removed', async () => {
+  const sealed = copyWith({
+    ...ANSWERS,
+    'GET team/sys/mounts': new Failure('server-sealed', 'namespace is sealed'),
+  });
+  expect(compareContents(await contentsOf(copyWith(ANSWERS)), await contentsOf(sealed))).toMatchObject({
+    skipped: [{ namespace: 'team/', reason: 'sealed' }],
+    parts: { secrets: { removed: [] }, 'secrets engines': { removed: [] } },
+  });
+  expect(await findSecret(sealed, 'team/kv/x')).toMatchObject({
+    miss: { failure: { hint: expect.stringContaining('its own keys') } },
+  });
 });
 
 test('backups are compared by names, in all namespaces', async () => {
@@ -115,7 +167,7 @@ test('backups are compared by names, in all namespaces', async () => {
     }),
   );
   const nothing = { added: [], removed: [], changed: [] };
-  expect(compareContents(older, newer)).toEqual({
+  expect(compareContents(older, newer).parts).toEqual({
     namespaces: nothing,
     'secrets engines': nothing,
     'auth methods': nothing,

@@ -3,8 +3,9 @@ import { readCompared, type Compared } from '../api/difference.ts';
 import { Failure } from '../base/failure.ts';
 import type { Stored } from '../kube/object.ts';
 import type { Access } from './access.ts';
-import { capabilitiesAt, withLiving } from './living.ts';
-import { runBesideCopy, type Waiting } from './recover.ts';
+import { runBesideCopy, type Waiting } from './exec-executor.ts';
+import { withLiveServer } from './openbao-session.ts';
+import { readPermissions } from './permissions.ts';
 
 /** Who may read this may read all data, so also its names. */
 const SNAPSHOT = 'sys/storage/raft/snapshot';
@@ -20,14 +21,14 @@ export async function compare(
   { process, ...waiting }: Waiting & { readonly process: Pick<NodeJS.Process, 'env'> },
 ): Promise<Compared> {
   const { signal } = waiting;
-  await withLiving(access, cluster, { env: process.env, signal }, async (living) => {
-    const capabilities = await capabilitiesAt(living, '', SNAPSHOT);
-    if (capabilities.some((one) => one === 'read' || one === 'root')) return;
+  await withLiveServer(access, cluster, { env: process.env, signal }, async (live) => {
+    const permissions = await readPermissions(live);
+    if (await permissions.allow('read', SNAPSHOT)) return;
     throw new Failure('server-forbidden', 'your token may not see the names of all secrets', {
       hint: `Its policy needs: path "${SNAPSHOT}" { capabilities = ["read"] }`,
     });
   });
-  const { compared } = await runBesideCopy(access, cluster, ['compare', ...keys], waiting);
+  const { compared } = await runBesideCopy(access, cluster, ['compare', '--', ...keys], waiting);
   const found = readCompared(compared);
   if (found !== undefined) return found;
   throw new Failure('config', 'the backup executor did not send what it found', {

@@ -1,123 +1,25 @@
 import type { OpenBaoCluster } from '../api/cluster/resource.ts';
+import { createOneTimeKey } from '../api/envelope.ts';
+import { apiPath, secretPath } from '../api/kv-path.ts';
 import {
   chooseVersion,
+  describeKeys,
   describeSecret,
-  OneTimeKey,
-  readLetter,
+  type Miss,
   type RecoveredSecret,
   type RecoveredVersion,
 } from '../api/recovered.ts';
-import { readReport } from '../api/report.ts';
-import { confirm } from '../base/prompt.ts';
 import { Failure } from '../base/failure.ts';
-import { trimSlashes } from '../base/paths.ts';
+import { parseTime } from '../base/parse-time.ts';
 import { writePrivateFile } from '../base/private-file.ts';
-import { EXECUTOR } from '../controller/model/job-failure.ts';
-import { namesOf } from '../controller/model/names.ts';
-import { CronJob, Job } from '../kube/kinds.ts';
+import { confirm } from '../base/prompt.ts';
 import type { Stored } from '../kube/object.ts';
-import { kubectlCommand, type Access } from './access.ts';
-import { runKubectl } from './kubectl.ts';
-import {
-  capabilitiesAt,
-  readPresent,
-  requireReader,
-  withLiving,
-  writeBack,
-  type Living,
-  type Present,
-} from './living.ts';
-import { failureFrom, jobByHand, untilRuns } from './run-job.ts';
-import { stampOf } from './text.ts';
-
-/** For people who wait, and how they stop it. */
-export interface Waiting {
-  readonly tell: (line: string) => void;
-  readonly signal: AbortSignal;
-}
-
-/** Milliseconds after which a pod that cannot start is given up. */
-const PATIENCE = 120_000;
-/** Seconds that the pod lives at most. */
-const SECONDS = 1_800;
-
-/** Where the images have the program. */
-const PROGRAM = ['/app/node', '/app/backup-executor.mjs'];
-/** Does nothing until it is told to end. */
-const IDLE = [
-  '/app/node',
-  '--eval',
-  "process.once('SIGTERM', () => process.exit()); setInterval(Date, 60_000)",
-];
-
-/**
- * Runs a command of the executor in a pod that is made as those of rehearsals, which know how to open a backup.
- *
- * The command is not that of the pod but runs beside it, by `kubectl exec`: what a pod itself prints is kept in logs, which many people
- * and programs read.
- * @returns the report of the command
- * @throws {Failure} that of the command, or `config` where rehearsals are not turned on
- */
-export async function runBesideCopy(
-  access: Access,
-  cluster: Stored<OpenBaoCluster>,
-  args: readonly string[],
-  { tell, signal }: Waiting,
-): Promise<Readonly<Record<string, unknown>>> {
-  const cronJob = await findRehearsal(access, cluster);
-  const name = `${cluster.metadata.name}-recover-${stampOf(new Date())}`;
-  const made = jobByHand(cronJob, name, SECONDS, { command: IDLE, args: [] });
-  const job = await access.client.create(Job, made, signal);
-  try {
-    const pod = await untilRuns(access, job, {
-      tell: (line) => tell(`Job ${name}: ${line}`),
-      signal,
-      patience: PATIENCE,
-    });
-    tell('opening the backup');
-    const { code, output, errors } = await runKubectl(
-      // The report of the pod must not have the one of this command.
-      [
-        ...['exec', pod, `--container=${EXECUTOR}`, ...access.flags, '--'],
-        ...PROGRAM,
-        ...args,
-        '--output=json',
-        '--report-file=/dev/null',
-      ],
-      signal,
-    );
-    const report = readReport(output);
-    if (code === 0 && report !== undefined) return report;
-    throw report?.failure === undefined ? noReport(errors) : failureFrom(report.failure);
-  } finally {
-    await access.client.delete(Job, { namespace: job.metadata.namespace, name }, { uid: job.metadata.uid });
-  }
-}
-
-/** Why `kubectl exec` has ended without a report of the executor. */
-function noReport(errors: string): Failure {
-  const [says = ''] = errors.trim().split('\n');
-  return new Failure('config', `kubectl exec: ${says || 'it ended without an answer'}`, {
-    hint: errors.includes('unknown command')
-      ? 'The backup executor of the cluster is older than this plugin: upgrade the operator.'
-      : 'You need the right to create pods/exec in this namespace.',
-  });
-}
-
-async function findRehearsal(access: Access, cluster: Stored<OpenBaoCluster>): Promise<Stored<CronJob>> {
-  const { namespace, rehearsal: name } = namesOf(cluster);
-  const cronJob = await access.client.get(CronJob, { namespace, name });
-  if (cronJob !== undefined) return cronJob;
-  const patch = '{"spec":{"backup":{"rehearsal":{}}}}';
-  const command = `patch openbaocluster ${cluster.metadata.name} --type=merge --patch='${patch}'`;
-  throw new Failure(
-    'config',
-    `spec.backup.rehearsal of ${cluster.metadata.name} is not set: it says how backups are opened`,
-    {
-      hint: `Turn rehearsals on, also without a schedule: ${kubectlCommand(access, command)}`,
-    },
-  );
-}
+import type { Access } from './access.ts';
+import { runBesideCopy, type Waiting } from './exec-executor.ts';
+import { readCurrent, writeBack, writeMetadata, type CurrentSecret } from './kv.ts';
+import { withLiveServer, type LiveServer } from './openbao-session.ts';
+import { readPermissions, type Permissions } from './permissions.ts';
+import { failureFrom } from './run-job.ts';
 
 /** What is to be brought back, and where to. */
 export interface RecoverOptions {
@@ -129,71 +31,122 @@ export interface RecoverOptions {
 }
 
 /** What came out of `recover`, for programs: no values. */
-export interface Recovered extends Omit<RecoveredSecret, 'versions'> {
+export interface Recovered extends Omit<RecoveredSecret, 'versions' | 'metadata' | 'mountId' | 'name'> {
   readonly versions: readonly (Omit<RecoveredVersion, 'data'> & { readonly keys: readonly string[] })[];
   /** Whether a version was written to the running OpenBao or to a file. */
   readonly written: boolean;
 }
 
-/** How `recover` works, and with whom. */
+/** The terminal that `recover` works with. */
 export interface Recovering extends Waiting {
   readonly process: Pick<NodeJS.Process, 'env' | 'stdin' | 'stderr'>;
 }
 
-/**
- * Brings one secret back from a backup, with the user's own token.
- *
- * The token goes to the living OpenBao only. The secret comes encrypted for a key that only this process has: it is opened when the
- * living OpenBao has said that the user may read it.
- */
+/** The backups of a cluster. */
+export interface BackupSource {
+  /** Runs the executor and returns its report. */
+  readonly runExecutor: (args: readonly [string, ...string[]]) => Promise<Readonly<Record<string, unknown>>>;
+  /** While retention is held: key of the last backup that has the lost data. */
+  readonly lastGood?: string | undefined;
+}
+
+/** Brings one secret back from a backup, with the user's own token. The token goes to the live server only. */
 export function recover(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
   options: RecoverOptions & { readonly path: string },
-  { process, tell, signal }: Recovering,
+  terminal: Recovering,
 ): Promise<Recovered> {
-  return withLiving(access, cluster, { env: process.env, signal }, async (living) => {
-    const path = living.namespace + trimSlashes(options.path);
-    // A token that is not valid is noticed here, and not when the backup is open.
-    await capabilitiesAt(living, living.namespace, options.path);
-    const key = new OneTimeKey();
-    const args = ['recover', path, `--for=${key.publicKey}`, ...flagsOf(options)];
-    const letter = readLetter((await runBesideCopy(access, cluster, args, { tell, signal })).letter);
-    await requireReader(living, letter.secret);
-    const secret = key.open(letter);
-    tell(`\n${describeSecret(secret)}`);
-    const version = chooseVersion(secret, options.secretVersion);
-    const written = await bringBack(living, secret, version, { ...options, process, tell, signal });
-    return {
-      ...secret,
-      versions: secret.versions.map(({ data, ...one }) => ({ ...one, keys: Object.keys(data) })),
-      written,
-    };
+  const { process, signal } = terminal;
+  const source: BackupSource = {
+    runExecutor: (args) => runBesideCopy(access, cluster, args, terminal),
+    lastGood: cluster.status?.backup?.retentionHeld?.lastGood,
+  };
+  return withLiveServer(access, cluster, { env: process.env, signal }, (live) =>
+    recoverInto(live, source, options, terminal),
+  );
+}
+
+/**
+ * The work of {@link recover}. Nothing of the backup is shown before the live server has said that the token may read it.
+ * @throws {Failure} `server-forbidden` if it may not, whether or not the backup has the secret
+ */
+export async function recoverInto(
+  live: LiveServer,
+  source: BackupSource,
+  options: RecoverOptions & { readonly path: string },
+  terminal: Recovering,
+): Promise<Recovered> {
+  const path = secretPath(live.namespace, options.path);
+  const flags = searchFlags(options, source);
+  const permissions = await readPermissions(live);
+  const key = await createOneTimeKey();
+  // Older executors refuse --envelope at once. They do not escape paths, so they could return another secret.
+  const report = await source.runExecutor([
+    'recover',
+    `--for=${key.publicKey}`,
+    '--envelope=jwe',
+    ...flags,
+    '--',
+    path,
+  ]);
+  const result = await key.decrypt(report.envelope);
+  if ('miss' in result) throw await failureFor(result.miss, path, permissions);
+  const { secret } = result;
+  await permissions.requireRead(apiPath(secret, 'data'), path);
+  terminal.tell(`\n${describeSecret(secret)}`);
+  const version = chooseVersion(secret, options.secretVersion);
+  const written = await bringBack({ live, permissions }, secret, version, { ...options, ...terminal });
+  const { namespace, mount, engine, backup, made, damaged } = secret;
+  const versions = secret.versions.map(({ data, ...one }) => ({ ...one, keys: Object.keys(data) }));
+  return { path, namespace, mount, engine, backup, made, damaged, versions, written };
+}
+
+function searchFlags({ before, backup }: RecoverOptions, { lastGood }: BackupSource): string[] {
+  // Refuse a bad time before a pod is started.
+  const flags = [
+    ...(before === undefined ? [] : [`--before=${parseTime(before, '--before').toISOString()}`]),
+    ...(backup === undefined ? [] : [`--backup=${backup}`]),
+  ];
+  return flags.length === 0 && lastGood !== undefined ? [`--fallback=${lastGood}`] : flags;
+}
+
+/** As much of a miss as the token may know. */
+async function failureFor(
+  { failure, readPath, listPath }: Miss,
+  path: string,
+  permissions: Permissions,
+): Promise<Failure> {
+  if (listPath !== undefined && (await permissions.allow('list', listPath))) return failureFrom(failure);
+  if (readPath !== undefined) await permissions.requireRead(readPath, path);
+  if (listPath === undefined) return failureFrom(failure);
+  return new Failure('config', `${path}: is not a secret in the backups that were searched`, {
+    hint: 'Give the full path of one secret, or look into older backups with --before.',
   });
 }
 
-function flagsOf({ before, backup }: RecoverOptions): string[] {
-  return [
-    ...(before === undefined ? [] : [`--before=${before}`]),
-    ...(backup === undefined ? [] : [`--backup=${backup}`]),
-  ];
+interface Session {
+  readonly live: LiveServer;
+  readonly permissions: Permissions;
 }
 
 async function bringBack(
-  living: Living,
+  session: Session,
   secret: RecoveredSecret,
   version: RecoveredVersion,
-  { file, yes = false, process, tell, signal }: RecoverOptions & Recovering,
+  { file, yes, process, tell, signal }: RecoverOptions & Recovering,
 ): Promise<boolean> {
+  const { live } = session;
   const name = version.version === undefined ? 'the value in the backup' : `version ${version.version}`;
+  const settings = Object.keys(secret.metadata).join(', ');
   if (file !== undefined) {
     writePrivateFile(file, version.data);
-    tell(`\n${file}: has ${name}`);
+    tell(`\n${file}: has ${name}${settings && `, but not its metadata (${settings})`}`);
     return true;
   }
-  const present = await readPresent(living, secret);
-  tell(`\n${describePresent(present)}`);
-  if (!yes) {
+  const current = await readCurrent(live, secret);
+  tell(`\nOpenBao: ${live.node.address}\n${describeCurrent(current)}`);
+  if (yes !== true) {
     if (!process.stdin.isTTY) {
       tell(`Nothing was written. To bring ${name} back, add --yes; to get its values, --file.`);
       return false;
@@ -201,15 +154,30 @@ async function bringBack(
     const asks = `Type yes to make ${name} the latest one there`;
     await confirm({ asks, answer: 'yes', otherwise: 'nothing was written' }, process, signal);
   }
-  const made = await writeBack(living, secret, version, present);
+  if (current.version === 0 && settings !== '')
+    tell(`Its metadata (${settings}) ${await bringMetadataBack(session, secret)}`);
+  const made = await writeBack(live, secret, version, current);
   tell(`${secret.path}: ${name} is back${made === undefined ? '' : ` as version ${made}`}`);
   return true;
 }
 
-function describePresent({ version, data }: Present): string {
+/** @returns what became of the metadata, as the end of a sentence */
+async function bringMetadataBack({ live, permissions }: Session, secret: RecoveredSecret): Promise<string> {
+  const dataPath = apiPath(secret, 'data');
+  // Do not leave metadata behind for a secret that cannot be written.
+  if (!(await permissions.allow('create', dataPath)))
+    return `is not restored: your token may not create ${dataPath}.`;
+  return {
+    written: 'is back.',
+    exists: 'is not restored: the running OpenBao has other metadata, which stays.',
+    forbidden: `is not restored: your token needs read and create on ${apiPath(secret, 'metadata')}.`,
+  }[await writeMetadata(live, secret)];
+}
+
+function describeCurrent({ version, data }: CurrentSecret): string {
   if (data !== undefined) {
     const number = version === undefined ? '' : ` version ${version}`;
-    return `The running OpenBao has${number}: ${Object.keys(data).join(', ')}`;
+    return `The running OpenBao has${number}: ${describeKeys(data)}`;
   }
   return version === undefined || version === 0
     ? 'The running OpenBao does not have this secret.'

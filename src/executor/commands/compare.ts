@@ -46,7 +46,7 @@ export const compareCommand: Command = {
         contents.push(await copiesOf(input, store)(manifest, contentsOf));
       }
       const [before, after] = contents as [(typeof contents)[number], (typeof contents)[number]];
-      const compared = { from: older.key, to: newer.key, parts: compareContents(before, after) };
+      const compared = { from: older.key, to: newer.key, ...compareContents(before, after) };
       return { data: { compared }, text: describeCompared(compared) };
     } finally {
       store.close();

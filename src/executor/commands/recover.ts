@@ -1,11 +1,21 @@
-import { chooseVersion, describeSecret, sealSecret } from '../../api/recovered.ts';
-import { Failure } from '../../base/failure.ts';
-import { trimSlashes } from '../../base/paths.ts';
+import { describeWriteBack } from '../../api/kv-commands.ts';
+import { namespaceIn, secretPath } from '../../api/kv-path.ts';
+import { chooseVersion, describeSecret, type SearchResult } from '../../api/recovered.ts';
+import { Failure, type FailureCode } from '../../base/failure.ts';
 import { writePrivateFile } from '../../base/private-file.ts';
+import type { Manifest } from '../../snapshot/manifest.ts';
+import type { ObjectStore } from '../../stores/store.ts';
 import { storeOf } from '../access.ts';
-import { choiceOf, LATEST } from '../choose.ts';
-import { PLACE_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
+import { choiceOf, LATEST, type Choice } from '../choose.ts';
+import {
+  PLACE_SETTINGS,
+  STORE_SETTINGS,
+  type Command,
+  type CommandInput,
+  type CommandResult,
+} from '../command.ts';
 import { COPY_SETTINGS, copySettings } from '../copy-settings.ts';
+import { readManifest } from '../manifests.ts';
 import { copiesOf, searchSecret } from '../recover.ts';
 import { candidates } from './rehearse.ts';
 
@@ -15,7 +25,7 @@ export const recoverCommand: Command = {
   summary: 'get one secret out of a backup',
   details:
     'Opens the latest backup in a copy of OpenBao that has no network, shows the versions of the secret without their values, and ' +
-    'writes one of them to --file. If the secret is not there, older backups are tried.',
+    'writes one of them to --file. If the secret is not there, older backups are tried. The path is relative to BAO_NAMESPACE.',
   argument: { name: 'path', says: 'path of the secret, as bao kv get takes it' },
   settings: [...STORE_SETTINGS, ...PLACE_SETTINGS, 'origin', ...COPY_SETTINGS],
   options: [
@@ -24,48 +34,101 @@ export const recoverCommand: Command = {
       says: 'only backups that were finished before it, such as 2026-12-18T09:30:00Z',
     },
     { flags: '--backup <key>', says: 'only this backup' },
+    { flags: '--fallback <key>', says: 'a backup to search last, if the others do not have the secret' },
     { flags: '--secret-version <number>', says: 'version to write; default: the latest' },
     { flags: '--file <path>', says: 'new file to write the values to, as JSON' },
     {
       flags: '--for <key>',
       says: 'encrypt the secret for the program that gave this key: kubectl openbao recover',
     },
+    { flags: '--envelope <format>', says: 'with --for: the format of the encrypted secret, jwe' },
   ],
-  run: async (input) => {
-    const { settings, options, env, tell, signal } = input;
-    const path = trimSlashes(input.argument.replace(/^\/?v1\//, ''));
-    if (path === '') {
-      throw new Failure('config', 'the path of the secret is missing', {
-        hint: 'Write it like this: backup-executor recover secret/app/db',
-      });
-    }
-    // What is missing is to be told before the store is opened.
-    copySettings(settings, env);
-    const wanted = typeof options.backup === 'string' ? options.backup : LATEST;
-    const choice = choiceOf({ ...input, argument: wanted });
-    const store = await storeOf(settings);
-    try {
-      const secret = await searchSecret(
-        { backups: candidates(store, choice, signal), withCopy: copiesOf(input, store), tell },
-        path,
-      );
-      const { backup: key } = secret;
-      if (typeof options.for === 'string') {
-        return {
-          data: { letter: sealSecret(secret, options.for) },
-          text: 'Add --output=json to get the secret.',
-        };
-      }
-      const version = chooseVersion(secret, options.secretVersion);
-      const shown = describeSecret(secret);
-      if (typeof options.file !== 'string') {
-        return { data: { recovered: { key } }, text: `${shown}\n\nTo get the values, add --file=NEW-FILE.` };
-      }
-      writePrivateFile(options.file, version.data);
-      const text = `${shown}\n\n${options.file}: written. To bring the secret back: bao kv put ${secret.path} @${options.file}`;
-      return { data: { recovered: { key } }, text };
-    } finally {
-      store.close();
-    }
-  },
+  run: (input) => runRecover(input, (path) => searchStore(input, path)),
 };
+
+/**
+ * Reads the command line of `recover`, and presents what `search` finds.
+ * @throws {Failure} `config`, or why the secret was not found
+ */
+export async function runRecover(
+  { argument, options, env }: Pick<CommandInput, 'argument' | 'options' | 'env'>,
+  search: (path: string) => Promise<SearchResult>,
+): Promise<CommandResult> {
+  if (typeof options.for === 'string') {
+    requireJwe(options.envelope);
+    const { encryptorFor } = await import('../../api/envelope.ts');
+    const encrypt = await encryptorFor(options.for);
+    // The plugin has applied its user's namespace. A miss is encrypted too: the plugin decides who may see it.
+    const envelope = await encrypt(await search(secretPath('', argument)));
+    return { data: { envelope }, text: 'Add --output=json to get the secret.' };
+  }
+  const result = await search(secretPath(namespaceIn(env), argument));
+  if ('miss' in result) {
+    const { code, message, hint } = result.miss.failure;
+    throw new Failure(code as FailureCode, message, hint === undefined ? {} : { hint });
+  }
+  const { secret } = result;
+  const { file } = options;
+  const version = chooseVersion(secret, options.secretVersion);
+  const data = { recovered: { key: secret.backup } };
+  const shown = describeSecret(secret);
+  if (typeof file !== 'string') return { data, text: `${shown}\n\nTo get the values, add --file=NEW-FILE.` };
+  writePrivateFile(file, version.data);
+  return { data, text: `${shown}\n\n${file}: written.\n${describeWriteBack(secret, file)}` };
+}
+
+/** Plugins that do not name a format can neither read JWE nor escape the path that they write to. */
+function requireJwe(format: unknown): void {
+  if (format === 'jwe') return;
+  const isOlder = format === undefined;
+  throw new Failure(
+    'config',
+    `the kubectl plugin is ${isOlder ? 'older' : 'newer'} than the backup executor of this cluster`,
+    {
+      hint: 'Install the plugin of the same version as the executor.',
+    },
+  );
+}
+
+async function searchStore(input: CommandInput, path: string): Promise<SearchResult> {
+  const { settings, options, env, tell } = input;
+  // Report missing settings before the store is opened.
+  copySettings(settings, env);
+  const choice = choiceOf({
+    ...input,
+    argument: typeof options.backup === 'string' ? options.backup : LATEST,
+  });
+  const store = await storeOf(settings);
+  try {
+    return await searchSecret(
+      { backups: backupsToSearch(store, choice, input), withCopy: copiesOf(input, store), log: tell },
+      path,
+    );
+  } finally {
+    store.close();
+  }
+}
+
+async function* backupsToSearch(
+  store: ObjectStore,
+  choice: Choice,
+  { options: { fallback }, signal }: CommandInput,
+): AsyncGenerator<Manifest> {
+  const seen = new Set<string>();
+  for await (const manifest of candidates(store, choice, signal)) {
+    seen.add(manifest.key);
+    yield manifest;
+  }
+  if (typeof fallback !== 'string' || seen.has(fallback)) return;
+  const manifest = await readManifest(store, fallback, signal);
+  if (manifest === undefined) {
+    throw new Failure(
+      'object-missing',
+      `${fallback}: is not a backup in ${store.location}, and the latest ones lack the secret`,
+      {
+        hint: 'Name another backup with --backup or --before.',
+      },
+    );
+  }
+  yield manifest;
+}

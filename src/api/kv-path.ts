@@ -1,0 +1,69 @@
+import { requirePlainPath } from '../base/api-path.ts';
+import { Failure } from '../base/failure.ts';
+
+/** Where a secret is, or a folder of secrets. */
+export interface KvPath {
+  /** With a trailing slash; empty for the root namespace. */
+  readonly namespace: string;
+  /** Path of the secrets engine in that namespace, with a trailing slash. */
+  readonly mount: string;
+  /** Version of the KV engine. */
+  readonly engine: 1 | 2;
+  /** The rest of the path. */
+  readonly name: string;
+}
+
+/** The API path from the root namespace, without `v1/`. Version 1 of the engine has no sections. */
+export function apiPath(
+  { namespace, mount, engine, name }: KvPath,
+  section: 'data' | 'metadata' | 'undelete',
+): string {
+  return `${namespace}${mount}${engine === 2 ? `${section}/` : ''}${name}`;
+}
+
+/** Version of a KV engine, from its entry in `sys/mounts`. */
+export function engineOf({
+  options,
+}: {
+  readonly options?: Readonly<Record<string, string>> | null | undefined;
+}): 1 | 2 {
+  return options?.version === '2' ? 2 : 1;
+}
+
+/** Reads `BAO_<name>` as `bao` does: `VAULT_<name>` counts only if that is unset, not if it is empty. */
+export function baoVariable(env: NodeJS.ProcessEnv, name: string): string | undefined {
+  return (env[`BAO_${name}`] ?? env[`VAULT_${name}`]) || undefined;
+}
+
+/** The namespace that `bao` would use, with a trailing slash; empty for the root namespace. */
+export function namespaceIn(env: NodeJS.ProcessEnv): string {
+  const namespace = cleanPath(baoVariable(env, 'NAMESPACE') ?? '');
+  return namespace === '' || namespace === 'root' ? '' : `${namespace}/`;
+}
+
+/**
+ * The path from the root namespace of what `bao kv get <given>` reads in a namespace.
+ * @throws {Failure} `config` for an empty path, and for one that OpenBao cannot store
+ */
+export function secretPath(namespace: string, given: string): string {
+  const path = cleanPath(given);
+  if (path !== '') return namespace + path;
+  throw new Failure('config', 'the path of the secret is missing', {
+    hint: 'Write it as for bao kv get, such as secret/app/db.',
+  });
+}
+
+function cleanPath(path: string): string {
+  // OpenBao refuses these with an empty 400.
+  if (/(?! )[\p{Cc}\p{Cf}\p{Cs}\p{Z}]/u.test(path)) {
+    throw new Failure(
+      'config',
+      `${JSON.stringify(path)}: a path of OpenBao must have only printable characters`,
+      {
+        hint: 'Remove line breaks, tabs and invisible characters.',
+      },
+    );
+  }
+  requirePlainPath(path);
+  return path.split('/').filter(Boolean).join('/');
+}

@@ -1,0 +1,156 @@
+import * as z from 'zod';
+import { apiPath, type KvPath } from '../api/kv-path.ts';
+import { valuesSchema, type RecoveredSecret, type RecoveredVersion } from '../api/recovered.ts';
+import { Failure } from '../base/failure.ts';
+import type { OpenBaoNode, RequestOptions } from '../openbao/node.ts';
+
+/** A copy of a cluster that can be read. */
+export interface OpenedCopy {
+  readonly node: Pick<OpenBaoNode, 'request'>;
+  readonly token: string;
+  readonly signal: AbortSignal;
+}
+
+/** The copy is our own process, and KV version 1 cannot list in pages. This fits a folder of six million UUIDs. */
+const MAX_BYTES = 256 * 2 ** 20;
+
+/** Sends a request to a copy. */
+export function requestCopy(
+  { node, token, signal }: OpenedCopy,
+  method: string,
+  path: string,
+  options: RequestOptions = {},
+): Promise<unknown> {
+  return node.request(method, path, { token, signal, maxBytes: MAX_BYTES, ...options });
+}
+
+const mountSchema = z.object({
+  type: z.string(),
+  uuid: z.string().optional(),
+  options: z.record(z.string(), z.string()).nullish(),
+});
+const mountsSchema = z.object({ data: z.record(z.string(), mountSchema) });
+
+/** A secrets engine or an auth method. */
+export type Mount = z.output<typeof mountSchema>;
+
+/** The secrets engines or the auth methods of a namespace, by their paths. */
+export async function readMounts(
+  copy: OpenedCopy,
+  namespace: string,
+  table: 'mounts' | 'auth',
+): Promise<[string, Mount][]> {
+  return Object.entries(mountsSchema.parse(await requestCopy(copy, 'GET', `${namespace}sys/${table}`)).data);
+}
+
+/** Whether a secrets engine has secrets that can be read again. */
+export function isKv({ type }: Mount): boolean {
+  return type === 'kv' || type === 'generic';
+}
+
+const namespaceSchema = z.object({ data: z.object({ locked: z.boolean().default(false) }) });
+
+/** Whether the child `name` (without a slash) of a namespace can be read. */
+export async function namespaceState(
+  copy: OpenedCopy,
+  parent: string,
+  name: string,
+): Promise<'open' | 'locked' | 'sealed' | 'missing'> {
+  if (!(await listKeys(copy, `${parent}sys/namespaces`)).includes(`${name}/`)) return 'missing';
+  try {
+    const response = await requestCopy(copy, 'GET', `${parent}sys/namespaces/${name}`);
+    if (namespaceSchema.safeParse(response).data?.data.locked === true) return 'locked';
+    await readMounts(copy, `${parent}${name}/`, 'mounts');
+    return 'open';
+  } catch (error) {
+    if (error instanceof Failure && error.code === 'server-sealed') return 'sealed';
+    throw error;
+  }
+}
+
+const listSchema = z.object({ data: z.object({ keys: z.array(z.string()) }) });
+
+/** Names below an API path; those that end in a slash are folders. */
+export async function listKeys(copy: OpenedCopy, path: string): Promise<readonly string[]> {
+  return listSchema.safeParse(await requestCopy(copy, 'LIST', path)).data?.data.keys ?? [];
+}
+
+const metadataSchema = z.object({
+  data: z.looseObject({
+    current_version: z.int(),
+    versions: z.record(
+      z.string(),
+      z.object({
+        created_time: z.string(),
+        deletion_time: z.string().default(''),
+        destroyed: z.boolean().default(false),
+      }),
+    ),
+  }),
+});
+
+/** The metadata of a secret in KV version 2; undefined if there is no such secret. */
+export async function readMetadata(
+  copy: OpenedCopy,
+  secret: KvPath,
+): Promise<z.output<typeof metadataSchema>['data'] | undefined> {
+  const response = await requestCopy(copy, 'GET', apiPath(secret, 'metadata'));
+  return response === undefined ? undefined : metadataSchema.parse(response).data;
+}
+
+/** Whether a version is deleted: with `delete_version_after`, the time is set when it is written. */
+export function isPast(deletionTime: string): boolean {
+  return deletionTime !== '' && Date.parse(deletionTime) <= Date.now();
+}
+
+/** The settings of a secret's metadata, with their defaults. */
+const DEFAULTS = {
+  max_versions: 0,
+  cas_required: false,
+  metadata_cas_required: false,
+  delete_version_after: '0s',
+  custom_metadata: null,
+};
+
+const plainSchema = z.object({ data: valuesSchema });
+const versionedSchema = z.object({ data: plainSchema });
+
+/** All versions of a secret that still have their data, and its settings. Undeletes versions in the copy to read them. */
+export async function readSecret(
+  copy: OpenedCopy,
+  secret: KvPath,
+): Promise<Pick<RecoveredSecret, 'versions' | 'metadata'>> {
+  if (secret.engine === 1) {
+    const { data } = plainSchema.safeParse(
+      await requestCopy(copy, 'GET', apiPath(secret, 'data'), { exact: true }),
+    );
+    return { metadata: {}, versions: data === undefined ? [] : [{ deleted: false, data: data.data }] };
+  }
+  const stored = await readMetadata(copy, secret);
+  if (stored === undefined) return { metadata: {}, versions: [] };
+  const versions: RecoveredVersion[] = [];
+  for (const [number, { created_time: time, deletion_time: end, destroyed }] of Object.entries(
+    stored.versions,
+  )) {
+    if (destroyed) continue;
+    const version = { version: Number(number), time, deleted: isPast(end) };
+    const data = await readVersion(copy, secret, version);
+    if (data !== undefined) versions.unshift({ ...version, data });
+  }
+  const settings = Object.entries(DEFAULTS).filter(
+    ([name, standard]) => (stored[name] ?? standard) !== standard,
+  );
+  return { versions, metadata: Object.fromEntries(settings.map(([name]) => [name, stored[name]])) };
+}
+
+async function readVersion(
+  copy: OpenedCopy,
+  secret: KvPath,
+  { version, deleted }: { readonly version: number; readonly deleted: boolean },
+): Promise<RecoveredVersion['data'] | undefined> {
+  if (deleted)
+    await requestCopy(copy, 'POST', apiPath(secret, 'undelete'), { body: { versions: [version] } });
+  const options = { exact: true, query: { version: String(version) } };
+  return versionedSchema.safeParse(await requestCopy(copy, 'GET', apiPath(secret, 'data'), options)).data
+    ?.data.data;
+}
