@@ -8,6 +8,7 @@ import { Secret } from '../kube/kinds.ts';
 import type { Stored } from '../kube/object.ts';
 import { textIn } from '../kube/secret-value.ts';
 import type { Access } from './access.ts';
+import { showPrompts } from './kubectl.ts';
 
 /** An address at which OpenBao can be reached until `close` is called. */
 export interface Endpoint {
@@ -34,7 +35,8 @@ export async function forwardTo(
   }
   const ca = await readAuthority(access, cluster, caSecretOf(namesOf(cluster), spec) ?? '');
   const args = ['port-forward', ...access.flags, `service/${name}`, `:${API_PORT}`];
-  const child = spawn('kubectl', args, { stdio: ['ignore', 'pipe', 'pipe'], signal });
+  const child = spawn('kubectl', args, { stdio: ['inherit', 'pipe', 'pipe'], signal });
+  const hidePrompts = showPrompts(child.stderr);
   const errors: string[] = [];
   createInterface(child.stderr).on('line', (line) => errors.push(line));
   const port = await new Promise<string | undefined>((resolve) => {
@@ -45,6 +47,9 @@ export async function forwardTo(
       resolve(undefined);
     });
   });
+  hidePrompts();
+  // A credential plugin may outlive kubectl and hold the pipe.
+  if (port === undefined) child.stderr.destroy();
   signal.throwIfAborted();
   const close = (): void => void child.kill();
   if (port !== undefined) return { address: `https://localhost:${port}`, ca, close };
