@@ -1,0 +1,118 @@
+import { expect, test } from '@jest/globals';
+import { formatEngineList } from './engine-list.ts';
+import type { Manifest } from './manifest.ts';
+import { planRetention, type RetentionPlan } from './retention.ts';
+import { aManifest } from './testing/manifest.ts';
+
+const DAY = 24 * 3_600_000;
+const keyOf = (day: number): string => `ns/bao/${String(day).padStart(2, '0')}`;
+
+/** A backup with these engines and 36 other entries, or with other changes. */
+type Day = string | Partial<Manifest>;
+
+function contentsOf(engines: string, certificates = 0): NonNullable<Manifest['contents']> {
+  const counts = engines
+    .split(' ')
+    .filter(Boolean)
+    .map((item) => Number(item.split(':')[1]));
+  return {
+    entries: counts.reduce((a, b) => a + b, 36 + certificates),
+    mounts: counts.length,
+    certificates,
+    engines,
+  };
+}
+
+/** Makes one backup a day with `maxCount: 2`. Returns the days that are left, and the last hold. */
+function run(days: readonly Day[], accepted?: number): { kept: number[]; held: RetentionPlan['held'] } {
+  let manifests: Manifest[] = [];
+  let held: RetentionPlan['held'];
+  for (const [day, each] of days.entries()) {
+    const started = new Date(day * DAY);
+    const changes = typeof each === 'string' ? { contents: contentsOf(each) } : each;
+    const verified = aManifest({
+      key: keyOf(day),
+      raft: { index: day, term: 1 },
+      started,
+      finished: started,
+      ...changes,
+    });
+    manifests.push(verified);
+    const stored = {
+      verified,
+      manifests,
+      withoutObject: [],
+      accepted: accepted === undefined ? '' : keyOf(accepted),
+    };
+    const plan = planRetention(stored, { maxCount: 2, abandonedAfter: DAY }, started);
+    manifests = manifests.filter(({ key }) => plan.keep.some((kept) => kept.key === key));
+    ({ held } = plan);
+  }
+  return { kept: manifests.map(({ raft }) => raft.index), held };
+}
+
+const kv = (secrets: number, versions = secrets): string =>
+  `kv:${5 + secrets + versions}:${secrets}:${versions}`;
+const times = (count: number, day: Day): Day[] => Array<Day>(count).fill(day);
+const pki = (certificates: number, more = ''): Day => ({
+  contents: contentsOf(`pki:9 ${more}`, certificates),
+});
+
+test.each<[string, Day[], number[]]>([
+  ['a small engine is disabled', ['a:21', 'a:21', ...times(4, '')], [1, 4, 5]],
+  ['an engine is disabled beside a larger one', [`b:900 ${kv(100)}`, ...times(4, 'b:900')], [0, 3, 4]],
+  ['a slightly shrunk engine is disabled', ['b:900 a:100', 'b:900 a:99', ...times(4, 'b:900')], [1, 4, 5]],
+  ['all versions are destroyed', [kv(200), ...times(4, kv(200, 0))], [0, 3, 4]],
+  ['secrets are deleted while versions grow', [kv(200), ...times(4, kv(50, 500))], [0, 3, 4]],
+  ['an emptied engine is filled with other secrets', ['a:9', '', ...times(4, 'a:9')], [0, 1, 4, 5]],
+  [
+    'the last backup of an earlier release had more engines',
+    [{ contents: { entries: 60, mounts: 2 } }, 'b:4', ...times(3, 'b:4 c:1')],
+    [0, 1, 3, 4],
+  ],
+])('the last good backup stays and the others rotate: %s', (_what, days, kept) => {
+  const key = keyOf(days.length - 1);
+  expect(run(days)).toMatchObject({
+    kept,
+    held: { reason: 'EntriesLost', key, lastGood: keyOf(kept[0] ?? 0) },
+  });
+  expect(run(days, days.length - 1)).toEqual({ kept: kept.slice(-2), held: undefined });
+});
+
+test.each<[string, Day[]]>([
+  ['beside many certificates', [pki(300, kv(100)), ...times(3, pki(300))]],
+  ['and certificates are issued afterwards', [pki(0, kv(100)), pki(0), ...times(3, pki(200))]],
+  ['and another engine grows', [kv(100), '', ...times(3, 'b:900')]],
+])('RET-3: nothing is deleted when most data is lost %s', (_what, days) => {
+  expect(run(days)).toMatchObject({ kept: [...days.keys()], held: { lastGood: keyOf(0) } });
+});
+
+test('secrets that are deleted over several backups are compared with the largest kept one', () => {
+  const { kept, held } = run([200, 110, 55, 20, 0, 0, 0].map((secrets) => `b:900 ${kv(secrets)}`));
+  expect(kept).toContain(0);
+  expect(held?.lastGood).toBe(keyOf(0));
+});
+
+test.each<[string, Day[]]>([
+  ['a PKI tidy', [pki(400), pki(0), pki(0)]],
+  ['a restore of less data', [kv(100), { kind: 'pre-restore', contents: contentsOf(kv(100)) }, '', '']],
+  ['a restore of the lost data', ['a:9', '', { kind: 'pre-restore', contents: contentsOf('') }, 'a:9']],
+  ['a disabled KV engine that is back', [kv(100), '', kv(100)]],
+])('%s holds nothing', (_what, days) => {
+  expect(run(days).held).toBeUndefined();
+});
+
+test('with thousands of engines a manifest stays small, and a vanished one is noticed', () => {
+  const engines = Array.from({ length: 5_000 }, (_, at) => ({
+    id: String(at).padStart(8, '0'),
+    sealable: false,
+    ...{ entries: 99_999_999 - at, secrets: 10_000_000, versions: 10_000_000, certificates: 0 },
+  }));
+  const day = (list: typeof engines): Partial<Manifest> => ({
+    contents: { entries: 1, mounts: list.length, engines: formatEngineList(list) },
+  });
+  expect(JSON.stringify(aManifest(day(engines)), undefined, 2).length).toBeLessThan(60_000);
+  const larger = engines.map((engine, at) => (at < 3_000 ? engine : { ...engine, entries: 10 ** 8 }));
+  expect(run([day(engines), day(larger)]).held).toBeUndefined();
+  expect(run([day(engines), day(engines.slice(0, -1))]).held?.message).toContain('4999 secrets engines');
+});

@@ -1,0 +1,155 @@
+import { expect, test } from '@jest/globals';
+import { forAll, oracleTimeout, type Random } from '../base/testing/oracle.ts';
+import { objectKey, type BackupKind } from './keys.ts';
+import type { Manifest } from './manifest.ts';
+import { planRetention, type RetentionPlan, type RetentionPolicy } from './retention.ts';
+import { aManifest } from './testing/manifest.ts';
+
+const DAY = 24 * 3_600_000;
+
+/** A backup with what really happened. */
+interface Made {
+  readonly manifest: Manifest;
+  readonly engines: ReadonlyMap<string, number>;
+  readonly stored: Date;
+}
+
+/** A cluster, its bucket, and a model of what must not be lost. */
+class World {
+  backups: Made[] = [];
+  /** Keys of the last backups before an engine lost most of its data, until a person accepts or restores. */
+  readonly precious = new Set<string>();
+  readonly policy: RetentionPolicy;
+  readonly #random: Random;
+  #engines = new Map([['e0', 50]]);
+  #time = Date.UTC(2027, 0, 1);
+  #index = 1;
+  #accepted: string | undefined;
+  #last: Made | undefined;
+  #lastPlan: RetentionPlan | undefined;
+
+  constructor(random: Random) {
+    this.#random = random;
+    const [maxCount, maxAge] = [random.int(1, 6), random.int(1, 30) * DAY];
+    this.policy = { abandonedAfter: DAY, ...random.pick([{ maxCount }, { maxAge }, { maxCount, maxAge }]) };
+  }
+
+  /** Engines come and grow; with `losses` they also shrink and go. */
+  change(losses: boolean): void {
+    const random = this.#random;
+    if (random.chance(0.1) && this.#engines.size < 6)
+      this.#engines.set(`e${this.#index}`, random.int(1, 300));
+    for (const [id, count] of this.#engines) {
+      const factor =
+        losses && random.chance(0.08) ? random.pick([0, 0.3, 0.6, 0.95]) : random.pick([1, 1, 1.02, 1.5]);
+      this.#engines.set(id, Math.min(Math.floor(count * factor), 10_000));
+      if (factor === 0 && random.chance()) this.#engines.delete(id);
+      if (count === 0 && random.chance()) this.#engines.set(id, random.int(1, 300));
+    }
+  }
+
+  /** @param skew milliseconds by which the executor's clock is wrong */
+  backUp(kind: BackupKind, skew = 0): void {
+    this.#time += this.#random.pick([0.1, 1, 1, 1, 7, 60]) * DAY;
+    this.#index += this.#random.int(1, 9);
+    const engines = new Map([...this.#engines].filter(([, count]) => count > 0));
+    const started = new Date(this.#time + skew);
+    const place = { pathPrefix: '', namespace: 'ns', cluster: 'bao', clusterId: aManifest().cluster.id };
+    const verified = aManifest({
+      key: objectKey({ ...place, kind, time: started }),
+      ...{ kind, started, finished: started, raft: { index: this.#index, term: 1 } },
+      contents: {
+        entries: [...engines.values()].reduce((a, b) => a + b, 40),
+        mounts: engines.size,
+        engines: [...engines].map(([id, count]) => `${id}:${count}`).join(' '),
+      },
+    });
+    const last = this.#last;
+    if (last?.engines.entries().some(([id, count]) => (engines.get(id) ?? 0) < count / 2))
+      this.precious.add(last.manifest.key);
+    this.#last = { manifest: verified, engines, stored: new Date(this.#time) };
+    this.backups.push(this.#last);
+    this.#retain(verified);
+  }
+
+  #retain(verified: Manifest): void {
+    const manifests = this.backups.map(({ manifest }) => manifest);
+    const modified = new Map(this.backups.map(({ manifest, stored }) => [manifest.key, stored]));
+    const stored = { verified, manifests, modified, withoutObject: [], accepted: this.#accepted };
+    const plan = planRetention(
+      stored,
+      this.policy,
+      new Date(Math.min(this.#time, verified.started.getTime())),
+    );
+    const kept = new Set(plan.keep.map(({ key }) => key));
+    this.backups = this.backups.filter(({ manifest }) => kept.has(manifest.key));
+    this.#lastPlan = plan;
+    const lost = [verified.key, ...this.precious].filter((key) => !kept.has(key));
+    if (lost.length > 0) throw new Error(`deleted ${lost.join()} after ${verified.key}`);
+    if (this.precious.size > 0 && plan.held === undefined) throw new Error(`no hold after ${verified.key}`);
+  }
+
+  get held(): RetentionPlan['held'] {
+    return this.#lastPlan?.held;
+  }
+
+  accept(): void {
+    if (this.held === undefined) return;
+    this.#accepted = this.held.key;
+    this.precious.clear();
+  }
+
+  /** Restores a kept backup. That settles the losses that it brings back, and what it replaces. */
+  restore(): void {
+    const { engines } = this.#random.pick(this.backups);
+    this.backUp('pre-restore');
+    this.#engines = new Map(engines);
+    for (const { manifest, engines: had } of this.backups) {
+      if (had.entries().some(([id, count]) => (engines.get(id) ?? 0) >= count * 0.9))
+        this.precious.delete(manifest.key);
+    }
+    this.#last = undefined;
+    this.backUp('scheduled');
+  }
+}
+
+test(
+  'data that nobody accepted losing is always in a kept backup',
+  async () => {
+    await forAll(12, (random) => {
+      const world = new World(random);
+      for (let step = 0; step < 100; step += 1) {
+        world.change(true);
+        const skew = random.chance(0.05) ? random.pick([-400, -3, 3, 400]) * DAY + step + 1 : 0;
+        world.backUp(random.chance(0.05) ? 'pre-upgrade' : 'scheduled', skew);
+        if (random.chance(0.15)) world.accept();
+        else if (random.chance(0.04)) world.restore();
+      }
+      expect(world.backups.length).toBeGreaterThan(0);
+    });
+  },
+  oracleTimeout(),
+);
+
+test(
+  'without losses, exactly the backups within the limits are kept',
+  async () => {
+    await forAll(6, (random) => {
+      const world = new World(random);
+      const { maxCount = Infinity, maxAge = Infinity } = world.policy;
+      const times: number[] = [];
+      for (let step = 0; step < 100; step += 1) {
+        world.change(false);
+        world.backUp(random.pick(['scheduled', 'manual']));
+        const now = world.backups.at(-1)?.stored.getTime() ?? 0;
+        times.push(now);
+        const expected = times.slice(-maxCount).filter((time) => now - time <= maxAge);
+        expect([world.held, world.backups.map(({ stored }) => stored.getTime())]).toEqual([
+          undefined,
+          expected,
+        ]);
+      }
+    });
+  },
+  oracleTimeout(),
+);
