@@ -1,6 +1,9 @@
+import { text } from 'node:stream/consumers';
 import { describe, expect, test } from '@jest/globals';
 import { Folder } from '../servers/folder.ts';
 import type { ExecutorReport } from '../../src/api/report.ts';
+import { parseEngineList } from '../../src/snapshot/engine-list.ts';
+import { parseManifest, type Manifest } from '../../src/snapshot/manifest.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
 import { openFor, patient, upload } from '../stores/backups.ts';
@@ -12,6 +15,11 @@ const folder = shared(() => Folder.start());
 const keysOf = async (rig: Rig): Promise<string[]> => (await rig.objects()).map(({ key }) => key);
 const keyOf = (report: Awaited<ReturnType<Rig['run']>>['report']): string =>
   (report?.backup as { key: string }).key;
+
+async function manifestOf(rig: Rig, key: string): Promise<Manifest> {
+  const store = await openFor(folder().target(rig.bucket), {});
+  return parseManifest(await text((await store.read(`${key}.json`, patient)).chunks));
+}
 
 describe('retention', () => {
   test('RET-1: maxCount keeps the newest, and touches nothing that it did not make', async () => {
@@ -58,6 +66,47 @@ describe('retention', () => {
     expect(await rig.run(['prune'])).toMatchObject({ exitCode: 2 });
     expect((await rig.run(['prune', '--max-count', '1'])).report).toMatchObject({ delete: [{ key: first }] });
     expect(await keysOf(rig)).toHaveLength(2);
+  });
+
+  test('the last backup with a small engine stays, and cubbyholes and certificates are no data', async () => {
+    const server = openbao();
+    const rig = await Rig.on(server, folder());
+    const backUp = async (): Promise<ExecutorReport> =>
+      (await rig.run(['backup', '--max-count=1'])).report as ExecutorReport;
+    const ask = async (path: string, headers: Record<string, string>, body: object): Promise<void> => {
+      const all = { 'x-vault-token': await server.adminToken(), ...headers };
+      expect((await server.ask(path, { method: 'POST', headers: all, body })).status).toBeLessThan(300);
+    };
+    await server.write('sys/namespaces/team', {});
+    await server.write('team/sys/mounts/kv', { type: 'kv' });
+    await server.write('team/kv/one', { value: 'x' });
+    await server.write('sys/mounts/small', { type: 'kv', options: { version: '2' } });
+    await server.write('sys/mounts/pki', { type: 'pki' });
+    await server.write('pki/root/generate/internal', { common_name: 'root', key_type: 'ec' });
+    for (const name of ['a', 'a', 'b']) await server.write(`small/data/${name}`, { data: { value: 'x' } });
+    const plain = await manifestOf(rig, keyOf(await backUp()));
+    for (const prefix of ['', 'team/'])
+      await ask(`${prefix}sys/wrapping/wrap`, { 'x-vault-wrap-ttl': '1h' }, { a: 1 });
+
+    const good = await manifestOf(rig, keyOf(await backUp()));
+    expect(good.contents).toMatchObject({ mounts: plain.contents?.mounts, certificates: 1 });
+    expect(good.seal.rootKeyId).toBe(good.seal.keyId);
+    const countsOf = async (path: string): Promise<unknown> => {
+      const { uuid } = (await server.read(path)) as { uuid: string };
+      return parseEngineList(good.contents?.engines)?.get(uuid.slice(0, 8));
+    };
+    expect(await countsOf('sys/mounts/small')).toMatchObject({ secrets: 2, versions: 3 });
+    expect(await countsOf('team/sys/mounts/kv')).toMatchObject({ entries: 1 });
+
+    await server.request('DELETE', 'sys/mounts/small');
+    await backUp();
+    const last = await backUp();
+    expect(last).toMatchObject({
+      held: { reason: 'EntriesLost', key: keyOf(last), lastGood: good.key },
+      inventory: { count: 2, deleted: 1 },
+    });
+    await rig.run(['prune', '--max-count=1', `--accepted-backup=${keyOf(last)}`]);
+    expect(await keysOf(rig)).toEqual([keyOf(last), `${keyOf(last)}.json`]);
   });
 
   test('RET-3: deletes no good copy of a cluster that was wiped and filled again, until a person accepts the new data', async () => {
