@@ -1,7 +1,7 @@
 import { Failure } from '../base/failure.ts';
 import type { ObjectStore } from '../stores/store.ts';
 
-/** A marker shows in a listing that a backup has lost data, even after a lifecycle rule has archived its manifest. */
+/** A marker shows in a listing that a backup has data which newer ones lack, even after a lifecycle rule has archived its manifest. */
 const SUFFIX = '.keep';
 const TEXT = 'This backup has data that newer ones lack. Retention keeps it until the loss is accepted.\n';
 
@@ -21,12 +21,17 @@ export async function listMarked(
   return marked;
 }
 
-/** Marks a backup. Credentials that may only read and delete leave that to the next backup. */
-export async function mark(store: ObjectStore, key: string, signal: AbortSignal): Promise<void> {
-  try {
-    await store.putNew(markerKey(key), Buffer.from(TEXT), signal);
-  } catch (error) {
-    const isHarmless = error instanceof Failure && ['object-exists', 'store-forbidden'].includes(error.code);
-    if (!isHarmless) throw error;
-  }
+/** Marks a backup. */
+export function mark(store: ObjectStore, key: string, signal: AbortSignal): Promise<void> {
+  return store.putNew(markerKey(key), Buffer.from(TEXT), signal).catch(throwUnlessHarmless);
+}
+
+/** Removes a backup's marker. */
+export function unmark(store: ObjectStore, key: string, signal: AbortSignal): Promise<void> {
+  return store.delete(markerKey(key), signal).catch(throwUnlessHarmless);
+}
+
+/** Credentials that may not write or delete leave markers to another run. */
+function throwUnlessHarmless(error: unknown): void {
+  if (!(error instanceof Failure && ['object-exists', 'store-forbidden'].includes(error.code))) throw error;
 }

@@ -132,6 +132,16 @@ test('the last backup with an engine stays after it was archived, until the loss
   expect(await store.head(markerKey(good))).toBeUndefined();
 });
 
+test('a marker goes when its loss is accepted, but not by a run of another origin', async () => {
+  const { store, all, keys } = await fill(['kv:9', '']);
+  const [marker, made] = [markerKey(keys[0] ?? ''), all[1] as Manifest];
+  await prune(store, 9, { made });
+  await prune(store, 9, { made: { ...made, origin: 'other' }, accepted: made.key });
+  expect(await store.head(marker)).toBeDefined();
+  expect(await prune(store, 9, { made, accepted: made.key })).toEqual([]);
+  expect(await store.head(marker)).toBeUndefined();
+});
+
 test('if the last backup with an engine is damaged, the one before it stays too', async () => {
   const { store, all, keys } = await fill(['kv:9', 'kv:9', 'kv:9', '']);
   store.set(keys[2] ?? '', Buffer.alloc(all[2]?.bytes ?? 0), all[2]?.finished);

@@ -28,6 +28,8 @@ export interface CheckedPlan {
   readonly verified: string | undefined;
   /** Keys of the backups that have a marker. */
   readonly marked: ReadonlySet<string>;
+  /** Those of them whose loss was accepted or restored. */
+  readonly released: readonly string[];
   /** The backups that failed their check, in words. */
   readonly notes: readonly string[];
 }
@@ -64,8 +66,23 @@ export async function planFor(planning: Planning): Promise<CheckedPlan> {
     }
     if (doubted.size > before) continue;
     const notes = [...doubted].map(([key, because]) => `${key}: ${because}`);
-    return { plan, verified: verified?.key, marked, notes };
+    return { plan, verified: verified?.key, marked, released: releasedBy(plan, planning, marked), notes };
   }
+}
+
+/** Only a run that made a backup has seen the whole history, and only that of its own origin. */
+function releasedBy(
+  plan: RetentionPlan,
+  { catalogue, made }: Planning,
+  marked: ReadonlySet<string>,
+): string[] {
+  if (made === undefined) return [];
+  return catalogue.backups
+    .filter(
+      ({ key, origin, started }) => marked.has(key) && origin === made.origin && started <= made.started,
+    )
+    .map(({ key }) => key)
+    .filter((key) => !plan.withLostData?.includes(key));
 }
 
 function whyDoubted(key: string, { message }: Failure): string {

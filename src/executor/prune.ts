@@ -3,7 +3,7 @@ import { manifestKey, parseObjectKey } from '../snapshot/keys.ts';
 import type { Deletion } from '../snapshot/retention.ts';
 import { ObjectProtected } from '../stores/failures.ts';
 import type { ObjectStore } from '../stores/store.ts';
-import { mark, markerKey } from './markers.ts';
+import { mark, unmark } from './markers.ts';
 import type { CheckedPlan } from './plan.ts';
 
 /**
@@ -17,11 +17,12 @@ import type { CheckedPlan } from './plan.ts';
  */
 export async function applyPlan(
   store: ObjectStore,
-  { plan, verified, marked }: CheckedPlan,
+  { plan, verified, marked, released }: CheckedPlan,
   options: { readonly deleted: (key: string) => void; readonly signal: AbortSignal },
 ): Promise<void> {
   const { withLostData = [] } = plan;
   for (const key of withLostData.filter((each) => !marked.has(each))) await mark(store, key, options.signal);
+  for (const key of released) await unmark(store, key, options.signal);
   const needed = [...(verified === undefined ? [] : [verified]), ...withLostData];
   const failures: Failure[] = [];
   for (const deletion of plan.delete) {
@@ -31,7 +32,7 @@ export async function applyPlan(
       await store.delete(key, options.signal);
       if (parseObjectKey(key)) await store.delete(manifestKey(key), options.signal);
       options.deleted(key);
-      if (marked.has(key)) await store.delete(markerKey(key), options.signal);
+      if (marked.has(key)) await unmark(store, key, options.signal);
     } catch (error) {
       options.signal.throwIfAborted();
       failures.push(asFailure(error));

@@ -102,6 +102,25 @@ test.each<[string, Day[]]>([
   expect(run(days).held).toBeUndefined();
 });
 
+test('a backup that a slow clock dated before the accepted one is still compared', () => {
+  const on = (day: number, index: number, engines: string): Manifest => {
+    const started = new Date(Date.UTC(2027, 0, day));
+    const key = `ns/bao/202701${day}T000000.000Z-scheduled-56153d23.snap`;
+    return aManifest({
+      key,
+      started,
+      finished: started,
+      raft: { index, term: 1 },
+      contents: contentsOf(engines),
+    });
+  };
+  const [slow, accepted, verified] = [on(10, 2, 'a:9'), on(15, 1, '').key, on(21, 3, '')];
+  const modified = new Map([[slow.key, on(20, 2, '').finished]]);
+  const stored = { verified, manifests: [slow, verified], withoutObject: [], accepted, modified };
+  const plan = planRetention(stored, { maxCount: 1, abandonedAfter: DAY }, verified.finished);
+  expect(plan).toMatchObject({ held: { lastGood: slow.key }, delete: [] });
+});
+
 test('with thousands of engines a manifest stays small, and a vanished one is noticed', () => {
   const engines = Array.from({ length: 5_000 }, (_, at) => ({
     id: String(at).padStart(8, '0'),

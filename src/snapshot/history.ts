@@ -1,3 +1,4 @@
+import { parseObjectKey } from './keys.ts';
 import type { Manifest } from './manifest.ts';
 
 /** When the store received each snapshot, by its own clock. */
@@ -24,12 +25,23 @@ export function inOrder(manifests: readonly Manifest[], modified?: StoredTimes):
 /** A key without its path prefix, which differs in a copied bucket. */
 const nameOf = (key: string): string => key.split('/').slice(-3).join('/');
 
+/** Milliseconds by which the store's clock may be ahead of the executor's. */
+const SKEW = 10 * 60_000;
+
 /** The part of a history from the accepted backup on. That backup may have been deleted since. */
-export function sinceAccepted(history: readonly Manifest[], accepted = ''): readonly Manifest[] {
+export function sinceAccepted(
+  history: readonly Manifest[],
+  accepted = '',
+  modified?: StoredTimes,
+): readonly Manifest[] {
   const at = history.findIndex(({ key }) => nameOf(key) === nameOf(accepted));
   if (at >= 0) return history.slice(at);
   const newest = history.at(-1)?.key ?? '';
-  return history.slice(history.findIndex(({ key }) => !isAccepted(key, { accepted, newest })));
+  // A clock that was behind gives a later backup an earlier key.
+  const limit = (parseObjectKey(accepted)?.time.getTime() ?? Infinity) + SKEW;
+  const isCovered = ({ key, finished }: Manifest): boolean =>
+    isAccepted(key, { accepted, newest }) && (modified?.get(key) ?? finished).getTime() <= limit;
+  return history.slice(history.findIndex((each) => !isCovered(each)));
 }
 
 /**

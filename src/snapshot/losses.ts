@@ -1,5 +1,5 @@
 import { findEngineLosses } from './engine-loss.ts';
-import { isAccepted, sinceAccepted } from './history.ts';
+import { isAccepted, sinceAccepted, type StoredTimes } from './history.ts';
 import type { Manifest } from './manifest.ts';
 import { findRewind, type Rewind } from './rewind.ts';
 
@@ -14,7 +14,7 @@ export interface Losses {
   readonly held?: Hold | undefined;
   /** Whether the cluster as a whole is affected. Then nothing is deleted. */
   readonly isTotal: boolean;
-  /** Keys of the backups that have lost data. */
+  /** Keys of the backups that have data which newer ones lack. */
   readonly withData: ReadonlySet<string>;
   /** Keys of the backups that later runs need in order to reach the same result. */
   readonly evidence: ReadonlySet<string>;
@@ -24,9 +24,10 @@ export interface Losses {
 export interface LossOptions {
   readonly verified: Manifest;
   readonly accepted?: string | undefined;
+  readonly modified?: StoredTimes | undefined;
   /** Backups whose manifest may be wrong. It must neither hide a loss nor be needed to see one. */
   readonly doubted: ReadonlyMap<string, unknown>;
-  /** Keys of backups that an earlier run found to have lost data, and whose manifest is archived. */
+  /** Keys of backups that an earlier run has marked, and whose manifest is archived. */
   readonly marked: readonly string[];
 }
 
@@ -37,7 +38,7 @@ export interface LossOptions {
 export function findLosses(history: readonly Manifest[], options: LossOptions): Losses {
   const { verified, accepted, doubted } = options;
   const { key } = verified;
-  const open = sinceAccepted(history, accepted);
+  const open = sinceAccepted(history, accepted, options.modified);
   const views = doubted.size === 0 ? [open] : [open.filter((each) => !doubted.has(each.key)), open];
   const rewind = views.map(findRewind).find((found) => found !== undefined);
   const engines = views

@@ -21,7 +21,7 @@ export interface StoredBackups {
   readonly manifests: readonly Manifest[];
   /** Backups that failed a check in this run, with the cause. They stay, and displace no other. */
   readonly doubted?: ReadonlyMap<string, string>;
-  /** Backups whose manifest is in an archive tier. `isMarked` if an earlier run found them to have lost data. */
+  /** Backups whose manifest is in an archive tier. `isMarked` if an earlier run found data in them that newer ones lack. */
   readonly archived?: readonly { readonly key: string; readonly isMarked: boolean }[];
   /** Manifests without their snapshot, and when they were stored. */
   readonly withoutObject: readonly { readonly key: string; readonly modified: Date }[];
@@ -80,7 +80,7 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
       ? { key, goes: true, because: 'its snapshot no longer exists' }
       : stay(key, 'its snapshot may still be on its way'),
   );
-  const { verified, manifests, archived = [], doubted = new Map<string, string>(), accepted } = stored;
+  const { verified, manifests, archived = [], doubted = new Map<string, string>() } = stored;
   if (verified === undefined) {
     const all = [...manifests, ...archived].map(({ key }) => stay(key, 'no backup was verified in this run'));
     return planOf([...leftovers, ...all]);
@@ -92,7 +92,7 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
   const verdicts = [...leftovers, ...exempt, ...limited];
   if (!hasLimit(policy)) return planOf(verdicts);
   const marked = archived.filter(({ isMarked }) => isMarked).map(({ key }) => key);
-  const losses = findLosses(history, { verified, accepted, doubted, marked });
+  const losses = findLosses(history, { ...stored, verified, doubted, marked });
   const { held, isTotal, withData } = losses;
   return {
     ...(held && { held, holdsAll: isTotal, withLostData: [...withData] }),
