@@ -195,6 +195,7 @@ test.each([
   ['a silent server', ['-n', 'silent', '--request-timeout=200ms'], 50, 'no data for 0.2 s'],
   ['a wrong certificate', ['--tls-server-name=wrong.test'], 50, 'not wrong.test'],
   ['a missing certificate', ['--certificate-authority=nowhere.crt'], 2, 'nowhere.crt'],
+  ['a missing kubeconfig', ['--kubeconfig=nowhere'], 2, 'the file nowhere does not exist'],
   ['an unknown context', ['--context=west'], 2, 'there is no context west (config). It has prod.'],
   ['an invalid timeout', ['--request-timeout=soon'], 2, '--request-timeout: "soon"'],
 ])('%s is reported once, with its cause', async (_what, flags, code, cause) => {

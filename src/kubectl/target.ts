@@ -41,6 +41,11 @@ export type Kubeconfig = z.infer<typeof kubeconfigSchema>;
  * @throws {Failure} `config` without kubectl, or for a file that it cannot read
  */
 export async function readKubeconfig({ kubeconfig }: GlobalFlags, signal: AbortSignal): Promise<Kubeconfig> {
+  const file = flagValue({ kubeconfig }, 'kubeconfig');
+  // kubectl config view takes a missing file for an empty one.
+  if (file !== undefined && !existsSync(file)) {
+    throw new Failure('config', `--kubeconfig: the file ${file} does not exist`);
+  }
   const args = ['config', 'view', '--output=json', ...asArguments({ kubeconfig })];
   const { code, output, errors } = await runKubectl(args, signal);
   if (code !== 0) throw new Failure('config', `kubeconfig: ${kubectlError(errors)}`);
