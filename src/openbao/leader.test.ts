@@ -1,7 +1,8 @@
 import { expect, test } from '@jest/globals';
 import { Failure } from '../base/failure.ts';
-import { noLeader } from './leader.ts';
+import { findLeader, noLeader } from './leader.ts';
 import type { ServerState } from './state.ts';
+import { AnsweringServer } from './testing/answering-server.ts';
 
 const sealed: ServerState = { address: 'https://a', role: 'sealed', says: 'is sealed' };
 const away: ServerState = {
@@ -38,3 +39,21 @@ test('the active server that a standby knows is named only when it was not given
     'election',
   );
 });
+
+test.each([302, 403, 500, 503])(
+  'a tenant does not get to read a response %d of another service',
+  async (status) => {
+    const response = {
+      status,
+      headers: { location: 'http://inner-words' },
+      body: { errors: ['inner-words is sealed'] },
+    };
+    await using server = await AnsweringServer.start(() => response);
+    const cluster = { addresses: [server.address], timeout: 5_000 };
+    const search = { timeout: 0, signal: AbortSignal.timeout(10_000) };
+    await expect(findLeader(cluster, search)).rejects.toThrow('inner-words');
+    await expect(findLeader({ ...cluster, namespace: 'team' }, search)).rejects.toMatchObject({
+      message: `${server.address}: its response is not from OpenBao`,
+    });
+  },
+);

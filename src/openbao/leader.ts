@@ -30,7 +30,7 @@ export async function findLeader(cluster: ClusterAccess, search: LeaderSearch): 
   const end = performance.now() + (search.timeout ?? ELECTION_TIMEOUT);
   for (;;) {
     const nodes = await nodesOf(cluster);
-    const asked = await Promise.all(nodes.map((node) => askState(node, search.signal)));
+    const asked = await askNodes(cluster, nodes, search.signal);
     const active = nodes[asked.findIndex(({ role }) => role === 'active')];
     for (const node of nodes) if (node !== active) node.close();
     if (active) return active;
@@ -160,7 +160,27 @@ export async function withNodes<T>(
 
 /** What each server of a cluster says of itself. Never rejects for what they say. */
 export function askStates(cluster: ClusterAccess, signal: AbortSignal): Promise<ServerState[]> {
-  return withNodes(cluster, (nodes) => Promise.all(nodes.map((node) => askState(node, signal))));
+  return withNodes(cluster, (nodes) => askNodes(cluster, nodes, signal));
+}
+
+async function askNodes(
+  cluster: ClusterAccess,
+  nodes: readonly OpenBaoNode[],
+  signal: AbortSignal,
+): Promise<ServerState[]> {
+  const states = await Promise.all(nodes.map((node) => askState(node, signal)));
+  // With a namespace, the operator asks for a tenant, who may name any address and must not read its responses.
+  return cluster.namespace === undefined ? states : states.map(withoutResponse);
+}
+
+/** Failures whose messages do not quote a response. */
+const WITHOUT_RESPONSE: ReadonlySet<FailureCode> = new Set(['server-unreachable', 'config', 'interrupted']);
+
+function withoutResponse(state: ServerState): ServerState {
+  if (state.failure === undefined || WITHOUT_RESPONSE.has(state.failure.code)) return state;
+  const says = 'its response is not from OpenBao';
+  const failure = new Failure('server-failed', `${state.address}: ${says}`, { hint: 'Check the address.' });
+  return { ...state, says, failure };
 }
 
 function isAddress(host: string): boolean {

@@ -74,10 +74,8 @@ export function serversFinding(states: readonly ServerState[], reachedByBackups:
   };
 }
 
-/** What a server says. Words of other services than OpenBao are left out: users may name any address. */
-function describe({ address, says, failure }: ServerState): string {
-  const isStranger = failure?.code === 'server-failed';
-  return `${address}: ${isStranger ? 'its response is not from OpenBao' : says}`;
+function describe({ address, says }: ServerState): string {
+  return `${address}: ${says}`;
 }
 
 interface Diagnosis {
