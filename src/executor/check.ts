@@ -7,7 +7,7 @@ import type { ClusterAccess, OpenBaoNode } from '../openbao/node.ts';
 import { checkPrefix, clusterPrefix, type ClusterPlace } from '../snapshot/keys.ts';
 import type { ObjectStore } from '../stores/store.ts';
 import { readCatalogue } from './catalogue.ts';
-import { newestOf, takeStock } from './housekeeping.ts';
+import { newestOf, takeStock, type StockOptions } from './housekeeping.ts';
 import { WITHOUT, type Right } from './policies.ts';
 
 /** How one thing was found. */
@@ -128,7 +128,7 @@ export interface StoreCheck extends Pick<ReportedResult, 'inventory' | 'recent'>
  */
 export async function checkStore(
   open: () => Promise<ObjectStore>,
-  place: ClusterPlace & { readonly origin: string | undefined },
+  place: ClusterPlace & Pick<StockOptions, 'origin' | 'accepted'>,
   now: Date,
   signal: AbortSignal,
 ): Promise<StoreCheck> {
@@ -150,13 +150,16 @@ export async function checkStore(
 /** What `list` reports; nothing when it cannot be read. */
 async function lookAtBackups(
   store: ObjectStore,
-  place: ClusterPlace & { readonly origin: string | undefined },
+  place: ClusterPlace & Pick<StockOptions, 'origin' | 'accepted'>,
   now: Date,
   signal: AbortSignal,
 ): Promise<Pick<ReportedResult, 'inventory' | 'recent'>> {
   try {
-    const { backups } = await readCatalogue(store, clusterPrefix(place), signal);
-    return { inventory: takeStock(backups, now), recent: newestOf(backups, now, place.origin) };
+    const { backups, unusable } = await readCatalogue(store, clusterPrefix(place), signal);
+    return {
+      inventory: takeStock(backups, now, { ...place, unusable }),
+      recent: newestOf(backups, now, place.origin),
+    };
   } catch {
     signal.throwIfAborted();
     return {};

@@ -10,10 +10,17 @@ export const checkCommand: Command = {
   summary: 'test the login, the snapshot permission and each permission on the store',
   details:
     'Writes a small object and removes it again. Prints the smallest policy for this bucket and prefix.',
-  settings: [...SERVER_SETTINGS, ...STORE_SETTINGS, ...PLACE_SETTINGS, 'origin', 'metricsFile'],
+  settings: [
+    ...SERVER_SETTINGS,
+    ...STORE_SETTINGS,
+    ...PLACE_SETTINGS,
+    'origin',
+    'acceptedBackup',
+    'metricsFile',
+  ],
   run: async ({ settings, env, now, signal }) => {
     const cluster = clusterAccess(settings);
-    const place = { ...placeOf(settings), origin: settings.origin };
+    const place = { ...placeOf(settings), origin: settings.origin, accepted: settings.acceptedBackup };
     const policy = smallestPolicy(targetOf(settings));
     const { server, ...ofServer } = await checkServer(cluster, () => loginCredentials(settings, env), signal);
     const { inventory, recent, ...ofStore } = await checkStore(() => storeOf(settings), place, now(), signal);

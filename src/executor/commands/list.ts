@@ -23,7 +23,7 @@ export const listCommand: Command = {
       const notes = listNotes(catalogue, viewer);
       return {
         data: {
-          inventory: takeStock(backups, now()),
+          inventory: takeStock(backups, now(), { ...viewer, unusable: catalogue.unusable }),
           recent: newestOf(backups, now(), settings.origin),
           backups,
           unusable: catalogue.unusable.map(({ key, reason }) => ({ key, reason })),
