@@ -67,7 +67,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The latest backup of {{ $labels.namespace }}/{{ $labels.name }} has other data than the one before it ({{ $labels.reason }})
-          description: No old backup is deleted until you accept the latest one. `kubectl describe openbaocluster` shows what differs.
+          description: The last good backup is kept until you accept the latest one. `kubectl describe openbaocluster` shows what differs.
           runbook_url: docs/runbooks/retention-held.md
   - name: openbao-clusters
     rules:

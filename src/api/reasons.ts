@@ -181,7 +181,7 @@ export const CLUSTER_CONDITIONS = {
     reasons: {
       OtherCluster: 'The latest backup is from another OpenBao cluster than the one before it.',
       LogWentBack: 'The data of the latest backup is older than that of the one before it.',
-      EntriesLost: 'The latest backup has less than half of the entries of the one before it.',
+      EntriesLost: 'The latest backup has lost a secrets engine, most of one, or most of all entries.',
       NotHeld: 'Old backups are deleted as `retention` says.',
       NotWanted: '`spec.backup` was removed.',
     },
