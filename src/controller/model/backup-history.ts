@@ -1,6 +1,7 @@
 import type { ClusterStatus } from '../../api/cluster/status.ts';
 import type { ReportedBackup, ReportedResult } from '../../api/report.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
+import { omittedBackups } from './cut-report.ts';
 import type { Cause } from './job-failure.ts';
 import type { Outcome } from './job-outcome.ts';
 
@@ -93,7 +94,8 @@ export function withEarlierBackup(status: BackupStatus, clusterId: string | unde
 /** What a run saw of the target. */
 function found(before: BackupStatus, { report, target }: Outcome): BackupStatus {
   const made = report?.backup && madeOf(report.backup);
-  const recent = report?.recent?.map(madeOf) ?? [...(made ? [made] : []), ...(before.recent ?? [])];
+  const listed = report?.recent?.map(madeOf).concat(omittedBackups(report, before.recent));
+  const recent = listed ?? [...(made ? [made] : []), ...(before.recent ?? [])];
   return {
     ...(report?.inventory && { count: report.inventory.count, bytes: report.inventory.bytes }),
     recent: recent.slice(0, RECENT),
