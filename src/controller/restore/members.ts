@@ -1,7 +1,7 @@
 import type { RestoreSpec } from '../../api/restore.ts';
 import { asFailure } from '../../base/failure.ts';
-import { isOlder } from '../../base/version.ts';
 import type { RestoreMarker } from '../../openbao/restore-marker.ts';
+import { hasStandbyReads } from '../../openbao/standby-reads.ts';
 import type { ServerState } from '../../openbao/state.ts';
 import { waitUntilRestored } from '../../openbao/wait-until-restored.ts';
 import { markBeforeRestore } from '../cluster/mark-seal-keys.ts';
@@ -90,12 +90,9 @@ export function execIn(
   return `kubectl exec -it ${name} --namespace=${namespace} -- ${command}`;
 }
 
-/** Since this version standbys answer reads from what they have in memory, and a restore does not renew that. */
-const READS_ON_STANDBYS = '2.5.0';
-
 /** Whether a member that runs since before the restore may answer with the data of before. */
 export function needsRestart({ active, version }: Pick<Member, 'active' | 'version'>): boolean {
-  return !active && version !== undefined && !isOlder(version, READS_ON_STANDBYS);
+  return !active && version !== undefined && hasStandbyReads({ version });
 }
 
 /** A member that runs since before the restore and of which `has` is true. One that is going already comes first. */

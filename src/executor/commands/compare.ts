@@ -3,7 +3,7 @@ import { Failure } from '../../base/failure.ts';
 import type { Manifest } from '../../snapshot/manifest.ts';
 import type { ObjectStore } from '../../stores/store.ts';
 import { storeOf } from '../access.ts';
-import { chooseBackup, choiceOf, LATEST } from '../choose.ts';
+import { chooseBackup, choiceOf, LATEST, LATEST_SETTINGS } from '../choose.ts';
 import { PLACE_SETTINGS, STORE_SETTINGS, type Command, type CommandInput } from '../command.ts';
 import { compareContents, contentsOf } from '../compare.ts';
 import { COPY_SETTINGS, copySettings } from '../copy-settings.ts';
@@ -17,7 +17,7 @@ export const compareCommand: Command = {
     'Opens both, one after the other, in a copy of OpenBao that has no network, and names the secrets engines, auth methods, ' +
     'policies and secrets that were added (+), removed (-) or changed (~) from the older to the newer one. Values are never shown.',
   argument: { name: 'keys...', says: `keys of two objects; one may be ${LATEST}` },
-  settings: [...STORE_SETTINGS, ...PLACE_SETTINGS, 'origin', ...COPY_SETTINGS],
+  settings: [...STORE_SETTINGS, ...PLACE_SETTINGS, ...LATEST_SETTINGS, ...COPY_SETTINGS],
   run: async (input) => {
     const { settings, env, tell } = input;
     const keys = input.argument.split('\n');
