@@ -43,10 +43,10 @@ async function connect(openbao: OpenBaoServer, postgres: PostgresServer): Promis
  * that asks the seal, which has a network, after its restart. The log of the copy goes to /tmp/copy.log.
  */
 const PATIENT_SERVER = `#!/bin/sh
-name=$(basename "$PWD" | cut -d- -f1)
+name=$(basename "$HOME" | cut -d- -f1)
 mkdir -p /tmp/$name
-sed "s#$PWD/data#/tmp/$name#" server.json > /tmp/$name.json
-if [ $name = copy ] || grep -q disabled server.json; then stay=setsid; fi
+sed "s#$HOME/data#/tmp/$name#" /proc/self/fd/3 > /tmp/$name.json
+if [ $name = copy ] || grep -q disabled /tmp/$name.json; then stay=setsid; fi
 $stay /openbao/bao server -config=/tmp/$name.json > /tmp/$name.log 2>&1
 `;
 

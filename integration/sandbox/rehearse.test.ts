@@ -37,33 +37,50 @@ async function rehearse(rig: Rig, folder: Folder, seal: object | undefined, ...a
     ['rehearse', '--server-binary=/openbao/bao', `--report-file=${report}`, ...given, ...args],
     { ...targetEnv(folder.target(rig.bucket)), BACKUP_CLUSTER: CLUSTER },
   );
-  const { rehearsal, failure } = JSON.parse(await readFile(report, 'utf8')) as ExecutorReport;
-  return { exitCode, rehearsal, failure };
+  const { rehearsal, failure, inventory } = JSON.parse(await readFile(report, 'utf8')) as ExecutorReport;
+  return { exitCode, rehearsal, failure, inventory };
 }
 
 test('a static seal opens the copy, in which a known secret is read; a damaged backup is passed over', async () => {
-  await using openbao = await OpenBaoServer.start();
+  const audit = [{ type: 'file', path: 'main', options: { file_path: '/tmp/audit.log' } }];
+  await using openbao = await OpenBaoServer.start({ config: { audit } });
   await using folder = await Folder.start();
   const rig = await Rig.on(openbao, folder);
   await openbao.setSecret('canary', 'sings');
   const seal = { static: { current_key_id: 'test-key', current_key: openbao.sealKey } };
+  await openbao.write('sys/namespaces/team', {});
+  await openbao.write('team/sys/mounts/kv', { type: 'kv' });
+  await openbao.write('team/kv/a', { value: 'a' });
+  await openbao.write('sys/namespaces/api-lock/lock/team', {});
   expect(await rig.run(['backup'])).toMatchObject({ exitCode: 0 });
   const secret = '--secret=secret/canary';
   const whole = await rehearse(rig, folder, seal, secret);
   expect(whole).toMatchObject({ exitCode: 0, rehearsal: { level: 4, mounts: expect.any(Number) } });
+  expect(whole).toMatchObject({
+    inventory: { count: 1 },
+    rehearsal: { program: expect.stringMatching(/^OpenBao 2\./) },
+  });
+  expect(whole.rehearsal?.notTried).toEqual([
+    'audit devices: main/ (/tmp/audit.log)',
+    'sealed or locked namespaces: team/',
+  ]);
 
   expect(await rig.run(['backup'])).toMatchObject({ exitCode: 0 });
   const [older, newer] = await damageLatest(rig);
   expect(await rehearse(rig, folder, seal, secret)).toMatchObject({
     exitCode: 17,
-    failure: { code: 'snapshot-unproven' },
+    failure: { code: 'snapshot-unproven', message: expect.stringContaining(`${older} reached level 4`) },
     rehearsal: { level: 4, key: older, damaged: [newer] },
   });
 
   const other = { static: { current_key_id: 'other-key', current_key: '7'.repeat(64) } };
   expect(await rehearse(rig, folder, other, older ?? '')).toMatchObject({
     exitCode: 44,
-    failure: { code: 'rehearsal-failed', message: expect.stringContaining('unknown key id') },
+    failure: {
+      code: 'rehearsal-failed',
+      message: expect.stringContaining('unknown key id'),
+      hint: 'The backup needs seal key test-key.',
+    },
     rehearsal: { level: 2 },
   });
 });
@@ -79,9 +96,9 @@ test('REH-8: a seal that needs a network opens the copy, and a lost key is told 
   expect(await rig.run(['backup'])).toMatchObject({ exitCode: 0 });
   const opened = await rehearse(rig, folder, seal, '--secret=secret/canary');
   expect(opened).toMatchObject({ exitCode: 0, rehearsal: { level: 4 } });
-  expect(await rehearse(rig, folder, undefined)).toMatchObject({
+  expect(await rehearse(rig, folder, undefined, '--secret=secret/canary')).toMatchObject({
     exitCode: 0,
-    rehearsal: { level: 2, why: expect.stringContaining('transit seal') },
+    rehearsal: { level: 2, why: expect.stringMatching(/transit seal.*secret\/canary was not looked for/) },
   });
 
   const failed = (message: RegExp) => ({ code: 'rehearsal-failed', message: expect.stringMatching(message) });
@@ -118,9 +135,23 @@ test('a copy does not outlive an executor that is killed', async () => {
       ])
     ).output.trim();
   const executor = await until('the copy runs', async () => (await parents()) || undefined);
+  const folders = async (): Promise<string> =>
+    (await sandbox.run(['sh', '-c', 'ls -d /tmp/copy-* 2>/dev/null'])).output;
   await sandbox.run(['sh', '-c', `kill -9 ${executor}`]);
   expect(await rehearsal).toMatchObject({ exitCode: 137 });
   await until('the copy has ended', async () => (await parents()) === '');
+  expect(await folders()).toContain('copy-');
+  // The next run sweeps the folder, and says why its own program cannot be run.
+  expect(await sandbox.execute(['rehearse', '--server-binary=/etc/passwd'], env)).toMatchObject({
+    exitCode: 44,
+    output: expect.stringMatching(/setpriv: failed to execute \/etc\/passwd: Permission denied[^]*noexec/),
+  });
+  expect(await folders()).toBe('');
+  const empty = await sandbox.execute(['rehearse', '--server-binary=/openbao/bao', '--output=json'], {
+    ...env,
+    BACKUP_CLUSTER: 'other',
+  });
+  expect(empty).toMatchObject({ exitCode: 25, output: expect.stringMatching(/"inventory": {\s+"count": 0/) });
 });
 
 test('REH-7: a network from which the store can be reached is not isolated', async () => {

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, statfsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import { SPACE_FACTOR } from '../api/cluster/rehearsal.ts';
+import { SERVER_ENV, SPACE_FACTOR } from '../api/cluster/rehearsal.ts';
 import type { SettingName, Settings } from '../api/settings.ts';
 import { Failure, messageOf } from '../base/failure.ts';
 import { parseJson } from '../base/json.ts';
@@ -17,9 +17,6 @@ export const COPY_SETTINGS = [
   'pluginDir',
   'workDir',
 ] as const satisfies SettingName[];
-
-/** Variables with this prefix are for the server alone: a seal may need other credentials than the store. */
-const SERVER_ENV = 'REHEARSAL_ENV_';
 
 /** Variables that clouds give to a pod with a workload identity, and those that lead through a proxy. A seal needs them as the store does. */
 const SHARED_ENV = [
@@ -43,7 +40,7 @@ export function copySettings(settings: Settings, env: NodeJS.ProcessEnv, manifes
   requireRoom(folder, manifest);
   const canOpen = sealFile !== undefined && manifest?.seal.type !== 'shamir';
   return {
-    program: serverBinary ?? findProgram(env.PATH ?? ''),
+    program: serverBinary ?? findProgram(env.PATH ?? '', manifest),
     folder,
     seal: canOpen ? readSeal(sealFile, pluginDir) : undefined,
     env: serverEnvironment(env),
@@ -81,8 +78,9 @@ function serverEnvironment(env: NodeJS.ProcessEnv): GivenCopy['env'] {
   ]);
 }
 
-function findProgram(path: string): string {
-  const found = ['bao', 'vault']
+/** Prefers the product that made the backup. */
+function findProgram(path: string, manifest: Manifest | undefined): string {
+  const found = (manifest?.product === 'vault' ? ['vault', 'bao'] : ['bao', 'vault'])
     .flatMap((name) => path.split(delimiter).map((folder) => join(folder, name)))
     .find((file) => existsSync(file));
   if (found !== undefined) return found;

@@ -1,22 +1,18 @@
-import * as z from 'zod';
-import { DEVICE_SEAL } from '../api/cluster/rehearsal.ts';
-import { CANARY_PATH, readCanary } from '../api/canary.ts';
 import type { ReportedRehearsal } from '../api/report.ts';
 import { asFailure, Failure, sentence, type FailureCode } from '../base/failure.ts';
-import type { OpenBaoNode } from '../openbao/node.ts';
 import { openCopy, type Copy } from '../sandbox/copy.ts';
-import { takeSnapshot } from '../sandbox/requests.ts';
+import { programName } from '../sandbox/engines.ts';
 import { requireDescribed, type Manifest } from '../snapshot/manifest.ts';
-import type { StateContents } from '../snapshot/state.ts';
 import type { ObjectStore } from '../stores/store.ts';
-import { prove } from './copy.ts';
+import type { Candidate } from './choose.ts';
 import type { GivenCopy } from './copy-settings.ts';
+import { examineCopy } from './examine-copy.ts';
 
 /** What a rehearsal is made of. */
 export interface RehearsalWork {
   readonly store: ObjectStore;
   /** The newest backup first: an older one is used only if the one before it is damaged. */
-  readonly backups: AsyncIterable<Manifest>;
+  readonly backups: AsyncIterable<Candidate>;
   readonly copy: (manifest: Manifest) => GivenCopy;
   /** API path of a secret that has to be there. */
   readonly secret: string | undefined;
@@ -41,26 +37,48 @@ const DAMAGED: ReadonlySet<FailureCode> = new Set([
   'object-archived',
 ]);
 
-/** Restores the newest backup into a copy without a network, and looks whether all is there. */
+/** Backups that are tried before the rehearsal gives up, and damaged ones that its report names. */
+const TRIES = 3;
+
+/** Restores the newest backup into a copy without a network, and checks it. If it is unusable, that is a failure, and older ones are tried. */
 export async function rehearse(work: RehearsalWork): Promise<Rehearsed> {
-  const damaged: string[] = [];
-  let first: Failure | undefined;
-  for await (const manifest of work.backups) {
-    const { rehearsal, failure } = await tryBackup(work, manifest);
-    first ??= failure;
-    if (failure === undefined || !DAMAGED.has(failure.code)) {
-      return { rehearsal: { ...rehearsal, ...(damaged.length > 0 && { damaged }) }, failure: first };
-    }
-    damaged.push(manifest.key);
-    work.tell(`${sentence(failure)}\nTrying the backup before it`);
+  const damaged: { readonly key: string; readonly failure: Failure }[] = [];
+  let last: Rehearsed | undefined;
+  let tries = 0;
+  for await (const { manifest, skipped } of work.backups) {
+    damaged.push(...skipped);
+    for (const { failure } of skipped) work.tell(sentence(failure));
+    last = await tryBackup(work, manifest);
+    const { failure } = last;
+    if (failure === undefined || !DAMAGED.has(failure.code)) break;
+    damaged.push({ key: manifest.key, failure });
+    work.tell(sentence(failure));
+    tries += 1;
+    if (tries === TRIES) break;
   }
-  throw first ?? new Failure('object-missing', `there is no backup in ${work.store.location}`);
+  if (last === undefined) throw new Failure('object-missing', `there is no backup in ${work.store.location}`);
+  const [newest] = damaged;
+  if (newest === undefined) return last;
+  const failure = naming(newest.key, newest.failure);
+  return {
+    rehearsal: { ...last.rehearsal, damaged: damaged.slice(0, TRIES).map(({ key }) => key) },
+    failure: last.failure === undefined ? withFallback(failure, last.rehearsal) : failure,
+  };
+}
+
+/** Adds the older backup that passed to the failure of the newest. */
+function withFallback(failure: Failure, { key, level }: ReportedRehearsal): Failure {
+  const message = `${failure.message.replace(/\.$/, '')}; the older backup ${key} reached level ${level}`;
+  return new Failure(failure.code, message, {
+    cause: failure,
+    hint: `Make a new backup. Until then, restore the older one by its key. ${failure.hint ?? ''}`.trim(),
+  });
 }
 
 type Level = ReportedRehearsal['level'];
 
 async function tryBackup(work: RehearsalWork, manifest: Manifest): Promise<Rehearsed> {
-  const { store, tell, progress, signal } = work;
+  const { store, secret, tell, progress, signal } = work;
   const { key } = manifest;
   let level: Level = 0;
   let seconds = 0;
@@ -79,7 +97,11 @@ async function tryBackup(work: RehearsalWork, manifest: Manifest): Promise<Rehea
     seconds = Math.round(performance.now() - began) / 1_000;
     requireDescribed(manifest, copy.archive);
     if (copy.open !== undefined) level = 3;
-    found = await examine(copy, manifest, work);
+    const { product, version } = await copy.node.health(signal);
+    const program = programName(product, version);
+    const { sealKeyId, rootKeyId = sealKeyId } = copy.archive;
+    found = { program, ...(rootKeyId !== sealKeyId && { rootSealKeyId: rootKeyId }) };
+    found = { ...found, ...(await examineCopy(copy, { manifest, program, secret, signal })) };
   } catch (error) {
     signal.throwIfAborted();
     failure = naming(key, asFailure(error));
@@ -109,66 +131,4 @@ async function* counted(
     progress(bytes);
     yield chunk;
   }
-}
-
-/** What a copy has, compared with the cluster that it was made of. */
-async function examine(
-  { node, open }: Copy,
-  manifest: Manifest,
-  { secret, signal }: Pick<RehearsalWork, 'secret' | 'signal'>,
-): Promise<Partial<ReportedRehearsal>> {
-  if (open === undefined) return { why: whySealed(manifest) };
-  const { token, clusterId } = open;
-  if (clusterId !== manifest.cluster.id) {
-    throw new Failure(
-      'rehearsal-failed',
-      `${manifest.key}: the copy has the data of cluster ${clusterId}, but the backup is of ${manifest.cluster.id}`,
-    );
-  }
-  const { contents } = await prove(await takeSnapshot(node, token, signal));
-  requireContents(manifest, contents);
-  const canary = await findCanary(node, token, signal);
-  if (secret !== undefined && (await node.request('GET', secret, { token, signal })) === undefined) {
-    throw new Failure('rehearsal-failed', `${manifest.key}: has no secret ${secret}`, {
-      hint: 'Correct the path, or restore an older backup if the secret was lost. In a KV engine of version 2 it has /data/ in it.',
-    });
-  }
-  if (canary === undefined && secret === undefined) {
-    return {
-      level: 3,
-      ...contents,
-      why: 'no known secret to read: name one in spec.backup.rehearsal.secretPath',
-    };
-  }
-  return { level: 4, ...contents, ...(canary !== undefined && { canary: canary.toISOString() }) };
-}
-
-const loginSchema = z.object({ data: z.object({ issuer: z.string() }) });
-
-/** The canary in a copy. Clusters that this operator does not run have none. */
-async function findCanary(node: OpenBaoNode, token: string, signal: AbortSignal): Promise<Date | undefined> {
-  const login = await node.request('GET', CANARY_PATH, { token, signal }).catch(() => undefined);
-  signal.throwIfAborted();
-  return readCanary(loginSchema.safeParse(login).data?.data.issuer);
-}
-
-/** Why a copy has taken the data and cannot show it. */
-function whySealed({ seal: { type } }: Manifest): string {
-  if (type === 'shamir')
-    return 'the cluster has a Shamir seal: only people with its unseal keys can open the copy';
-  return type === DEVICE_SEAL
-    ? `the ${type} seal needs a device and its library: run backup-executor rehearse --seal-file on a machine that has both`
-    : `the ${type} seal of the cluster is not configured for rehearsals`;
-}
-
-/** Part of the entries that has to be there again. Engines delete what has expired when they start. */
-const KEPT = 0.9;
-
-function requireContents({ key, contents: before }: Manifest, now: StateContents | undefined): void {
-  if (before === undefined || now === undefined) return;
-  if (now.mounts >= before.mounts && now.entries >= before.entries * KEPT) return;
-  throw new Failure(
-    'rehearsal-failed',
-    `${key}: had ${before.entries} entries in ${before.mounts} secret engines, and the copy has ${now.entries} in ${now.mounts}`,
-  );
 }

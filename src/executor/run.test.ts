@@ -30,3 +30,19 @@ test('a reader that has seen enough, such as head, is no error', async () => {
   expect(await run(stdout)).toBe(0);
   expect(stdout.errored).toMatchObject({ code: 'EPIPE' });
 });
+
+test('SIGHUP stops the work in order, although the terminal is gone', async () => {
+  const process = Object.assign(new EventEmitter(), {
+    stdout: broken('EIO'),
+    stderr: broken('EIO'),
+    env: {},
+  });
+  const hangUp: Command['run'] = (input) => {
+    process.emit('SIGHUP', 'SIGHUP');
+    input.signal.throwIfAborted();
+    return command.run(input);
+  };
+  const input = { argument: '', flags: {}, options: {}, version: '1', process: process as never };
+  expect(await runCommand({ ...command, run: hangUp }, input)).toBe(3);
+  await setImmediate();
+});

@@ -19,7 +19,7 @@ export interface RunInput {
 /**
  * Runs a command to its end and tells the exit code.
  *
- * SIGTERM and SIGINT end the work in an orderly way: nothing half-done stays visible. A second SIGINT ends at once.
+ * SIGTERM, SIGINT and SIGHUP end the work in an orderly way: nothing half-done stays visible. A second SIGINT ends at once.
  */
 export async function runCommand(command: Command, input: RunInput): Promise<number> {
   const { stdout, stderr, env } = input.process;
@@ -66,9 +66,9 @@ export async function runCommand(command: Command, input: RunInput): Promise<num
   return failure?.exitCode ?? 0;
 }
 
-/** `head` and pagers close the pipe as soon as they have seen enough. The work, and its exit code, do not depend on it. */
+/** `head` and pagers close the pipe early (EPIPE), and a terminal can hang up (EIO). Neither changes the work or its exit code. */
 function ignoreClosedPipe(error: NodeJS.ErrnoException): void {
-  if (error.code !== 'EPIPE') throw error;
+  if (error.code !== 'EPIPE' && error.code !== 'EIO') throw error;
 }
 
 function formatOf({ output = SETTINGS.output.default }: Settings): string {
@@ -105,6 +105,9 @@ async function tellPrometheus(settings: Settings, run: EndedRun, stderr: NodeJS.
   }
 }
 
+/** A dropped SSH session sends SIGHUP. */
+const STOP_SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP'] as const;
+
 function stopOnSignal(process: NodeJS.Process): {
   readonly signal: AbortSignal;
   readonly forget: () => void;
@@ -114,13 +117,11 @@ function stopOnSignal(process: NodeJS.Process): {
     if (controller.signal.aborted && name === 'SIGINT') process.exit(new Failure('interrupted', '').exitCode);
     controller.abort(new Failure('interrupted', `stopped by ${name} before the work was done`));
   };
-  process.on('SIGTERM', onSignal);
-  process.on('SIGINT', onSignal);
+  for (const name of STOP_SIGNALS) process.on(name, onSignal);
   return {
     signal: controller.signal,
     forget: () => {
-      process.off('SIGTERM', onSignal);
-      process.off('SIGINT', onSignal);
+      for (const name of STOP_SIGNALS) process.off(name, onSignal);
     },
   };
 }

@@ -1,20 +1,22 @@
-import { mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { asFailure, Failure } from '../base/failure.ts';
 import type { OpenBaoNode } from '../openbao/node.ts';
 import type { ProvenArchive } from '../snapshot/archive.ts';
+import { readAuditDevices, usedAuditTables } from './audit-devices.ts';
+import { requireAnyEngine } from './engines.ts';
 import { migrateSeal, type MigratedSeal } from './migrate-seal.ts';
 import { confineNetwork } from './no-network.ts';
 import { initialize, initializeWithSeal, makeRootToken, sendSnapshot } from './requests.ts';
-import { rewriteBackup } from './rewrite-backup.ts';
-import { sealStanzas, type Seal } from './seal-configuration.ts';
+import { rewriteBackup, type BackupSetup } from './rewrite-backup.ts';
+import { sealStanzas, unsetVariableHint, type Seal } from './seal-configuration.ts';
 import { startServer, waitUntilActive, waitUntilSealed, type Server } from './server.ts';
+import { createWorkFolder, sweepWorkFolders } from './work-folder.ts';
 
 /** What a copy is made of. */
 export interface CopyInput {
   /** OpenBao's, or Vault's, program. */
   readonly program: string;
-  /** An existing folder with room for the data three times. */
+  /** An existing folder with room for the data five times. */
   readonly folder: string;
   /** Seal of the cluster that was backed up; undefined if it is a Shamir seal, or is not known. */
   readonly seal: Seal | undefined;
@@ -33,10 +35,27 @@ export interface Copy {
   readonly node: OpenBaoNode;
   /** How to read all of it; undefined while it is sealed, since that needs people with their unseal keys. */
   readonly open?: { readonly token: string; readonly clusterId: string } | undefined;
+  /** Names of the backup's external plugins, which the copy does not run. */
+  readonly plugins: readonly string[];
+  /**
+   * Describes the backup's audit devices, which the copy does not use. Call it last: the copy cannot be read afterwards.
+   * @returns undefined if there are some, and they cannot be read
+   */
+  readonly auditDevices: () => Promise<readonly string[] | undefined>;
   readonly close: () => Promise<void>;
 }
 
-type Loaded = Pick<Copy, 'archive' | 'open'>;
+/** A backup that a server has taken. */
+interface Sent {
+  readonly archive: ProvenArchive;
+  readonly setup: BackupSetup;
+  /** Entries that were added to it. */
+  readonly added: Buffer;
+}
+
+interface Loaded extends Sent {
+  readonly open?: { readonly token: string; readonly clusterId: string; readonly key: string };
+}
 
 /**
  * Starts a copy of a cluster from a backup.
@@ -47,10 +66,20 @@ type Loaded = Pick<Copy, 'archive' | 'open'>;
  *   it does not open with it
  */
 export async function openCopy(input: CopyInput): Promise<Copy> {
+  try {
+    return await startCopy(input);
+  } catch (error) {
+    const hint = unsetVariableHint(input.seal, input.env);
+    if (hint === undefined || asFailure(error).code !== 'rehearsal-failed') throw error;
+    throw new Failure('rehearsal-failed', asFailure(error).message, { cause: error, hint });
+  }
+}
+
+async function startCopy(input: CopyInput): Promise<Copy> {
   const { seal, signal } = input;
+  await sweepWorkFolders(input.folder, new Date());
   await using resources = new AsyncDisposableStack();
-  const folder = await mkdtemp(join(input.folder, 'copy-'));
-  resources.defer(() => rm(folder, { recursive: true, force: true }));
+  const { path: folder } = resources.use(await createWorkFolder(input.folder));
   const confine = await confineNetwork(folder, signal);
   const isStatic = seal?.type === 'static';
   const migrated =
@@ -58,11 +87,27 @@ export async function openCopy(input: CopyInput): Promise<Copy> {
       ? undefined
       : await migrateSeal({ ...input, seal, folder: join(folder, 'seal') }).catch(asFailure);
   signal.throwIfAborted();
-  const stanzas = isStatic ? sealStanzas({ ...seal, plugins: [] }) : {};
-  const server = resources.use(await startServer({ ...input, stanzas, folder, confine }));
-  const copy = await (isStatic ? loadWithStaticSeal(server, input) : loadWithShamir(server, migrated, input));
+  const serverInput = {
+    ...input,
+    stanzas: isStatic ? sealStanzas({ ...seal, plugins: [] }) : {},
+    folder,
+    confine,
+  };
+  const server = resources.use(await startServer(serverInput));
+  const { node } = server;
+  const loading = isStatic ? loadWithStaticSeal(server, input) : loadWithShamir(server, migrated, input);
+  const { archive, setup, added, open } = await loading;
+  if (open !== undefined) await requireAnyEngine({ node, token: open.token, signal }, archive);
+  const auditDevices = async (): Promise<string[] | undefined> => {
+    if (usedAuditTables(setup.coreEntries).length === 0) return [];
+    const entries = Buffer.concat([setup.coreEntries, added]);
+    const devices = await (open &&
+      readAuditDevices({ ...open, server, input: serverInput }, entries).catch(() => undefined));
+    signal.throwIfAborted();
+    return devices;
+  };
   const left = resources.move();
-  return { ...copy, node: server.node, close: () => left.disposeAsync() };
+  return { archive, node, open, plugins: setup.plugins, auditDevices, close: () => left.disposeAsync() };
 }
 
 /** The recovery key of the empty server goes into the data, where it makes a root token. */
@@ -70,9 +115,17 @@ async function loadWithStaticSeal(server: Server, input: CopyInput): Promise<Loa
   const { node } = server;
   const { signal } = input;
   const { token, key, clusterId: own, recovery } = await initializeWithSeal(server, signal);
-  const archive = await sendBackup(node, token, recovery, input);
-  const clusterId = await waitUntilActive(server, own, signal);
-  return { archive, open: { clusterId, token: await makeRootToken(node, key, signal) } };
+  const sent = await sendBackup(node, token, recovery, input);
+  const clusterId = await waitUntilActive(server, own, signal, keyHint(sent.archive));
+  return { ...sent, open: { clusterId, key, token: await makeRootToken(node, key, signal) } };
+}
+
+/** Names the static key that a backup needs. After a change of keys, that can still be the earlier one. */
+function keyHint({ sealKeyId, rootKeyId = sealKeyId }: ProvenArchive): string | undefined {
+  if (rootKeyId === undefined) return undefined;
+  return rootKeyId === sealKeyId
+    ? `The backup needs seal key ${rootKeyId}.`
+    : `Its root key is still encrypted with the earlier seal key ${rootKeyId}: give that as previous_key_id and previous_key of the seal.`;
 }
 
 /** @param migrated undefined leaves the copy sealed; a failure is thrown once it is known that the backup itself is not damaged */
@@ -86,14 +139,14 @@ async function loadWithShamir(
   const { token } = await initialize(node, 'shamir', signal);
   const own = await waitUntilActive(server, undefined, signal);
   const added = migrated === undefined || migrated instanceof Failure ? Buffer.alloc(0) : migrated.entries;
-  const archive = await sendBackup(node, token, added, input);
-  if (migrated === undefined) return { archive };
+  const sent = await sendBackup(node, token, added, input);
+  if (migrated === undefined) return sent;
   if (migrated instanceof Failure) throw migrated;
   const { unsealKey: key } = migrated;
   await waitUntilSealed(server, signal);
   await node.request('PUT', 'sys/unseal', { body: { key }, signal });
   const clusterId = await waitUntilActive(server, own, signal);
-  return { archive, open: { clusterId, token: await makeRootToken(node, key, signal) } };
+  return { ...sent, open: { clusterId, key, token: await makeRootToken(node, key, signal) } };
 }
 
 async function sendBackup(
@@ -101,14 +154,14 @@ async function sendBackup(
   token: string,
   added: Buffer,
   { chunks, reached, signal }: CopyInput,
-): Promise<ProvenArchive> {
-  let archive: ProvenArchive | undefined;
-  const tar = rewriteBackup(await chunks(), added, (whole) => {
-    archive = whole;
+): Promise<Sent> {
+  let sent: Sent | undefined;
+  const tar = rewriteBackup(await chunks(), added, (archive, setup) => {
+    sent = { archive, setup, added };
     reached('proven');
   });
   await sendSnapshot(node, token, tar, signal);
-  if (archive === undefined) throw new Failure('internal', 'the copy took a backup that was not proven');
+  if (sent === undefined) throw new Failure('internal', 'the copy took a backup that was not proven');
   reached('taken');
-  return archive;
+  return sent;
 }

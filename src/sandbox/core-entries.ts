@@ -1,6 +1,20 @@
 import { ArchiveProof, stateListener } from '../snapshot/archive.ts';
 import { entryAt } from '../snapshot/state.ts';
 
+/**
+ * All of a backup that a server with a network ever gets: the encrypted keys, and the name of the cluster. It has no mounts, leases,
+ * tokens or audit devices then, and so nothing to act on.
+ */
+export const KEY_ENTRIES: readonly string[] = [
+  'cluster/local/info',
+  'hsm/barrier-unseal-keys',
+  'keyring',
+  'master',
+  'raft/tls',
+  'root-key',
+  'seal-config',
+];
+
 /** Entries are sorted by their keys, and this one would follow the last in `core/`. */
 const AFTER_CORE = 'core0';
 
@@ -29,7 +43,7 @@ export async function readCoreEntries(
 }
 
 /** Keeps the entries with certain keys, and no more than one other entry at a time. */
-class EntryPicker {
+export class EntryPicker {
   readonly found: Buffer[] = [];
   isDone = false;
   readonly #keys: ReadonlySet<string>;

@@ -2,26 +2,13 @@ import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { asFailure, Failure } from '../base/failure.ts';
-import { readCoreEntries } from './core-entries.ts';
+import { KEY_ENTRIES, readCoreEntries } from './core-entries.ts';
 import { withNetwork } from './no-network.ts';
 import { initializeWithSeal, makeRootToken, sendSnapshot, takeSnapshot } from './requests.ts';
 import { snapshotOf } from './rewrite-backup.ts';
 import { sealStanzas, type Seal } from './seal-configuration.ts';
 import { startServer, waitUntilActive, type Server, type ServerInput } from './server.ts';
 
-/**
- * All of a backup that a server with a network ever gets: the encrypted keys, and the name of the cluster. It has no mounts, leases,
- * tokens or audit devices then, and so nothing to act on.
- */
-export const KEY_ENTRIES: readonly string[] = [
-  'cluster/local/info',
-  'hsm/barrier-unseal-keys',
-  'keyring',
-  'master',
-  'raft/tls',
-  'root-key',
-  'seal-config',
-];
 /** The root key as a seal has encrypted it, and the kind of that seal. */
 const SEAL_ENTRIES = ['hsm/barrier-unseal-keys', 'seal-config'];
 

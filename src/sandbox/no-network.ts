@@ -107,6 +107,9 @@ function setpriv(...options: readonly string[]): Confine {
   ];
 }
 
+/** Name of the filter in the folder of a copy. */
+export const FILTER_FILE = 'no-network.bpf';
+
 /** For a server that has no data to act on. */
 export const withNetwork: Confine = setpriv();
 
@@ -116,7 +119,7 @@ export const withNetwork: Confine = setpriv();
  * @throws {Failure} `config` if this machine has no `setpriv` that takes filters; `network-open` if the network stays open
  */
 export async function confineNetwork(folder: string, signal: AbortSignal): Promise<Confine> {
-  const filter = join(folder, 'no-network.bpf');
+  const filter = join(folder, FILTER_FILE);
   await writeFile(filter, networkFilter(process.arch as keyof typeof PROCESSORS));
   const confine = setpriv('--seccomp-filter', filter);
   await requireClosed(confine, signal);

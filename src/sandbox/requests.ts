@@ -62,10 +62,19 @@ const attemptSchema = z.object({ nonce: z.string(), otp: z.string() });
 const tokenSchema = z.object({ encoded_token: z.string() });
 
 /** A root token, made with the only recovery or unseal key of a server. */
-export async function makeRootToken(node: OpenBaoNode, key: string, signal: AbortSignal): Promise<string> {
-  const begun = await node.request('PUT', 'sys/generate-root/attempt', { body: {}, signal });
+export function makeRootToken(node: OpenBaoNode, key: string, signal: AbortSignal): Promise<string> {
+  return makeToken(node, 'sys/generate-root', key, signal);
+}
+
+/** The token of a server in recovery mode, made with its only recovery or unseal key. */
+export function makeRecoveryToken(node: OpenBaoNode, key: string, signal: AbortSignal): Promise<string> {
+  return makeToken(node, 'sys/generate-recovery-token', key, signal);
+}
+
+async function makeToken(node: OpenBaoNode, path: string, key: string, signal: AbortSignal): Promise<string> {
+  const begun = await node.request('PUT', `${path}/attempt`, { body: {}, signal });
   const { nonce, otp } = attemptSchema.parse(begun);
-  const done = await node.request('PUT', 'sys/generate-root/update', { body: { key, nonce }, signal });
+  const done = await node.request('PUT', `${path}/update`, { body: { key, nonce }, signal });
   const token = Buffer.from(tokenSchema.parse(done).encoded_token, 'base64');
   return Buffer.from(token.map((byte, at) => byte ^ otp.charCodeAt(at))).toString();
 }

@@ -1,12 +1,13 @@
 import { expect, test } from '@jest/globals';
+import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import type { ProvenArchive } from '../snapshot/archive.ts';
 import { StateReader } from '../snapshot/state.ts';
+import { tarHeader } from '../snapshot/tar-header.ts';
 import { readState } from '../snapshot/testing/read-state.ts';
-import { readCoreEntries } from './core-entries.ts';
-import { KEY_ENTRIES } from './migrate-seal.ts';
+import { KEY_ENTRIES, readCoreEntries } from './core-entries.ts';
 import { rewriteBackup, snapshotOf } from './rewrite-backup.ts';
 
 const backup = await readFile(join(import.meta.dirname, '../snapshot/testing/openbao-2.4.0.tar.gz'));
@@ -87,4 +88,43 @@ test('the keys are read from the beginning of a backup, and one that ends before
   await expect(readCoreEntries(chunksOf(backup.subarray(0, 1_000), 500), KEY_ENTRIES)).rejects.toMatchObject({
     code: 'snapshot-unproven',
   });
+});
+
+test('a copy gets no rate limits, and the external plugins of the backup are named', async () => {
+  const entry = (key: string) =>
+    Buffer.concat([
+      Buffer.from([key.length + 5, 0x0a, key.length]),
+      Buffer.from(key),
+      Buffer.from([0x12, 1, 7]),
+    ]);
+  const added = ['core/plugin-catalog/secret/aws/v1', 'sys/quotas/config', 'sys/quotas/rate-limit/global'];
+  const server = { Suffrage: 0, ID: 'a', Address: 'a' };
+  const state = Buffer.concat(added.map(entry));
+  const meta = Buffer.from(
+    JSON.stringify({ Index: 1, Term: 1, Size: state.length, Configuration: { Servers: [server] } }),
+  );
+  const sum = (bytes: Buffer) => createHash('sha256').update(bytes).digest('hex');
+  const sums = Buffer.from(`${sum(meta)}  meta.json\n${sum(state)}  state.bin\n`);
+  const files = Object.entries({
+    'meta.json': meta,
+    'state.bin': state,
+    SHA256SUMS: sums,
+    'SHA256SUMS.sealed': sums,
+  });
+  const tar = files.flatMap(([name, bytes]) => [
+    tarHeader(name, bytes.length),
+    bytes,
+    Buffer.alloc(-bytes.length & 511),
+  ]);
+  let plugins: readonly string[] = [];
+  const chunks = chunksOf(gzipSync(Buffer.concat([...tar, Buffer.alloc(1_024)])), 100);
+  const pieces = await Array.fromAsync(
+    rewriteBackup(chunks, ADDED, (_archive, setup) => ({ plugins } = setup)),
+  );
+  expect(plugins).toEqual(['aws']);
+  expect((await read(Buffer.concat(pieces))).keys).toEqual([
+    ...added.slice(0, 2),
+    'sys/quotas/rate-limix/global',
+    KEY,
+  ]);
 });

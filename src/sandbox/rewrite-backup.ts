@@ -5,12 +5,24 @@ import { ArchiveProof, type ProvenArchive } from '../snapshot/archive.ts';
 import { StateReader } from '../snapshot/state.ts';
 import { TAR_BLOCK, tarHeader } from '../snapshot/tar-header.ts';
 import type { TarListener } from '../snapshot/tar.ts';
+import { EntryPicker, KEY_ENTRIES } from './core-entries.ts';
 
 /** Audit devices come with the data. OpenBao does not respond if it can write to none of them, so a copy must not find any. */
-const AUDIT_DEVICES = new Set(['core/audit', 'core/local-audit']);
+export const AUDIT_TABLES: readonly string[] = ['core/audit', 'core/local-audit'];
+/** Rate limits would throttle the reading of a copy. */
+const RATE_LIMITS = 'sys/quotas/rate-limit/';
+const PLUGIN = /^core\/plugin-catalog\/(?:auth|database|secret)\/([^/]+)/;
+
+/** What a backup has beside its data. */
+export interface BackupSetup {
+  /** Its keys and audit tables, as they stand in `state.bin`. */
+  readonly coreEntries: Buffer;
+  /** Names of its external plugins. */
+  readonly plugins: readonly string[];
+}
 
 /**
- * Proves a backup while it passes, and hands on a snapshot with the same data for a copy: without audit devices, and with more
+ * Proves a backup while it passes, and hands on a snapshot with the same data for a copy: without audit devices and rate limits, and with more
  * entries. That is a tar archive which ends only if the backup is proven.
  * @param added entries as they stand in `state.bin`; they win over those in the backup
  * @param onProven is called before the end is handed on
@@ -18,7 +30,7 @@ const AUDIT_DEVICES = new Set(['core/audit', 'core/local-audit']);
 export async function* rewriteBackup(
   chunks: AsyncIterable<Buffer>,
   added: Buffer,
-  onProven: (archive: ProvenArchive) => void,
+  onProven: (archive: ProvenArchive, setup: BackupSetup) => void,
 ): AsyncGenerator<Buffer> {
   const rewriter = new Rewriter(added);
   const proof = new ArchiveProof(rewriter);
@@ -27,7 +39,7 @@ export async function* rewriteBackup(
       await proof.write(chunk);
       yield* rewriter.take();
     }
-    onProven(await proof.end());
+    onProven(await proof.end(), rewriter.setup);
     yield* rewriter.take();
     yield Buffer.alloc(2 * TAR_BLOCK);
   } finally {
@@ -67,9 +79,15 @@ class Rewriter implements TarListener {
   readonly #added: Buffer;
   /** Checksums of `meta.json` and `state.bin` as they are written. */
   readonly #sums = new Map<string, string>();
+  readonly #core = new EntryPicker(new Set([...KEY_ENTRIES.map((name) => `core/${name}`), ...AUDIT_TABLES]));
+  readonly #plugins = new Set<string>();
   readonly #state = new StateReader((key) => {
+    const name = key.toString();
     // OpenBao ignores what it does not know. A shorter key would move all that follows.
-    if (AUDIT_DEVICES.has(key.toString('latin1'))) key.write('x', key.length - 1);
+    if (AUDIT_TABLES.includes(name)) key.write('x', key.length - 1);
+    if (name.startsWith(RATE_LIMITS)) key.write('x', RATE_LIMITS.length - 2);
+    const plugin = PLUGIN.exec(name)?.[1];
+    if (plugin !== undefined) this.#plugins.add(plugin);
   });
   readonly #stateHash = createHash('sha256');
   #written: Buffer[] = [];
@@ -80,6 +98,10 @@ class Rewriter implements TarListener {
 
   constructor(added: Buffer) {
     this.#added = added;
+  }
+
+  get setup(): BackupSetup {
+    return { coreEntries: Buffer.concat(this.#core.found), plugins: [...this.#plugins] };
   }
 
   /** What was written since the last call. */
@@ -118,6 +140,7 @@ class Rewriter implements TarListener {
   }
 
   #addState(bytes: Buffer): void {
+    this.#core.write(bytes);
     const done = [this.#state.write(bytes), ...(this.#left === 0 ? [this.#added] : [])];
     for (const piece of done) this.#stateHash.update(piece);
     this.#written.push(...done);

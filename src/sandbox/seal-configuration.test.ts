@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { sealIn, sealStanzas } from './seal-configuration.ts';
+import { sealIn, sealStanzas, unsetVariableHint } from './seal-configuration.ts';
 
 const options = { kms_key_id: 'alias/openbao' };
 
@@ -33,4 +33,10 @@ test('of all plugins and settings, a server gets only those of seals', () => {
   const seal = [{ awskms: options }];
   expect(stanzasOf(secret, kms)).toEqual({ seal, plugin: [kms], plugin_directory: '/plugins' });
   expect(stanzasOf(secret)).toEqual({ seal });
+});
+
+test('a variable that a seal names and the copy lacks is advised with its prefix', () => {
+  const seal = sealIn({ seal: { static: { current_key: 'env://SEAL_KEY' } } });
+  expect(unsetVariableHint(seal, {})).toContain('set REHEARSAL_ENV_SEAL_KEY');
+  expect(unsetVariableHint(seal, { SEAL_KEY: 'key' })).toBeUndefined();
 });

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { SERVER_ENV } from '../api/cluster/rehearsal.ts';
 
 /** How the servers of a cluster unseal themselves. */
 export interface Seal {
@@ -36,6 +37,20 @@ export function sealIn(configuration: unknown): Seal | undefined {
         Object.entries(settings).filter(([name]) => name.startsWith('plugin_')),
       ),
     }
+  );
+}
+
+/** Advice for a seal with an `env://` option whose variable the copy does not get. */
+export function unsetVariableHint(
+  seal: Seal | undefined,
+  env: Readonly<Record<string, string>>,
+): string | undefined {
+  const name = Object.values(seal?.options ?? {})
+    .map((value) => /^env:\/\/(.+)$/.exec(String(value))?.[1])
+    .find((each) => each !== undefined && env[each] === undefined);
+  return (
+    name &&
+    `The copy does not inherit ${name}: set ${SERVER_ENV}${name} (in Kubernetes, ${name} in spec.backup.rehearsal.env).`
   );
 }
 

@@ -1,27 +1,30 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdir, writeFile } from 'node:fs/promises';
-import { createServer, type AddressInfo } from 'node:net';
+import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { Failure, messageOf } from '../base/failure.ts';
 import { sleep } from '../base/time.ts';
 import { formatDuration } from '../base/units.ts';
-import { OpenBaoNode, type Health } from '../openbao/node.ts';
+import { OpenBaoNode } from '../openbao/node.ts';
 import type { Confine } from './no-network.ts';
+import { serverConfiguration, unnamedFile } from './server-configuration.ts';
+import { socketIn } from './work-folder.ts';
 
 /** An OpenBao, or Vault, to start for a while. */
 export interface ServerInput {
   /** Its program. */
   readonly program: string;
-  /** For its data. */
+  /** Absolute path of a private folder for its data. */
   readonly folder: string;
   /** What its configuration says of the seal; empty for a Shamir seal. */
   readonly stanzas: object;
   /** What its seal reads from the environment. */
   readonly env: Readonly<Record<string, string>>;
   readonly confine: Confine;
+  /** Starts it in recovery mode, in which it only gives access to its storage. */
+  readonly isRecovery?: boolean;
   readonly signal: AbortSignal;
 }
 
@@ -37,7 +40,7 @@ const POLL = 100;
 /** Milliseconds that a server may need until it responds. */
 const START = 60_000;
 /** Milliseconds that a request may take. The first ones of a server wait for its election. */
-const PATIENCE = 60_000;
+const REQUEST_TIMEOUT = 60_000;
 /** Milliseconds that OpenBao may need to open the data that it took. */
 const OPENING = 5 * 60_000;
 /** Lines of the log that a failure quotes. */
@@ -47,50 +50,69 @@ const LONGEST = 600;
 /** Errors that each server logs while its data is replaced. */
 const USUAL = /cannot find peer|Raft RPC layer closed/;
 
-/** Starts a server that listens on this machine only, and waits until it responds. */
+/** Starts a server that only this user can reach, and waits until it responds. */
 export async function startServer(input: ServerInput): Promise<Server> {
-  const { program, folder, env, confine, signal } = input;
-  const [api = 0, raft = 0] = await freePorts(2);
-  const [data, temporary, file] = ['data', 'tmp', 'server.json'].map((name) => join(folder, name)) as [
-    string,
-    string,
-    string,
-  ];
-  await Promise.all([data, temporary].map((path) => mkdir(path, { recursive: true })));
-  await writeFile(file, JSON.stringify(configuration(data, api, raft, input.stanzas)), { mode: 0o600 });
-  const [command, args] = confine(program, 'server', `-config=${file}`);
-  const child = spawn(command, args, {
-    cwd: folder,
-    // Not the variables of this program: they have the credentials of the store.
-    env: { PATH: process.env.PATH, HOME: folder, TMPDIR: temporary, ...env },
-    stdio: ['ignore', 'pipe', 'pipe'],
-    // A process group of its own, so that its plugins end with it.
-    detached: true,
-  });
-  const errors: string[] = [];
-  for (const stream of [child.stdout, child.stderr]) keepErrors(stream, errors);
-  const ended = once(child, 'close').catch((error: unknown) => errors.push(messageOf(error)));
-  const node = new OpenBaoNode({ timeout: PATIENCE }, `http://127.0.0.1:${api}`);
-  const server: Server = {
-    node,
-    errors: () => errors.join('; '),
-    hasEnded: () => child.exitCode !== null || child.signalCode !== null,
-    [Symbol.asyncDispose]: async () => {
-      node.close();
-      killGroup(child.pid);
-      await ended;
-    },
-  };
-  const health = await poll(server, START, signal, (answer) => answer).catch(() => undefined);
-  if (health !== undefined) return server;
+  const { program, isRecovery, signal } = input;
+  const server = await spawnServer(input);
+  const path = isRecovery ? 'sys/generate-recovery-token/attempt' : 'sys/seal-status';
+  const responds = () => server.node.request('GET', path, { signal }).catch(() => undefined);
+  if ((await poll(server, START, signal, responds).catch(() => undefined)) !== undefined) return server;
   const what = server.hasEnded() ? 'did not start' : `did not respond within ${formatDuration(START)}`;
   await server[Symbol.asyncDispose]();
   signal.throwIfAborted();
   throw serverFailure(
     server,
     what,
-    'Check that the version of its image fits the backup, and the settings of the seal.',
+    server.errors().startsWith('setpriv:')
+      ? `Check that ${program} exists, is executable, and is not on a volume mounted with noexec.`
+      : 'Check that its version fits the backup, and the settings of the seal.',
   );
+}
+
+async function spawnServer({
+  program,
+  folder,
+  env,
+  confine,
+  stanzas,
+  isRecovery,
+}: ServerInput): Promise<Server> {
+  const [data, temporary] = [join(folder, 'data'), join(folder, 'tmp')];
+  await Promise.all([data, temporary].map((path) => mkdir(path, { recursive: true })));
+  await using resources = new AsyncDisposableStack();
+  const socket = resources.use(await socketIn(folder, 'api.sock'));
+  const file = resources.use(
+    await unnamedFile(folder, await serverConfiguration(data, socket.path, stanzas)),
+  );
+  const mode = isRecovery ? ['-recovery'] : [];
+  const [command, args] = confine(program, 'server', '-config=/proc/self/fd/3', ...mode);
+  // It runs in our working directory, so that relative paths mean what they do for the user.
+  const child = spawn(command, args, {
+    // Not the variables of this program: they have the credentials of the store.
+    env: { PATH: process.env.PATH, HOME: folder, TMPDIR: temporary, ...env },
+    stdio: ['ignore', 'pipe', 'pipe', file.fd],
+    // A process group of its own, so that its plugins end with it.
+    detached: true,
+  });
+  const errors: string[] = [];
+  let lastLine = '';
+  for (const stream of [child.stdout, child.stderr]) keepErrors(stream as Readable, errors);
+  createInterface(child.stderr as Readable).on('line', (line) => (lastLine = line.trim() || lastLine));
+  const ended = once(child, 'close').catch((error: unknown) => errors.push(messageOf(error)));
+  const node = new OpenBaoNode({ timeout: REQUEST_TIMEOUT, socketPath: socket.path }, 'http://localhost');
+  resources.defer(async () => {
+    node.close();
+    killGroup(child.pid);
+    await ended;
+  });
+  const kept = resources.move();
+  return {
+    node,
+    // A program that cannot be run, and `setpriv`, print their error in another form than the log has.
+    errors: () => errors.join('; ') || (child.exitCode === null ? '' : lastLine.slice(0, LONGEST)),
+    hasEnded: () => child.exitCode !== null || child.signalCode !== null,
+    [Symbol.asyncDispose]: () => kept.disposeAsync(),
+  };
 }
 
 /** Keeps the last errors in a log. The cause is often on the lines that follow, which have no time. */
@@ -115,17 +137,16 @@ function killGroup(leader: number | undefined): void {
   }
 }
 
-/** Asks a server for its health until `find` has something. Undefined if the server ends, or the time is over, before that. */
-async function poll<T>(
-  { node, hasEnded }: Server,
+/** Calls `find` until it returns something. Undefined if the server ends, or the time is over, before that. */
+export async function poll<T>(
+  { hasEnded }: Server,
   milliseconds: number,
   signal: AbortSignal,
-  find: (health: Health) => T | undefined,
+  find: () => Promise<T | undefined>,
 ): Promise<T | undefined> {
   const deadline = performance.now() + milliseconds;
   while (!hasEnded() && performance.now() < deadline) {
-    const health = await node.health(signal).catch(() => undefined);
-    const found = health && find(health);
+    const found = await find();
     if (found !== undefined) return found;
     await sleep(POLL, signal);
   }
@@ -138,6 +159,7 @@ const WITHOUT_KEY = /restore failed to get stored keys/;
 /**
  * Waits until a server is unsealed and active.
  * @param before id of the cluster whose data it is replacing
+ * @param keyHint advice for the case that its seal cannot decrypt the data
  * @returns the id of the cluster whose data it has
  * @throws {Failure} `rehearsal-failed`
  */
@@ -145,11 +167,13 @@ export async function waitUntilActive(
   server: Server,
   before: string | undefined,
   signal: AbortSignal,
+  keyHint = 'The backup needs the seal key under which it was made.',
 ): Promise<string> {
-  const id = await poll(server, OPENING, signal, ({ clusterId, sealed, standby }) => {
-    if (WITHOUT_KEY.test(server.errors()))
-      throw serverFailure(server, 'stayed sealed', 'The backup needs the seal key under which it was made.');
-    return !sealed && !standby && clusterId !== before ? clusterId : undefined;
+  const id = await poll(server, OPENING, signal, async () => {
+    const health = await server.node.health(signal).catch(() => undefined);
+    if (WITHOUT_KEY.test(server.errors())) throw serverFailure(server, 'stayed sealed', keyHint);
+    if (health === undefined || health.sealed || health.standby) return undefined;
+    return health.clusterId === before ? undefined : health.clusterId;
   });
   if (id === undefined) throw serverFailure(server, 'did not become active', TOO_SMALL);
   return id;
@@ -160,7 +184,12 @@ export async function waitUntilActive(
  * @throws {Failure} `rehearsal-failed`
  */
 export async function waitUntilSealed(server: Server, signal: AbortSignal): Promise<void> {
-  const isSealed = await poll(server, OPENING, signal, ({ sealed }) => sealed || undefined);
+  const isSealed = await poll(server, OPENING, signal, () =>
+    server.node.health(signal).then(
+      ({ sealed }) => sealed || undefined,
+      () => undefined,
+    ),
+  );
   if (isSealed === undefined) throw serverFailure(server, 'did not apply the backup', TOO_SMALL);
 }
 
@@ -172,39 +201,4 @@ function serverFailure({ errors }: Server, what: string, hint: string): Failure 
     `the throwaway OpenBao ${what}: ${errors() || 'it gave no reason'}`,
     { hint },
   );
-}
-
-function configuration(data: string, api: number, raft: number, stanzas: object): object {
-  return {
-    ...stanzas,
-    api_addr: `http://127.0.0.1:${api}`,
-    cluster_addr: `http://127.0.0.1:${raft}`,
-    // Only Vault knows it. A pod may not lock memory.
-    disable_mlock: true,
-    // Only Vault knows it. From 2.0 on it asks for a token to make the first one.
-    enable_unauthenticated_access: ['generate-root'],
-    log_level: 'warn',
-    storage: [{ raft: { path: data, node_id: 'copy', performance_multiplier: 1 } }],
-    listener: [
-      {
-        tcp: {
-          address: `127.0.0.1:${api}`,
-          cluster_address: `127.0.0.1:${raft}`,
-          tls_disable: true,
-          http_read_timeout: '24h',
-          max_request_duration: '24h',
-          // From 2.5.3 on they are off unless a listener asks for them.
-          disable_unauthed_generate_root_endpoints: false,
-        },
-      },
-    ],
-  };
-}
-
-async function freePorts(count: number): Promise<number[]> {
-  const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'));
-  await Promise.all(servers.map((server) => once(server, 'listening')));
-  const ports = servers.map((server) => (server.address() as AddressInfo).port);
-  await Promise.all(servers.map((server) => new Promise((closed) => server.close(closed))));
-  return ports;
 }

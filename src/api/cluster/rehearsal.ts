@@ -15,8 +15,11 @@ const secretPath = withRules(
 /** The only seal of members that a rehearsal pod cannot use: the library of the device is in the image of the members. */
 export const DEVICE_SEAL = 'pkcs11';
 
-/** Bytes of disk space that a copy and its spool take for each byte of a backup. */
-export const SPACE_FACTOR = 3;
+/** Bytes of disk space to reserve for each byte of a backup. Up to 3.9 were measured for a copy and its spool. */
+export const SPACE_FACTOR = 5;
+
+/** Variables with this prefix go to the copy, without the prefix: a seal may need other credentials than the store. */
+export const SERVER_ENV = 'REHEARSAL_ENV_';
 
 /** `spec.backup.rehearsal` of an OpenBaoCluster. */
 export const rehearsalSchema = z.object({
@@ -47,8 +50,8 @@ export const rehearsalSchema = z.object({
   ),
   timeout: duration('Maximum duration of a rehearsal.').default('1h'),
   resources: resources(
-    'Resource requests and limits of the rehearsal pod. The default is the memory of a member and a backup pod, and disk space for ' +
-      'the latest backup.',
+    'Resource requests and limits of the rehearsal pod. Each replaces one of the defaults, which follow from the resources of a member ' +
+      'and the size of the latest backup.',
   ),
   env: serverVariables
     .optional()

@@ -1,12 +1,25 @@
-import type { ReportedRehearsal } from '../../api/report.ts';
-import { Failure } from '../../base/failure.ts';
+import { tmpdir } from 'node:os';
+import type { Inventory, ReportedRehearsal } from '../../api/report.ts';
+import { asFailure, Failure } from '../../base/failure.ts';
 import { formatDuration } from '../../base/units.ts';
+import { sweepWorkFolders } from '../../sandbox/work-folder.ts';
+import { clusterPrefix } from '../../snapshot/keys.ts';
 import type { Manifest } from '../../snapshot/manifest.ts';
 import type { ObjectStore } from '../../stores/store.ts';
 import { storeOf } from '../access.ts';
-import { BEFORE, chooseBackup, choiceOf, LATEST, type Choice } from '../choose.ts';
+import { readCatalogue } from '../catalogue.ts';
+import {
+  backupsToTry,
+  BEFORE,
+  chooseBackup,
+  choiceOf,
+  LATEST,
+  LATEST_SETTINGS,
+  type Choice,
+} from '../choose.ts';
 import { PLACE_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
 import { COPY_SETTINGS, copySettings } from '../copy-settings.ts';
+import { takeStock } from '../housekeeping.ts';
 import { rehearse } from '../rehearse.ts';
 
 /** `rehearse`: shows that a backup can be restored, and how long that takes. */
@@ -15,32 +28,52 @@ export const rehearseCommand: Command = {
   summary: 'restore a backup into a copy of OpenBao that has no network, and check its data',
   details:
     'The copy runs on this machine for as long as the command does. It cannot reach anything, so the leases and passwords of the ' +
-    'living cluster stay as they are. If the newest backup is damaged, the one before it is tried.',
+    'live cluster stay as they are. If the newest backup is damaged, the command fails, and tries up to two older ones.',
   argument: { name: 'key', says: `key of the object, or ${LATEST}`, default: LATEST },
-  settings: [...STORE_SETTINGS, ...PLACE_SETTINGS, 'origin', ...COPY_SETTINGS, 'knownSecret'],
+  settings: [...STORE_SETTINGS, ...PLACE_SETTINGS, ...LATEST_SETTINGS, ...COPY_SETTINGS, 'knownSecret'],
   options: [BEFORE],
   run: async (input) => {
     const { settings, env, now, tell, progress, signal } = input;
-    // What is missing is to be told before the store is opened.
+    // Fail early if a setting is wrong.
     copySettings(settings, env);
+    // Free the disk space of killed runs before it is measured.
+    await sweepWorkFolders(settings.workDir ?? tmpdir(), now());
+    const choice = { ...choiceOf(input), ignorePredecessor: true };
     const store = await storeOf(settings);
     try {
       const { rehearsal, failure } = await rehearse({
         store,
-        backups: candidates(store, choiceOf(input), signal),
+        backups: backupsToTry(store, choice, signal),
         copy: (manifest) => copySettings(settings, env, manifest),
         secret: settings.knownSecret,
         now,
         tell,
         progress,
         signal,
+      }).catch((error: unknown) => {
+        if (asFailure(error).code !== 'object-missing') throw error;
+        return { rehearsal: undefined, failure: asFailure(error) };
       });
-      return { data: { rehearsal }, text: describe(rehearsal), ...(failure !== undefined && { failure }) };
+      const inventory = await readInventory(store, { ...choice, now: now() }, signal);
+      const text = rehearsal === undefined ? 'Nothing was rehearsed.' : describe(rehearsal);
+      return { data: { rehearsal, inventory }, text, ...(failure !== undefined && { failure }) };
     } finally {
       store.close();
     }
   },
 };
+
+/** What the bucket has, so that the operator can correct its history. A failed listing does not fail the rehearsal. */
+async function readInventory(
+  store: ObjectStore,
+  choice: Choice,
+  signal: AbortSignal,
+): Promise<Inventory | undefined> {
+  if (choice.wanted !== LATEST) return undefined;
+  const { now, origin, accepted } = choice;
+  const catalogue = await readCatalogue(store, clusterPrefix(choice.place()), signal).catch(() => undefined);
+  return catalogue && takeStock(catalogue.backups, now, { unusable: catalogue.unusable, origin, accepted });
+}
 
 /** Backups that are tried before the rehearsal gives up. */
 const TRIES = 3;
@@ -66,7 +99,7 @@ export async function* candidates(
 }
 
 const LEVELS = [
-  'the backup could not be read',
+  'the backup was not read to its end',
   'the backup is complete, but OpenBao did not take it',
   'OpenBao took the backup',
   'OpenBao opened the backup, and it is the right cluster',
@@ -74,7 +107,7 @@ const LEVELS = [
 ] as const;
 
 function describe(rehearsal: ReportedRehearsal): string {
-  const { key, level, seconds, entries, mounts, canary, why, damaged = [] } = rehearsal;
+  const { key, level, seconds, entries, mounts, canary, why } = rehearsal;
   return [
     `Rehearsed: ${key}`,
     `  level ${level} of 4: ${LEVELS[level]}`,
@@ -82,6 +115,17 @@ function describe(rehearsal: ReportedRehearsal): string {
     ...(entries === undefined ? [] : [`  ${entries} entries in ${mounts ?? 0} secret engines`]),
     ...(canary === undefined ? [] : [`  the canary is from ${canary}`]),
     ...(why === undefined ? [] : [`  ${why}`]),
-    ...damaged.map((newer) => `  ${newer} is newer, and damaged`),
+    ...caveats(rehearsal),
   ].join('\n');
+}
+
+function caveats({ key, program, rootSealKeyId, notTried = [], damaged = [] }: ReportedRehearsal): string[] {
+  return [
+    ...(program === undefined ? [] : [`  the copy ran ${program}`]),
+    ...(rootSealKeyId === undefined
+      ? []
+      : [`  a restore also needs the earlier seal key ${rootSealKeyId}: keep it`]),
+    ...notTried.map((what) => `  not tried: ${what}`),
+    ...damaged.filter((other) => other !== key).map((newer) => `  ${newer} is newer, and damaged`),
+  ];
 }

@@ -1,0 +1,60 @@
+import { once } from 'node:events';
+import { open, unlink, type FileHandle } from 'node:fs/promises';
+import { createServer, type AddressInfo } from 'node:net';
+import { join } from 'node:path';
+
+/** The configuration of a server that only its Unix socket gives access to. */
+export async function serverConfiguration(data: string, socket: string, stanzas: object): Promise<object> {
+  const [api = '', raft = ''] = await freeAddresses(2);
+  const unix = {
+    address: socket,
+    tls_disable: true,
+    http_read_timeout: '24h',
+    max_request_duration: '24h',
+    // From 2.5.3 on they are off unless a listener asks for them.
+    disable_unauthed_generate_root_endpoints: false,
+  };
+  // Raft needs a TCP listener, and its own port demands a client certificate. The API port drops every connection, since
+  // the copy still accepts tokens that were revoked after the backup: the one authorized address is reserved for documentation.
+  const tcp = {
+    address: api,
+    cluster_address: raft,
+    tls_disable: true,
+    proxy_protocol_behavior: 'deny_unauthorized',
+    proxy_protocol_authorized_addrs: '2001:db8::1',
+  };
+  return {
+    ...stanzas,
+    api_addr: `http://${api}`,
+    cluster_addr: `http://${raft}`,
+    // Only Vault knows it. A pod may not lock memory.
+    disable_mlock: true,
+    // Only Vault knows it. From 2.0 on it asks for a token to make the first one.
+    enable_unauthenticated_access: ['generate-root'],
+    log_level: 'warn',
+    storage: [{ raft: { path: data, node_id: 'copy', performance_multiplier: 1 } }],
+    listener: [{ unix }, { tcp }],
+  };
+}
+
+/** Writes a configuration to a file without a name, so that the seal's credentials outlive no crash. */
+export async function unnamedFile(folder: string, configuration: object): Promise<FileHandle> {
+  const path = join(folder, 'server.json');
+  const file = await open(path, 'wx', 0o600);
+  try {
+    await unlink(path);
+    await file.writeFile(JSON.stringify(configuration));
+    return file;
+  } catch (error) {
+    await file.close();
+    throw error;
+  }
+}
+
+async function freeAddresses(count: number): Promise<string[]> {
+  const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'));
+  await Promise.all(servers.map((server) => once(server, 'listening')));
+  const ports = servers.map((server) => (server.address() as AddressInfo).port);
+  await Promise.all(servers.map((server) => new Promise((closed) => server.close(closed))));
+  return ports.map((port) => `127.0.0.1:${port}`);
+}
