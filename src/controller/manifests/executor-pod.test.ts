@@ -112,3 +112,13 @@ test('variables of a user stand beside those of the operator', () => {
   const env = [{ name: 'BACKUP_MIN_RATE', valueFrom: { configMapKeyRef: { name: 'slow', key: 'rate' } } }];
   expect(podOf({ env }).env).toEqual([...podOf({}).env, ...env]);
 });
+
+test.each([
+  [undefined, '100m', undefined],
+  [4, '100m', '1'],
+  ['500m', '100m', '500m'],
+  ['50m', '50m', '50m'],
+])('with a CPU limit of %s for members, a backup requests %s and is limited to %s', (cpu, request, limit) => {
+  const { resources } = podOf({}, { resources: { limits: { cpu } } });
+  expect([resources?.requests?.cpu, resources?.limits?.cpu]).toEqual([request, limit]);
+});

@@ -7,6 +7,7 @@ import { parseDuration } from '../../base/units.ts';
 import type { Job } from '../../kube/kinds.ts';
 import { EXECUTOR } from '../model/job-failure.ts';
 import { caSecretOf, labelsOf, serverAddresses, type ClusterNames } from '../model/names.ts';
+import { backupResources } from './job-resources.ts';
 
 type JobSpec = NonNullable<Job['spec']>;
 type PodSpec = NonNullable<JobSpec['template']['spec']>;
@@ -108,11 +109,6 @@ export const UNPRIVILEGED = {
   seccompProfile: { type: 'RuntimeDefault' },
 } as const;
 
-/** MiB that a run may need: the program itself, and the parts that are on their way or being filled. */
-export function memoryFor({ target: { partSize, concurrency } }: BackupSpec): number {
-  return Math.max(384, 256 + Math.ceil((partSize * (concurrency + 1)) / 2 ** 20));
-}
-
 function podSpec(input: ExecutorInput, args: readonly string[]): PodSpec {
   const { names, spec, backup, image, account = names.backupAccount } = input;
   return {
@@ -126,10 +122,7 @@ function podSpec(input: ExecutorInput, args: readonly string[]): PodSpec {
         image,
         args,
         env: environment(input),
-        resources: backup.resources ?? {
-          requests: { cpu: '100m', memory: '192Mi' },
-          limits: { memory: `${memoryFor(backup)}Mi` },
-        },
+        resources: backupResources(spec, backup),
         securityContext: {
           allowPrivilegeEscalation: false,
           readOnlyRootFilesystem: true,

@@ -146,16 +146,40 @@ test('a copy of external servers has the seal that the user gives, or none', () 
 
 test('a rehearsal asks for disk space by the size of the latest backup, and for the memory of a member', () => {
   const resources = { requests: { memory: '1Gi' }, limits: { memory: '2Gi' } };
-  const { pod, container } = rehearsalOf({ resources }, {}, 3 * 2 ** 30);
+  const { pod, container } = rehearsalOf({ resources }, {}, 0.5 * 2 ** 30);
   expect(container?.resources).toEqual({
-    requests: { cpu: '100m', memory: '1216Mi', 'ephemeral-storage': '10Gi' },
-    limits: { memory: '2432Mi' },
+    requests: { cpu: '100m', memory: '1216Mi', 'ephemeral-storage': '3Gi' },
+    limits: { memory: '2432Mi', 'ephemeral-storage': '3Gi' },
   });
   // A quota counts the larger one of both containers.
   expect(pod?.initContainers?.[0]?.resources).toEqual(container?.resources);
-  expect(pod?.volumes).toContainEqual({ name: 'work', emptyDir: { sizeLimit: '10Gi' } });
+  expect(pod?.volumes).toContainEqual({ name: 'work', emptyDir: { sizeLimit: '3Gi' } });
   const own = rehearsalOf({}, { resources: { requests: { 'ephemeral-storage': '40Gi' } } });
   expect(own.pod?.volumes).toContainEqual({ name: 'work', emptyDir: { sizeLimit: '40Gi' } });
+});
+
+const DISK = 'ephemeral-storage';
+
+test.each([
+  ['nothing', {}, ['100m', '448Mi', '1Gi'], [undefined, '896Mi', '1Gi']],
+  ['more disk', { limits: { [DISK]: '50Gi' } }, ['100m', '448Mi', '1Gi'], [undefined, '896Mi', '50Gi']],
+  ['more memory', { requests: { memory: '2Gi' } }, ['100m', '2Gi', '1Gi'], [undefined, '4096Mi', '1Gi']],
+  ['low limits', { limits: { cpu: 0.05, memory: '400M' } }, [0.05, '400M', '1Gi'], [0.05, '400M', '1Gi']],
+])(
+  'with %s in rehearsal.resources, the other defaults stay, and no request exceeds its limit',
+  (_what, resources, requests, limits) => {
+    const { pod, container } = rehearsalOf({}, { resources });
+    const amounts = (all: Record<string, string> = {}) => [all.cpu, all.memory, all[DISK]];
+    expect([amounts(container?.resources?.requests), amounts(container?.resources?.limits)]).toEqual([
+      requests,
+      limits,
+    ]);
+    expect(pod?.volumes).toContainEqual({ name: 'work', emptyDir: { sizeLimit: limits[2] } });
+  },
+);
+
+test('a large backup gets more memory', () => {
+  expect(rehearsalOf({}, {}, 2 ** 30).container?.resources?.requests?.memory).toBe('1472Mi');
 });
 
 test.each([

@@ -1,20 +1,20 @@
-import { SPACE_FACTOR, type RehearsalSpec } from '../../api/cluster/rehearsal.ts';
+import { SERVER_ENV, type RehearsalSpec } from '../../api/cluster/rehearsal.ts';
 import { SETTINGS } from '../../api/settings.ts';
-import { parseBytes } from '../../base/units.ts';
 import type { CronJob, Job, ServiceAccount } from '../../kube/kinds.ts';
 import type { Manifest } from '../../kube/object.ts';
 import { scheduleTrouble } from '../model/backup-schedule.ts';
 import { placeOf, TARGET } from '../model/backup-target.ts';
+import { PROGRAM_COPIER } from '../model/job-failure.ts';
 import { labelsOf, selectorOf } from '../model/names.ts';
 import { NEVER } from './backup-cron-job.ts';
-import { executorJob, memoryFor, type ExecutorInput } from './executor-pod.ts';
+import { executorJob, type ExecutorInput } from './executor-pod.ts';
+import { rehearsalResources } from './job-resources.ts';
 import { rehearsalSeal, type RehearsalSeal, type SealInput } from './rehearsal-seal.ts';
 import { CONFINED, registryVariables } from './stateful-set.ts';
 
 type PodSpec = NonNullable<NonNullable<Job['spec']>['template']['spec']>;
 type Container = PodSpec['containers'][number];
 type Mount = NonNullable<Container['volumeMounts']>[number];
-type Resources = NonNullable<Container['resources']>;
 
 /** What a rehearsal is made of. */
 export interface RehearsalInput extends ExecutorInput, SealInput {
@@ -26,13 +26,6 @@ export interface RehearsalInput extends ExecutorInput, SealInput {
 const WORK = '/tmp';
 const PROGRAM = `${WORK}/server`;
 const PLUGINS = `${WORK}/plugins`;
-/** What variables begin with that the executor gives to the copy, without this. */
-const FOR_SERVER = 'REHEARSAL_ENV_';
-
-const MEBIBYTE = 2 ** 20;
-const GIBIBYTE = 2 ** 30;
-/** Bytes that the program of a server takes at most: OpenBao's has 130 MB, Vault's 500 MB. */
-const PROGRAM_SIZE = GIBIBYTE / 2;
 
 /**
  * The CronJob that rehearses restores; `kubectl create job --from=cronjob/<cluster>-rehearsal` starts one on demand. Its pods have no
@@ -89,7 +82,7 @@ function rehearsalJob(input: RehearsalInput): NonNullable<Job['spec']> {
   const { metadata, spec } = job.template;
   const { containers = [], volumes = [] } = spec ?? {};
   const seal = rehearsalSeal(input);
-  const resources = resourcesOf(input);
+  const resources = rehearsalResources(input);
   const work: Mount = { name: 'work', mountPath: WORK };
   return {
     ...job,
@@ -101,7 +94,7 @@ function rehearsalJob(input: RehearsalInput): NonNullable<Job['spec']> {
         initContainers: [
           ...seal.initContainers.map((one) => ({ resources, ...one })),
           {
-            name: 'openbao',
+            name: PROGRAM_COPIER,
             image: server,
             command: copyPrograms(seal.plugin),
             resources,
@@ -119,7 +112,7 @@ function rehearsalJob(input: RehearsalInput): NonNullable<Job['spec']> {
         })),
         volumes: [
           ...volumes,
-          { name: 'work', emptyDir: { sizeLimit: resources.requests?.['ephemeral-storage'] } },
+          { name: 'work', emptyDir: { sizeLimit: resources.limits?.['ephemeral-storage'] } },
           ...seal.volumes,
         ],
       },
@@ -162,39 +155,11 @@ function settingsOf({ secretPath }: RehearsalSpec, seal: RehearsalSeal): Contain
 function serverVariables({ spec, rehearsal, server }: RehearsalInput): Container['env'] & object {
   const all = [...registryVariables(spec, server), ...(spec.env ?? []), ...(rehearsal.env ?? [])];
   const byName = new Map(all.map((variable) => [variable.name, variable]));
-  return [...byName.values()].map((variable) => ({ ...variable, name: `${FOR_SERVER}${variable.name}` }));
+  return [...byName.values()].map((variable) => ({ ...variable, name: `${SERVER_ENV}${variable.name}` }));
 }
 
 /** The credentials of the members' seal. */
 function credentialsOf({ spec: { unseal } }: RehearsalInput): Container['envFrom'] {
   const { credentialsSecretRef: ref } = unseal;
-  return ref && [{ prefix: FOR_SERVER, secretRef: { name: ref.name } }];
-}
-
-/** What both containers ask for, one after the other: the memory of a member beside that of a backup, and disk space. */
-function resourcesOf({ spec, backup, rehearsal, bytes = 0 }: RehearsalInput): Resources {
-  const given = rehearsal.resources as Resources | undefined;
-  const member = (spec.resources ?? {}) as Resources;
-  const disk = `${Math.ceil((SPACE_FACTOR * bytes + PROGRAM_SIZE) / GIBIBYTE)}Gi`;
-  const limit = memoryIn(member.limits);
-  const request = memoryIn(member.requests) ?? limit ?? 256;
-  const cpu = member.limits?.cpu;
-  const usual = {
-    requests: { cpu: '100m', memory: `${192 + request}Mi` },
-    limits: {
-      ...(cpu !== undefined && { cpu }),
-      ...(limit !== undefined && { memory: `${memoryFor(backup) + limit}Mi` }),
-    },
-  };
-  const { requests, limits } = given ?? usual;
-  return { ...given, requests: { 'ephemeral-storage': disk, ...requests }, limits };
-}
-
-/** MiB of memory among requests or limits. */
-function memoryIn(amounts: Resources['requests']): number | undefined {
-  const { memory } = amounts ?? {};
-  if (memory === undefined) return undefined;
-  // Kubernetes also writes 1e9.
-  const bytes = Number(memory);
-  return Math.ceil((Number.isNaN(bytes) ? parseBytes(memory, 'spec.resources') : bytes) / MEBIBYTE);
+  return ref && [{ prefix: SERVER_ENV, secretRef: { name: ref.name } }];
 }

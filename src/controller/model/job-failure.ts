@@ -18,6 +18,8 @@ export interface Cause {
 
 /** Name of the container that the executor runs in. */
 export const EXECUTOR = 'backup';
+/** Name of the init container that copies the server's program out of its image, for a rehearsal. */
+export const PROGRAM_COPIER = 'openbao';
 /** Containers that runs are judged by: others in the pod are sidecars. */
 const PROGRAMS: ReadonlySet<string> = new Set([EXECUTOR, 'verification']);
 
@@ -69,17 +71,45 @@ export function unreportedCause(end: JobCondition, remains: Remains): Cause {
   return reason === NODE_LOST ? { code: 'no-report', message } : causeOf(end, remains);
 }
 
+/** The cause that a run has reported. An evicted program only sees SIGTERM, so the kubelet's reason replaces its words. */
+export function reportedCause(reported: Cause, pod: Stored<Pod> | undefined): Cause {
+  const { reason, message = reported.message } = pod?.status ?? {};
+  if (reported.code !== 'interrupted' || reason !== 'Evicted') return reported;
+  return { ...evicted(message.trim(), settingsOf(pod)), code: reported.code };
+}
+
 function causeOf(end: JobCondition, { pod, terminated }: Remains): Cause {
-  const code = 'no-report';
   const { reason, message = lastWords(terminated) } = pod?.status ?? {};
   const field = settingsOf(pod);
   // Its program was killed for it, and not for its memory.
   if (reason === 'Evicted') return evicted(message.trim(), field);
   if ([end.reason, reason].includes('DeadlineExceeded')) return overdue(pod);
-  if (terminated?.exitCode === KILLED) return killed(terminated, field);
-  const isGone = pod === undefined && terminated === undefined;
-  return { code, message: isGone ? 'the pod was deleted before it finished' : message };
+  return initFailure(pod) ?? programFailure({ pod, terminated }, message);
 }
+
+function programFailure({ pod, terminated }: Remains, message: string): Cause {
+  if (terminated?.exitCode === KILLED) return killed(terminated, settingsOf(pod));
+  const isGone = pod === undefined && terminated === undefined;
+  return { code: 'no-report', message: isGone ? 'the pod was deleted before it finished' : message };
+}
+
+/** The failure of an init container that kept the program from starting. Native sidecars are listed among them, and may end in any way. */
+function initFailure(pod: Stored<Pod> | undefined): Cause | undefined {
+  const { initContainers = [] } = pod?.spec ?? {};
+  const { initContainerStatuses = [] } = pod?.status ?? {};
+  const sidecars = initContainers
+    .filter(({ restartPolicy }) => restartPolicy === 'Always')
+    .map(({ name }) => name);
+  for (const { name, state: { terminated } = {} } of initContainerStatuses) {
+    if (terminated === undefined || terminated.exitCode === 0 || sidecars.includes(name)) continue;
+    const message = `init container ${name} failed: ${lastWords(terminated)}`;
+    return { code: 'no-report', message, ...(name === PROGRAM_COPIER && { hint: COPIER_HINT }) };
+  }
+  return undefined;
+}
+
+const COPIER_HINT =
+  'Its image needs sh, cp, and bao or vault. With a distroless image, set spec.backup.rehearsal.image to the standard image of the same version.';
 
 function killed({ reason = 'SIGKILL' }: Terminated, field: string): Cause {
   return {
@@ -90,8 +120,8 @@ function killed({ reason = 'SIGKILL' }: Terminated, field: string): Cause {
 }
 
 function evicted(message: string, field: string): Cause {
-  const isFull = message.includes('EmptyDir');
-  const hint = `Raise ${field}.resources.requests.ephemeral-storage.`;
+  const isFull = /EmptyDir|ephemeral local storage|local ephemeral storage/.test(message);
+  const hint = `Raise ${field}.resources.limits.ephemeral-storage.`;
   return { code: 'no-report', message, ...(isFull && { hint }) };
 }
 

@@ -59,7 +59,7 @@ test('a rehearsal that was ended for its disk space is told where to ask for mor
   const outcome = outcomeOf(job(FAILED), [{ ...ended, metadata: { ...ended.metadata, labels } }], NOW);
   expect(outcome?.failure).toEqual({
     ...{ code: 'no-report', message: message.trim() },
-    hint: 'Raise spec.backup.rehearsal.resources.requests.ephemeral-storage.',
+    hint: 'Raise spec.backup.rehearsal.resources.limits.ephemeral-storage.',
   });
 });
 
@@ -86,4 +86,47 @@ test('a run that a drained node has ended has no outcome: its Job begins another
   const interrupted = { exitCode: 16, finishedAt: FINISHED, message: '{"failure":{"code":"interrupted"}}' };
   expect(outcomeOf(job({}), [pod('Failed', interrupted, { conditions })], NOW)).toBeUndefined();
   expect(outcomeOf(job({}), [pod('Failed', interrupted)], NOW)).toMatchObject({ succeeded: false });
+});
+
+const INTERRUPTED = {
+  exitCode: 3,
+  message: JSON.stringify({ failure: { code: 'interrupted', exitCode: 3, message: 'stopped by SIGTERM' } }),
+};
+
+test('an eviction is the cause, although the program has reported SIGTERM', () => {
+  const message = 'Pod ephemeral local storage usage exceeds the total limit of containers 1Gi.';
+  expect(
+    outcomeOf(job(FAILED), [pod('Failed', INTERRUPTED, { reason: 'Evicted', message })], NOW)?.failure,
+  ).toEqual({
+    code: 'interrupted',
+    message,
+    hint: 'Raise spec.backup.resources.limits.ephemeral-storage.',
+  });
+});
+
+test('a run that gives way has no outcome, while its Job is suspended and after it is resumed', () => {
+  const ended = pod('Failed', INTERRUPTED);
+  const deleted = { ...ended, metadata: { ...ended.metadata, deletionTimestamp: FINISHED } };
+  const resumed = job({ type: 'Suspended', status: 'False' });
+  expect(outcomeOf({ ...job({}), spec: { suspend: true } } as never, [deleted], NOW)).toBeUndefined();
+  expect(outcomeOf(resumed, [deleted], NOW)).toBeUndefined();
+  expect(outcomeOf(resumed, [ended], NOW)).toMatchObject({ succeeded: false });
+});
+
+test('a failed init container is quoted, and a native sidecar is not blamed', () => {
+  const terminated = {
+    exitCode: 128,
+    reason: 'StartError',
+    message: 'exec: "sh": executable file not found',
+  };
+  const initContainerStatuses = [
+    { name: 'mesh', state: { terminated: { exitCode: 143 } } },
+    { name: 'openbao', state: { terminated } },
+  ];
+  const spec = { containers: [], initContainers: [{ name: 'mesh', restartPolicy: 'Always' }] };
+  const failed = { ...pod('Failed', undefined, { initContainerStatuses }), spec };
+  expect(outcomeOf(job(FAILED), [failed], NOW)?.failure).toMatchObject({
+    message: expect.stringMatching(/^init container openbao failed: .*"sh": executable file not found$/),
+    hint: expect.stringContaining('spec.backup.rehearsal.image'),
+  });
 });

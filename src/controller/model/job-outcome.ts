@@ -7,6 +7,7 @@ import { TARGET } from './backup-target.ts';
 import {
   hasEnded,
   lossOf,
+  reportedCause,
   terminatedOf,
   unreportedCause,
   type Cause,
@@ -56,15 +57,20 @@ export function outcomeOf(job: Stored<Job>, pods: readonly Stored<Pod>[], now: D
     report,
     ended: new Date(end.lastTransitionTime ?? creationTimestamp),
     target: annotations?.[TARGET],
-    failure: report?.failure ?? (succeeded ? undefined : unreportedCause(end, { pod, terminated })),
+    failure: failureOf(end, { pod, terminated }, report?.failure),
   };
 }
 
-function endOf({ status }: Stored<Job>, { pod, terminated }: Remains, now: Date): JobCondition | undefined {
-  const end = status?.conditions?.find(
+function failureOf(end: JobCondition, remains: Remains, reported: Cause | undefined): Cause | undefined {
+  if (reported !== undefined) return reportedCause(reported, remains.pod);
+  return end.type === 'Complete' ? undefined : unreportedCause(end, remains);
+}
+
+function endOf(job: Stored<Job>, { pod, terminated }: Remains, now: Date): JobCondition | undefined {
+  const end = job.status?.conditions?.find(
     ({ type, status: is }) => (type === 'Complete' || type === 'Failed') && is === 'True',
   );
-  if (terminated !== undefined && !beginsAgain(terminated, pod)) {
+  if (terminated !== undefined && !beginsAgain(job, terminated, pod)) {
     const type = terminated.exitCode === 0 ? 'Complete' : 'Failed';
     return {
       ...end,
@@ -77,9 +83,17 @@ function endOf({ status }: Stored<Job>, { pod, terminated }: Remains, now: Date)
   return pod === undefined || hasEnded(pod) ? end : lossOf(pod, now);
 }
 
-/** Whether a run was ended by a drained node or the like: its Job begins another pod, unless it says that it has failed. */
-function beginsAgain({ exitCode }: Terminated, pod: Stored<Pod> | undefined): boolean {
-  return exitCode !== 0 && isTrue(pod?.status?.conditions, 'DisruptionTarget');
+/** Whether a run was ended by a drained node or by suspending its Job. The Job starts another pod, unless it says that it has failed. */
+function beginsAgain(job: Stored<Job>, { exitCode }: Terminated, pod: Stored<Pod> | undefined): boolean {
+  if (exitCode === 0 || pod === undefined) return false;
+  const isDeleted = pod.metadata.deletionTimestamp !== undefined;
+  return isTrue(pod.status?.conditions, 'DisruptionTarget') || (isDeleted && wasSuspended(job));
+}
+
+/** The condition stays, as `False`, when a Job is resumed, and the deleted pod may still be there then. */
+function wasSuspended({ metadata, spec, status }: Stored<Job>): boolean {
+  if (metadata.annotations?.[ENDED] !== undefined) return false;
+  return spec?.suspend === true || status?.conditions?.some(({ type }) => type === 'Suspended') === true;
 }
 
 /** The pod of a Job, the last one if a drained node had it begin again. One of an earlier Job of this name may linger. */

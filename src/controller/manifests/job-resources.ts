@@ -1,0 +1,114 @@
+import type { BackupSpec } from '../../api/cluster/backup.ts';
+import { SPACE_FACTOR, type RehearsalSpec } from '../../api/cluster/rehearsal.ts';
+import type { ClusterSpec } from '../../api/cluster/spec.ts';
+import { parseBytes } from '../../base/units.ts';
+import type { Pod } from '../../kube/kinds.ts';
+
+type Resources = NonNullable<NonNullable<Pod['spec']>['containers'][number]['resources']>;
+
+const MEBIBYTE = 2 ** 20;
+const GIBIBYTE = 2 ** 30;
+const DISK = 'ephemeral-storage';
+const CPU_REQUEST = '100m';
+/** MiB that the executor requests for itself. */
+const EXECUTOR_MEMORY = 192;
+/** MiB that a copy requests if the members name none. */
+const SERVER_MEMORY = 256;
+/** Bytes of memory that a copy needs for each byte of a backup: see docs/performance.md. */
+const MEMORY_FACTOR = 1;
+/** MiB by which that memory grows, so that not every backup changes the CronJob. */
+const MEMORY_STEP = 64;
+/** Bytes that the program of a server takes at most: OpenBao's has 130 MB, Vault's 500 MB. */
+const PROGRAM_SIZE = GIBIBYTE / 2;
+
+/** Resources of a backup pod. It has a CPU limit if the members have one, since a quota may demand that of every pod. */
+export function backupResources(spec: ClusterSpec, backup: BackupSpec): Resources {
+  if (backup.resources !== undefined) return backup.resources;
+  const memory = `${memoryLimit(backup)}Mi`;
+  const cpu = (spec.resources as Resources | undefined)?.limits?.cpu;
+  return {
+    requests: { cpu: smaller(CPU_REQUEST, cpu), memory: `${EXECUTOR_MEMORY}Mi` },
+    limits: { ...(cpu !== undefined && { cpu: smaller('1', cpu) }), memory },
+  };
+}
+
+/** What the resources of a rehearsal follow from. */
+export interface RehearsalSize {
+  readonly spec: ClusterSpec;
+  readonly backup: BackupSpec;
+  readonly rehearsal: RehearsalSpec;
+  /** Size of the latest backup. */
+  readonly bytes?: number | undefined;
+}
+
+/**
+ * Resources of the containers of a rehearsal: the defaults, merged with `rehearsal.resources`. A default yields where it would put
+ * a request above its limit. Memory and disk always have a limit, or a LimitRange could fill in one below the request.
+ */
+export function rehearsalResources(size: RehearsalSize): Resources {
+  const given = (size.rehearsal.resources ?? {}) as Resources;
+  const defaults = rehearsalDefaults(size);
+  const requests = Object.entries(defaults.requests).map(
+    ([name, amount]) => [name, smaller(amount, given.limits?.[name])] as const,
+  );
+  const limits = Object.entries(defaults.limits).map(
+    ([name, amount]) => [name, larger(amount, given.requests?.[name])] as const,
+  );
+  return {
+    ...given,
+    requests: { ...Object.fromEntries(requests), ...given.requests },
+    limits: { ...Object.fromEntries(limits), ...given.limits },
+  };
+}
+
+function rehearsalDefaults({
+  spec,
+  backup,
+  rehearsal,
+  bytes = 0,
+}: RehearsalSize): Record<'requests' | 'limits', Record<string, string>> {
+  const member = (spec.resources ?? {}) as Resources;
+  const disk = `${Math.ceil((SPACE_FACTOR * bytes + PROGRAM_SIZE) / GIBIBYTE)}Gi`;
+  const forData = MEMORY_STEP * Math.floor((MEMORY_FACTOR * bytes) / MEBIBYTE / MEMORY_STEP);
+  const memberLimit = memoryIn(member.limits);
+  const request =
+    EXECUTOR_MEMORY + Math.max(memoryIn(member.requests) ?? memberLimit ?? 0, SERVER_MEMORY + forData);
+  const given = memoryIn((rehearsal.resources as Resources | undefined)?.requests) ?? 0;
+  const limit =
+    memberLimit === undefined
+      ? 2 * Math.max(request, given)
+      : Math.max(memoryLimit(backup) + memberLimit, request + forData);
+  const { cpu } = member.limits ?? {};
+  return {
+    requests: { cpu: smaller(CPU_REQUEST, cpu), memory: `${request}Mi`, [DISK]: disk },
+    limits: { ...(cpu !== undefined && { cpu }), memory: `${limit}Mi`, [DISK]: disk },
+  };
+}
+
+/** MiB that a backup may need: the program itself, and the parts that are being filled or sent. */
+function memoryLimit({ target: { partSize, concurrency } }: BackupSpec): number {
+  return Math.max(384, 256 + Math.ceil((partSize * (concurrency + 1)) / MEBIBYTE));
+}
+
+/** MiB of memory among requests or limits. */
+function memoryIn(amounts: Resources['requests']): number | undefined {
+  return amounts?.memory === undefined ? undefined : Math.ceil(valueOf(amounts.memory) / MEBIBYTE);
+}
+
+function smaller(amount: string, other: string | undefined): string {
+  return other !== undefined && valueOf(other) < valueOf(amount) ? other : amount;
+}
+
+function larger(amount: string, other: string | undefined): string {
+  return other !== undefined && valueOf(other) > valueOf(amount) ? other : amount;
+}
+
+const FRACTIONS: Readonly<Record<string, number>> = { m: 1e-3, u: 1e-6, n: 1e-9 };
+
+/** The value of a Kubernetes quantity, such as `0.5`, `1e9`, `250m` or `2Gi`. */
+function valueOf(quantity: string): number {
+  const plain = Number(quantity);
+  if (!Number.isNaN(plain)) return plain;
+  const fraction = FRACTIONS[quantity.slice(-1)];
+  return fraction === undefined ? parseBytes(quantity, 'resources') : Number.parseFloat(quantity) * fraction;
+}
