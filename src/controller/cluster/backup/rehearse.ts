@@ -17,6 +17,7 @@ import { afterRehearsal, restorableFinding } from '../../model/rehearsals.ts';
 import { digestOf, readSealKeyIds } from '../../model/secrets.ts';
 import { imageIn } from '../../model/server-pod.ts';
 import { imageOf, wantedImage } from '../../model/settings.ts';
+import { deleteLostRehearsalPods } from '../lost-rehearsals.ts';
 import { deleteLostJobs, endSidecars } from '../write-jobs.ts';
 import { attempt, type Refusal } from './refusals.ts';
 import { releaseJobs } from './release.ts';
@@ -77,6 +78,7 @@ export async function reconcileRehearsals(
   const rehearsals = runsOf(ctx, 'rehearsal');
   await endSidecars(ctx, rehearsals);
   await deleteLostJobs(ctx, rehearsals);
+  await deleteLostRehearsalPods(ctx);
   const status = statusAfter(ctx, backup, rehearsal, { ...known, rehearsals });
   await attempt(known.refused, () => giveWay(ctx, known.runs, rehearsals), RESTORABLE);
   if (isDue(ctx, rehearsal, status, rehearsals))
