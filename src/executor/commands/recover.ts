@@ -6,7 +6,7 @@ import { writePrivateFile } from '../../base/private-file.ts';
 import type { Manifest } from '../../snapshot/manifest.ts';
 import type { ObjectStore } from '../../stores/store.ts';
 import { storeOf } from '../access.ts';
-import { choiceOf, LATEST, type Choice } from '../choose.ts';
+import { choiceOf, LATEST, LATEST_SETTINGS, type Choice } from '../choose.ts';
 import {
   PLACE_SETTINGS,
   STORE_SETTINGS,
@@ -27,7 +27,7 @@ export const recoverCommand: Command = {
     'Opens the latest backup in a copy of OpenBao that has no network, shows the versions of the secret without their values, and ' +
     'writes one of them to --file. If the secret is not there, older backups are tried. The path is relative to BAO_NAMESPACE.',
   argument: { name: 'path', says: 'path of the secret, as bao kv get takes it' },
-  settings: [...STORE_SETTINGS, ...PLACE_SETTINGS, 'origin', ...COPY_SETTINGS],
+  settings: [...STORE_SETTINGS, ...PLACE_SETTINGS, ...LATEST_SETTINGS, ...COPY_SETTINGS],
   options: [
     {
       flags: '--before <time>',

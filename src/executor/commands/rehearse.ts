@@ -30,7 +30,14 @@ export const rehearseCommand: Command = {
     'The copy runs on this machine for as long as the command does. It cannot reach anything, so the leases and passwords of the ' +
     'live cluster stay as they are. If the newest backup is damaged, the command fails, and tries up to two older ones.',
   argument: { name: 'key', says: `key of the object, or ${LATEST}`, default: LATEST },
-  settings: [...STORE_SETTINGS, ...PLACE_SETTINGS, ...LATEST_SETTINGS, ...COPY_SETTINGS, 'knownSecret'],
+  settings: [
+    ...STORE_SETTINGS,
+    ...PLACE_SETTINGS,
+    ...LATEST_SETTINGS,
+    ...COPY_SETTINGS,
+    'knownSecret',
+    'metricsFile',
+  ],
   options: [BEFORE],
   run: async (input) => {
     const { settings, env, now, tell, progress, signal } = input;
