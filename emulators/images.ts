@@ -26,5 +26,8 @@ export const IMAGES = {
 /** The name that code knows an image by. */
 export type ImageKey = keyof typeof IMAGES;
 
-/** The base of our own images on this machine's processor. */
-export const NATIVE_BASE = process.arch === 'arm64' ? 'debianArm64' : 'debianAmd64';
+/** Docker's name for this machine's processor. */
+export const NATIVE_ARCHITECTURE = process.arch === 'arm64' ? 'arm64' : 'amd64';
+
+/** The base of our own images on that processor. */
+export const NATIVE_BASE = NATIVE_ARCHITECTURE === 'arm64' ? 'debianArm64' : 'debianAmd64';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { parse } from 'yaml';
 import packageJson from '../../package.json' with { type: 'json' };
-import { IMAGES } from '../../emulators/images.ts';
+import { IMAGES, NATIVE_ARCHITECTURE } from '../../emulators/images.ts';
 import { appImages } from '../../scripts/app-images.ts';
 import type { Verdict } from '../../scripts/conformance/judge.ts';
 import { readPromises } from '../../scripts/conformance/promises.ts';
@@ -207,7 +207,7 @@ test.each(Object.entries(CANDIDATE_IMAGES))(
   'the published %s is the image that was tested',
   async (target, image) => {
     const tested = await run('docker', ['image', 'inspect', '--format={{json .RootFS.Layers}}', image]);
-    const platform = `--platform=linux/${process.arch === 'arm64' ? 'arm64' : 'amd64'}`;
+    const platform = `--platform=linux/${NATIVE_ARCHITECTURE}`;
     const config = await crane('config', platform, `${published().registry}/${target}:v${version}`);
     expect(JSON.parse(config)).toMatchObject({ rootfs: { diff_ids: JSON.parse(tested) as string[] } });
   },

@@ -1,6 +1,7 @@
 import { cp, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { build as bundle } from 'esbuild';
+import { NATIVE_ARCHITECTURE } from '../../../emulators/images.ts';
 import { aptInstall } from '../../apt.ts';
 import { pinnedNode } from '../../pinned-node.ts';
 import { run } from '../../run.ts';
@@ -94,16 +95,15 @@ export async function installDebian(
   );
   const root = join(scratch, 'root');
   await mkdir(root);
-  const native = process.arch === 'arm64' ? 'arm64' : 'amd64';
-  const { architecture = native, release } = recipe;
+  const { architecture = NATIVE_ARCHITECTURE, release } = recipe;
   const options = [
     '--variant=minbase',
     `--arch=${architecture}`,
-    ...(architecture === native ? [] : ['--foreign']),
+    ...(architecture === NATIVE_ARCHITECTURE ? [] : ['--foreign']),
   ];
   // In a namespace of its own, so that no mount is left when it is interrupted.
   await run('unshare', ['--mount', 'debootstrap', ...options, release, root], { onLine: at });
-  if (architecture !== native) await unpackRest(root);
+  if (architecture !== NATIVE_ARCHITECTURE) await unpackRest(root);
   at('tar');
   const leftOut = LEFT_OUT.map((pattern) => `--exclude=${pattern}`);
   await run('tar', [
