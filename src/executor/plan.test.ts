@@ -156,7 +156,7 @@ test('nothing is deleted once the last backup with an engine has disappeared', a
   expect(await store.head(keys[0] ?? '')).toBeDefined();
 });
 
-test.each([
+test.each<[Failure, boolean]>([
   [new ObjectProtected('it'), true],
   [new Failure('store-forbidden', 'access denied'), false],
 ])(

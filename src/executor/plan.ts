@@ -93,10 +93,16 @@ function newestOfOrigin(
   { catalogue, origin, now }: Planning,
   doubted: ReadonlyMap<string, string>,
 ): Manifest | undefined {
-  const eligible = catalogue.backups.filter(
-    (backup) => !doubted.has(backup.key) && (origin === undefined || backup.origin === origin),
+  const named = catalogue.backups.filter((backup) => origin === undefined || backup.origin === origin);
+  // A damaged backup must not turn retention on another cluster's backups.
+  const first = newestBackup(named, now);
+  const own = named.filter(
+    (backup) => backup.origin === first?.origin && backup.cluster.id === first?.cluster.id,
   );
-  return newestBackup(eligible, now);
+  return newestBackup(
+    own.filter(({ key }) => !doubted.has(key)),
+    now,
+  );
 }
 
 /** The kept backups that a plan depends on: the newest, those with lost data, and those from before upgrades and restores. */

@@ -55,16 +55,20 @@ class Trend {
 
   /** @param isRestored whether a restore came before this sample. Nothing else ends a drop: new entries are not the lost ones. */
   add(sample: Sample, isRestored: boolean): void {
-    if (isRestored) this.drops = this.drops.filter(({ good }) => sample.count < good.count * REGAINED);
-    for (const drop of this.drops) {
-      if (isRestored) drop.restores.push(sample.backup.key);
-      if (drop.low === this.#last && sample.count < drop.good.count * LOST) drop.low = sample;
-    }
+    this.#followDrops(sample, isRestored);
     // What a restore replaced on purpose is in the backup that was made before it.
     const isDrop = !isRestored && sample.count < this.#peak.count * LOST;
     if (isDrop) this.drops.push(this.#dropTo(sample));
     if (isRestored || isDrop || sample.count >= this.#peak.count) this.#peak = sample;
     this.#last = sample;
+  }
+
+  #followDrops(sample: Sample, isRestored: boolean): void {
+    if (isRestored) this.drops = this.drops.filter(({ good }) => sample.count < good.count * REGAINED);
+    for (const drop of this.drops) {
+      if (isRestored) drop.restores.push(sample.backup.key);
+      if (drop.low === this.#last && sample.count < drop.good.count * LOST) drop.low = sample;
+    }
   }
 
   #dropTo(sample: Sample): Drop {

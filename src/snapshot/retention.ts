@@ -86,7 +86,7 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
     return planOf([...leftovers, ...all]);
   }
   const history = historyOf(stored, verified);
-  const { candidates, exempt } = sortOut(stored, verified, history);
+  const { candidates, exempt } = sortOut({ manifests, archived, doubted }, verified, history);
   const groups = Map.groupBy(candidates, ({ kind }) => (kind === 'manual' ? 'scheduled' : kind));
   const limited = [...groups.values()].flatMap((group) => applyLimits(group, policy, now));
   const verdicts = [...leftovers, ...exempt, ...limited];
@@ -123,7 +123,7 @@ function historyOf({ manifests, modified }: StoredBackups, verified: Manifest): 
 
 /** Separates the backups that the limits apply to from those that stay in any case. */
 function sortOut(
-  { manifests, archived = [], doubted }: StoredBackups,
+  { manifests, archived, doubted }: Required<Pick<StoredBackups, 'manifests' | 'archived' | 'doubted'>>,
   verified: Manifest,
   history: readonly Manifest[],
 ): { readonly candidates: Candidate[]; readonly exempt: Verdict[] } {
@@ -134,7 +134,7 @@ function sortOut(
     const { key, kind, started } = manifest;
     const because =
       whyForeign(manifest, verified) ??
-      doubted?.get(key) ??
+      doubted.get(key) ??
       (older.has(key) ? undefined : 'is dated after the backup that was verified in this run');
     if (because === undefined) candidates.push({ key, kind, started, manifest });
     else exempt.push(stay(key, because));
@@ -143,15 +143,22 @@ function sortOut(
   const { id } = verified.cluster;
   const isShared = manifests.some(({ cluster, origin }) => cluster.id === id && origin !== verified.origin);
   for (const { key } of archived) {
-    const parts = parseObjectKey(key);
-    if (parts && id.startsWith(parts.clusterId) && !isShared && parts.time < verified.started)
-      candidates.push({ key, kind: parts.kind, started: parts.time });
+    const candidate = isShared ? undefined : archivedCandidate(key, verified);
+    if (candidate) candidates.push(candidate);
     else
       exempt.push(
         stay(key, 'is archived, and its key does not show that it is an older backup of this cluster'),
       );
   }
   return { candidates, exempt };
+}
+
+/** An archived backup, if its key shows that it is an older one of the verified one's cluster. */
+function archivedCandidate(key: string, { cluster, started }: Manifest): Candidate | undefined {
+  const parts = parseObjectKey(key);
+  if (parts === undefined || !cluster.id.startsWith(parts.clusterId) || parts.time >= started)
+    return undefined;
+  return { key, kind: parts.kind, started: parts.time };
 }
 
 /** A cluster that was rebuilt under its old name, or restored elsewhere, must not delete the other one's backups. */
