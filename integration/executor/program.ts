@@ -2,9 +2,10 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import type { ExecutorReport } from '../../src/api/report.ts';
 import type { TargetInput } from '../../src/api/target.ts';
+import { EXECUTOR } from '../bundles.ts';
 import { shellWord } from '../../src/base/shell.ts';
 
 /** A run of the executor that has ended. */
@@ -36,8 +37,6 @@ export interface RunOptions {
   /** Runs it on a pseudo-terminal, and types one of these at each prompt. All output is in `stdout` then. */
   readonly typed?: readonly string[] | undefined;
 }
-
-const PROGRAM = resolve(import.meta.dirname, '../../src/main/backup-executor.ts');
 
 /**
  * Starts the executor as a process of its own, as a backup Job does, with nothing of this process's environment but
@@ -84,7 +83,7 @@ export async function startExecutor(options: RunOptions): Promise<RunningExecuto
 }
 
 function commandLine({ program, args, typed }: RunOptions): string[] {
-  const line = [...(program === undefined ? [process.execPath, PROGRAM] : [program]), ...args];
+  const line = [...(program === undefined ? [process.execPath, EXECUTOR] : [program]), ...args];
   if (typed === undefined) return line;
   return ['script', '--quiet', '--return', '--command', line.map(shellWord).join(' '), '/dev/null'];
 }
