@@ -179,3 +179,11 @@ test('quotes the images in its commands', async () => {
   expect(commands).toContain("'a:1;echo'");
   expect(commands).toContain("'$(echo)'");
 });
+
+test('keeps the backup that was accepted, which decides what latest means', async () => {
+  const metadata = {
+    ...cluster.metadata,
+    annotations: { 'openbao.org/accepted-backup': 'prod/prod/a.snap' },
+  };
+  expect((await cardOf({ ...cluster, metadata })).commands).toContain('accepted-backup: prod/prod/a.snap');
+});

@@ -4,12 +4,13 @@ import { specOf, type OpenBaoCluster } from '../api/cluster/resource.ts';
 import type { ClusterSpec } from '../api/cluster/spec.ts';
 import type { ClusterStatus } from '../api/cluster/status.ts';
 import { PROVIDER_KEYS } from '../api/credentials.ts';
+import { SETTINGS } from '../api/settings.ts';
 import { settingsFrom, TARGET_SETTINGS } from '../api/target-settings.ts';
 import type { Target } from '../api/target.ts';
 import { Failure } from '../base/failure.ts';
 import { parseJson } from '../base/json.ts';
 import { pluginSettings } from '../controller/manifests/seal-plugin.ts';
-import type { BackupMade } from '../controller/model/backup-history.ts';
+import { ACCEPTED, type BackupMade } from '../controller/model/backup-history.ts';
 import { placeOf } from '../controller/model/backup-target.ts';
 import { EXECUTOR } from '../controller/model/job-failure.ts';
 import { namesOf } from '../controller/model/names.ts';
@@ -80,13 +81,19 @@ export async function readCard(access: Access<Reader>, cluster: Stored<OpenBaoCl
     cluster: name,
     clusterId,
     target: placeOf(target),
-    settings: { ...settingsFor(target), namespace, cluster: name },
+    settings: { ...settingsFor(target), namespace, cluster: name, ...acceptedIn(cluster) },
     credentials: await credentialsOf(access, namespace, target),
     backup: { key, time, bytes, sha256 },
     seal: await sealOf(access, { cluster, spec, openbao, backup }),
     images: { openbao, executor },
     rehearsal: rehearsal?.time === undefined ? undefined : rehearsal,
   };
+}
+
+/** Without it, `latest` would ask again about the backups of a predecessor. */
+function acceptedIn({ metadata }: Stored<OpenBaoCluster>): Record<string, string> {
+  const accepted = metadata.annotations?.[ACCEPTED];
+  return accepted === undefined ? {} : { [SETTINGS.acceptedBackup.flag]: accepted };
 }
 
 /** The backup that `latest` means: what was saved before a restore is the data that was replaced. */
