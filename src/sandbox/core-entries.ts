@@ -53,6 +53,7 @@ export class EntryPicker {
     this.#keys = keys;
   }
 
+  /** Takes the next bytes of `state.bin`. */
   write(bytes: Buffer): void {
     if (this.isDone) return;
     this.#rest = Buffer.concat([this.#rest, bytes]);

@@ -15,7 +15,9 @@ const EXECUTOR_MEMORY = 192;
 /** MiB that a copy requests if the members name none. */
 const SERVER_MEMORY = 256;
 /** Bytes of memory that a copy needs for each byte of a backup: see docs/performance.md. */
-const MEMORY_FACTOR = 1;
+const MEMORY_FACTOR = 4;
+/** MiB of that which are requested at most, so that the pod still finds a node. The limit covers all of it. */
+const MAX_DATA_REQUEST = 2_048;
 /** MiB by which that memory grows, so that not every backup changes the CronJob. */
 const MEMORY_STEP = 64;
 /** Bytes that the program of a server takes at most: OpenBao's has 130 MB, Vault's 500 MB. */
@@ -71,13 +73,11 @@ function rehearsalDefaults({
   const disk = `${Math.ceil((SPACE_FACTOR * bytes + PROGRAM_SIZE) / GIBIBYTE)}Gi`;
   const forData = MEMORY_STEP * Math.floor((MEMORY_FACTOR * bytes) / MEBIBYTE / MEMORY_STEP);
   const memberLimit = memoryIn(member.limits);
-  const request =
-    EXECUTOR_MEMORY + Math.max(memoryIn(member.requests) ?? memberLimit ?? 0, SERVER_MEMORY + forData);
+  const forServer = SERVER_MEMORY + Math.min(forData, MAX_DATA_REQUEST);
+  const request = EXECUTOR_MEMORY + Math.max(memoryIn(member.requests) ?? memberLimit ?? 0, forServer);
   const given = memoryIn((rehearsal.resources as Resources | undefined)?.requests) ?? 0;
-  const limit =
-    memberLimit === undefined
-      ? 2 * Math.max(request, given)
-      : Math.max(memoryLimit(backup) + memberLimit, request + forData);
+  const usual = memberLimit === undefined ? 2 * Math.max(request, given) : memoryLimit(backup) + memberLimit;
+  const limit = Math.max(usual, request + forData);
   const { cpu } = member.limits ?? {};
   return {
     requests: { cpu: smaller(CPU_REQUEST, cpu), memory: `${request}Mi`, [DISK]: disk },

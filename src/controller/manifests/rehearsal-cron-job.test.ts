@@ -146,14 +146,14 @@ test('a copy of external servers has the seal that the user gives, or none', () 
 
 test('a rehearsal asks for disk space by the size of the latest backup, and for the memory of a member', () => {
   const resources = { requests: { memory: '1Gi' }, limits: { memory: '2Gi' } };
-  const { pod, container } = rehearsalOf({ resources }, {}, 0.5 * 2 ** 30);
+  const { pod, container } = rehearsalOf({ resources }, {}, 2 ** 27);
   expect(container?.resources).toEqual({
-    requests: { cpu: '100m', memory: '1216Mi', 'ephemeral-storage': '3Gi' },
-    limits: { memory: '2432Mi', 'ephemeral-storage': '3Gi' },
+    requests: { cpu: '100m', memory: '1216Mi', 'ephemeral-storage': '2Gi' },
+    limits: { memory: '2432Mi', 'ephemeral-storage': '2Gi' },
   });
   // A quota counts the larger one of both containers.
   expect(pod?.initContainers?.[0]?.resources).toEqual(container?.resources);
-  expect(pod?.volumes).toContainEqual({ name: 'work', emptyDir: { sizeLimit: '3Gi' } });
+  expect(pod?.volumes).toContainEqual({ name: 'work', emptyDir: { sizeLimit: '2Gi' } });
   const own = rehearsalOf({}, { resources: { requests: { 'ephemeral-storage': '40Gi' } } });
   expect(own.pod?.volumes).toContainEqual({ name: 'work', emptyDir: { sizeLimit: '40Gi' } });
 });
@@ -178,8 +178,14 @@ test.each([
   },
 );
 
-test('a large backup gets more memory', () => {
-  expect(rehearsalOf({}, {}, 2 ** 30).container?.resources?.requests?.memory).toBe('1472Mi');
+test.each([
+  [200e6, '1152Mi', '2304Mi', '2Gi'],
+  [3 * 2 ** 30, '2496Mi', '14784Mi', '16Gi'],
+])('a backup of %d bytes gets %s to %s of memory, and %s of disk', (bytes, request, limit, disk) => {
+  expect(rehearsalOf({}, {}, bytes).container?.resources).toMatchObject({
+    requests: { memory: request, [DISK]: disk },
+    limits: { memory: limit, [DISK]: disk },
+  });
 });
 
 test.each([

@@ -93,19 +93,19 @@ function programFailure({ pod, terminated }: Remains, message: string): Cause {
   return { code: 'no-report', message: isGone ? 'the pod was deleted before it finished' : message };
 }
 
-/** The failure of an init container that kept the program from starting. Native sidecars are listed among them, and may end in any way. */
+/** The failure of an init container that kept the program from starting. */
 function initFailure(pod: Stored<Pod> | undefined): Cause | undefined {
-  const { initContainers = [] } = pod?.spec ?? {};
-  const { initContainerStatuses = [] } = pod?.status ?? {};
-  const sidecars = initContainers
-    .filter(({ restartPolicy }) => restartPolicy === 'Always')
-    .map(({ name }) => name);
-  for (const { name, state: { terminated } = {} } of initContainerStatuses) {
-    if (terminated === undefined || terminated.exitCode === 0 || sidecars.includes(name)) continue;
-    const message = `init container ${name} failed: ${lastWords(terminated)}`;
-    return { code: 'no-report', message, ...(name === PROGRAM_COPIER && { hint: COPIER_HINT }) };
-  }
-  return undefined;
+  const failed = pod?.status?.initContainerStatuses?.find(
+    ({ name, state }) => (state?.terminated?.exitCode ?? 0) !== 0 && !isSidecar(pod, name),
+  );
+  if (failed === undefined) return undefined;
+  const message = `init container ${failed.name} failed: ${lastWords(failed.state?.terminated)}`;
+  return { code: 'no-report', message, ...(failed.name === PROGRAM_COPIER && { hint: COPIER_HINT }) };
+}
+
+/** Native sidecars are listed among the init containers, and may end in any way. */
+function isSidecar({ spec }: Stored<Pod>, container: string): boolean {
+  return spec?.initContainers?.find(({ name }) => name === container)?.restartPolicy === 'Always';
 }
 
 const COPIER_HINT =
