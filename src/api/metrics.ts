@@ -12,6 +12,9 @@ export const CLUSTER_METRICS = {
     labels: ['type', 'status', 'reason'],
   },
   openbao_cluster_created_timestamp_seconds: { help: 'Unix time at which the cluster was created.' },
+  openbao_cluster_certificate_expiry_timestamp_seconds: {
+    help: 'Unix time at which the certificate of the members or its CA expires, whichever is first.',
+  },
   openbao_backup_last_run_timestamp_seconds: {
     help: 'Unix time at which the last backup run ended, successful or not.',
   },
@@ -32,6 +35,9 @@ export const CLUSTER_METRICS = {
   },
   openbao_backup_stored_copies: { help: 'Number of backups in the bucket.' },
   openbao_backup_stored_bytes: { help: 'Total size of the backups in the bucket in bytes.' },
+  openbao_backup_last_loss_timestamp_seconds: {
+    help: 'Unix time at which more than half of the backups were found gone, although retention had not deleted them.',
+  },
   openbao_cluster_rehearsal_last_success_timestamp_seconds: {
     help: 'Unix time at which the last successful rehearsal of a restore ended. Absent if there was none.',
   },

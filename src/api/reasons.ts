@@ -162,6 +162,7 @@ export const CLUSTER_CONDITIONS = {
         'No rehearsal has opened a backup yet, or the seal keys have changed since. Rehearse on demand.',
       BackupDamaged:
         'The latest backup cannot be used. Back up now, and see the [runbook](../runbooks/backup-not-restorable.md).',
+      BackupMissing: 'See `BackupHealthy`.',
       RehearsalFailed:
         'The last rehearsal failed. The message has its [failure code](../troubleshooting.md#failure-codes) and the fix.',
       SealKeyMissing:
@@ -274,6 +275,8 @@ export const TENANT_CONDITIONS = {
 export const EVENTS: Reasons = {
   BackupSucceeded: 'A run made a verified backup.',
   BackupFailed: 'A run failed, or could not delete old backups.',
+  BackupsVanished: 'Backups are gone from the bucket, and retention did not delete them.',
+  PredecessorFound: 'The bucket has backups of an earlier cluster with this name and other data.',
   RehearsalSucceeded: 'A rehearsal of a restore was successful.',
   RehearsalFailed: 'A rehearsal of a restore failed.',
   RetentionHeld: 'Old backups are not deleted until the latest one is accepted.',

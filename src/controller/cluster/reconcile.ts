@@ -12,7 +12,8 @@ import type { Member } from '../model/members.ts';
 import type { Operator } from '../model/operator.ts';
 import { isBeingRestored, restoresOf } from '../model/restores.ts';
 import { isProgressing, isRollingOut } from '../model/rollout.ts';
-import { sealKeyIds, type ClusterSecrets } from '../model/secrets.ts';
+import { sealKeysOf } from '../model/seal-keys.ts';
+import type { ClusterSecrets } from '../model/secrets.ts';
 import { imageIn } from '../model/server-pod.ts';
 import { BACKUP_LOGIN } from '../openbao/backup-role.ts';
 import { bootstrapSecret } from '../openbao/bootstrap.ts';
@@ -184,8 +185,7 @@ async function act(ctx: ClusterContext, observed: Observed, plan: Plan): Promise
   if (setUp.done) await markData(ctx, observed);
   const changed = await changeMembers(ctx, observed, { ...plan, replicas });
   const login = lastFinding(BACKUP_LOGIN, ctx, scaled.maintenance);
-  const keys = sealKeyIds(ctx.spec, secrets.unsealKeyId || undefined);
-  const around = { held: pausesBackups, login, sealKeyIds: keys };
+  const around = { held: pausesBackups, login, sealKeys: sealKeysOf(ctx.spec, secrets.unsealKeyId) };
   const backups = await reconcileBackups(ctx, around, refused);
   return { ...scaled, phase: outgoing?.phase, ...changed, backups, volumes: await growVolumes(ctx) };
 }
