@@ -100,6 +100,7 @@ test('REH-4: the condition is not green while the seal key is lost', async () =>
   await reconcile();
   const { message } = await restorable({ status: 'False', reason: 'SealKeyMissing' });
   expect(message).toContain('but the cluster has none');
+  await untilCondition(space(), 'bao', { type: 'BackupHealthy', status: 'False', reason: 'SealKeyMissing' });
   const { data, immutable, metadata } = key ?? { metadata: { labels: {} } };
   await space().apply(desired(Secret, { metadata: { name, labels: metadata.labels }, data, immutable }));
   await reconcile();
@@ -115,6 +116,7 @@ test('REH-4: of a damaged latest backup and the one before it, both are named', 
   expect(report?.rehearsal).toMatchObject({ key: older, damaged: [latest] });
   const { message } = await restorable({ status: 'False', reason: 'BackupDamaged' });
   expect(message).toContain(failure?.message);
+  await untilCondition(space(), 'bao', { type: 'BackupHealthy', status: 'False', reason: 'BackupDamaged' });
   await run('backup', 'whole');
   await run('rehearsal', 'of-the-whole');
   await restorable({ reason: 'Opened' });
@@ -125,7 +127,7 @@ test('a quota without room for a rehearsal is told, and backups go on', async ()
   await space().applyText(JSON.stringify({ ...quota, spec: { hard: { 'requests.memory': '300Mi' } } }));
   await space().kubectl('create', 'job', '--from=cronjob/bao-rehearsal', 'no-room');
   const { message } = await restorable({ status: 'False', reason: 'PodStuck' });
-  expect(message).toContain('Job no-room has not started');
+  expect(message).toMatch(/^Job no-room has not started: .*quota/);
   const { lastSuccess } = await run('backup', 'beside-it');
   expect(lastSuccess?.kind).toBe('manual');
   await space().kubectl('delete', 'job/no-room', 'resourcequota/small');

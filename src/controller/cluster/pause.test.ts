@@ -16,6 +16,7 @@ const spec = merge(SMALLEST.spec, { paused: true, backup: { schedule: '0 3 * * *
 /** A cluster whose backups were paused before, and whose members are all away. It is paused unless `more` says otherwise. */
 function paused(status: object, more: object = {}): MemoryKube {
   const kube = new MemoryKube();
+  kube.putSealKey('bao');
   kube.putCluster('bao', merge(spec, more), status);
   for (const member of ['bao-0', 'bao-1', 'bao-2']) kube.putMember('bao', member, { ready: false });
   const held = { annotations: { 'openbao.org/held': 'true' } };
@@ -47,7 +48,7 @@ test.each([
   ['is paused', {}, 'Reconciling=False: Paused'],
   [
     'waits for a correction',
-    { paused: false, tls: { secretRef: { name: 'typo' } } },
+    { paused: false, tls: { mode: 'External', secretRef: { name: 'typo' } } },
     'Stalled=True: NeedsAttention',
   ],
 ])('a cluster that %s tells when members are lost, and lets backups continue', async (_what, more, why) => {

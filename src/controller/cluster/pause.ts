@@ -9,6 +9,7 @@ import { RESYNC_INTERVAL } from '../model/maintenance-schedule.ts';
 import { observeMembers, type Member } from '../model/members.ts';
 import type { Operator } from '../model/operator.ts';
 import { restoresOf } from '../model/restores.ts';
+import { readSealKeys } from '../model/seal-keys.ts';
 import { membersLosingVolume } from '../model/volumes.ts';
 import { BACKUP_LOGIN } from '../openbao/backup-role.ts';
 import { suspendRehearsals } from './backup/rehearse.ts';
@@ -115,7 +116,7 @@ async function continueBackups(ctx: ClusterContext): Promise<BackupResult> {
   if (!held) await releaseCronJob(ctx);
   await suspendRehearsals(ctx);
   const login = cluster.status?.conditions?.find(({ type }) => type === BACKUP_LOGIN) as Finding | undefined;
-  return reconcileBackups(ctx, { held, login });
+  return reconcileBackups(ctx, { held, login, sealKeys: await readSealKeys(ctx) });
 }
 
 /** The members that serve, or are to, as their pods show them. */

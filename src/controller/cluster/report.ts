@@ -1,10 +1,8 @@
 import { isTrue, type Finding } from '../../kube/conditions.ts';
-import { KubeFailure } from '../../kube/failure.ts';
-import { KubeEvent, type StatefulSet } from '../../kube/kinds.ts';
-import type { Stored } from '../../kube/object.ts';
 import type { ClusterContext } from '../model/context.ts';
 import type { Member } from '../model/members.ts';
 import { memberNames } from '../model/names.ts';
+import { readPodRefusal } from '../model/pod-refusals.ts';
 import { isObserved, STEP_TIMEOUT } from '../model/rollout.ts';
 import { waitingFinding, type Maintenance } from '../openbao/maintenance.ts';
 import { MEMBERS_JOINED } from '../openbao/raft.ts';
@@ -142,9 +140,7 @@ function standsStill(
   return operator.standstills.lasts(metadata, members, { now: operator.now(), isTold }) > STEP_TIMEOUT;
 }
 
-/** Milliseconds between two tries of Kubernetes to make a pod, at most. */
-const LONGEST_PAUSE = 20 * 60_000;
-/** Milliseconds after which it has tried for the first time, and has said why that failed. */
+/** Milliseconds after which Kubernetes has tried to create a pod, and has said why that failed. */
 const FIRST_TRY = 15_000;
 
 /** What is known of members without a pod. */
@@ -164,34 +160,10 @@ async function checkMissingPods(ctx: ClusterContext): Promise<MissingPods> {
     (member) => operator.pods.get(`${namespace}/${member}`) === undefined,
   );
   if (set === undefined || missing === undefined) return {};
-  const why = await readRefusal(ctx, set, missing);
+  const unreadable = `pod ${missing} does not exist. See kubectl describe statefulset ${members}`;
+  const refusal = await readPodRefusal(ctx, 'StatefulSet', set, unreadable);
+  const why =
+    refusal === unreadable ? refusal : refusal && `Kubernetes cannot create pod ${missing}: ${refusal}`;
   const isNew = operator.now().getTime() - Date.parse(set.metadata.creationTimestamp) < FIRST_TRY;
   return { why, ...(isNew && { requeueAfter: FIRST_TRY }) };
-}
-
-/** Kubernetes says why it makes no pod only in an event of the StatefulSet. */
-async function readRefusal(
-  { operator, signal }: ClusterContext,
-  { metadata: { name, namespace, uid } }: Stored<StatefulSet>,
-  pod: string,
-): Promise<string | undefined> {
-  const fields = `regarding.kind=StatefulSet,regarding.name=${name},reason=FailedCreate`;
-  try {
-    const events = await operator.client.list(KubeEvent, { namespace, fields }, signal);
-    const since = operator.now().getTime() - LONGEST_PAUSE;
-    const last = events
-      .filter((event) => event.regarding?.uid === uid && timeOf(event) > since)
-      .toSorted((one, other) => timeOf(one) - timeOf(other))
-      .at(-1);
-    const reason = last?.note?.replace(/^create Pod \S+ in StatefulSet \S+ failed error: /, '');
-    return reason && `Kubernetes cannot create pod ${pod}: ${reason}`;
-  } catch (error) {
-    // The chart may be older than the operator, and nothing else depends on this.
-    if (!(error instanceof KubeFailure)) throw error;
-    return `pod ${pod} does not exist. See kubectl describe statefulset ${name}`;
-  }
-}
-
-function timeOf({ metadata, series, deprecatedLastTimestamp }: Stored<KubeEvent>): number {
-  return Date.parse(series?.lastObservedTime ?? deprecatedLastTimestamp ?? metadata.creationTimestamp);
 }

@@ -1,5 +1,6 @@
 import type { ClusterStatus } from '../../api/cluster/status.ts';
 import type { ReportedBackup, ReportedResult } from '../../api/report.ts';
+import { shellWord } from '../../base/shell.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import { omittedBackups } from './cut-report.ts';
 import type { Cause } from './job-failure.ts';
@@ -30,9 +31,37 @@ export function newsFor(before: BackupStatus, outcomes: readonly Outcome[]): Out
 /** Annotation of an OpenBaoCluster: key of the backup that may differ from those before it. */
 export const ACCEPTED = 'openbao.org/accepted-backup';
 
+/** Arguments of kubectl that accept a backup. */
+export function acceptCommand(cluster: string, key: string, ...flags: readonly string[]): string {
+  return [
+    'annotate',
+    '--overwrite',
+    ...flags,
+    'openbaocluster',
+    cluster,
+    shellWord(`${ACCEPTED}=${key}`),
+  ].join(' ');
+}
+
 /** Why a run has deleted no old backup although `retention` says so. */
 function heldIn({ held }: ReportedResult): BackupStatus['retentionHeld'] {
-  return held && { reason: held.reason, message: held.message, backup: held.key };
+  return held && { reason: held.reason, message: held.message, backup: held.key, lastGood: held.lastGood };
+}
+
+/** What a backup run has found that needs a decision. It replaces what was known. */
+function warningsIn(report: ReportedResult): BackupStatus {
+  const { unusable } = report.inventory ?? {};
+  return {
+    retentionHeld: heldIn(report),
+    unusable: unusable === undefined ? undefined : { reason: 'BackupDamaged', backup: unusable },
+    // A run that could not list knows nothing about a predecessor.
+    ...(report.inventory && { predecessor: predecessorIn(report) }),
+  };
+}
+
+function predecessorIn({ inventory }: ReportedResult): BackupStatus['predecessor'] {
+  const { predecessor: found } = inventory ?? {};
+  return found && { count: found.count, backup: found.newest, time: found.finished };
 }
 
 /**
@@ -50,7 +79,7 @@ export function afterRun(before: BackupStatus, outcome: Outcome, target: string)
       outcome.target === target && {
         ...found(before, outcome),
         lastSuccess: madeOf(report.backup),
-        retentionHeld: heldIn(report),
+        ...warningsIn(report),
       }),
     ...(failure && { lastFailure: { time: ended.toISOString(), job, ...wordsOf(failure) } }),
     consecutiveFailures: hasBackup(outcome) ? 0 : consecutiveFailures + 1,
@@ -75,8 +104,55 @@ export function afterInventory(
   if (failure !== undefined && failure.code !== 'store-forbidden') {
     return { ...before, target, targetFailure: wordsOf(failure) };
   }
-  const own = report?.recent?.find((backup) => backup.origin === origin);
-  return { ...before, ...found(before, outcome), ...(own && { lastSuccess: madeOf(own) }) };
+  const status = {
+    ...before,
+    // Without a count the bucket is not listed again.
+    ...(failure && { count: undefined, bytes: undefined }),
+    ...found(before, outcome),
+    ...(report && listedIn(before, report, origin)),
+    listedTime: outcome.ended.toISOString(),
+  };
+  return withoutBackups(status, before.damaged ?? []);
+}
+
+function listedIn(before: BackupStatus, report: ReportedResult, origin: string): BackupStatus {
+  const own = report.recent?.find((backup) => backup.origin === origin);
+  const predecessor = predecessorIn(report);
+  // The run that made it has reported more about it.
+  const isNew = own !== undefined && own.key !== before.lastSuccess?.key;
+  return { ...(isNew && { lastSuccess: madeOf(own) }), ...(predecessor && { predecessor }) };
+}
+
+/** The status without some backups. If `lastSuccess` is one, the backup of the same OpenBao before it takes its place. */
+export function withoutBackups(status: BackupStatus, keys: readonly string[]): BackupStatus {
+  if (keys.length === 0) return status;
+  const recent = status.recent?.filter(({ key }) => !keys.includes(key));
+  const latest = status.lastSuccess?.key;
+  if (latest === undefined || !keys.includes(latest)) return { ...status, recent };
+  const { clusterId } = parseObjectKey(latest) ?? {};
+  return { ...status, recent, lastSuccess: recent?.find(({ key }) => isOfCluster(key, clusterId)) };
+}
+
+/** Whether a key names a backup of an OpenBao, by the start of its cluster ID. */
+function isOfCluster(key: string, clusterId: string | undefined): boolean {
+  return clusterId !== undefined && parseObjectKey(key)?.clusterId === clusterId.slice(0, 8);
+}
+
+/**
+ * The status without a predecessor that a person has settled: the next backup run would report the same.
+ * @param clusterId OpenBao's own ID of the cluster, which a restore takes from the backup
+ * @param accepted key in the annotation {@link ACCEPTED}
+ */
+export function withoutSettled(
+  status: BackupStatus,
+  clusterId: string | undefined,
+  accepted: string | undefined,
+): BackupStatus {
+  const { predecessor, lastSuccess, count } = status;
+  if (predecessor === undefined) return status;
+  const isAccepted = accepted !== undefined && [predecessor.backup, lastSuccess?.key].includes(accepted);
+  const isSettled = isAccepted || count === 0 || isOfCluster(predecessor.backup, clusterId);
+  return isSettled ? { ...status, predecessor: undefined } : status;
 }
 
 /**
@@ -87,18 +163,21 @@ export function afterInventory(
 export function withEarlierBackup(status: BackupStatus, clusterId: string | undefined): BackupStatus {
   const [newest] = status.recent ?? [];
   if (status.lastSuccess !== undefined || newest === undefined || clusterId === undefined) return status;
-  const isSame = parseObjectKey(newest.key)?.clusterId === clusterId.slice(0, 8);
-  return isSame ? { ...status, lastSuccess: newest } : status;
+  return isOfCluster(newest.key, clusterId) ? { ...status, lastSuccess: newest } : status;
 }
 
 /** What a run saw of the target. */
-function found(before: BackupStatus, { report, target }: Outcome): BackupStatus {
+function found(before: BackupStatus, { report, target, ended }: Outcome): BackupStatus {
   const made = report?.backup && madeOf(report.backup);
   const listed = report?.recent?.map(madeOf).concat(omittedBackups(report, before.recent));
   const recent = listed ?? [...(made ? [made] : []), ...(before.recent ?? [])];
   return {
-    ...(report?.inventory && { count: report.inventory.count, bytes: report.inventory.bytes }),
-    recent: recent.slice(0, RECENT),
+    ...(report?.inventory && {
+      count: report.inventory.count,
+      bytes: report.inventory.bytes,
+      listedTime: ended.toISOString(),
+    }),
+    recent: recent.filter(({ key }) => before.damaged?.includes(key) !== true).slice(0, RECENT),
     target,
     targetFailure: undefined,
   };

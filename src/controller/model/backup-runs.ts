@@ -1,10 +1,13 @@
 import { SETTINGS } from '../../api/settings.ts';
+import { isTrue } from '../../kube/conditions.ts';
 import type { Job, Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
+import type { BackupStatus } from './backup-history.ts';
 import type { ClusterContext } from './context.ts';
 import { outcomeOf, podOf, type Outcome } from './job-outcome.ts';
 import { troubleOf } from './members.ts';
 import { selectorOf, type Component } from './names.ts';
+import { readPodRefusal } from './pod-refusals.ts';
 
 /** Milliseconds in which a pod that can run has begun to: one that waits for longer reads nothing yet. */
 const START = 60_000;
@@ -36,11 +39,25 @@ function allRunsOf(ctx: ClusterContext, component: Component): Run[] {
   const { operator, names } = ctx;
   const pods = operator.pods.list(names.namespace);
   const now = operator.now();
-  return jobsOf(ctx, component).map((job) => ({
-    job,
-    pod: podOf(job, pods),
-    outcome: outcomeOf(job, pods, now),
-  }));
+  return jobsOf(ctx, component).map((job) => {
+    const [pod, outcome] = [podOf(job, pods), outcomeOf(job, pods, now)];
+    const gaveWay = component === 'rehearsal' && outcome?.succeeded !== true && wasSuspended(job, pod);
+    return gaveWay ? { job, pod: undefined, outcome: undefined } : { job, pod, outcome };
+  });
+}
+
+/** Whether Kubernetes deleted a pod because its Job was suspended. The Job starts another one when it resumes. */
+function wasSuspended({ spec, status = {} }: Stored<Job>, pod: Stored<Pod> | undefined): boolean {
+  const { deletionTimestamp, deletionGracePeriodSeconds = 0 } = pod?.metadata ?? {};
+  if (deletionTimestamp === undefined || isTrue(status.conditions, 'Failed')) return false;
+  const deleted = Date.parse(deletionTimestamp) - deletionGracePeriodSeconds * 1_000;
+  // Resuming a Job resets its start time.
+  const isResumed = deleted <= Date.parse(status.startTime ?? '');
+  return isSuspended(spec, status) || isResumed;
+}
+
+function isSuspended(spec: Job['spec'], { conditions }: NonNullable<Job['status']>): boolean {
+  return spec?.suspend === true || isTrue(conditions, 'Suspended');
 }
 
 /**
@@ -72,12 +89,36 @@ export function outcomesOf(runs: readonly Run[]): Outcome[] {
  * Why a run that should have started has not.
  * @param otherwise the likely cause where the pod names none: Kubernetes reports a missing Secret only in events
  */
-export function stuck(runs: readonly Run[], now: Date, otherwise?: string): string | undefined {
+export async function readStuck(
+  ctx: ClusterContext,
+  runs: readonly Run[],
+  otherwise?: string,
+): Promise<string | undefined> {
   for (const run of runs) {
-    const trouble = isUnderWay(run) ? troubleWith(run, now, otherwise) : undefined;
-    if (trouble !== undefined) return `Job ${run.job.metadata.name} has not started: ${trouble}`;
+    const trouble = isUnderWay(run) ? troubleWith(run, ctx.operator.now(), otherwise) : undefined;
+    if (trouble === undefined) continue;
+    const refusal = run.pod === undefined ? await readPodRefusal(ctx, 'Job', run.job) : undefined;
+    // Each attempt has another pod name, and the status must not change with it.
+    const cause = refusal?.replace(/pods? "[^"]*"/i, 'its pod');
+    return `Job ${run.job.metadata.name} has not started: ${cause ?? trouble}`;
   }
   return undefined;
+}
+
+/** Whether a backup run may have changed the bucket while a Job listed it, or since. */
+export function isOverlapped({ job }: Run, backups: readonly Run[], { lastSuccess }: BackupStatus): boolean {
+  const started = Date.parse(job.metadata.creationTimestamp);
+  return (
+    Date.parse(lastSuccess?.time ?? '') >= started ||
+    backups.some((run) =>
+      run.outcome === undefined ? isRunning(run) : run.outcome.ended.getTime() >= started,
+    )
+  );
+}
+
+/** Whether the pod of a run is at work. */
+export function isRunning({ pod, outcome }: Run): boolean {
+  return outcome === undefined && pod?.status?.phase === 'Running';
 }
 
 /** Whether a run waits for room: for a node, or for a quota that lets Kubernetes create its pod. */

@@ -4,7 +4,10 @@ import type { ReportedRehearsal } from '../../api/report.ts';
 import type { BackupMade, BackupStatus } from './backup-history.ts';
 import type { Outcome } from './job-outcome.ts';
 import { afterRehearsal, restorableFinding, type RehearsalStatus } from './rehearsals.ts';
+import type { SealKeys } from './seal-keys.ts';
 
+const present = (...ids: string[]): SealKeys => ({ state: 'present', ids });
+const KEYS = present('k1');
 const NOW = new Date('2026-12-20T12:00:00Z');
 const newest: BackupMade = {
   ...{ key: 'team/bao/new.snap', kind: 'scheduled', time: '2026-12-20T03:00:10Z', bytes: 1_000 },
@@ -23,7 +26,7 @@ function ended(rehearsal: ReportedRehearsal, failure?: Outcome['failure']): Outc
   return { ...common, succeeded, report, failure };
 }
 
-const opened = afterRehearsal({ lastSuccess: newest }, ended(DONE));
+const opened = afterRehearsal({ lastSuccess: newest }, ended(DONE), KEYS);
 const damaged = {
   code: 'snapshot-unproven',
   message: `${newest.key}: is cut off`,
@@ -32,17 +35,28 @@ const damaged = {
 
 test('REH-3: a rehearsal tells the recovery time, the age of the data and the level that it has reached', () => {
   expect(opened).toEqual({
-    ...{ time: DONE.finished, backup: newest.key, level: 3, sealKeyId: 'k1', backupsSince: 0 },
+    ...{
+      time: DONE.finished,
+      backup: newest.key,
+      level: 3,
+      sealKeyId: 'k1',
+      sealKeyIds: ['k1'],
+      backupsSince: 0,
+    },
     ...{ recoverySeconds: 12.34, dataAgeSeconds: 7_200 },
     message: `${newest.key} was restored into a throwaway OpenBao in 12.3 s`,
   });
 });
 
 test('one that fails keeps what the last success has shown, and says why', () => {
-  const failed = afterRehearsal({ rehearsal: opened }, ended({ ...DONE, damaged: [newest.key] }, damaged));
+  const failed = afterRehearsal(
+    { rehearsal: opened },
+    ended({ ...DONE, damaged: [newest.key] }, damaged),
+    KEYS,
+  );
   const lastFailure = { time: NOW.toISOString(), job: 'sunday', ...damaged, damaged: [newest.key] };
   expect(failed).toEqual({ ...opened, lastFailure });
-  expect(afterRehearsal({ rehearsal: failed, lastSuccess: newest }, ended(DONE))).toEqual(opened);
+  expect(afterRehearsal({ rehearsal: failed, lastSuccess: newest }, ended(DONE), KEYS)).toEqual(opened);
 });
 
 /** The condition of a cluster with these rehearsals. */
@@ -50,13 +64,13 @@ function findingFor(
   rehearsal: RehearsalStatus,
   {
     spec = {},
-    keys = ['k1'],
+    sealKeys = KEYS,
     stuck,
     status = {},
     isPaused = false,
   }: {
     readonly spec?: object;
-    readonly keys?: readonly string[];
+    readonly sealKeys?: SealKeys;
     readonly stuck?: string;
     readonly status?: BackupStatus;
     readonly isPaused?: boolean;
@@ -64,7 +78,7 @@ function findingFor(
 ) {
   const backup = backupSchema.parse({ jwtAuthRole: 'backup', target: { bucket: 'b' }, rehearsal: spec });
   if (backup.rehearsal === undefined) throw new Error('has no rehearsals');
-  const seen = { sealKeyIds: keys, stuck, isPaused, now: NOW };
+  const seen = { sealKeys, stuck, isPaused, now: NOW };
   return restorableFinding(backup, backup.rehearsal, { lastSuccess: newest, rehearsal, ...status }, seen);
 }
 
@@ -74,7 +88,7 @@ const failure = { time: NOW.toISOString(), job: 'sunday', code: 'store-login', m
 test.each([
   ['a copy was opened', 'True', 'Opened', findingFor(opened)],
   ['none has run', 'Unknown', 'NotRehearsed', findingFor({ backupsSince: 1 })],
-  ['opening takes people', 'Unknown', 'NotOpened', findingFor(afterRehearsal({}, ended(shamir)))],
+  ['opening takes people', 'Unknown', 'NotOpened', findingFor(afterRehearsal({}, ended(shamir), KEYS))],
   ['the last one failed', 'False', 'RehearsalFailed', findingFor({ ...opened, lastFailure: failure })],
   [
     'the latest backup is damaged',
@@ -108,14 +122,20 @@ test.each([
 });
 
 test('REH-4: green ends when the seal key is lost or replaced, or the latest backups need another one', () => {
-  expect(findingFor(opened, { keys: [] })).toMatchObject({
+  expect(findingFor(opened, { sealKeys: { state: 'missing' } })).toMatchObject({
     ...{ status: 'False', reason: 'SealKeyMissing' },
-    message: `${newest.key} needs seal key k1, but the cluster has none. Restore that key, or back up now`,
+    message: expect.stringMatching(/the cluster has none.*Restart no member/),
   });
-  expect(findingFor(opened, { keys: ['k2'] }).reason).toBe('SealKeyMissing');
+  expect(findingFor(opened, { sealKeys: present('k2') }).reason).toBe('SealKeyMissing');
   const status = { lastSuccess: { ...newest, sealKeyId: 'k2' } };
-  expect(findingFor(opened, { keys: ['k2', 'k1'], status })).toMatchObject({
+  expect(findingFor(opened, { sealKeys: present('k2', 'k1'), status })).toMatchObject({
     ...{ status: 'Unknown', reason: 'NotRehearsed' },
     message: 'the latest backup needs seal key k2, and the last rehearsal was with k1. Rehearse again',
   });
+});
+
+test('a rehearsal that had the previous key does not count once that key is removed', () => {
+  const withBoth = afterRehearsal({ lastSuccess: newest }, ended(DONE), present('k1', 'k0'));
+  expect(findingFor(withBoth, { sealKeys: present('k1', 'k0') }).status).toBe('True');
+  expect(findingFor(withBoth)).toMatchObject({ status: 'Unknown', reason: 'NotRehearsed' });
 });

@@ -5,8 +5,10 @@ import { sentence } from '../../base/failure.ts';
 import { formatDuration } from '../../base/units.ts';
 import type { Finding } from '../../kube/conditions.ts';
 import type { BackupStatus } from './backup-history.ts';
+import { unusableBackup } from './backup-losses.ts';
 import { lateFrom, scheduleTrouble } from './backup-schedule.ts';
 import type { Outcome } from './job-outcome.ts';
+import { missingSealKey, type SealKeys } from './seal-keys.ts';
 
 /** `status.backup.rehearsal` of a cluster. */
 export type RehearsalStatus = NonNullable<BackupStatus['rehearsal']>;
@@ -15,7 +17,7 @@ export type RehearsalStatus = NonNullable<BackupStatus['rehearsal']>;
 const OPENED = 3;
 
 /** `status.backup.rehearsal` after one more rehearsal has ended. */
-export function afterRehearsal(before: BackupStatus, outcome: Outcome): RehearsalStatus {
+export function afterRehearsal(before: BackupStatus, outcome: Outcome, keys: SealKeys): RehearsalStatus {
   const { report } = outcome;
   const done = report?.rehearsal;
   const known = { ...before.rehearsal, backupsSince: 0 };
@@ -23,13 +25,18 @@ export function afterRehearsal(before: BackupStatus, outcome: Outcome): Rehearsa
   if (lastFailure !== undefined) return { ...known, lastFailure };
   // Its pod was gone before its report was read.
   if (done === undefined) return known;
-  const { key, made, finished, level, seconds } = done;
+  return { ...resultOf(before, done), ...(keys.state === 'present' && { sealKeyIds: [...keys.ids] }) };
+}
+
+function resultOf(before: BackupStatus, done: ReportedRehearsal): RehearsalStatus {
+  const { key, made, finished, level, seconds, notTried = [] } = done;
   const sealKeyId = [before.lastSuccess, ...(before.recent ?? [])].find((one) => one?.key === key)?.sealKeyId;
   return {
     ...{ time: finished, backup: key, level, message: describe(done), backupsSince: 0 },
     recoverySeconds: seconds,
     dataAgeSeconds: Math.round((Date.parse(finished) - Date.parse(made)) / 1_000),
     ...(sealKeyId !== undefined && { sealKeyId }),
+    ...(notTried.length > 0 && { notTried: [...notTried] }),
   };
 }
 
@@ -61,8 +68,7 @@ function describe({ key, level, seconds, why }: ReportedRehearsal): string {
 export interface Evidence {
   /** Why a rehearsal that should have started has not. */
   readonly stuck: string | undefined;
-  /** Ids of the seal keys that the cluster has; undefined where they are kept elsewhere. */
-  readonly sealKeyIds: readonly string[] | undefined;
+  readonly sealKeys: SealKeys;
   /** Whether none is started, as `spec.paused` says. */
   readonly isPaused: boolean;
   readonly now: Date;
@@ -76,24 +82,31 @@ export function restorableFinding(
   seen: Evidence,
 ): Finding {
   const type = 'BackupRestorable';
-  const { lastFailure, level = 0, message = '' } = status.rehearsal ?? {};
+  const { lastFailure, level = 0 } = status.rehearsal ?? {};
+  const message = summaryOf(status.rehearsal);
   const obstacle = [
+    because('SealKeyMissing', missingSealKey(seen.sealKeys, status.lastSuccess)),
     because('ScheduleNotValid', rehearsalTrouble(backup, rehearsal)),
     because('PodStuck', seen.stuck),
-    because('SealKeyMissing', missingKey(status, seen.sealKeyIds)),
     lastFailure &&
       because(
         lastFailure.damaged === undefined ? 'RehearsalFailed' : 'BackupDamaged',
         `${lastFailure.job}: ${sentence(lastFailure)}`,
       ),
+    unusableBackup(status),
     because('TooOld', seen.isPaused ? undefined : overdue(status, rehearsal, seen.now)),
   ].find((found) => found !== undefined);
   if (obstacle !== undefined) return { type, status: 'False', ...obstacle };
-  const unproven = unprovenBy(status);
+  const unproven = unprovenBy(status, seen.sealKeys);
   if (unproven !== undefined) return { type, status: 'Unknown', reason: 'NotRehearsed', message: unproven };
   return level < OPENED
     ? { type, status: 'Unknown', reason: 'NotOpened', message }
     : { type, status: 'True', reason: 'Opened', message };
+}
+
+/** The result of a rehearsal in words, with what it left out. */
+export function summaryOf({ message = '', notTried = [] }: RehearsalStatus = {}): string {
+  return notTried.length === 0 ? message : `${message}. Not tried: ${notTried.join('; ')}`;
 }
 
 function because(
@@ -108,22 +121,21 @@ export function rehearsalTrouble({ timeZone }: BackupSpec, { schedule }: Rehears
   return scheduleTrouble({ schedule, timeZone }, 'spec.backup.rehearsal.schedule');
 }
 
-function missingKey(
-  { lastSuccess }: BackupStatus,
-  sealKeyIds: readonly string[] | undefined,
-): string | undefined {
-  const { key = '', sealKeyId } = lastSuccess ?? {};
-  if (sealKeyId === undefined || sealKeyIds?.includes(sealKeyId) !== false) return undefined;
-  const has = sealKeyIds.length === 0 ? 'has none' : `has ${sealKeyIds.join(' and ')}`;
-  return `${key} needs seal key ${sealKeyId}, but the cluster ${has}. Restore that key, or back up now`;
-}
-
 /** Why the last rehearsal says nothing of the latest backup. */
-function unprovenBy({ rehearsal, lastSuccess }: BackupStatus): string | undefined {
+function unprovenBy({ rehearsal, lastSuccess }: BackupStatus, keys: SealKeys): string | undefined {
   if (rehearsal?.time === undefined) return 'no restore has been rehearsed yet';
   const [opened, needed] = [rehearsal.sealKeyId, lastSuccess?.sealKeyId];
-  if (opened === undefined || needed === undefined || opened === needed) return undefined;
+  if (opened === undefined || needed === undefined || opened === needed) return changedKeys(rehearsal, keys);
   return `the latest backup needs seal key ${needed}, and the last rehearsal was with ${opened}. Rehearse again`;
+}
+
+/** A rehearsal may have needed any key that it had, and older executors do not report which. */
+function changedKeys({ sealKeyIds }: RehearsalStatus, keys: SealKeys): string | undefined {
+  if (sealKeyIds === undefined || keys.state !== 'present') return undefined;
+  const [then, now] = [sealKeyIds, keys.ids].map((ids) => ids.toSorted().join(' and '));
+  return then === now
+    ? undefined
+    : `the last rehearsal had seal key ${then ?? ''}, and the cluster has ${now ?? ''}. Rehearse again`;
 }
 
 /** Why a rehearsal is missing. */

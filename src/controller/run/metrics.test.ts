@@ -105,3 +105,8 @@ test('so is one whose time came after the last look at the cluster, unless it is
 test('nothing is said of backups that nobody wants any more', async () => {
   expect(await linesFor({ lastSuccess, count: 7 }, { backup: undefined })).toHaveLength(1);
 });
+
+test('a loss of backups has its time', async () => {
+  const lines = await linesFor({ lastLoss: { time: NOW.toISOString(), count: 3 } });
+  expect(lines).toContain(`backup_last_loss_timestamp_seconds{} ${NOW.getTime() / 1_000}`);
+});

@@ -47,6 +47,8 @@ const SAMPLERS: Readonly<Record<keyof typeof CLUSTER_METRICS, Sampler>> = {
   openbao_cluster_condition: ({ status }) =>
     (status?.conditions ?? []).map(({ type, status: is, reason }) => [{ type, status: is, reason }, 1]),
   openbao_cluster_created_timestamp_seconds: ({ metadata }) => only(secondsOf(metadata.creationTimestamp)),
+  openbao_cluster_certificate_expiry_timestamp_seconds: ({ status }) =>
+    only(secondsOf(status?.certificateExpiry)),
   openbao_backup_last_run_timestamp_seconds: ofBackup(({ lastAttemptTime }) => secondsOf(lastAttemptTime)),
   openbao_backup_last_success_timestamp_seconds: ofBackup(({ lastSuccess }) => secondsOf(lastSuccess?.time)),
   openbao_backup_overdue_seconds: (cluster, now) => only(overdue(cluster, now)),
@@ -61,6 +63,7 @@ const SAMPLERS: Readonly<Record<keyof typeof CLUSTER_METRICS, Sampler>> = {
   openbao_backup_leader_hold_seconds: ofBackup(({ lastSuccess }) => lastSuccess?.leaderSeconds),
   openbao_backup_stored_copies: ofBackup(({ count }) => count),
   openbao_backup_stored_bytes: ofBackup(({ bytes }) => bytes),
+  openbao_backup_last_loss_timestamp_seconds: ofBackup(({ lastLoss }) => secondsOf(lastLoss?.time)),
   openbao_cluster_rehearsal_last_success_timestamp_seconds: ofRehearsal(({ time }) => secondsOf(time)),
   openbao_cluster_rehearsal_duration_seconds: ofRehearsal(({ recoverySeconds }) => recoverySeconds),
   openbao_cluster_rehearsal_data_age_seconds: ofRehearsal(({ dataAgeSeconds }) => dataAgeSeconds),

@@ -15,23 +15,19 @@ const targetFailure = { code: 'bucket-missing', message: 'no such bucket', hint:
 
 describe('backups are ready', () => {
   test('when nothing stands against it', () => {
-    const finding = readyFinding(
-      backup,
-      { target },
-      { secrets: undefined, login, stuckInventory: undefined },
-    );
+    const finding = readyFinding(backup, { target }, { secrets: undefined, login, stuck: undefined });
     expect(finding).toMatchObject({ status: 'True', message: 'backups go to s3://b at https://minio' });
   });
 
   test('is unknown while OpenBao or the target was not asked', () => {
-    const seen = { secrets: undefined, stuckInventory: undefined };
+    const seen = { secrets: undefined, stuck: undefined };
     expect(readyFinding(backup, { target }, { ...seen, login: undefined }).status).toBe('Unknown');
     expect(readyFinding(backup, {}, { ...seen, login }).status).toBe('Unknown');
   });
 
   test('names of several obstacles the one that has to go first', () => {
     const status = { target, targetFailure };
-    const all = { secrets: 'no such Secret', login: roleMissing, stuckInventory: undefined };
+    const all = { secrets: 'no such Secret', login: roleMissing, stuck: undefined };
     expect(readyFinding(backup, status, all).message).toBe('no such Secret');
     expect(readyFinding(backup, status, { ...all, secrets: undefined }).message).toBe('no such role');
     const last = readyFinding(backup, status, { ...all, secrets: undefined, login });
@@ -39,7 +35,7 @@ describe('backups are ready', () => {
   });
 
   test('blames a closed network where a store cannot be reached, and nowhere else', () => {
-    const seen = { secrets: undefined, login, stuckInventory: undefined, storageHint: 'Let them out.' };
+    const seen = { secrets: undefined, login, stuck: undefined, storageHint: 'Let them out.' };
     const says = (code: string): string =>
       readyFinding(backup, { target, targetFailure: { ...targetFailure, code } }, seen).message;
     expect(says('store-unreachable')).toBe(
@@ -50,7 +46,7 @@ describe('backups are ready', () => {
 
   test('does not care for a role where a token logs in', () => {
     const byToken = { ...backup, jwtAuthRole: undefined, tokenSecretRef: { name: 'token' } };
-    const seen = { secrets: undefined, login: roleMissing, stuckInventory: undefined };
+    const seen = { secrets: undefined, login: roleMissing, stuck: undefined };
     expect(readyFinding(byToken, { target }, seen).status).toBe('True');
   });
 });
@@ -58,6 +54,8 @@ describe('backups are ready', () => {
 describe('backups are healthy', () => {
   const now = new Date('2026-01-02T12:00:00Z');
   const lastSuccess = { key: 'k', kind: 'manual', bytes: 1, time: '2026-01-01T03:00:10Z' };
+  const sealKeys = { state: 'present', ids: ['k1', 'k0'] } as const;
+  const seen = { stuck: undefined, now, cronJob: 'bao-backup', sealKeys };
   const lastFailure = { time: '2026-01-02T03:00:10Z', job: 'j', code: 'yielded', message: 'yielded' };
 
   test.each([
@@ -69,40 +67,40 @@ describe('backups are healthy', () => {
     ['True', 'Proven', { lastSuccess, dueSince: '2026-01-02T11:00:00Z' }, undefined],
     ['False', 'PodStuck', { lastSuccess }, 'no image'],
   ])('%s: %s, for %j', (status, reason, history, stuck) => {
-    expect(healthFinding(backup, history, { stuck, now, cronJob: 'bao-backup' })).toMatchObject({
+    expect(healthFinding(backup, history, { ...seen, stuck })).toMatchObject({
       status,
       reason,
     });
   });
 
-  test.each([
-    [
-      'of an earlier cluster',
-      { count: 4 },
-      'made no backup yet. Those in the bucket (4) are from an earlier',
-    ],
-    [
-      'under another seal key',
-      { lastSuccess: { ...lastSuccess, sealKeyId: 'k0' } },
-      'needs seal key k0, but',
-    ],
-  ])('is unknown while there are only backups %s', (_whose, history, says) => {
-    const finding = healthFinding(backup, history, {
-      stuck: undefined,
-      now,
-      cronJob: 'bao-backup',
-      sealKeyIds: ['k1'],
-    });
+  test('is unknown while there are only backups of an earlier cluster', () => {
+    const finding = healthFinding(backup, { count: 4 }, seen);
     expect(finding).toMatchObject({ status: 'Unknown', reason: 'NoBackupYet' });
-    expect(finding.message).toContain(says);
+    expect(finding.message).toContain('made no backup yet. Those in the bucket (4) are from an earlier');
   });
 
-  test('is true for a backup under a seal key that the cluster has replaced and still knows', () => {
-    const history = { lastSuccess: { ...lastSuccess, sealKeyId: 'k0' } };
-    const sealKeyIds = ['k1', 'k0'];
-    expect(
-      healthFinding(backup, history, { stuck: undefined, now, cronJob: 'bao-backup', sealKeyIds }).status,
-    ).toBe('True');
+  test.each([
+    ['True', { sealKeyId: 'k0' }, sealKeys],
+    ['True', { sealKeyId: 'k1', rootSealKeyId: 'k0' }, sealKeys],
+    ['False', { sealKeyId: 'k2' }, sealKeys],
+    ['False', { sealKeyId: 'k1', rootSealKeyId: 'k2' }, sealKeys],
+    ['True', { sealKeyId: 'k2' }, { state: 'elsewhere' }],
+    ['False', {}, { state: 'missing' }],
+  ] as const)('is %s for a backup that needs %j and the keys %j', (status, needs, keys) => {
+    const history = { lastSuccess: { ...lastSuccess, ...needs } };
+    expect(healthFinding(backup, history, { ...seen, sealKeys: keys }).status).toBe(status);
+  });
+
+  test.each([
+    ['TooOld', { suspend: true }, 8],
+    ['TooOld', { schedule: undefined }, 8],
+    ['Proven', { suspend: true }, 6],
+    ['Proven', { schedule: '0 3 1 * *' }, 20],
+  ])('is %s with %j after %d days', (reason, spec, days) => {
+    const later = new Date(Date.parse(lastSuccess.time) + days * 86_400_000);
+    expect(healthFinding({ ...backup, ...spec }, { lastSuccess }, { ...seen, now: later }).reason).toBe(
+      reason,
+    );
   });
 });
 

@@ -1,14 +1,17 @@
 import type { BackupSpec } from '../../../api/cluster/backup.ts';
 import type { Condition } from '../../../api/condition.ts';
 import { sentence } from '../../../base/failure.ts';
+import { shellWord } from '../../../base/shell.ts';
 import { formatBytes } from '../../../base/units.ts';
 import type { Finding } from '../../../kube/conditions.ts';
-import { ACCEPTED, failedRuns, type BackupStatus } from '../../model/backup-history.ts';
+import { acceptCommand, failedRuns, type BackupStatus } from '../../model/backup-history.ts';
+import { unusableBackup } from '../../model/backup-losses.ts';
 import { withCommands } from '../../model/backup-login.ts';
 import { lateFrom, scheduleTrouble } from '../../model/backup-schedule.ts';
 import { placeOf } from '../../model/backup-target.ts';
 import type { Cause } from '../../model/job-failure.ts';
 import type { ClusterNames } from '../../model/names.ts';
+import { missingSealKey, type SealKeys } from '../../model/seal-keys.ts';
 
 /** What decides whether a backup could be made now. */
 export interface Readiness {
@@ -18,8 +21,8 @@ export interface Readiness {
   readonly isLoginTried?: boolean;
   /** What OpenBao says of the login; undefined while it was not asked. */
   readonly login: Finding | undefined;
-  /** What keeps the Job that lists the target from starting. */
-  readonly stuckInventory: string | undefined;
+  /** What keeps a backup, or the Job that lists the target, from starting. */
+  readonly stuck: string | undefined;
   /** What may keep backups from a store that cannot be reached. */
   readonly storageHint?: string | undefined;
   /** What does so for certain. */
@@ -37,7 +40,7 @@ export function readyFinding(backup: BackupSpec, status: BackupStatus, seen: Rea
     login?.status === 'False' ? login : undefined,
     obstacleOf('NetworkClosed', seen.storageBlocked),
     obstacleOf('TargetNotUsable', targetTrouble(status, seen.storageHint)),
-    obstacleOf('PodStuck', seen.stuckInventory),
+    obstacleOf('PodStuck', seen.stuck),
     obstacleOf('ScheduleNotValid', scheduleTrouble(backup)),
   ].find((found) => found !== undefined);
   if (obstacle !== undefined) return { ...obstacle, type, status: 'False' };
@@ -67,66 +70,63 @@ function targetTrouble({ targetFailure }: BackupStatus, storageHint: string | un
 export interface Health extends Pick<Readiness, 'storageHint'> {
   /** Why a run that should have started has not. */
   readonly stuck: string | undefined;
-  /** Ids of the seal keys that the cluster has; none where they are kept elsewhere. */
-  readonly sealKeyIds?: readonly string[] | undefined;
+  readonly sealKeys: SealKeys;
   /** Name of the CronJob that makes backups. */
   readonly cronJob: string;
   readonly now: Date;
 }
 
-/** Whether backups are made as they should. */
-export function healthFinding(
-  backup: BackupSpec,
-  status: BackupStatus,
-  { stuck, storageHint, sealKeyIds, cronJob, now }: Health,
-): Finding {
+/** Whether somebody could restore a recent backup. Of several problems it names the most urgent. */
+export function healthFinding(backup: BackupSpec, status: BackupStatus, seen: Health): Finding {
   const type = 'BackupHealthy';
-  const { lastFailure, dueSince } = status;
-  const not = (reason: Finding['reason'], message: string): Finding => ({
-    type,
-    status: 'False',
-    reason,
-    message,
-  });
-  if (stuck !== undefined) return not('PodStuck', stuck);
-  if (lastFailure !== undefined && failedRuns(status).count > 0) {
-    return not('LastRunFailed', `${lastFailure.job}: ${sentence(explained(lastFailure, storageHint))}`);
-  }
-  if (dueSince !== undefined && now > lateFrom(dueSince, backup.timeout)) {
-    return not('Late', lateMessage(dueSince, cronJob));
-  }
-  const trouble = backup.suspend ? undefined : scheduleTrouble(backup);
-  if (trouble !== undefined) return not('ScheduleNotValid', trouble);
-  return { type, ...proofIn(status, sealKeyIds) };
-}
-
-/** Whether this cluster has a backup that it could open. */
-function proofIn(status: BackupStatus, sealKeyIds: readonly string[] | undefined): Omit<Finding, 'type'> {
-  const { lastSuccess } = status;
-  const lack = whatIsLacking(status, sealKeyIds);
-  if (lastSuccess === undefined || lack !== undefined) {
-    return { status: 'Unknown', reason: 'NoBackupYet', message: lack ?? 'no backup has been made yet' };
+  const { lastSuccess, count = 0 } = status;
+  const problem = [
+    obstacleOf('SealKeyMissing', missingSealKey(seen.sealKeys, lastSuccess)),
+    unusableBackup(status),
+    obstacleOf('PodStuck', seen.stuck),
+    obstacleOf('LastRunFailed', failureMessage(status, seen.storageHint)),
+    obstacleOf('Late', lateMessage(backup, status, seen)),
+    obstacleOf('ScheduleNotValid', backup.suspend ? undefined : scheduleTrouble(backup)),
+    obstacleOf('TooOld', tooOldMessage(backup, status, seen.now)),
+  ].find((found) => found !== undefined);
+  if (problem !== undefined) return { type, status: 'False', ...problem };
+  if (lastSuccess === undefined) {
+    const message =
+      count === 0
+        ? 'no backup has been made yet'
+        : `this cluster has made no backup yet. Those in the bucket (${count}) are from an earlier cluster with its name`;
+    return { type, status: 'Unknown', reason: 'NoBackupYet', message };
   }
   const message = `latest verified backup: ${lastSuccess.key} (${formatBytes(lastSuccess.bytes)})`;
-  return { status: 'True', reason: 'Proven', message };
+  return { type, status: 'True', reason: 'Proven', message };
 }
 
-/** Why the backups that are there are none for this cluster. */
-function whatIsLacking(
-  { lastSuccess, count = 0 }: BackupStatus,
-  sealKeyIds: readonly string[] = [],
+function failureMessage(status: BackupStatus, storageHint: string | undefined): string | undefined {
+  const { lastFailure } = status;
+  if (lastFailure === undefined || failedRuns(status).count === 0) return undefined;
+  return `${lastFailure.job}: ${sentence(explained(lastFailure, storageHint))}`;
+}
+
+/** Milliseconds for which a backup counts as recent when no schedule says when the next one is due. */
+const MAX_UNSCHEDULED_AGE = 7 * 24 * 3_600_000;
+
+function tooOldMessage(
+  { schedule, suspend }: BackupSpec,
+  { lastSuccess }: BackupStatus,
+  now: Date,
 ): string | undefined {
-  if (lastSuccess === undefined) {
-    return count === 0
-      ? undefined
-      : `this cluster has made no backup yet. Those in the bucket (${count}) are from an earlier cluster with its name`;
-  }
-  const { key, sealKeyId } = lastSuccess;
-  if (sealKeyId === undefined || sealKeyIds.length === 0 || sealKeyIds.includes(sealKeyId)) return undefined;
-  return `${key} needs seal key ${sealKeyId}, but the cluster uses ${sealKeyIds.join(' and ')}. Back up now`;
+  if (lastSuccess === undefined || (schedule !== undefined && !suspend)) return undefined;
+  if (now.getTime() - Date.parse(lastSuccess.time) <= MAX_UNSCHEDULED_AGE) return undefined;
+  const cause = suspend ? 'spec.backup.suspend is true' : 'spec.backup.schedule is not set';
+  return `the latest backup is from ${lastSuccess.time}, and ${cause}. Back up now, and turn the schedule on`;
 }
 
-function lateMessage(dueSince: string, cronJob: string): string {
+function lateMessage(
+  { timeout }: BackupSpec,
+  { dueSince }: BackupStatus,
+  { cronJob, now }: Health,
+): string | undefined {
+  if (dueSince === undefined || now <= lateFrom(dueSince, timeout)) return undefined;
   return (
     `no backup since the one due at ${dueSince}. Run kubectl describe cronjob ${cronJob}, and check for quotas and for a run that is ` +
     'still active'
@@ -150,12 +150,45 @@ export function retentionFinding(
         : `${retentionHeld.backup} was accepted: the next backup deletes old ones as spec.backup.retention says`;
     return lastSuccess === undefined ? [] : [{ type, status: 'False', reason: 'NotHeld', message }];
   }
-  const { reason, message, backup } = retentionHeld;
-  const what = `${message}. No old backup is deleted until you accept this one. If its data is right, run`;
-  const command = `kubectl annotate --overwrite --namespace=${namespace} openbaocluster ${cluster} ${ACCEPTED}=${backup}`;
+  const { reason, message, backup, lastGood } = retentionHeld;
+  const kept =
+    lastGood === undefined
+      ? 'No old backup is deleted until you accept this one'
+      : `${lastGood} has the data from before, and is kept until you accept this one`;
+  const what = `${message}. ${kept}. If its data is right, run`;
+  const command = `kubectl ${acceptCommand(cluster, backup, `--namespace=${namespace}`)}`;
   return [
     { type, status: 'True', reason: reason as Finding['reason'], message: withCommands(what, [command]) },
   ];
+}
+
+const PREDECESSOR = 'PredecessorBackups';
+
+/**
+ * Whether backups of an earlier cluster with this name wait for a decision.
+ * @param known conditions of the cluster
+ */
+export function predecessorFinding(
+  { predecessor }: BackupStatus,
+  { namespace, cluster }: Pick<ClusterNames, 'namespace' | 'cluster'>,
+  known: readonly Pick<Condition, 'type'>[] = [],
+): Finding[] {
+  const type = PREDECESSOR;
+  if (predecessor === undefined) {
+    const message = 'no backups of an earlier cluster wait for a decision';
+    return known.some((one) => one.type === type)
+      ? [{ type, status: 'False', reason: 'Settled', message }]
+      : [];
+  }
+  const { count, backup, time } = predecessor;
+  const what =
+    `the bucket has ${count} backup(s) of an earlier cluster with this name and other data, the latest from ${time}. If this cluster ` +
+    'should have that data, restore it with the first command, which needs the seal key of that cluster. Otherwise run the second';
+  const commands = [
+    `kubectl openbao restore ${cluster} --namespace=${namespace} --backup=${shellWord(backup)}`,
+    `kubectl ${acceptCommand(cluster, backup, `--namespace=${namespace}`)}`,
+  ];
+  return [{ type, status: 'True', reason: 'Undecided', message: withCommands(what, commands) }];
 }
 
 /**
@@ -164,7 +197,7 @@ export function retentionFinding(
  */
 export function unwantedFindings(known: readonly Pick<Condition, 'type'>[] = []): Finding[] {
   const message = 'no backups are made: spec.backup is not set';
-  const others = ['BackupRestorable', 'RetentionHeld'].filter((one) =>
+  const others = ['BackupRestorable', 'RetentionHeld', PREDECESSOR].filter((one) =>
     known.some(({ type }) => type === one),
   );
   return ['BackupReady', 'BackupHealthy', ...others].map((type) => ({

@@ -17,7 +17,11 @@ test('without spec.backup none is due, also when backups are wanted again', asyn
     dueSince: '2026-07-01T01:00:00Z',
   };
   const ctx = { spec: {}, cluster: { status: { backup } } } as unknown as ClusterContext;
-  const { status } = await maintainBackups(ctx, { held: false, login: undefined });
+  const { status } = await maintainBackups(ctx, {
+    held: false,
+    login: undefined,
+    sealKeys: { state: 'elsewhere' },
+  });
   expect(status).toEqual({ target: 's3://backups' });
 });
 
@@ -42,7 +46,7 @@ const keyOf = (clusterId: string): string => `team/bao/20261218T030000.000Z-sche
 test.each([
   ['has the data of the same OpenBao', '0a1b2c3d', 'key', 'Proven'],
   ['has the data of another OpenBao', '99999999', 'key', 'NoBackupYet'],
-  ['needs a seal key that is gone', '0a1b2c3d', 'other', 'NoBackupYet'],
+  ['needs a seal key that is gone', '0a1b2c3d', 'other', 'SealKeyMissing'],
 ])('a cluster that was applied again, and whose newest backup %s', async (_what, id, sealKey, reason) => {
   expect(await healthWith({ key: keyOf(id), sealKeyId: digestOf(Buffer.from(sealKey)) })).toBe(reason);
 });
@@ -69,7 +73,7 @@ const MADE = {
   ...{ started: '2026-12-18T09:30:00Z', finished: '2026-12-18T09:30:05Z' },
 };
 
-test('a new target is listed once, and the status tells what it holds', async () => {
+test('a new target is listed, and the status tells what it holds', async () => {
   const kube = await withBackups();
   expect(kube.get(Job, 'bao-inventory')).toBeDefined();
   endJob(kube, 'bao-inventory', { inventory: { count: 2, bytes: 7 }, recent: [MADE] });
@@ -110,7 +114,7 @@ test('RET-3: a run that deleted no old backup is told, and the next pods know wh
   const cluster = kube.get(OpenBaoClusters, 'bao');
   const condition = cluster?.status?.conditions?.find(({ type }) => type === 'RetentionHeld');
   expect(condition).toMatchObject({ status: 'True', reason: 'OtherCluster' });
-  expect(told).toContain('wiped: deleted no old backup: is from another cluster');
+  expect(told).toContain('wiped: retention is held: is from another cluster');
   const annotations = { 'openbao.org/accepted-backup': MADE.key };
   kube.put(OpenBaoClusters, { ...cluster, metadata: { ...cluster?.metadata, annotations } } as never);
   await kube.reconcile('bao');

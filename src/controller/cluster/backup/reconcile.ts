@@ -1,5 +1,4 @@
 import type { BackupSpec } from '../../../api/cluster/backup.ts';
-import { sentence } from '../../../base/failure.ts';
 import { desired, type Desired } from '../../../kube/apply.ts';
 import type { Finding } from '../../../kube/conditions.ts';
 import { CronJob, ServiceAccount, type Job } from '../../../kube/kinds.ts';
@@ -8,27 +7,33 @@ import { backupAccount, backupCronJob } from '../../manifests/backup-cron-job.ts
 import { executorJob, type ExecutorInput } from '../../manifests/executor-pod.ts';
 import { storageBlocked, storageHint } from '../../manifests/network-policies.ts';
 import { rehearsalAccount, rehearsalCronJob } from '../../manifests/rehearsal-cron-job.ts';
-import {
-  ACCEPTED,
-  afterInventory,
-  afterRun,
-  hasBackup,
-  newsFor,
-  statusFor,
-  withEarlierBackup,
-  type BackupStatus,
-} from '../../model/backup-history.ts';
+import { ACCEPTED, newsFor, type BackupStatus } from '../../model/backup-history.ts';
 import { isLoginTried } from '../../model/backup-login.ts';
-import { isUnderWay, jobsOf, outcomesOf, runsOf, stuck, type Run } from '../../model/backup-runs.ts';
-import { timesOf } from '../../model/backup-schedule.ts';
+import { isListingDue } from '../../model/backup-losses.ts';
+import {
+  isRunning,
+  isUnderWay,
+  jobsOf,
+  outcomesOf,
+  readStuck,
+  runsOf,
+  type Run,
+} from '../../model/backup-runs.ts';
 import { placeOf, TARGET } from '../../model/backup-target.ts';
 import type { ClusterContext } from '../../model/context.ts';
-import type { Outcome } from '../../model/job-outcome.ts';
 import { labelsOf } from '../../model/names.ts';
+import type { SealKeys } from '../../model/seal-keys.ts';
 import { BACKUP_LOGIN } from '../../openbao/backup-role.ts';
 import { deleteLostJobs, endSidecars, hasSameDigest, replaceJob, withDigest } from '../write-jobs.ts';
 import { checkSecrets, type SecretsSeen } from './check-secrets.ts';
-import { healthFinding, readyFinding, retentionFinding, unwantedFindings } from './conditions.ts';
+import {
+  healthFinding,
+  predecessorFinding,
+  readyFinding,
+  retentionFinding,
+  unwantedFindings,
+} from './conditions.ts';
+import { updateHistory } from './history.ts';
 import { failedAtServer, loginFinding } from './login.ts';
 import { attempt, refusedFindings, type Refusal } from './refusals.ts';
 import { reconcileRehearsals, rehearsalInput } from './rehearse.ts';
@@ -109,8 +114,7 @@ export interface BackupFacts {
   readonly held: boolean;
   /** What OpenBao says of the login of backups, now or the last time that it was asked. */
   readonly login: Finding | undefined;
-  /** Ids of its seal keys; none where they are kept elsewhere. */
-  readonly sealKeyIds?: readonly string[];
+  readonly sealKeys: SealKeys;
   /** Whether OpenBao cannot let anybody in now, so that trying the login has to wait. */
   readonly isClosed?: boolean;
 }
@@ -167,34 +171,46 @@ async function maintain(
   if (!around.held) await attempt(refused, () => releaseJobs(ctx, jobsOf(ctx, 'backup')));
   await attempt(refused, () => endSidecars(ctx, [...runs, ...inventories]));
   await attempt(refused, () => deleteLostJobs(ctx, [...runs, ...inventories]));
-  const status = statusAfter(ctx, backup, { runs, inventories });
+  const { sealKeys } = around;
   const secrets = await checkSecrets(ctx, backup);
+  const stuck = await readStuck(ctx, runs, secrets.trouble);
+  const history = updateHistory(ctx, backup, { runs, inventories });
+  const rehearsed = await reconcileRehearsals(ctx, backup, {
+    status: history,
+    runs,
+    stuck,
+    sealKeys,
+    refused,
+  });
+  const { status } = rehearsed;
   const login = await findOut(ctx, backup, { around, status, secrets, runs, inventories }, refused);
   const hint = storageHint(ctx.spec);
   const ready = readyFinding(backup, status, {
     secrets: secrets.trouble,
     isLoginTried: isLoginTried(ctx.spec),
     login,
-    stuckInventory: stuck(inventories, now),
+    stuck: stuck ?? (await readStuck(ctx, inventories)),
     storageBlocked: storageBlocked(ctx.spec),
     storageHint: hint,
   });
   const health = healthFinding(backup, status, {
-    stuck: stuck(runs, now, secrets.trouble),
+    stuck,
     storageHint: hint,
     cronJob: ctx.names.backup,
-    sealKeyIds: around.sealKeyIds,
+    sealKeys,
     now,
   });
-  const rehearsed = await reconcileRehearsals(ctx, backup, { status, runs, refused });
   const needsPolling =
     ready.status === 'False' || rehearsed.isRunning || [...runs, ...inventories].some(isUnderWay);
   const logins = login !== undefined && isLoginTried(ctx.spec) ? [login] : [];
   const { names, cluster } = ctx;
-  const retention = retentionFinding(status, names, cluster.metadata.annotations?.[ACCEPTED]);
-  const findings = [...logins, ready, health, ...retention, ...rehearsed.findings];
+  const decisions = [
+    ...retentionFinding(status, names, cluster.metadata.annotations?.[ACCEPTED]),
+    ...predecessorFinding(status, names, cluster.status?.conditions),
+  ];
+  const findings = [...logins, ready, health, ...decisions, ...rehearsed.findings];
   return {
-    status: rehearsed.status,
+    status,
     findings,
     ...(needsPolling && { requeueAfter: OBSTACLE_POLL_INTERVAL }),
   };
@@ -220,17 +236,35 @@ async function findOut(
   refused: Refusal[],
 ): Promise<Finding | undefined> {
   const { around, status, secrets, inventories } = known;
-  const job = withDigest(inventoryJob(executorInput(ctx, backup)), secrets.version);
   const isTried = isLoginTried(ctx.spec);
+  const job = withDigest(
+    inventoryJob(executorInput(ctx, backup), isTried ? 'check' : 'list'),
+    secrets.version,
+  );
   const login = isTried ? triedLogin(ctx, backup, known, job) : around.login;
   const isKnown =
     status.target !== undefined &&
     status.targetFailure === undefined &&
     (!isTried || login?.status === 'True');
-  if (!isKnown && mayFindOut(ctx, known)) {
-    await attempt(refused, () => ensureInventory(ctx, job, inventories[0]));
-  }
+  if (!mayFindOut(ctx, known)) return login;
+  await attempt(refused, () =>
+    isKnown ? listAgain(ctx, backup, known) : ensureInventory(ctx, job, inventories[0]),
+  );
   return login;
+}
+
+/** Lists the bucket when that is due, so that deleted backups are noticed between runs. It neither logs in nor writes. */
+async function listAgain(
+  ctx: ClusterContext,
+  backup: BackupSpec,
+  { status, secrets, runs, inventories: [there] }: Known,
+): Promise<void> {
+  if (!isListingDue(status, ctx.operator.now()) || runs.some(isRunning)) return;
+  const job = withDigest(inventoryJob(executorInput(ctx, backup), 'list'), secrets.version);
+  // The last Job stays until the stored status has its result.
+  const counted = new Set(ctx.cluster.status?.backup?.countedJobs);
+  const isCounted = there !== undefined && counted.has(there.job.metadata.uid);
+  if (isCounted || !hasSameDigest(there?.job, job)) await replaceJob(ctx, job, there?.job);
 }
 
 /** Whether a Job can find out anything now. */
@@ -239,62 +273,12 @@ function mayFindOut({ spec }: ClusterContext, { around, secrets }: Known): boole
   return isOpen && secrets.trouble === undefined && storageBlocked(spec) === undefined;
 }
 
-/** The status with all that has ended since, each told in an event. */
-function statusAfter(
-  ctx: ClusterContext,
-  backup: BackupSpec,
-  { runs, inventories }: { readonly runs: readonly Run[]; readonly inventories: readonly Run[] },
-): BackupStatus {
-  const target = placeOf(backup.target);
-  const known = statusFor(ctx.cluster.status?.backup ?? {}, target);
-  const [looks, ends] = [outcomesOf(inventories), outcomesOf(runs)];
-  let status = known;
-  // A run knows all that an inventory does, so it has the last word.
-  for (const outcome of newsFor(known, looks)) {
-    const isAtServer = failedAtServer(outcome);
-    // It has tried the store as well, and lists what is there if it may.
-    if (isAtServer && outcome.report?.inventory === undefined) continue;
-    const seen = isAtServer ? { ...outcome, failure: undefined } : outcome;
-    status = afterInventory(status, seen, target, ctx.cluster.metadata.uid);
-  }
-  for (const outcome of newsFor(known, ends)) {
-    status = afterRun(status, outcome, target);
-    reportRun(ctx, outcome, status);
-  }
-  status = withEarlierBackup(status, ctx.cluster.status?.clusterId);
-  const times = timesOf(backup, status, ctx.operator.now());
-  // A Job that is gone cannot be seen, and counted, again.
-  const countedJobs = [...looks, ...ends].map(({ uid }) => uid).sort();
-  return { ...status, nextRun: times.nextRun, dueSince: times.dueSince, countedJobs };
-}
-
-function reportRun(
-  { operator, cluster }: ClusterContext,
-  outcome: Outcome,
-  { retentionHeld }: BackupStatus,
-): void {
-  const { job, report, failure } = outcome;
-  const action = 'Backup';
-  if (hasBackup(outcome)) {
-    const note = `${job}: created verified backup ${report?.backup?.key ?? ''}`.trimEnd();
-    operator.events.record(cluster, { type: 'Normal', reason: 'BackupSucceeded', action, note });
-  }
-  if (failure !== undefined) {
-    const note = `${job}: ${sentence(failure)}`;
-    operator.events.record(cluster, { type: 'Warning', reason: 'BackupFailed', action, note });
-  }
-  if (retentionHeld !== undefined && retentionHeld.backup === report?.backup?.key) {
-    const note = `${job}: deleted no old backup: ${retentionHeld.message}`;
-    operator.events.record(cluster, { type: 'Warning', reason: 'RetentionHeld', action, note });
-  }
-}
-
 /**
- * A Job that lists the backups of a cluster in its target, which also shows whether backups can reach it. Where nothing else can tell
- * whether backups can log in, it tries that too.
+ * A Job that lists the backups of a cluster in its target, which also shows whether backups can reach it.
+ * @param command `check` also tries the login
  */
-function inventoryJob(input: ExecutorInput): Manifest<Job> {
-  const { names, spec, backup } = input;
+function inventoryJob(input: ExecutorInput, command: 'check' | 'list'): Manifest<Job> {
+  const { names, backup } = input;
   return {
     metadata: {
       name: names.inventory,
@@ -303,7 +287,7 @@ function inventoryJob(input: ExecutorInput): Manifest<Job> {
       annotations: { [TARGET]: placeOf(backup.target) },
     },
     spec: {
-      ...executorJob(input, isLoginTried(spec) ? 'check' : 'list'),
+      ...executorJob(input, command),
       ttlSecondsAfterFinished: INVENTORY_TTL,
     },
   };

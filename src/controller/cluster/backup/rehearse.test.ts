@@ -82,7 +82,7 @@ test('REH-1: every second backup starts a rehearsal, which is the only one', asy
   const [started = ''] = rehearsals(kube);
   const [, name = ''] = started.split('/');
   expect(kube.get(Job, name)?.metadata.ownerReferences).toMatchObject([
-    { kind: 'CronJob', name: 'bao-rehearsal' },
+    { kind: 'CronJob', name: 'bao-rehearsal', blockOwnerDeletion: false },
   ]);
   await backUp(kube, 'three');
   expect(rehearsals(kube)).toEqual([started]);

@@ -9,16 +9,28 @@ import { HELD } from '../../manifests/backup-cron-job.ts';
 import type { ExecutorInput } from '../../manifests/executor-pod.ts';
 import type { RehearsalInput } from '../../manifests/rehearsal-cron-job.ts';
 import { hasBackup, newsFor, type BackupStatus } from '../../model/backup-history.ts';
-import { isUnderWay, outcomesOf, runsOf, stuck, waitsForRoom, type Run } from '../../model/backup-runs.ts';
+import { afterFindings, vanishedInListing } from '../../model/backup-losses.ts';
+import {
+  isOverlapped,
+  isRunning,
+  isUnderWay,
+  outcomesOf,
+  readStuck,
+  runsOf,
+  waitsForRoom,
+  type Run,
+} from '../../model/backup-runs.ts';
 import { timesOf } from '../../model/backup-schedule.ts';
 import type { ClusterContext } from '../../model/context.ts';
 import type { Outcome } from '../../model/job-outcome.ts';
-import { afterRehearsal, restorableFinding } from '../../model/rehearsals.ts';
-import { digestOf, readSealKeyIds } from '../../model/secrets.ts';
+import { afterRehearsal, restorableFinding, summaryOf } from '../../model/rehearsals.ts';
+import type { SealKeys } from '../../model/seal-keys.ts';
+import { digestOf } from '../../model/secrets.ts';
 import { imageIn } from '../../model/server-pod.ts';
 import { imageOf, wantedImage } from '../../model/settings.ts';
 import { deleteLostRehearsalPods } from '../lost-rehearsals.ts';
 import { deleteLostJobs, endSidecars } from '../write-jobs.ts';
+import { reportVanished } from './losses.ts';
 import { attempt, type Refusal } from './refusals.ts';
 import { releaseJobs } from './release.ts';
 
@@ -39,7 +51,10 @@ function serverImage({ operator, cluster, sets, spec }: ClusterContext, { image 
   if (image !== undefined) return image;
   if (spec.external === undefined) return imageIn(sets.active) ?? wantedImage(spec, settings);
   const { product, version = settings.openbaoVersion } = cluster.status ?? {};
-  return product === 'vault' ? `hashicorp/vault:${version}` : imageOf(version, settings);
+  // A tag cannot contain build metadata, such as +hsm.
+  const tag = version.replace(/\+.*/s, '');
+  const { vaultImage = 'hashicorp/vault' } = settings;
+  return product === 'vault' ? `${vaultImage}:${tag}` : imageOf(tag, settings);
 }
 
 /** What is known of the backups when rehearsals are reconciled. */
@@ -47,6 +62,9 @@ interface Known {
   readonly status: BackupStatus;
   /** The runs that make backups. */
   readonly runs: readonly Run[];
+  /** Why one of them has not started. */
+  readonly stuck: string | undefined;
+  readonly sealKeys: SealKeys;
   readonly refused: Refusal[];
 }
 
@@ -84,25 +102,37 @@ export async function reconcileRehearsals(
   if (isDue(ctx, rehearsal, status, rehearsals))
     await attempt(known.refused, () => start(ctx, status), RESTORABLE);
   const now = ctx.operator.now();
-  const isRunning = rehearsals.some(
-    ({ pod, outcome }) => outcome === undefined && pod?.status?.phase === 'Running',
-  );
   const finding = restorableFinding(backup, rehearsal, status, {
     // Another one may wait for it.
-    stuck: isRunning ? undefined : stuck(rehearsals, now),
+    stuck: rehearsals.some(isRunning)
+      ? undefined
+      : ((await readStuck(ctx, rehearsals)) ?? waitingFor(known, rehearsals, now)),
     isPaused: ctx.spec.paused,
-    sealKeyIds: ctx.spec.external === undefined ? await readSealKeyIds(ctx) : undefined,
+    sealKeys: known.sealKeys,
     now,
   });
   return { status, isRunning: rehearsals.some(isUnderWay), findings: [finding] };
 }
 
-/** The status with all that has ended since, each told in an event. */
+/** Milliseconds for which a rehearsal may give way to a backup that cannot start, before that is reported. */
+const GIVE_WAY_GRACE = 2 * 60_000;
+
+/** Why a rehearsal that gave way does not resume. */
+function waitingFor({ runs, stuck }: Known, rehearsals: readonly Run[], now: Date): string | undefined {
+  const held = rehearsals.find(({ job, outcome }) => outcome === undefined && job.spec?.suspend === true);
+  const isLong = runs.some(
+    (run) => isUnderWay(run) && now.getTime() - Date.parse(run.job.status?.startTime ?? '') > GIVE_WAY_GRACE,
+  );
+  if (held === undefined || stuck === undefined || !isLong) return undefined;
+  return `Job ${held.job.metadata.name} is suspended to make room for a backup. ${stuck}`;
+}
+
+/** The status with all rehearsals that have ended since it was written. Records their events. */
 function statusAfter(
   ctx: ClusterContext,
   backup: BackupSpec,
   rehearsal: RehearsalSpec,
-  { status, runs, rehearsals }: Known & { readonly rehearsals: readonly Run[] },
+  { status, runs, rehearsals, sealKeys }: Known & { readonly rehearsals: readonly Run[] },
 ): BackupStatus {
   const before = ctx.cluster.status?.backup ?? {};
   const made = newsFor(before, outcomesOf(runs)).filter(hasBackup).length;
@@ -113,7 +143,10 @@ function statusAfter(
     rehearsal: { ...status.rehearsal, backupsSince: backupsSince + made },
   };
   for (const outcome of newsFor(before, ends)) {
-    after = { ...after, rehearsal: afterRehearsal(after, outcome) };
+    const isCurrent = rehearsals.some((run) => run.outcome === outcome && !isOverlapped(run, runs, after));
+    const corrected = afterFindings(after, outcome, isCurrent);
+    const loss = reportVanished(ctx, after, vanishedInListing(after, corrected));
+    after = { ...corrected, ...loss, rehearsal: afterRehearsal(after, outcome, sealKeys) };
     report(ctx, after, outcome);
   }
   const { nextRun, dueSince, time, ...rest } = after.rehearsal ?? {};
@@ -128,7 +161,7 @@ function report({ operator, cluster }: ClusterContext, status: BackupStatus, out
   const { job, failure } = outcome;
   const action = 'Rehearse';
   if (failure === undefined) {
-    const note = `${job}: ${status.rehearsal?.message ?? 'completed'}`;
+    const note = `${job}: ${summaryOf(status.rehearsal) || 'completed'}`;
     operator.events.record(cluster, { type: 'Normal', reason: 'RehearsalSucceeded', action, note });
   } else {
     const note = `${job}: ${sentence(failure)}`;
@@ -181,7 +214,8 @@ async function start(
       // The same for one backup: we may have created it a moment ago, and not have seen it yet.
       name: `${rehearsal}-${digestOf(lastSuccess?.key ?? '')}`,
       namespace,
-      ownerReferences: [controllerReference(cronJob)],
+      // Blocking would need a right on cronjobs/finalizers under OwnerReferencesPermissionEnforcement.
+      ownerReferences: [{ ...controllerReference(cronJob), blockOwnerDeletion: false }],
     },
     spec,
   };

@@ -73,6 +73,7 @@ test.each([
   [{ version: '1.14.8' }, /^hashicorp\/vault:1\.14\.8$/],
   [{ version: '2.0.1', enterprise: false }, /^hashicorp\/vault:2\.0\.1$/],
   [{ version: '2.0.1' }, /openbao:2\.0\.1$/],
+  [{ version: '2.6.2+hsm' }, /openbao:2\.6\.2$/],
 ])('backups of servers that say %j are rehearsed with %s', async (says, image) => {
   const kube = external({ backup: { ...SPEC.backup, rehearsal: {} } });
   answering('sys/health', () => ({ body: { initialized: true, ...says } }))(kube);
@@ -80,6 +81,16 @@ test.each([
   await kube.reconcile('backups');
   const pod = kube.get(CronJob, 'backups-rehearsal')?.spec.jobTemplate.spec?.template.spec;
   expect(pod?.initContainers?.[0]?.image).toMatch(image);
+});
+
+test('the image of Vault comes from the registry of the chart', async () => {
+  const kube = external({ backup: { ...SPEC.backup, rehearsal: {} } });
+  Object.assign(kube.operator.settings, { vaultImage: 'localhost/hashicorp/vault' });
+  answering('sys/health', () => ({ body: { initialized: true, version: '1.14.8' } }))(kube);
+  await kube.reconcile('backups');
+  await kube.reconcile('backups');
+  const pod = kube.get(CronJob, 'backups-rehearsal')?.spec.jobTemplate.spec?.template.spec;
+  expect(pod?.initContainers?.[0]?.image).toBe('localhost/hashicorp/vault:1.14.8');
 });
 
 const untrusted = (): never => {

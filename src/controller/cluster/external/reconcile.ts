@@ -38,7 +38,11 @@ export async function reconcileExternal(ctx: ClusterContext, why?: Finding): Pro
   const { status, reason } = serversFinding(states, false);
   // Where only the operator is kept from the servers, pods of backups may reach them.
   const isClosed = status === 'False' && reason !== 'Unreachable';
-  const backups = await reconcileBackups(ctx, { held, login: undefined, isClosed }, refused);
+  const backups = await reconcileBackups(
+    ctx,
+    { held, login: undefined, isClosed, sealKeys: { state: 'elsewhere' } },
+    refused,
+  );
   const findings = [
     serversFinding(states, haveReached(ctx, backups)),
     NOTHING_TO_CHANGE,
