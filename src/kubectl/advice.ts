@@ -1,32 +1,14 @@
-import { DEFAULT_AUDIENCE } from '../api/audience.ts';
 import type { Condition } from '../api/condition.ts';
 import type { OpenBaoRestore } from '../api/restore.ts';
-import { loginCommands, partsOf } from '../controller/model/backup-login.ts';
+import { partsOf } from '../controller/model/backup-login.ts';
 import type { Member } from '../controller/model/members.ts';
-import { namesOf, type ClusterNames, type Component } from '../controller/model/names.ts';
+import { namesOf } from '../controller/model/names.ts';
 import { isTrue } from '../kube/conditions.ts';
 import type { Stored } from '../kube/object.ts';
 import { kubectlCommand } from './access.ts';
-import { shownSpecOf, type Scene, type ShownSpec } from './scene.ts';
-
-/** Something that people have to do. */
-export interface Advice {
-  /** What is wrong, as the operator or Kubernetes says it. */
-  readonly says: string;
-  /** The fix, or a command that shows more. */
-  readonly commands: readonly string[];
-}
-
-/** What a command is made from. */
-interface Subject {
-  readonly names: ClusterNames;
-  readonly spec: ShownSpec;
-  readonly message: string;
-  /** A command of kubectl with the flags that lead to the cluster. */
-  readonly kubectl: (command: string) => string;
-}
-
-type Commands = (subject: Subject) => readonly string[];
+import { adviceOnPredecessor, adviceOnRetention, adviceOnSealKey, isStalledByKey } from './advice-on-data.ts';
+import { commandsFor, rehearsalCommandsFor, type Advice, type Subject } from './commands-by-reason.ts';
+import { shownSpecOf, type Scene } from './scene.ts';
 
 /** What needs attention, the most urgent first. */
 export function adviceFor(
@@ -43,25 +25,52 @@ export function adviceFor(
     kubectl: (command) => kubectlCommand({ typed }, command),
   };
   const conditions = new Map(status?.conditions?.map((condition) => [condition.type, condition]));
-  const onMembers = adviceOnMembers(members, subject, now);
-  const stalled = adviceOn(conditions.get('Stalled'), 'True', subject);
+  const sealKey = adviceOnSealKey(scene, members, subject);
   // Servers that others run are no members, and the user may not be allowed to list pods.
   const hasLeader =
     members.length === 0 ? isTrue(status?.conditions, 'Ready') : members.some(({ active }) => active);
   return [
     ...silence(scene, subject),
-    ...joined([...stalled, ...onMembers]),
-    // They tell what follows from Stalled and from members, where these have anything to say.
-    ...(stalled.length + onMembers.length > 0
-      ? []
-      : ['Ready', 'OperatorAccess'].flatMap((type) =>
-          adviceOn(lasting(conditions.get(type), now), 'False', subject),
-        )),
+    ...sealKey,
+    ...adviceOnCluster(conditions, subject, { members, now, lacksKey: sealKey.length > 0 }),
+    // Before any advice to back up: the cluster may be empty by mistake.
+    ...adviceOnPredecessor(scene, conditions.get('PredecessorBackups'), subject),
+    ...adviceOnRetention(scene, conditions.get('RetentionHeld'), subject),
     ...adviceOnBackups(conditions, subject, hasLeader),
-    ...adviceOn(conditions.get('RetentionHeld'), 'True', subject),
-    ...adviceOnRehearsals(conditions.get('BackupRestorable'), subject),
+    ...adviceOnRehearsals(conditions, subject),
+    ...adviceOn(conditions.get('CertificatesValid'), 'False', subject),
     ...adviceOnRestore(restore, subject),
   ];
+}
+
+/** What decides the advice on members. */
+interface MemberFacts {
+  readonly members: readonly Member[];
+  readonly now: Date;
+  /** Whether the seal key is gone or wrong. */
+  readonly lacksKey: boolean;
+}
+
+/** Reasons of `Stalled` with which a member or its volume may hold the last copy of the data. */
+const DATA_AT_RISK: ReadonlySet<string | undefined> = new Set(['QuorumLost', 'LastCopy', 'DataMissing']);
+
+function adviceOnCluster(
+  conditions: ReadonlyMap<string, Condition>,
+  subject: Subject,
+  { members, now, lacksKey }: MemberFacts,
+): Advice[] {
+  const condition = conditions.get('Stalled');
+  const stalled = adviceOn(condition, 'True', subject);
+  if (condition !== undefined && isStalledByKey(condition, subject.names.unsealKey)) return [];
+  // Advice on members restarts or deletes them.
+  if (lacksKey || DATA_AT_RISK.has(condition?.reason)) return stalled;
+  const advice = joined([...stalled, ...adviceOnMembers(members, subject, now)]);
+  // These only follow from the above, if there is any.
+  return advice.length > 0
+    ? advice
+    : ['Ready', 'OperatorAccess'].flatMap((type) =>
+        adviceOn(lasting(conditions.get(type), now), 'False', subject),
+      );
 }
 
 /** The first one may tell of a member what the others do: then their commands are enough. */
@@ -96,117 +105,55 @@ function lasting(condition: Condition | undefined, now: Date): Condition | undef
   return age > PATIENCE ? condition : undefined;
 }
 
+/** Conditions and reasons whose message ends with commands that the operator has built. Other messages may quote a server. */
+const WITH_COMMANDS: ReadonlySet<string> = new Set(
+  ['LoginRefused', 'PolicyMissing', 'RoleMissing', 'AudienceMismatch', 'SubjectMismatch'].map(
+    (reason) => `BackupReady ${reason}`,
+  ),
+);
+
 function adviceOn(condition: Condition | undefined, bad: Condition['status'], subject: Subject): Advice[] {
   if (condition?.status !== bad) return [];
-  const { reason, message } = condition;
-  // What is to be typed inside OpenBao, the operator knows best.
-  const { says, commands: known } = partsOf(message);
-  if (known.length > 0) return [{ says, commands: known }];
-  const commands = (subject.spec.external && EXTERNAL_COMMANDS[reason]) ?? COMMANDS[reason] ?? describe;
-  return [{ says: message, commands: commands({ ...subject, message }) }];
+  const { type, reason, message } = condition;
+  const given = partsOf(message);
+  if (WITH_COMMANDS.has(`${type} ${reason}`) && given.commands.length > 0) return [given];
+  return [{ says: message, commands: commandsFor(reason, { ...subject, message }) }];
 }
-
-const describe: Commands = ({ kubectl, names }) => [kubectl(`describe openbaocluster ${names.cluster}`)];
-const edit: Commands = ({ kubectl, names }) => [kubectl(`edit openbaocluster ${names.cluster}`)];
-const doctor: Commands = ({ kubectl, names }) => [kubectl(`openbao doctor ${names.cluster}`)];
-const backUp: Commands = ({ kubectl, names }) => [kubectl(`openbao backup ${names.cluster} --wait`)];
-const rehearse: Commands = ({ kubectl, names }) => [
-  kubectl(`create job --from=cronjob/${names.rehearsal} retry-$(date +%H%M%S)`),
-];
-const describeAll =
-  (kinds: string, component: Component): Commands =>
-  ({ kubectl, names }) => [
-    kubectl(
-      `describe ${kinds} --selector=app.kubernetes.io/instance=${names.cluster},app.kubernetes.io/component=${component}`,
-    ),
-  ];
-
-/** How a Secret is made, by the provider of the store that it opens. */
-const SECRET_DATA: Record<string, string> = {
-  s3: '--from-literal=accessKeyId=… --from-literal=secretAccessKey=…',
-  gcs: '--from-file=credentials.json',
-  azure: '--from-literal=accountKey=…',
-};
-
-/** The same by the field that refers to a Secret for OpenBao. */
-const LOGIN_DATA: Record<string, string> = {
-  tokenSecretRef: '--from-literal=token=…',
-  appRoleSecretRef: '--from-literal=roleId=… --from-literal=secretId=…',
-  caSecretRef: '--from-file=ca.crt',
-};
-
-/** Creates the Secret in the message, or gives it what it lacks. */
-const completeSecret: Commands = ({ kubectl, spec, message }) => {
-  const [, field = '', name = 'NAME'] = /(\w+): (?:the )?Secret (\S+) /.exec(message) ?? [];
-  if (message.includes('does not exist')) {
-    const data = LOGIN_DATA[field] ?? SECRET_DATA[spec.backup?.target?.provider ?? 's3'];
-    return [kubectl(`create secret generic ${name} ${data ?? ''}`)];
-  }
-  return [kubectl(changeSecret(name, message))];
-};
-
-function changeSecret(name: string, message: string): string {
-  const missing = / lacks the key (.+?) \(/.exec(message)?.[1]?.split(' and ');
-  if (missing === undefined) return `edit secret ${name}`;
-  const stringData = Object.fromEntries(missing.map((key) => [key, '…']));
-  return `patch secret ${name} --patch '${JSON.stringify({ stringData })}'`;
-}
-
-const writeRole: Commands = ({ names, spec }) =>
-  loginCommands({ names, backup: spec.backup ?? {}, audience: DEFAULT_AUDIENCE });
-
-/** What helps, by the reason of a condition. */
-const COMMANDS: Readonly<Record<string, Commands>> = {
-  NeedsAttention: edit,
-  ScheduleNotValid: edit,
-  StorageCannotGrow: edit,
-  MemberStuck: edit,
-  NetworkClosed: edit,
-  SecretNotUsable: completeSecret,
-  RoleMissing: writeRole,
-  SubjectMismatch: writeRole,
-  AudienceMismatch: ({ spec }) => [`bao read auth/jwt/role/${spec.backup?.jwtAuthRole ?? 'backup'}`],
-  TargetNotUsable: doctor,
-  LastRunFailed: (subject) => [...doctor(subject), ...backUp(subject)],
-  Late: backUp,
-  NoBackupYet: backUp,
-  PodStuck: describeAll('pods', 'backup'),
-  LoginRefused: ({ kubectl }) => [kubectl('openbao logs --from=operator')],
-};
-
-/** The same for servers that others run, where it differs. */
-const EXTERNAL_COMMANDS: Readonly<Record<string, Commands>> = {
-  NoLeader: edit,
-  NotOpenBao: edit,
-  Unreachable: doctor,
-  CertificateNotTrusted: ({ kubectl, spec }) => {
-    const { name } = spec.external?.caSecretRef ?? { name: 'openbao-ca' };
-    return [
-      `${kubectl(`create secret generic ${name} --from-file=ca.crt --dry-run=client --output=yaml`)} | ${kubectl('apply --filename=-')}`,
-    ];
-  },
-  Sealed: () => ['bao operator unseal'],
-};
 
 function adviceOnMembers(members: readonly Member[], subject: Subject, now: Date): Advice[] {
   const unwell = members.filter(
     ({ ready, leaving, since, trouble }) =>
       !ready && !leaving && (trouble !== undefined || now.getTime() - since.getTime() > PATIENCE),
   );
-  const sealed = unwell.filter((member) => member.sealed === true && member.trouble === undefined);
+  // An empty member reports itself as sealed too, but a restart does not help it.
+  const sealed = unwell.filter(
+    ({ sealed: isSealed, empty, trouble }) => isSealed === true && !empty && trouble === undefined,
+  );
   return [
     ...(sealed.length === 0 ? [] : [adviceOnSealed(sealed.map(({ pod }) => pod).join(' '), subject)]),
     ...unwell
       .filter((member) => !sealed.includes(member))
-      .map(({ pod, trouble = 'is not ready' }) => ({
-        says: `${pod}: ${trouble}`,
-        commands: [
-          subject.kubectl(
-            trouble.startsWith('CrashLoopBackOff') ? `logs ${pod} --previous` : `describe pod ${pod}`,
-          ),
-        ],
-      })),
+      .map((member) => adviceOnMember(member, members, subject)),
   ];
+}
+
+function adviceOnMember(
+  { pod, trouble = 'is not ready' }: Member,
+  members: readonly Member[],
+  { kubectl }: Subject,
+): Advice {
+  const says = `${pod}: ${trouble}`;
+  if (!trouble.startsWith('CrashLoopBackOff')) return { says, commands: [kubectl(`describe pod ${pod}`)] };
+  const commands = [kubectl(`logs ${pod} --previous`)];
+  const isCorrupt =
+    /(vault|raft)\.db|bolt/i.test(trouble) && !/permission denied|no space left|timeout/i.test(trouble);
+  if (!isCorrupt) return { says, commands };
+  const hasQuorum =
+    2 * members.filter(({ ready }) => ready).length > members.length && members.some(({ active }) => active);
+  const fix = hasQuorum
+    ? 'The other members have the data: replace its volume as the manual shows under "One member is lost"'
+    : 'Keep its volume: no majority of members confirms that the data is safe elsewhere';
+  return { says: `${says}. Its database may be corrupt. ${fix}`, commands };
 }
 
 function adviceOnSealed(pods: string, { kubectl, names, spec }: Subject): Advice {
@@ -232,24 +179,18 @@ function adviceOnBackups(
   // What keeps backups from being made is also why the last one failed.
   if (readiness.length > 0) return readiness;
   const health = conditions.get('BackupHealthy');
-  const isNew = health?.reason === 'NoBackupYet';
-  if (!isNew) return adviceOn(health, 'False', subject);
+  if (health?.reason === 'SealKeyMissing') return [];
+  if (health?.reason !== 'NoBackupYet') return adviceOn(health, 'False', subject);
   return canBackUp ? adviceOn(health, health.status, subject) : [];
 }
 
-/** What helps, by the reason why backups are not known to be restorable. */
-const REHEARSAL_COMMANDS: Readonly<Record<string, Commands>> = {
-  BackupDamaged: (subject) => [...backUp(subject), ...rehearse(subject)],
-  RehearsalFailed: rehearse,
-  TooOld: rehearse,
-  PodStuck: describeAll('jobs,pods', 'rehearsal'),
-  ScheduleNotValid: edit,
-};
-
-function adviceOnRehearsals(restorable: Condition | undefined, subject: Subject): Advice[] {
-  if (restorable?.status !== 'False') return [];
-  const commands = REHEARSAL_COMMANDS[restorable.reason] ?? describe;
-  return [{ says: `Backups may not be restorable: ${restorable.message}`, commands: commands(subject) }];
+function adviceOnRehearsals(conditions: ReadonlyMap<string, Condition>, subject: Subject): Advice[] {
+  const restorable = conditions.get('BackupRestorable');
+  if (restorable?.status !== 'False' || restorable.reason === 'SealKeyMissing') return [];
+  // Without a backup there is nothing to rehearse.
+  if (conditions.get('BackupHealthy')?.reason === 'BackupMissing') return [];
+  const commands = rehearsalCommandsFor(restorable.reason, subject);
+  return [{ says: `Backups may not be restorable: ${restorable.message}`, commands }];
 }
 
 function adviceOnRestore(restore: Stored<OpenBaoRestore> | undefined, { kubectl }: Subject): Advice[] {

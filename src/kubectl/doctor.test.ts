@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { CronJob } from '../kube/kinds.ts';
 import type { Stored } from '../kube/object.ts';
-import { checkJob, findingsIn } from './doctor.ts';
+import { adviceOnBucket, checkJob, findingsIn } from './doctor.ts';
 
 const BACKUP = { 'app.kubernetes.io/component': 'backup' };
 const cronJob = {
@@ -50,4 +50,16 @@ test('an error is told once, with the findings, or alone where there are none', 
   const findings = 'ok      OpenBao: login: works\nFAILED  store: write: s3://b: wrong key';
   expect(findingsIn(`${error}${findings}\n`)).toBe(findings);
   expect(findingsIn(error)).toBe(error.trimEnd());
+});
+
+test('the latest backup of the status has to be in the bucket, if that may be listed', () => {
+  const cluster = { metadata: { name: 'bao' }, status: { backup: { count: 3, lastSuccess: { key: 'b' } } } };
+  const listing = (...keys: string[]) => ({
+    inventory: { count: keys.length, bytes: 0, newest: keys[0] },
+    recent: keys.map((key) => ({ key })),
+  });
+  const adviceFor = (report: object) => adviceOnBucket({ typed: [] }, cluster as never, report as never);
+  for (const report of [listing(), listing('a')])
+    expect(adviceFor(report)).toMatchObject([{ commands: ['kubectl openbao backup bao --wait'] }]);
+  for (const report of [listing('b', 'a'), listing('c'), {}]) expect(adviceFor(report)).toEqual([]);
 });

@@ -1,10 +1,13 @@
 import type { OpenBaoCluster } from '../api/cluster/resource.ts';
+import type { ReportedResult } from '../api/report.ts';
+import { FAILURES } from '../base/failure.ts';
 import { parseJson } from '../base/json.ts';
+import { isMissingFrom } from '../controller/model/backup-losses.ts';
 import { EXECUTOR } from '../controller/model/job-failure.ts';
 import { Job, type CronJob } from '../kube/kinds.ts';
 import type { Manifest, Stored } from '../kube/object.ts';
-import type { Access } from './access.ts';
-import type { Advice } from './advice.ts';
+import { kubectlCommand, type Access } from './access.ts';
+import type { Advice } from './commands-by-reason.ts';
 import { readKubectl } from './kubectl.ts';
 import { overviewOf } from './overview.ts';
 import { failureOf, findBackupCronJob, jobByHand, untilEnded } from './run-job.ts';
@@ -62,10 +65,28 @@ export async function examine(
       signal,
     );
     const check = json ? parseJson(/^\{$.*?^\}$/ms.exec(log)?.[0] ?? '') : findingsIn(log);
-    return { check, exitCode: failureOf(outcome)?.exitCode ?? 0, attention };
+    const missing = adviceOnBucket(access, cluster, outcome.report ?? {});
+    const exitCode =
+      failureOf(outcome)?.exitCode ?? (missing.length > 0 ? FAILURES['object-missing'].exit : 0);
+    return { check, exitCode, attention: [...missing, ...attention] };
   } finally {
     await client.delete(Job, { namespace, name }, { uid });
   }
+}
+
+/** Compares what the check has listed with the status. */
+export function adviceOnBucket(
+  access: Pick<Access, 'typed'>,
+  { metadata, status }: Stored<OpenBaoCluster>,
+  report: ReportedResult,
+): Advice[] {
+  const { lastSuccess, count = 0 } = status?.backup ?? {};
+  const { count: found = 0, newest = '' } = report.inventory ?? {};
+  // The status does not know a backup that has just replaced it.
+  if (lastSuccess === undefined || newest > lastSuccess.key || !isMissingFrom(report, lastSuccess.key))
+    return [];
+  const says = `The latest backup, ${lastSuccess.key}, is not in the bucket, which has ${found} of ${count}. Back up now, and find out who deleted it.`;
+  return [{ says, commands: [kubectlCommand(access, `openbao backup ${metadata.name} --wait`)] }];
 }
 
 const isDoctor = (command: string): boolean => command.startsWith('kubectl openbao doctor ');

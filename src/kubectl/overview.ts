@@ -7,7 +7,8 @@ import { memberSets, namesOf } from '../controller/model/names.ts';
 import { hasEnded } from '../controller/model/restores.ts';
 import { isTrue } from '../kube/conditions.ts';
 import type { Stored } from '../kube/object.ts';
-import { adviceFor, type Advice } from './advice.ts';
+import { adviceFor } from './advice.ts';
+import type { Advice } from './commands-by-reason.ts';
 import { shownSpecOf, type Scene, type ShownSpec } from './scene.ts';
 
 /** A cluster in short: what `status` prints, and `--output json` has. Times are as in the API. */
@@ -27,6 +28,8 @@ export interface Overview {
     /** How many of them are unsealed, such as 3/3; undefined while the operator does not reach them. */
     readonly unsealed: string | undefined;
   };
+  /** When the server certificate or its CA expires. */
+  readonly certificateExpiry: string | undefined;
   readonly backups: Backups | undefined;
   readonly upgrade: ClusterStatus['upgrade'];
   /** The restore that is under way, or has ended within a day. */
@@ -45,7 +48,10 @@ export type ShownMember = Pick<Member, 'pod' | 'ready' | 'active' | 'sealed' | '
 type BackupStatus = NonNullable<ClusterStatus['backup']>;
 
 /** What is shown of backups. */
-export interface Backups extends Pick<BackupStatus, 'nextRun' | 'dueSince' | 'count' | 'bytes' | 'target'> {
+export interface Backups extends Pick<
+  BackupStatus,
+  'nextRun' | 'dueSince' | 'count' | 'bytes' | 'target' | 'unusable' | 'lastLoss'
+> {
   readonly latest: BackupStatus['lastSuccess'];
   /** The last run, if it failed. */
   readonly failure: BackupStatus['lastFailure'];
@@ -78,6 +84,7 @@ export function overviewOf(scene: Scene): Overview {
           : 'not ready yet',
     version: status.version,
     ...serversOf(cluster, members),
+    certificateExpiry: status.certificateExpiry,
     backups: backup && backupsOf(backup, status.backup ?? {}),
     upgrade: status.upgrade,
     restore: restore && restoreOf(restore),
@@ -106,7 +113,7 @@ function shownMember({ pod, ready, active, sealed, version, trouble }: Member): 
 }
 
 function backupsOf(spec: NonNullable<ShownSpec['backup']>, status: BackupStatus): Backups {
-  const { lastSuccess, lastFailure, nextRun, dueSince, count, bytes, target } = status;
+  const { lastSuccess, lastFailure, nextRun, dueSince, count, bytes, target, unusable, lastLoss } = status;
   return {
     latest: lastSuccess,
     failure: failedRuns(status).count > 0 ? lastFailure : undefined,
@@ -118,6 +125,8 @@ function backupsOf(spec: NonNullable<ShownSpec['backup']>, status: BackupStatus)
     count,
     bytes,
     target,
+    unusable,
+    lastLoss,
   };
 }
 

@@ -1,7 +1,12 @@
 import type { OpenBaoCluster } from '../api/cluster/resource.ts';
+import { clusterSpecSchema } from '../api/cluster/spec.ts';
 import type { OpenBaoRestore } from '../api/restore.ts';
+import { namesOf } from '../controller/model/names.ts';
 import { OpenBaoRestores } from '../controller/model/restores.ts';
-import { Pod } from '../kube/kinds.ts';
+import { sealKeysOf, type SealKeys } from '../controller/model/seal-keys.ts';
+import { digestOf, keyIn } from '../controller/model/secrets.ts';
+import { isRefusal } from '../kube/failure.ts';
+import { Pod, Secret } from '../kube/kinds.ts';
 import type { KubeObject, Stored } from '../kube/object.ts';
 import { listIfAllowed, type Access, type Reader } from './access.ts';
 
@@ -10,6 +15,8 @@ export interface Scene {
   readonly cluster: Stored<OpenBaoCluster>;
   readonly pods: readonly Stored<Pod>[];
   readonly restores: readonly Stored<OpenBaoRestore>[];
+  /** IDs of the keys in the Secret of a static seal; undefined with another seal, or if we may not read it. */
+  readonly sealKeys?: SealKeys | undefined;
   /** Kinds that we may not read. */
   readonly unseen: readonly string[];
   readonly now: Date;
@@ -61,18 +68,39 @@ export async function lookAt(
     listIfAllowed({ client, namespace }, Pod, unseen, 'app.kubernetes.io/component=server'),
     listIfAllowed({ client, namespace }, OpenBaoRestores, unseen),
   ]);
-  return clusters.map((cluster) => {
+  const sealKeys = await Promise.all(clusters.map((cluster) => sealKeysIfAllowed(client, cluster)));
+  return clusters.map((cluster, index) => {
     const isThere = ({ metadata }: Stored<KubeObject>): boolean =>
       metadata.namespace === cluster.metadata.namespace;
     return {
       cluster,
       pods: pods.filter(isThere),
       restores: restores.filter(isThere),
+      sealKeys: sealKeys[index],
       unseen,
       now,
       typed: namespace === undefined ? flagsTo(cluster.metadata.namespace, typed) : typed,
     };
   });
+}
+
+/** The operator does not watch Secrets, so its status may be ten minutes behind. */
+async function sealKeysIfAllowed(
+  client: Reader,
+  cluster: Stored<OpenBaoCluster>,
+): Promise<SealKeys | undefined> {
+  const { data: spec } = clusterSpecSchema.safeParse(cluster.spec);
+  const isStatic = spec?.unseal.type === 'static' && spec.external === undefined;
+  if (!isStatic || cluster.status?.initialized !== true) return undefined;
+  const { namespace, unsealKey: name } = namesOf(cluster);
+  try {
+    const secret = await client.get(Secret, { namespace, name });
+    const key = secret && keyIn(secret);
+    return sealKeysOf(spec, key && digestOf(key));
+  } catch (error) {
+    if (!isRefusal(error, 'Forbidden')) throw error;
+    return undefined;
+  }
 }
 
 /** The same for one cluster. */

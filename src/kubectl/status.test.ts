@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import type { OpenBaoCluster } from '../api/cluster/resource.ts';
+import { KubeFailure } from '../kube/failure.ts';
 import type { Pod } from '../kube/kinds.ts';
 import type { Stored } from '../kube/object.ts';
 import type { Reader } from './access.ts';
@@ -105,13 +106,17 @@ test('a first backup is not asked for while there is no leader', () => {
 });
 
 /** The healthy cluster with rehearsals, other conditions, and the result of its last rehearsal. */
-function withConditions(conditions: readonly object[], rehearsal?: object): Partial<Scene> {
+function withConditions(
+  conditions: readonly object[],
+  rehearsal?: object,
+  more: object = {},
+): Partial<Scene> {
   const { cluster } = sceneOf('prod');
   const { backup, ...spec } = cluster.spec as { readonly backup: object };
   const status = {
     ...cluster.status,
     conditions: conditions.map((one) => ({ lastTransitionTime: '2026-12-18T09:00:00Z', ...one })),
-    backup: { ...cluster.status?.backup, rehearsal },
+    backup: { ...cluster.status?.backup, rehearsal, ...more },
   };
   return {
     cluster: {
@@ -132,22 +137,99 @@ test('a first backup is not asked for while Kubernetes creates no member', () =>
   ]);
 });
 
+const UNHEALTHY = { type: 'BackupHealthy', status: 'False', message: 'why' };
 const UNRESTORABLE = { type: 'BackupRestorable', status: 'False', message: 'why' };
 
 test.each([
   ['RehearsalFailed', UNRESTORABLE, /^kubectl create job --from=cronjob\/prod-rehearsal /],
   ['BackupDamaged', UNRESTORABLE, /^kubectl openbao backup prod --wait\n.*prod-rehearsal/],
   ['PodStuck', UNRESTORABLE, /^kubectl describe jobs,pods .*component=rehearsal$/],
-  ['SealKeyMissing', UNRESTORABLE, /^kubectl describe openbaocluster prod$/],
   [
-    'EntriesLost',
-    { type: 'RetentionHeld', status: 'True', message: 'If it is right, run\nkubectl annotate' },
-    /^kubectl annotate$/,
+    'SealKeyMissing',
+    UNRESTORABLE,
+    /exec prod-\d -- cat \/openbao\/unseal\/key > .*\n.*create secret generic prod-unseal-key/,
   ],
+  ['BackupMissing', UNHEALTHY, /^kubectl openbao backup prod --wait/],
+  ['TooOld', UNHEALTHY, /^kubectl openbao backup prod --wait/],
+  ['Expired', { ...UNHEALTHY, type: 'CertificatesValid' }, /^kubectl describe openbaocluster prod$/],
 ])('REH-4: a cluster is not healthy with the reason %s', (reason, condition, command) => {
   const { state, attention } = overviewOf(sceneOf('prod', withConditions([{ ...condition, reason }])));
   expect(state).toBe('needs attention');
   expect(attention.flatMap(({ commands }) => commands).join('\n')).toMatch(command);
+});
+
+const commandsIn = (name: string, more: Partial<Scene>): string[] =>
+  overviewOf(sceneOf(name, more)).attention.flatMap(({ commands }) => commands);
+
+test('held retention offers recover and restore before accepting the loss', () => {
+  const held = { type: 'RetentionHeld', status: 'True', reason: 'EntriesLost', message: 'lost' };
+  const retentionHeld = { reason: 'EntriesLost', message: 'lost', backup: 'a b/new', lastGood: 'a b/good' };
+  expect(commandsIn('prod', withConditions([held], undefined, { retentionHeld }))).toEqual([
+    "kubectl openbao recover PATH prod --backup='a b/good'",
+    "kubectl openbao restore prod --backup='a b/good'",
+    "kubectl annotate --overwrite openbaocluster prod 'openbao.org/accepted-backup=a b/new'",
+  ]);
+});
+
+test('the backups of a predecessor need a decision', () => {
+  const found = { type: 'PredecessorBackups', status: 'True', reason: 'Undecided', message: 'found' };
+  expect(commandsIn('prod', withConditions([found], undefined, { predecessor: { backup: 'old' } }))).toEqual([
+    'kubectl openbao restore prod --backup=old',
+    'kubectl annotate --overwrite openbaocluster prod openbao.org/accepted-backup=old',
+  ]);
+});
+
+test('the lines of a message that quotes a server are no commands', () => {
+  const ready = { type: 'Ready', status: 'False', reason: 'NoLeader', message: 'x\necho \u001b[2J' };
+  expect(commandsIn('prod', withConditions([ready]))).toEqual(['kubectl describe openbaocluster prod']);
+  expect(shown('prod', withConditions([ready]))).not.toContain('\u001b');
+});
+
+test('a deleted seal key is noticed before the operator reports it', async () => {
+  const { cluster, pods, now } = sceneOf('prod');
+  const list = ({ kind }: { readonly kind: string }) => Promise.resolve(kind === 'Pod' ? pods : []);
+  const stateWith = async (get: () => Promise<undefined>): Promise<string | undefined> => {
+    const access = { client: { list, get } as unknown as Reader, typed: [] };
+    return (await lookAt(access, [cluster], { namespace: 'prod', now })).map(overviewOf)[0]?.state;
+  };
+  expect(await stateWith(() => Promise.resolve(undefined))).toBe('needs attention');
+  const forbidden = KubeFailure.refused('get', { code: 403, reason: 'Forbidden' });
+  expect(await stateWith(() => Promise.reject(forbidden))).toBe('healthy');
+});
+
+test('nothing is restarted or deleted without the seal key, or without a quorum', () => {
+  const { cluster } = sceneOf('sealed');
+  const lost = { type: 'Stalled', status: 'True', reason: 'QuorumLost', message: 'sealed-1 has the data' };
+  const noQuorum = { ...cluster, status: { ...cluster.status, conditions: [lost] } } as typeof cluster;
+  for (const more of [{ cluster: noQuorum }, { sealKeys: { state: 'missing' } }] as const) {
+    expect(commandsIn('sealed', more)).not.toHaveLength(0);
+    expect(commandsIn('sealed', more).join()).not.toContain('delete');
+  }
+});
+
+test.each([
+  [['prod-2'], 'replace its volume'],
+  [['prod-1', 'prod-2'], 'Keep its volume'],
+])('with a corrupt database in %j the advice is: %s', (corrupt, advice) => {
+  const lastState = { terminated: { message: 'Error: failed to open bolt file: invalid database' } };
+  const containerStatuses = [
+    { name: 'openbao', state: { waiting: { reason: 'CrashLoopBackOff' } }, lastState },
+  ];
+  const pods = sceneOf('prod').pods.map((pod) =>
+    corrupt.includes(pod.metadata.name) ? { ...pod, status: { containerStatuses } } : pod,
+  ) as Scene['pods'];
+  expect(overviewOf(sceneOf('prod', { pods })).attention[0]?.says).toContain(advice);
+});
+
+test('the expiry of certificates and what a rehearsal did not try are shown', () => {
+  const { cluster } = sceneOf(
+    'prod',
+    withConditions([], { time: '2026-12-20T18:00:00Z', notTried: ['plugins'] }),
+  );
+  const status = { ...cluster.status, certificateExpiry: '2027-01-20T00:00:00Z' };
+  expect(shown('prod', { cluster: { ...cluster, status } })).toMatch(
+    /expire in 30 d \(2027-01-20\)[^]*not tried: plugins/,
+  );
 });
 
 test('the last rehearsal is shown, and a failure since then', () => {
@@ -181,7 +263,10 @@ test('commands lead to the namespace of each cluster where those of all are show
   const { cluster, pods } = sceneOf('stuck');
   const list = (kind: { readonly kind: string }): Promise<unknown> =>
     Promise.resolve(kind.kind === 'Pod' ? pods : []);
-  const access = { client: { list } as unknown as Reader, typed: ['--context=east', '--namespace=other'] };
+  const access = {
+    client: { list, get: () => Promise.resolve({ data: { key: 'a2V5' } }) } as unknown as Reader,
+    typed: ['--context=east', '--namespace=other'],
+  };
   const scenes = await lookAt(access, [cluster], { namespace: undefined, now: sceneOf('stuck').now });
   const [command] = scenes.flatMap((scene) =>
     overviewOf(scene).attention.flatMap(({ commands }) => commands),

@@ -1,4 +1,4 @@
-import type { Advice } from './advice.ts';
+import type { Advice } from './commands-by-reason.ts';
 import type { Backups, Overview } from './overview.ts';
 import { formatBytes } from '../base/units.ts';
 import { flagsTo } from './scene.ts';
@@ -11,13 +11,14 @@ const LABEL = 10;
 export function describeCluster(overview: Overview, now: Date): string {
   const { name, namespace, state, attention, unseen } = overview;
   const part = (label: string, lines: readonly string[]): string[] =>
-    lines.map((line, index) => wrap(line, LABEL, index === 0 ? label : ''));
+    lines.map((line, index) => wrap(printable(line), LABEL, index === 0 ? label : ''));
   return [
     `${name} in the namespace ${namespace}: ${state}`,
     '',
     ...(overview.servers
       ? part('Servers', serversIn(overview, overview.servers))
       : [...part('Members', membersIn(overview)), ...part('Seal', [sealIn(overview)])]),
+    ...part('TLS', certificateIn(overview, now)),
     ...part('Backups', backupsIn(overview.backups, now)),
     ...part('Rehearsal', rehearsalIn(overview.backups?.rehearsal, now)),
     ...part('Upgrade', upgradeIn(overview, now)),
@@ -27,10 +28,13 @@ export function describeCluster(overview: Overview, now: Date): string {
   ].join('\n');
 }
 
+/** Messages quote servers, whose control characters must not reach the terminal. */
+const printable = (text: string): string => text.replace(/\p{Cc}/gu, ' ');
+
 /** One thing to do: what is wrong, then commands that can be copied. */
 export function describeAdvice({ says, commands }: Advice, index: number): string {
   const lines = commands.map((command) => breakCommand(command, '     '));
-  return ['', wrap(says, 3, `${index + 1}.`), ...lines].join('\n');
+  return ['', wrap(printable(says), 3, `${index + 1}.`), ...lines].join('\n');
 }
 
 /** Several clusters, one on each line. `typed` are the flags that led to them. */
@@ -114,12 +118,36 @@ function sealIn({ seal, members, unseen }: Overview): string {
   return unknown === '' ? `${seal}, unsealed` : `${seal}; not known yet: ${unknown}`;
 }
 
+function certificateIn({ certificateExpiry: time }: Overview, now: Date): string[] {
+  if (time === undefined) return [];
+  const expiry = new Date(time);
+  return expiry > now
+    ? [`certificates expire in ${ageOf(now.toISOString(), expiry)} (${time.slice(0, 10)})`]
+    : [`a certificate expired ${ageOf(time, now)} ago`];
+}
+
+/** Milliseconds for which vanished backups are mentioned. */
+const LOSS_SHOWN = 7 * 24 * 3_600_000;
+
+function lossesIn({ unusable, lastLoss }: Backups, now: Date): string[] {
+  const isRecent = lastLoss !== undefined && now.getTime() - Date.parse(lastLoss.time) < LOSS_SHOWN;
+  return [
+    ...(unusable === undefined
+      ? []
+      : [`${unusable.reason === 'BackupMissing' ? 'missing' : 'damaged'}: ${unusable.backup}`]),
+    ...(isRecent
+      ? [`${lastLoss.count} vanished from the bucket, noticed ${ageOf(lastLoss.time, now)} ago`]
+      : []),
+  ];
+}
+
 function backupsIn(backups: Backups | undefined, now: Date): string[] {
   if (backups === undefined) return ['none are made: spec.backup is not set'];
   const { latest, failure, count, bytes, target } = backups;
   return [
+    ...lossesIn(backups, now),
     ...(latest === undefined
-      ? ['no verified backup yet']
+      ? [backups.unusable ? 'no verified backup' : 'no verified backup yet']
       : [
           `latest ${ageOf(latest.time, now)} ago: verified, ${latest.kind}, ${formatBytes(latest.bytes)}`,
           latest.key,
@@ -136,7 +164,7 @@ function backupsIn(backups: Backups | undefined, now: Date): string[] {
 
 function rehearsalIn(rehearsal: Backups['rehearsal'], now: Date): string[] {
   if (rehearsal === undefined) return [];
-  const { time, level = 0, message = '', lastFailure } = rehearsal;
+  const { time, level = 0, message = '', lastFailure, notTried = [] } = rehearsal;
   return [
     ...(lastFailure === undefined
       ? []
@@ -144,6 +172,7 @@ function rehearsalIn(rehearsal: Backups['rehearsal'], now: Date): string[] {
     time === undefined
       ? 'no restore has been rehearsed yet'
       : `level ${level} of 4, ${ageOf(time, now)} ago: ${message}`,
+    ...notTried.map((what) => `not tried: ${what}`),
   ];
 }
 

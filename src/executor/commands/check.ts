@@ -1,3 +1,4 @@
+import type { Inventory } from '../../api/report.ts';
 import { clusterAccess, loginCredentials, storeOf, targetOf } from '../access.ts';
 import { checkServer, checkStore } from '../check.ts';
 import { PLACE_SETTINGS, SERVER_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
@@ -38,8 +39,26 @@ export const checkCommand: Command = {
         findings: findings.map(({ failure, ...finding }) => ({ ...finding, code: failure?.code })),
         policy,
       },
-      text: [...lines, '', 'The smallest policy for all of it:', policy].join('\n'),
+      text: [
+        ...lines,
+        ...describeInventory(inventory),
+        '',
+        'The smallest policy for all of it:',
+        policy,
+      ].join('\n'),
       ...(worst === undefined ? {} : { failure: worst }),
     };
   },
 };
+
+function describeInventory(inventory: Inventory | undefined): string[] {
+  if (inventory === undefined) return [];
+  const { count, newest, unusable } = inventory;
+  return [
+    '',
+    newest === undefined
+      ? 'The bucket has no backup of this cluster.'
+      : `The bucket has ${count} backup(s), the latest is ${newest}.`,
+    ...(unusable === undefined ? [] : [`${unusable} is newer, and cannot be used.`]),
+  ];
+}
