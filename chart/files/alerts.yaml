@@ -61,6 +61,48 @@ groups:
           summary: The latest backup of {{ $labels.namespace }}/{{ $labels.name }} may not be restorable ({{ $labels.reason }})
           description: A rehearsal failed or is missing, or the seal key is. `kubectl describe openbaocluster` shows the cause and the fix.
           runbook_url: docs/runbooks/backup-not-restorable.md
+      - alert: OpenBaoBackupUnusable
+        expr: |-
+          max by (namespace, name, reason) (
+            openbao_cluster_condition{type="BackupHealthy", reason=~"SealKeyMissing|BackupMissing|BackupDamaged"}
+          )
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: The latest backup of {{ $labels.namespace }}/{{ $labels.name }} cannot be restored ({{ $labels.reason }})
+          description: The backup or its seal key is gone, or the backup is damaged. With SealKeyMissing, restart no member.
+          runbook_url: docs/runbooks/backup-unusable.md
+      - alert: OpenBaoBackupsVanished
+        expr: |-
+          time() - max by (namespace, name) (openbao_backup_last_loss_timestamp_seconds) < 6 * 3600
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Most backups of {{ $labels.namespace }}/{{ $labels.name }} vanished from the bucket
+          description: Retention did not delete them. The alert ends after six hours.
+          runbook_url: docs/runbooks/backup-vanished.md
+      - alert: OpenBaoBackupTooOld
+        expr: |-
+          time() - max by (namespace, name) (openbao_backup_last_success_timestamp_seconds) > 35 * 86400
+          or on (namespace, name)
+          time() - max by (namespace, name) (openbao_backup_last_success_timestamp_seconds)
+          and on (namespace, name)
+          openbao_cluster_condition{type="BackupHealthy", reason="TooOld"}
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The latest backup of {{ $labels.namespace }}/{{ $labels.name }} is {{ $value | humanizeDuration }} old
+          description: The schedule may be suspended or not set.
+          runbook_url: docs/runbooks/backup-too-old.md
+      - alert: OpenBaoPredecessorBackups
+        expr: |-
+          max by (namespace, name) (openbao_cluster_condition{type="PredecessorBackups", status="True"})
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The bucket of {{ $labels.namespace }}/{{ $labels.name }} has backups of an earlier cluster with other data
+          description: The cluster may have been recreated empty. Restore a backup, or accept the present data.
+          runbook_url: docs/runbooks/backup-predecessor.md
       - alert: OpenBaoRetentionHeld
         expr: max by (namespace, name, reason) (openbao_cluster_condition{type="RetentionHeld", status="True"})
         for: 5m
@@ -84,6 +126,28 @@ groups:
           summary: OpenBao {{ $labels.namespace }}/{{ $labels.name }} is not ready or needs attention ({{ $labels.reason }})
           description: Members are missing, sealed or not initialized, or the operator needs you to change something. `kubectl describe openbaocluster` shows the cause.
           runbook_url: docs/runbooks/cluster-not-ready.md
+      - alert: OpenBaoCertificateExpiring
+        expr: |-
+          max by (namespace, name) (openbao_cluster_certificate_expiry_timestamp_seconds) - time()
+          and on (namespace, name)
+          openbao_cluster_condition{type="CertificatesValid", reason=~"ExpiresSoon|Expired"}
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: A certificate of OpenBao {{ $labels.namespace }}/{{ $labels.name }} expires soon or has expired
+          description: The operator does not renew it. `kubectl describe openbaocluster` names its Secret and the fix.
+          runbook_url: docs/runbooks/certificate-expiring.md
+      - alert: OpenBaoOperatorLockedOut
+        expr: |-
+          max by (namespace, name, reason) (openbao_cluster_condition{type="OperatorAccess", status="False"})
+          and on (namespace, name)
+          openbao_cluster_condition{type="Ready", status="True"}
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: The operator cannot log in to OpenBao {{ $labels.namespace }}/{{ $labels.name }} ({{ $labels.reason }})
+          description: The members are ready, but the operator cannot manage them. If the cause is a certificate, clients fail too.
+          runbook_url: docs/runbooks/operator-locked-out.md
       - alert: OpenBaoOperatorDown
         # An operator that keeps crashing still becomes leader for short times.
         expr: |-

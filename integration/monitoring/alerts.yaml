@@ -246,3 +246,116 @@ tests:
         exp_samples:
           - labels: ALERTS{alertname="OpenBaoOperatorFailing", alertstate="firing", controller="cluster", severity="warning"}
             value: 1
+
+  - name: the latest backup is gone until the next one is made
+    interval: 1m
+    input_series:
+      - series: openbao_operator_leader
+        values: 1x500
+      - series: openbao_cluster_condition{namespace="prod", name="bao", type="BackupHealthy", status="False", reason="BackupMissing"}
+        values: 1x39 stale
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 20m
+        exp_samples:
+          - labels: ALERTS{alertname="OpenBaoBackupUnusable", alertstate="firing", namespace="prod", name="bao", reason="BackupMissing", severity="critical"}
+            value: 1
+      - { expr: ALERTS, eval_time: 45m, exp_samples: [] }
+
+  - name: most backups vanish, and the alert ends by itself
+    interval: 1m
+    input_series:
+      - series: openbao_operator_leader
+        values: 1x500
+      - series: openbao_backup_last_loss_timestamp_seconds{namespace="prod", name="bao"}
+        values: 0x500
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 20m
+        exp_samples:
+          - labels: ALERTS{alertname="OpenBaoBackupsVanished", alertstate="firing", namespace="prod", name="bao", severity="warning"}
+            value: 1
+      - { expr: ALERTS, eval_time: 370m, exp_samples: [] }
+
+  - name: a schedule is suspended for 8 days, while a monthly one is on time
+    interval: 1m
+    input_series:
+      - series: openbao_operator_leader
+        values: 1x500
+      - series: openbao_cluster_condition{namespace="prod", name="bao", type="BackupHealthy", status="False", reason="TooOld"}
+        values: 1x39 stale
+      - series: openbao_backup_last_success_timestamp_seconds{namespace="prod", name="bao"}
+        values: -700000x39 2400x20
+      - series: openbao_backup_last_success_timestamp_seconds{namespace="prod", name="monthly"}
+        values: -2600000x60
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 20m
+        exp_samples:
+          - labels: ALERTS{alertname="OpenBaoBackupTooOld", alertstate="firing", namespace="prod", name="bao", severity="warning"}
+            value: 1
+      - { expr: ALERTS, eval_time: 45m, exp_samples: [] }
+
+  - name: the last success is 36 days old, whatever the conditions are
+    interval: 1m
+    input_series:
+      - series: openbao_operator_leader
+        values: 1x500
+      - series: openbao_backup_last_success_timestamp_seconds{namespace="prod", name="bao"}
+        values: -3110400x39 2400x20
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 20m
+        exp_samples:
+          - labels: ALERTS{alertname="OpenBaoBackupTooOld", alertstate="firing", namespace="prod", name="bao", severity="warning"}
+            value: 1
+      - { expr: ALERTS, eval_time: 45m, exp_samples: [] }
+
+  - name: the backups of a predecessor wait for a decision
+    interval: 1m
+    input_series:
+      - series: openbao_operator_leader
+        values: 1x500
+      - series: openbao_cluster_condition{namespace="prod", name="bao", type="PredecessorBackups", status="True", reason="Undecided"}
+        values: 1x39 stale
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 20m
+        exp_samples:
+          - labels: ALERTS{alertname="OpenBaoPredecessorBackups", alertstate="firing", namespace="prod", name="bao", severity="warning"}
+            value: 1
+      - { expr: ALERTS, eval_time: 45m, exp_samples: [] }
+
+  - name: a certificate is about to expire, and is replaced
+    interval: 1m
+    input_series:
+      - series: openbao_operator_leader
+        values: 1x500
+      - series: openbao_cluster_condition{namespace="prod", name="bao", type="CertificatesValid", status="False", reason="ExpiresSoon"}
+        values: 1x39 stale
+      - series: openbao_cluster_certificate_expiry_timestamp_seconds{namespace="prod", name="bao"}
+        values: 86400x60
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 20m
+        exp_samples:
+          - labels: ALERTS{alertname="OpenBaoCertificateExpiring", alertstate="firing", namespace="prod", name="bao", severity="warning"}
+            value: 1
+      - { expr: ALERTS, eval_time: 45m, exp_samples: [] }
+
+  - name: the operator cannot log in to a cluster that is ready
+    interval: 1m
+    input_series:
+      - series: openbao_operator_leader
+        values: 1x500
+      - series: openbao_cluster_condition{namespace="prod", name="bao", type="OperatorAccess", status="False", reason="LoginRefused"}
+        values: 1x39 stale
+      - series: openbao_cluster_condition{namespace="prod", name="bao", type="Ready", status="True", reason="Serving"}
+        values: 1x60
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 35m
+        exp_samples:
+          - labels: ALERTS{alertname="OpenBaoOperatorLockedOut", alertstate="firing", namespace="prod", name="bao", reason="LoginRefused", severity="warning"}
+            value: 1
+      - { expr: ALERTS, eval_time: 45m, exp_samples: [] }
