@@ -6,6 +6,7 @@ import { IMAGES, NATIVE_BASE } from '../../emulators/images.ts';
 import { ensureImages } from '../../scripts/images.ts';
 import { pinnedNode } from '../../scripts/pinned-node.ts';
 import { run } from '../../scripts/run.ts';
+import { EXECUTOR } from '../bundles.ts';
 import { SERVER_IMAGES, type OpenBaoServer, type ServerProgram } from '../servers/openbao.ts';
 import { ownerLabel } from '../servers/orphans.ts';
 
@@ -74,7 +75,7 @@ export class Sandbox implements AsyncDisposable {
 
   /** Runs the executor. */
   execute(args: readonly string[], env: Readonly<Record<string, string>>): Promise<Ended> {
-    return this.run([pinnedNode(), join(REPOSITORY, 'src/main/backup-executor.ts'), ...args], env);
+    return this.run([pinnedNode(), EXECUTOR, ...args], env);
   }
 
   async run(command: string[], env: Readonly<Record<string, string>> = {}): Promise<Ended> {

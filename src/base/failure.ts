@@ -7,7 +7,10 @@
 export const FAILURES = {
   internal: { exit: 1, means: 'a bug in this program; please report it' },
   config: { exit: 2, means: 'a setting is missing, wrong, or contradicts another one' },
-  interrupted: { exit: 3, means: 'told to stop (SIGTERM or SIGINT) before the work was done' },
+  interrupted: {
+    exit: 3,
+    means: 'stopped (SIGTERM, SIGINT or SIGHUP) or not confirmed before the work was done',
+  },
 
   'server-unreachable': { exit: 10, means: 'none of the addresses of OpenBao responded' },
   'server-sealed': { exit: 11, means: 'OpenBao is sealed or not initialized' },

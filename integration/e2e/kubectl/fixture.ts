@@ -4,12 +4,11 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { build } from 'esbuild';
-import { ensureImages } from '../../scripts/images.ts';
-import { ensureTools, findTools } from '../../scripts/kind/tools.ts';
-import { authority } from '../servers/certificates.ts';
-import { ForwardProxy } from '../servers/forward-proxy.ts';
-import { LocalServer } from '../servers/local-server.ts';
+import { bundlePrograms } from '../../../scripts/bundle.ts';
+import { ensureTools } from '../../../scripts/kind/tools.ts';
+import { authority } from '../../servers/certificates.ts';
+import { ForwardProxy } from '../../servers/forward-proxy.ts';
+import { LocalServer } from '../../servers/local-server.ts';
 
 /** A request as a mock API server received it. */
 export interface Received {
@@ -50,19 +49,13 @@ export class PluginFixture implements AsyncDisposable {
   }
 
   static async start(): Promise<PluginFixture> {
-    if (!findTools().there) await ensureImages(['kindNode']);
     const { kubectl } = await ensureTools();
     const folder = await mkdtemp(join(tmpdir(), 'plugin-'));
     const fixture = new PluginFixture(folder, kubectl, await ForwardProxy.start());
     await mkdir(join(folder, 'tmp'));
     await fixture.write('ca.crt', (await authority()).pem);
     // The bundle starts several times faster than the sources.
-    await build({
-      entryPoints: [join(import.meta.dirname, '../../src/main/kubectl-openbao.ts')],
-      outfile: join(folder, 'plugin.mjs'),
-      banner: { js: "const require = process.getBuiltinModule('module').createRequire(import.meta.url);" },
-      ...{ bundle: true, platform: 'node', format: 'esm' },
-    });
+    await bundlePrograms(join(folder, 'programs'));
     for (const name of SERVERS) {
       const server = await LocalServer.start((...exchange) => fixture.#respond(name, ...exchange), {
         tls: name === 'staging' || name === 'prod',
@@ -84,7 +77,9 @@ export class PluginFixture implements AsyncDisposable {
   /** Starts kubectl or the plugin in a process group of its own, with none of this machine's settings. */
   run(program: 'kubectl' | 'plugin', args: readonly string[], env: NodeJS.ProcessEnv): Running {
     const [command, ...first] =
-      program === 'kubectl' ? [this.#kubectl] : [process.execPath, join(this.folder, 'plugin.mjs')];
+      program === 'kubectl'
+        ? [this.#kubectl]
+        : [process.execPath, join(this.folder, 'programs/kubectl-openbao.mjs')];
     const TMPDIR = join(this.folder, 'tmp');
     const child = spawn(command, [...first, ...args], {
       cwd: TMPDIR,

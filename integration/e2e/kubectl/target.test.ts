@@ -2,9 +2,9 @@ import { readdir } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from '@jest/globals';
-import { forAll, oracleTimeout, type Random } from '../../src/base/testing/oracle.ts';
-import { shared } from '../servers/shared.ts';
-import { until } from '../servers/until.ts';
+import { forAll, oracleTimeout, type Random } from '../../../src/base/testing/oracle.ts';
+import { shared } from '../../servers/shared.ts';
+import { until } from '../../servers/until.ts';
 import { PluginFixture, type Received, type Running } from './fixture.ts';
 
 const fixture = shared(() => PluginFixture.start());
