@@ -31,7 +31,7 @@ const inCluster = {
 export default {
   // Whole tiers run with those of scripts/testing/tier.ts.
   maxWorkers: 2,
-  testSequencer: '<rootDir>/scripts/testing/sequencer.ts',
+  testSequencer: `${import.meta.dirname}/scripts/testing/sequencer.ts`,
   // Real servers on a busy machine; what tests wait for says more than Jest does. It takes no such setting for one project.
   testTimeout: 400_000,
   // With --coverage. V8 adds a third to the tests' processor time; Babel's instrumentation more than doubles it.
