@@ -16,18 +16,19 @@ import { backup, NOW } from './testing/backups.ts';
 const DAY = 24 * 3_600_000;
 const PREFIX = 'security/prod/';
 const { signal } = new AbortController();
-const snapshot = (index: number): Buffer =>
-  Buffer.concat([...pack(snapshotFiles({ stateBytes: 9, index }), 1)]);
+const snapshot = (index: number, stateBytes = 9): Buffer =>
+  Buffer.concat([...pack(snapshotFiles({ stateBytes, index }), 1)]);
 
 /** One backup a day, the oldest first, each with these engines. */
 async function fill(
   lists: readonly string[],
   prefix = '',
+  stateBytes = 9,
 ): Promise<{ store: MemoryStore; all: Manifest[]; keys: string[] }> {
   const store = new MemoryStore();
   const all: Manifest[] = [];
   for (const [at, engines] of lists.entries()) {
-    const body = snapshot(10 + at);
+    const body = snapshot(10 + at, stateBytes);
     const described = describeArchive((await readState([body])).archive, 'static');
     const contents = { entries: 900, mounts: 1, certificates: 0, engines };
     const manifest = { ...backup((lists.length - 1 - at) * DAY), ...described, contents };
@@ -98,6 +99,23 @@ test.each<[string, (manifest: Manifest) => Buffer]>([
   for (const key of [keys[5] ?? '', manifestKey(keys[5] ?? '')]) await store.delete(key);
   expect(await plan(store, 2)).toMatchObject({ verified: keys[2], plan: { delete: [] } });
 });
+
+test.each([400_000, 3_000_000])('snapshots of %i bytes are pruned', async (bytes) => {
+  const { store, all, keys } = await fill(same(3), '', bytes);
+  expect(all[0]?.bytes).toBeGreaterThan(bytes * 0.7);
+  const read = store.read.bind(store);
+  jest.spyOn(store, 'read').mockImplementation(async (key) => {
+    const object = await read(key);
+    return { ...object, chunks: inSmallChunks(object.chunks) };
+  });
+  expect(await prune(store, 2)).toEqual([keys[0]]);
+});
+
+async function* inSmallChunks(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  for await (const chunk of chunks) {
+    for (let at = 0; at < chunk.length; at += 65_536) yield chunk.subarray(at, at + 65_536);
+  }
+}
 
 test('prune reads the newest backup to its end, and deletes nothing in favour of a damaged one', async () => {
   const { store, keys } = await fill(same(3));

@@ -7,9 +7,6 @@ import type { ObjectStore } from '../stores/store.ts';
 import { proveObject } from './copy.ts';
 import { isFaultOfObject } from './object-faults.ts';
 
-/** OpenBao writes `meta.json` first. This leaves room for the first block of compressed data. */
-const MAX_START_BYTES = 256 * 1024;
-
 const metaSchema = z.object({ Index: z.int(), Term: z.int() });
 
 /**
@@ -41,7 +38,7 @@ async function requireStart(chunks: AsyncIterable<Buffer>, { raft }: Manifest): 
   throw new Failure('not-a-backup', 'the snapshot does not begin with the Raft index of its manifest');
 }
 
-/** The text of `meta.json`, or as much of it as is at the start of a snapshot. */
+/** The text of `meta.json`, which OpenBao writes first. Reading stops at the next file, after about 1 MiB. */
 async function readMeta(chunks: AsyncIterable<Buffer>): Promise<string> {
   const files: string[] = [];
   let meta = '';
@@ -52,12 +49,10 @@ async function readMeta(chunks: AsyncIterable<Buffer>): Promise<string> {
     },
     end: () => undefined,
   });
-  let read = 0;
   try {
     for await (const chunk of chunks) {
       await proof.write(chunk);
-      read += chunk.length;
-      if (files.length > 1 || read > MAX_START_BYTES) return meta;
+      if (files.length > 1) return meta;
     }
     await proof.end();
     return meta;
