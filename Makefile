@@ -33,7 +33,7 @@ e2e: $(PACKAGES) ## End-to-end tests in a Kubernetes cluster; SHARD=1/4 runs a q
 	$(WITH_OPENBAO) scripts/run-tests.ts $(TIERS) --shard "$$SHARD"
 
 .PHONY: conformance
-conformance: $(PACKAGES) ## Holds every promise to its tests; CHART=… VERSION=… gives a candidate its verdict
+conformance: $(PACKAGES) ## Runs all tests, and holds every promise to them; CHART=… VERSION=… gives a candidate its verdict
 	$(WITH_OPENBAO) scripts/requirements.ts e2e
 	$(WITH_OPENBAO) scripts/conformance.ts --chart '$(CHART)' --version '$(VERSION)'
 
@@ -77,7 +77,7 @@ app-images: $(PACKAGES) ## Builds the images of the operator and the backup exec
 bundle: $(PACKAGES) ## Bundles each program into dist/, with its Node
 	node scripts/bundle.ts
 release: $(PACKAGES) ## Builds a candidate into release/; REGISTRY=ghcr.io/example publishes it, after its conformance
-	node scripts/release.ts "$$REGISTRY"
+	node scripts/release.ts $(if $(filter undefined,$(origin REGISTRY)),,"$$REGISTRY")
 release-version: $(PACKAGES) ## Prints the version, and fails unless TAG=v0.2.0 names it
 	@node scripts/tagged-version.ts "$$TAG"
 docs: $(PACKAGES) ## Makes reference pages and CRDs from the code

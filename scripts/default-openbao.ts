@@ -3,17 +3,22 @@
  * It sets the variables that `emulators/images.ts` reads when it is loaded, and so must not import that.
  */
 import { CURRENT_OPENBAO, OPENBAO_VARIABLES } from '../emulators/openbao.ts';
+import { findEngine } from './engine.ts';
 import { registryOf } from './images/plan.ts';
 import { isReachable } from './images/registry.ts';
 import { succeeds } from './run.ts';
 
 const { openbao, nextOpenbao } = CURRENT_OPENBAO;
-const isChosen = Object.values(OPENBAO_VARIABLES).some((variable) => process.env[variable]);
 
-if (
-  !isChosen &&
-  ((await succeeds('docker', 'image', 'inspect', openbao)) || (await isReachable(registryOf(openbao))))
-) {
+async function isAvailable(): Promise<boolean> {
+  // There, a registry that fails once must fail the job, and not select an older version.
+  if (process.env.GITHUB_ACTIONS === 'true') return true;
+  const isLoaded =
+    (await findEngine()) !== undefined && (await succeeds('docker', 'image', 'inspect', openbao));
+  return isLoaded || isReachable(registryOf(openbao));
+}
+
+if (!process.env[OPENBAO_VARIABLES.openbao] && (await isAvailable())) {
   process.env[OPENBAO_VARIABLES.openbao] = openbao;
-  process.env[OPENBAO_VARIABLES.nextOpenbao] = nextOpenbao;
+  process.env[OPENBAO_VARIABLES.nextOpenbao] ||= nextOpenbao;
 }

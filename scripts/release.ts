@@ -7,6 +7,7 @@
 import { cp, mkdir, mkdtempDisposable, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { IMAGES } from '../emulators/images.ts';
 import packageJson from '../package.json' with { type: 'json' };
 import { messageOf } from '../src/base/failure.ts';
@@ -63,7 +64,9 @@ export async function buildCandidate(
  */
 export async function publish(folder: string, registry: string, checkout: Checkout): Promise<string[]> {
   if (!/^[\w.-]+(:\d+)?(\/[a-z\d._-]+)*$/.test(registry)) {
-    throw new Error(`REGISTRY is ${registry}, and has to be a host with a path, such as ghcr.io/example.`);
+    throw new Error(
+      `REGISTRY is ${registry || 'empty'}, and has to be a host with a path, such as ghcr.io/example.`,
+    );
   }
   const candidate = await requireVerdict(folder, checkout);
   await requireNewRelease(registry);
@@ -93,7 +96,7 @@ async function requireNewRelease(registry: string): Promise<void> {
     if (/MANIFEST_UNKNOWN|NAME_UNKNOWN|NOT_FOUND|404 Not Found|DENIED/.test(messageOf(cause)))
       return undefined;
     throw new Error(
-      `Nothing was published: the registry did not report whether ${chart} exists. Try again.`,
+      `Nothing was published: the registry did not report whether ${chart} exists. Check \`docker login\`, and try again.`,
       { cause },
     );
   });
@@ -126,6 +129,14 @@ async function sign(folder: string, pushed: readonly string[]): Promise<void> {
   }
 }
 
+/** @throws if the tree changes meanwhile: the candidate would pass for the commit */
+async function buildUnchanged(folder: string, checkout: Checkout): Promise<void> {
+  await buildCandidate(folder, checkout);
+  if (isDeepStrictEqual(await readCheckout(), checkout)) return;
+  await rm(folder, { recursive: true });
+  throw new Error('The working tree changed during the build. Run `make release` again.');
+}
+
 /** What to do with a new candidate. */
 function nextStep(folder: string, { clean }: Checkout): string {
   return clean
@@ -136,9 +147,9 @@ function nextStep(folder: string, { clean }: Checkout): string {
 if (import.meta.main) {
   await script(async () => {
     const folder = join(ROOT, 'release');
-    const registry = process.argv[2] || undefined;
+    const registry = process.argv[2];
     const checkout = await readCheckout();
-    if (registry === undefined) await buildCandidate(folder, checkout);
+    if (registry === undefined) await buildUnchanged(folder, checkout);
     else await sign(folder, await publish(folder, registry, checkout));
     process.stdout.write(`release/ holds ${(await readdir(folder)).join(', ')}\n`);
     process.stdout.write(

@@ -21,7 +21,18 @@ export async function checkRequirements(job: keyof typeof JOBS): Promise<void> {
       'Tests of the alerts need prometheus and promtool on the PATH: https://prometheus.io/download',
     );
   }
+  if (job === 'e2e') missing.push(...(await versionProblems()));
   requireAll(missing);
+}
+
+/** The module is loaded late, since it throws for a tag that is no version. */
+function versionProblems(): Promise<string[]> {
+  return import('../emulators/versions.ts')
+    .then(({ requireNewerVersion }) => requireNewerVersion())
+    .then(
+      () => [],
+      (error: unknown) => [messageOf(error)],
+    );
 }
 
 if (import.meta.main) {

@@ -11,15 +11,8 @@ concurrency:
   group: release-${{ github.ref }}
 
 jobs:
-  # Conformance runs only the files that show a promise.
-  servers:
-    uses: ./.github/workflows/servers.yml
-    with:
-      name: release
-
   # One job, because what is published are the images on this runner's engine: those that were tested.
   release:
-    needs: servers
     runs-on: ubuntu-24.04
     timeout-minutes: 240
     permissions:
@@ -39,7 +32,7 @@ jobs:
         run: |
           version=$(make release-version TAG="$GITHUB_REF_NAME")
           echo "VERSION=$version" >> "$GITHUB_ENV"
-      - run: make check unit
+      - run: make check
       - name: Build the candidate
         run: make release
       - name: Test the candidate
@@ -55,6 +48,7 @@ jobs:
         run: gh release create "$GITHUB_REF_NAME" --verify-tag --generate-notes release/*
         env:
           GH_TOKEN: ${{ github.token }}
+      # With release/, signatures and the GitHub release can be finished by hand.
       - uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
         if: always()
         with:
@@ -62,5 +56,6 @@ jobs:
           path: |
             test-results
             dist/conformance
+            release
           # A job that is run again uploads under the same name.
           overwrite: true

@@ -6,6 +6,7 @@ import { expect, test } from '@jest/globals';
 import { parse } from 'yaml';
 import packageJson from '../../package.json' with { type: 'json' };
 import { IMAGES, NATIVE_ARCHITECTURE } from '../../emulators/images.ts';
+import { CURRENT_OPENBAO } from '../../emulators/openbao.ts';
 import { appImages } from '../../scripts/app-images.ts';
 import type { Verdict } from '../../scripts/conformance/judge.ts';
 import { readPromises } from '../../scripts/conformance/promises.ts';
@@ -59,7 +60,12 @@ async function startRegistry(folder: string, resources: AsyncDisposableStack): P
 }
 
 const beginRun = (folder: string, checkout: () => Checkout = () => CHECKOUT) =>
-  CandidateRun.begin(join(folder, chartFile(version)), version, () => Promise.resolve(checkout()));
+  CandidateRun.begin(
+    join(folder, chartFile(version)),
+    version,
+    () => Promise.resolve(checkout()),
+    CURRENT_OPENBAO.openbao,
+  );
 
 /** Writes a verdict as `make conformance` does, with the same result for each promise. */
 async function giveVerdict(
@@ -117,6 +123,17 @@ test.each(['openbao-operator', 'backup-executor'])(
     expect(arm64).toMatchObject({ architecture: 'arm64', config: { User: '65532:65532' } });
   },
 );
+
+test('a run that could not give a verdict is refused before it starts, and the last verdict stays', async () => {
+  await using copy = await copyCandidate();
+  const begin = (chart: string, openbao: string) =>
+    CandidateRun.begin(join(copy.address, chart), version, () => Promise.resolve(CHECKOUT), openbao);
+  await expect(begin(chartFile(version), 'localhost/other:1.2.3')).rejects.toThrow(
+    'would run localhost/other:1.2.3',
+  );
+  await expect(begin('typo/chart.tgz', CURRENT_OPENBAO.openbao)).rejects.toThrow('does not exist');
+  expect(await readdir(copy.address)).toContain(VERDICT_FILE);
+});
 
 test('the chart installs these images, whatever becomes of their tags', async () => {
   const { folder, registry } = published();

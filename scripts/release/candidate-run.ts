@@ -1,8 +1,17 @@
+import { existsSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import { IMAGES } from '../../emulators/images.ts';
 import { chartFile, observe, readCandidate, type Candidate } from './candidate.ts';
 import { readCheckout, type Checkout } from './checkout.ts';
-import { candidateProblem, conformanceCommand, testedOf, VERDICT_FILE, type Tested } from './gate.ts';
+import {
+  candidateProblem,
+  conformanceCommand,
+  otherOpenBao,
+  testedOf,
+  VERDICT_FILE,
+  type Tested,
+} from './gate.ts';
 
 /** A run of the conformance tests on a candidate, which has to stay the same from its start to its end. */
 export class CandidateRun {
@@ -21,6 +30,7 @@ export class CandidateRun {
   /**
    * Removes the last verdict of the candidate that a chart belongs to.
    * @param version that the user asked for; may be empty
+   * @param openbao the image that the tests will run
    * @returns undefined for a chart of no candidate, or of one that is published
    * @throws if the candidate could not be published whatever the tests find: they take long
    */
@@ -28,7 +38,10 @@ export class CandidateRun {
     chart: string,
     version: string,
     checkout: () => Promise<Checkout> = readCheckout,
+    openbao: string = IMAGES.openbao,
   ): Promise<CandidateRun | undefined> {
+    if (/^[^:]+\.tgz$/.test(chart) && !existsSync(chart))
+      throw new Error(`CHART is ${chart}, which does not exist.`);
     const folder = dirname(chart);
     const candidate = await readCandidate(folder);
     if (candidate === undefined || candidate.publishedTo !== undefined) return undefined;
@@ -38,6 +51,8 @@ export class CandidateRun {
     }
     const verify = async (): Promise<Tested> => requireIntact(folder, candidate, await checkout());
     const tested = await verify();
+    if (openbao !== tested.openbao)
+      throw new Error(`The candidate gets no verdict: tests would run ${otherOpenBao(openbao)}.`);
     await rm(join(folder, VERDICT_FILE), { force: true });
     return new CandidateRun(folder, candidate.version, tested, verify);
   }

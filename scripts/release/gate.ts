@@ -1,6 +1,6 @@
 import { join, relative } from 'node:path';
 import * as z from 'zod';
-import { DEFAULT_OPENBAO_VERSION } from '../../src/api/cluster/spec.ts';
+import { CURRENT_OPENBAO } from '../../emulators/openbao.ts';
 import { readPromises } from '../conformance/promises.ts';
 import {
   chartFile,
@@ -23,7 +23,7 @@ const verdictSchema = z.object({
   clean: z.boolean(),
   chartDigest: z.string().optional(),
   imageIds: z.record(z.string(), z.string().optional()).optional(),
-  /** The version of OpenBao that the tests ran. */
+  /** The image of OpenBao that the tests ran. */
   openbao: z.string(),
   /** Every test that failed at any try, whether or not it shows a promise. */
   failures: z.array(z.string()),
@@ -39,7 +39,7 @@ export type Tested = Omit<ReleaseVerdict, 'promises'>;
 /** What a verdict has to record about a full run on a candidate. */
 export function testedOf({ version }: Candidate, { commit, clean, files, imageIds }: Observed): Tested {
   const chartDigest = files[chartFile(version)];
-  return { full: true, commit, clean, chartDigest, imageIds, openbao: DEFAULT_OPENBAO_VERSION, failures: [] };
+  return { full: true, commit, clean, chartDigest, imageIds, openbao: CURRENT_OPENBAO.openbao, failures: [] };
 }
 
 /** The command that gives the candidate in a folder its verdict. */
@@ -120,6 +120,11 @@ export function verdictProblem(
     : undefined;
 }
 
+/** Names an image of OpenBao that is not the chart's default, with the fix. */
+export function otherOpenBao(image: string): string {
+  return `${image}, and the chart's default is ${CURRENT_OPENBAO.openbao}. Pull or load that image, and unset OPENBAO_IMAGE`;
+}
+
 function mismatchOf(verdict: Tested, wanted: Tested): string | undefined {
   if (!verdict.full) return 'was made with --results, from tests that did not have to use the candidate';
   if (verdict.commit !== wanted.commit) {
@@ -127,7 +132,7 @@ function mismatchOf(verdict: Tested, wanted: Tested): string | undefined {
   }
   if (!verdict.clean) return 'was made in a tree with uncommitted changes';
   if (verdict.openbao !== wanted.openbao) {
-    return `is for OpenBao ${verdict.openbao}, and the chart's default is ${wanted.openbao}. Pull or load that image, and unset OPENBAO_IMAGE`;
+    return `is for ${otherOpenBao(verdict.openbao)}`;
   }
   if (verdict.chartDigest !== wanted.chartDigest) return 'is for another chart';
   const others = differing(wanted.imageIds ?? {}, verdict.imageIds ?? {});

@@ -10,6 +10,8 @@ import { run } from '../run.ts';
 const JEST = join(import.meta.dirname, '../../node_modules/jest/bin/jest.js');
 const ENV = { NODE_OPTIONS: '--experimental-vm-modules --disable-warning=ExperimentalWarning' };
 
+const HIDDEN = 'It hides a failure with jest.retryTimes or test.failing. Remove that.';
+
 /** One file in what Jest writes with `--json`, as far as it is read here. Times are in milliseconds. */
 interface FileReport {
   readonly name: string;
@@ -21,6 +23,8 @@ interface FileReport {
     readonly ancestorTitles: readonly string[];
     readonly title: string;
     readonly status: string;
+    readonly invocations?: number;
+    readonly failing?: boolean;
     readonly duration?: number | null;
     readonly failureMessages: readonly string[];
   }[];
@@ -89,6 +93,8 @@ function fileRunOf(report: FileReport): FileRun {
       names: [...test.ancestorTitles, test.title],
       seconds: (test.duration ?? 0) / 1_000,
     };
+    if ((test.invocations ?? 1) > 1 || test.failing === true)
+      return { ...common, status: 'failed', message: HIDDEN };
     if (test.status !== 'failed')
       return { ...common, status: test.status === 'passed' ? 'passed' : 'skipped' };
     return {

@@ -30,18 +30,25 @@ export async function clearTier(tier: string): Promise<void> {
 
 /** Writes results and times of a tier. */
 export async function saveTier(run: TierRun): Promise<void> {
-  const { tier, seconds, files, results } = run;
+  const { tier, seconds, files, openbao, results } = run;
   await mkdir(pathOf(tier), { recursive: true });
   await writeFile(pathOf(tier, 'results.jsonl'), formatResults(results));
   await writeFile(pathOf(tier, 'junit.xml'), tierAsJunit(run));
-  await writeFile(pathOf(tier, 'times.json'), `${JSON.stringify({ seconds, files }, undefined, 2)}\n`);
+  await writeFile(
+    pathOf(tier, 'times.json'),
+    `${JSON.stringify({ openbao, seconds, files }, undefined, 2)}\n`,
+  );
 }
 
 /** Reads what {@link saveTier} has written. A tier that left nothing has failed. */
 export async function loadTier(tier: string): Promise<TierRun> {
   const path = pathOf(tier, 'times.json');
-  if (!existsSync(path)) return failedTier(tier, 'It did not run, or was interrupted. See the output above.');
-  const times = JSON.parse(await readFile(path, 'utf8')) as Pick<TierRun, 'seconds' | 'files'>;
+  if (!existsSync(path))
+    return failedTier(
+      tier,
+      'It left no results: it failed, did not run, or was interrupted. See the output above.',
+    );
+  const times = JSON.parse(await readFile(path, 'utf8')) as Pick<TierRun, 'openbao' | 'seconds' | 'files'>;
   return { tier, ...times, results: parseResults(await readFile(pathOf(tier, 'results.jsonl'), 'utf8')) };
 }
 

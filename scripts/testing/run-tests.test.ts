@@ -70,6 +70,7 @@ test('a flaky file passes CI with its first failure on record, and blocks a rele
   expect(end).toEqual({ status: 0, count: '2 passed, 0 failed' });
   expect(stdout).toMatch(/FLAKY: integration\/flaky.test.js .*\n.*a backup is restored\n.*Error: timeout/);
   expect(stdout).toMatch(/Slowest files:\n +\d+\.\d s {2}integration\/flaky.test.js/);
+  expect(stdout).toMatch(/^integration: .* with \S+:\S+ \(/m);
   expect(read('test-results/summary.txt')).toBe(stdout);
   expect(read('test-results/integration/results.jsonl')).toBe(read('shared.jsonl'));
   const junit = read('test-results/integration/junit.xml');
@@ -147,4 +148,13 @@ test('shards together run each file once, and one may have no file of a tier', (
 
 test.each(['1', '0/4', '5/4', '1/0', 'a/b'])('%s is refused as a shard', (shard) => {
   expect(() => requireShard(shard)).toThrow(`SHARD is ${shard}`);
+});
+
+test("Jest's own ways to hide a failure count as failures", () => {
+  writeProject({
+    'unit/a.test.js': `jest.retryTimes(1); let tries = 0;
+      test('retried', () => expect(++tries).toBe(2));
+      test.failing('failing', () => expect(1).toBe(2));`,
+  });
+  expect(runTests('unit', 'unit/')).toMatchObject({ status: 1, count: '0 passed, 2 failed' });
 });

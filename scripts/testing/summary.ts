@@ -44,9 +44,10 @@ function describeCoverage({ covered, total, pct }: Coverage): string {
   return `Coverage of the unit tier: ${pct}% of lines (${covered} of ${total})`;
 }
 
-function describeTier({ tier, results, seconds }: TierRun): string {
+function describeTier({ tier, results, seconds, openbao }: TierRun): string {
   const flaky = flakyFiles(results).length;
   const whole = Math.round(seconds);
   const time = `${Math.floor(whole / 60)} min ${whole % 60} s`;
-  return `${tier}: ${countOf(results)}${flaky === 0 ? '' : `, ${flaky} flaky file(s)`} (${time})`;
+  const server = openbao === undefined ? '' : `, with ${openbao}`;
+  return `${tier}: ${countOf(results)}${flaky === 0 ? '' : `, ${flaky} flaky file(s)`}${server} (${time})`;
 }

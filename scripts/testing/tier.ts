@@ -1,3 +1,4 @@
+import { IMAGES } from '../../emulators/images.ts';
 import type { TestResult } from '../conformance/results.ts';
 import { hasFailed, listTests, runJest, type FileRun, type JestRun } from './jest.ts';
 
@@ -8,6 +9,8 @@ export interface TierRun {
   readonly seconds: number;
   /** Seconds of wall time by file, of both tries together. */
   readonly files: Readonly<Record<string, number>>;
+  /** The image of OpenBao, for a tier with servers. */
+  readonly openbao?: string;
   readonly results: readonly TestResult[];
 }
 
@@ -76,6 +79,7 @@ export async function runTier(tier: string, options: TierOptions): Promise<TierR
   return {
     tier,
     seconds: (performance.now() - started) / 1_000,
+    ...(tier !== 'unit' && { openbao: IMAGES.openbao }),
     files: Object.fromEntries(files.map(({ file, seconds }) => [file, seconds])),
     results: [...files.flatMap(({ results }) => results), ...errors.map((error) => tierFailure(tier, error))],
   };
