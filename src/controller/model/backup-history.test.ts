@@ -156,3 +156,10 @@ test('of another target only what is true of the cluster stays', () => {
   expect(stray).toMatchObject({ consecutiveFailures: 0 });
   expect(stray).not.toHaveProperty('lastSuccess');
 });
+
+test('the latest backup has the same fields in lastSuccess and in recent', () => {
+  const report = { backup: { ...backup('a'), rootKeyRead: true }, recent: [backup('a')] };
+  const { lastSuccess, recent } = afterRun({}, run('a', { report }), HERE);
+  expect(lastSuccess?.rootKeyRead).toBe(true);
+  expect(recent).toEqual([lastSuccess]);
+});

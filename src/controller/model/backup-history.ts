@@ -169,7 +169,10 @@ export function withEarlierBackup(status: BackupStatus, clusterId: string | unde
 /** What a run saw of the target. */
 function found(before: BackupStatus, { report, target, ended }: Outcome): BackupStatus {
   const made = report?.backup && madeOf(report.backup);
-  const listed = report?.recent?.map(madeOf).concat(omittedBackups(report, before.recent));
+  // The run reports more about its own backup than about the listed ones.
+  const listed = report?.recent
+    ?.map((each) => (each.key === made?.key ? made : madeOf(each)))
+    .concat(omittedBackups(report, before.recent));
   const recent = listed ?? [...(made ? [made] : []), ...(before.recent ?? [])];
   return {
     ...(report?.inventory && {
