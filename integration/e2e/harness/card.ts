@@ -2,6 +2,8 @@ import { randomUUID } from 'node:crypto';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { IMAGES } from '../../../emulators/images.ts';
+import { VERSIONS } from '../../../emulators/versions.ts';
 import { run } from '../../../scripts/run.ts';
 
 /** What a person who follows a recovery card has beside it. */
@@ -35,7 +37,9 @@ export async function followCard(card: string, kit: CardKit): Promise<string> {
       `docker exec -e BAO_TOKEN=${kit.token} bao bao kv get ${kit.secret}`,
     )
     .replace('-p 127.0.0.1:8200:8200', `--network container:${kit.network.node}`)
-    .replace('docker run', 'docker run -v "$PWD/hosts:/etc/hosts"')
+    .replace('docker run', 'docker run --pull=never -v "$PWD/hosts:/etc/hosts"')
+    // Only the node knows another image of OpenBao by the official name.
+    .replace(`openbao/openbao:${VERSIONS.openbao}`, IMAGES.openbao)
     .replace(/(?<=--name |container:|docker top )bao\b|bao(?= bao )/g, name);
   try {
     for (const [key, value] of Object.entries(kit.credentials))
