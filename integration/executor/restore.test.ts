@@ -96,6 +96,12 @@ describe('with a secret that was written after the backup', () => {
     await expectUnchanged();
   });
 
+  test('a login that may not restore is not asked, and makes no backup', async () => {
+    const run = await rig().made.run(['restore', '--yes'], { typed: [] });
+    expect(run).toMatchObject({ exitCode: 14, stdout: expect.stringContaining('may not restore') });
+    await expectUnchanged();
+  });
+
   test('--dry-run changes nothing, and finds a login that may not restore', async () => {
     const run = await rig().made.run(['restore', '--dry-run'], { token: await openbao().adminToken() });
     expect(run).toMatchObject({
@@ -129,4 +135,5 @@ test('a restore on a terminal backs up first, and names exactly the standbys tha
   expect(stdout).toContain(`to undo: backup-executor restore ${saved?.key}`);
   expect(stdout.includes('unsealed and up to date')).toBe(stale.length === 0);
   expect(stdout.includes('Restart these standbys')).toBe(stale.length > 0);
+  expect((await rig.objects()).map(({ key }) => key)).toContain(`${saved?.key}.replaced`);
 });

@@ -1,9 +1,13 @@
+import { randomBytes } from 'node:crypto';
 import { text } from 'node:stream/consumers';
 import { describe, expect, test } from '@jest/globals';
 import { Folder } from '../servers/folder.ts';
 import type { ExecutorReport } from '../../src/api/report.ts';
 import { parseEngineList } from '../../src/snapshot/engine-list.ts';
 import { parseManifest, type Manifest } from '../../src/snapshot/manifest.ts';
+import { AzuriteServer } from '../servers/azurite.ts';
+import { FakeGcsServer } from '../servers/fake-gcs.ts';
+import { MinioServer } from '../servers/minio.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
 import { openFor, patient, upload } from '../stores/backups.ts';
@@ -109,6 +113,40 @@ describe('retention', () => {
     expect(await keysOf(rig)).toEqual([keyOf(last), `${keyOf(last)}.json`]);
   });
 
+  test('backups of an earlier release are counted again: cubbyholes are no loss, and an emptied engine is one', async () => {
+    const server = openbao();
+    const rig = await Rig.on(server, folder());
+    const store = await openFor(folder().target(rig.bucket), {});
+    const backUp = async (): Promise<ExecutorReport> =>
+      (await rig.run(['backup', '--max-count=1'])).report as ExecutorReport;
+    const backUpAsBefore = async (cubbyholes: number): Promise<string> => {
+      const manifest = await manifestOf(rig, keyOf((await rig.run(['backup'])).report));
+      const { entries = 0, mounts = 0 } = manifest.contents ?? {};
+      const contents = { entries: entries + cubbyholes, mounts: mounts + Math.min(cubbyholes, 1) };
+      await store.delete(`${manifest.key}.json`, patient);
+      await store.putNew(
+        `${manifest.key}.json`,
+        Buffer.from(JSON.stringify({ ...manifest, contents })),
+        patient,
+      );
+      return manifest.key;
+    };
+    await server.write('sys/mounts/old', { type: 'kv' });
+    await server.write('old/one', { value: 'x' });
+    await backUpAsBefore(900);
+    await backUpAsBefore(0);
+    await backUpAsBefore(900);
+    const upgraded = await backUp();
+    expect([upgraded.held, upgraded.inventory?.count]).toEqual([undefined, 1]);
+
+    const good = await backUpAsBefore(0);
+    await server.request('DELETE', 'old/one');
+    await backUpAsBefore(0);
+    expect((await backUp()).held).toMatchObject({ lastGood: good });
+    expect(await keysOf(rig)).toContain(`${good}.counts`);
+    expect((await backUp()).held).toMatchObject({ lastGood: good });
+  });
+
   test('RET-3: deletes no good copy of a cluster that was wiped and filled again, until a person accepts the new data', async () => {
     await using server = await OpenBaoServer.start({ tls: true });
     const rig = await Rig.on(server, folder());
@@ -149,5 +187,28 @@ describe('retention', () => {
     expect(held).toMatchObject({ reason: 'OtherCluster', key: first });
     const others = [await backUp(next), await backUp(next, { BACKUP_ACCEPTED: first })].map(([key]) => key);
     expect(await stored()).toEqual([...keys.slice(-2), ...others]);
+  });
+});
+
+describe('with snapshots of several MB', () => {
+  const large = shared(async () => {
+    const server = await OpenBaoServer.start();
+    for (let at = 0; at < 8; at += 1)
+      await server.setSecret(`large-${at}`, randomBytes(400_000).toString('base64'));
+    return server;
+  });
+
+  test.each([
+    ['S3', () => MinioServer.start()],
+    ['Google Cloud Storage', () => FakeGcsServer.start()],
+    ['Azure', () => AzuriteServer.start()],
+  ])('retention reads only the start of a kept one in %s, and deletes', async (_name, start) => {
+    await using store = await start();
+    const rig = await Rig.on(large(), store);
+    await rig.run(['backup']);
+    await rig.run(['backup']);
+    const { exitCode, report } = await rig.run(['backup', '--max-count=2']);
+    expect({ exitCode, ...report }).toMatchObject({ exitCode: 0, inventory: { count: 2, deleted: 1 } });
+    expect(report?.backup?.bytes).toBeGreaterThan(3_000_000);
   });
 });

@@ -1,16 +1,18 @@
 import { asFailure, Failure, type FailureCode } from '../base/failure.ts';
 import { manifestKey, parseObjectKey } from '../snapshot/keys.ts';
 import type { Manifest } from '../snapshot/manifest.ts';
+import { restoreRecordSchema, type KnownBackup } from '../snapshot/restores.ts';
 import { surpasses } from '../snapshot/retention.ts';
 import type { ObjectInfo, ObjectStore } from '../stores/store.ts';
 import { missingManifest, readManifest } from './manifests.ts';
 import { isFaultOfObject } from './object-faults.ts';
+import { isSidecar, readSidecar, sidecarKey } from './sidecars.ts';
 
 /** Manifests that are read at the same time. */
 const READERS = 8;
 
 /** A backup in a catalogue. Its `key` is where it was found. */
-export type ListedBackup = Manifest & {
+export type ListedBackup = KnownBackup & {
   /** When the store received the snapshot, by the store's clock. */
   readonly stored?: Date | undefined;
   /** Whether the store lists the snapshot in an archive tier. A temporary copy of it may be readable. */
@@ -42,6 +44,8 @@ export interface Catalogue {
   readonly archived: readonly ObjectInfo[];
   /** Everything that is named like a backup and is not in `backups`. The oldest key comes first. */
   readonly unusable: readonly Unusable[];
+  /** Keys of the sidecars. */
+  readonly sidecars: ReadonlySet<string>;
   /** When the store last took an object of this cluster, by its own clock. */
   readonly touched: Date;
   /** When it took each snapshot, by their keys. */
@@ -56,9 +60,11 @@ export async function readCatalogue(
 ): Promise<Catalogue> {
   const snapshots = new Map<string, ObjectInfo>();
   const manifests = new Map<string, ObjectInfo>();
+  const sidecars = new Set<string>();
   let touched = new Date(0);
   for await (const object of store.list(prefix, signal)) {
     if (object.modified > touched) touched = object.modified;
+    if (isSidecar(object.key)) sidecars.add(object.key);
     const key = object.key.replace(/\.json$/, '');
     if (parseObjectKey(key) === undefined) continue;
     if (key === object.key) snapshots.set(key, object);
@@ -68,14 +74,31 @@ export async function readCatalogue(
   const withoutObject = [...manifests].filter(([key]) => !snapshots.has(key)).map(([, object]) => object);
   const whole = [...snapshots.values()].filter(({ key }) => manifests.has(key));
   const modified = new Map([...snapshots].map(([key, object]) => [key, object.modified]));
-  const { backups, failed } = await readManifests(store, whole, signal);
+  const { backups: listed, failed } = await readManifests(store, whole, signal);
+  const backups = await withRestores(store, listed, sidecars, signal);
   const unusable = [...failed, ...orphans.map(withoutManifest), ...withoutObject.map(withoutSnapshot)].sort(
     byKey,
   );
   const strange = failed.map(({ failure }) => failure.message).sort();
   const archivedKeys = new Set(failed.filter(({ reason }) => reason === 'archived').map(({ key }) => key));
   const archived = whole.filter(({ key }) => archivedKeys.has(key));
-  return { backups, orphans, withoutObject, strange, archived, unusable, touched, modified };
+  return { backups, orphans, withoutObject, strange, archived, unusable, sidecars, touched, modified };
+}
+
+async function withRestores(
+  store: ObjectStore,
+  listed: readonly ListedBackup[],
+  sidecars: ReadonlySet<string>,
+  signal: AbortSignal,
+): Promise<ListedBackup[]> {
+  const backups: ListedBackup[] = [];
+  for (const backup of listed) {
+    const sidecar = { key: backup.key, kind: 'replaced' } as const;
+    const replacedBy =
+      sidecars.has(sidecarKey(sidecar)) && (await readSidecar(store, sidecar, restoreRecordSchema, signal));
+    backups.push(replacedBy ? { ...backup, replacedBy } : backup);
+  }
+  return backups;
 }
 
 const byKey = (a: { readonly key: string }, b: { readonly key: string }): number => (a.key < b.key ? -1 : 1);

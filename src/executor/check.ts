@@ -6,7 +6,7 @@ import { login, type Credentials, type Session } from '../openbao/login.ts';
 import type { ClusterAccess, OpenBaoNode } from '../openbao/node.ts';
 import { checkPrefix, clusterPrefix, type ClusterPlace } from '../snapshot/keys.ts';
 import type { ObjectStore } from '../stores/store.ts';
-import { readCatalogue } from './catalogue.ts';
+import { latestBackup, readCatalogue } from './catalogue.ts';
 import { newestOf, takeStock, type StockOptions } from './housekeeping.ts';
 import { WITHOUT, type Right } from './policies.ts';
 
@@ -120,6 +120,8 @@ async function mayRead(leader: OpenBaoNode, token: string, signal: AbortSignal):
 /** What was found of the store. */
 export interface StoreCheck extends Pick<ReportedResult, 'inventory' | 'recent'> {
   readonly findings: readonly Finding[];
+  /** Key of the latest backup that is not a pre-restore one. */
+  readonly latest?: string | undefined;
 }
 
 /**
@@ -153,11 +155,12 @@ async function lookAtBackups(
   place: ClusterPlace & Pick<StockOptions, 'origin' | 'accepted'>,
   now: Date,
   signal: AbortSignal,
-): Promise<Pick<ReportedResult, 'inventory' | 'recent'>> {
+): Promise<Omit<StoreCheck, 'findings'>> {
   try {
     const { backups, unusable } = await readCatalogue(store, clusterPrefix(place), signal);
     return {
       inventory: takeStock(backups, now, { ...place, unusable }),
+      latest: latestBackup(backups, now, place)?.key,
       recent: newestOf(backups, now, place.origin),
     };
   } catch {

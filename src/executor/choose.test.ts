@@ -6,6 +6,7 @@ import type { MemoryStore } from '../stores/testing/memory-store.ts';
 import { readCatalogue } from './catalogue.ts';
 import { backupsToTry, chooseBackup, LATEST, type Choice } from './choose.ts';
 import { findPredecessor } from './predecessor.ts';
+import { recordRestore } from './record-restore.ts';
 import { ago, backup, NOW, PLACE, storeWith } from './testing/backups.ts';
 import { findUnusable } from './unusable.ts';
 
@@ -222,6 +223,24 @@ describe('a cluster that was created again', () => {
     const wrong = [older.key, empty.key.replace('prod', 'test'), made(-99, 'new', 'b').key, 'yes'];
     expect(wrong.map(after)).toEqual([2, 2, 2, 2]);
     expect(await outcome(storeWith(...all), { accepted: empty.key })).toBe(empty.key);
+  });
+
+  test('without origins is known by its cluster ID, until a restore has replaced its data', async () => {
+    const [first, second] = [
+      { ...lost, origin: undefined },
+      { ...empty, origin: undefined },
+    ];
+    const store = storeWith(first, second);
+    expect(await outcome(store)).toMatch(new RegExp(`two backups: ${empty.key} .* ${lost.key}`));
+    expect(await outcome(store, { accepted: empty.key })).toBe(empty.key);
+
+    const restored = { ...made(2, '', 'a'), origin: undefined };
+    expect(await outcome(storeWith(first, second, restored))).toBe(restored.key);
+    const pruned = storeWith(second, restored);
+    const replaced = { place: PLACE, origin: undefined, clusterId: empty.cluster.id, time: NOW };
+    const record = { key: lost.key, raftIndex: 1, clusterId: lost.cluster.id, addresses: [], proven: true };
+    await recordRestore(pruned, replaced, record, signal);
+    expect(await outcome(pruned)).toBe(restored.key);
   });
 
   test('is no predecessor of the cluster before it', async () => {

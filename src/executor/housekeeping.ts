@@ -86,7 +86,7 @@ export async function keepHouse(work: HousekeepingWork): Promise<HousekeepingDon
     catalogue = { ...catalogue, backups };
     done.adopted.push(...adopted.map(({ key }) => key));
     done.notes.push(...catalogue.strange, ...notes);
-    const checked = await planFor({ store, prefix, catalogue, policy, made, accepted, now, signal });
+    const checked = await planFor({ store, catalogue, policy, made, accepted, now, signal });
     ({ plan } = checked);
     done.notes.push(...checked.notes);
     await applyPlan(store, checked, { deleted: (key) => done.deleted.push(key), signal });
@@ -151,13 +151,15 @@ export function takeStock(backups: readonly Manifest[], now: Date, options: Stoc
     { now, origin: options.origin },
   );
   const predecessor = findPredecessor(backups, { ...options, now });
+  // Their manifests cannot be read, but they have not vanished.
+  const archived = (options.unusable ?? []).filter(({ reason }) => reason === 'archived');
   const newest = newestBackup(backups, now);
   const oldest = backups.reduce<Manifest | undefined>(
     (first, each) => (first === undefined || each.key < first.key ? each : first),
     undefined,
   );
   return {
-    count: backups.length,
+    count: backups.length + archived.length,
     bytes: backups.reduce((sum, { bytes }) => sum + bytes, 0),
     ...(newest === undefined ? {} : { newest: newest.key }),
     ...(oldest === undefined ? {} : { oldest: oldest.key }),

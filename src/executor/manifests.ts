@@ -40,7 +40,8 @@ export function missingManifest(key: string): Failure {
   });
 }
 
-async function readSmall(store: ObjectStore, key: string, signal: AbortSignal): Promise<string> {
+/** The text of a manifest, or of another small object next to a backup. */
+export async function readSmall(store: ObjectStore, key: string, signal: AbortSignal): Promise<string> {
   const { bytes, chunks } = await store.read(key, signal);
   const parts: Buffer[] = [];
   if (bytes <= MAX_MANIFEST) for await (const chunk of chunks) parts.push(Buffer.from(chunk));

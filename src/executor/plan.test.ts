@@ -8,7 +8,6 @@ import { ObjectProtected } from '../stores/failures.ts';
 import { MemoryStore } from '../stores/testing/memory-store.ts';
 import { readCatalogue } from './catalogue.ts';
 import { takeStock } from './housekeeping.ts';
-import { markerKey } from './markers.ts';
 import { planFor, type CheckedPlan, type Planning } from './plan.ts';
 import { applyPlan, isOnlyProtected } from './prune.ts';
 import { backup, NOW } from './testing/backups.ts';
@@ -16,6 +15,7 @@ import { backup, NOW } from './testing/backups.ts';
 const DAY = 24 * 3_600_000;
 const PREFIX = 'security/prod/';
 const { signal } = new AbortController();
+const markerKey = (key: string): string => `${key}.keep`;
 const snapshot = (index: number, stateBytes = 9): Buffer =>
   Buffer.concat([...pack(snapshotFiles({ stateBytes, index }), 1)]);
 
@@ -42,13 +42,12 @@ async function fill(
 async function plan(
   store: MemoryStore,
   maxCount: number,
-  more: Partial<Planning> = {},
+  more: Partial<Planning> & { readonly prefix?: string } = {},
 ): Promise<CheckedPlan> {
   const { prefix = PREFIX } = more;
   const catalogue = await readCatalogue(store, prefix, signal);
   return planFor({
     store,
-    prefix,
     catalogue,
     policy: { maxCount, abandonedAfter: DAY },
     now: NOW,
@@ -164,6 +163,28 @@ test('if the last backup with an engine is damaged, the one before it stays too'
   const { store, all, keys } = await fill(['kv:9', 'kv:9', 'kv:9', '']);
   store.set(keys[2] ?? '', Buffer.alloc(all[2]?.bytes ?? 0), all[2]?.finished);
   expect(await prune(store, 1)).toEqual([keys[0]]);
+});
+
+test('the last backup with an engine is read to its end before the one before it goes, and only then', async () => {
+  const { store, all, keys } = await fill(['kv:9', 'kv:9', 'kv:9', '', '', ''], '', 3_000_000);
+  const damage = (at: number): void => {
+    const body = snapshot(10 + at, 3_000_000);
+    store.set(keys[at] ?? '', body.fill(0, body.length - 8), all[at]?.finished);
+  };
+  const made = all[5] as Manifest;
+  damage(2);
+  expect(await prune(store, 3, { made })).toEqual([keys[0]]);
+
+  for (const key of [keys[2] ?? '', manifestKey(keys[2] ?? '')]) await store.delete(key);
+  damage(1);
+  expect(await plan(store, 1, { made })).toMatchObject({ notes: [], plan: { delete: [{}, {}] } });
+});
+
+test('archived backups are in the inventory', async () => {
+  const { store, keys } = await fill(same(3));
+  archive(store, keys.slice(0, 2));
+  const { backups, unusable } = await readCatalogue(store, PREFIX, signal);
+  expect(takeStock(backups, NOW, { unusable }).count).toBe(3);
 });
 
 test('nothing is deleted once the last backup with an engine has disappeared', async () => {

@@ -25,27 +25,42 @@ export function findPredecessor(
 }
 
 /**
- * The backups of an earlier cluster with the same name: they have another origin and another OpenBao cluster ID.
+ * The backups of an earlier cluster with the same name: they have another OpenBao cluster ID, and another origin or none.
  *
  * There are none once a person has decided: by a restore, which gives the cluster the ID from the backup, or by accepting the
  * predecessor's newest backup or any of the new cluster.
  */
 export function predecessorBackups(backups: readonly ListedBackup[], successor: Successor): ListedBackup[] {
   const { now, clusterId, origin = latestBackup(backups, now)?.origin } = successor;
-  const own = backups.filter((backup) => backup.origin === origin);
+  const named = backups.filter((backup) => backup.origin === origin);
+  const id = clusterId ?? latestBackup(named, now)?.cluster.id;
+  const isOwn = (backup: ListedBackup): boolean =>
+    backup.origin === origin && (origin !== undefined || backup.cluster.id === id);
+  const own = backups.filter(isOwn);
   const ids = new Set([...own.map(({ cluster }) => cluster.id), ...(clusterId ? [clusterId] : [])]);
-  const others = backups.filter((backup) => backup.origin !== origin);
+  const others = backups.filter((backup) => !isOwn(backup));
   if (ids.size === 0 || others.some((other) => other.origin !== undefined && ids.has(other.cluster.id)))
     return [];
-  const foreign = others.filter(({ kind, cluster }) => kind !== 'pre-restore' && !ids.has(cluster.id));
+  const foreign = others.filter(
+    (other) => other.kind !== 'pre-restore' && !ids.has(other.cluster.id) && !isReplaced(other, backups),
+  );
   // A cluster that began later is no predecessor.
   const first = own.reduce((time, { started }) => Math.min(time, started.getTime()), Infinity);
-  const origins = new Set(
-    foreign.filter(({ started }) => started.getTime() < first).map((each) => each.origin),
-  );
-  const earlier = foreign.filter((backup) => origins.has(backup.origin));
+  const origins = new Set(foreign.filter(({ started }) => started.getTime() < first).map(ownerOf));
+  const earlier = foreign.filter((backup) => origins.has(ownerOf(backup)));
   const newest = newestBackup(earlier, now);
   return newest === undefined || isAccepted(successor, newest, ids) ? [] : earlier;
+}
+
+/** Without an origin, only the cluster ID shows which backups belong together. */
+const ownerOf = ({ origin, cluster }: ListedBackup): string => origin ?? cluster.id;
+
+/** Whether a person has since restored another cluster's data into the servers of a backup without an origin. */
+function isReplaced(backup: ListedBackup, backups: readonly ListedBackup[]): boolean {
+  const { id } = backup.cluster;
+  if (backup.origin !== undefined) return false;
+  const last = backups.findLast(({ origin, cluster }) => origin === undefined && cluster.id === id);
+  return (last?.replacedBy?.clusterId ?? id) !== id;
 }
 
 /** A setting that is left over from the predecessor's time, or that names another place, accepts nothing. */

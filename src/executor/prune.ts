@@ -3,8 +3,10 @@ import { manifestKey, parseObjectKey } from '../snapshot/keys.ts';
 import type { Deletion } from '../snapshot/retention.ts';
 import { ObjectProtected } from '../stores/failures.ts';
 import type { ObjectStore } from '../stores/store.ts';
-import { mark, unmark } from './markers.ts';
 import type { CheckedPlan } from './plan.ts';
+import { removeSidecar, sidecarKey, SIDECARS, writeSidecar } from './sidecars.ts';
+
+const KEEP_TEXT = 'This backup has data that newer ones lack. Retention keeps it until the loss is accepted.';
 
 /**
  * Marks the backups with lost data, and deletes what a plan gives up. When one deletion fails, the others still happen.
@@ -17,12 +19,12 @@ import type { CheckedPlan } from './plan.ts';
  */
 export async function applyPlan(
   store: ObjectStore,
-  { plan, verified, marked, released }: CheckedPlan,
+  checked: CheckedPlan,
   options: { readonly deleted: (key: string) => void; readonly signal: AbortSignal },
 ): Promise<void> {
+  const { plan, verified, sidecars } = checked;
   const { withLostData = [] } = plan;
-  for (const key of withLostData.filter((each) => !marked.has(each))) await mark(store, key, options.signal);
-  for (const key of released) await unmark(store, key, options.signal);
+  await updateSidecars(store, checked, options.signal);
   const needed = [...(verified === undefined ? [] : [verified]), ...withLostData];
   const failures: Failure[] = [];
   for (const deletion of plan.delete) {
@@ -32,13 +34,38 @@ export async function applyPlan(
       await store.delete(key, options.signal);
       if (parseObjectKey(key)) await store.delete(manifestKey(key), options.signal);
       options.deleted(key);
-      if (marked.has(key)) await unmark(store, key, options.signal);
+      await removeSidecars(store, key.replace(/\.json$/, ''), sidecars, options.signal);
     } catch (error) {
       options.signal.throwIfAborted();
       failures.push(asFailure(error));
     }
   }
   throwFirst(failures, plan.delete.length);
+}
+
+async function updateSidecars(
+  store: ObjectStore,
+  { plan, sidecars, released, recounted }: CheckedPlan,
+  signal: AbortSignal,
+): Promise<void> {
+  for (const key of plan.withLostData ?? []) {
+    const marker = { key, kind: 'keep' } as const;
+    if (!sidecars.has(sidecarKey(marker))) await writeSidecar(store, marker, KEEP_TEXT, signal);
+  }
+  for (const key of released) await removeSidecar(store, { key, kind: 'keep' }, signal);
+  for (const { key } of plan.keep.filter((each) => recounted.has(each.key)))
+    await writeSidecar(store, { key, kind: 'counts' }, JSON.stringify(recounted.get(key)), signal);
+}
+
+async function removeSidecars(
+  store: ObjectStore,
+  key: string,
+  existing: ReadonlySet<string>,
+  signal: AbortSignal,
+): Promise<void> {
+  for (const kind of SIDECARS) {
+    if (existing.has(sidecarKey({ key, kind }))) await removeSidecar(store, { key, kind }, signal);
+  }
 }
 
 function throwFirst(failures: readonly Failure[], planned: number): void {

@@ -11,7 +11,7 @@ const metaSchema = z.object({ Index: z.int(), Term: z.int() });
 
 /**
  * Checks a stored backup against its manifest.
- * @param depth `full` reads all of it; `start` reads only the Raft position, and accepts an archived snapshot
+ * @param depth `full` reads all of it; `start` reads only the Raft position
  * @returns why it failed, or undefined if it passed
  * @throws {Failure} if the store itself fails
  */
@@ -27,8 +27,7 @@ export async function recheck(
     return undefined;
   } catch (error) {
     if (!(await isFaultOfObject(error, { store, key, signal }))) throw error;
-    const failure = asFailure(error);
-    return depth === 'start' && failure.code === 'object-archived' ? undefined : failure;
+    return asFailure(error);
   }
 }
 

@@ -11,8 +11,8 @@ export interface ConsentWork {
   readonly signal: AbortSignal;
 }
 
-/** Failures which mean that login, store or settings do not allow a backup. */
-const NOT_ALLOWED: ReadonlySet<FailureCode> = new Set(['server-forbidden', 'store-forbidden', 'config']);
+/** Failures which mean that login or store do not allow a backup. */
+const NOT_ALLOWED: ReadonlySet<FailureCode> = new Set(['server-forbidden', 'store-forbidden']);
 
 const otherwise = 'nothing was restored';
 

@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { formatEngineList } from './engine-list.ts';
 import type { Manifest } from './manifest.ts';
+import type { KnownBackup, RestoreRecord } from './restores.ts';
 import { planRetention, type RetentionPlan } from './retention.ts';
 import { aManifest } from './testing/manifest.ts';
 
@@ -8,7 +9,7 @@ const DAY = 24 * 3_600_000;
 const keyOf = (day: number): string => `ns/bao/${String(day).padStart(2, '0')}`;
 
 /** A backup with these engines and 36 other entries, or with other changes. */
-type Day = string | Partial<Manifest>;
+type Day = string | Partial<KnownBackup>;
 
 function contentsOf(engines: string, certificates = 0): NonNullable<Manifest['contents']> {
   const counts = engines
@@ -58,6 +59,57 @@ const pki = (certificates: number, more = ''): Day => ({
   contents: contentsOf(`pki:9 ${more}`, certificates),
 });
 
+/** A pre-restore backup whose restore failed, or was not recorded. */
+const attempt = (engines: string): Partial<KnownBackup> => ({
+  kind: 'pre-restore',
+  contents: contentsOf(engines),
+});
+/** A pre-restore backup that was followed by the restore of the backup of a day. */
+const restore = (engines: string, day: number, more: Partial<RestoreRecord> = {}): Partial<KnownBackup> => ({
+  ...attempt(engines),
+  replacedBy: {
+    key: keyOf(day),
+    raftIndex: day,
+    clusterId: aManifest().cluster.id,
+    addresses: ['here'],
+    proven: true,
+    ...more,
+  },
+});
+const refilled: Day = { contents: contentsOf('a:9'), source: { role: 'leader', address: 'here (10.0.0.1)' } };
+const SCRATCH = { cluster: { id: 'scratch', name: '' } };
+
+test.each<[string, Day]>([
+  ['failed', attempt('a:9')],
+  ['was not confirmed', restore('a:9', 0, { proven: false })],
+  ['was of a backup from after the loss', restore('a:9', 2)],
+  ['was of another cluster', restore('a:9', 0, { clusterId: 'other' })],
+  ['went into new servers', { ...restore('', 0), ...SCRATCH }],
+  ['went into an older copy of the cluster', { ...restore('a:9', 0), raft: { index: 0, term: 1 } }],
+  ['went into a recent copy of the cluster', restore('a:9', 0, { addresses: ['elsewhere'] })],
+])('a restore that %s ends no hold', (_what, day) => {
+  const { kept, held } = run(['a:9', '', refilled, day, ...times(3, refilled)]);
+  expect([kept[0], held?.lastGood]).toEqual([0, keyOf(0)]);
+});
+
+test('a pre-restore backup without a restore hides no loss, and holds only itself', () => {
+  const { kept, held } = run([kv(100), attempt(kv(100)), ...times(4, '')]);
+  expect([kept, held?.lastGood]).toEqual([[1, 2, 4, 5], keyOf(1)]);
+});
+
+test('failed restores do not displace the backup that undoes a real one', () => {
+  expect(run(['', restore('a:9', 0), ...times(5, attempt('')), ''])).toEqual({
+    kept: [0, 1, 4, 5, 6, 7],
+    held: undefined,
+  });
+});
+
+test('the first of four restores stays as long as it explains a loss', () => {
+  const days = ['', 'a:9', restore('a:9', 0), ...times(3, restore('', 0)), ''];
+  expect(run([...days, restore('', 0)])).toEqual({ kept: [1, 2, 4, 5, 6, 7], held: undefined });
+  expect(run([...days, '', ''])).toEqual({ kept: [3, 4, 5, 7, 8], held: undefined });
+});
+
 test.each<[string, Day[], number[]]>([
   ['a small engine is disabled', ['a:21', 'a:21', ...times(4, '')], [1, 4, 5]],
   ['an engine is disabled beside a larger one', [`b:900 ${kv(100)}`, ...times(4, 'b:900')], [0, 3, 4]],
@@ -95,8 +147,13 @@ test('secrets that are deleted over several backups are compared with the larges
 
 test.each<[string, Day[]]>([
   ['a PKI tidy', [pki(400), pki(0), pki(0)]],
-  ['a restore of less data', [kv(100), { kind: 'pre-restore', contents: contentsOf(kv(100)) }, '', '']],
-  ['a restore of the lost data', ['a:9', '', { kind: 'pre-restore', contents: contentsOf('') }, 'a:9']],
+  ['a restore of less data', [kv(100), restore(kv(100), 0), '', '']],
+  ['a restore of the lost data', ['a:9', '', restore('', 0), refilled]],
+  ['a restore into scratch servers', [kv(100), { ...restore('', 0), ...SCRATCH }, kv(100)]],
+  [
+    'a restore by an earlier release',
+    [kv(100), { kind: 'pre-restore', contents: { entries: 241, mounts: 1 } }, ''],
+  ],
   ['a disabled KV engine that is back', [kv(100), '', kv(100)]],
 ])('%s holds nothing', (_what, days) => {
   expect(run(days).held).toBeUndefined();
@@ -119,6 +176,28 @@ test('a backup that a slow clock dated before the accepted one is still compared
   const stored = { verified, manifests: [slow, verified], withoutObject: [], accepted, modified };
   const plan = planRetention(stored, { maxCount: 1, abandonedAfter: DAY }, verified.finished);
   expect(plan).toMatchObject({ held: { lastGood: slow.key }, delete: [] });
+});
+
+test('a log that went back stays a hold in a copy whose store times have another order', () => {
+  const on = (day: number, index: number): Manifest => {
+    const started = new Date(day * DAY);
+    return aManifest({
+      key: keyOf(day),
+      started,
+      finished: started,
+      raft: { index, term: 1 },
+      contents: contentsOf('a:9'),
+    });
+  };
+  let manifests = [on(0, 10), on(1, 50), on(2, 20)];
+  const modified = new Map([0, 2, 1].map((day, at) => [keyOf(day), new Date(3 * DAY + at)]));
+  for (const verified of [on(4, 60), on(5, 70), on(6, 80)]) {
+    const stored = { verified, manifests: [...manifests, verified], withoutObject: [], modified };
+    const plan = planRetention(stored, { maxCount: 1, abandonedAfter: DAY }, verified.finished);
+    expect(plan.held).toMatchObject({ reason: 'LogWentBack', lastGood: keyOf(1) });
+    manifests = stored.manifests.filter(({ key }) => plan.keep.some((kept) => kept.key === key));
+  }
+  expect(manifests.map(({ raft }) => raft.index)).toEqual([50, 20, 80]);
 });
 
 test('with thousands of engines a manifest stays small, and a vanished one is noticed', () => {

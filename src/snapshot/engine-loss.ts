@@ -1,5 +1,6 @@
 import { MAX_LISTED_ENGINES, parseEngineList, type EngineCounts } from './engine-list.ts';
 import type { Manifest } from './manifest.ts';
+import { comparableContents, restoresDataOf, wasReplaced, type KnownBackup } from './restores.ts';
 
 /** A secrets engine has vanished or lost most of its data. */
 export interface EngineLoss {
@@ -25,6 +26,9 @@ interface Sample {
   readonly backup: Manifest;
   readonly count: number;
 }
+
+/** A restore before a sample. Returns whether it is of data from before a drop, given the last backup before that. */
+type Restore = (last: Manifest) => boolean;
 
 interface Drop {
   /** The count that the others are compared with. */
@@ -53,9 +57,10 @@ class Trend {
     return this.#last.count;
   }
 
-  /** @param isRestored whether a restore came before this sample. Nothing else ends a drop: new entries are not the lost ones. */
-  add(sample: Sample, isRestored: boolean): void {
-    this.#followDrops(sample, isRestored);
+  /** @param restore the one before this sample. Nothing else ends a drop: new entries are not the lost ones. */
+  add(sample: Sample, restore: Restore | undefined): void {
+    const isRestored = restore !== undefined;
+    this.#followDrops(sample, restore);
     // What a restore replaced on purpose is in the backup that was made before it.
     const isDrop = !isRestored && sample.count < this.#peak.count * LOST;
     if (isDrop) this.drops.push(this.#dropTo(sample));
@@ -63,10 +68,12 @@ class Trend {
     this.#last = sample;
   }
 
-  #followDrops(sample: Sample, isRestored: boolean): void {
-    if (isRestored) this.drops = this.drops.filter(({ good }) => sample.count < good.count * REGAINED);
+  #followDrops(sample: Sample, restore: Restore | undefined): void {
+    this.drops = this.drops.filter(
+      ({ good, last }) => !restore?.(last.backup) || sample.count < good.count * REGAINED,
+    );
     for (const drop of this.drops) {
-      if (isRestored) drop.restores.push(sample.backup.key);
+      if (restore) drop.restores.push(sample.backup.key);
       if (drop.low === this.#last && sample.count < drop.good.count * LOST) drop.low = sample;
     }
   }
@@ -91,12 +98,12 @@ class EngineTrend {
   }
 
   /** @param counts a number if the engine is not listed: the most that it can have */
-  add(backup: Manifest, counts: EngineCounts | number, afterRestore: boolean): void {
+  add(backup: Manifest, counts: EngineCounts | number, recorded: Restore | undefined): void {
     const isListed = typeof counts !== 'number';
     // KV version 2 always stores its configuration, so only a restore brings it back.
-    const isRestored = afterRestore || (this.#isVersioned && this.#isAbsent && isListed);
+    const restore = this.#isVersioned && this.#isAbsent && isListed ? () => true : recorded;
     for (const [measure, trend] of this.#trends) {
-      trend.add({ backup, count: isListed ? counts[measure] : Math.min(counts, trend.count) }, isRestored);
+      trend.add({ backup, count: isListed ? counts[measure] : Math.min(counts, trend.count) }, restore);
     }
     this.#isAbsent = counts === 0;
     if (isListed && counts.secrets > 0) this.#isVersioned = true;
@@ -120,45 +127,50 @@ class EngineTrend {
 /**
  * Finds the secrets engines that have vanished, or have less than half of what they had at their largest. Each engine is judged by
  * itself, so growth elsewhere hides nothing.
- * @param history oldest first
+ * @param history the backups of one cluster, oldest first
  * @returns the largest loss first
  */
-export function findEngineLosses(history: readonly Manifest[]): EngineLoss[] {
+export function findEngineLosses(history: readonly KnownBackup[]): EngineLoss[] {
   const engines = new Map<string, EngineTrend>();
   const losses: EngineLoss[] = [];
   let unlisted: Manifest | undefined;
-  let afterRestore = false;
+  let replaced: KnownBackup | undefined;
   for (const backup of history) {
     const listed = parseEngineList(backup.contents?.engines);
+    losses.push(...mountLoss(unlisted, backup));
     if (listed !== undefined) {
-      addBackup(engines, backup, listed, afterRestore);
-      if (!afterRestore) losses.push(...mountLoss(unlisted, backup));
-      afterRestore = false;
+      addBackup(engines, backup, listed, restoreBetween(replaced, backup));
+      replaced = undefined;
     }
     unlisted = listed === undefined || listed.size >= MAX_LISTED_ENGINES ? backup : undefined;
-    if (backup.kind === 'pre-restore') afterRestore = true;
+    if (wasReplaced(backup)) replaced = backup;
   }
   return [...losses, ...engines.values().flatMap((engine) => engine.losses)].sort((a, b) => b.size - a.size);
+}
+
+function restoreBetween(previous: KnownBackup | undefined, next: Manifest): Restore | undefined {
+  return previous && ((last) => restoresDataOf(last, { previous, next }));
 }
 
 function addBackup(
   engines: Map<string, EngineTrend>,
   backup: Manifest,
   listed: ReadonlyMap<string, EngineCounts>,
-  afterRestore: boolean,
+  restore: Restore | undefined,
 ): void {
   for (const id of listed.keys()) {
     if (!engines.has(id)) engines.set(id, new EngineTrend(id, backup));
   }
   // A full list leaves out the smallest engines.
   const most = listed.size < MAX_LISTED_ENGINES ? 0 : ([...listed.values()].at(-1)?.entries ?? 0);
-  for (const [id, engine] of engines) engine.add(backup, listed.get(id) ?? most, afterRestore);
+  for (const [id, engine] of engines) engine.add(backup, listed.get(id) ?? most, restore);
 }
 
 /** Of a backup that does not list all its engines, only their number can be compared. */
 function mountLoss(before: Manifest | undefined, next: Manifest): EngineLoss[] {
-  const [had = 0, left = Infinity] = [before?.contents?.mounts, next.contents?.mounts];
-  if (before === undefined || left >= had) return [];
+  if (before === undefined || wasReplaced(before)) return [];
+  const [had = 0, left = Infinity] = [before.contents?.mounts, comparableContents(next, before)?.mounts];
+  if (left >= had) return [];
   const message = `${next.key}: has ${left} secrets engines, but the older ${before.key} has ${had}`;
   return [{ message, lastGood: before, size: 0, withData: [before.key], evidence: [next.key] }];
 }

@@ -12,14 +12,28 @@ export function inOrder(manifests: readonly Manifest[], modified?: StoredTimes):
   const stored = ({ key, finished }: Manifest): Date => modified?.get(key) ?? finished;
   const isLater = (one: Manifest, other: Manifest): boolean =>
     one.cluster.id === other.cluster.id && one.raft.index > other.raft.index && stored(one) > stored(other);
-  const byDate = manifests.toSorted(
+  const dated = manifests.toSorted(
     (a, b) => a.started.getTime() - b.started.getTime() || (a.key < b.key ? -1 : 1),
   );
   const history: Manifest[] = [];
-  for (const next of byDate) {
-    history.splice(history.findLastIndex((each) => !isLater(each, next)) + 1, 0, next);
+  for (const next of dated) {
+    // Backups of other clusters say nothing about the order.
+    const earlier = history.findLastIndex(
+      (each) => each.cluster.id === next.cluster.id && !isLater(each, next),
+    );
+    const later = history.slice(earlier + 1).findIndex((each) => isLater(each, next));
+    history.splice(later < 0 ? history.length : earlier + 1 + later, 0, next);
   }
   return history;
+}
+
+/** Backups by their own dates. A backup was not made after the store received it, which also holds for copies. */
+export function byDate(manifests: readonly Manifest[], modified?: StoredTimes): Manifest[] {
+  const timeOf = ({ key, started }: Manifest): number => {
+    const stored = (modified?.get(key) ?? started).getTime();
+    return started.getTime() > stored + SKEW ? stored : started.getTime();
+  };
+  return manifests.toSorted((a, b) => timeOf(a) - timeOf(b) || (a.key < b.key ? -1 : 1));
 }
 
 /** A key without its path prefix, which differs in a copied bucket. */

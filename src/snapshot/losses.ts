@@ -1,6 +1,8 @@
+import { findDisputedRewinds, findUnrecordedRestores } from './doubts.ts';
 import { findEngineLosses } from './engine-loss.ts';
 import { isAccepted, sinceAccepted, type StoredTimes } from './history.ts';
 import type { Manifest } from './manifest.ts';
+import { withoutOtherServers } from './restores.ts';
 import { findRewind, type Rewind } from './rewind.ts';
 
 /** Why retention keeps more than its limits allow. */
@@ -32,33 +34,40 @@ export interface LossOptions {
 }
 
 /**
- * All losses in a history.
- * @param history the backups of one origin, oldest first, up to the verified one
+ * All losses up to the verified backup.
+ * @param ordered the backups of one origin, oldest first
  */
-export function findLosses(history: readonly Manifest[], options: LossOptions): Losses {
+export function findLosses(ordered: readonly Manifest[], options: LossOptions): Losses {
   const { verified, accepted, doubted } = options;
   const { key } = verified;
+  const history = ordered.slice(0, ordered.indexOf(verified) + 1);
   const open = sinceAccepted(history, accepted, options.modified);
-  const views = doubted.size === 0 ? [open] : [open.filter((each) => !doubted.has(each.key)), open];
+  const lists = doubted.size === 0 ? [open] : [open.filter((each) => !doubted.has(each.key)), open];
+  const views = lists.map(withoutOtherServers);
   const rewind = views.map(findRewind).find((found) => found !== undefined);
-  const engines = views
-    .flatMap(findEngineLosses)
-    .filter(({ lastGood }) => lastGood.cluster.id === verified.cluster.id);
+  const own = views.map((view) => view.filter(({ cluster }) => cluster.id === verified.cluster.id));
+  const engines = own.flatMap(findEngineLosses);
+  const doubts = [...findDisputedRewinds(ordered, options), ...own.flatMap(findUnrecordedRestores)];
   const marked = options.marked.filter((each) => !isAccepted(each, { accepted, newest: key }));
   const [partial] = [
     ...engines.map(({ message, lastGood }) => ({ message, lastGood: lastGood.key })),
     ...marked.map((lastGood) => ({ message: `${key}: lacks data of the archived ${lastGood}`, lastGood })),
   ];
-  const found = rewind ?? (partial && { reason: 'EntriesLost' as const, ...partial });
+  const [doubt] = doubts.map(({ reason, message, lastGood }) => ({ reason, message, lastGood }));
+  const found = rewind ?? doubt ?? (partial && { reason: 'EntriesLost' as const, ...partial });
   return {
     held: found && { ...found, key },
     isTotal: rewind !== undefined,
     withData: new Set([
       ...(rewind ? [rewind.lastGood] : []),
       ...engines.flatMap(({ withData }) => withData),
+      ...doubts.map(({ lastGood }) => lastGood),
       ...marked,
     ]),
-    evidence: new Set([...engines.flatMap(({ evidence }) => evidence), ...misdatedAcceptance(history, open)]),
+    evidence: new Set([
+      ...[...engines, ...doubts].flatMap(({ evidence }) => evidence),
+      ...misdatedAcceptance(history, open),
+    ]),
   };
 }
 

@@ -13,7 +13,7 @@ const line = z.string().regex(/^\P{Cc}*$/u, 'has control characters');
 const time = z.iso.datetime().transform((text) => new Date(text));
 
 /** Version 1 of the manifest. Fields may be added without a new version: readers ignore what they do not know. */
-const manifestSchema = z.object({
+export const manifestSchema = z.object({
   version: z.literal(1),
   /** The object that it describes. */
   key: line.min(1),

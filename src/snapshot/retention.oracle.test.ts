@@ -2,14 +2,22 @@ import { expect, test } from '@jest/globals';
 import { forAll, oracleTimeout, type Random } from '../base/testing/oracle.ts';
 import { objectKey, type BackupKind } from './keys.ts';
 import type { Manifest } from './manifest.ts';
+import type { KnownBackup, RestoreRecord } from './restores.ts';
 import { planRetention, type RetentionPlan, type RetentionPolicy } from './retention.ts';
 import { aManifest } from './testing/manifest.ts';
 
 const DAY = 24 * 3_600_000;
 
+const PLACE = { pathPrefix: '', namespace: 'ns', cluster: 'bao', clusterId: aManifest().cluster.id };
+const SCRATCH = { id: 'ffffffff', name: '' };
+
+function recordOf({ key, raft, cluster }: Manifest): RestoreRecord {
+  return { key, raftIndex: raft.index, clusterId: cluster.id, addresses: [], proven: true };
+}
+
 /** A backup with what really happened. */
 interface Made {
-  readonly manifest: Manifest;
+  manifest: KnownBackup;
   readonly engines: ReadonlyMap<string, number>;
   readonly stored: Date;
 }
@@ -54,9 +62,8 @@ class World {
     this.#index += this.#random.int(1, 9);
     const engines = new Map([...this.#engines].filter(([, count]) => count > 0));
     const started = new Date(this.#time + skew);
-    const place = { pathPrefix: '', namespace: 'ns', cluster: 'bao', clusterId: aManifest().cluster.id };
     const verified = aManifest({
-      key: objectKey({ ...place, kind, time: started }),
+      key: objectKey({ ...PLACE, kind, time: started }),
       ...{ kind, started, finished: started, raft: { index: this.#index, term: 1 } },
       contents: {
         entries: [...engines.values()].reduce((a, b) => a + b, 40),
@@ -99,12 +106,54 @@ class World {
     this.precious.clear();
   }
 
+  /** A restore that is refused after its pre-restore backup was made. */
+  failToRestore(): void {
+    this.backUp('pre-restore');
+  }
+
+  /** Restores a kept backup into scratch servers, whose pre-restore backup lands in this bucket. */
+  restoreElsewhere(): void {
+    const { manifest } = this.#random.pick(this.#own);
+    this.#time += 1_000;
+    const [started, kind] = [new Date(this.#time), 'pre-restore' as const];
+    const key = objectKey({ ...PLACE, clusterId: SCRATCH.id, kind, time: started });
+    const contents = { entries: 40, mounts: 0, engines: '' };
+    const made = aManifest({ key, kind, started, finished: started, cluster: SCRATCH, contents });
+    this.backups.push({
+      manifest: { ...made, replacedBy: recordOf(manifest) },
+      engines: new Map(),
+      stored: started,
+    });
+  }
+
+  /** Copies the bucket in a random order, so that the store's times say nothing. */
+  copy(): void {
+    this.backups = this.backups.map((each) => ({
+      ...each,
+      stored: new Date(this.#time + this.#random.int(1, 999)),
+    }));
+  }
+
+  /** Restores a backup into new servers, whose log is behind that of the last backup. */
+  rewind(): void {
+    const { manifest } = this.#last ?? this.#random.pick(this.#own);
+    this.precious.add(manifest.key);
+    this.#index = manifest.raft.index - 20;
+  }
+
+  get #own(): Made[] {
+    return this.backups.filter(({ manifest }) => manifest.cluster.id !== SCRATCH.id);
+  }
+
   /** Restores a kept backup. That settles the losses that it brings back, and what it replaces. */
   restore(): void {
-    const { engines } = this.#random.pick(this.backups);
+    const { engines, manifest: restored } = this.#random.pick(this.#own);
     this.backUp('pre-restore');
+    const saved = this.backups.find(({ manifest }) => manifest.key === this.#last?.manifest.key);
+    if (saved) saved.manifest = { ...saved.manifest, replacedBy: recordOf(restored) };
     this.#engines = new Map(engines);
     for (const { manifest, engines: had } of this.backups) {
+      if (manifest.raft.index < restored.raft.index) continue;
       if (had.entries().some(([id, count]) => (engines.get(id) ?? 0) >= count * 0.9))
         this.precious.delete(manifest.key);
     }
@@ -124,8 +173,44 @@ test(
         world.backUp(random.chance(0.05) ? 'pre-upgrade' : 'scheduled', skew);
         if (random.chance(0.15)) world.accept();
         else if (random.chance(0.04)) world.restore();
+        else if (random.chance(0.08)) world.failToRestore();
+        else if (random.chance(0.05)) world.restoreElsewhere();
       }
       expect(world.backups.length).toBeGreaterThan(0);
+    });
+  },
+  oracleTimeout(),
+);
+
+test(
+  'the last backup before the log went back is kept in every copy of the bucket',
+  async () => {
+    await forAll(12, (random) => {
+      const world = new World(random);
+      for (let step = 0; step < 40; step += 1) {
+        world.change(false);
+        if (step === 10) world.rewind();
+        world.backUp('scheduled');
+        if (random.chance(0.3)) world.copy();
+      }
+      expect(world.held).toBeDefined();
+    });
+  },
+  oracleTimeout(),
+);
+
+test(
+  'restores that fail or go into other servers start no hold',
+  async () => {
+    await forAll(6, (random) => {
+      const world = new World(random);
+      for (let step = 0; step < 40; step += 1) {
+        world.change(false);
+        world.backUp('scheduled');
+        expect(world.held).toBeUndefined();
+        if (random.chance(0.2)) world.failToRestore();
+        if (random.chance(0.2)) world.restoreElsewhere();
+      }
     });
   },
   oracleTimeout(),

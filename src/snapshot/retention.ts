@@ -3,6 +3,7 @@ import { inOrder, type StoredTimes } from './history.ts';
 import { parseObjectKey, type BackupKind } from './keys.ts';
 import { findLosses, type Hold, type Losses } from './losses.ts';
 import type { Manifest } from './manifest.ts';
+import { isLegacy, type KnownBackup } from './restores.ts';
 
 /** Which backups are deleted. Without `maxCount` and `maxAge` all are kept; 0 means the same as absent. */
 export interface RetentionPolicy {
@@ -18,7 +19,7 @@ export interface RetentionPolicy {
 export interface StoredBackups {
   /** The backup that this run has verified. Only older ones of its cluster and origin are deleted. */
   readonly verified: Manifest | undefined;
-  readonly manifests: readonly Manifest[];
+  readonly manifests: readonly KnownBackup[];
   /** Backups that failed a check in this run, with the cause. They stay, and displace no other. */
   readonly doubted?: ReadonlyMap<string, string>;
   /** Backups whose manifest is in an archive tier. `isMarked` if an earlier run found data in them that newer ones lack. */
@@ -62,7 +63,7 @@ interface Candidate {
   readonly key: string;
   readonly kind: BackupKind;
   readonly started: Date;
-  readonly manifest?: Manifest;
+  readonly manifest?: KnownBackup;
 }
 
 /** Whether a backup is deleted, and why. */
@@ -85,19 +86,43 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
     const all = [...manifests, ...archived].map(({ key }) => stay(key, 'no backup was verified in this run'));
     return planOf([...leftovers, ...all]);
   }
-  const history = historyOf(stored, verified);
+  const ordered = orderOf(stored, verified);
+  const history = ordered.slice(0, ordered.indexOf(verified) + 1);
   const { candidates, exempt } = sortOut({ manifests, archived, doubted }, verified, history);
   const groups = Map.groupBy(candidates, ({ kind }) => (kind === 'manual' ? 'scheduled' : kind));
   const limited = [...groups.values()].flatMap((group) => applyLimits(group, policy, now));
   const verdicts = [...leftovers, ...exempt, ...limited];
   if (!hasLimit(policy)) return planOf(verdicts);
   const marked = archived.filter(({ isMarked }) => isMarked).map(({ key }) => key);
-  const losses = findLosses(history, { ...stored, verified, doubted, marked });
+  const lossesIn = (backups: readonly Manifest[]): Losses =>
+    findLosses(backups, { ...stored, verified, doubted, marked });
+  const losses = lossesIn(ordered);
   const { held, isTotal, withData } = losses;
+  const rescued = verdicts.map((verdict) => rescue(verdict, verified, losses));
   return {
     ...(held && { held, holdsAll: isTotal, withLostData: [...withData] }),
-    ...planOf(verdicts.map((verdict) => rescue(verdict, verified, losses))),
+    ...planOf(keepExplanations(rescued, ordered, lossesIn)),
   };
+}
+
+/** Keeps the pre-restore backups without which the next run would take a restore for a loss. */
+function keepExplanations(
+  verdicts: readonly Verdict[],
+  ordered: readonly Manifest[],
+  lossesIn: (backups: readonly Manifest[]) => Losses,
+): Verdict[] {
+  const going = new Set(verdicts.filter(({ goes }) => goes).map(({ key }) => key));
+  let left = ordered.filter(({ key, kind }) => kind === 'pre-restore' || !going.has(key));
+  for (const backup of left.filter(({ key }) => going.has(key))) {
+    const without = left.filter((each) => each !== backup);
+    if (lossesIn(without).withData.isSubsetOf(lossesIn(left).withData)) left = without;
+  }
+  const kept = new Set(left.map(({ key }) => key));
+  return verdicts.map((verdict) =>
+    verdict.goes && kept.has(verdict.key)
+      ? stay(verdict.key, `${verdict.because}, but it shows that older data was replaced on purpose`)
+      : verdict,
+  );
 }
 
 /** Whether backups are deleted at all. */
@@ -114,11 +139,10 @@ function planOf(verdicts: readonly Verdict[]): RetentionPlan {
   return { keep: pick(false), delete: pick(true) };
 }
 
-/** The backups of the verified one's origin, oldest first, up to that one. */
-function historyOf({ manifests, modified }: StoredBackups, verified: Manifest): Manifest[] {
+/** The backups of the verified one's origin, oldest first. */
+function orderOf({ manifests, modified }: StoredBackups, verified: Manifest): Manifest[] {
   const others = manifests.filter(({ key, origin }) => origin === verified.origin && key !== verified.key);
-  const all = inOrder([...others, verified], modified);
-  return all.slice(0, all.indexOf(verified) + 1);
+  return inOrder([...others, verified], modified);
 }
 
 /** Separates the backups that the limits apply to from those that stay in any case. */
@@ -192,8 +216,15 @@ function applyLimits(group: readonly Candidate[], policy: RetentionPolicy, now: 
 
 /** Archived backups are judged by the time in their keys. They cannot be checked, so they displace no readable one. */
 function displaces(one: Candidate, other: Candidate): boolean {
+  if (one.kind === 'pre-restore' && certaintyOf(one) < certaintyOf(other)) return false;
   if (other.manifest === undefined) return one.started > other.started;
   return one.manifest !== undefined && surpasses(one.manifest, other.manifest);
+}
+
+/** How certain it is that a restore followed a pre-restore backup. Failed attempts must not displace the way to undo a real one. */
+function certaintyOf({ manifest }: Candidate): number {
+  if (manifest?.replacedBy !== undefined) return 2;
+  return manifest === undefined || isLegacy(manifest) ? 1 : 0;
 }
 
 /** Keeps a backup that exceeds the limits, if there is a reason. */

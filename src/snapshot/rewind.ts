@@ -1,6 +1,7 @@
 import { parseEngineList } from './engine-list.ts';
 import { LOST, REGAINED } from './engine-loss.ts';
 import type { Manifest } from './manifest.ts';
+import { comparableContents, isLegacy, restoresDataOf, type KnownBackup, type Step } from './restores.ts';
 
 /** The cluster as a whole seems to have lost data, so the older backups may be the good ones. */
 export interface Rewind {
@@ -18,46 +19,57 @@ export interface Rewind {
  * into new servers. Backups of releases that did not count entries never start a hold.
  * @param history oldest first
  */
-export function findRewind([first, ...others]: readonly Manifest[]): Rewind | undefined {
+export function findRewind([first, ...others]: readonly KnownBackup[]): Rewind | undefined {
   if (first === undefined) return undefined;
   let [good, previous] = [first, first];
   let found: Rewind | undefined;
   for (const next of others) {
     // Concurrent runs have no order.
     if (next.started < good.finished && good.started < next.finished) continue;
-    found = found === undefined ? loss(good, previous, next) : remaining(found, { good, previous, next });
+    found = found === undefined ? loss(good, previous, next) : remaining(found, good, { previous, next });
     previous = next;
     if (found === undefined) good = next;
   }
   return found;
 }
 
-function loss(good: Manifest, previous: Manifest, next: Manifest): Rewind | undefined {
-  // What a restore replaced on purpose is in the backup that was made before it, and newer backups do not displace that one.
+function loss(good: Manifest, previous: KnownBackup, next: Manifest): Rewind | undefined {
+  // What a restore replaced is in the backup that was made before it. `findUnrecordedRestores` checks that there was one.
   if (previous.kind === 'pre-restore' || next.contents === undefined) return undefined;
-  return differenceOf(good, next, LOST);
+  const found = differenceOf(good, next);
+  const isRestored = found?.reason === 'OtherCluster' && previous.replacedBy?.clusterId === next.cluster.id;
+  return isRestored ? undefined : found;
 }
 
-type Step = Readonly<Record<'good' | 'previous' | 'next', Manifest>>;
-
 /** What is left of a loss. Only a restore ends it: a log or an engine that grows brings nothing back. */
-function remaining(found: Rewind, step: Step): Rewind | undefined {
-  const { good, next } = step;
+function remaining(found: Rewind, good: Manifest, step: Step): Rewind | undefined {
+  const { next } = step;
   if (next.contents === undefined) return found;
-  if (found.reason !== 'OtherCluster' && !isRestored(step)) return found;
+  if (found.reason !== 'OtherCluster' && !isRestored(found, good, step) && !isEngineBack(good, step))
+    return found;
   const now = differenceOf(good, next, found.reason === 'EntriesLost' ? REGAINED : LOST);
   return now?.reason === found.reason ? found : now;
 }
 
-/** A restore shows by its backup, or by a KV engine of version 2 that had vanished and is back. */
-function isRestored({ good, previous, next }: Step): boolean {
-  if (previous.kind === 'pre-restore') return true;
+function isRestored({ reason }: Rewind, good: Manifest, step: Step): boolean {
+  const { kind, replacedBy } = step.previous;
+  // Earlier releases leave no record, and have ended their own holds like this.
+  if (replacedBy === undefined) return kind === 'pre-restore' && isLegacy(step.previous) && isLegacy(good);
+  return restoresDataOf(good, step) && (reason !== 'LogWentBack' || replacedBy.raftIndex === good.raft.index);
+}
+
+/** Only a restore brings back a KV engine of version 2 that had vanished. */
+function isEngineBack(good: Manifest, { previous, next }: Step): boolean {
   const [had, lacked, has] = [good, previous, next].map(({ contents }) => parseEngineList(contents?.engines));
   if (!had || !lacked || !has) return false;
   return had.entries().some(([id, { secrets }]) => secrets > 0 && !lacked.has(id) && has.has(id));
 }
 
-function differenceOf(good: Manifest, next: Manifest, share: number): Rewind | undefined {
+/**
+ * What the cluster as a whole has lost between two backups.
+ * @param share of the entries that has to be left
+ */
+export function differenceOf(good: KnownBackup, next: KnownBackup, share = LOST): Rewind | undefined {
   const lastGood = good.key;
   if (next.cluster.id !== good.cluster.id) {
     return {
@@ -70,15 +82,16 @@ function differenceOf(good: Manifest, next: Manifest, share: number): Rewind | u
     const message = `${next.key}: has Raft index ${next.raft.index}, but the older ${lastGood} has ${good.raft.index}`;
     return { reason: 'LogWentBack', message, lastGood };
   }
-  const [left = Infinity, had = 0] = [entriesOf(next, good), entriesOf(good, next)];
+  const contents = comparableContents(next, good);
+  const [left = Infinity, had = 0] = [entriesOf(contents, good.contents), entriesOf(good.contents, contents)];
   if (left >= had * share) return undefined;
   const message = `${next.key}: has ${left} entries, but the older ${lastGood} has ${had}`;
   return { reason: 'EntriesLost', message, lastGood };
 }
 
 /** Issued certificates are left out if both backups count them: a tidy is no loss. */
-function entriesOf({ contents }: Manifest, other: Manifest): number | undefined {
+function entriesOf(contents: Manifest['contents'], other: Manifest['contents']): number | undefined {
   if (contents === undefined) return undefined;
   const { entries, certificates = 0 } = contents;
-  return other.contents?.certificates === undefined ? entries : entries - certificates;
+  return other?.certificates === undefined ? entries : entries - certificates;
 }

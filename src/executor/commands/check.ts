@@ -24,7 +24,12 @@ export const checkCommand: Command = {
     const place = { ...placeOf(settings), origin: settings.origin, accepted: settings.acceptedBackup };
     const policy = smallestPolicy(targetOf(settings));
     const { server, ...ofServer } = await checkServer(cluster, () => loginCredentials(settings, env), signal);
-    const { inventory, recent, ...ofStore } = await checkStore(() => storeOf(settings), place, now(), signal);
+    const { inventory, recent, latest, ...ofStore } = await checkStore(
+      () => storeOf(settings),
+      place,
+      now(),
+      signal,
+    );
     const findings = [...ofServer.findings, ...ofStore.findings];
     const lines = findings.flatMap(({ what, ok, optional, says, failure }) => [
       `${ok ? 'ok    ' : optional ? 'warn  ' : 'FAILED'}  ${what}: ${says}`,
@@ -41,7 +46,7 @@ export const checkCommand: Command = {
       },
       text: [
         ...lines,
-        ...describeInventory(inventory),
+        ...describeInventory(inventory, latest),
         '',
         'The smallest policy for all of it:',
         policy,
@@ -51,14 +56,21 @@ export const checkCommand: Command = {
   },
 };
 
-function describeInventory(inventory: Inventory | undefined): string[] {
+function describeInventory(inventory: Inventory | undefined, latest: string | undefined): string[] {
   if (inventory === undefined) return [];
-  const { count, newest, unusable } = inventory;
+  const { count, unusable, predecessor } = inventory;
+  if (count === 0 && unusable === undefined) return ['', 'The bucket has no backup of this cluster.'];
+  const isAmbiguous = predecessor !== undefined && predecessor.newest !== latest;
   return [
     '',
-    newest === undefined
-      ? 'The bucket has no backup of this cluster.'
-      : `The bucket has ${count} backup(s), the latest is ${newest}.`,
+    ...(isAmbiguous
+      ? [
+          `The bucket has ${count} backup(s), and latest can mean two: ${latest ?? ''} of the newest cluster with this name, or ${predecessor.newest} of an earlier one.`,
+          'Restore one by its key, or keep the new data: set --accepted-backup to the first key.',
+        ]
+      : [
+          `The bucket has ${count} backup(s), ${latest === undefined ? 'but none that latest would take' : `the latest is ${latest}`}.`,
+        ]),
     ...(unusable === undefined ? [] : [`${unusable} is newer, and cannot be used.`]),
   ];
 }

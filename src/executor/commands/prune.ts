@@ -37,7 +37,6 @@ export const pruneCommand: Command = {
       const { origin, acceptedBackup: accepted } = settings;
       const checked = await planFor({
         store,
-        prefix,
         catalogue,
         policy,
         origin,

@@ -1,9 +1,12 @@
 import process from 'node:process';
+import { messageOf } from '../../base/failure.ts';
 import { confirm, type Question } from '../../base/prompt.ts';
 import { shellWord } from '../../base/shell.ts';
 import { parseDuration } from '../../base/units.ts';
+import { withoutPassword } from '../../base/urls.ts';
 import { DEFAULT_SNAPSHOT_LIMITS } from '../../openbao/snapshot.ts';
 import type { RestoredCluster } from '../../openbao/wait-until-restored.ts';
+import { parseObjectKey, type ClusterPlace } from '../../snapshot/keys.ts';
 import { clusterAccess, loginCredentials } from '../access.ts';
 import { makeBackup } from '../backup.ts';
 import { BEFORE, LATEST, LATEST_SETTINGS, WITHOUT_MANIFEST } from '../choose.ts';
@@ -16,6 +19,7 @@ import {
   type CommandResult,
 } from '../command.ts';
 import { placeOf } from '../place.ts';
+import { recordRestore } from '../record-restore.ts';
 import { obtainConsent } from '../restore-consent.ts';
 import { describePlan, type RestorePlan } from '../restore-plan.ts';
 import { planRestore, requirePermission, restoreBackup, type RestoreWork } from '../restore.ts';
@@ -23,6 +27,8 @@ import { rootKeyWarning, rootSealKeyOf } from '../root-key.ts';
 import { withBackup } from '../with-backup.ts';
 
 const DEFAULT_WAIT = '5m';
+/** Milliseconds for recording a restore. Standbys may be waiting for their restart. */
+const RECORD_TIMEOUT = 20_000;
 
 /** `restore`: replaces the data of an OpenBao cluster by a backup. */
 export const restoreCommand: Command = {
@@ -64,14 +70,54 @@ export const restoreCommand: Command = {
       const work = { cluster, credentials, store, backup, force, timeout, tell, progress, signal };
       const plan = await planRestore(work);
       if (options.dryRun === true) return dryRun(input, work, plan);
-      if (process.stdin.isTTY) tell(`\n${describePlan(plan, undoOf(input), input.now())}`);
+      if (process.stdin.isTTY) {
+        await requirePermission(work);
+        tell(`\n${describePlan(plan, undoOf(input), input.now())}`);
+      }
       const warning = rootKeyWarning(plan.archive);
       if (warning !== undefined) tell(`warning: ${warning}`);
       const preRestoreBackup = process.stdin.isTTY ? await askAndBackUp(input, work) : undefined;
-      return resultOf(plan, await restoreBackup(work, plan), preRestoreBackup);
+      return resultOf(plan, await restoreAndRecord(input, work, plan), preRestoreBackup);
     });
   },
 };
+
+/** Where the cluster's backups go. Without `--cluster`, that is where the restored backup is. */
+function placeFor({ settings }: CommandInput, { backup }: RestoreWork): ClusterPlace {
+  return (settings.cluster === undefined ? parseObjectKey(backup.key) : undefined) ?? placeOf(settings);
+}
+
+async function restoreAndRecord(
+  input: CommandInput,
+  work: RestoreWork,
+  plan: RestorePlan,
+): Promise<RestoredCluster> {
+  const time = input.now();
+  const restored = await restoreBackup(work, plan);
+  const { backup, archive, target } = plan;
+  const { clusterId, proven } = restored;
+  const addresses = work.cluster.addresses.map(withoutPassword);
+  const record = { key: backup.key, raftIndex: archive.raft.index, clusterId, addresses, proven };
+  try {
+    const replaced = {
+      place: placeFor(input, work),
+      origin: input.settings.origin,
+      clusterId: target.clusterId ?? '',
+      time,
+    };
+    await recordRestore(
+      work.store,
+      replaced,
+      record,
+      AbortSignal.any([work.signal, AbortSignal.timeout(RECORD_TIMEOUT)]),
+    );
+  } catch (error) {
+    work.tell(
+      `warning: the restore was not recorded in the store, so retention may take it for a loss: ${messageOf(error)}`,
+    );
+  }
+  return restored;
+}
 
 function undoOf({ options }: CommandInput): string {
   if (options.skipBackup === true) return 'not possible: --skip-backup is given';
@@ -101,7 +147,7 @@ function askAndBackUp(input: CommandInput, work: RestoreWork): Promise<string | 
   const ask = (question: Question): Promise<void> => confirm(question, process, signal);
   // No retention follows: it might delete the backup that is to be restored.
   const backUp = async (): Promise<string> => {
-    const where = { place: placeOf(settings), origin: settings.origin };
+    const where = { place: placeFor(input, work), origin: settings.origin };
     const made = await makeBackup({
       ...work,
       ...where,

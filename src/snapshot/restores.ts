@@ -1,0 +1,83 @@
+import { posix } from 'node:path';
+import * as z from 'zod';
+import { trimSlashes } from '../base/paths.ts';
+import type { Manifest } from './manifest.ts';
+
+/** What `restore` writes next to the last backup of the data that it has replaced. */
+export const restoreRecordSchema = z.object({
+  /** The backup that was restored. */
+  key: z.string(),
+  raftIndex: z.int(),
+  /** ID of the cluster after the restore. */
+  clusterId: z.string(),
+  /** The servers that received it. */
+  addresses: z.array(z.string()).readonly(),
+  /** Whether the run saw that the old data is gone. */
+  proven: z.boolean(),
+});
+
+/** Evidence that a restore happened. */
+export type RestoreRecord = z.output<typeof restoreRecordSchema>;
+
+/** A manifest, with what was learned about its backup later. */
+export type KnownBackup = Manifest & {
+  /** The restore that followed it. */
+  readonly replacedBy?: RestoreRecord | undefined;
+  /** The counts in a manifest of an earlier release, if `contents` was counted again from the snapshot. */
+  readonly legacyContents?: Manifest['contents'];
+};
+
+/** Whether a release made the backup that neither lists engines nor records restores. */
+export function isLegacy({ contents, legacyContents }: KnownBackup): boolean {
+  return contents?.engines === undefined || legacyContents !== undefined;
+}
+
+/** The counts of a backup that can be compared with an older one's: earlier releases include cubbyholes. */
+export function comparableContents(next: KnownBackup, older: KnownBackup): Manifest['contents'] {
+  return older.contents?.engines === undefined ? (next.legacyContents ?? next.contents) : next.contents;
+}
+
+/** Whether the data of a backup was replaced on purpose. Earlier releases leave no record, so their word is taken. */
+export function wasReplaced(backup: KnownBackup): boolean {
+  return backup.kind === 'pre-restore' && (backup.replacedBy !== undefined || isLegacy(backup));
+}
+
+/** Two backups that follow each other. */
+export type Step = Readonly<Record<'previous' | 'next', KnownBackup>>;
+
+/** Whether `good` or an older backup was provably restored between two backups, into the servers that made the second. */
+export function restoresDataOf(good: Manifest, { previous, next }: Step): boolean {
+  const { replacedBy: record, kind } = previous;
+  if (kind !== 'pre-restore' || !record?.proven || record.clusterId !== good.cluster.id) return false;
+  // A copy of the cluster on other servers has the same ID.
+  if (next.source !== undefined && !record.addresses.map(urlOf).includes(urlOf(next.source.address)))
+    return false;
+  return record.raftIndex <= good.raft.index && posix.basename(record.key) <= posix.basename(good.key);
+}
+
+/** An address without a trailing slash, and without the IP address that follows a name of several servers. */
+const urlOf = (address: string): string => trimSlashes(address.split(' ')[0] ?? '');
+
+/**
+ * A history without the pre-restore backups of other servers, such as scratch servers that a backup was restored into.
+ * @param history oldest first
+ */
+export function withoutOtherServers(history: readonly KnownBackup[]): KnownBackup[] {
+  const own: KnownBackup[] = [];
+  for (const [at, backup] of history.entries()) {
+    const previous = own.at(-1);
+    const next =
+      backup.kind === 'pre-restore'
+        ? history.slice(at).find(({ kind }) => kind !== 'pre-restore')
+        : undefined;
+    if (!previous || !next || !interrupts(backup, { previous, next })) own.push(backup);
+  }
+  return own;
+}
+
+/** Whether the cluster went on from one backup to the next, and the backup between them does not fit. */
+function interrupts({ cluster, raft }: Manifest, { previous, next }: Step): boolean {
+  if (previous.cluster.id !== next.cluster.id) return false;
+  if (cluster.id !== previous.cluster.id) return true;
+  return raft.index < previous.raft.index && previous.raft.index <= next.raft.index;
+}
