@@ -8,6 +8,7 @@ import { parseJson } from '../base/json.ts';
 import { formatBytes } from '../base/units.ts';
 import type { Manifest } from '../snapshot/manifest.ts';
 import type { CopyInput } from '../sandbox/copy.ts';
+import { programName } from '../sandbox/engines.ts';
 import { sealIn, type Seal } from '../sandbox/seal-configuration.ts';
 
 /** Settings of commands that start a copy of a cluster. */
@@ -28,7 +29,7 @@ const SHARED_ENV = [
 ];
 
 /** What the settings say of a copy. */
-export type GivenCopy = Pick<CopyInput, 'program' | 'folder' | 'seal' | 'env'>;
+export type GivenCopy = Pick<CopyInput, 'program' | 'maker' | 'folder' | 'seal' | 'env'>;
 
 /**
  * Reads the settings of a copy.
@@ -41,6 +42,7 @@ export function copySettings(settings: Settings, env: NodeJS.ProcessEnv, manifes
   const canOpen = sealFile !== undefined && manifest?.seal.type !== 'shamir';
   return {
     program: serverBinary ?? findProgram(env.PATH ?? '', manifest),
+    maker: manifest && programName(manifest.product, manifest.openbao.version),
     folder,
     seal: canOpen ? readSeal(sealFile, pluginDir) : undefined,
     env: serverEnvironment(env),

@@ -16,6 +16,8 @@ import { createWorkFolder, sweepWorkFolders } from './work-folder.ts';
 export interface CopyInput {
   /** OpenBao's, or Vault's, program. */
   readonly program: string;
+  /** Product and version that made the backup, for error messages. */
+  readonly maker?: string | undefined;
   /** An existing folder with room for the data five times. */
   readonly folder: string;
   /** Seal of the cluster that was backed up; undefined if it is a Shamir seal, or is not known. */
@@ -116,7 +118,10 @@ async function loadWithStaticSeal(server: Server, input: CopyInput): Promise<Loa
   const { signal } = input;
   const { token, key, clusterId: own, recovery } = await initializeWithSeal(server, signal);
   const sent = await sendBackup(node, token, recovery, input);
-  const clusterId = await waitUntilActive(server, own, signal, keyHint(sent.archive));
+  const clusterId = await waitUntilActive(server, own, signal, {
+    keyHint: keyHint(sent.archive),
+    maker: input.maker,
+  });
   return { ...sent, open: { clusterId, key, token: await makeRootToken(node, key, signal) } };
 }
 
@@ -145,7 +150,7 @@ async function loadWithShamir(
   const { unsealKey: key } = migrated;
   await waitUntilSealed(server, signal);
   await node.request('PUT', 'sys/unseal', { body: { key }, signal });
-  const clusterId = await waitUntilActive(server, own, signal);
+  const clusterId = await waitUntilActive(server, own, signal, { maker: input.maker });
   return { ...sent, open: { clusterId, key, token: await makeRootToken(node, key, signal) } };
 }
 

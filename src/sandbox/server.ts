@@ -7,7 +7,8 @@ import type { Readable } from 'node:stream';
 import { Failure, messageOf } from '../base/failure.ts';
 import { sleep } from '../base/time.ts';
 import { formatDuration } from '../base/units.ts';
-import { OpenBaoNode } from '../openbao/node.ts';
+import { OpenBaoNode, type Health } from '../openbao/node.ts';
+import { programName } from './engines.ts';
 import type { Confine } from './no-network.ts';
 import { serverConfiguration, unnamedFile } from './server-configuration.ts';
 import { socketIn } from './work-folder.ts';
@@ -156,10 +157,22 @@ export async function poll<T>(
 /** What OpenBao logs when the seal does not open the data that was restored. It does not try again. */
 const WITHOUT_KEY = /restore failed to get stored keys/;
 
+/** What OpenBao logs each time that it cannot load the unsealed data. It tries again without end. */
+const SETUP_FAILED = /post-unseal setup failed/g;
+/** A single failure can come from the restore that interrupts the setup. */
+const SETUP_TRIES = 3;
+
+/** What a failure can say of the backup that a server opens. */
+export interface BackupHints {
+  /** Advice for the case that the seal cannot decrypt the data. */
+  readonly keyHint?: string | undefined;
+  /** Product and version that made it. */
+  readonly maker?: string | undefined;
+}
+
 /**
  * Waits until a server is unsealed and active.
  * @param before id of the cluster whose data it is replacing
- * @param keyHint advice for the case that its seal cannot decrypt the data
  * @returns the id of the cluster whose data it has
  * @throws {Failure} `rehearsal-failed`
  */
@@ -167,16 +180,34 @@ export async function waitUntilActive(
   server: Server,
   before: string | undefined,
   signal: AbortSignal,
-  keyHint = 'The backup needs the seal key under which it was made.',
+  hints: BackupHints = {},
 ): Promise<string> {
   const id = await poll(server, OPENING, signal, async () => {
     const health = await server.node.health(signal).catch(() => undefined);
-    if (WITHOUT_KEY.test(server.errors())) throw serverFailure(server, 'stayed sealed', keyHint);
+    requireProgress(server, health, hints);
     if (health === undefined || health.sealed || health.standby) return undefined;
     return health.clusterId === before ? undefined : health.clusterId;
   });
   if (id === undefined) throw serverFailure(server, 'did not become active', TOO_SMALL);
   return id;
+}
+
+/** Fails early if the log shows that waiting will not help. */
+function requireProgress(server: Server, health: Health | undefined, { keyHint, maker }: BackupHints): void {
+  const errors = server.errors();
+  if (WITHOUT_KEY.test(errors))
+    throw serverFailure(
+      server,
+      'stayed sealed',
+      keyHint ?? 'The backup needs the seal key under which it was made.',
+    );
+  if (health === undefined || [...errors.matchAll(SETUP_FAILED)].length < SETUP_TRIES) return;
+  throw serverFailure(
+    server,
+    'cannot load the data',
+    `The copy ran ${programName(health.product, health.version)}. Use ${maker ?? 'the version'}, which made the backup: ` +
+      'set --server-binary, or spec.backup.rehearsal.image.',
+  );
 }
 
 /**
