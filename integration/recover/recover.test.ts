@@ -144,7 +144,7 @@ function connect({ addresses: [address = ''] }: OpenBaoServer): OpenBaoNode {
 async function fill(): Promise<void> {
   for (const path of ['sys/namespaces/team', 'team/sys/namespaces/inner', 'sys/namespaces/locked'])
     await live.write(path, {});
-  for (const path of ['sys/mounts/moved', 'sys/mounts/again', 'locked/sys/mounts/kv'])
+  for (const path of ['sys/mounts/moved', 'sys/mounts/again', 'sys/mounts/old', 'locked/sys/mounts/kv'])
     await live.write(path, { type: 'kv' });
   for (const namespace of NAMESPACES) {
     for (const version of ['1', '2'])
@@ -159,7 +159,15 @@ async function fill(): Promise<void> {
   for (const name of ['app/soft', 'app/sub/x', 'app/rich', 'app/poor', 'hr/layoffs'])
     await live.write(`team/v2/data/${name}`, { data: { v: name } });
   for (const name of ['rich', 'poor']) await live.write(`team/v2/metadata/app/${name}`, METADATA);
-  for (const path of ['moved/a', 'locked/kv/a']) await live.write(path, { v: 'a' });
+  for (const path of ['moved/a', 'locked/kv/a', 'old/app/db', 'old/admin/root', 'v1/%2Flead', 'v1/a%2F%2Fb'])
+    await live.request('POST', path, { v: 'a' });
+  await live.write('v1/last-run', { error: 'planted' });
+  await live.write('sys/mounts/cas', { type: 'kv', options: { version: '2' } });
+  await until(
+    'the engine takes settings',
+    async () => (await live.request('POST', 'cas/config', { cas_required: true })).status < 300,
+  );
+  await live.write('cas/data/x', { options: { cas: 0 }, data: { v: 'a' } });
   await live.write('sys/namespaces/api-lock/lock/locked', {});
 }
 
@@ -180,7 +188,7 @@ beforeAll(async () => {
     .run(['restore', report?.backup?.key ?? ''], { token: await fresh.adminToken() });
   expect(restore).toMatchObject({ exitCode: 0 });
   liveNode = connect(live);
-  copy = { node: connect(fresh), token: admin, signal };
+  copy = { node: connect(fresh), token: admin, time: new Date(), signal };
 });
 
 function executor(
@@ -188,7 +196,7 @@ function executor(
   options: Record<string, string>,
   env = {},
 ): ReturnType<typeof runRecover> {
-  const backups = [{ key: 'the-backup', started: new Date() } as Manifest];
+  const backups = [{ manifest: { key: 'the-backup', started: new Date() } as Manifest, skipped: [] }];
   return runRecover({ argument, options, env }, (path) =>
     searchSecret({ backups, withCopy: (_manifest, read) => read(copy), log: () => undefined }, path),
   );
@@ -235,7 +243,7 @@ test('compare names edits of the policy default, mounts that were enabled again,
   await live.request('DELETE', 'sys/mounts/again');
   await live.write('sys/mounts/again', { type: 'kv' });
   await live.write('v1/C%23', { changed: true });
-  const { parts, skipped } = compareContents(
+  const { parts, skipped, unreadable } = compareContents(
     await contentsOf(copy),
     await contentsOf({ ...copy, node: liveNode }),
   );
@@ -246,6 +254,8 @@ test('compare names edits of the policy default, mounts that were enabled again,
     secrets: changed('v1/C#'),
   });
   expect(skipped).toEqual([{ namespace: 'locked/', reason: 'locked' }]);
+  expect(unreadable).toContain('v1/last-run');
+  expect(await plugin('v1/last-run')).not.toContain('planted');
   expect(await plugin('locked/kv/a')).toContain('unlock the namespace');
 });
 
@@ -314,6 +324,31 @@ test('metadata comes back with a secret that lost it, and other metadata stays',
   await live.write(path, { max_versions: 9 });
   expect(await plugin('team/v2/app/rich')).toMatch(/has other metadata[^]*is back/);
   expect(await live.read(path)).toMatchObject({ max_versions: 9 });
+});
+
+test('REC-1: after an upgrade of the engine, the token is checked for the path that the secret has now', async () => {
+  await live.write('sys/mounts/old/tune', { options: { version: '2' } });
+  await until(
+    'the engine is upgraded',
+    async () => (await live.request('GET', 'old/data/app/db')).status === 200,
+  );
+  const file = join(folder().address, 'upgraded.json');
+  const wide = await tokenWith('', 'wide', {
+    'old/*': ['read', 'list'],
+    'old/data/admin/*': ['deny'],
+    // OpenBao 2.4 matches a folder without its trailing slash.
+    'old/metadata/admin*': ['deny'],
+  });
+  for (const path of ['old/admin/root', 'old/admin/absent'])
+    expect(await plugin(path, { token: wide, file })).toMatch(/^\S+ your token may not read it/);
+  expect(await plugin('old/admin', { token: wide, file })).not.toContain('root');
+  const token = await tokenWith('', 'app', { 'old/data/app/*': ['read'] });
+  expect(await plugin('old/app/db', { token, file })).toContain('has the value in the backup');
+});
+
+test('the printed command has -cas if the mount requires it', async () => {
+  const { text } = await executor('cas/x', { file: join(folder().address, 'cas.json') });
+  expect(text).toContain('bao kv put -cas=0 cas/x');
 });
 
 test('a secrets engine that was moved is named', async () => {

@@ -14,6 +14,8 @@ const comparedSchema = z.object({
   parts: z.record(z.enum(PARTS), z.object({ added: names, removed: names, changed: names })),
   /** Namespaces that are `sealed` or `locked` in either backup. Absent from reports of older executors. */
   skipped: z.array(z.object({ namespace: z.string(), reason: z.string() })).optional(),
+  /** Secrets and folders that OpenBao lists but does not return. Absent from reports of older executors. */
+  unreadable: names.optional(),
 });
 
 /** How a backup differs from an older one, in names. */
@@ -31,7 +33,7 @@ const OLDER_EXECUTOR =
   'and secrets with #, ? or % in their names.';
 
 /** The differences for people, one on each line. */
-export function describeCompared({ from, to, parts, skipped }: Compared): string {
+export function describeCompared({ from, to, parts, skipped, unreadable = [] }: Compared): string {
   const lines = PARTS.flatMap((part) => {
     const { added, removed, changed } = parts[part];
     const found = [
@@ -52,5 +54,6 @@ export function describeCompared({ from, to, parts, skipped }: Compared): string
     '',
     NOT_COMPARED,
     ...gaps,
+    ...unreadable.map((path) => `Not compared: ${path}, which OpenBao lists but does not return.`),
   ].join('\n');
 }

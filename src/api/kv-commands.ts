@@ -13,11 +13,14 @@ function pathArguments({ mount, name }: KvPath): string[] {
 }
 
 /** How to write a file with the values of a secret back, as lines for people. */
-export function describeWriteBack(secret: KvPath & Pick<RecoveredSecret, 'metadata'>, file: string): string {
+export function describeWriteBack(
+  secret: KvPath & Pick<RecoveredSecret, 'metadata' | 'mountRequiresCas'>,
+  file: string,
+): string {
   if (secret.name.endsWith(' ')) {
     return 'The name ends with a space, which bao would remove: write the secret back through the HTTP API.';
   }
-  const cas = secret.metadata.cas_required === true;
+  const cas = secret.metadata.cas_required === true || secret.mountRequiresCas === true;
   const put = (source: string): string =>
     baoCommand('kv put', secret.namespace, [...(cas ? ['-cas=0'] : []), ...pathArguments(secret), source]);
   // bao takes an argument with = for a key and a value.
@@ -26,6 +29,12 @@ export function describeWriteBack(secret: KvPath & Pick<RecoveredSecret, 'metada
   const metadata = baoCommand('kv metadata put', secret.namespace, [...flags, ...pathArguments(secret)]);
   return [
     ...(flags.length === 0 ? [] : [`If its metadata is gone too, first run: ${metadata}`]),
+    ...customMetadata(secret.metadata)
+      .filter(([key]) => key.includes('='))
+      .map(
+        ([key]) =>
+          `bao cannot write the custom metadata ${JSON.stringify(key)}, whose key contains =: use the HTTP API, or kubectl openbao recover.`,
+      ),
     `To bring the secret back: ${command}`,
     ...(cas ? ['If the secret still has versions, give the latest as -cas.'] : []),
   ].join('\n');
@@ -34,8 +43,13 @@ export function describeWriteBack(secret: KvPath & Pick<RecoveredSecret, 'metada
 /** The settings that `bao kv metadata put` has flags for. */
 const SETTINGS = ['max_versions', 'cas_required', 'delete_version_after'];
 
+function customMetadata(metadata: RecoveredSecret['metadata']): [string, string][] {
+  return Object.entries((metadata.custom_metadata ?? {}) as Record<string, string>);
+}
+
 function metadataFlags(metadata: RecoveredSecret['metadata']): string[] {
-  const custom = Object.entries((metadata.custom_metadata ?? {}) as Record<string, string>);
+  // bao ends the key at the first =.
+  const custom = customMetadata(metadata).filter(([key]) => !key.includes('='));
   return [
     ...SETTINGS.filter((name) => name in metadata).map(
       (name) => `-${name.replaceAll('_', '-')}=${String(metadata[name])}`,

@@ -21,6 +21,11 @@ export function apiPath(
   return `${namespace}${mount}${engine === 2 ? `${section}/` : ''}${name}`;
 }
 
+/** The API path that lists a location as a folder. */
+export function folderPath(location: KvPath): string {
+  return apiPath({ ...location, name: location.name && `${location.name}/` }, 'metadata');
+}
+
 /** Version of a KV engine, from its entry in `sys/mounts`. */
 export function engineOf({
   options,

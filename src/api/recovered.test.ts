@@ -82,3 +82,13 @@ test('the latest version is meant unless another one is named, and no value is s
     ].join('\n'),
   );
 });
+
+test('printed commands follow cas_required of the mount, and leave out keys that bao would change', () => {
+  const metadata = { custom_metadata: { 'a=b': 'c', owner: 'x=y' } };
+  expect(describeWriteBack({ ...SECRET, metadata, mountRequiresCas: true }, 'f').split('\n')).toEqual([
+    expect.stringMatching(/bao kv metadata put -custom-metadata=owner=x=y secret\/app\/db$/),
+    expect.stringContaining('bao cannot write the custom metadata "a=b"'),
+    expect.stringContaining('bao kv put -cas=0 secret/app/db'),
+    'If the secret still has versions, give the latest as -cas.',
+  ]);
+});

@@ -16,15 +16,18 @@ const versionSchema = z.object({
   data: valuesSchema,
 });
 
-const secretSchema = z.object({
-  /** From the root namespace, such as `team/secret/app/db`. */
-  path: z.string(),
+const locationSchema = z.object({
   namespace: z.string(),
   mount: z.string(),
   engine: z.union([z.literal(1), z.literal(2)]),
   name: z.string(),
   /** ID of the secrets engine, which stays when it is moved. */
   mountId: z.string().optional(),
+});
+
+const secretSchema = locationSchema.extend({
+  /** From the root namespace, such as `team/secret/app/db`. */
+  path: z.string(),
   /** Object key of the backup. */
   backup: z.string(),
   /** When that backup was started. */
@@ -33,6 +36,10 @@ const secretSchema = z.object({
   damaged: z.array(z.string()).readonly(),
   /** The settings in its metadata that are not defaults, by their names in the API. */
   metadata: valuesSchema,
+  /** Whether the settings of its secrets engine require check-and-set. */
+  mountRequiresCas: z.boolean().optional(),
+  /** The number of its latest version, if that was destroyed. */
+  destroyedVersion: z.int().optional(),
   /** The newest first. */
   versions: z.array(versionSchema).readonly(),
 });
@@ -43,6 +50,8 @@ const missSchema = z.object({
   readPath: z.string().optional(),
   /** Set if the failure names the secrets of a folder: the API path that a token must be allowed to list. */
   listPath: z.string().optional(),
+  /** What both paths were made of, if a KV engine matched. Absent from older executors. */
+  location: locationSchema.optional(),
 });
 
 /** The result of a search in backups. */
@@ -51,6 +60,8 @@ export const searchResultSchema = z.union([
   z.object({ miss: missSchema }),
 ]);
 
+/** Where a backup has a secret. */
+export type SecretLocation = Readonly<z.output<typeof locationSchema>>;
 /** A secret in a backup, with its values. */
 export type RecoveredSecret = Readonly<z.output<typeof secretSchema>>;
 /** One version of it. */
@@ -78,7 +89,8 @@ export function chooseVersion(
 }
 
 /** Which versions there are, and what they have: never their values. */
-export function describeSecret({ path, backup, made, damaged, versions }: RecoveredSecret): string {
+export function describeSecret(secret: RecoveredSecret): string {
+  const { path, backup, made, versions } = secret;
   const rows = versions.map(({ version, time = '', deleted, data }) => {
     const written = time === '' ? '' : `, written ${time.slice(0, 16).replace('T', ' ')} UTC`;
     const name = version === undefined ? 'its only version' : `version ${version}`;
@@ -87,8 +99,20 @@ export function describeSecret({ path, backup, made, damaged, versions }: Recove
   return [
     `${path} in ${backup}, made ${made}`,
     ...rows,
-    ...damaged.map((key) => `  ${key} is newer, but damaged: it may have had a later value`),
+    ...warningsAbout(secret).map((warning) => `  ${warning}`),
   ].join('\n');
+}
+
+/** Why the newest version that was found may not be the last one that was written. */
+export function warningsAbout({ damaged, destroyedVersion }: RecoveredSecret): string[] {
+  return [
+    ...(destroyedVersion === undefined
+      ? []
+      : [
+          `its latest version, ${destroyedVersion}, was destroyed: only an older backup can have it (--before)`,
+        ]),
+    ...damaged.map((key) => `${key} is newer, but damaged or unreadable: it may have had a later value`),
+  ];
 }
 
 /** The keys of a secret's values, for a terminal. */

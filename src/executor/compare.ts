@@ -1,14 +1,15 @@
 import { createHash } from 'node:crypto';
 import { PARTS, type Compared, type Part } from '../api/difference.ts';
 import { apiPath, engineOf, type KvPath } from '../api/kv-path.ts';
+import { Failure, type FailureCode } from '../base/failure.ts';
 import {
   isKv,
-  isPast,
   listKeys,
   namespaceState,
   readMetadata,
   readMounts,
   requestCopy,
+  wasDeleted,
   type OpenedCopy,
 } from './kv-reader.ts';
 
@@ -16,6 +17,8 @@ import {
 export interface Contents extends Readonly<Record<Part, Map<string, string>>> {
   /** Namespaces that cannot be read, with the reason. */
   readonly skipped: Map<string, string>;
+  /** Secrets and folders that OpenBao lists but does not return. */
+  readonly unreadable: Set<string>;
 }
 
 /** Every namespace has these secrets engines. */
@@ -27,7 +30,7 @@ export async function contentsOf(copy: OpenedCopy): Promise<Contents> {
     Part,
     Map<string, string>
   >;
-  const found = { ...parts, skipped: new Map<string, string>() };
+  const found = { ...parts, skipped: new Map<string, string>(), unreadable: new Set<string>() };
   await addNamespace(copy, '', found);
   return found;
 }
@@ -55,29 +58,45 @@ async function addEngines(copy: OpenedCopy, namespace: string, found: Contents):
     if (BUILT_IN_ENGINES.has(mount)) continue;
     const engine = engineOf(entry);
     found['secrets engines'].set(namespace + mount, `${entry.type} ${engine} ${entry.uuid}`);
-    if (isKv(entry)) await addSecrets(copy, { namespace, mount, engine, name: '' }, found.secrets);
+    if (isKv(entry)) await addSecrets(copy, { namespace, mount, engine, name: '' }, found);
   }
 }
 
-async function addSecrets(copy: OpenedCopy, folder: KvPath, secrets: Map<string, string>): Promise<void> {
+async function addSecrets(copy: OpenedCopy, folder: KvPath, found: Contents): Promise<void> {
   for (const key of await listKeys(copy, apiPath(folder, 'metadata'))) {
     const entry = { ...folder, name: folder.name + key };
-    if (key.endsWith('/')) {
-      await addSecrets(copy, entry, secrets);
-      continue;
+    const path = entry.namespace + entry.mount + entry.name;
+    try {
+      if (key.endsWith('/')) await addSecrets(copy, entry, found);
+      else await addSecret(copy, entry, path, found);
+    } catch (error) {
+      if (!(error instanceof Failure && OF_ONE_ENTRY.has(error.code))) throw error;
+      // The message is dropped: it can contain the secret's value.
+      found.unreadable.add(path);
     }
-    const state = await (entry.engine === 2
-      ? latestVersion(copy, entry)
-      : digestAt(copy, apiPath(entry, 'data')));
-    if (state !== undefined) secrets.set(entry.namespace + entry.mount + entry.name, state);
   }
+}
+
+/** A refused read, a redirect for a name with an empty segment, and a name with the segment `.` or `..`. */
+const OF_ONE_ENTRY: ReadonlySet<FailureCode> = new Set([
+  'server-failed',
+  'server-sealed',
+  'no-leader',
+  'config',
+]);
+
+async function addSecret(copy: OpenedCopy, entry: KvPath, path: string, found: Contents): Promise<void> {
+  const state = await (entry.engine === 2
+    ? latestVersion(copy, entry)
+    : digestAt(copy, apiPath(entry, 'data')));
+  if (state !== undefined) found.secrets.set(path, state);
 }
 
 /** The version that readers get; undefined if it was deleted. */
 async function latestVersion(copy: OpenedCopy, secret: KvPath): Promise<string | undefined> {
   const metadata = await readMetadata(copy, secret);
   const latest = metadata?.versions[metadata.current_version];
-  if (latest === undefined || latest.destroyed || isPast(latest.deletion_time)) return undefined;
+  if (latest === undefined || latest.destroyed || wasDeleted(copy, latest.deletion_time)) return undefined;
   // A secret that was deleted with all its versions begins at 1 again.
   return `${metadata?.current_version} ${latest.created_time}`;
 }
@@ -90,17 +109,25 @@ async function digestAt(copy: OpenedCopy, path: string): Promise<string> {
     .digest('hex');
 }
 
-/** What was added, removed and changed from one backup to a later one. A namespace that one of them skipped is left out of both. */
-export function compareContents(older: Contents, newer: Contents): Pick<Compared, 'parts' | 'skipped'> {
+/** What was added, removed and changed from one backup to a later one. What cannot be read in one of them is left out of both. */
+export function compareContents(
+  older: Contents,
+  newer: Contents,
+): Pick<Compared, 'parts' | 'skipped' | 'unreadable'> {
   const skipped = [...new Map([...older.skipped, ...newer.skipped])].map(([namespace, reason]) => ({
     namespace,
     reason,
   }));
   const isCompared = (name: string): boolean =>
     !skipped.some(({ namespace }) => name !== namespace && name.startsWith(namespace));
+  const unreadable = [...older.unreadable.union(newer.unreadable)].toSorted();
+  const isReadable = (name: string): boolean =>
+    !unreadable.some((path) => name === path || (path.endsWith('/') && name.startsWith(path)));
   const parts = PARTS.map((part) => {
     const [before, after] = [older[part], newer[part]];
-    const names = [...new Set([...before.keys(), ...after.keys()])].filter(isCompared).toSorted();
+    const names = [...new Set([...before.keys(), ...after.keys()])]
+      .filter((name) => isCompared(name) && (part !== 'secrets' || isReadable(name)))
+      .toSorted();
     return [
       part,
       {
@@ -112,5 +139,5 @@ export function compareContents(older: Contents, newer: Contents): Pick<Compared
       },
     ];
   });
-  return { parts: Object.fromEntries(parts) as Compared['parts'], skipped };
+  return { parts: Object.fromEntries(parts) as Compared['parts'], skipped, unreadable };
 }

@@ -1,7 +1,8 @@
 import { expect, test } from '@jest/globals';
+import { Failure } from '../base/failure.ts';
 import { requireAnyEngine } from '../sandbox/engines.ts';
 import { aManifest } from '../snapshot/testing/manifest.ts';
-import { checkEngines } from './examine-copy.ts';
+import { checkEngines, requireSecret } from './examine-copy.ts';
 
 const counts = { sealable: false, entries: 5, certificates: 0, secrets: 0, versions: 0 };
 const backup = {
@@ -49,3 +50,32 @@ test.each(['OpenBao 2.6.2', 'OpenBao 2.10.0'])(
     expect(check(program, ['kv', 'pki'], ['team/'])).toEqual([]);
   },
 );
+
+function lookFor(secret: string, namespace = ''): Promise<void> {
+  const stored = ['kv/my canary', 'kv/a%20b', 'kv/100%', 'team/kv/x'];
+  const request = (_method: string, path: string) =>
+    path.startsWith('vault/')
+      ? Promise.reject(new Failure('server-sealed', 'namespace is sealed'))
+      : Promise.resolve(stored.includes(path) ? {} : undefined);
+  const copy = { node: { request } as never, token: '', signal: new AbortController().signal };
+  return requireSecret(copy, { secret, namespace }, ['vault/']);
+}
+
+test.each([
+  ['kv/my%20canary', ''],
+  ['kv/a%20b', ''],
+  ['/kv/100%', ''],
+  ['kv/x', 'team/'],
+  ['team/kv/x', 'team/'],
+  ['team/kv/x', 'vault/'],
+])('the known secret %s is found with the namespace %j', async (secret, namespace) => {
+  await expect(lookFor(secret, namespace)).resolves.toBeUndefined();
+});
+
+test('a known secret that is missing, or in a sealed namespace, fails with a hint', async () => {
+  await expect(lookFor('kv/x')).rejects.toThrow('has no secret kv/x');
+  await expect(lookFor('vault/kv/x')).rejects.toMatchObject({
+    code: 'server-sealed',
+    hint: expect.stringContaining('outside that namespace'),
+  });
+});

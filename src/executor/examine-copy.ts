@@ -1,8 +1,10 @@
+import { unescape } from 'node:querystring';
 import * as z from 'zod';
 import { CANARY_PATH, readCanary } from '../api/canary.ts';
 import { DEVICE_SEAL } from '../api/cluster/rehearsal.ts';
 import type { ReportedRehearsal } from '../api/report.ts';
-import { Failure } from '../base/failure.ts';
+import { asFailure, Failure } from '../base/failure.ts';
+import { hideSecretValue } from '../openbao/refusal.ts';
 import type { Copy } from '../sandbox/copy.ts';
 import {
   enginesMissing,
@@ -23,6 +25,8 @@ export interface Examination {
   readonly program: string;
   /** API path of a secret that has to be there. */
   readonly secret: string | undefined;
+  /** The user's namespace, in which `secret` is looked for too. */
+  readonly namespace: string;
   readonly signal: AbortSignal;
 }
 
@@ -51,7 +55,7 @@ async function examineOpen(
   { token, clusterId }: NonNullable<Copy['open']>,
   examination: Examination,
 ): Promise<Partial<ReportedRehearsal>> {
-  const { manifest, secret, signal } = examination;
+  const { manifest, secret, namespace, signal } = examination;
   if (clusterId !== manifest.cluster.id) {
     throw new Failure(
       'rehearsal-failed',
@@ -66,7 +70,7 @@ async function examineOpen(
   ];
   requireSecretsKept(archive, await prove(await takeSnapshot(node, token, signal)), mounted);
   const canary = await findCanary(access);
-  if (secret !== undefined) await requireSecret(access, secret);
+  if (secret !== undefined) await requireSecret(access, { secret, namespace }, mounted.closedNamespaces);
   const found = { ...archive.contents, notTried };
   if (canary === undefined && secret === undefined)
     return {
@@ -132,14 +136,47 @@ function requireSecretsKept(backup: StateSummary, copy: StateSummary, { types }:
   }
 }
 
-async function requireSecret({ node, token, signal }: CopyAccess, secret: string): Promise<void> {
-  // Earlier releases passed a version on to the server.
-  const [, path = secret, version] = /^(.*)\?version=(\d+)$/.exec(secret) ?? [];
+/**
+ * Looks for the known secret: as it is written and percent-decoded, from the root namespace and from the user's.
+ * @throws {Failure} `rehearsal-failed` if it is missing, or the error of a read
+ */
+export async function requireSecret(
+  { node, token, signal }: CopyAccess,
+  { secret, namespace }: { readonly secret: string; readonly namespace: string },
+  closedNamespaces: readonly string[],
+): Promise<void> {
+  // Earlier releases sent the path as part of a URL, so a version and escapes worked.
+  const [, given = secret, version] = /^(.*)\?version=(\d+)$/.exec(secret) ?? [];
   const query = version === undefined ? undefined : { version };
-  if ((await node.request('GET', path, { query, token, signal })) !== undefined) return;
-  throw new Failure('rehearsal-failed', `has no secret ${secret}`, {
-    hint: 'Correct the path, or restore an older backup if the secret was lost. In a KV engine of version 2 it has /data/ in it.',
-  });
+  const name = given.replace(/^\/+/, '');
+  const paths = [...new Set([name, unescape(name)].flatMap((path) => [path, namespace + path]))];
+  const failures: Failure[] = [];
+  for (const path of paths) {
+    try {
+      if ((await node.request('GET', path, { query, token, signal }).catch(hideSecretValue)) !== undefined)
+        return;
+    } catch (error) {
+      signal.throwIfAborted();
+      failures.push(asFailure(error));
+    }
+  }
+  const closed = closedNamespaces.find((prefix) => paths.some((path) => path.startsWith(prefix)));
+  throw secretFailure(secret, closed, failures[0]);
+}
+
+function secretFailure(secret: string, closed: string | undefined, failure: Failure | undefined): Failure {
+  if (closed !== undefined) {
+    const message = `${secret} cannot be read: the namespace ${closed} is sealed or locked in the backup`;
+    return new Failure(failure?.code ?? 'rehearsal-failed', message, {
+      hint: 'Name a secret outside that namespace: the copy does not have its keys.',
+    });
+  }
+  return (
+    failure ??
+    new Failure('rehearsal-failed', `has no secret ${secret}`, {
+      hint: 'Correct the path, or restore an older backup if the secret was lost. In a KV engine of version 2 it has /data/ in it.',
+    })
+  );
 }
 
 const loginSchema = z.object({ data: z.object({ issuer: z.string() }) });

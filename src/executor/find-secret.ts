@@ -1,11 +1,13 @@
-import { apiPath, engineOf, type KvPath } from '../api/kv-path.ts';
-import type { Miss, RecoveredSecret } from '../api/recovered.ts';
+import { apiPath, engineOf, folderPath } from '../api/kv-path.ts';
+import type { Miss, RecoveredSecret, SecretLocation } from '../api/recovered.ts';
 import { isKv, listKeys, namespaceState, readMounts, readSecret, type OpenedCopy } from './kv-reader.ts';
 
 /** What one backup has at a path. A miss has a failure if there is more to say than "not found". */
 export type Lookup =
   | { readonly secret: Omit<RecoveredSecret, 'backup' | 'made' | 'damaged'> }
-  | { readonly miss: Partial<Miss> };
+  | { readonly miss: Partial<Miss> }
+  /** Its namespace is sealed or locked, so the backup may have it. */
+  | { readonly closed: Required<Miss['failure']> };
 
 /** Names of a folder that a hint shows. */
 const SHOWN_NAMES = 200;
@@ -26,11 +28,17 @@ export async function findSecret(copy: OpenedCopy, path: string, namespace = '')
     const hint = 'Only secrets in engines of type kv can be recovered.';
     return { miss: { readPath: path, failure: { code: 'config', message, hint } } };
   }
-  const location = { namespace, mount, engine: engineOf(entry), name: rest.slice(mount.length) };
+  const location = {
+    namespace,
+    mount,
+    engine: engineOf(entry),
+    name: rest.slice(mount.length),
+    mountId: entry.uuid,
+  };
   const found = location.name === '' ? undefined : await readSecret(copy, location);
   if (found === undefined || found.versions.length === 0)
     return { miss: await explainMiss(copy, location, path) };
-  return { secret: { path, ...location, mountId: entry.uuid, ...found } };
+  return { secret: { path, ...location, ...found } };
 }
 
 async function findInChild(copy: OpenedCopy, path: string, parent: string): Promise<Lookup> {
@@ -41,21 +49,20 @@ async function findInChild(copy: OpenedCopy, path: string, parent: string): Prom
   const message = `${path}: the namespace ${parent}${name}/ is ${state} in the backup`;
   const action = state === 'sealed' ? 'unseal the namespace with its own keys' : 'unlock the namespace';
   const hint = `Restore the backup into an empty server, ${action}, and read the secret there.`;
-  return {
-    miss: { failure: { code: state === 'sealed' ? 'server-sealed' : 'server-failed', message, hint } },
-  };
+  return { closed: { code: state === 'sealed' ? 'server-sealed' : 'server-failed', message, hint } };
 }
 
-async function explainMiss(copy: OpenedCopy, location: KvPath, path: string): Promise<Partial<Miss>> {
+async function explainMiss(copy: OpenedCopy, location: SecretLocation, path: string): Promise<Partial<Miss>> {
   const readPath = apiPath(location, 'data');
-  const listPath = apiPath({ ...location, name: location.name && `${location.name}/` }, 'metadata');
+  const listPath = folderPath(location);
   const names = await listKeys(copy, listPath);
-  if (names.length === 0) return { readPath };
+  if (names.length === 0) return { readPath, location };
   const more = names.length > SHOWN_NAMES ? ` and ${names.length - SHOWN_NAMES} more` : '';
   const hint = `Name one of its secrets: ${names.slice(0, SHOWN_NAMES).join(', ')}${more}.`;
   return {
     readPath,
     listPath,
+    location,
     failure: { code: 'config', message: `${path}: is a folder, not a secret`, hint },
   };
 }

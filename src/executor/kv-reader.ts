@@ -3,11 +3,14 @@ import { apiPath, type KvPath } from '../api/kv-path.ts';
 import { valuesSchema, type RecoveredSecret, type RecoveredVersion } from '../api/recovered.ts';
 import { Failure } from '../base/failure.ts';
 import type { OpenBaoNode, RequestOptions } from '../openbao/node.ts';
+import { hideSecretValue } from '../openbao/refusal.ts';
 
 /** A copy of a cluster that can be read. */
 export interface OpenedCopy {
   readonly node: Pick<OpenBaoNode, 'request'>;
   readonly token: string;
+  /** When its backup was finished. */
+  readonly time: Date;
   readonly signal: AbortSignal;
 }
 
@@ -98,9 +101,9 @@ export async function readMetadata(
   return response === undefined ? undefined : metadataSchema.parse(response).data;
 }
 
-/** Whether a version is deleted: with `delete_version_after`, the time is set when it is written. */
-export function isPast(deletionTime: string): boolean {
-  return deletionTime !== '' && Date.parse(deletionTime) <= Date.now();
+/** Whether a version was deleted at the time of the backup. With `delete_version_after`, its deletion time can be later. */
+export function wasDeleted({ time }: OpenedCopy, deletionTime: string): boolean {
+  return deletionTime !== '' && Date.parse(deletionTime) <= time.getTime();
 }
 
 /** The settings of a secret's metadata, with their defaults. */
@@ -114,43 +117,50 @@ const DEFAULTS = {
 
 const plainSchema = z.object({ data: valuesSchema });
 const versionedSchema = z.object({ data: plainSchema });
+const requiresCasSchema = z.object({ data: z.object({ cas_required: z.literal(true) }) });
 
 /** All versions of a secret that still have their data, and its settings. Undeletes versions in the copy to read them. */
 export async function readSecret(
   copy: OpenedCopy,
   secret: KvPath,
-): Promise<Pick<RecoveredSecret, 'versions' | 'metadata'>> {
+): Promise<Pick<RecoveredSecret, 'versions' | 'metadata' | 'mountRequiresCas' | 'destroyedVersion'>> {
   if (secret.engine === 1) {
     const { data } = plainSchema.safeParse(
-      await requestCopy(copy, 'GET', apiPath(secret, 'data'), { exact: true }),
+      await requestCopy(copy, 'GET', apiPath(secret, 'data'), { exact: true }).catch(hideSecretValue),
     );
     return { metadata: {}, versions: data === undefined ? [] : [{ deleted: false, data: data.data }] };
   }
   const stored = await readMetadata(copy, secret);
   if (stored === undefined) return { metadata: {}, versions: [] };
-  const versions: RecoveredVersion[] = [];
-  for (const [number, { created_time: time, deletion_time: end, destroyed }] of Object.entries(
-    stored.versions,
-  )) {
-    if (destroyed) continue;
-    const version = { version: Number(number), time, deleted: isPast(end) };
-    const data = await readVersion(copy, secret, version);
-    if (data !== undefined) versions.unshift({ ...version, data });
-  }
   const settings = Object.entries(DEFAULTS).filter(
     ([name, standard]) => (stored[name] ?? standard) !== standard,
   );
-  return { versions, metadata: Object.fromEntries(settings.map(([name]) => [name, stored[name]])) };
+  const config = await requestCopy(copy, 'GET', `${secret.namespace}${secret.mount}config`);
+  const latest = stored.current_version;
+  return {
+    versions: await readVersions(copy, secret, stored.versions),
+    metadata: Object.fromEntries(settings.map(([name]) => [name, stored[name]])),
+    ...(requiresCasSchema.safeParse(config).success && { mountRequiresCas: true }),
+    ...(stored.versions[latest]?.destroyed && { destroyedVersion: latest }),
+  };
 }
 
-async function readVersion(
+async function readVersions(
   copy: OpenedCopy,
   secret: KvPath,
-  { version, deleted }: { readonly version: number; readonly deleted: boolean },
-): Promise<RecoveredVersion['data'] | undefined> {
-  if (deleted)
-    await requestCopy(copy, 'POST', apiPath(secret, 'undelete'), { body: { versions: [version] } });
-  const options = { exact: true, query: { version: String(version) } };
-  return versionedSchema.safeParse(await requestCopy(copy, 'GET', apiPath(secret, 'data'), options)).data
-    ?.data.data;
+  stored: z.output<typeof metadataSchema>['data']['versions'],
+): Promise<RecoveredVersion[]> {
+  const versions: RecoveredVersion[] = [];
+  for (const [number, { created_time: time, deletion_time: end, destroyed }] of Object.entries(stored)) {
+    if (destroyed) continue;
+    const version = Number(number);
+    // The copy runs on today's clock, so it also hides versions that expired after the backup.
+    if (end !== '')
+      await requestCopy(copy, 'POST', apiPath(secret, 'undelete'), { body: { versions: [version] } });
+    const options = { exact: true, query: { version: number } };
+    const response = await requestCopy(copy, 'GET', apiPath(secret, 'data'), options);
+    const data = versionedSchema.safeParse(response).data?.data.data;
+    if (data !== undefined) versions.unshift({ version, time, deleted: wasDeleted(copy, end), data });
+  }
+  return versions;
 }

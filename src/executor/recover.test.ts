@@ -1,11 +1,14 @@
 import { expect, test } from '@jest/globals';
+import { describeCompared } from '../api/difference.ts';
 import { Failure } from '../base/failure.ts';
 import type { Manifest } from '../snapshot/manifest.ts';
-import { runRecover } from './commands/recover.ts';
+import { LATEST } from './choose.ts';
+import { backupsToSearch, runRecover } from './commands/recover.ts';
 import { compareContents, contentsOf } from './compare.ts';
 import { findSecret } from './find-secret.ts';
 import type { OpenedCopy } from './kv-reader.ts';
 import { searchSecret } from './recover.ts';
+import { backup, NOW, PLACE, storeWith } from './testing/backups.ts';
 
 type Answers = Readonly<Record<string, unknown>>;
 
@@ -15,6 +18,7 @@ function copyWith(answers: Answers): OpenedCopy & { readonly changes: unknown[] 
   return {
     changes,
     token: 'root',
+    time: new Date('2026-12-05T00:00:00Z'),
     signal: new AbortController().signal,
     node: {
       request: (method, path, options) => {
@@ -84,7 +88,7 @@ test('all versions are found that still have their data, also deleted ones', asy
 
 test('data/ is part of the name, as for bao kv get', async () => {
   expect(await findSecret(copyWith(ANSWERS), 'secret/data/app/db')).toEqual({
-    miss: { readPath: 'secret/data/data/app/db' },
+    miss: { readPath: 'secret/data/data/app/db', location: expect.objectContaining({ name: 'data/app/db' }) },
   });
 });
 
@@ -107,7 +111,7 @@ test.each([
 
 test('a secret or an engine that the backup does not have is not found', async () => {
   expect(await findSecret(copyWith(ANSWERS), 'secret/other')).toEqual({
-    miss: { readPath: 'secret/data/other' },
+    miss: { readPath: 'secret/data/other', location: expect.objectContaining({ name: 'other' }) },
   });
   expect(await findSecret(copyWith(ANSWERS), 'gone/app/db')).toEqual({ miss: {} });
 });
@@ -116,7 +120,7 @@ test('a damaged backup is named, and the one before it is searched', async () =>
   const search = (...keys: string[]) =>
     searchSecret(
       {
-        backups: keys.map((key) => ({ key, started: new Date(0) }) as Manifest),
+        backups: keys.map((key) => ({ manifest: { key, started: new Date(0) } as Manifest, skipped: [] })),
         withCopy: ({ key }, read) =>
           key === 'bad' ? Promise.reject(new Failure('snapshot-unproven', 'cut')) : read(copyWith(ANSWERS)),
         log: () => undefined,
@@ -147,7 +151,7 @@ test('a sealed namespace is named, and its secrets do not count as removed', asy
     parts: { secrets: { removed: [] }, 'secrets engines': { removed: [] } },
   });
   expect(await findSecret(sealed, 'team/kv/x')).toMatchObject({
-    miss: { failure: { hint: expect.stringContaining('its own keys') } },
+    closed: { hint: expect.stringContaining('its own keys') },
   });
 });
 
@@ -175,4 +179,99 @@ test('backups are compared by names, in all namespaces', async () => {
     secrets: { added: ['secret/app/db'], removed: ['team/kv/x'], changed: ['old/thing'] },
   });
   expect([...older['auth methods'].keys()]).toEqual(['userpass/']);
+});
+
+/** Runs `recover` on a store whose backups have these responses, the newest first; `cut` is a truncated one. */
+function recoverFrom(copies: (Answers | 'cut')[], path: string, fallback?: number) {
+  const manifests = copies.map((_copy, index) => backup(index + 1));
+  const keys = manifests.map(({ key }) => key);
+  const store = storeWith(...manifests);
+  keys.filter((_key, index) => copies[index] === 'cut').forEach((key) => store.set(key, Buffer.from('s')));
+  const choice = { wanted: LATEST, place: () => PLACE, now: NOW, withoutManifest: false };
+  const options = fallback === undefined ? {} : { fallback: keys[fallback] ?? '' };
+  const log: string[] = [];
+  const result = runRecover({ argument: path, options: {}, env: {} }, () =>
+    searchSecret(
+      {
+        backups: backupsToSearch(store, choice, { options, signal: new AbortController().signal }),
+        withCopy: ({ key }, read) => read(copyWith(copies[keys.indexOf(key)] as Answers)),
+        log: (line) => log.push(line),
+      },
+      path,
+    ),
+  );
+  return { result, keys, log };
+}
+
+const WITHOUT = { ...ANSWERS, 'GET old/thing': undefined };
+
+test.each([
+  ['locked', { 'GET sys/namespaces/team': { data: { locked: true } } }],
+  ['sealed', { 'GET team/sys/mounts': new Failure('server-sealed', 'namespace is sealed') }],
+])('a %s namespace ends the search, although an older backup has the secret', async (state, responses) => {
+  const { result, keys } = recoverFrom([{ ...ANSWERS, ...responses }, ANSWERS], 'team/kv/x');
+  await expect(result).rejects.toMatchObject({
+    message: `team/kv/x: the namespace team/ is ${state} in the backup ${keys[0]}`,
+    hint: expect.stringContaining(`--before=${backup(1).started.toISOString()}`),
+  });
+});
+
+test.each([0, 1])('a truncated backup at position %i is named and skipped', async (position) => {
+  const copies: (Answers | 'cut')[] = [WITHOUT, WITHOUT, ANSWERS];
+  const { result, keys, log } = recoverFrom(copies.with(position, 'cut'), 'old/thing');
+  const warning = expect.stringContaining(`${keys[position]} is newer, but damaged`);
+  expect(await result).toMatchObject({
+    data: { recovered: { key: keys[2] }, notes: [warning] },
+    text: warning,
+  });
+  expect(log).toContainEqual(expect.stringContaining(`warning: ${keys[position]} is skipped`));
+});
+
+test('--fallback is searched after three backups, and only if they lack the secret', async () => {
+  const copies = [WITHOUT, 'cut' as const, WITHOUT, WITHOUT, ANSWERS];
+  await expect(recoverFrom(copies, 'old/thing').result).rejects.toMatchObject({ code: 'object-missing' });
+  const { result, keys } = recoverFrom(copies, 'old/thing', 4);
+  expect((await result).data).toMatchObject({ recovered: { key: keys[4] } });
+  const early = await recoverFrom(copies.with(0, ANSWERS), 'old/thing', 4).result;
+  expect(early.data).toEqual({ recovered: { key: keys[0] } });
+});
+
+test('a version that expired after the backup was not deleted in it', async () => {
+  const copy = { ...copyWith(ANSWERS), time: new Date('2020-01-02T00:00:00Z') };
+  const versions = { 3: version('2020-01-01T00:00:00Z', '2020-01-03T00:00:00Z') };
+  const { node, changes } = copyWith({
+    ...ANSWERS,
+    'GET secret/metadata/app/db': { data: { current_version: 3, versions } },
+  });
+  expect(await findSecret({ ...copy, node }, 'secret/app/db')).toMatchObject({
+    secret: { versions: [{ deleted: false }] },
+  });
+  expect(changes).toEqual([{ path: 'secret/undelete/app/db', body: { versions: [3] } }]);
+  expect((await contentsOf({ ...copy, node })).secrets.has('secret/app/db')).toBe(true);
+});
+
+test('a latest version that was destroyed is named', async () => {
+  const versions = {
+    2: version('2026-12-02T08:00:00Z'),
+    3: { ...version('2026-12-03T08:00:00Z'), destroyed: true },
+  };
+  const responses = { ...ANSWERS, 'GET secret/metadata/app/db': { data: { current_version: 3, versions } } };
+  expect((await recoverFrom([responses], 'secret/app/db').result).text).toContain(
+    'its latest version, 3, was destroyed',
+  );
+  expect((await recoverFrom([ANSWERS], 'secret/app/db').result).text).not.toContain('destroyed');
+});
+
+test('entries that OpenBao does not return are named without their values, and the rest is compared', async () => {
+  const odd = copyWith({
+    ...ANSWERS,
+    'LIST old/': { data: { keys: ['/', 'thing', 'z'] } },
+    'LIST old//': new Failure('no-leader', 'redirects'),
+    'GET old/thing': new Failure('server-failed', 'copy: GET old/thing: 400 planted'),
+  });
+  const compared = compareContents(await contentsOf(copyWith(ANSWERS)), await contentsOf(odd));
+  expect(compared.unreadable).toEqual(['old//', 'old/thing']);
+  expect(compared.parts.secrets).toEqual({ added: ['old/z'], removed: [], changed: [] });
+  expect(describeCompared({ from: 'a', to: 'b', ...compared })).toContain('Not compared: old/thing,');
+  await expect(findSecret(odd, 'old/thing')).rejects.toThrow(/: 400 \(the reason is not shown/);
 });

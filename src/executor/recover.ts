@@ -3,14 +3,16 @@ import { Failure } from '../base/failure.ts';
 import { openCopy } from '../sandbox/copy.ts';
 import { requireDescribed, type Manifest } from '../snapshot/manifest.ts';
 import type { ObjectStore } from '../stores/store.ts';
+import type { Candidate } from './choose.ts';
 import type { CommandInput } from './command.ts';
 import { copySettings } from './copy-settings.ts';
 import { findSecret } from './find-secret.ts';
 import type { OpenedCopy } from './kv-reader.ts';
+import { DAMAGED } from './rehearse.ts';
 
 /** What a search needs of each backup. */
 export interface SearchWork {
-  readonly backups: AsyncIterable<Manifest> | Iterable<Manifest>;
+  readonly backups: AsyncIterable<Candidate> | Iterable<Candidate>;
   /** Opens a copy of a backup, and closes it when `read` is done. */
   readonly withCopy: <T>(manifest: Manifest, read: (copy: OpenedCopy) => Promise<T>) => Promise<T>;
   readonly log: (line: string) => void;
@@ -18,19 +20,28 @@ export interface SearchWork {
 
 /**
  * Looks for a secret in backups, one after the other, and stops at the first that has it. Damaged backups are skipped and named.
+ * A sealed or locked namespace ends the search, since older backups could have an outdated value.
  * @throws {Failure} that of the first backup if all are damaged
  */
 export async function searchSecret(work: SearchWork, path: string): Promise<SearchResult> {
   const searched: Manifest[] = [];
   const misses: Partial<Miss>[] = [];
   const damaged = new Map<string, Failure>();
-  for await (const manifest of work.backups) {
+  const skip = (key: string, failure: Failure): void => {
+    work.log(`warning: ${key} is skipped: ${failure.message.replace(`${key}: `, '')}`);
+    damaged.set(key, failure);
+  };
+  for await (const { manifest, skipped } of work.backups) {
+    skipped.forEach(({ key, failure }) => skip(key, failure));
     const { key, started } = manifest;
     work.log(`looking into ${key}`);
     const found = await work.withCopy(manifest, (copy) => findSecret(copy, path)).catch(keepDamage);
     if (found instanceof Failure) {
-      work.log(`${key} is damaged: ${found.message}`);
-      damaged.set(key, found);
+      skip(key, found);
+    } else if ('closed' in found) {
+      const { code, message, hint } = found.closed;
+      const older = `An older backup may have an outdated value: to look there, use --before=${started.toISOString()}`;
+      return { miss: { failure: { code, message: `${message} ${key}`, hint: `${hint} ${older}` } } };
     } else if ('secret' in found) {
       return {
         secret: { ...found.secret, backup: key, made: started.toISOString(), damaged: [...damaged.keys()] },
@@ -53,7 +64,7 @@ export async function searchSecret(work: SearchWork, path: string): Promise<Sear
 }
 
 function keepDamage(error: unknown): Failure {
-  if (error instanceof Failure && ['snapshot-unproven', 'not-a-backup'].includes(error.code)) return error;
+  if (error instanceof Failure && DAMAGED.has(error.code)) return error;
   throw error;
 }
 
@@ -86,7 +97,7 @@ export function copiesOf(
     try {
       requireDescribed(manifest, copy.archive);
       if (copy.open === undefined) throw sealed(manifest);
-      return await read({ node: copy.node, token: copy.open.token, signal });
+      return await read({ node: copy.node, token: copy.open.token, time: manifest.finished, signal });
     } finally {
       await copy.close();
     }

@@ -16,6 +16,8 @@ export interface RehearsalWork {
   readonly copy: (manifest: Manifest) => GivenCopy;
   /** API path of a secret that has to be there. */
   readonly secret: string | undefined;
+  /** The user's namespace, in which `secret` is looked for too. */
+  readonly namespace: string;
   readonly now: () => Date;
   readonly tell: (line: string) => void;
   readonly progress: (bytes: number) => void;
@@ -30,7 +32,7 @@ export interface Rehearsed {
 }
 
 /** What is wrong with one backup, and not with the store or the machine. */
-const DAMAGED: ReadonlySet<FailureCode> = new Set([
+export const DAMAGED: ReadonlySet<FailureCode> = new Set([
   'snapshot-unproven',
   'not-a-backup',
   'object-missing',
@@ -78,7 +80,7 @@ function withFallback(failure: Failure, { key, level }: ReportedRehearsal): Fail
 type Level = ReportedRehearsal['level'];
 
 async function tryBackup(work: RehearsalWork, manifest: Manifest): Promise<Rehearsed> {
-  const { store, secret, tell, progress, signal } = work;
+  const { store, secret, namespace, tell, progress, signal } = work;
   const { key } = manifest;
   let level: Level = 0;
   let seconds = 0;
@@ -101,7 +103,7 @@ async function tryBackup(work: RehearsalWork, manifest: Manifest): Promise<Rehea
     const program = programName(product, version);
     const { sealKeyId, rootKeyId = sealKeyId } = copy.archive;
     found = { program, ...(rootKeyId !== sealKeyId && { rootSealKeyId: rootKeyId }) };
-    found = { ...found, ...(await examineCopy(copy, { manifest, program, secret, signal })) };
+    found = { ...found, ...(await examineCopy(copy, { manifest, program, secret, namespace, signal })) };
   } catch (error) {
     signal.throwIfAborted();
     failure = naming(key, asFailure(error));

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { RecoveredSecret } from '../api/recovered.ts';
 import { Failure } from '../base/failure.ts';
-import { readCurrent, writeBack } from './kv.ts';
+import { liveLocation, readCurrent, writeBack } from './kv.ts';
 import type { LiveServer } from './openbao-session.ts';
 import { readPermissions } from './permissions.ts';
 
@@ -114,3 +114,22 @@ test('an engine that is gone, or has another version, is told with the fix', asy
   const other = { [path]: { data: { path: 'secret/', options: { version: '1' } } } };
   await expect(readCurrent(serverWith(other), SECRET)).rejects.toThrow('another version of the KV engine');
 });
+
+const LIST_MOUNTS = 'GET team/sys/internal/ui/mounts';
+const mountedAt = (path: string) => ({
+  [LIST_MOUNTS]: { data: { secret: { [path]: { uuid: 'id', options: { version: '2' } } } } },
+});
+
+test.each([
+  ['upgraded', mountedAt('secret/'), { mount: 'secret/', engine: 2 }],
+  ['moved', mountedAt('apps/'), { mount: 'apps/', engine: 2 }],
+  ['replaced', ENGINE, { mount: 'secret/', engine: 2 }],
+  ['deleted', {}, { mount: 'secret/', engine: 1 }],
+  ['sealed', { [LIST_MOUNTS]: new Failure('server-sealed', 'sealed') }, { mount: 'secret/', engine: 1 }],
+])(
+  'the live location of a secret whose engine was %s since the backup',
+  async (_what, responses, location) => {
+    const found = await liveLocation(serverWith(responses), { ...SECRET, engine: 1, mountId: 'id' });
+    expect(found).toMatchObject({ namespace: 'team/', name: 'app/db', ...location });
+  },
+);

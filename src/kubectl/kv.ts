@@ -1,8 +1,14 @@
 import * as z from 'zod';
 import { baoCommand } from '../api/kv-commands.ts';
-import { apiPath, engineOf } from '../api/kv-path.ts';
-import { valuesSchema, type RecoveredSecret, type RecoveredVersion } from '../api/recovered.ts';
+import { apiPath, engineOf, type KvPath } from '../api/kv-path.ts';
+import {
+  valuesSchema,
+  type RecoveredSecret,
+  type RecoveredVersion,
+  type SecretLocation,
+} from '../api/recovered.ts';
 import { Failure } from '../base/failure.ts';
+import { hideSecretValue } from '../openbao/refusal.ts';
 import type { LiveServer } from './openbao-session.ts';
 import { ignoreForbidden } from './permissions.ts';
 
@@ -29,7 +35,7 @@ export async function readCurrent(live: LiveServer, secret: RecoveredSecret): Pr
   await requireEngine(live, secret);
   const { node, token, signal } = live;
   const options = { token, signal, exact: true, readNotFound: true, maxBytes: MAX_BYTES };
-  const response = await node.request('GET', apiPath(secret, 'data'), options);
+  const response = await node.request('GET', apiPath(secret, 'data'), options).catch(hideSecretValue);
   if (secret.engine === 1) return { data: plainSchema.safeParse(response).data?.data };
   const found = versionedSchema.safeParse(response).data?.data;
   return { version: found?.metadata.version ?? 0, data: found?.data ?? undefined };
@@ -42,6 +48,8 @@ const mountSchema = z.object({
 const mountAtSchema = z.object({ data: mountSchema.extend({ path: z.string() }) });
 const mountsSchema = z.object({ data: z.object({ secret: z.record(z.string(), mountSchema) }) });
 
+type LiveEngine = z.output<typeof mountAtSchema>['data'];
+
 /** Reads the mounts that the token may use. A missing mount gives a 403 too. */
 function readUiMounts({ node, token, signal }: LiveServer, namespace: string, below = ''): Promise<unknown> {
   return node
@@ -49,9 +57,53 @@ function readUiMounts({ node, token, signal }: LiveServer, namespace: string, be
     .catch(ignoreForbidden);
 }
 
+/** The engine that serves a path now. */
+async function engineAt(
+  live: LiveServer,
+  { namespace, mount, name }: KvPath,
+): Promise<LiveEngine | undefined> {
+  return mountAtSchema.safeParse(await readUiMounts(live, namespace, `/${mount}${name}`)).data?.data;
+}
+
+/** The engine of a backup, wherever it is mounted now. */
+async function engineById(
+  live: LiveServer,
+  { namespace, mountId }: SecretLocation,
+): Promise<LiveEngine | undefined> {
+  const mounts = mountsSchema.safeParse(await readUiMounts(live, namespace)).data?.data.secret ?? {};
+  return Object.entries(mounts)
+    .map(([path, mount]) => ({ ...mount, path }))
+    .find(({ uuid }) => uuid !== undefined && uuid === mountId);
+}
+
+/**
+ * The location that the live server's policies apply to: an engine can have been upgraded, moved or replaced since the backup.
+ * It is that of the backup if the token sees no such engine.
+ */
+export async function liveLocation(live: LiveServer, location: SecretLocation): Promise<KvPath> {
+  const { namespace, mount, name } = location;
+  try {
+    const same = await engineById(live, location);
+    if (same !== undefined) return { namespace, mount: same.path, engine: engineOf(same), name };
+    const other = await engineAt(live, location);
+    if (other === undefined) return location;
+    return {
+      namespace,
+      mount: other.path,
+      engine: engineOf(other),
+      name: (mount + name).slice(other.path.length),
+    };
+  } catch (error) {
+    // A namespace that is deleted, sealed or locked shows no engines.
+    const isClosed = error instanceof Failure && ['server-sealed', 'server-failed'].includes(error.code);
+    if (isClosed && namespace !== '') return location;
+    throw error;
+  }
+}
+
 async function requireEngine(live: LiveServer, secret: RecoveredSecret): Promise<void> {
-  const { namespace, mount, name, engine } = secret;
-  const found = mountAtSchema.safeParse(await readUiMounts(live, namespace, `/${mount}${name}`)).data?.data;
+  const { namespace, mount, engine } = secret;
+  const found = await engineAt(live, secret);
   if (found?.path !== mount) throw await missingEngine(live, secret);
   if (engineOf(found) === engine) return;
   throw new Failure(
@@ -63,12 +115,9 @@ async function requireEngine(live: LiveServer, secret: RecoveredSecret): Promise
   );
 }
 
-async function missingEngine(
-  live: LiveServer,
-  { namespace, mount, mountId, name, engine }: RecoveredSecret,
-): Promise<Failure> {
-  const mounts = mountsSchema.safeParse(await readUiMounts(live, namespace)).data?.data.secret ?? {};
-  const [moved] = Object.entries(mounts).find(([, { uuid }]) => uuid !== undefined && uuid === mountId) ?? [];
+async function missingEngine(live: LiveServer, secret: RecoveredSecret): Promise<Failure> {
+  const { namespace, mount, name, engine } = secret;
+  const moved = (await engineById(live, secret))?.path;
   if (moved !== undefined) {
     return new Failure(
       'config',

@@ -1,6 +1,6 @@
 import type { OpenBaoCluster } from '../api/cluster/resource.ts';
 import { createOneTimeKey } from '../api/envelope.ts';
-import { apiPath, secretPath } from '../api/kv-path.ts';
+import { apiPath, folderPath, secretPath } from '../api/kv-path.ts';
 import {
   chooseVersion,
   describeKeys,
@@ -16,7 +16,7 @@ import { confirm } from '../base/prompt.ts';
 import type { Stored } from '../kube/object.ts';
 import type { Access } from './access.ts';
 import { runBesideCopy, type Waiting } from './exec-executor.ts';
-import { readCurrent, writeBack, writeMetadata, type CurrentSecret } from './kv.ts';
+import { liveLocation, readCurrent, writeBack, writeMetadata, type CurrentSecret } from './kv.ts';
 import { withLiveServer, type LiveServer } from './openbao-session.ts';
 import { readPermissions, type Permissions } from './permissions.ts';
 import { failureFrom } from './run-job.ts';
@@ -31,7 +31,10 @@ export interface RecoverOptions {
 }
 
 /** What came out of `recover`, for programs: no values. */
-export interface Recovered extends Omit<RecoveredSecret, 'versions' | 'metadata' | 'mountId' | 'name'> {
+export interface Recovered extends Omit<
+  RecoveredSecret,
+  'versions' | 'metadata' | 'mountId' | 'mountRequiresCas' | 'name'
+> {
   readonly versions: readonly (Omit<RecoveredVersion, 'data'> & { readonly keys: readonly string[] })[];
   /** Whether a version was written to the running OpenBao or to a file. */
   readonly written: boolean;
@@ -91,15 +94,15 @@ export async function recoverInto(
     path,
   ]);
   const result = await key.decrypt(report.envelope);
-  if ('miss' in result) throw await failureFor(result.miss, path, permissions);
+  if ('miss' in result) throw await failureFor(await withLivePaths(live, result.miss), path, permissions);
   const { secret } = result;
-  await permissions.requireRead(apiPath(secret, 'data'), path);
+  await permissions.requireRead(apiPath(await liveLocation(live, secret), 'data'), path);
   terminal.tell(`\n${describeSecret(secret)}`);
   const version = chooseVersion(secret, options.secretVersion);
   const written = await bringBack({ live, permissions }, secret, version, { ...options, ...terminal });
-  const { namespace, mount, engine, backup, made, damaged } = secret;
+  const { namespace, mount, engine, backup, made, damaged, destroyedVersion } = secret;
   const versions = secret.versions.map(({ data, ...one }) => ({ ...one, keys: Object.keys(data) }));
-  return { path, namespace, mount, engine, backup, made, damaged, versions, written };
+  return { path, namespace, mount, engine, backup, made, damaged, destroyedVersion, versions, written };
 }
 
 function searchFlags({ before, backup }: RecoverOptions, { lastGood }: BackupSource): string[] {
@@ -109,6 +112,14 @@ function searchFlags({ before, backup }: RecoverOptions, { lastGood }: BackupSou
     ...(backup === undefined ? [] : [`--backup=${backup}`]),
   ];
   return flags.length === 0 && lastGood !== undefined ? [`--fallback=${lastGood}`] : flags;
+}
+
+/** A miss with the API paths that the live server has for it. */
+async function withLivePaths(live: LiveServer, miss: Miss): Promise<Miss> {
+  if (miss.location === undefined) return miss;
+  const location = await liveLocation(live, miss.location);
+  const listPath = miss.listPath && folderPath(location);
+  return { ...miss, readPath: apiPath(location, 'data'), listPath };
 }
 
 /** As much of a miss as the token may know. */

@@ -95,6 +95,19 @@ export function refused(refusal: Refusal): Failure {
   return new Failure('server-failed', says);
 }
 
+/**
+ * For `catch` after reading a secret. KV version 1 returns a secret whose only key is `error` as a 400 with the value as its
+ * reason, so the reason is removed.
+ */
+export function hideSecretValue(error: unknown): never {
+  const isFailed = error instanceof Failure && error.code === 'server-failed';
+  const request = isFailed ? /^.*?: 400(?= )/.exec(error.message)?.[0] : undefined;
+  if (request === undefined) throw error;
+  throw new Failure('server-failed', `${request} (the reason is not shown: it can be the secret's value)`, {
+    hint: 'KV version 1 responds so for a secret whose only key is "error". bao kv get shows the reason.',
+  });
+}
+
 function addressHint(words: string): string {
   return /HTTP request .*HTTPS/i.test(words) ? 'Begin the address with https://.' : CHECK_ADDRESS;
 }

@@ -1,12 +1,11 @@
 import { describeWriteBack } from '../../api/kv-commands.ts';
 import { namespaceIn, secretPath } from '../../api/kv-path.ts';
-import { chooseVersion, describeSecret, type SearchResult } from '../../api/recovered.ts';
+import { chooseVersion, describeSecret, warningsAbout, type SearchResult } from '../../api/recovered.ts';
 import { Failure, type FailureCode } from '../../base/failure.ts';
 import { writePrivateFile } from '../../base/private-file.ts';
-import type { Manifest } from '../../snapshot/manifest.ts';
 import type { ObjectStore } from '../../stores/store.ts';
 import { storeOf } from '../access.ts';
-import { choiceOf, LATEST, LATEST_SETTINGS, type Choice } from '../choose.ts';
+import { backupsToTry, choiceOf, LATEST, LATEST_SETTINGS, type Candidate, type Choice } from '../choose.ts';
 import {
   PLACE_SETTINGS,
   STORE_SETTINGS,
@@ -17,7 +16,6 @@ import {
 import { COPY_SETTINGS, copySettings } from '../copy-settings.ts';
 import { readManifest } from '../manifests.ts';
 import { copiesOf, searchSecret } from '../recover.ts';
-import { candidates } from './rehearse.ts';
 
 /** `recover`: gets one secret out of a backup. */
 export const recoverCommand: Command = {
@@ -70,7 +68,8 @@ export async function runRecover(
   const { secret } = result;
   const { file } = options;
   const version = chooseVersion(secret, options.secretVersion);
-  const data = { recovered: { key: secret.backup } };
+  const notes = warningsAbout(secret);
+  const data = { recovered: { key: secret.backup }, ...(notes.length > 0 && { notes }) };
   const shown = describeSecret(secret);
   if (typeof file !== 'string') return { data, text: `${shown}\n\nTo get the values, add --file=NEW-FILE.` };
   writePrivateFile(file, version.data);
@@ -109,15 +108,22 @@ async function searchStore(input: CommandInput, path: string): Promise<SearchRes
   }
 }
 
-async function* backupsToSearch(
+/** Backups that are opened before the fallback. */
+const TRIES = 3;
+
+/** The backup that was asked for, those before it if that is the latest, and then `--fallback`. */
+export async function* backupsToSearch(
   store: ObjectStore,
   choice: Choice,
-  { options: { fallback }, signal }: CommandInput,
-): AsyncGenerator<Manifest> {
+  { options: { fallback }, signal }: Pick<CommandInput, 'options' | 'signal'>,
+): AsyncGenerator<Candidate> {
   const seen = new Set<string>();
-  for await (const manifest of candidates(store, choice, signal)) {
-    seen.add(manifest.key);
-    yield manifest;
+  let tries = 0;
+  for await (const candidate of backupsToTry(store, choice, signal)) {
+    for (const { key } of [candidate.manifest, ...candidate.skipped]) seen.add(key);
+    yield candidate;
+    tries += 1;
+    if (tries === TRIES) break;
   }
   if (typeof fallback !== 'string' || seen.has(fallback)) return;
   const manifest = await readManifest(store, fallback, signal);
@@ -130,5 +136,5 @@ async function* backupsToSearch(
       },
     );
   }
-  yield manifest;
+  yield { manifest, skipped: [] };
 }

@@ -1,22 +1,14 @@
 import { tmpdir } from 'node:os';
+import { namespaceIn } from '../../api/kv-path.ts';
 import type { Inventory, ReportedRehearsal } from '../../api/report.ts';
-import { asFailure, Failure } from '../../base/failure.ts';
+import { asFailure } from '../../base/failure.ts';
 import { formatDuration } from '../../base/units.ts';
 import { sweepWorkFolders } from '../../sandbox/work-folder.ts';
 import { clusterPrefix } from '../../snapshot/keys.ts';
-import type { Manifest } from '../../snapshot/manifest.ts';
 import type { ObjectStore } from '../../stores/store.ts';
 import { storeOf } from '../access.ts';
 import { readCatalogue } from '../catalogue.ts';
-import {
-  backupsToTry,
-  BEFORE,
-  chooseBackup,
-  choiceOf,
-  LATEST,
-  LATEST_SETTINGS,
-  type Choice,
-} from '../choose.ts';
+import { backupsToTry, BEFORE, choiceOf, LATEST, LATEST_SETTINGS, type Choice } from '../choose.ts';
 import { PLACE_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
 import { COPY_SETTINGS, copySettings } from '../copy-settings.ts';
 import { takeStock } from '../housekeeping.ts';
@@ -53,6 +45,7 @@ export const rehearseCommand: Command = {
         backups: backupsToTry(store, choice, signal),
         copy: (manifest) => copySettings(settings, env, manifest),
         secret: settings.knownSecret,
+        namespace: namespaceIn(env),
         now,
         tell,
         progress,
@@ -80,29 +73,6 @@ async function readInventory(
   const { now, origin, accepted } = choice;
   const catalogue = await readCatalogue(store, clusterPrefix(choice.place()), signal).catch(() => undefined);
   return catalogue && takeStock(catalogue.backups, now, { unusable: catalogue.unusable, origin, accepted });
-}
-
-/** Backups that are tried before the rehearsal gives up. */
-const TRIES = 3;
-
-/** The backup that was asked for, and those before it if that is the latest. */
-export async function* candidates(
-  store: ObjectStore,
-  choice: Choice,
-  signal: AbortSignal,
-): AsyncGenerator<Manifest> {
-  let { before } = choice;
-  for (let count = 0; count < TRIES; count += 1) {
-    const found = await chooseBackup(store, { ...choice, before }, signal).catch((error: unknown) => {
-      const isEnd = count > 0 && error instanceof Failure && error.code === 'object-missing';
-      if (isEnd) return undefined;
-      throw error;
-    });
-    if (found?.manifest === undefined) return;
-    yield found.manifest;
-    if (choice.wanted !== LATEST) return;
-    before = found.manifest.started;
-  }
 }
 
 const LEVELS = [
