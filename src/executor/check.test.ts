@@ -1,8 +1,10 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { recordings, replay } from '../openbao/testing/recordings.ts';
+import { objectKey, type BackupKind } from '../snapshot/keys.ts';
+import { aManifest } from '../snapshot/testing/manifest.ts';
 import { checkCommand } from './commands/check.ts';
 import type { CommandResult } from './command.ts';
 
@@ -38,6 +40,42 @@ test.each([
       inventory: { count: 0 },
       recent: [],
     });
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+});
+
+test('the latest backup is never a pre-restore one, and a predecessor is named', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'check-'));
+  const add = (day: number, kind: BackupKind, id: string): string => {
+    const time = new Date(Date.UTC(2020, 0, day));
+    const key = objectKey({
+      pathPrefix: '',
+      namespace: 'default',
+      cluster: 'bao',
+      time,
+      kind,
+      clusterId: id,
+    });
+    const manifest = aManifest({
+      key,
+      kind,
+      bytes: 4,
+      started: time,
+      finished: time,
+      cluster: { id, name: '' },
+    });
+    writeFileSync(join(folder, key), 'snap');
+    writeFileSync(join(folder, `${key}.json`), JSON.stringify(manifest));
+    return key;
+  };
+  try {
+    mkdirSync(join(folder, 'default/bao'), { recursive: true });
+    const first = add(1, 'manual', 'aaaaaaaa');
+    add(2, 'pre-restore', 'bbbbbbbb');
+    expect((await check('sealed', folder)).text).toContain(`the latest is ${first}`);
+    const empty = add(3, 'manual', 'cccccccc');
+    expect((await check('sealed', folder)).text).toMatch(new RegExp(`two: ${empty} .* ${first}`));
   } finally {
     rmSync(folder, { recursive: true });
   }

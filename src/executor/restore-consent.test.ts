@@ -41,4 +41,5 @@ test('--yes goes on without a backup that is not allowed, but not without one th
   expect(await stepsOf(undefined, 'server-forbidden')).toEqual(['back up', 'warn', 'no backup']);
   expect(await stepsOf(undefined, 'store-forbidden')).toEqual(['back up', 'warn', 'no backup']);
   expect(await stepsOf(undefined, 'store-failed')).toEqual(['back up', 'store-failed']);
+  expect(await stepsOf(undefined, 'config')).toEqual(['back up', 'config']);
 });
