@@ -19,7 +19,7 @@ import { readPromises, testFiles } from './conformance/promises.ts';
 import { failuresIn, isGreen, parseResults, type TestResult } from './conformance/results.ts';
 import { asJson, asJunit, asTable } from './conformance/show.ts';
 import { CandidateRun } from './release/candidate-run.ts';
-import { readCheckout } from './release/checkout.ts';
+import { readCheckout, requireUntouched } from './release/checkout.ts';
 import { run } from './run.ts';
 import { script } from './script.ts';
 
@@ -54,6 +54,7 @@ await script(async () => {
     },
   });
   const { results: made, output, chart } = values;
+  const started = new Date();
   const candidate = made === undefined ? await CandidateRun.begin(chart, values.version) : undefined;
   // Without a version, the tests would build images over those of the candidate.
   const { version, tested } = candidate ?? {
@@ -74,6 +75,7 @@ await script(async () => {
   await writeFile(join(output, 'promises.json'), asJson(rows, about));
   await writeFile(join(output, 'promises.xml'), asJunit(rows, gaps));
   process.stdout.write(`${asTable(rows)}\n`);
+  if (candidate !== undefined) await requireUntouched(started);
   await candidate?.end(asJson(rows, about));
   // With --results, the run that made them has reported its failures.
   const own = made === undefined ? failures : [];

@@ -18,7 +18,8 @@ async function isAvailable(): Promise<boolean> {
   return isLoaded || isReachable(registryOf(openbao));
 }
 
-if (!process.env[OPENBAO_VARIABLES.openbao] && (await isAvailable())) {
+const chosen = process.env[OPENBAO_VARIABLES.openbao];
+if (chosen ? chosen === openbao : await isAvailable()) {
   process.env[OPENBAO_VARIABLES.openbao] = openbao;
   process.env[OPENBAO_VARIABLES.nextOpenbao] ||= nextOpenbao;
 }

@@ -7,7 +7,6 @@
 import { cp, mkdir, mkdtempDisposable, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { isDeepStrictEqual } from 'node:util';
 import { IMAGES } from '../emulators/images.ts';
 import packageJson from '../package.json' with { type: 'json' };
 import { messageOf } from '../src/base/failure.ts';
@@ -16,7 +15,12 @@ import { bundle } from './bundle.ts';
 import { step } from './progress.ts';
 import { chartFile, fileDigests, readImageIds, writeCandidate } from './release/candidate.ts';
 import { IMAGES_NEEDED } from './release/chart.ts';
-import { readCheckout, type Checkout } from './release/checkout.ts';
+import {
+  readCheckout,
+  requireNoIgnoredChartFiles,
+  requireUntouched,
+  type Checkout,
+} from './release/checkout.ts';
 import { conformanceCommand, requireVerdict, VERDICT_FILE } from './release/gate.ts';
 import { installCommand, packageChart, pinImages, pushChart, renderManifests } from './release/helm.ts';
 import { pushImages } from './release/images.ts';
@@ -93,8 +97,8 @@ async function requireNewRelease(registry: string): Promise<void> {
   const chart = `${registry}/charts/openbao-operator:${version}`;
   const digest = await run(await ensureTool('crane'), ['digest', chart]).catch((cause: unknown) => {
     // GitHub's registry denies access to a package that does not exist yet.
-    if (/MANIFEST_UNKNOWN|NAME_UNKNOWN|NOT_FOUND|404 Not Found|DENIED/.test(messageOf(cause)))
-      return undefined;
+    if (registry.startsWith('ghcr.io/') && messageOf(cause).includes('DENIED')) return undefined;
+    if (/MANIFEST_UNKNOWN|NAME_UNKNOWN|NOT_FOUND|404 Not Found/.test(messageOf(cause))) return undefined;
     throw new Error(
       `Nothing was published: the registry did not report whether ${chart} exists. Check \`docker login\`, and try again.`,
       { cause },
@@ -129,12 +133,29 @@ async function sign(folder: string, pushed: readonly string[]): Promise<void> {
   }
 }
 
-/** @throws if the tree changes meanwhile: the candidate would pass for the commit */
-async function buildUnchanged(folder: string, checkout: Checkout): Promise<void> {
+/** Builds a candidate that is what its commit says. */
+async function buildFromCommit(folder: string, checkout: Checkout): Promise<void> {
+  const started = new Date();
+  const hasPassed = await requireVerdict(folder, checkout).then(
+    () => true,
+    () => false,
+  );
+  if (hasPassed) {
+    throw new Error(
+      'release/ holds a candidate of this commit that has passed. Publish it with `make release REGISTRY=…`, or remove that folder to build again.',
+    );
+  }
+  // The chart's version and defaults are generated from the source.
+  await run(process.execPath, [join(import.meta.dirname, 'docs.ts'), '--check']);
+  const isRepository = checkout.commit !== '';
+  if (isRepository) await requireNoIgnoredChartFiles();
   await buildCandidate(folder, checkout);
-  if (isDeepStrictEqual(await readCheckout(), checkout)) return;
-  await rm(folder, { recursive: true });
-  throw new Error('The working tree changed during the build. Run `make release` again.');
+  try {
+    if (isRepository) await requireUntouched(started);
+  } catch (error) {
+    await rm(folder, { recursive: true });
+    throw error;
+  }
 }
 
 /** What to do with a new candidate. */
@@ -149,7 +170,7 @@ if (import.meta.main) {
     const folder = join(ROOT, 'release');
     const registry = process.argv[2];
     const checkout = await readCheckout();
-    if (registry === undefined) await buildUnchanged(folder, checkout);
+    if (registry === undefined) await buildFromCommit(folder, checkout);
     else await sign(folder, await publish(folder, registry, checkout));
     process.stdout.write(`release/ holds ${(await readdir(folder)).join(', ')}\n`);
     process.stdout.write(
