@@ -20,17 +20,19 @@ export function adviceOnSealKey(
   const says = sealKeyProblem(scene, names.unsealKey);
   if (says === undefined) return [];
   const { pod = `${names.members}-0` } = members.find(({ ready }) => ready) ?? {};
+  const exec = `${kubectl(`exec ${pod}`)} --`;
   // noclobber: a second attempt must not overwrite the key that the first one saved.
-  const copy = `(umask 077; set -C; ${kubectl(`exec ${pod}`)} -- cat ${PATHS.unseal}/${UNSEAL_KEY_FILE} > ${RESCUED})`;
+  const save = (command: string, file: string): string => `(umask 077; set -C; ${exec} ${command} > ${file})`;
+  if (scene.sealKeys?.state === 'present') {
+    // During a change of the key, the one that is needed may be in any file. Its SHA-256 begins with its ID.
+    const all = save(`tar -chf - -C ${PATHS.unseal} .`, `${RESCUED}s.tar`);
+    return [{ says, commands: [all, `${exec} sh -c 'sha256sum ${PATHS.unseal}/*'`] }];
+  }
   const create = kubectl(
     `create secret generic ${names.unsealKey} --from-file=${UNSEAL_KEY_FILE}=${RESCUED}`,
   );
-  return [
-    {
-      says,
-      commands: scene.sealKeys?.state === 'present' ? [copy] : [copy, `test -s ${RESCUED} && ${create}`],
-    },
-  ];
+  const copy = save(`cat ${PATHS.unseal}/${UNSEAL_KEY_FILE}`, RESCUED);
+  return [{ says, commands: [copy, `test -s ${RESCUED} && ${create}`] }];
 }
 
 function sealKeyProblem({ cluster: { status = {} }, sealKeys }: Scene, secret: string): string | undefined {

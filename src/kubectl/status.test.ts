@@ -331,3 +331,9 @@ test('servers that others run are shown with what they say, and with the command
   for (const command of commands) expect(text).toContain(`\n     ${command}`);
   expect(text).not.toContain('Seal');
 });
+
+test('with another key in the Secret, all keys of a member are saved, and no Secret is created', () => {
+  const commands = commandsIn('prod', { sealKeys: { state: 'present', ids: ['0ther000'] } }).join('\n');
+  expect(commands).toContain('tar -chf - -C /openbao/unseal . > rescued-seal-keys.tar');
+  expect(commands).not.toContain('create secret');
+});

@@ -43,6 +43,6 @@ export function missingSealKey(keys: SealKeys, backup: BackupMade | undefined): 
   const fix =
     rootSealKeyId !== undefined && lacking.includes(rootSealKeyId)
       ? `Key ${rootSealKeyId} still encrypts the root key, so new backups need it too: set it as previous_key in spec.unseal.config`
-      : 'Put the key back as the manual shows under "The Secret holds another seal key". If you replaced it on purpose, back up now';
+      : 'Put the key back as the manual shows under "The Secret holds another seal key". To replace it, follow the manual under "Change the seal key"';
   return `${key} needs seal key ${lacking.join(' and ')}, but the cluster has ${keys.ids.join(' and ')}. ${RESTART_NONE}. ${fix}`;
 }
