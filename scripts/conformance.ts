@@ -75,8 +75,10 @@ await script(async () => {
   await writeFile(join(output, 'promises.json'), asJson(rows, about));
   await writeFile(join(output, 'promises.xml'), asJunit(rows, gaps));
   process.stdout.write(`${asTable(rows)}\n`);
-  if (candidate !== undefined) await requireUntouched(started);
-  await candidate?.end(asJson(rows, about));
+  if (candidate !== undefined) {
+    await requireUntouched(started);
+    await candidate.end(asJson(rows, about));
+  }
   // With --results, the run that made them has reported its failures.
   const own = made === undefined ? failures : [];
   for (const failure of own) process.stdout.write(`failed: ${failure}\n`);
