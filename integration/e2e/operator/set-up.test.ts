@@ -4,6 +4,7 @@ import { OpenBaoClusters } from '../../../src/controller/cluster/status.ts';
 import { PersistentVolumeClaim, Pod, ResourceQuota, StatefulSet } from '../../../src/kube/kinds.ts';
 import { shared } from '../../servers/shared.ts';
 import { until } from '../../servers/until.ts';
+import { CPU_SHARE } from '../harness/cpu-share.ts';
 import { applyCluster, ManagedCluster, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { OpenBaoInCluster } from '../harness/openbao.ts';
@@ -42,7 +43,7 @@ test('a quota that lets no member in is named in the status, until the cluster f
       ({ type, message }) => type === 'Ready' && message.includes('failed quota: team'),
     ),
   );
-  await applyCluster(team, 'bao', { replicas: 1, resources: { limits: { cpu: '1' } } });
+  await applyCluster(team, 'bao', { replicas: 1, resources: { ...CPU_SHARE, limits: { cpu: '1' } } });
   await untilCondition(team, 'bao', SERVING);
 });
 
