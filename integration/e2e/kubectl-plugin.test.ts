@@ -1,8 +1,9 @@
 import { execFile } from 'node:child_process';
 import { chmod, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { delimiter, join } from 'node:path';
+import { delimiter, dirname, join } from 'node:path';
 import { expect, test } from '@jest/globals';
+import { bundlePrograms } from '../../scripts/bundle.ts';
 import { missingImage, laterVersion } from '../../emulators/versions.ts';
 import { run } from '../../scripts/run.ts';
 import { troubleOf } from '../../src/controller/model/members.ts';
@@ -16,7 +17,6 @@ import { nodeOf } from './harness/node.ts';
 import { SERVICES } from './harness/stores/manifests.ts';
 import { StoreInCluster } from './harness/stores/store.ts';
 
-const PROGRAM = join(import.meta.dirname, '../../src/main/kubectl-openbao.ts');
 /** Planted where users have secrets: none may get into a report. */
 const PLANTED = { password: 'planted-pass"word', variable: 'planted-in-a-variable', url: 'planted-in-a-url' };
 
@@ -37,7 +37,9 @@ const bao = shared(async () => {
 const folder = shared(async () => {
   const path = await mkdtemp(join(tmpdir(), 'plugin-'));
   const plugin = join(path, 'kubectl-openbao');
-  await writeFile(plugin, `#!/bin/sh\nexec "${process.execPath}" "${PROGRAM}" "$@"\n`);
+  const program = join(path, 'programs/kubectl-openbao.mjs');
+  await bundlePrograms(dirname(program));
+  await writeFile(plugin, `#!/bin/sh\nexec "${process.execPath}" "${program}" "$@"\n`);
   await chmod(plugin, 0o755);
   return { path, [Symbol.asyncDispose]: () => rm(path, { recursive: true }) };
 });
