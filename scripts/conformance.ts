@@ -13,13 +13,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { IMAGES } from '../emulators/images.ts';
+import { CURRENT_OPENBAO } from '../emulators/openbao.ts';
 import packageJson from '../package.json' with { type: 'json' };
 import { gapsIn, judge } from './conformance/judge.ts';
 import { readPromises, testFiles } from './conformance/promises.ts';
 import { failuresIn, isGreen, parseResults, type TestResult } from './conformance/results.ts';
 import { asJson, asJunit, asTable } from './conformance/show.ts';
 import { CandidateRun } from './release/candidate-run.ts';
-import { readCheckout, requireUntouched } from './release/checkout.ts';
+import { readCheckout } from './release/checkout.ts';
+import { watchTree } from './release/watch-tree.ts';
 import { run } from './run.ts';
 import { script } from './script.ts';
 
@@ -44,6 +46,23 @@ async function runTests(env: Readonly<Record<string, string>>): Promise<TestResu
   throw new Error('The tests were interrupted, so there is no verdict.');
 }
 
+/** As {@link runTests}. A candidate is tested with the usual upgrade, and in a tree that stays as it is. */
+async function runFor(
+  candidate: CandidateRun | undefined,
+  env: Readonly<Record<string, string>>,
+): Promise<TestResult[]> {
+  if (candidate === undefined) return runTests(env);
+  if (IMAGES.nextOpenbao !== CURRENT_OPENBAO.nextOpenbao) {
+    throw new Error(
+      `A candidate is tested with upgrades to ${CURRENT_OPENBAO.nextOpenbao}. Unset OPENBAO_NEXT_IMAGE.`,
+    );
+  }
+  const requireUnchanged = await watchTree();
+  const results = await runTests(env);
+  await requireUnchanged();
+  return results;
+}
+
 await script(async () => {
   const { values } = parseArgs({
     options: {
@@ -54,7 +73,6 @@ await script(async () => {
     },
   });
   const { results: made, output, chart } = values;
-  const started = new Date();
   const candidate = made === undefined ? await CandidateRun.begin(chart, values.version) : undefined;
   // Without a version, the tests would build images over those of the candidate.
   const { version, tested } = candidate ?? {
@@ -64,7 +82,7 @@ await script(async () => {
   const files = testFiles();
   const results =
     made === undefined
-      ? await runTests({ RELEASE_CHART: chart, RELEASE_VERSION: version })
+      ? await runFor(candidate, { RELEASE_CHART: chart, RELEASE_VERSION: version })
       : parseResults(await readFile(made, 'utf8'));
   const rows = judge(readPromises(), files, results);
   const gaps = gapsIn(rows, made !== undefined);
@@ -75,10 +93,7 @@ await script(async () => {
   await writeFile(join(output, 'promises.json'), asJson(rows, about));
   await writeFile(join(output, 'promises.xml'), asJunit(rows, gaps));
   process.stdout.write(`${asTable(rows)}\n`);
-  if (candidate !== undefined) {
-    await requireUntouched(started);
-    await candidate.end(asJson(rows, about));
-  }
+  await candidate?.end(asJson(rows, about));
   // With --results, the run that made them has reported its failures.
   const own = made === undefined ? failures : [];
   for (const failure of own) process.stdout.write(`failed: ${failure}\n`);

@@ -146,8 +146,9 @@ async function files(): Promise<[path: string, text: string][]> {
 
 const check = process.argv.includes('--check');
 for (const [path, text] of await files()) {
+  if ((await readFile(path, 'utf8').catch(() => '')) === text) continue;
   if (!check) await writeFile(path, text);
-  else if ((await readFile(path, 'utf8').catch(() => '')) !== text) {
+  else {
     process.stderr.write(`${path} is not what the code says: run "make docs"\n`);
     process.exitCode = 1;
   }

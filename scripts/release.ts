@@ -15,18 +15,14 @@ import { bundle } from './bundle.ts';
 import { step } from './progress.ts';
 import { chartFile, fileDigests, readImageIds, writeCandidate } from './release/candidate.ts';
 import { IMAGES_NEEDED } from './release/chart.ts';
-import {
-  readCheckout,
-  requireNoIgnoredChartFiles,
-  requireUntouched,
-  type Checkout,
-} from './release/checkout.ts';
+import { readCheckout, type Checkout } from './release/checkout.ts';
 import { conformanceCommand, requireVerdict, VERDICT_FILE } from './release/gate.ts';
 import { installCommand, packageChart, pinImages, pushChart, renderManifests } from './release/helm.ts';
 import { pushImages } from './release/images.ts';
 import { billOfMaterials } from './release/materials.ts';
 import { packPrograms } from './release/package.ts';
 import { signFile, signPushed } from './release/sign.ts';
+import { watchTree } from './release/watch-tree.ts';
 import { run } from './run.ts';
 import { script } from './script.ts';
 import { ensureTool } from './tools.ts';
@@ -135,8 +131,7 @@ async function sign(folder: string, pushed: readonly string[]): Promise<void> {
 
 /** Builds a candidate that is what its commit says. */
 async function buildFromCommit(folder: string, checkout: Checkout): Promise<void> {
-  const started = new Date();
-  const hasPassed = await requireVerdict(folder, checkout).then(
+  const hasPassed = await requireVerdict(folder, { ...checkout, clean: true }).then(
     () => true,
     () => false,
   );
@@ -147,11 +142,10 @@ async function buildFromCommit(folder: string, checkout: Checkout): Promise<void
   }
   // The chart's version and defaults are generated from the source.
   await run(process.execPath, [join(import.meta.dirname, 'docs.ts'), '--check']);
-  const isRepository = checkout.commit !== '';
-  if (isRepository) await requireNoIgnoredChartFiles();
+  const requireUnchanged = checkout.clean ? await watchTree() : undefined;
   await buildCandidate(folder, checkout);
   try {
-    if (isRepository) await requireUntouched(started);
+    await requireUnchanged?.();
   } catch (error) {
     await rm(folder, { recursive: true });
     throw error;

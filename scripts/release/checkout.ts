@@ -1,4 +1,3 @@
-import { lstat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readRevision } from '../app-images.ts';
 import { ProgramFailure, run } from '../run.ts';
@@ -20,34 +19,6 @@ export async function readCheckout(): Promise<Checkout> {
   // The option overrides a status.showUntrackedFiles that would hide them.
   const changes = await run('git', ['-C', ROOT, 'status', '--porcelain', '--untracked-files=normal']);
   return { commit, clean: changes === '' };
-}
-
-/**
- * Notices changes that were undone again, such as a switch to another branch and back.
- * @throws if a tracked file was written since that time
- */
-export async function requireUntouched(since: Date, root = ROOT): Promise<void> {
-  const files = (await run('git', ['-C', root, 'ls-files', '-z'])).split('\0').filter((file) => file !== '');
-  for (const file of files) {
-    const { mtime = since } = await lstat(join(root, file)).catch(() => ({ mtime: undefined }));
-    if (mtime > since)
-      throw new Error(`${file} was written during this run. Leave the working tree alone, and start again.`);
-  }
-}
-
-/** @throws if the chart's folder has files that Git ignores: they would be packaged, and belong to no commit */
-export async function requireNoIgnoredChartFiles(root = ROOT): Promise<void> {
-  const ignored = await run('git', [
-    '-C',
-    root,
-    'ls-files',
-    '--others',
-    '--ignored',
-    '--exclude-standard',
-    'chart',
-  ]);
-  if (ignored !== '')
-    throw new Error(`Remove these files, which would be published with the chart:\n${ignored}`);
 }
 
 /** The web address of this repository: that of the GitHub workflow that runs, else that of the remote `origin`, if any. */
