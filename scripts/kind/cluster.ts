@@ -5,7 +5,7 @@ import { IMAGES } from '../../emulators/images.ts';
 import { VERSIONS } from '../../emulators/versions.ts';
 import { retry } from '../../src/base/time.ts';
 import { cacheFolder } from '../cache.ts';
-import { ProgramFailure, run } from '../run.ts';
+import { ProgramFailure, run, succeeds } from '../run.ts';
 import { fullName } from '../images/plan.ts';
 import type { Tools } from './tools.ts';
 
@@ -117,6 +117,8 @@ export async function createCluster(cluster: Cluster, at: (text: string) => void
     env: { KIND_EXPERIMENTAL_DOCKER_NETWORK: NETWORK },
     onLine: at,
   });
+  // The node runs dozens of pods, and would get as much of a busy processor as any single container. Not every engine can set this.
+  await succeeds('docker', 'update', '--cpu-shares=4096', `${name}-control-plane`);
   const kubectl = (...args: string[]): Promise<string> =>
     run(cluster.kubectl, [`--kubeconfig=${kubeconfig}`, ...args, TIMEOUT], { onLine: at });
   await kubectl('wait', '--for=condition=Ready', 'node', '--all');
