@@ -28,3 +28,14 @@ test('the API server is asked once a minute, however many clusters there are', a
   await reader.read('one', signal);
   expect(asked).toBe(2);
 });
+
+test('a namespace without the CA does not take it from the others', async () => {
+  const client = {
+    read: () => Promise.resolve({}),
+    get: (_kind: unknown, { namespace }: { namespace: string }) =>
+      Promise.resolve(namespace === 'deleted' ? undefined : { data: { 'ca.crt': 'CA' } }),
+  } as unknown as KubeClient;
+  const reader = new TokenIssuerReader(client, () => new Date(0));
+  const results = await Promise.all(['deleted', 'new'].map((namespace) => reader.read(namespace, signal)));
+  expect(results.map(({ kubernetesCa }) => kubernetesCa)).toEqual(['', 'CA']);
+});

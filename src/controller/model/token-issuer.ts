@@ -36,7 +36,9 @@ export class TokenIssuerReader {
   async read(namespace: string, signal: AbortSignal): Promise<KubernetesIdentity> {
     const time = this.#now().getTime();
     const last = this.#last;
-    if (last !== undefined && time - last.time < FRESH) return last.answer;
+    const known = last !== undefined && time - last.time < FRESH ? await last.answer : undefined;
+    // A namespace that is being deleted has no CA, and that must not reach the clusters of others.
+    if (known?.kubernetesCa) return known;
     const answer = readTokenIssuer(this.#client, namespace, signal);
     this.#last = { time, answer };
     try {
