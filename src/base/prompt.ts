@@ -11,7 +11,7 @@ export interface Question {
 }
 
 /**
- * Goes on only if people agree.
+ * Asks for confirmation on the terminal.
  * @throws {Failure} `config` where there is no terminal, `interrupted` for any other answer
  */
 export async function confirm(

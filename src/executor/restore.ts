@@ -124,7 +124,7 @@ function requireSameCluster(planned: RestoreTarget, found: RestoreTarget): void 
   throw new Failure(
     'restore-refused',
     `${found.address}: belongs to cluster ${found.clusterId ?? ''}, but the restore began with ${planned.clusterId ?? ''}`,
-    { hint: 'Nothing was sent. Check --address, and whether somebody else has restored meanwhile.' },
+    { hint: 'Nothing was sent. Check --address, and whether another restore ran meanwhile.' },
   );
 }
 

@@ -17,13 +17,13 @@ export interface Waiting {
 }
 
 /** Milliseconds after which a pod that cannot start is given up. */
-const PATIENCE = 120_000;
+const START_TIMEOUT = 120_000;
 /** Seconds that the pod lives at most. */
 const SECONDS = 1_800;
 
 /** Where the images have the program. */
 const PROGRAM = ['/app/node', '/app/backup-executor.mjs'];
-/** Does nothing until it is told to end. */
+/** Idles until SIGTERM. */
 const IDLE = [
   '/app/node',
   '--eval',
@@ -52,7 +52,7 @@ export async function runBesideCopy(
     const pod = await untilRuns(access, job, {
       tell: (line) => tell(`Job ${name}: ${line}`),
       signal,
-      patience: PATIENCE,
+      patience: START_TIMEOUT,
     });
     tell('opening the backup');
     const { code, output, errors } = await runKubectl(

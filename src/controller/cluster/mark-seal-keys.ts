@@ -8,7 +8,7 @@ import { readConfiguredKeys } from './seal-key.ts';
 
 /**
  * Records on the volumes which seal keys the data needs. A restart with a new key only adds that key: OpenBao leaves the root key
- * under the old one until somebody rotates it, which only a backup shows.
+ * under the old one until it is rotated, which only a backup shows.
  */
 export async function markSealKeys(
   ctx: ClusterContext,

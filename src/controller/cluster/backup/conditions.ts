@@ -76,7 +76,7 @@ export interface Health extends Pick<Readiness, 'storageHint'> {
   readonly now: Date;
 }
 
-/** Whether somebody could restore a recent backup. Of several problems it names the most urgent. */
+/** Whether a recent backup can be restored. Of several problems it names the most urgent. */
 export function healthFinding(backup: BackupSpec, status: BackupStatus, seen: Health): Finding {
   const type = 'BackupHealthy';
   const { lastSuccess, count = 0 } = status;
