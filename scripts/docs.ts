@@ -45,7 +45,7 @@ function settings(): string {
       `\`--${setting.flag}\``,
       `\`${setting.env}\``,
       setting.field === undefined ? '' : `\`${setting.field}\``,
-      cell(setting.says),
+      cell(setting.description),
       cell(setting.default ?? ''),
       '',
     ].join(' | '),

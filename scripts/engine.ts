@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { messageOf } from '../src/base/failure.ts';
 import { cacheFolder } from './cache.ts';
-import { answers } from './engine-answers.ts';
+import { isReachable } from './engine-reachable.ts';
 import { installDocker, PrivateEngine } from './fallback/engine/private-engine.ts';
 import { step } from './progress.ts';
 import { run } from './run.ts';
@@ -32,11 +32,11 @@ export async function ensureEngine(): Promise<Engine> {
 
 /** Like {@link ensureEngine}, but starts nothing. */
 export async function findEngine(): Promise<Engine | undefined> {
-  if (await answers()) {
+  if (await isReachable()) {
     return use(await run('docker', ['context', 'inspect', '--format', '{{.Endpoints.docker.Host}}']), false);
   }
   const { dockerHost } = privateEngine();
-  return (await answers(dockerHost)) ? use(dockerHost, false) : undefined;
+  return (await isReachable(dockerHost)) ? use(dockerHost, false) : undefined;
 }
 
 /** The engine in our cache, whether it runs or not. */

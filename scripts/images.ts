@@ -28,7 +28,7 @@ export async function ensureImages(
   requireAll(await missingFor(planned, tools));
   const origins = new Map<string, string>();
   // Pulls come first, so that a refused one fails before a long build.
-  const isBuilt = ({ way }: Planned): number => Number(way === 'build');
+  const isBuilt = ({ action: way }: Planned): number => Number(way === 'build');
   for (const image of planned.toSorted((one, other) => isBuilt(one) - isBuilt(other))) {
     origins.set(image.name, await obtain(image));
   }
@@ -41,7 +41,7 @@ export async function planImages(keys: readonly ImageKey[] = JOBS.test.images): 
   return surveyImages(keys);
 }
 
-async function obtain({ recipe, name, way, because }: Planned): Promise<string> {
+async function obtain({ recipe, name, action: way, because }: Planned): Promise<string> {
   if (way === 'pull') {
     await step(`Pull ${name}`, (at) => pullImage(name, at, recipe?.debian?.architecture));
     return `pulled from ${registryOf(name)}`;
@@ -61,7 +61,9 @@ function table(rows: Iterable<readonly [string, string]>): string {
 async function main(): Promise<void> {
   if (process.argv.includes('--plan')) {
     const planned = await planImages();
-    process.stdout.write(table(planned.map(({ name, way, because }) => [name, `${way}: ${because}`])));
+    process.stdout.write(
+      table(planned.map(({ name, action: way, because }) => [name, `${way}: ${because}`])),
+    );
   } else {
     process.stdout.write(table(await ensureImages()));
   }

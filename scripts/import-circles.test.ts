@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import { importsIn, wayBetween } from './import-circles.ts';
+import { importsIn, pathBetween } from './import-circles.ts';
 
 test('the shortest way along imports is found, and no way where there is none', () => {
   const imports = new Map(Object.entries({ a: ['b'], b: ['c', 'd'], c: ['e'], d: ['a'], e: ['d'] }));
-  expect(wayBetween('b', 'a', imports)).toEqual(['b', 'd', 'a']);
-  expect(wayBetween('a', 'b', new Map([['a', ['c']]]))).toBeUndefined();
+  expect(pathBetween('b', 'a', imports)).toEqual(['b', 'd', 'a']);
+  expect(pathBetween('a', 'b', new Map([['a', ['c']]]))).toBeUndefined();
 });
 
 test('imports of the sources are known by their files', () => {

@@ -15,7 +15,7 @@ export function importsIn(folder: string): Imports {
 }
 
 /** The shortest way along imports from one file to another, both included; undefined if there is none. */
-export function wayBetween(from: string, to: string, imports: Imports): string[] | undefined {
+export function pathBetween(from: string, to: string, imports: Imports): string[] | undefined {
   const before = new Map<string, string | undefined>([[from, undefined]]);
   for (const file of before.keys()) {
     if (file === to) break;
@@ -38,7 +38,7 @@ export function noImportCircles(folder: string): Rule.RuleModule {
         if (!path.startsWith('.')) return;
         imports ??= importsIn(folder);
         const file = relative(folder, context.filename);
-        const way = wayBetween(join(file, '..', path), file, imports);
+        const way = pathBetween(join(file, '..', path), file, imports);
         if (way === undefined) return;
         context.report({ node, messageId: 'circle', data: { way: [file, ...way].join(' → ') } });
       },

@@ -58,7 +58,8 @@ async function up(): Promise<void> {
 
 /** Says what `up` would do, and why. */
 async function plan(): Promise<void> {
-  for (const { name, way, because } of await planImages(JOBS.demo.images)) say(`${name}  ${way}: ${because}`);
+  for (const { name, action: way, because } of await planImages(JOBS.demo.images))
+    say(`${name}  ${way}: ${because}`);
   const { tools, there } = findTools();
   say(`kind, kubectl, helm  ${there ? 'keep: they are there' : 'get: they are not there in these versions'}`);
   const whole = there && (await isWhole(clusterOf(NAME, tools)));

@@ -8,11 +8,11 @@ import { crdOf } from '../../src/api/crd.ts';
 import { KINDS } from '../../src/api/kinds.ts';
 import { guideExamples, merge, SMALLEST } from '../../src/api/testing/examples.ts';
 import { CronJob } from '../../src/kube/kinds.ts';
-import type { Kind, KubeObject, Manifest } from '../../src/kube/object.ts';
+import type { Kind, KubeObject, KubeManifest } from '../../src/kube/object.ts';
 import { requestFor } from '../../src/kube/request.ts';
 import { Transport } from '../../src/kube/transport.ts';
 import { until } from '../servers/until.ts';
-import { openWorkshop, type Workshop } from './kube/workshop.ts';
+import { openKubeFixture, type KubeFixture } from './kube/fixture.ts';
 import { MEMBER_RULES } from './member-rules.ts';
 
 /**
@@ -34,7 +34,7 @@ const [Cluster, Restore, Tenant] = HERE.map(({ kind, plural }): Kind<KubeObject>
   return { apiVersion: `${GROUP_HERE}/v1alpha1`, kind, plural, namespaced: true };
 }) as [Kind<KubeObject>, Kind<KubeObject>, Kind<KubeObject>];
 
-let shop: Workshop;
+let shop: KubeFixture;
 let transport: Transport;
 let folder: string;
 
@@ -73,7 +73,7 @@ const requests = (...bodies: object[]): unknown => {
 };
 
 beforeAll(async () => {
-  shop = await openWorkshop();
+  shop = await openKubeFixture();
   transport = new Transport(shop.connection, { agent: 'admission' });
   folder = await mkdtemp(join(tmpdir(), 'admission-'));
   // Applied by the client, which keeps all of it in an annotation of limited size.
@@ -430,7 +430,7 @@ test.each<[rule: string, allowed: unknown, refused: unknown, says: string]>([
 test('a restore cannot be changed', async () => {
   const { client, namespace } = shop;
   const metadata = { namespace, name: 'once' };
-  await client.create(Restore, { metadata, spec: { cluster: 'bao' } } as Manifest<KubeObject>);
+  await client.create(Restore, { metadata, spec: { cluster: 'bao' } } as KubeManifest<KubeObject>);
   await expect(client.patch(Restore, metadata, { spec: { force: true } })).rejects.toThrow(
     'create another OpenBaoRestore',
   );

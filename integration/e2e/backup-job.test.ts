@@ -5,7 +5,7 @@ import { backupSchema, type BackupSpec } from '../../src/api/cluster/backup.ts';
 import { backupAccount, backupCronJob } from '../../src/controller/manifests/backup-cron-job.ts';
 import { desired } from '../../src/kube/apply.ts';
 import { CronJob, ServiceAccount } from '../../src/kube/kinds.ts';
-import type { Manifest } from '../../src/kube/object.ts';
+import type { KubeManifest } from '../../src/kube/object.ts';
 import { shared } from '../servers/shared.ts';
 import { endOf, restoreJob } from './harness/job.ts';
 import { TestNamespace } from './harness/namespace.ts';
@@ -17,9 +17,9 @@ const openbao = shared(() => OpenBaoInCluster.start(space(), { name: 'prod' }));
 const other = shared(() => OpenBaoInCluster.start(space(), { name: 'other', sealKey: openbao().sealKey }));
 
 /** The CronJob that the operator makes for a cluster. */
-function cronJob({ names, spec }: OpenBaoInCluster, backup: BackupSpec): Manifest<CronJob> {
+function cronJob({ names, spec }: OpenBaoInCluster, backup: BackupSpec): KubeManifest<CronJob> {
   const image = APP_IMAGES['backup-executor'];
-  return backupCronJob({ names, spec, backup, audience: DEFAULT_AUDIENCE, image, held: false });
+  return backupCronJob({ names, spec, backup, audience: DEFAULT_AUDIENCE, image, backupsSuspended: false });
 }
 
 describe.each(PROVIDERS)('with a bucket at %s', (provider) => {

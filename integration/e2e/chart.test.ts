@@ -6,7 +6,7 @@ import { parse, parseAllDocuments, stringify } from 'yaml';
 import { packageChart } from '../../scripts/release/helm.ts';
 import { run } from '../../scripts/run.ts';
 import { KINDS } from '../../src/api/kinds.ts';
-import { selectorOf } from '../../src/controller/model/names.ts';
+import { selectorOf } from '../../src/model/names.ts';
 import type { ClusterRole, Pod } from '../../src/kube/kinds.ts';
 import type { KubeObject } from '../../src/kube/object.ts';
 import { RELEASES } from '../released/releases.ts';

@@ -6,9 +6,9 @@ import { expect, test } from '@jest/globals';
 import { bundlePrograms } from '../../scripts/bundle.ts';
 import { missingImage, laterVersion } from '../../emulators/versions.ts';
 import { run } from '../../scripts/run.ts';
-import { troubleOf } from '../../src/controller/model/members.ts';
+import { startProblemOf } from '../../src/model/members.ts';
 import { Job, Pod, Service, ServiceAccount } from '../../src/kube/kinds.ts';
-import type { Overview } from '../../src/kubectl/overview.ts';
+import type { Overview } from '../../src/kubectl/diagnosis/overview.ts';
 import { shared } from '../servers/shared.ts';
 import { followCard } from './harness/card.ts';
 import { applyCluster, ManagedCluster, untilCondition, type SpecInput } from './harness/managed.ts';
@@ -259,7 +259,7 @@ test('says what is wrong with a broken cluster, with the command for it', async 
     Pod,
     'stuck-0',
     'cannot pull its image',
-    (pod) => troubleOf(pod) !== undefined,
+    (pod) => startProblemOf(pod) !== undefined,
   );
   expect(stuck.metadata.name).toBe('stuck-0');
   expect(await plugin('status')).toMatchObject({

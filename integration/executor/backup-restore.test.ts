@@ -5,7 +5,7 @@ import { Folder } from '../servers/folder.ts';
 import { MinioServer } from '../servers/minio.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
-import { Rig } from './rig.ts';
+import { ExecutorHarness } from './harness.ts';
 
 const openbao = shared(() => OpenBaoServer.start({ tls: true }));
 
@@ -18,7 +18,7 @@ describe.each([
   const store = shared<Awaited<ReturnType<typeof start>>>(start);
 
   test('RST-1: gives a fresh server the secrets of its day, and not those written later', async () => {
-    const rig = await Rig.on(openbao(), store());
+    const rig = await ExecutorHarness.on(openbao(), store());
     await openbao().setSecret('greeting', 'as it was');
     const backup = await rig.run(['backup']);
     expect(backup).toMatchObject({ exitCode: 0, report: { ok: true, inventory: { count: 1 } } });
@@ -32,7 +32,7 @@ describe.each([
   });
 
   test('is an object and its manifest, which verify proves again', async () => {
-    const rig = await Rig.on(openbao(), store());
+    const rig = await ExecutorHarness.on(openbao(), store());
     const { report } = await rig.run(['backup']);
     const { key, bytes, sha256 } = report?.backup as { key: string; bytes: number; sha256: string };
     const objects = await rig.objects();

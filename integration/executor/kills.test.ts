@@ -6,7 +6,7 @@ import { MinioServer } from '../servers/minio.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
-import { Rig } from './rig.ts';
+import { ExecutorHarness } from './harness.ts';
 
 const openbao = shared(() => OpenBaoServer.start({ tls: true }));
 const minio = shared(() => MinioServer.start());
@@ -15,7 +15,11 @@ const isPart = ({ method, query }: SeenRequest): boolean => method === 'PUT' && 
 const isManifest = ({ method, path }: SeenRequest): boolean => method === 'PUT' && path.endsWith('.json');
 
 /** A run that is stopped while `when` is on its way to the store, and what it left. */
-async function stopped(rig: Rig, when: (request: SeenRequest) => boolean, signal: NodeJS.Signals) {
+async function stopped(
+  rig: ExecutorHarness,
+  when: (request: SeenRequest) => boolean,
+  signal: NodeJS.Signals,
+) {
   await using proxy = await FaultProxy.start(minio().address);
   proxy.inject({ when, request: throttle(1_000) });
   const running = await rig.start(['backup'], { target: { endpoint: proxy.address } });
@@ -26,7 +30,7 @@ async function stopped(rig: Rig, when: (request: SeenRequest) => boolean, signal
 
 describe('a run that is stopped', () => {
   test('by SIGTERM while it uploads gives up in an orderly way', async () => {
-    const rig = await Rig.on(openbao(), minio());
+    const rig = await ExecutorHarness.on(openbao(), minio());
     expect(await stopped(rig, isPart, 'SIGTERM')).toMatchObject({
       exitCode: 3,
       report: { ok: false, failure: { code: 'interrupted' } },
@@ -42,7 +46,7 @@ describe('a run that is stopped', () => {
   });
 
   test('by SIGKILL while it uploads leaves parts, which the next run removes below its own prefix only', async () => {
-    const rig = await Rig.on(openbao(), minio());
+    const rig = await ExecutorHarness.on(openbao(), minio());
     expect(await stopped(rig, isPart, 'SIGKILL')).toMatchObject({ signal: 'SIGKILL' });
     expect(await rig.objects()).toEqual([]);
     const swept = (cluster: string) =>
@@ -52,7 +56,7 @@ describe('a run that is stopped', () => {
   });
 
   test('by SIGKILL before its manifest leaves a snapshot, which the next run proves and adopts', async () => {
-    const rig = await Rig.on(openbao(), minio());
+    const rig = await ExecutorHarness.on(openbao(), minio());
     expect(await stopped(rig, isManifest, 'SIGKILL')).toMatchObject({ signal: 'SIGKILL' });
     const [orphan, ...others] = await rig.objects();
     expect(others).toEqual([]);
@@ -67,7 +71,7 @@ describe('a run that is stopped', () => {
 
 describe('a deletion', () => {
   test('that breaks off half-way is told, and ended by a later run', async () => {
-    const rig = await Rig.on(openbao(), minio());
+    const rig = await ExecutorHarness.on(openbao(), minio());
     const [first, second] = [await rig.run(['backup']), await rig.run(['backup'])];
     expect([first.exitCode, second.exitCode]).toEqual([0, 0]);
     await using proxy = await FaultProxy.start(minio().address);

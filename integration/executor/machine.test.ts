@@ -129,8 +129,8 @@ test('three servers with a Shamir seal are restored into new ones, whose listene
   let backup: { readonly key: string; readonly token: string; readonly bytes: number };
   {
     await using source = await Machines.start(3);
-    await source.ask('POST', 'sys/mounts/secret', { type: 'kv' });
-    await source.ask('POST', 'secret/a', { value: 'of the old servers' });
+    await source.request('POST', 'sys/mounts/secret', { type: 'kv' });
+    await source.request('POST', 'secret/a', { value: 'of the old servers' });
     const { report } = await host.backUp(source);
     backup = { key: source.key, token: source.token, bytes: report?.backup?.bytes ?? 0 };
   }
@@ -170,7 +170,7 @@ test('three servers with a Shamir seal are restored into new ones, whose listene
   expect(restored).toMatchObject({ exitCode: 0, report: { restored: { standbysToRestart: [] } } });
   expect(restored.stderr.match(/: is sealed\. .*bao operator unseal -address=https:\S+$/gm)).toHaveLength(3);
   for (const node of target.nodes) {
-    const secret = await target.ask('GET', 'secret/a', undefined, { token: backup.token, node });
+    const secret = await target.request('GET', 'secret/a', undefined, { token: backup.token, node });
     expect(secret).toMatchObject({ data: { value: 'of the old servers' } });
   }
 });

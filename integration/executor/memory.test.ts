@@ -3,13 +3,13 @@ import { readFile } from 'node:fs/promises';
 import { MinioServer } from '../servers/minio.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
-import { Rig } from './rig.ts';
+import { ExecutorHarness } from './harness.ts';
 
 const openbao = shared(() => OpenBaoServer.start());
 const minio = shared(() => MinioServer.start());
 
 /** Runs a backup, and tells its size, the most memory that its process had, and the bytes that it wrote to disk. */
-async function measured(rig: Rig): Promise<{ bytes: number; peak: number; written: number }> {
+async function measured(rig: ExecutorHarness): Promise<{ bytes: number; peak: number; written: number }> {
   const running = await rig.start(['backup']);
   let [peak, written] = [0, 0];
   const done = new AbortController();
@@ -29,7 +29,7 @@ async function measured(rig: Rig): Promise<{ bytes: number; peak: number; writte
 
 describe('a large snapshot', () => {
   test('ARCH-1: streams: its size is neither kept in memory nor written to disk', async () => {
-    const rig = await Rig.on(openbao(), minio());
+    const rig = await ExecutorHarness.on(openbao(), minio());
     await openbao().fill(260_000_000);
     const { bytes, peak, written } = await measured(rig);
     expect(bytes).toBeGreaterThan(190_000_000);

@@ -31,9 +31,14 @@ const STORES = [
 
 /** Reads a secret as a user of the data, whom the server knows since it was restored. */
 async function greetingOf(openbao: OpenBaoServer, password: string): Promise<unknown> {
-  const response = await openbao.ask('auth/userpass/login/reader', { method: 'POST', body: { password } });
+  const response = await openbao.sendToLeader('auth/userpass/login/reader', {
+    method: 'POST',
+    body: { password },
+  });
   const { auth } = JSON.parse(response.body.toString()) as { auth: { client_token: string } };
-  const secret = await openbao.ask('secret/greeting', { headers: { 'x-vault-token': auth.client_token } });
+  const secret = await openbao.sendToLeader('secret/greeting', {
+    headers: { 'x-vault-token': auth.client_token },
+  });
   return (JSON.parse(secret.body.toString()) as { data: { value: string } }).data.value;
 }
 

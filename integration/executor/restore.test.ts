@@ -6,8 +6,8 @@ import { send } from '../servers/http.ts';
 import { MinioServer } from '../servers/minio.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
-import { openFor, patient } from '../stores/backups.ts';
-import { Rig } from './rig.ts';
+import { openFor, neverAborted } from '../stores/backups.ts';
+import { ExecutorHarness } from './harness.ts';
 
 const openbao = shared(() => OpenBaoServer.start({ tls: true }));
 const minio = shared(() => MinioServer.start({ tls: true }));
@@ -18,8 +18,8 @@ async function restoreThrough(drops: number): Promise<{ exitCode: number | null;
   await using proxy = await FaultProxy.start(address);
   const isPost = ({ method, path }: { method: string; path: string }): boolean =>
     method === 'POST' && path.endsWith('/raft/snapshot');
-  proxy.inject({ when: isPost, times: drops, answer: { status: 204 } });
-  const rig = await Rig.on(openbao(), minio());
+  proxy.inject({ when: isPost, times: drops, respondWith: { status: 204 } });
+  const rig = await ExecutorHarness.on(openbao(), minio());
   await openbao().setSecret('greeting', 'backed up');
   expect(await rig.run(['backup'])).toMatchObject({ exitCode: 0 });
   await openbao().setSecret('greeting', 'later');
@@ -39,16 +39,16 @@ test('one that it drops again is not called restored', async () => {
 });
 
 test('a backup of a newer OpenBao is refused before anything is sent', async () => {
-  const rig = await Rig.on(openbao(), minio());
+  const rig = await ExecutorHarness.on(openbao(), minio());
   await openbao().setSecret('greeting', 'kept');
   const { report } = await rig.run(['backup']);
   const { key } = report?.backup as { key: string };
   const store = await openFor(minio().target(rig.bucket), minio().credentials);
-  const { chunks } = await store.read(manifestKey(key), patient);
+  const { chunks } = await store.read(manifestKey(key), neverAborted);
   const manifest = Buffer.concat(await Array.fromAsync(chunks, (chunk) => Buffer.from(chunk))).toString();
-  await store.delete(manifestKey(key), patient);
+  await store.delete(manifestKey(key), neverAborted);
   const newer = manifest.replace(/"version": "\d+\./, '"version": "99.');
-  await store.putNew(manifestKey(key), Buffer.from(newer), patient);
+  await store.putNew(manifestKey(key), Buffer.from(newer), neverAborted);
   store.close();
   const run = await rig.run(['restore'], { token: await openbao().adminToken() });
   expect(run).toMatchObject({
@@ -59,7 +59,7 @@ test('a backup of a newer OpenBao is refused before anything is sent', async () 
 
 describe('with a secret that was written after the backup', () => {
   const rig = shared(async () => {
-    const made = await Rig.on(openbao(), minio());
+    const made = await ExecutorHarness.on(openbao(), minio());
     await openbao().setSecret('greeting', 'backed up');
     expect(await made.run(['backup'])).toMatchObject({ exitCode: 0 });
     await openbao().setSecret('greeting', 'later');
@@ -117,7 +117,7 @@ describe('with a secret that was written after the backup', () => {
 
 test('a restore on a terminal backs up first, and names exactly the standbys that keep the old mounts', async () => {
   await using three = await OpenBaoServer.start({ nodes: 3 });
-  const rig = await Rig.on(three, minio());
+  const rig = await ExecutorHarness.on(three, minio());
   const token = await three.adminToken();
   await three.setSecret('greeting', 'backed up');
   expect(await rig.run(['backup'])).toMatchObject({ exitCode: 0 });

@@ -4,30 +4,30 @@ import { describe, expect, test } from '@jest/globals';
 import { Folder } from '../servers/folder.ts';
 import type { ExecutorReport } from '../../src/api/report.ts';
 import { parseEngineList } from '../../src/snapshot/engine-list.ts';
-import { parseManifest, type Manifest } from '../../src/snapshot/manifest.ts';
+import { parseManifest, type BackupManifest } from '../../src/snapshot/manifest.ts';
 import { AzuriteServer } from '../servers/azurite.ts';
 import { FakeGcsServer } from '../servers/fake-gcs.ts';
 import { MinioServer } from '../servers/minio.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
-import { openFor, patient, upload } from '../stores/backups.ts';
-import { Rig } from './rig.ts';
+import { openFor, neverAborted, upload } from '../stores/backups.ts';
+import { ExecutorHarness } from './harness.ts';
 
 const openbao = shared(() => OpenBaoServer.start());
 const folder = shared(() => Folder.start());
 
-const keysOf = async (rig: Rig): Promise<string[]> => (await rig.objects()).map(({ key }) => key);
-const keyOf = (report: Awaited<ReturnType<Rig['run']>>['report']): string =>
+const keysOf = async (rig: ExecutorHarness): Promise<string[]> => (await rig.objects()).map(({ key }) => key);
+const keyOf = (report: Awaited<ReturnType<ExecutorHarness['run']>>['report']): string =>
   (report?.backup as { key: string }).key;
 
-async function manifestOf(rig: Rig, key: string): Promise<Manifest> {
+async function manifestOf(rig: ExecutorHarness, key: string): Promise<BackupManifest> {
   const store = await openFor(folder().target(rig.bucket), {});
-  return parseManifest(await text((await store.read(`${key}.json`, patient)).chunks));
+  return parseManifest(await text((await store.read(`${key}.json`, neverAborted)).chunks));
 }
 
 describe('retention', () => {
   test('RET-1: maxCount keeps the newest, and touches nothing that it did not make', async () => {
-    const rig = await Rig.on(openbao(), folder());
+    const rig = await ExecutorHarness.on(openbao(), folder());
     const store = await openFor(folder().target(rig.bucket), {});
     const foreign = [
       'default/tested/notes.txt',
@@ -44,11 +44,11 @@ describe('retention', () => {
     for (let run = 0; run < 4; run += 1) made.push(keyOf((await rig.run(['backup'], { env })).report));
     const kept = [...made.slice(-2), upgrade].flatMap((key) => [key, `${key}.json`]);
     expect(await keysOf(rig)).toEqual([...kept, ...foreign, orphan].sort());
-    expect(await Array.fromAsync(store.list('nothing', patient))).toEqual([]);
+    expect(await Array.fromAsync(store.list('nothing', neverAborted))).toEqual([]);
   });
 
   test('RET-2: maxAge deletes what is older, but never the newest backup', async () => {
-    const rig = await Rig.on(openbao(), folder());
+    const rig = await ExecutorHarness.on(openbao(), folder());
     const env = { BACKUP_RETENTION_MAX_AGE: '1ms' };
     await rig.run(['backup']);
     await rig.run(['backup'], { env: { BACKUP_RETENTION_MAX_AGE: '168h' } });
@@ -60,7 +60,7 @@ describe('retention', () => {
   });
 
   test('prune --dry-run prints the plan and deletes nothing; without limits it has nothing to do', async () => {
-    const rig = await Rig.on(openbao(), folder());
+    const rig = await ExecutorHarness.on(openbao(), folder());
     const first = keyOf((await rig.run(['backup'])).report);
     await rig.run(['backup']);
     const before = await keysOf(rig);
@@ -74,12 +74,14 @@ describe('retention', () => {
 
   test('the last backup with a small engine stays, and cubbyholes and certificates are no data', async () => {
     const server = openbao();
-    const rig = await Rig.on(server, folder());
+    const rig = await ExecutorHarness.on(server, folder());
     const backUp = async (): Promise<ExecutorReport> =>
       (await rig.run(['backup', '--max-count=1'])).report as ExecutorReport;
     const ask = async (path: string, headers: Record<string, string>, body: object): Promise<void> => {
       const all = { 'x-vault-token': await server.adminToken(), ...headers };
-      expect((await server.ask(path, { method: 'POST', headers: all, body })).status).toBeLessThan(300);
+      expect((await server.sendToLeader(path, { method: 'POST', headers: all, body })).status).toBeLessThan(
+        300,
+      );
     };
     await server.write('sys/namespaces/team', {});
     await server.write('team/sys/mounts/kv', { type: 'kv' });
@@ -115,7 +117,7 @@ describe('retention', () => {
 
   test('backups of an earlier release are counted again: cubbyholes are no loss, and an emptied engine is one', async () => {
     const server = openbao();
-    const rig = await Rig.on(server, folder());
+    const rig = await ExecutorHarness.on(server, folder());
     const store = await openFor(folder().target(rig.bucket), {});
     const backUp = async (): Promise<ExecutorReport> =>
       (await rig.run(['backup', '--max-count=1'])).report as ExecutorReport;
@@ -123,11 +125,11 @@ describe('retention', () => {
       const manifest = await manifestOf(rig, keyOf((await rig.run(['backup'])).report));
       const { entries = 0, mounts = 0 } = manifest.contents ?? {};
       const contents = { entries: entries + cubbyholes, mounts: mounts + Math.min(cubbyholes, 1) };
-      await store.delete(`${manifest.key}.json`, patient);
+      await store.delete(`${manifest.key}.json`, neverAborted);
       await store.putNew(
         `${manifest.key}.json`,
         Buffer.from(JSON.stringify({ ...manifest, contents })),
-        patient,
+        neverAborted,
       );
       return manifest.key;
     };
@@ -149,8 +151,11 @@ describe('retention', () => {
 
   test('RET-3: deletes no good copy of a cluster that was wiped and filled again, until a person accepts the new data', async () => {
     await using server = await OpenBaoServer.start({ tls: true });
-    const rig = await Rig.on(server, folder());
-    const backUp = async (on: Rig, more: Record<string, string> = {}): Promise<[string, ExecutorReport]> => {
+    const rig = await ExecutorHarness.on(server, folder());
+    const backUp = async (
+      on: ExecutorHarness,
+      more: Record<string, string> = {},
+    ): Promise<[string, ExecutorReport]> => {
       const run = await on.run(['backup'], { env: { BACKUP_RETENTION_MAX_COUNT: '2', ...more } });
       expect(run.exitCode).toBe(0);
       return [keyOf(run.report), run.report as ExecutorReport];
@@ -204,7 +209,7 @@ describe('with snapshots of several MB', () => {
     ['Azure', () => AzuriteServer.start()],
   ])('retention reads only the start of a kept one in %s, and deletes', async (_name, start) => {
     await using store = await start();
-    const rig = await Rig.on(large(), store);
+    const rig = await ExecutorHarness.on(large(), store);
     await rig.run(['backup']);
     await rig.run(['backup']);
     const { exitCode, report } = await rig.run(['backup', '--max-count=2']);

@@ -7,7 +7,7 @@ import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
 import { freshEnvironment, temporaryFile } from '../stores/environment.ts';
 import type { Run } from './program.ts';
-import { Rig, type RigOptions } from './rig.ts';
+import { ExecutorHarness, type HarnessOptions } from './harness.ts';
 
 freshEnvironment();
 const openbao = shared(() => OpenBaoServer.start({ tls: true }));
@@ -28,17 +28,17 @@ const html = '<html><title>Sign in</title></html>';
 /** What is done to the snapshot on its way, and what the run has to say. */
 const TABLE: Record<string, { fault: Fault; env?: Record<string, string>; exit: number; says: RegExp }> = {
   'an empty answer with status 200': {
-    fault: { answer: { status: 200 } },
+    fault: { respondWith: { status: 200 } },
     exit: 15,
     says: /sent an empty snapshot/,
   },
   'a web page with status 200': {
-    fault: { answer: { status: 200, body: html, headers: { 'content-type': 'text/html' } } },
+    fault: { respondWith: { status: 200, body: html, headers: { 'content-type': 'text/html' } } },
     exit: 15,
     says: /returned text\/html instead of a snapshot: .*Sign in/,
   },
   'a web page that calls itself a snapshot': {
-    fault: { answer: { status: 200, body: html, headers: { 'content-type': 'application/gzip' } } },
+    fault: { respondWith: { status: 200, body: html, headers: { 'content-type': 'application/gzip' } } },
     exit: 17,
     says: /Sign in/,
   },
@@ -64,7 +64,7 @@ const TABLE: Record<string, { fault: Fault; env?: Record<string, string>; exit: 
 };
 
 describe('a snapshot that comes as', () => {
-  const runs = new Map<string, { run: Run; rig: Rig }>();
+  const runs = new Map<string, { run: Run; rig: ExecutorHarness }>();
 
   beforeAll(async () => {
     // Side by side, since most of the time they wait before they try again.
@@ -72,7 +72,7 @@ describe('a snapshot that comes as', () => {
       Object.entries(TABLE).map(async ([name, { fault, env = {} }]) => {
         await using proxy = await FaultProxy.start(openbao().addresses[0] ?? '');
         proxy.inject({ ...fault, when: ({ path }) => path === '/v1/sys/storage/raft/snapshot' });
-        const rig = await Rig.on(openbao(), minio());
+        const rig = await ExecutorHarness.on(openbao(), minio());
         const run = await rig.run(['backup'], { addresses: [proxy.address], env });
         runs.set(name, { run, rig });
       }),
@@ -90,7 +90,7 @@ describe('a snapshot that comes as', () => {
 });
 
 describe('a login', () => {
-  const TABLE: [string, (rig: Rig) => Promise<RigOptions>, number, RegExp][] = [
+  const TABLE: [string, (rig: ExecutorHarness) => Promise<HarnessOptions>, number, RegExp][] = [
     [
       'with an expired token',
       async () => ({ env: await jwtEnv({ exp: Math.floor(Date.now() / 1_000) - 3_600 }) }),
@@ -118,7 +118,7 @@ describe('a login', () => {
   }
 
   test.each(TABLE)('%s is refused in the words of the server', async (_name, optionsFor, exit, says) => {
-    const rig = await Rig.on(openbao(), minio());
+    const rig = await ExecutorHarness.on(openbao(), minio());
     const run = await rig.run(['backup'], await optionsFor(rig));
     expect(run.exitCode).toBe(exit);
     expect(run.stderr).toMatch(says);
@@ -126,7 +126,7 @@ describe('a login', () => {
   });
 
   test('with a token that may not read snapshots is told what to add to its policy', async () => {
-    const rig = await Rig.on(openbao(), minio());
+    const rig = await ExecutorHarness.on(openbao(), minio());
     const token = await openbao().request('POST', 'auth/token/create', { policies: ['default'], ttl: '5m' });
     const { auth } = JSON.parse(token.body.toString()) as { auth: { client_token: string } };
     const run = await rig.run(['backup'], { token: auth.client_token });
@@ -139,7 +139,7 @@ describe('a server', () => {
   test('that is sealed is told from one that is away', async () => {
     await using sealed = await OpenBaoServer.start();
     await sealed.seal();
-    const rig = await Rig.on(openbao(), minio());
+    const rig = await ExecutorHarness.on(openbao(), minio());
     const run = await rig.run(['backup'], { addresses: sealed.addresses });
     expect(run).toMatchObject({ exitCode: 11, report: { failure: { code: 'server-sealed' } } });
     const away = await rig.run(['backup'], { addresses: ['https://127.0.0.1:1'] });

@@ -1,11 +1,11 @@
 import { expect, test } from '@jest/globals';
-import type { Manifest } from '../../src/snapshot/manifest.ts';
+import type { BackupManifest } from '../../src/snapshot/manifest.ts';
 import { FaultProxy } from '../faults/proxy.ts';
 import { send } from '../servers/http.ts';
 import { MinioServer } from '../servers/minio.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
-import { Rig } from './rig.ts';
+import { ExecutorHarness } from './harness.ts';
 import type { Run } from './program.ts';
 
 const cluster = shared(() => OpenBaoServer.start({ nodes: 3, tls: true }));
@@ -30,18 +30,18 @@ async function expectedSource(): Promise<object> {
 }
 
 /** What the secret is in a fresh server that gets the latest backup. */
-async function restored(rig: Rig): Promise<string | undefined> {
+async function restored(rig: ExecutorHarness): Promise<string | undefined> {
   await using fresh = await OpenBaoServer.start({ tls: true, sealKey: cluster().sealKey });
   const run = await rig.with(fresh).run(['restore', 'latest'], { token: await fresh.adminToken() });
   expect(run).toMatchObject({ exitCode: 0, report: { ok: true } });
   return await fresh.secret('greeting');
 }
 
-const sourceOf = ({ report }: Run): Manifest['source'] =>
-  (report?.backup as Pick<Manifest, 'source'> | undefined)?.source;
+const sourceOf = ({ report }: Run): BackupManifest['source'] =>
+  (report?.backup as Pick<BackupManifest, 'source'> | undefined)?.source;
 
 test('a standby gives the snapshot where its version serves it, with all that was written before', async () => {
-  const rig = await Rig.on(cluster(), minio());
+  const rig = await ExecutorHarness.on(cluster(), minio());
   const expected = await expectedSource();
   await cluster().setSecret('greeting', 'written last');
   const run = await rig.run(['backup']);
@@ -52,7 +52,7 @@ test('a standby gives the snapshot where its version serves it, with all that wa
 });
 
 test('a standby that sends an old snapshot leaves no backup, and the leader is asked', async () => {
-  const rig = await Rig.on(cluster(), minio());
+  const rig = await ExecutorHarness.on(cluster(), minio());
   const { body } = await cluster().request('GET', SNAPSHOT);
   await cluster().setSecret('greeting', 'not in the old snapshot');
   const { address } = await cluster().leader();
@@ -61,7 +61,7 @@ test('a standby that sends an old snapshot leaves no backup, and the leader is a
   for (const standby of await standbys()) {
     const proxy = proxies.use(await FaultProxy.start(standby));
     const answer = { status: 200, body, headers: { 'content-type': 'application/gzip' } };
-    proxy.inject({ when: ({ path }) => path === `/v1/${SNAPSHOT}`, answer });
+    proxy.inject({ when: ({ path }) => path === `/v1/${SNAPSHOT}`, respondWith: answer });
     addresses.push(proxy.address);
   }
   const run = await rig.run(['backup'], { addresses });

@@ -6,7 +6,7 @@ import { MinioServer } from '../servers/minio.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
-import { Rig } from './rig.ts';
+import { ExecutorHarness } from './harness.ts';
 
 const cluster = shared(() => OpenBaoServer.start({ nodes: 3 }));
 const minio = shared(() => MinioServer.start());
@@ -34,7 +34,7 @@ describe('while a backup goes to a store that takes 400 kB/s', () => {
   ])(
     'and the leader %s, clients wait for seconds only, and the backup is made with the next leader',
     async (_what, disturb) => {
-      const rig = await Rig.on(cluster(), minio());
+      const rig = await ExecutorHarness.on(cluster(), minio());
       await using clients = new Clients(cluster(), await cluster().adminToken());
       await until('clients are served', () => Promise.resolve(clients.successes > 0));
       await using proxy = await FaultProxy.start(minio().address);

@@ -5,7 +5,7 @@ import { MinioServer } from '../servers/minio.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
 import type { Run } from './program.ts';
-import { Rig, type RigOptions } from './rig.ts';
+import { ExecutorHarness, type HarnessOptions } from './harness.ts';
 
 const openbao = shared(() => OpenBaoServer.start({ tls: true }));
 const minio = shared(() => MinioServer.start());
@@ -13,7 +13,7 @@ const minio = shared(() => MinioServer.start());
 const isPart = ({ method, query }: SeenRequest): boolean => method === 'PUT' && query.has('partNumber');
 
 interface Case {
-  readonly options: (rig: Rig) => Promise<RigOptions> | RigOptions;
+  readonly options: (rig: ExecutorHarness) => Promise<HarnessOptions> | HarnessOptions;
   readonly fault?: Fault;
   readonly exit: number;
   readonly says: RegExp;
@@ -66,12 +66,12 @@ const TABLE: Record<string, Case> = {
 };
 
 describe('a store', () => {
-  const runs = new Map<string, { run: Run; rig: Rig }>();
+  const runs = new Map<string, { run: Run; rig: ExecutorHarness }>();
 
   beforeAll(async () => {
     await Promise.all(
       Object.entries(TABLE).map(async ([name, { options, fault }]) => {
-        const rig = await Rig.on(openbao(), minio());
+        const rig = await ExecutorHarness.on(openbao(), minio());
         await using proxy = await FaultProxy.start(minio().address);
         if (fault) proxy.inject(fault);
         const given = await options(rig);
@@ -96,10 +96,10 @@ describe('a store', () => {
 });
 
 test('a store that forgets an upload, as MinIO does when it restarts, is sent the backup again', async () => {
-  const rig = await Rig.on(openbao(), minio());
+  const rig = await ExecutorHarness.on(openbao(), minio());
   await using proxy = await FaultProxy.start(minio().address);
   const body = '<Error><Code>NoSuchUpload</Code></Error>';
-  proxy.inject({ when: isPart, answer: { status: 404, body }, times: 1 });
+  proxy.inject({ when: isPart, respondWith: { status: 404, body }, times: 1 });
   const run = await rig.run(['backup'], { target: { endpoint: proxy.address } });
   expect(run.stderr).toContain('the store no longer knows the upload');
   expect(run).toMatchObject({ exitCode: 0, report: { ok: true } });
@@ -108,7 +108,7 @@ test('a store that forgets an upload, as MinIO does when it restarts, is sent th
 
 describe('credentials', () => {
   test('that may only write make a proven backup, and the report says what was not permitted', async () => {
-    const rig = await Rig.on(openbao(), minio());
+    const rig = await ExecutorHarness.on(openbao(), minio());
     const credentials = await minio().temporaryCredentials('s3:PutObject');
     const run = await rig.run(['backup'], { credentials });
     expect(run).toMatchObject({
@@ -122,7 +122,7 @@ describe('credentials', () => {
   });
 
   test('that may not delete fail retention, once the backup is made', async () => {
-    const rig = await Rig.on(openbao(), minio());
+    const rig = await ExecutorHarness.on(openbao(), minio());
     const credentials = await minio().temporaryCredentials('s3:PutObject', 's3:GetObject', 's3:ListBucket');
     const env = { BACKUP_RETENTION_MAX_COUNT: '1' };
     expect(await rig.run(['backup'], { credentials, env })).toMatchObject({ exitCode: 0 });
@@ -136,7 +136,7 @@ describe('credentials', () => {
   });
 
   test('are tried one by one by check, which prints the smallest policy', async () => {
-    const rig = await Rig.on(openbao(), minio());
+    const rig = await ExecutorHarness.on(openbao(), minio());
     const all = await rig.run(['check']);
     expect(all.stdout).toMatch(/ok +OpenBao: login[\s\S]*ok +store: write[\s\S]*ok +store: delete/);
     expect(all.stdout).toContain(`arn:aws:s3:::${rig.bucket}/*`);

@@ -4,7 +4,7 @@ import { MinioServer } from '../servers/minio.ts';
 import { OpenBaoServer, startAlone } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
 import type { Run } from './program.ts';
-import { Rig } from './rig.ts';
+import { ExecutorHarness } from './harness.ts';
 
 const folder = shared(() => Folder.start());
 const openbao = shared(() => OpenBaoServer.start({ nodes: 3, tls: true }));
@@ -18,7 +18,7 @@ async function standby(): Promise<string> {
 
 /** What `check` answers when it is given a single address. */
 async function check(address: string): Promise<Run> {
-  const rig = await Rig.on(openbao(), folder());
+  const rig = await ExecutorHarness.on(openbao(), folder());
   return rig.run(['check'], { addresses: [address] });
 }
 
@@ -61,7 +61,7 @@ describe('check says what answers at the address', () => {
 });
 
 test('an OpenBao without Raft is no target and no source, and that is said at once', async () => {
-  const rig = await Rig.on(openbao(), folder());
+  const rig = await ExecutorHarness.on(openbao(), folder());
   expect(await rig.run(['backup'])).toMatchObject({ exitCode: 0 });
   for (const command of ['backup', 'restore']) {
     const begun = performance.now();

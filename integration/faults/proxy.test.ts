@@ -1,7 +1,7 @@
 import { buffer } from 'node:stream/consumers';
 import { afterEach, expect, test } from '@jest/globals';
 import { authority } from '../servers/certificates.ts';
-import { send, type HttpAnswer } from '../servers/http.ts';
+import { send, type HttpResponse } from '../servers/http.ts';
 import { LocalServer } from '../servers/local-server.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
@@ -24,7 +24,7 @@ const proxy = shared(() => FaultProxy.start(echo().address));
 
 afterEach(() => proxy().heal());
 
-async function post(body: string, path = '/'): Promise<HttpAnswer> {
+async function post(body: string, path = '/'): Promise<HttpResponse> {
   return send(`${proxy().address}${path}`, { method: 'POST', body, ca: (await authority()).pem });
 }
 
@@ -82,7 +82,7 @@ test('a rate is held', async () => {
 });
 
 test('an answer is given in place of the server, only to the requests that are meant', async () => {
-  proxy().inject({ when: ({ path }) => path === '/a', answer: { status: 200, body: '<html>' } });
+  proxy().inject({ when: ({ path }) => path === '/a', respondWith: { status: 200, body: '<html>' } });
   expect((await post('hello', '/a')).body.toString()).toBe('<html>');
   expect((await post('hello', '/b')).body.toString()).toBe('hello');
 });

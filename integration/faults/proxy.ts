@@ -36,7 +36,7 @@ export interface Fault {
   /** Happens to what the server answers. */
   readonly response?: BodyFault;
   /** Is answered in place of the server, which never sees the request. */
-  readonly answer?: {
+  readonly respondWith?: {
     readonly status: number;
     readonly body?: string | Buffer;
     readonly headers?: http.OutgoingHttpHeaders;
@@ -103,13 +103,13 @@ export class FaultProxy implements AsyncDisposable {
     });
     try {
       const fault = this.#take(seen);
-      if (fault.answer) {
+      if (fault.respondWith) {
         request.resume();
-        response.writeHead(fault.answer.status, fault.answer.headers).end(fault.answer.body);
+        response.writeHead(fault.respondWith.status, fault.respondWith.headers).end(fault.respondWith.body);
         return;
       }
-      const answer = await this.#pass(request, seen, { fault: fault.request, signal: gone.signal });
-      await giveBack(answer, response, { seen, fault: fault.response, signal: gone.signal });
+      const respondWith = await this.#pass(request, seen, { fault: fault.request, signal: gone.signal });
+      await giveBack(respondWith, response, { seen, fault: fault.response, signal: gone.signal });
     } catch {
       response.destroy();
     }
@@ -167,19 +167,19 @@ interface Harm {
 }
 
 async function giveBack(
-  answer: http.IncomingMessage,
+  respondWith: http.IncomingMessage,
   response: http.ServerResponse,
   { seen, ...harm }: Harm & { readonly seen: SeenRequest },
 ): Promise<void> {
-  if (harm.fault?.changesLength) delete answer.headers['content-length'];
+  if (harm.fault?.changesLength) delete respondWith.headers['content-length'];
   // Goes off with the first bytes of the body: a fault before them loses the whole answer.
-  response.statusCode = answer.statusCode ?? 502;
-  for (const [name, value] of Object.entries(answer.headers)) {
+  response.statusCode = respondWith.statusCode ?? 502;
+  for (const [name, value] of Object.entries(respondWith.headers)) {
     // That connection is for one request; the client keeps its own.
     if (value !== undefined && name !== 'connection') response.setHeader(name, value);
   }
   const count = (bytes: number): number => (seen.received += bytes);
-  await pipeline(Readable.from(counted(suffer(answer as Body, harm), count)), response);
+  await pipeline(Readable.from(counted(suffer(respondWith as Body, harm), count)), response);
 }
 
 function suffer(body: Body, { fault, signal }: Harm): Body {

@@ -5,7 +5,7 @@ import { DEFAULT_SNAPSHOT_LIMITS, readSnapshot } from '../../src/openbao/snapsho
 import type { OpenBaoServer } from '../servers/openbao.ts';
 
 /** Ends what a test waits for well before Jest gives up on it. */
-export const patient = (): AbortSignal => AbortSignal.timeout(100_000);
+export const testTimeout = (): AbortSignal => AbortSignal.timeout(100_000);
 
 /** How the product reaches a test cluster, or some of its nodes. */
 export function accessTo(server: OpenBaoServer, addresses = server.addresses): ClusterAccess {
@@ -16,8 +16,8 @@ export function accessTo(server: OpenBaoServer, addresses = server.addresses): C
 export async function lead(
   server: OpenBaoServer,
 ): Promise<{ leader: OpenBaoNode; token: string } & Disposable> {
-  const leader = await findLeader(accessTo(server), { signal: patient() });
-  const session = await login(leader, { kind: 'token', token: await server.adminToken() }, patient());
+  const leader = await findLeader(accessTo(server), { signal: testTimeout() });
+  const session = await login(leader, { kind: 'token', token: await server.adminToken() }, testTimeout());
   return { leader, token: session.token, [Symbol.dispose]: () => leader.close() };
 }
 
@@ -25,7 +25,7 @@ export async function lead(
 export async function snapshotOf(server: OpenBaoServer): Promise<Buffer> {
   using active = await lead(server);
   const limits = { ...DEFAULT_SNAPSHOT_LIMITS, healthSilence: 30_000 };
-  const { chunks } = await readSnapshot(active.leader, active.token, limits, patient());
+  const { chunks } = await readSnapshot(active.leader, active.token, limits, testTimeout());
   const copies: Buffer[] = [];
   for await (const chunk of chunks) copies.push(Buffer.from(chunk));
   return Buffer.concat(copies);

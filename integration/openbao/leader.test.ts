@@ -5,7 +5,7 @@ import { DEFAULT_SNAPSHOT_LIMITS, readSnapshot } from '../../src/openbao/snapsho
 import { authority } from '../servers/certificates.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
-import { accessTo, patient } from './access.ts';
+import { accessTo, testTimeout } from './access.ts';
 
 describe('the active server among three', () => {
   // From 2.5 on a standby answers reads itself, and points to its leader only where that is off.
@@ -19,7 +19,7 @@ describe('the active server among three', () => {
   test('is found whatever the order of the addresses is', async () => {
     const { address } = await cluster().leader();
     for (const addresses of [cluster().addresses, cluster().addresses.toReversed()]) {
-      const found = await findLeader(accessTo(cluster(), addresses), { signal: patient() });
+      const found = await findLeader(accessTo(cluster(), addresses), { signal: testTimeout() });
       expect(found.address).toBe(address);
       found.close();
     }
@@ -27,7 +27,7 @@ describe('the active server among three', () => {
 
   test('is named when only a standby is given', async () => {
     const address = await standby();
-    const search = findLeader(accessTo(cluster(), [address]), { timeout: 0, signal: patient() });
+    const search = findLeader(accessTo(cluster(), [address]), { timeout: 0, signal: testTimeout() });
     await expect(search).rejects.toMatchObject({
       code: 'no-leader',
       message: expect.stringMatching(/: is a standby of https:\/\/node-\d:8200$/),
@@ -49,7 +49,7 @@ describe('the active server among three', () => {
 
   test('is the only one that a snapshot is read from', async () => {
     const node = new OpenBaoNode(accessTo(cluster()), await standby());
-    const reading = readSnapshot(node, await cluster().adminToken(), DEFAULT_SNAPSHOT_LIMITS, patient());
+    const reading = readSnapshot(node, await cluster().adminToken(), DEFAULT_SNAPSHOT_LIMITS, testTimeout());
     await expect(reading).rejects.toMatchObject({ code: 'no-leader' });
     node.close();
   });
@@ -69,7 +69,7 @@ describe('the active server among three', () => {
 
   test('is not talked to when its certificate is of another authority', async () => {
     const { addresses, timeout } = accessTo(cluster());
-    await expect(findLeader({ addresses, timeout }, { signal: patient() })).rejects.toMatchObject({
+    await expect(findLeader({ addresses, timeout }, { signal: testTimeout() })).rejects.toMatchObject({
       code: 'server-unreachable',
       message: expect.stringMatching(/TLS certificate signed by an unknown authority/),
       hint: 'Provide the CA certificate that signed it.',
@@ -82,12 +82,12 @@ test('a sealed server is told from one that does not answer', async () => {
   await using server = await OpenBaoServer.start();
   await server.seal();
   const [address = ''] = server.addresses;
-  await expect(findLeader(accessTo(server), { signal: patient() })).rejects.toMatchObject({
+  await expect(findLeader(accessTo(server), { signal: testTimeout() })).rejects.toMatchObject({
     code: 'server-sealed',
     message: `${address}: is sealed`,
   });
   const nobody = accessTo(server, ['http://127.0.0.1:1']);
-  await expect(findLeader(nobody, { signal: patient() })).rejects.toMatchObject({
+  await expect(findLeader(nobody, { signal: testTimeout() })).rejects.toMatchObject({
     code: 'server-unreachable',
     message: 'http://127.0.0.1:1: connection refused',
   });

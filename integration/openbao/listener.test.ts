@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { specOf } from '../../src/api/cluster/resource.ts';
 import { serverConfiguration } from '../../src/controller/manifests/configuration.ts';
-import { namesOf } from '../../src/controller/model/names.ts';
+import { namesOf } from '../../src/model/names.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 
 interface Written {

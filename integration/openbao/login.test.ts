@@ -11,7 +11,7 @@ import { serviceAccount, tokenIssuer } from '../servers/identities.ts';
 import { BACKUP_ACCOUNT } from '../servers/openbao-config.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
-import { accessTo, patient } from './access.ts';
+import { accessTo, testTimeout } from './access.ts';
 
 const server = shared(() => OpenBaoServer.start({ tls: true }));
 const node = shared(() => {
@@ -31,13 +31,13 @@ const jwtLogin = (jwt: string, role = 'backup', mount = 'jwt'): Credentials => (
 });
 
 test('AUTH-1: the token of the ServiceAccount gives a session that may read a snapshot, until it is ended', async () => {
-  const session = await login(node(), jwtLogin(await server().jwt()), patient());
-  const { chunks } = await readSnapshot(node(), session.token, DEFAULT_SNAPSHOT_LIMITS, patient());
+  const session = await login(node(), jwtLogin(await server().jwt()), testTimeout());
+  const { chunks } = await readSnapshot(node(), session.token, DEFAULT_SNAPSHOT_LIMITS, testTimeout());
   let bytes = 0;
   for await (const chunk of chunks) bytes += chunk.length;
   expect(bytes).toBeGreaterThan(1_000);
   await session.end();
-  await expect(login(node(), { kind: 'token', token: session.token }, patient())).rejects.toMatchObject({
+  await expect(login(node(), { kind: 'token', token: session.token }, testTimeout())).rejects.toMatchObject({
     code: 'login-refused',
   });
 });
@@ -80,7 +80,7 @@ test.each([
     /auth\/missing\/login/,
   ],
 ])('a token %s is refused in the words of the server', async (_what, credentials, words, hint) => {
-  await expect(login(node(), await credentials(), patient())).rejects.toMatchObject({
+  await expect(login(node(), await credentials(), testTimeout())).rejects.toMatchObject({
     code: 'login-refused',
     message: expect.stringMatching(words),
     hint: expect.stringMatching(hint),
@@ -118,7 +118,7 @@ describe('the Kubernetes auth method', () => {
     kubernetes();
     const { namespace, name, audience } = { ...BACKUP_ACCOUNT, ...account };
     const jwt = await tokenIssuer().sign(serviceAccount(namespace, name, audience));
-    return login(node(), jwtLogin(jwt, role, 'kubernetes'), patient());
+    return login(node(), jwtLogin(jwt, role, 'kubernetes'), testTimeout());
   };
 
   test('lets the ServiceAccount in', async () => {
@@ -148,8 +148,8 @@ test('an AppRole logs in until its secret ID is used up', async () => {
   const made = await server().request('POST', 'auth/approle/role/backup/secret-id', {});
   const { data } = JSON.parse(made.body.toString()) as { data: { secret_id: string } };
   const credentials: Credentials = { kind: 'approle', roleId, secretId: data.secret_id };
-  expect((await login(node(), credentials, patient())).token).toMatch(/^s\./);
-  await expect(login(node(), credentials, patient())).rejects.toMatchObject({
+  expect((await login(node(), credentials, testTimeout())).token).toMatch(/^s\./);
+  await expect(login(node(), credentials, testTimeout())).rejects.toMatchObject({
     code: 'login-refused',
     hint: expect.stringMatching(/used up: create a new one/),
   });
@@ -160,7 +160,7 @@ test('a token of an OpenBao namespace is refused with the reason', async () => {
   const made = await server().request('POST', 'team/auth/token/create', { policies: ['default'] });
   const { auth } = JSON.parse(made.body.toString()) as { auth: { client_token: string } };
   const credentials: Credentials = { kind: 'token', token: auth.client_token };
-  await expect(login(node(), credentials, patient())).rejects.toMatchObject({
+  await expect(login(node(), credentials, testTimeout())).rejects.toMatchObject({
     code: 'login-refused',
     hint: expect.stringMatching(/only in the root namespace/),
   });
@@ -168,10 +168,10 @@ test('a token of an OpenBao namespace is refused with the reason', async () => {
 
 test('AUTH-4: a static token is used as it is and outlives the run', async () => {
   const token = await server().adminToken();
-  const session = await login(node(), { kind: 'token', token }, patient());
+  const session = await login(node(), { kind: 'token', token }, testTimeout());
   expect(session.token).toBe(token);
   await session.end();
-  await expect(login(node(), { kind: 'token', token }, patient())).resolves.toBeDefined();
+  await expect(login(node(), { kind: 'token', token }, testTimeout())).resolves.toBeDefined();
 });
 
 describe('a token that is used again and again', () => {
@@ -193,7 +193,7 @@ describe('a token that is used again and again', () => {
     const { token, left } = await make({ policies: ['backup'], no_parent: true, period: '1h' });
     await sleep(3_000);
     expect(await left()).toBeLessThan(3_599);
-    const { warning } = await login(node(), { kind: 'token', token }, patient());
+    const { warning } = await login(node(), { kind: 'token', token }, testTimeout());
     expect(await left()).toBeGreaterThanOrEqual(3_599);
     expect(warning).toBeUndefined();
   });
@@ -212,9 +212,9 @@ describe('a token that is used again and again', () => {
     ['is near its end', { policies: ['backup'], explicit_max_ttl: '2h' }, /expires at 20/],
   ])('is used as it is when it %s, with a warning', async (_what, options, warning) => {
     const { token } = await make(options);
-    const session = await login(node(), { kind: 'token', token }, patient());
+    const session = await login(node(), { kind: 'token', token }, testTimeout());
     expect(session.warning).toMatch(warning);
-    const { chunks } = await readSnapshot(node(), session.token, DEFAULT_SNAPSHOT_LIMITS, patient());
+    const { chunks } = await readSnapshot(node(), session.token, DEFAULT_SNAPSHOT_LIMITS, testTimeout());
     let bytes = 0;
     for await (const chunk of chunks) bytes += chunk.length;
     expect(bytes).toBeGreaterThan(1_000);
@@ -224,11 +224,11 @@ describe('a token that is used again and again', () => {
 test('a token without the right to read a snapshot is told what its policy lacks', async () => {
   const made = await server().request('POST', 'auth/token/create', { policies: ['default'] });
   const { auth } = JSON.parse(made.body.toString()) as { auth: { client_token: string } };
-  const session = await login(node(), { kind: 'token', token: auth.client_token }, patient());
-  await expect(readSnapshot(node(), session.token, DEFAULT_SNAPSHOT_LIMITS, patient())).rejects.toMatchObject(
-    {
-      code: 'server-forbidden',
-      hint: expect.stringContaining('path "sys/storage/raft/snapshot" { capabilities = ["read"] }'),
-    },
-  );
+  const session = await login(node(), { kind: 'token', token: auth.client_token }, testTimeout());
+  await expect(
+    readSnapshot(node(), session.token, DEFAULT_SNAPSHOT_LIMITS, testTimeout()),
+  ).rejects.toMatchObject({
+    code: 'server-forbidden',
+    hint: expect.stringContaining('path "sys/storage/raft/snapshot" { capabilities = ["read"] }'),
+  });
 });

@@ -5,7 +5,7 @@ import { waitUntilRestored } from '../../src/openbao/wait-until-restored.ts';
 import { leaveMarker } from '../../src/openbao/restore-marker.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
-import { accessTo, lead, patient, snapshotOf } from './access.ts';
+import { accessTo, lead, testTimeout, snapshotOf } from './access.ts';
 
 const origin = shared(() => OpenBaoServer.start());
 
@@ -21,7 +21,7 @@ async function post(
     yield await Promise.resolve(bytes.subarray(1_000));
   }
   const snapshot = { bytes: bytes.length, chunks: chunks() };
-  return await postSnapshot(active.leader, active.token, snapshot, { force, signal: patient() });
+  return await postSnapshot(active.leader, active.token, snapshot, { force, signal: testTimeout() });
 }
 
 describe('a snapshot', () => {
@@ -32,7 +32,7 @@ describe('a snapshot', () => {
     const posted = await post(fresh, snapshot);
     const lines: string[] = [];
     const settled = await waitUntilRestored(accessTo(fresh), posted, {
-      signal: patient(),
+      signal: testTimeout(),
       progress: (line) => lines.push(line),
     });
     expect(settled).toMatchObject({ servers: 3, proven: true });
@@ -45,11 +45,11 @@ describe('a snapshot', () => {
     const snapshot = await snapshotOf(origin());
     await origin().setSecret('greeting', 'after');
     const posted = await post(origin(), snapshot);
-    await expect(waitUntilRestored(accessTo(origin()), posted, { signal: patient() })).resolves.toMatchObject(
-      {
-        proven: true,
-      },
-    );
+    await expect(
+      waitUntilRestored(accessTo(origin()), posted, { signal: testTimeout() }),
+    ).resolves.toMatchObject({
+      proven: true,
+    });
     expect(await origin().secret('greeting')).toBe('before');
   });
 
@@ -74,7 +74,7 @@ describe('a snapshot', () => {
       throw new Failure('store-failed', 'the store went away');
     }
     const broken = { bytes: snapshot.length, chunks: chunks() };
-    const options = { force: false, signal: patient() };
+    const options = { force: false, signal: testTimeout() };
     await expect(postSnapshot(active.leader, active.token, broken, options)).rejects.toMatchObject({
       code: 'store-failed',
     });
@@ -83,9 +83,13 @@ describe('a snapshot', () => {
 
   test('that a server took but never applied is not called restored', async () => {
     using active = await lead(origin());
-    const marker = await leaveMarker(active.leader, active.token, patient());
+    const marker = await leaveMarker(active.leader, active.token, testTimeout());
     expect(marker).toBeDefined();
-    const waiting = waitUntilRestored(accessTo(origin()), { marker }, { timeout: 1_000, signal: patient() });
+    const waiting = waitUntilRestored(
+      accessTo(origin()),
+      { marker },
+      { timeout: 1_000, signal: testTimeout() },
+    );
     await expect(waiting).rejects.toMatchObject({
       code: 'restore-dropped',
       message: expect.stringMatching(/the cluster still has the data from before the restore/),
@@ -95,7 +99,7 @@ describe('a snapshot', () => {
 
 test('the time that a listener gives an upload is known beforehand', async () => {
   using active = await lead(origin());
-  expect(await readTimeoutOf(active.leader, active.token, patient())).toBe(600_000);
+  expect(await readTimeoutOf(active.leader, active.token, testTimeout())).toBe(600_000);
   const jwt = await origin().login('backup', await origin().jwt());
-  expect(await readTimeoutOf(active.leader, jwt, patient())).toBeUndefined();
+  expect(await readTimeoutOf(active.leader, jwt, testTimeout())).toBeUndefined();
 });

@@ -4,14 +4,14 @@ import type { Peer } from '../../src/controller/model/openbao.ts';
 import { stepToLead, stepToLeave, takeStep, type RaftStep } from '../../src/controller/openbao/raft.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { until } from '../servers/until.ts';
-import { lead, patient } from './access.ts';
+import { lead, testTimeout } from './access.ts';
 
 /** Takes steps until there is none, as the operator does: one at a time, each with a new look at who leads. */
 async function walk(
   server: OpenBaoServer,
   next: (peers: readonly Peer[]) => RaftStep | undefined,
 ): Promise<void> {
-  const signal = patient();
+  const signal = testTimeout();
   for (;;) {
     using active = await lead(server);
     const { leader, token } = active;

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import https from 'node:https';
 import tls from 'node:tls';
 import { expect, test } from '@jest/globals';
-import { answerTo, Connection } from '../../src/openbao/connection.ts';
+import { responseTo, Connection } from '../../src/openbao/connection.ts';
 import { patientAgents, trustAuthority } from '../../src/stores/common/connection.ts';
 import { Authority, authority } from '../servers/certificates.ts';
 import { LocalServer } from '../servers/local-server.ts';
@@ -30,7 +30,7 @@ const AUTHORITIES: [string, () => Promise<string>, number | undefined][] = [
 
 /** The status of an answer; undefined where the connection was refused. */
 const statusOf = (request: ReturnType<typeof https.request>): Promise<number | undefined> =>
-  answerTo(request.end()).then(
+  responseTo(request.end()).then(
     ({ statusCode }) => statusCode,
     () => undefined,
   );

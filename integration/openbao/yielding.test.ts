@@ -4,7 +4,7 @@ import { DEFAULT_SNAPSHOT_LIMITS, readSnapshot } from '../../src/openbao/snapsho
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
-import { lead, patient } from './access.ts';
+import { lead, testTimeout } from './access.ts';
 import { Clients } from './clients.ts';
 
 const cluster = shared(() => OpenBaoServer.start({ nodes: 3 }));
@@ -24,7 +24,7 @@ test.each([
     await using clients = new Clients(cluster(), active.token);
     await until('clients are served', () => Promise.resolve(clients.successes > 0));
 
-    const snapshot = await readSnapshot(active.leader, active.token, DEFAULT_SNAPSHOT_LIMITS, patient());
+    const snapshot = await readSnapshot(active.leader, active.token, DEFAULT_SNAPSHOT_LIMITS, testTimeout());
     let disturbance: Promise<void> | undefined;
     const reading = (async () => {
       for await (const chunk of snapshot.chunks) {

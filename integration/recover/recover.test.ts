@@ -1,19 +1,19 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { namespaceIn } from '../../src/api/kv-path.ts';
+import { namespaceIn } from '../../src/recovery/kv-path.ts';
 import { messageOf, sentence, type Failure } from '../../src/base/failure.ts';
 import { Random } from '../../src/base/testing/oracle.ts';
-import { runRecover } from '../../src/executor/commands/recover.ts';
-import { compareContents, contentsOf } from '../../src/executor/compare.ts';
-import type { OpenedCopy } from '../../src/executor/kv-reader.ts';
-import { searchSecret } from '../../src/executor/recover.ts';
-import { recoverInto, type RecoverOptions } from '../../src/kubectl/recover.ts';
+import { runRecover } from '../../src/executor/cli/commands/recover.ts';
+import { compareContents, contentsOf } from '../../src/executor/inspect/compare.ts';
+import type { UnsealedSandbox } from '../../src/executor/inspect/kv-reader.ts';
+import { searchSecret } from '../../src/executor/operations/recover.ts';
+import { recoverInto, type RecoverOptions } from '../../src/kubectl/commands/recover.ts';
 import { OpenBaoNode } from '../../src/openbao/node.ts';
-import type { Manifest } from '../../src/snapshot/manifest.ts';
+import type { BackupManifest } from '../../src/snapshot/manifest.ts';
 import { targetEnv } from '../executor/program.ts';
-import { CLUSTER, Rig } from '../executor/rig.ts';
-import { Sandbox } from '../sandbox/sandbox.ts';
+import { CLUSTER, ExecutorHarness } from '../executor/harness.ts';
+import { ExecutorContainer } from '../sandbox/executor-container.ts';
 import { Folder } from '../servers/folder.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
@@ -108,11 +108,11 @@ afterAll(() => resources.disposeAsync());
 const folder = shared(() => Folder.start());
 let live: OpenBaoServer;
 let liveNode: OpenBaoNode;
-let sandbox: Sandbox;
-let rig: Rig;
+let sandbox: ExecutorContainer;
+let rig: ExecutorHarness;
 let admin: string;
 /** A server into which the backup was restored. It serves all cases, where each run of the executor would start its own. */
-let copy: OpenedCopy;
+let copy: UnsealedSandbox;
 const stored = new Map<Case, string>();
 
 function urlOf({ namespace, mount, name }: Omit<Case, 'json'>, section = 'data/'): string {
@@ -177,11 +177,11 @@ beforeAll(async () => {
   [live, fresh, sandbox] = await Promise.all([
     start(),
     start(),
-    Sandbox.start(folder().address).then((started) => resources.use(started)),
+    ExecutorContainer.start(folder().address).then((started) => resources.use(started)),
   ]);
   await fill();
   admin = await live.adminToken();
-  rig = await Rig.on(live, folder());
+  rig = await ExecutorHarness.on(live, folder());
   const { report } = await rig.run(['backup']);
   const restore = await rig
     .with(fresh)
@@ -196,9 +196,9 @@ function executor(
   options: Record<string, string>,
   env = {},
 ): ReturnType<typeof runRecover> {
-  const backups = [{ manifest: { key: 'the-backup', started: new Date() } as Manifest, skipped: [] }];
+  const backups = [{ manifest: { key: 'the-backup', started: new Date() } as BackupManifest, skipped: [] }];
   return runRecover({ argument, options, env }, (path) =>
-    searchSecret({ backups, withCopy: (_manifest, read) => read(copy), log: () => undefined }, path),
+    searchSecret({ backups, withSandbox: (_manifest, read) => read(copy), log: () => undefined }, path),
   );
 }
 
@@ -217,7 +217,7 @@ async function plugin(
     server,
     { runExecutor },
     { path, yes: true, ...options },
-    { process, signal, tell: (line) => lines.push(line) },
+    { process, signal, log: (line) => lines.push(line) },
   ).catch((error: unknown) =>
     lines.push(
       sentence({ code: (error as Failure).code, hint: (error as Failure).hint, message: messageOf(error) }),

@@ -24,7 +24,7 @@ import type { Checkout } from '../../scripts/release/checkout.ts';
 import { VERDICT_FILE, type Tested } from '../../scripts/release/gate.ts';
 import { run } from '../../scripts/run.ts';
 import { ensureTool } from '../../scripts/tools.ts';
-import { Rig } from '../executor/rig.ts';
+import { ExecutorHarness } from '../executor/harness.ts';
 import { Folder } from '../servers/folder.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
@@ -199,7 +199,7 @@ test.each([
 
   const program = installed('backup-executor');
   await using openbao = await OpenBaoServer.start();
-  const rig = await Rig.on(openbao, prefix);
+  const rig = await ExecutorHarness.on(openbao, prefix);
   await openbao.setSecret('greeting', 'as it was');
   const { report } = await rig.run(['backup'], { program });
   expect((await rig.run(['list'], { program })).stdout).toContain(report?.backup?.key ?? 'a backup');

@@ -3,12 +3,12 @@ import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import type { ExecutorReport } from '../../src/api/report.ts';
 import { runExecutor, targetEnv } from '../executor/program.ts';
-import { CLUSTER, Rig } from '../executor/rig.ts';
+import { CLUSTER, ExecutorHarness } from '../executor/harness.ts';
 import { Folder } from '../servers/folder.ts';
 import { MinioServer } from '../servers/minio.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { until } from '../servers/until.ts';
-import { Sandbox, transitSealAt } from './sandbox.ts';
+import { ExecutorContainer, transitSealAt } from './executor-container.ts';
 
 /** Plugins that members may have beside their seal. A rehearsal has neither their folder nor their registry. */
 const OTHER_PLUGINS = {
@@ -18,7 +18,7 @@ const OTHER_PLUGINS = {
 };
 
 /** Overwrites ten bytes near the end of the latest backup, and tells the keys of all backups. */
-async function damageLatest({ bucket }: Rig): Promise<string[]> {
+async function damageLatest({ bucket }: ExecutorHarness): Promise<string[]> {
   const keys = (await readdir(bucket, { recursive: true })).filter((key) => key.endsWith('.snap')).sort();
   const file = join(bucket, keys.at(-1) ?? '');
   const bytes = await readFile(file);
@@ -27,8 +27,8 @@ async function damageLatest({ bucket }: Rig): Promise<string[]> {
 }
 
 /** Rehearses the latest backup of a cluster with a seal, and tells the report. */
-async function rehearse(rig: Rig, folder: Folder, seal: object | undefined, ...args: string[]) {
-  await using sandbox = await Sandbox.start(folder.address);
+async function rehearse(rig: ExecutorHarness, folder: Folder, seal: object | undefined, ...args: string[]) {
+  await using sandbox = await ExecutorContainer.start(folder.address);
   const file = join(folder.address, 'seal.json');
   await writeFile(file, JSON.stringify({ seal: [seal], ...OTHER_PLUGINS }));
   const given = seal === undefined ? [] : [`--seal-file=${file}`];
@@ -45,7 +45,7 @@ test('a static seal opens the copy, in which a known secret is read; a damaged b
   const audit = [{ type: 'file', path: 'main', options: { file_path: '/tmp/audit.log' } }];
   await using openbao = await OpenBaoServer.start({ config: { audit } });
   await using folder = await Folder.start();
-  const rig = await Rig.on(openbao, folder);
+  const rig = await ExecutorHarness.on(openbao, folder);
   await openbao.setSecret('canary', 'sings');
   const seal = { static: { current_key_id: 'test-key', current_key: openbao.sealKey } };
   await openbao.write('sys/namespaces/team', {});
@@ -90,7 +90,7 @@ test('REH-8: a seal that needs a network opens the copy, and a lost key is told 
   const seal = await transitSealAt(keeper);
   await using openbao = await OpenBaoServer.start({ config: { seal } });
   await using folder = await Folder.start();
-  const rig = await Rig.on(openbao, folder);
+  const rig = await ExecutorHarness.on(openbao, folder);
   await openbao.setSecret('canary', 'sings');
   await openbao.write('sys/rotate', {});
   expect(await rig.run(['backup'])).toMatchObject({ exitCode: 0 });
@@ -120,9 +120,9 @@ test('REH-8: a seal that needs a network opens the copy, and a lost key is told 
 test('a copy does not outlive an executor that is killed', async () => {
   await using openbao = await OpenBaoServer.start();
   await using folder = await Folder.start();
-  const rig = await Rig.on(openbao, folder);
+  const rig = await ExecutorHarness.on(openbao, folder);
   expect(await rig.run(['backup'])).toMatchObject({ exitCode: 0 });
-  await using sandbox = await Sandbox.start(folder.address);
+  await using sandbox = await ExecutorContainer.start(folder.address);
   const env = { ...targetEnv(folder.target(rig.bucket)), BACKUP_CLUSTER: CLUSTER };
   const rehearsal = sandbox.execute(['rehearse', '--server-binary=/openbao/bao'], env);
   // The parents of servers that run, and are no zombies.

@@ -10,7 +10,7 @@ import { IMAGES } from '../../emulators/images.ts';
 import type { TargetInput } from '../../src/api/target.ts';
 import { authority } from './certificates.ts';
 import { container, copies, publishedAddress } from './container.ts';
-import { send, type HttpAnswer } from './http.ts';
+import { send, type HttpResponse } from './http.ts';
 import { newBucketName, type Reach, type StoreServer } from './store-server.ts';
 
 const PORT = 10_000;
@@ -95,7 +95,7 @@ export class AzuriteServer implements StoreServer {
    * Asks the REST API as owner of the account, whatever it answers: to look at what the server really has.
    * @param path below the account, with its query: `container/key?comp=blocklist`
    */
-  request(method: string, path: string, body?: unknown): Promise<HttpAnswer> {
+  request(method: string, path: string, body?: unknown): Promise<HttpResponse> {
     const signature = generateAccountSASQueryParameters(
       {
         expiresOn: new Date(Date.now() + 3_600_000),

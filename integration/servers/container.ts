@@ -1,5 +1,5 @@
 import { GenericContainer, Wait, getContainerRuntimeClient, type StartedTestContainer } from 'testcontainers';
-import { inTime } from '../../src/base/time.ts';
+import { withTimeout } from '../../src/base/time.ts';
 import { ownerLabel } from './orphans.ts';
 
 /** How it is known that a server is there. */
@@ -47,6 +47,6 @@ export async function signalAndWait(
   const ended: Promise<unknown> = handle.wait();
   await Promise.all([
     handle.kill({ signal }),
-    inTime(ended, 60_000, () => new Error(`${started.getName()} did not end within 60 s of ${signal}`)),
+    withTimeout(ended, 60_000, () => new Error(`${started.getName()} did not end within 60 s of ${signal}`)),
   ]);
 }

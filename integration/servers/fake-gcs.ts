@@ -3,7 +3,7 @@ import { IMAGES } from '../../emulators/images.ts';
 import type { TargetInput } from '../../src/api/target.ts';
 import { authority } from './certificates.ts';
 import { container } from './container.ts';
-import { send, type HttpAnswer } from './http.ts';
+import { send, type HttpResponse } from './http.ts';
 import { googleAccount } from './identities.ts';
 import { LocalServer } from './local-server.ts';
 import { newBucketName, type Reach, type StoreServer } from './store-server.ts';
@@ -66,7 +66,7 @@ export class FakeGcsServer implements StoreServer {
   }
 
   /** Asks the JSON API, whatever it answers: to look at what the server really has. */
-  request(method: string, path: string, body?: unknown): Promise<HttpAnswer> {
+  request(method: string, path: string, body?: unknown): Promise<HttpResponse> {
     return send(`${this.address}${path}`, {
       method,
       body,

@@ -15,14 +15,14 @@ export interface HttpRequest {
 }
 
 /** A whole answer. Its status is not judged. */
-export interface HttpAnswer {
+export interface HttpResponse {
   readonly status: number;
   readonly headers: http.IncomingHttpHeaders;
   readonly body: Buffer;
 }
 
 /** Sends a request over a connection of its own and reads the answer to its end. */
-export async function send(url: string, request: HttpRequest = {}): Promise<HttpAnswer> {
+export async function send(url: string, request: HttpRequest = {}): Promise<HttpResponse> {
   const { method = 'GET', headers = {}, ca, timeout = 30_000 } = request;
   const body = bytesOf(request.body);
   const response = await new Promise<http.IncomingMessage>((resolve, reject) => {

@@ -70,7 +70,7 @@ export class Machines implements AsyncDisposable {
   }
 
   /** Asks a node with the token of machines whose data it may have by now. */
-  async ask(
+  async request(
     method: string,
     path: string,
     body?: object,

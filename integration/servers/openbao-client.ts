@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { sleep } from '../../src/base/time.ts';
-import { send, type HttpAnswer, type HttpRequest } from './http.ts';
+import { send, type HttpResponse, type HttpRequest } from './http.ts';
 import { until } from './until.ts';
 
 /** `sys/health` of a node, in a word. */
@@ -68,31 +68,31 @@ export class OpenBaoClient {
 
   /** Logs in with a JWT and gives the token. */
   async login(role: string, jwt: string): Promise<string> {
-    const answer = await this.ask('auth/jwt/login', { method: 'POST', body: { role, jwt } });
+    const answer = await this.sendToLeader('auth/jwt/login', { method: 'POST', body: { role, jwt } });
     const { auth } = jsonOf(answer, `login as ${role}`) as { auth: { client_token: string } };
     return auth.client_token;
   }
 
   /** Asks the leader as whom the headers say, and again if it has lost its office by then. */
-  async ask(path: string, request: HttpRequest, tries = 10): Promise<HttpAnswer> {
+  async sendToLeader(path: string, request: HttpRequest, tries = 10): Promise<HttpResponse> {
     const answer = await send(`${await this.#leader()}/v1/${path}`, { ...request, ca: this.ca });
     const hasLost =
       answer.status === 307 || (answer.status === 500 && NO_LEADER.test(answer.body.toString()));
     if (!hasLost || tries === 1) return answer;
     await sleep(500);
-    return this.ask(path, request, tries - 1);
+    return this.sendToLeader(path, request, tries - 1);
   }
 
   /** Asks the leader as admin, whatever it answers. After a restore the token is of the past, so it is renewed once. */
-  async request(method: string, path: string, body?: unknown): Promise<HttpAnswer> {
-    const ask = async (): Promise<HttpAnswer> => {
+  async request(method: string, path: string, body?: unknown): Promise<HttpResponse> {
+    const sendToLeader = async (): Promise<HttpResponse> => {
       const headers = { 'x-vault-token': await this.adminToken() };
-      return this.ask(path, { method, headers, body });
+      return this.sendToLeader(path, { method, headers, body });
     };
-    const answer = await ask();
+    const answer = await sendToLeader();
     if (answer.status !== 403) return answer;
     this.#token = undefined;
-    return ask();
+    return sendToLeader();
   }
 
   /** The `data` at a path. */
@@ -143,7 +143,7 @@ export class OpenBaoClient {
 }
 
 /** The body of a good answer; an error with the server's words for any other. */
-export function jsonOf(answer: HttpAnswer, what: string): unknown {
+export function jsonOf(answer: HttpResponse, what: string): unknown {
   const text = answer.body.toString();
   if (answer.status >= 300) throw new Error(`OpenBao answered ${answer.status} to ${what}: ${text}`);
   return text === '' ? undefined : JSON.parse(text);

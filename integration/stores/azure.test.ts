@@ -17,7 +17,7 @@ import { AzuriteServer } from '../servers/azurite.ts';
 import { tokenIssuer } from '../servers/identities.ts';
 import { LocalServer } from '../servers/local-server.ts';
 import { shared } from '../servers/shared.ts';
-import { openFor, patient, upload } from './backups.ts';
+import { openFor, neverAborted, upload } from './backups.ts';
 import { freshEnvironment, temporaryFile } from './environment.ts';
 import { watched } from './watched.ts';
 
@@ -105,7 +105,7 @@ describe('identity', () => {
     const patientStore = await openFor(secure().target('any'), { caCert }, 3_600_000);
     await expect(patientStore.head('any', controller.signal)).rejects.toBe(reason);
     const store = await openFor(secure().target('any'), { caCert }, 500);
-    await expect(store.head('any', patient)).rejects.toMatchObject({
+    await expect(store.head('any', neverAborted)).rejects.toMatchObject({
       code: 'store-login',
       message: 'no Azure token: no response for 500 ms',
     });
@@ -158,7 +158,7 @@ test('snapshots get tier and tags, manifests the tags, and both the encryption s
   const options = { azure, storageClass: 'cool', tags: { team: 'platform' } };
   const store = await openFor({ ...target, ...options }, plain().credentials);
   await upload(store, 'one.snap', content);
-  await store.putNew('one.snap.json', Buffer.from('{}'), patient);
+  await store.putNew('one.snap.json', Buffer.from('{}'), neverAborted);
   const owner = BlobServiceClient.fromConnectionString(plain().connectionString).getContainerClient(bucket);
   const blobs = [owner.getBlobClient('one.snap'), owner.getBlobClient('one.snap.json')];
   const properties = await Promise.all(blobs.map((blob) => blob.getProperties()));
@@ -180,17 +180,17 @@ test('a tag with @ is refused before anything is sent, and does not prevent read
     code: 'config',
     message: expect.stringContaining('target.tags: the tag "owner" contains @'),
   };
-  await expect(store.begin('one.snap', patient)).rejects.toMatchObject(refusal);
-  await expect(store.putNew('one.json', Buffer.from('{}'), patient)).rejects.toMatchObject(refusal);
+  await expect(store.begin('one.snap', neverAborted)).rejects.toMatchObject(refusal);
+  await expect(store.putNew('one.json', Buffer.from('{}'), neverAborted)).rejects.toMatchObject(refusal);
   expect(behind.proxy.requests).toEqual([]);
-  await expect(store.head('one.snap', patient)).resolves.toBeUndefined();
+  await expect(store.head('one.snap', neverAborted)).resolves.toBeUndefined();
 });
 
 test('an empty response is not taken for an empty container', async () => {
   await using behind = await watched(plain());
-  behind.proxy.inject({ answer: { status: 200 } });
+  behind.proxy.inject({ respondWith: { status: 200 } });
   const store = await openFor(behind.target, plain().credentials);
-  await expect(Array.fromAsync(store.list('', patient))).rejects.toMatchObject({ code: 'store-failed' });
+  await expect(Array.fromAsync(store.list('', neverAborted))).rejects.toMatchObject({ code: 'store-failed' });
 });
 
 test('a tier whose blobs cannot be compared is refused', async () => {
@@ -237,12 +237,12 @@ test('AZ-7: a private authority is trusted when caCert names it, and only then',
   const target = secure().target(await secure().newBucket());
   const { accountKey = '', caCert = '' } = secure().credentials;
   const distrustful = await openFor(target, { accountKey });
-  await expect(distrustful.head('any', patient)).rejects.toMatchObject({
+  await expect(distrustful.head('any', neverAborted)).rejects.toMatchObject({
     code: 'store-unreachable',
     hint: expect.stringContaining('caCert'),
   });
   const store = await openFor(target, { accountKey, caCert });
-  await expect(store.head('any', patient)).resolves.toBeUndefined();
+  await expect(store.head('any', neverAborted)).resolves.toBeUndefined();
 });
 
 test.each(['sasToken', 'connectionString'])(
@@ -275,8 +275,8 @@ test('an object in the archive tier is told from one that is broken', async () =
   await upload(store, 'one.snap', content);
   const owner = BlobServiceClient.fromConnectionString(plain().connectionString);
   await owner.getContainerClient(target.bucket).getBlobClient('one.snap').setAccessTier('Archive');
-  await expect(store.read('one.snap', patient)).rejects.toMatchObject({ code: 'object-archived' });
-  await expect(store.head('one.snap', patient)).resolves.toMatchObject({ bytes: content.length });
+  await expect(store.read('one.snap', neverAborted)).rejects.toMatchObject({ code: 'object-archived' });
+  await expect(store.head('one.snap', neverAborted)).resolves.toMatchObject({ bytes: content.length });
 });
 
 describe('faults', () => {
@@ -300,7 +300,7 @@ describe('faults', () => {
   test('an object whose blocks cannot be compared, although that is permitted, is removed', async () => {
     await using behind = await watched(plain());
     const { proxy, target } = behind;
-    proxy.inject({ when: is('GET', 'blocklist'), answer: { status: 400 } });
+    proxy.inject({ when: is('GET', 'blocklist'), respondWith: { status: 400 } });
     const attempt = upload(await openFor(target, plain().credentials), 'one.snap', content);
     await expect(attempt).rejects.toMatchObject({ code: 'store-failed' });
     expect(await stored(plain(), target.bucket, 'one.snap')).toBeUndefined();

@@ -4,7 +4,7 @@ import { openStore } from '../../src/stores/open.ts';
 import type { ObjectStore, StoredObject } from '../../src/stores/store.ts';
 
 /** A signal that nobody aborts. */
-export const patient = new AbortController().signal;
+export const neverAborted = new AbortController().signal;
 
 /** Opens a store as the executor does, with what a user gives. */
 export function openFor(
@@ -17,7 +17,7 @@ export function openFor(
 
 /** Writes a whole object in chunks of the size in which a network delivers them. */
 export async function upload(store: ObjectStore, key: string, content: Buffer): Promise<StoredObject> {
-  const upload = await store.begin(key, patient);
+  const upload = await store.begin(key, neverAborted);
   try {
     for (let start = 0; start < content.length; start += 16_384) {
       await upload.write(content.subarray(start, start + 16_384));

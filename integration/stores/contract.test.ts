@@ -13,7 +13,7 @@ import { startSeaweedFs } from '../servers/seaweedfs.ts';
 import { shared } from '../servers/shared.ts';
 import type { StoreServer } from '../servers/store-server.ts';
 import { until } from '../servers/until.ts';
-import { openFor, patient, upload, without } from './backups.ts';
+import { openFor, neverAborted, upload, without } from './backups.ts';
 import { freshEnvironment } from './environment.ts';
 import { watched } from './watched.ts';
 
@@ -64,15 +64,15 @@ describe.each(KINDS)('ObjectStore: $name', ({ start, stranger, sweeps, createsBu
 
   test('shows an object only after its commit, and gives back what was written', async () => {
     const store = await fresh();
-    const begun = await store.begin('ns/one.snap', patient);
+    const begun = await store.begin('ns/one.snap', neverAborted);
     await begun.write(CONTENT);
     expect(await keys(store)).toEqual([]);
-    expect(await store.head('ns/one.snap', patient)).toBeUndefined();
+    expect(await store.head('ns/one.snap', neverAborted)).toBeUndefined();
 
     const stored = await begun.commit();
     expect(stored).toMatchObject({ key: 'ns/one.snap', bytes: CONTENT.length, parts: 3 });
     expect(stored.provenBy).not.toBe('');
-    expect(await store.head('ns/one.snap', patient)).toMatchObject({ bytes: CONTENT.length });
+    expect(await store.head('ns/one.snap', neverAborted)).toMatchObject({ bytes: CONTENT.length });
     expect(await content(store, 'ns/one.snap')).toEqual(CONTENT);
   });
 
@@ -90,7 +90,7 @@ describe.each(KINDS)('ObjectStore: $name', ({ start, stranger, sweeps, createsBu
 
   test('leaves nothing of an upload that was given up', async () => {
     const store = await fresh();
-    const begun = await store.begin('ns/one.snap', patient);
+    const begun = await store.begin('ns/one.snap', neverAborted);
     await begun.write(CONTENT);
     await expect(begun.abort()).resolves.toBeUndefined();
     expect(await keys(store)).toEqual([]);
@@ -111,11 +111,11 @@ describe.each(KINDS)('ObjectStore: $name', ({ start, stranger, sweeps, createsBu
   test('never replaces an object', async () => {
     const store = await fresh();
     await upload(store, 'one.snap', CONTENT);
-    await store.putNew('one.json', Buffer.from('first'), patient);
+    await store.putNew('one.json', Buffer.from('first'), neverAborted);
     const taken = { code: 'object-exists' };
     await expect(upload(store, 'one.snap', Buffer.from('second'))).rejects.toMatchObject(taken);
-    await expect(store.putNew('one.snap', Buffer.from('second'), patient)).rejects.toMatchObject(taken);
-    await expect(store.putNew('one.json', Buffer.from('second'), patient)).rejects.toMatchObject(taken);
+    await expect(store.putNew('one.snap', Buffer.from('second'), neverAborted)).rejects.toMatchObject(taken);
+    await expect(store.putNew('one.json', Buffer.from('second'), neverAborted)).rejects.toMatchObject(taken);
     expect(await content(store, 'one.snap')).toEqual(CONTENT);
     expect((await content(store, 'one.json')).toString()).toBe('first');
   });
@@ -123,7 +123,7 @@ describe.each(KINDS)('ObjectStore: $name', ({ start, stranger, sweeps, createsBu
   test('lets one of two writers win a race for a key, and keeps what that one wrote', async () => {
     const store = await fresh();
     const race = ['one', 'two'].map(async (text) => {
-      const begun = await store.begin('raced.snap', patient);
+      const begun = await store.begin('raced.snap', neverAborted);
       await begun.write(Buffer.from(text));
       return { begun, text };
     });
@@ -149,19 +149,21 @@ describe.each(KINDS)('ObjectStore: $name', ({ start, stranger, sweeps, createsBu
   test('takes keys with unusual characters as they are', async () => {
     const store = await fresh();
     const names = ['a b', 'a+b', 'a%20b', 'a&b=c', 'ü/é/日本', "it's", '(1)', 'x;y', 'a~b', 'q?x#y'].sort();
-    for (const name of names) await store.putNew(name, Buffer.from(name), patient);
+    for (const name of names) await store.putNew(name, Buffer.from(name), neverAborted);
     expect((await keys(store)).sort()).toEqual(names);
     for (const name of names) expect((await content(store, name)).toString()).toBe(name);
     await upload(store, 'großes Objekt + 1%.snap', CONTENT);
-    expect(await store.head('großes Objekt + 1%.snap', patient)).toMatchObject({ bytes: CONTENT.length });
+    expect(await store.head('großes Objekt + 1%.snap', neverAborted)).toMatchObject({
+      bytes: CONTENT.length,
+    });
   });
 
   test('deletes one object and no other, and does not mind one that is gone', async () => {
     const store = await fresh();
-    for (const key of ['a', 'a.json', 'b']) await store.putNew(key, Buffer.from(key), patient);
-    await store.delete('a', patient);
-    await store.delete('a', patient);
-    await store.delete('never/was/there', patient);
+    for (const key of ['a', 'a.json', 'b']) await store.putNew(key, Buffer.from(key), neverAborted);
+    await store.delete('a', neverAborted);
+    await store.delete('a', neverAborted);
+    await store.delete('never/was/there', neverAborted);
     expect(await keys(store)).toEqual(['a.json', 'b']);
   });
 
@@ -173,17 +175,19 @@ describe.each(KINDS)('ObjectStore: $name', ({ start, stranger, sweeps, createsBu
 
   test('sweeps old uploads below the prefix, and leaves young ones and those of others', async () => {
     const store = await fresh();
-    const left = await store.begin('ours/left.snap', patient);
-    const others = await store.begin('others/busy.snap', patient);
+    const left = await store.begin('ours/left.snap', neverAborted);
+    const others = await store.begin('others/busy.snap', neverAborted);
     for (const begun of [left, others]) await begun.write(CONTENT);
     const [past, future] = [-1, 1].map((hours) => new Date(Date.now() + hours * 3_600_000)) as [Date, Date];
-    expect(await store.sweep('ours/', past, patient)).toEqual({ ended: [], finished: [] });
+    expect(await store.abortStaleUploads('ours/', past, neverAborted)).toEqual({ ended: [], finished: [] });
     // Azure knows of an upload, and SeaweedFS of its age, only when its first part has arrived.
     const swept = async (): Promise<readonly string[] | false> => {
-      const { ended } = await store.sweep('ours/', future, patient, (key) => key.endsWith('.snap'));
+      const { ended } = await store.abortStaleUploads('ours/', future, neverAborted, (key) =>
+        key.endsWith('.snap'),
+      );
       return (!sweeps || ended.length > 0) && ended;
     };
-    const foreign = await store.begin('ours/foreign.tar', patient);
+    const foreign = await store.begin('ours/foreign.tar', neverAborted);
     await foreign.write(CONTENT);
     expect(await until('the upload is swept', swept)).toEqual(sweeps ? ['ours/left.snap'] : []);
     await others.commit();
@@ -191,7 +195,7 @@ describe.each(KINDS)('ObjectStore: $name', ({ start, stranger, sweeps, createsBu
     await left.abort();
     await foreign.commit();
     expect(await content(store, 'ours/foreign.tar')).toEqual(CONTENT);
-    await store.delete('ours/foreign.tar', patient);
+    await store.delete('ours/foreign.tar', neverAborted);
     expect(await keys(store)).toEqual(['others/busy.snap']);
   });
 
@@ -212,8 +216,8 @@ describe.each(KINDS)('ObjectStore: $name', ({ start, stranger, sweeps, createsBu
     test('refuses to write to a missing bucket', async () => {
       const nowhere = await toMissingBucket();
       const missing = { code: 'bucket-missing' };
-      await expect(nowhere.begin('one.snap', patient)).rejects.toMatchObject(missing);
-      await expect(nowhere.putNew('one.json', Buffer.from('x'), patient)).rejects.toMatchObject(missing);
+      await expect(nowhere.begin('one.snap', neverAborted)).rejects.toMatchObject(missing);
+      await expect(nowhere.putNew('one.json', Buffer.from('x'), neverAborted)).rejects.toMatchObject(missing);
     });
   }
 
@@ -223,8 +227,8 @@ describe.each(KINDS)('ObjectStore: $name', ({ start, stranger, sweeps, createsBu
       const store = await openFor(target, { ...server().credentials, ...stranger });
       const refused = { code: 'store-login' };
       await expect(keys(store)).rejects.toMatchObject(refused);
-      await expect(store.begin('one.snap', patient)).rejects.toMatchObject(refused);
-      await expect(store.putNew('one.json', Buffer.from('x'), patient)).rejects.toMatchObject(refused);
+      await expect(store.begin('one.snap', neverAborted)).rejects.toMatchObject(refused);
+      await expect(store.putNew('one.json', Buffer.from('x'), neverAborted)).rejects.toMatchObject(refused);
     });
   }
 });
@@ -239,8 +243,8 @@ describe.each(KINDS.filter(({ name }) => !name.endsWith('https')))('long lists: 
     const wanted = Array.from({ length: 2_501 }, (_, i) => `ns/cluster/${String(i).padStart(5, '0')}.json`);
     const foreign = ['a', 'ns/cluste', 'ns/cluster-2/1.json', 'ns/cluster.json', 'ns/clusters/1.json', 'z'];
     const before = Date.now();
-    await all([...foreign, ...wanted].reverse(), (key) => store.putNew(key, Buffer.from(key), patient));
-    const found = await Array.fromAsync(store.list('ns/cluster/', patient));
+    await all([...foreign, ...wanted].reverse(), (key) => store.putNew(key, Buffer.from(key), neverAborted));
+    const found = await Array.fromAsync(store.list('ns/cluster/', neverAborted));
     expect(found.map(({ key }) => key)).toEqual(wanted);
     expect(found.every(({ key, bytes }) => bytes === key.length)).toBe(true);
     // The store's clock is this machine's here; some tell full seconds only.
@@ -294,12 +298,12 @@ test('says that nobody listens there, for every store that has an address', asyn
 });
 
 async function keys(store: ObjectStore, prefix = ''): Promise<string[]> {
-  const found: ObjectInfo[] = await Array.fromAsync(store.list(prefix, patient));
+  const found: ObjectInfo[] = await Array.fromAsync(store.list(prefix, neverAborted));
   return found.map(({ key }) => key);
 }
 
 async function content(store: ObjectStore, key: string): Promise<Buffer> {
-  const { bytes, chunks } = await store.read(key, patient);
+  const { bytes, chunks } = await store.read(key, neverAborted);
   const read = await buffer(chunks);
   expect(read).toHaveLength(bytes);
   return read;

@@ -9,7 +9,7 @@ import { identityFor } from '../../src/stores/gcs/credentials.ts';
 import { googleAccount } from '../servers/identities.ts';
 import { LocalServer } from '../servers/local-server.ts';
 import { shared } from '../servers/shared.ts';
-import { openFor, patient } from './backups.ts';
+import { openFor, neverAborted } from './backups.ts';
 import { freshEnvironment, temporaryFile } from './environment.ts';
 
 /** Compares our login with that of `@google-cloud/storage`. One local server is the store and all token services. */
@@ -127,7 +127,7 @@ async function readWithOurs(credentials: Record<string, string>, impersonated?: 
     timeout,
   });
   try {
-    await requests.bucket(patient).file('one').getMetadata();
+    await requests.bucket(neverAborted).file('one').getMetadata();
   } finally {
     requests.close();
   }
@@ -216,8 +216,8 @@ async function readWithTokenService(tokenUri: string): Promise<void> {
     'credentials.json': JSON.stringify({ ...key, token_uri: tokenUri }),
   });
   try {
-    await store.head('one', patient);
-    await store.head('one', patient);
+    await store.head('one', neverAborted);
+    await store.head('one', neverAborted);
   } finally {
     store.close();
   }

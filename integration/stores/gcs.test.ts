@@ -17,7 +17,7 @@ import { FakeGcsServer } from '../servers/fake-gcs.ts';
 import { googleAccount } from '../servers/identities.ts';
 import { LocalServer } from '../servers/local-server.ts';
 import { shared } from '../servers/shared.ts';
-import { openFor, patient, upload } from './backups.ts';
+import { openFor, neverAborted, upload } from './backups.ts';
 import { freshEnvironment, temporaryFile } from './environment.ts';
 import { watched } from './watched.ts';
 
@@ -145,11 +145,11 @@ describe('identity', () => {
       const message = 'Caller does not have required permission: serviceusage.services.use on project mine';
       behind.proxy.inject({
         when: ({ headers }) => headers['x-goog-user-project'] === 'mine',
-        answer: { status: 403, body: JSON.stringify({ error: { code: 403, message } }) },
+        respondWith: { status: 403, body: JSON.stringify({ error: { code: 403, message } }) },
       });
       const file = JSON.stringify({ ...user(), quota_project_id: 'mine' });
       const store = await openFor(behind.target, { ...(await onlyCa()), 'credentials.json': file });
-      await expect(store.head('any', patient)).resolves.toBeUndefined();
+      await expect(store.head('any', neverAborted)).resolves.toBeUndefined();
       expect(behind.proxy.requests.map(({ headers }) => headers['x-goog-user-project'])).toEqual([
         'mine',
         undefined,
@@ -228,7 +228,7 @@ describe('identity', () => {
     process.env['GCE_METADATA_HOST'] = new URL(metadata.address).host;
     process.env['METADATA_SERVER_DETECTION'] = 'assume-present';
     const store = await openFor(secure().target(await secure().newBucket()), await onlyCa());
-    await expect(store.head('any', patient)).resolves.toBeUndefined();
+    await expect(store.head('any', neverAborted)).resolves.toBeUndefined();
   });
 
   test('a metadata server that is silent ends the attempt in time', async () => {
@@ -236,7 +236,7 @@ describe('identity', () => {
     process.env['GCE_METADATA_HOST'] = new URL(metadata.address).host;
     process.env['METADATA_SERVER_DETECTION'] = 'assume-present';
     const store = await openFor(secure().target('any'), await onlyCa(), 500);
-    await expect(store.head('any', patient)).rejects.toMatchObject({
+    await expect(store.head('any', neverAborted)).rejects.toMatchObject({
       code: 'store-login',
       message: 'no Google credentials: no response for 500 ms',
     });
@@ -249,7 +249,7 @@ test('snapshots get the storage class, and all that is written is encrypted with
   const kmsKey = 'projects/p/locations/eu/keyRings/r/cryptoKeys/k';
   const store = await openFor({ ...target, kmsKey, storageClass: 'NEARLINE' }, {});
   await upload(store, 'one.snap', content);
-  await store.putNew('one.snap.json', Buffer.from('{}'), patient);
+  await store.putNew('one.snap.json', Buffer.from('{}'), neverAborted);
   const begun = proxy.requests.filter(({ method }) => method === 'POST');
   expect(begun.map(({ query }) => query.get('kmsKeyName'))).toEqual([kmsKey, kmsKey]);
   const classOf = async (key: string): Promise<unknown> => {
@@ -276,7 +276,7 @@ describe('GCS-3: gcs.project', () => {
     const message = 'Caller does not have required permission: serviceusage.services.use on project payer';
     proxy.inject({
       when: ({ headers }) => headers['x-goog-user-project'] !== undefined,
-      answer: { status: 403, body: JSON.stringify({ error: { code: 403, message } }) },
+      respondWith: { status: 403, body: JSON.stringify({ error: { code: 403, message } }) },
     });
     await upload(await openFor({ ...target, gcs: { project: 'payer' } }, {}), 'one.snap', content);
     expect(await stored(plain(), target, 'one.snap')).toEqual(content);
@@ -301,15 +301,15 @@ test('all requests go to the endpoint of the target, whatever the variable of th
   const target = plain().target(await plain().newBucket());
   const store = await openFor(target, {});
   await upload(store, 'one.snap', content);
-  await store.putNew('one.snap.json', Buffer.from('{}'), patient);
-  expect(await Array.fromAsync(store.list('', patient))).toHaveLength(2);
+  await store.putNew('one.snap.json', Buffer.from('{}'), neverAborted);
+  expect(await Array.fromAsync(store.list('', neverAborted))).toHaveLength(2);
   expect(await stored(plain(), target, 'one.snap')).toEqual(content);
 });
 
 test('GCS-5: a private authority is trusted when caCert names it, and only then', async () => {
   const target = secure().target(await secure().newBucket());
   const distrustful = await openFor(target, withKey);
-  await expect(distrustful.head('any', patient)).rejects.toMatchObject({
+  await expect(distrustful.head('any', neverAborted)).rejects.toMatchObject({
     code: 'store-unreachable',
     hint: expect.stringContaining('caCert'),
   });
@@ -317,7 +317,7 @@ test('GCS-5: a private authority is trusted when caCert names it, and only then'
   // An emulator asks nobody who they are.
   for (const credentials of [{ ...withKey, ...ca }, ca]) {
     const store = await openFor(target, credentials);
-    await expect(store.head('any', patient)).resolves.toBeUndefined();
+    await expect(store.head('any', neverAborted)).resolves.toBeUndefined();
   }
 });
 
@@ -336,15 +336,15 @@ describe('faults', () => {
     const store = await openFor(target, {}, 1_000);
     await upload(store, 'one.snap', content);
     proxy.inject({ when: ({ query }) => query.has('alt'), response: stallAfter(4 * MIB), times: 1 });
-    expect(await buffer((await store.read('one.snap', patient)).chunks)).toEqual(content);
+    expect(await buffer((await store.read('one.snap', neverAborted)).chunks)).toEqual(content);
   });
 
   test('a web page in place of a list is told, and not taken for an empty bucket', async () => {
     await using behind = await watched(plain());
     const page = '<html><title>Sign in</title></html>';
-    behind.proxy.inject({ answer: { status: 200, body: page } });
+    behind.proxy.inject({ respondWith: { status: 200, body: page } });
     const store = await openFor(behind.target, {});
-    await expect(Array.fromAsync(store.list('', patient))).rejects.toMatchObject({
+    await expect(Array.fromAsync(store.list('', neverAborted))).rejects.toMatchObject({
       code: 'store-failed',
       message: expect.stringContaining('responded with a web page, "Sign in"'),
     });
@@ -352,7 +352,7 @@ describe('faults', () => {
 
   test.each([404, 410])('a session that the store has forgotten (%i) is told as such', async (status) => {
     await using behind = await watched(plain());
-    behind.proxy.inject({ when: isLastChunk, answer: { status }, times: 1 });
+    behind.proxy.inject({ when: isLastChunk, respondWith: { status }, times: 1 });
     const attempt = upload(await openFor(behind.target, {}), 'one.snap', content);
     await expect(attempt).rejects.toThrow(UploadLost);
     expect(await stored(plain(), behind.target, 'one.snap')).toBeUndefined();
@@ -363,7 +363,7 @@ describe('faults', () => {
     const location = '/upload/storage/v1/b/bucket/o?uploadType=resumable&upload_id=here';
     behind.proxy.inject({
       when: ({ method }) => method === 'POST',
-      answer: { status: 200, headers: { location } },
+      respondWith: { status: 200, headers: { location } },
       times: 1,
     });
     await expect(upload(await openFor(behind.target, {}), 'one.snap', content)).rejects.toThrow();

@@ -10,7 +10,7 @@ import { ForwardProxy } from '../servers/forward-proxy.ts';
 import { MinioServer } from '../servers/minio.ts';
 import { shared } from '../servers/shared.ts';
 import type { StoreServer } from '../servers/store-server.ts';
-import { openFor, patient, upload } from './backups.ts';
+import { openFor, neverAborted, upload } from './backups.ts';
 import { freshEnvironment } from './environment.ts';
 import { watched } from './watched.ts';
 
@@ -38,7 +38,7 @@ describe.each<[string, () => Promise<StoreServer>]>([
       else Object.assign(process.env, { HTTPS_PROXY: proxy.address(), HTTP_PROXY: proxy.address() });
       const store = await openFor(target, server().credentials);
       await upload(store, 'one.snap', content);
-      await expect(store.head('one.snap', patient)).resolves.toMatchObject({ bytes: content.length });
+      await expect(store.head('one.snap', neverAborted)).resolves.toMatchObject({ bytes: content.length });
       expect([...proxy.destinations]).toEqual([placeOf(target)]);
     },
   );
@@ -48,7 +48,7 @@ describe.each<[string, () => Promise<StoreServer>]>([
     process.env['NO_PROXY'] = '10.0.0.1, 127.0.0.0/8';
     const target = server().target(await server().newBucket(), { proxy: proxy.address() });
     const store = await openFor(target, server().credentials);
-    await expect(store.head('one.snap', patient)).resolves.toBeUndefined();
+    await expect(store.head('one.snap', neverAborted)).resolves.toBeUndefined();
     expect(proxy.destinations.size).toBe(0);
   });
 });
@@ -61,7 +61,7 @@ describe('a proxy that asks for a password', () => {
     const target = server().target(await server().newBucket(), { proxy: proxy.address() });
     const credentials = { ...server().credentials, proxy: proxy.address('backup:p%40ss') };
     const store = await openFor(target, credentials);
-    await expect(store.head('one.snap', patient)).resolves.toBeUndefined();
+    await expect(store.head('one.snap', neverAborted)).resolves.toBeUndefined();
     expect([...proxy.destinations]).toEqual([placeOf(target)]);
   });
 
@@ -69,7 +69,7 @@ describe('a proxy that asks for a password', () => {
     await using proxy = await ForwardProxy.start('backup:right');
     const credentials = { ...server().credentials, proxy: proxy.address('backup:wrong-one') };
     const store = await openFor(server().target('any'), credentials);
-    const refusal = await store.head('one.snap', patient).then(
+    const refusal = await store.head('one.snap', neverAborted).then(
       () => undefined,
       (error: unknown) => error,
     );

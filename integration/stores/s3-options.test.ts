@@ -14,7 +14,7 @@ import type { SeenRequest } from '../faults/proxy.ts';
 import { LocalServer } from '../servers/local-server.ts';
 import { KMS_KEY, MinioServer } from '../servers/minio.ts';
 import { shared } from '../servers/shared.ts';
-import { openFor, patient, upload } from './backups.ts';
+import { openFor, neverAborted, upload } from './backups.ts';
 import { freshEnvironment } from './environment.ts';
 import { watched } from './watched.ts';
 
@@ -30,7 +30,7 @@ async function written(options: Partial<TargetInput>): Promise<string> {
   const target = server().target(await server().newBucket(), options);
   const store = await openFor(target, server().credentials);
   await upload(store, 'one.snap', content);
-  await store.putNew('one.snap.json', Buffer.from('{}'), patient);
+  await store.putNew('one.snap.json', Buffer.from('{}'), neverAborted);
   return target.bucket;
 }
 
@@ -75,11 +75,11 @@ describe('a store that ignores the requested encryption', () => {
     await server().client.send(new PutObjectCommand({ Bucket, Key: 'old.json', Body: 'old' }));
     const refusal = { code: 'config', message: expect.stringMatching(`^${field}: .* reports no encryption`) };
     await expect(upload(store, 'one.snap', Buffer.from('data'))).rejects.toMatchObject(refusal);
-    await expect(store.putNew('one.json', Buffer.from('{}'), patient)).rejects.toMatchObject(refusal);
-    await expect(store.putNew('old.json', Buffer.from('old'), patient)).rejects.toMatchObject({
+    await expect(store.putNew('one.json', Buffer.from('{}'), neverAborted)).rejects.toMatchObject(refusal);
+    await expect(store.putNew('old.json', Buffer.from('old'), neverAborted)).rejects.toMatchObject({
       code: 'object-exists',
     });
-    expect(await Array.fromAsync(store.list('', patient))).toMatchObject([{ key: 'old.json' }]);
+    expect(await Array.fromAsync(store.list('', neverAborted))).toMatchObject([{ key: 'old.json' }]);
   });
 });
 
@@ -89,7 +89,7 @@ test.each<Partial<TargetInput>>([{ serverSideEncryption: 'AES256' }, { kmsKey: K
     const target = server().target(await server().newBucket(), options);
     const store = await openFor(target, await server().temporaryCredentials('s3:PutObject'));
     await expect(upload(store, 'one.snap', Buffer.from('data'))).resolves.toMatchObject({ bytes: 4 });
-    await expect(store.putNew('one.json', Buffer.from('{}'), patient)).resolves.toBeUndefined();
+    await expect(store.putNew('one.json', Buffer.from('{}'), neverAborted)).resolves.toBeUndefined();
   },
 );
 
@@ -103,15 +103,15 @@ test('a bucket whose policy demands encryption says so, and takes backups with i
     'User: arn:aws:iam::1:user/a is not authorized to perform: s3:PutObject on resource: "arn:aws:s3:::b/one.snap" ' +
     'with an explicit deny in a resource-based policy';
   const body = `<Error><Code>AccessDenied</Code><Message>${says}</Message></Error>`;
-  behind.proxy.inject({ when: lacks, answer: { status: 403, body } });
+  behind.proxy.inject({ when: lacks, respondWith: { status: 403, body } });
   const refused = await openFor(behind.target, server().credentials);
-  await expect(refused.begin('one.snap', patient)).rejects.toMatchObject({
+  await expect(refused.begin('one.snap', neverAborted)).rejects.toMatchObject({
     message: expect.stringContaining('the bucket policy denies access (s3:PutObject)'),
     hint: expect.stringContaining('set target.serverSideEncryption'),
   });
   const store = await openFor({ ...behind.target, serverSideEncryption: 'AES256' }, server().credentials);
   await upload(store, 'one.snap', content);
-  await store.putNew('one.snap.json', Buffer.from('{}'), patient);
+  await store.putNew('one.snap.json', Buffer.from('{}'), neverAborted);
 });
 
 test('snapshots get the storage class, manifests stay in the default one', async () => {
@@ -133,16 +133,21 @@ test('snapshots and manifests are tagged', async () => {
 
 test('who agrees to pay says so with every request', async () => {
   await using behind = await watched(server());
-  behind.proxy.inject({ when: (seen) => !('x-amz-request-payer' in seen.headers), answer: { status: 403 } });
+  behind.proxy.inject({
+    when: (seen) => !('x-amz-request-payer' in seen.headers),
+    respondWith: { status: 403 },
+  });
   const store = await openFor({ ...behind.target, requesterPays: true }, server().credentials);
   await upload(store, 'ns/one.snap', content);
-  await store.putNew('ns/one.snap.json', Buffer.from('{}'), patient);
-  const abandoned = await store.begin('ns/two.snap', patient);
+  await store.putNew('ns/one.snap.json', Buffer.from('{}'), neverAborted);
+  const abandoned = await store.begin('ns/two.snap', neverAborted);
   await expect(abandoned.abort()).resolves.toBeUndefined();
-  await expect(Array.fromAsync((await store.read('ns/one.snap', patient)).chunks)).resolves.toBeDefined();
-  await expect(Array.fromAsync(store.list('ns/', patient))).resolves.toHaveLength(2);
-  await store.sweep('ns/', new Date(), patient);
-  await store.delete('ns/one.snap', patient);
+  await expect(
+    Array.fromAsync((await store.read('ns/one.snap', neverAborted)).chunks),
+  ).resolves.toBeDefined();
+  await expect(Array.fromAsync(store.list('ns/', neverAborted))).resolves.toHaveLength(2);
+  await store.abortStaleUploads('ns/', new Date(), neverAborted);
+  await store.delete('ns/one.snap', neverAborted);
   expect(behind.proxy.requests.every(({ status }) => status !== 403)).toBe(true);
 });
 
@@ -150,9 +155,9 @@ test('MD5 is for stores that fail on the checksum of the whole object', async ()
   await using behind = await watched(server());
   const body = '<Error><Code>SomethingOdd</Code></Error>';
   const asks = ({ headers }: SeenRequest): boolean => 'x-amz-checksum-algorithm' in headers;
-  behind.proxy.inject({ when: asks, answer: { status: 400, body } });
+  behind.proxy.inject({ when: asks, respondWith: { status: 400, body } });
   const failing = await openFor(behind.target, server().credentials);
-  await expect(failing.begin('one.snap', patient)).rejects.toMatchObject({ code: 'store-failed' });
+  await expect(failing.begin('one.snap', neverAborted)).rejects.toMatchObject({ code: 'store-failed' });
   const store = await openFor({ ...behind.target, checksum: 'MD5' }, server().credentials);
   await expect(upload(store, 'one.snap', content)).resolves.toMatchObject({
     provenBy: expect.stringMatching(/^md5 of every part/),
@@ -193,7 +198,7 @@ describe('assumeRole', () => {
     expect(behind.proxy.requests.every(({ headers }) => 'x-amz-security-token' in headers)).toBe(true);
     const { roleArn } = assumeRole;
     const refused = await openFor({ ...behind.target, assumeRole: { roleArn } }, credentials);
-    await expect(refused.begin('two.snap', patient)).rejects.toMatchObject({
+    await expect(refused.begin('two.snap', neverAborted)).rejects.toMatchObject({
       code: 'store-login',
       hint: expect.stringContaining(`Allow sts:AssumeRole on ${roleArn}`),
     });

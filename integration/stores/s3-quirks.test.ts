@@ -9,7 +9,7 @@ import '../servers/loopback-names.ts';
 import { MinioServer } from '../servers/minio.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
-import { openFor, patient, upload } from './backups.ts';
+import { openFor, neverAborted, upload } from './backups.ts';
 import { freshEnvironment } from './environment.ts';
 import { watched, type Watched } from './watched.ts';
 
@@ -38,8 +38,11 @@ describe('Ceph: an upload that is still there after its object was made', () => 
     await upload(store, 'ns/one.snap', content);
     const left = '<Key>ns/one.snap</Key><UploadId>left</UploadId><Initiated>2026-01-01T00:00:00Z</Initiated>';
     const list = `<ListMultipartUploadsResult><Upload>${left}</Upload></ListMultipartUploadsResult>`;
-    proxy.inject({ when: isListOfUploads, answer: { status: 200, body: list } });
-    expect(await store.sweep('ns/', new Date(), patient)).toEqual({ ended: [], finished: ['ns/one.snap'] });
+    proxy.inject({ when: isListOfUploads, respondWith: { status: 200, body: list } });
+    expect(await store.abortStaleUploads('ns/', new Date(), neverAborted)).toEqual({
+      ended: [],
+      finished: ['ns/one.snap'],
+    });
     expect(deletions(proxy.requests)).toEqual([]);
   });
 
@@ -49,13 +52,13 @@ describe('Ceph: an upload that is still there after its object was made', () => 
     await expect(begun.abort()).resolves.toBeUndefined();
     expect(deletions(behind.proxy.requests)).toEqual(['object', 'upload']);
     const store = await openFor(behind.target, server().credentials);
-    expect(await store.head('one.snap', patient)).toBeUndefined();
+    expect(await store.head('one.snap', neverAborted)).toBeUndefined();
   });
 
   test('stays with its object where nothing tells whose object that is', async () => {
     await using behind = await watched(server());
     const begun = await interruptedCompletion(behind);
-    behind.proxy.inject({ when: isHead, answer: { status: 200, headers: { etag: '"odd"' } } });
+    behind.proxy.inject({ when: isHead, respondWith: { status: 200, headers: { etag: '"odd"' } } });
     await expect(begun.abort()).resolves.toMatchObject({ code: 'object-exists' });
     expect(deletions(behind.proxy.requests)).toEqual([]);
   });
@@ -68,7 +71,7 @@ describe('Ceph: an upload that is still there after its object was made', () => 
     await begun.write(content);
     proxy.inject({ when: isCompletion, response: stallAfter(0) });
     const committing = expect(begun.commit()).rejects.toThrow('told to stop');
-    await until('the object is made', () => store.head('one.snap', patient));
+    await until('the object is made', () => store.head('one.snap', neverAborted));
     controller.abort(new Error('told to stop'));
     await committing;
     return begun;
@@ -78,11 +81,13 @@ describe('Ceph: an upload that is still there after its object was made', () => 
 test('an upload that is listed and gone keeps no other from being swept', async () => {
   await using behind = await watched(server());
   const store = await openFor(behind.target, server().credentials);
-  const left = await store.begin('ns/left.snap', patient);
+  const left = await store.begin('ns/left.snap', neverAborted);
   const isAbort = ({ method }: SeenRequest): boolean => method === 'DELETE';
   const body = '<Error><Code>NoSuchUpload</Code></Error>';
-  behind.proxy.inject({ when: isAbort, answer: { status: 404, body }, times: 1 });
-  expect(await store.sweep('ns/', new Date(Date.now() + 3_600_000), patient)).toMatchObject({ ended: [] });
+  behind.proxy.inject({ when: isAbort, respondWith: { status: 404, body }, times: 1 });
+  expect(await store.abortStaleUploads('ns/', new Date(Date.now() + 3_600_000), neverAborted)).toMatchObject({
+    ended: [],
+  });
   await left.abort();
 });
 
@@ -90,9 +95,9 @@ describe('Backblaze B2 and Cloudflare R2', () => {
   test.each([400, 501])('may refuse to be asked for checksums (%i)', async (status) => {
     await using behind = await watched(server());
     const asks = ({ headers }: SeenRequest): boolean => 'x-amz-checksum-mode' in headers;
-    behind.proxy.inject({ when: asks, answer: { status } });
+    behind.proxy.inject({ when: asks, respondWith: { status } });
     const store = await openFor(behind.target, server().credentials);
-    await store.putNew('one.json', Buffer.from('{}'), patient);
+    await store.putNew('one.json', Buffer.from('{}'), neverAborted);
     await expect(upload(store, 'one.snap', content)).resolves.toMatchObject({ bytes: content.length });
   });
 });
@@ -102,7 +107,7 @@ describe('Ceph before 20 and SeaweedFS', () => {
     await using behind = await watched(server());
     const body = '<InitiateMultipartUploadResult><UploadId>trial</UploadId></InitiateMultipartUploadResult>';
     const isTrial = ({ headers }: SeenRequest): boolean => 'x-amz-checksum-algorithm' in headers;
-    behind.proxy.inject({ when: isTrial, answer: { status: 200, body } });
+    behind.proxy.inject({ when: isTrial, respondWith: { status: 200, body } });
     const store = await openFor(behind.target, await server().temporaryCredentials('s3:PutObject'));
     await expect(upload(store, 'one.snap', content)).resolves.toMatchObject({
       provenBy: expect.stringMatching(/^md5 of every part/),
@@ -128,7 +133,7 @@ describe('Ceph 16', () => {
   test('takes + in a tag literally, so a space is sent as %20', async () => {
     await using behind = await watched(server());
     const store = await openFor({ ...behind.target, tags: { team: 'a b+c' } }, server().credentials);
-    await store.putNew('one.json', Buffer.from('{}'), patient);
+    await store.putNew('one.json', Buffer.from('{}'), neverAborted);
     expect(behind.proxy.requests.find(isPut)?.headers['x-amz-tagging']).toBe('team=a%20b%2Bc');
   });
 
@@ -137,10 +142,10 @@ describe('Ceph 16', () => {
     const body = '<Error><Code>InvalidArgument</Code></Error>';
     behind.proxy.inject({
       when: ({ headers }) => 'x-amz-storage-class' in headers,
-      answer: { status: 400, body },
+      respondWith: { status: 400, body },
     });
     const store = await openFor({ ...behind.target, storageClass: 'COLD' }, server().credentials);
-    await expect(store.begin('one.snap', patient)).rejects.toMatchObject({
+    await expect(store.begin('one.snap', neverAborted)).rejects.toMatchObject({
       code: 'config',
       message: expect.stringMatching(/^target.storageClass: .* COLD/),
     });
@@ -158,17 +163,21 @@ describe('an incomplete list', () => {
     ['names the same page again', page('<NextContinuationToken>same</NextContinuationToken>')],
   ])('of objects fails if it %s', async (_what, body) => {
     await using behind = await watched(server());
-    behind.proxy.inject({ answer: { status: 200, body } });
+    behind.proxy.inject({ respondWith: { status: 200, body } });
     const store = await openFor(behind.target, server().credentials);
-    await expect(Array.fromAsync(store.list('', patient))).rejects.toMatchObject({ code: 'store-failed' });
+    await expect(Array.fromAsync(store.list('', neverAborted))).rejects.toMatchObject({
+      code: 'store-failed',
+    });
   });
 
   test('of uploads is not requested for ever', async () => {
     await using behind = await watched(server());
     const body = '<ListMultipartUploadsResult><IsTruncated>true</IsTruncated></ListMultipartUploadsResult>';
-    behind.proxy.inject({ answer: { status: 200, body } });
+    behind.proxy.inject({ respondWith: { status: 200, body } });
     const store = await openFor(behind.target, server().credentials);
-    await expect(store.sweep('', new Date(), patient)).rejects.toMatchObject({ code: 'store-failed' });
+    await expect(store.abortStaleUploads('', new Date(), neverAborted)).rejects.toMatchObject({
+      code: 'store-failed',
+    });
   });
 });
 
@@ -182,8 +191,8 @@ describe('an endpoint whose host name begins with the bucket', () => {
   test('gets no write if it is the host name of the bucket', async () => {
     await using behind = await watched(server());
     const store = await openFor(below(behind, 'minio.test'), server().credentials);
-    await expect(store.begin('one.snap', patient)).rejects.toMatchObject(refusal);
-    await expect(store.putNew('one.json', Buffer.from('{}'), patient)).rejects.toMatchObject(refusal);
+    await expect(store.begin('one.snap', neverAborted)).rejects.toMatchObject(refusal);
+    await expect(store.putNew('one.json', Buffer.from('{}'), neverAborted)).rejects.toMatchObject(refusal);
     expect(behind.proxy.requests.filter(({ method }) => method !== 'GET')).toEqual([]);
   });
 
@@ -193,7 +202,7 @@ describe('an endpoint whose host name begins with the bucket', () => {
       below(behind, 'minio.test'),
       await server().temporaryCredentials('s3:PutObject'),
     );
-    await expect(store.begin('one.snap', patient)).rejects.toMatchObject(refusal);
+    await expect(store.begin('one.snap', neverAborted)).rejects.toMatchObject(refusal);
     expect(behind.proxy.requests.filter(isPut)).toEqual([]);
   });
 
@@ -219,18 +228,18 @@ test("a slow line is no timeout while the kernel's buffer drains", async () => {
 test('Google Cloud Storage calls its empty answers to uploads web pages', async () => {
   await using behind = await watched(server());
   const headers = { 'content-type': 'text/html; charset=UTF-8', etag: '"any"' };
-  behind.proxy.inject({ when: isPut, answer: { status: 200, headers } });
+  behind.proxy.inject({ when: isPut, respondWith: { status: 200, headers } });
   const store = await openFor(behind.target, server().credentials);
-  await expect(store.putNew('one.json', Buffer.from('{}'), patient)).resolves.toBeUndefined();
+  await expect(store.putNew('one.json', Buffer.from('{}'), neverAborted)).resolves.toBeUndefined();
 });
 
 test('AWS answers 409 while another write of the key is under way, which passes', async () => {
   await using behind = await watched(server());
   const body = '<Error><Code>ConditionalRequestConflict</Code></Error>';
-  behind.proxy.inject({ when: isPut, answer: { status: 409, body }, times: 1 });
+  behind.proxy.inject({ when: isPut, respondWith: { status: 409, body }, times: 1 });
   const store = await openFor(behind.target, server().credentials);
-  await store.putNew('one.json', Buffer.from('{}'), patient);
-  await expect(store.head('one.json', patient)).resolves.toMatchObject({ bytes: 2 });
+  await store.putNew('one.json', Buffer.from('{}'), neverAborted);
+  await expect(store.head('one.json', neverAborted)).resolves.toMatchObject({ bytes: 2 });
 });
 
 test('the agent of EKS Pod Identity, which starts after the first pods of a node, is waited for', async () => {
@@ -249,6 +258,6 @@ test('the agent of EKS Pod Identity, which starts after the first pods of a node
     AWS_SHARED_CREDENTIALS_FILE: '/dev/null',
   });
   const store = await openFor(server().target(await server().newBucket()), {});
-  await store.putNew('one.json', Buffer.from('{}'), patient);
+  await store.putNew('one.json', Buffer.from('{}'), neverAborted);
   expect(asked).toBe(7);
 });

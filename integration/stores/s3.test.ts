@@ -10,7 +10,7 @@ import '../servers/loopback-names.ts';
 import { MinioServer } from '../servers/minio.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
-import { openFor, patient, upload, without } from './backups.ts';
+import { openFor, neverAborted, upload, without } from './backups.ts';
 import { freshEnvironment, temporaryFile } from './environment.ts';
 import { watched } from './watched.ts';
 
@@ -117,7 +117,7 @@ describe('identity', () => {
     await upload(await openFor(target, temporary), 'one.snap', content);
     expect(await stored(server, target.bucket, 'one.snap')).toEqual(content);
     const refused = await openFor(target, without(temporary, 'sessionToken'));
-    await expect(refused.begin('two.snap', patient)).rejects.toMatchObject({ code: 'store-login' });
+    await expect(refused.begin('two.snap', neverAborted)).rejects.toMatchObject({ code: 'store-login' });
   });
 
   test("S3-5: the Secret's region wins over the target's", async () => {
@@ -126,7 +126,7 @@ describe('identity', () => {
       { ...behind.target, region: 'eu-west-1' },
       { ...plain().credentials, region: 'eu-north-1' },
     );
-    await store.head('any', patient);
+    await store.head('any', neverAborted);
     expect(scopes(behind.proxy)).toEqual([expect.stringContaining('/eu-north-1/s3/')]);
   });
 
@@ -134,7 +134,7 @@ describe('identity', () => {
     const target = secure().target(await secure().newBucket());
     const keys = without(secure().credentials, 'caCert');
     const distrustful = await openFor(target, keys);
-    await expect(distrustful.head('any', patient)).rejects.toMatchObject({ code: 'store-unreachable' });
+    await expect(distrustful.head('any', neverAborted)).rejects.toMatchObject({ code: 'store-unreachable' });
     const store = await openFor(target, { ...keys, caCert: (await authority()).pem });
     await upload(store, 'one.snap', content);
     expect(await stored(secure(), target.bucket, 'one.snap')).toEqual(content);
@@ -158,8 +158,8 @@ describe('identity', () => {
     const target = server.target(await server.newBucket());
     await upload(await openFor(target, server.credentials), 'one.snap.more', content);
     const store = await openFor(target, await server.temporaryCredentials('s3:ListBucket'));
-    await expect(store.head('one.snap', patient)).resolves.toBeUndefined();
-    await expect(store.head('one.snap.more', patient)).resolves.toMatchObject({ bytes: content.length });
+    await expect(store.head('one.snap', neverAborted)).resolves.toBeUndefined();
+    await expect(store.head('one.snap.more', neverAborted)).resolves.toMatchObject({ bytes: content.length });
   });
 
   test('who may only write makes a proven backup', async () => {
@@ -199,7 +199,7 @@ describe('faults', () => {
     const { proxy, target } = behind;
     proxy.inject({ when: isPart, request: cutAfter(3 * MIB), times: 1 });
     proxy.inject({ when: isPart, request: flipByte(1_000), times: 1 });
-    proxy.inject({ when: isPart, answer: { status: 503 }, times: 1 });
+    proxy.inject({ when: isPart, respondWith: { status: 503 }, times: 1 });
     proxy.inject({ when: isPart, request: stallAfter(MIB), times: 1 });
     await upload(await openFor(target, plain().credentials, 2_000), 'one.snap', content);
     expect(await stored(plain(), target.bucket, 'one.snap')).toEqual(content);
@@ -216,7 +216,7 @@ describe('faults', () => {
     await using behind = await watched(plain());
     const store = await openFor(behind.target, plain().credentials);
     behind.proxy.inject({ when: ({ method }) => method === 'PUT', response: cutAfter(0), times: 1 });
-    await store.putNew('one.json', Buffer.from('mine'), patient);
+    await store.putNew('one.json', Buffer.from('mine'), neverAborted);
     expect((await stored(plain(), behind.target.bucket, 'one.json'))?.toString()).toBe('mine');
   });
 
@@ -258,7 +258,7 @@ describe('other stores than AWS', () => {
   test('without a checksum of the whole object the parts are proven by MD5', async () => {
     await using behind = await watched(plain());
     const knowsChecksum = ({ headers }: SeenRequest): boolean => 'x-amz-checksum-algorithm' in headers;
-    behind.proxy.inject({ when: knowsChecksum, answer: notImplemented });
+    behind.proxy.inject({ when: knowsChecksum, respondWith: notImplemented });
     const store = await openFor(behind.target, plain().credentials);
     await expect(upload(store, 'one.snap', content)).resolves.toMatchObject({
       provenBy: expect.stringMatching(/^md5 of every part/),
@@ -268,7 +268,7 @@ describe('other stores than AWS', () => {
 
   test('without conditional writes an object is still not replaced', async () => {
     await using behind = await watched(plain());
-    behind.proxy.inject({ when: ({ headers }) => 'if-none-match' in headers, answer: notImplemented });
+    behind.proxy.inject({ when: ({ headers }) => 'if-none-match' in headers, respondWith: notImplemented });
     const store = await openFor(behind.target, plain().credentials);
     await upload(store, 'one.snap', content);
     const second = upload(store, 'one.snap', Buffer.from('second'));
@@ -290,9 +290,9 @@ describe('messages', () => {
   ])('%s is explained', async (code, more, expected, message) => {
     await using behind = await watched(plain());
     const status = code === 'AccessDenied' ? 403 : 400;
-    behind.proxy.inject({ answer: { status, body: `<Error><Code>${code}</Code>${more}</Error>` } });
+    behind.proxy.inject({ respondWith: { status, body: `<Error><Code>${code}</Code>${more}</Error>` } });
     const store = await openFor(behind.target, plain().credentials);
-    await expect(Array.fromAsync(store.list('', patient))).rejects.toMatchObject({
+    await expect(Array.fromAsync(store.list('', neverAborted))).rejects.toMatchObject({
       code: expected,
       message: expect.stringContaining(message),
     });
@@ -303,7 +303,7 @@ describe('messages', () => {
       response.setHeader('content-type', 'text/html').end('<html><title>Console</title></html>');
     });
     const store = await openFor(plain().target('any', { endpoint: console.address }), plain().credentials);
-    await expect(Array.fromAsync(store.list('', patient))).rejects.toMatchObject({
+    await expect(Array.fromAsync(store.list('', neverAborted))).rejects.toMatchObject({
       code: 'store-failed',
       hint: expect.stringContaining('target.endpoint'),
     });

@@ -5,7 +5,7 @@ import type { SeenRequest } from '../faults/proxy.ts';
 import { startSeaweedFs } from '../servers/seaweedfs.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
-import { openFor, patient } from './backups.ts';
+import { openFor, neverAborted } from './backups.ts';
 import { freshEnvironment } from './environment.ts';
 import { watched } from './watched.ts';
 
@@ -22,14 +22,14 @@ const server = shared(startSeaweedFs);
 test('a sweep leaves the running copy of an old backup, and an upload that has no part yet', async () => {
   const Bucket = await server().newBucket();
   const store = await openFor(server().target(Bucket, { partSize: PART }), server().credentials);
-  const empty = await store.begin('ns/new/one.snap', patient);
-  const copy = await store.begin('ns/old/20200101T030000.000Z-scheduled-56153d23.snap', patient);
+  const empty = await store.begin('ns/new/one.snap', neverAborted);
+  const copy = await store.begin('ns/old/20200101T030000.000Z-scheduled-56153d23.snap', neverAborted);
   await copy.write(randomBytes(2 * PART));
   const { Uploads = [] } = await server().client.send(new ListMultipartUploadsCommand({ Bucket }));
   expect(Uploads.map(({ Initiated }) => Initiated)).toEqual([undefined, undefined]);
 
-  expect(await store.sweep('ns/', inHours(-1), patient)).toEqual(NOTHING);
-  expect(await store.sweep('ns/new/', inHours(1), patient)).toEqual(NOTHING);
+  expect(await store.abortStaleUploads('ns/', inHours(-1), neverAborted)).toEqual(NOTHING);
+  expect(await store.abortStaleUploads('ns/new/', inHours(1), neverAborted)).toEqual(NOTHING);
   await empty.write(Buffer.from('late'));
   expect(await empty.commit()).toMatchObject({ bytes: 4 });
   expect(await copy.commit()).toMatchObject({ bytes: 2 * PART });
@@ -38,21 +38,23 @@ test('a sweep leaves the running copy of an old backup, and an upload that has n
 test('a sweep aborts no upload whose age it cannot read, and names the missing permission', async () => {
   await using behind = await watched(server());
   const store = await openFor({ ...behind.target, partSize: PART }, server().credentials);
-  const left = await store.begin('ns/left.snap', patient);
+  const left = await store.begin('ns/left.snap', neverAborted);
   await left.write(randomBytes(2 * PART));
   const refuse = (status: number, code: string): unknown =>
     behind.proxy.inject({
       when: isListOfParts,
-      answer: { status, body: `<Error><Code>${code}</Code></Error>` },
+      respondWith: { status, body: `<Error><Code>${code}</Code></Error>` },
       times: 1,
     });
 
   refuse(404, 'NoSuchUpload');
-  expect(await store.sweep('ns/', inHours(1), patient)).toEqual(NOTHING);
+  expect(await store.abortStaleUploads('ns/', inHours(1), neverAborted)).toEqual(NOTHING);
   refuse(403, 'AccessDenied');
-  await expect(store.sweep('ns/', inHours(1), patient)).rejects.toThrow('s3:ListMultipartUploadParts');
+  await expect(store.abortStaleUploads('ns/', inHours(1), neverAborted)).rejects.toThrow(
+    's3:ListMultipartUploadParts',
+  );
   await until('the upload is swept', async () => {
-    const { ended } = await store.sweep('ns/', inHours(1), patient);
+    const { ended } = await store.abortStaleUploads('ns/', inHours(1), neverAborted);
     return ended.includes('ns/left.snap');
   });
   await left.abort();

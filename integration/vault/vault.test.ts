@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { beforeAll, expect, test } from '@jest/globals';
 import type { ExecutorReport } from '../../src/api/report.ts';
 import { targetEnv } from '../executor/program.ts';
-import { CLUSTER, Rig } from '../executor/rig.ts';
-import { Sandbox, transitSealAt } from '../sandbox/sandbox.ts';
+import { CLUSTER, ExecutorHarness } from '../executor/harness.ts';
+import { ExecutorContainer, transitSealAt } from '../sandbox/executor-container.ts';
 import { Folder } from '../servers/folder.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
@@ -19,15 +19,15 @@ beforeAll(async () => {
 const startVault = (): Promise<OpenBaoServer> => OpenBaoServer.start({ program: 'vault', config: { seal } });
 const vault = shared(startVault);
 const folder = shared(() => Folder.start());
-const sandbox = shared(() => Sandbox.startWith('vault', folder().address));
+const sandbox = shared(() => ExecutorContainer.startWith('vault', folder().address));
 
-let rig: Rig;
+let rig: ExecutorHarness;
 /** Keys of two backups. Between them a secret of each KV version was changed, and a policy added. */
 let older: string;
 let newer: string;
 
 beforeAll(async () => {
-  rig = await Rig.on(vault(), folder());
+  rig = await ExecutorHarness.on(vault(), folder());
   await writeFile(join(folder().address, 'seal.json'), JSON.stringify({ seal }));
   await vault().write('sys/mounts/apps', { type: 'kv', options: { version: '2' } });
   await until('the new engine has upgraded its storage', async () => {

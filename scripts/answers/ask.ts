@@ -1,17 +1,20 @@
 import { send, type HttpRequest } from '../../integration/servers/http.ts';
 import { parseJson } from '../../src/base/json.ts';
-import type { Answer } from '../../src/openbao/testing/answering-server.ts';
-import { withoutIds, type Answers } from '../../src/openbao/testing/recordings.ts';
+import type { CannedResponse } from '../../src/openbao/testing/replay-server.ts';
+import { withoutIds, type Responses } from '../../src/openbao/testing/recordings.ts';
 
 /** What is sent beside a method and a path. */
-export interface Question {
+export interface RecordedRequest {
   readonly token?: string;
   readonly body?: unknown;
 }
 
 /** Sends requests such as `GET sys/leader` to a server, one after the other, and tells each answer. */
-export async function ask(address: string, questions: Readonly<Record<string, Question>>): Promise<Answers> {
-  const answers: Record<string, Answer> = {};
+export async function ask(
+  address: string,
+  questions: Readonly<Record<string, RecordedRequest>>,
+): Promise<Responses> {
+  const answers: Record<string, CannedResponse> = {};
   for (const [request, question] of Object.entries(questions)) {
     const [method = '', path = ''] = request.split(' ');
     const query = path === 'sys/health' ? HEALTH_QUERY : '';
@@ -25,8 +28,8 @@ const HEALTH_QUERY = '?standbyok=true&perfstandbyok=true&sealedcode=200&uninitco
 
 async function answerTo(
   url: string,
-  { token, ...request }: Question & Pick<HttpRequest, 'method'>,
-): Promise<Answer> {
+  { token, ...request }: RecordedRequest & Pick<HttpRequest, 'method'>,
+): Promise<CannedResponse> {
   const headers = token === undefined ? {} : { 'x-vault-token': token };
   const { status, headers: given, body } = await send(url, { ...request, headers });
   const { location, 'content-type': type = '' } = given;

@@ -12,11 +12,11 @@ import {
   OPERATOR_MOUNT,
   OPERATOR_ROLE,
 } from '../../src/controller/openbao/operator-login.ts';
-import type { Answers } from '../../src/openbao/testing/recordings.ts';
+import type { Responses } from '../../src/openbao/testing/recordings.ts';
 import { ask } from './ask.ts';
 
 /** Answers by situation, such as `standby`. */
-type Situations = Record<string, Answers>;
+type Situations = Record<string, Responses>;
 
 /** What every server answers to everybody. */
 const STATE = { 'GET sys/health': {}, 'GET sys/leader': {}, 'GET sys/seal-status': {} };
@@ -48,7 +48,7 @@ export async function recordSituations(): Promise<Situations> {
   };
 }
 
-async function askLeader(cluster: OpenBaoServer): Promise<Answers> {
+async function askLeader(cluster: OpenBaoServer): Promise<Responses> {
   const token = await cluster.adminToken();
   const { address } = await cluster.leader();
   const { name = '' } = cluster.nodes.find((node) => node.address !== address) ?? {};
@@ -71,7 +71,7 @@ async function askLeader(cluster: OpenBaoServer): Promise<Answers> {
   });
 }
 
-async function askStandby(cluster: OpenBaoServer): Promise<Answers> {
+async function askStandby(cluster: OpenBaoServer): Promise<Responses> {
   const token = await cluster.adminToken();
   const leader = await cluster.leader();
   const standby = cluster.nodes.find((node) => node !== leader);
@@ -85,7 +85,7 @@ async function askStandby(cluster: OpenBaoServer): Promise<Answers> {
 /** What the leader says to tokens and logins that it does not take. */
 async function askForRefusals(cluster: OpenBaoServer): Promise<Situations> {
   const { address } = await cluster.leader();
-  const logIn = async (claims: JWTPayload, role = 'backup'): Promise<Answers> =>
+  const logIn = async (claims: JWTPayload, role = 'backup'): Promise<Responses> =>
     ask(address, { [JWT_LOGIN]: { body: { role, jwt: await cluster.jwt(claims) } } });
   const token = await tokenWithoutRights(cluster);
   const unknown = { token: 's.unknown' };
@@ -156,21 +156,21 @@ async function askForOperatorLogin(server: OpenBaoServer): Promise<Situations> {
 async function askForRestores(server: OpenBaoServer, foreign: Buffer): Promise<Situations> {
   const [address = ''] = server.addresses;
   const token = await server.adminToken();
-  const post = (body: Buffer): Promise<Answers> => ask(address, { [`POST ${SNAPSHOT}`]: { token, body } });
+  const post = (body: Buffer): Promise<Responses> => ask(address, { [`POST ${SNAPSHOT}`]: { token, body } });
   return {
     'snapshot of another seal key': await post(foreign),
     'damaged snapshot': await post(foreign.subarray(0, foreign.length / 2)),
   };
 }
 
-async function askSealed(server: OpenBaoServer): Promise<Answers> {
+async function askSealed(server: OpenBaoServer): Promise<Responses> {
   const [address = ''] = server.addresses;
   await server.seal();
   return ask(address, { ...STATE, [JWT_LOGIN]: { body: { role: 'backup', jwt: await server.jwt() } } });
 }
 
 /** A standby that has lost all others. It may know its leader for long after that. */
-async function askTheLast(cluster: OpenBaoServer): Promise<Answers> {
+async function askTheLast(cluster: OpenBaoServer): Promise<Responses> {
   const leader = await cluster.leader();
   const [last, ...others] = cluster.nodes.filter((node) => node !== leader);
   const body = { role: 'backup', jwt: await cluster.jwt() };
@@ -182,7 +182,7 @@ async function askTheLast(cluster: OpenBaoServer): Promise<Answers> {
   });
 }
 
-async function askAlone(state: NodeState, config: Readonly<Record<string, unknown>>): Promise<Answers> {
+async function askAlone(state: NodeState, config: Readonly<Record<string, unknown>>): Promise<Responses> {
   await using node = await startAlone({ config });
   await until(`a server is ${state}`, async () => (await node.state()) === state);
   return await ask(node.address, STATE);

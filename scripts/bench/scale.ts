@@ -16,7 +16,7 @@ import { RESYNC_INTERVAL } from '../../src/controller/model/maintenance-schedule
 import { KubeClient } from '../../src/kube/client.ts';
 import { connect } from '../../src/kube/connection.ts';
 import { Deployment, Namespace } from '../../src/kube/kinds.ts';
-import type { KubeObject, Manifest } from '../../src/kube/object.ts';
+import type { KubeObject, KubeManifest } from '../../src/kube/object.ts';
 import { Grants } from '../../src/provisioner/grants.ts';
 import { APP_IMAGES, buildAppImages } from '../app-images.ts';
 import { ensureEngine } from '../engine.ts';
@@ -104,7 +104,11 @@ async function fill(client: KubeClient, namespaces: number, signal: AbortSignal)
           backup: { jwtAuthRole: 'backup', target: { bucket: 'nowhere' } },
         };
         const metadata = { namespace, name: `bao-${number}` };
-        await client.apply<KubeObject>(OpenBaoClusters, { metadata, spec } as Manifest<KubeObject>, signal);
+        await client.apply<KubeObject>(
+          OpenBaoClusters,
+          { metadata, spec } as KubeManifest<KubeObject>,
+          signal,
+        );
       }
     }
   });

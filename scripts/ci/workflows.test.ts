@@ -4,7 +4,7 @@ import { describe, expect, test } from '@jest/globals';
 import semver from 'semver';
 import { parse } from 'yaml';
 import { isOlder } from '../../src/base/version.ts';
-import { hearEachOther } from '../../src/controller/model/image-version.ts';
+import { haveCompatibleHeartbeats } from '../../src/controller/model/image-version.ts';
 
 interface Step {
   readonly uses?: string;
@@ -95,7 +95,7 @@ describe('the matrix of OpenBao versions', () => {
   });
 
   test.each(rows)('can upgrade $version to $next', ({ version, next }) => {
-    expect([isOlder(version, next), hearEachOther(version, next)]).toEqual([true, true]);
+    expect([isOlder(version, next), haveCompatibleHeartbeats(version, next)]).toEqual([true, true]);
   });
 
   test('ends with the release that is upgraded to the nightly build', () => {

@@ -22,12 +22,12 @@ interface Crd {
 
 /** The reference of a kind: a table for each object in it, and the rules that hold between its fields. */
 export function kindReference(definition: KindDefinition): string[] {
-  const { kind, says, shortNames } = definition;
+  const { kind, description, shortNames } = definition;
   const root = (crdOf(definition) as unknown as Crd).spec.versions[0].schema.openAPIV3Schema;
   const { spec = {}, status = {} } = root.properties ?? {};
   return [
     `## ${kind}`,
-    `${says} For kubectl it is also ${shortNames.map((name) => `\`${name}\``).join(', ')}.`,
+    `${description} For kubectl it is also ${shortNames.map((name) => `\`${name}\``).join(', ')}.`,
     ...rulesOf(root),
     ...sections(`${kind}.spec`, spec),
     ...sections(`${kind}.status`, status),

@@ -19,13 +19,13 @@ export function conditionsPage(made: string): string {
 }
 
 type Conditions = Readonly<
-  Record<string, { readonly says: string; readonly reasons: Readonly<Record<string, string>> }>
+  Record<string, { readonly description: string; readonly reasons: Readonly<Record<string, string>> }>
 >;
 
 function sections(conditions: Conditions, of = ''): string[] {
-  return Object.entries(conditions).flatMap(([type, { says, reasons }]) => [
+  return Object.entries(conditions).flatMap(([type, { description, reasons }]) => [
     `### ${of}${type}`,
-    says,
+    description,
     table('reason', reasons),
   ]);
 }

@@ -5,7 +5,7 @@ import { crdTemplate } from './crds.ts';
 test('Helm prints braces of a text as they stand', () => {
   const [kind] = KINDS;
   if (kind === undefined) throw new Error('there is no kind');
-  expect(crdTemplate({ ...kind, says: 'Write {{ this }}.' })).toContain(
+  expect(crdTemplate({ ...kind, description: 'Write {{ this }}.' })).toContain(
     'description: Write {{ "{{" }} this }}.',
   );
 });

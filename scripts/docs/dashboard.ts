@@ -4,7 +4,7 @@ const CHOSEN = 'namespace=~"$namespace", name=~"$name"';
 /** A panel of the dashboard: one query, drawn over time or, as `now`, with its present value only. */
 export interface Panel {
   readonly title: string;
-  readonly says: string;
+  readonly description: string;
   readonly query: string;
   /** What the lines are called, in braces the labels. */
   readonly legend: string;
@@ -26,7 +26,7 @@ export const PANELS: Readonly<Record<string, readonly Panel[]>> = {
   Overview: [
     {
       title: 'Clusters that are not ready',
-      says: 'Members are missing or sealed.',
+      description: 'Members are missing or sealed.',
       query: `count(${each(`openbao_cluster_condition{type="Ready", status!="True", ${CHOSEN}}`)}) or vector(0)`,
       legend: 'clusters',
       unit: 'none',
@@ -35,7 +35,7 @@ export const PANELS: Readonly<Record<string, readonly Panel[]>> = {
     },
     {
       title: 'Clusters without healthy backups',
-      says: 'The last run failed, a scheduled one is missing, or there is no backup yet.',
+      description: 'The last run failed, a scheduled one is missing, or there is no backup yet.',
       query: `count(${each(`openbao_cluster_condition{type="BackupHealthy", status!="True", reason!="NotWanted", ${CHOSEN}}`)}) or vector(0)`,
       legend: 'clusters',
       unit: 'none',
@@ -44,7 +44,7 @@ export const PANELS: Readonly<Record<string, readonly Panel[]>> = {
     },
     {
       title: 'Largest possible data loss',
-      says: 'Age of the latest backup, for the cluster where it is oldest.',
+      description: 'Age of the latest backup, for the cluster where it is oldest.',
       query: `max(time() - ${backup('last_success_timestamp_seconds')})`,
       legend: 'age',
       unit: 's',
@@ -54,14 +54,14 @@ export const PANELS: Readonly<Record<string, readonly Panel[]>> = {
   Backups: [
     {
       title: 'Age of the latest verified backup',
-      says: 'Changes since then would be lost in a restore.',
+      description: 'Changes since then would be lost in a restore.',
       query: `time() - ${backup('last_success_timestamp_seconds')}`,
       legend: CLUSTER,
       unit: 's',
     },
     {
       title: 'Consecutive failed runs',
-      says: 'By the failure code of the last run.',
+      description: 'By the failure code of the last run.',
       query: each(`openbao_backup_consecutive_failures{${CHOSEN}}`, 'namespace, name, cause'),
       legend: `${CLUSTER} {{cause}}`,
       unit: 'none',
@@ -69,7 +69,7 @@ export const PANELS: Readonly<Record<string, readonly Panel[]>> = {
     },
     {
       title: 'Overdue backups',
-      says: 'How long a scheduled backup has been overdue.',
+      description: 'How long a scheduled backup has been overdue.',
       query: backup('overdue_seconds'),
       legend: CLUSTER,
       unit: 's',
@@ -77,35 +77,35 @@ export const PANELS: Readonly<Record<string, readonly Panel[]>> = {
     },
     {
       title: 'Size of the latest backup',
-      says: 'Investigate a backup that is much smaller than the previous ones.',
+      description: 'Investigate a backup that is much smaller than the previous ones.',
       query: backup('size_bytes'),
       legend: CLUSTER,
       unit: 'bytes',
     },
     {
       title: 'Backup duration',
-      says: 'From the first byte to the verified object in the bucket.',
+      description: 'From the first byte to the verified object in the bucket.',
       query: backup('duration_seconds'),
       legend: CLUSTER,
       unit: 's',
     },
     {
       title: 'Time reading from the leader',
-      says: 'A leader cannot step down while its snapshot is being read.',
+      description: 'A leader cannot step down while its snapshot is being read.',
       query: backup('leader_hold_seconds'),
       legend: CLUSTER,
       unit: 's',
     },
     {
       title: 'Stored backups',
-      says: 'Number of backups in the bucket.',
+      description: 'Number of backups in the bucket.',
       query: backup('stored_copies'),
       legend: CLUSTER,
       unit: 'none',
     },
     {
       title: 'Total size of backups',
-      says: 'Size of all backups in the bucket.',
+      description: 'Size of all backups in the bucket.',
       query: backup('stored_bytes'),
       legend: CLUSTER,
       unit: 'bytes',
@@ -114,21 +114,22 @@ export const PANELS: Readonly<Record<string, readonly Panel[]>> = {
   Rehearsals: [
     {
       title: 'Time since the last successful rehearsal',
-      says: 'Rehearsals restore the latest backup into a throwaway OpenBao.',
+      description: 'Rehearsals restore the latest backup into a throwaway OpenBao.',
       query: `time() - ${rehearsal('last_success_timestamp_seconds')}`,
       legend: CLUSTER,
       unit: 's',
     },
     {
       title: 'Recovery time',
-      says: 'From the start of the download until the copy was open, without the time that people need.',
+      description:
+        'From the start of the download until the copy was open, without the time that people need.',
       query: rehearsal('duration_seconds'),
       legend: CLUSTER,
       unit: 's',
     },
     {
       title: 'Level of the last successful rehearsal',
-      says: '1: backup complete. 2: accepted by a server. 3: unsealed. 4: secret read.',
+      description: '1: backup complete. 2: accepted by a server. 3: unsealed. 4: secret read.',
       query: rehearsal('level'),
       legend: CLUSTER,
       unit: 'none',
@@ -137,14 +138,14 @@ export const PANELS: Readonly<Record<string, readonly Panel[]>> = {
   Operator: [
     {
       title: 'Reconciles',
-      says: 'By outcome. Failed reconciles are retried.',
+      description: 'By outcome. Failed reconciles are retried.',
       query: 'sum by (controller, outcome) (rate(openbao_operator_reconciles_total[5m]))',
       legend: '{{controller}} {{outcome}}',
       unit: 'ops',
     },
     {
       title: 'Reconcile duration',
-      says: '95th percentile.',
+      description: '95th percentile.',
       query:
         'histogram_quantile(0.95, sum by (controller, le) (rate(openbao_operator_reconcile_seconds_bucket[5m])))',
       legend: '{{controller}}',
@@ -152,21 +153,21 @@ export const PANELS: Readonly<Record<string, readonly Panel[]>> = {
     },
     {
       title: 'Queue depth',
-      says: 'Objects waiting for a worker.',
+      description: 'Objects waiting for a worker.',
       query: 'max by (controller) (openbao_operator_queue_depth)',
       legend: '{{controller}}',
       unit: 'none',
     },
     {
       title: 'Kubernetes API requests',
-      says: 'By HTTP status; 0 means no response.',
+      description: 'By HTTP status; 0 means no response.',
       query: 'sum by (code) (rate(openbao_operator_kube_requests_total[5m]))',
       legend: '{{code}}',
       unit: 'reqps',
     },
     {
       title: 'Memory',
-      says: 'Resident memory of each pod.',
+      description: 'Resident memory of each pod.',
       query: 'process_resident_memory_bytes and on (instance) openbao_operator_leader',
       legend: '{{instance}}',
       unit: 'bytes',
@@ -218,7 +219,7 @@ function variable(name: string, label: string, query: string): object {
   return { ...{ name, label, type: 'query', datasource: DATASOURCE, query, refresh: 2, sort: 1 }, ...all };
 }
 
-function panelOf({ title, says, query, legend, unit, kind, bad }: Panel): object {
+function panelOf({ title, description, query, legend, unit, kind, bad }: Panel): object {
   const isNow = kind === 'now';
   const steps = [
     { color: 'green', value: null },
@@ -227,7 +228,7 @@ function panelOf({ title, says, query, legend, unit, kind, bad }: Panel): object
   return {
     type: isNow ? 'stat' : 'timeseries',
     title,
-    description: says,
+    description,
     datasource: DATASOURCE,
     targets: [{ refId: 'A', datasource: DATASOURCE, expr: query, legendFormat: legend, instant: isNow }],
     fieldConfig: { defaults: { unit, min: 0, thresholds: { mode: 'absolute', steps } }, overrides: [] },

@@ -6,7 +6,7 @@ import { registerClusterMetrics } from '../../src/controller/run/metrics.ts';
 import { createMetrics } from '../../src/telemetry/metrics.ts';
 
 /** What there is to know of a metric without asking for its values. */
-export interface MetricSaid {
+export interface MetricDescription {
   readonly name: string;
   readonly type: string;
   readonly help: string;
@@ -23,7 +23,7 @@ export interface Alert {
 }
 
 /** The metrics of each cluster, as the operator registers them, and those that only a metrics file has. */
-export function clusterMetrics(): MetricSaid[] {
+export function clusterMetrics(): MetricDescription[] {
   const registry = new Registry();
   registerClusterMetrics(
     registry,
@@ -40,11 +40,11 @@ export function clusterMetrics(): MetricSaid[] {
 }
 
 /** The metrics of the operator's own work. */
-export function operatorMetrics(): MetricSaid[] {
+export function operatorMetrics(): MetricDescription[] {
   return metricsIn(createMetrics().registry);
 }
 
-function metricsIn(registry: Registry): MetricSaid[] {
+function metricsIn(registry: Registry): MetricDescription[] {
   return registry.getMetricsAsArray().map((metric) => {
     // Not in the types of the library.
     const { labelNames = [] } = metric as { readonly labelNames?: readonly string[] };
@@ -84,7 +84,7 @@ export function metricsPage(made: string): string {
   ].join('\n\n');
 }
 
-function table(metrics: readonly MetricSaid[]): string {
+function table(metrics: readonly MetricDescription[]): string {
   const rows = metrics.map(({ name, type, help, labels }) => {
     return `| \`${name}\` | ${type} | ${labels.map((label) => `\`${label}\``).join(', ')} | ${help} |`;
   });

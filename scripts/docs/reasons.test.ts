@@ -54,9 +54,7 @@ test('a message that names a section of the guide names one that is there', () =
 });
 
 test('troubleshooting has every cause of failure, and no other', () => {
-  const unreported = [...read('src/controller/model/job-failure.ts').matchAll(CODE)].map(
-    ([, code = '']) => code,
-  );
+  const unreported = [...read('src/model/backup/job-failure.ts').matchAll(CODE)].map(([, code = '']) => code);
   const rows = [...read('docs/troubleshooting.md').matchAll(/^\| `([a-z-]+)`/gm)].map(([, code]) => code);
   expect(rows.sort()).toEqual([...new Set([...Object.keys(FAILURES), ...unreported])].sort());
 });

@@ -3,7 +3,7 @@ import { isMap, isScalar, parseDocument, type YAMLMap } from 'yaml';
 /** One value of the chart. What it is stands in the comment above it in values.yaml, which everything else is made from. */
 interface Value {
   readonly name: string;
-  readonly says: string;
+  readonly description: string;
   readonly standard: unknown;
   /** What it is made of; empty for a single value, and for one whose fields belong to Kubernetes. */
   readonly parts: readonly Value[];
@@ -36,7 +36,7 @@ function valuesOf(map: YAMLMap, plain: Json, above: string | null | undefined): 
     const isOurs = isMap(value) && !FOREIGN.has(name);
     return {
       name,
-      says: comment.replaceAll(/\s*\n\s*/g, ' ').trim(),
+      description: comment.replaceAll(/\s*\n\s*/g, ' ').trim(),
       standard,
       parts: isOurs ? valuesOf(value, standard as Json, value.commentBefore) : [],
     };
@@ -60,13 +60,13 @@ export function valuesSchema(values: readonly Value[]): Json {
 }
 
 function objectOf(values: readonly Value[]): Json {
-  const properties = values.map(({ name, says, standard, parts }): [string, Json] => {
+  const properties = values.map(({ name, description, standard, parts }): [string, Json] => {
     const items = ENTRIES[name];
     const plain = { type: typeOf(standard), ...(items !== undefined && { items }) };
     const schema = parts.length > 0 ? objectOf(parts) : plain;
     // Other charts have their own values there.
     const open = name === 'global' && { additionalProperties: true };
-    return [name, { description: says, ...schema, ...open }];
+    return [name, { description, ...schema, ...open }];
   });
   return { type: 'object', additionalProperties: false, properties: Object.fromEntries(properties) };
 }
@@ -78,9 +78,11 @@ function typeOf(value: unknown): string {
 
 /** The rows of the reference page: each value that can be set, with its default. */
 export function valueRows(values: readonly Value[], prefix = ''): string[] {
-  return values.flatMap(({ name, says, standard, parts }) =>
+  return values.flatMap(({ name, description, standard, parts }) =>
     parts.length > 0
       ? valueRows(parts, `${prefix}${name}.`)
-      : [`| \`${prefix}${name}\` | ${says} | ${standard === '' ? '' : `\`${JSON.stringify(standard)}\``} |`],
+      : [
+          `| \`${prefix}${name}\` | ${description} | ${standard === '' ? '' : `\`${JSON.stringify(standard)}\``} |`,
+        ],
   );
 }

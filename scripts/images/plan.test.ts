@@ -57,18 +57,18 @@ describe('a machine that does not reach the registry', () => {
 
 test('an image that nobody publishes is built, whichever registry responds', () => {
   const minio = { name: 'localhost/openbao-operator/minio:test', recipe: 'new' };
-  expect(decide(minio, machine([], 'localhost', 'registry-1.docker.io')).way).toBe('build');
+  expect(decide(minio, machine([], 'localhost', 'registry-1.docker.io')).action).toBe('build');
 });
 
 describe('an image without a recipe', () => {
   const given = { ...image, recipe: undefined };
 
   test('is taken as it is', () => {
-    expect(decide(given, machine([[image.name, 'old']], 'registry-1.docker.io')).way).toBe('keep');
+    expect(decide(given, machine([[image.name, 'old']], 'registry-1.docker.io')).action).toBe('keep');
   });
 
   test('is pulled, and never built', () => {
-    expect(decide(given, machine([], 'registry-1.docker.io')).way).toBe('pull');
+    expect(decide(given, machine([], 'registry-1.docker.io')).action).toBe('pull');
     expect(decide(given, machine([]))).toMatchObject({
       way: 'missing',
       because: 'it is not there, and registry-1.docker.io does not respond',
@@ -79,7 +79,7 @@ describe('an image without a recipe', () => {
 test.each([[[]], [['registry-1.docker.io']]])(
   'nothing is done about an image that is right (%j)',
   (registries) => {
-    expect(decide(image, machine([[image.name, 'new']], ...registries)).way).toBe('keep');
-    expect(decide(image, machine([[image.name, undefined]], ...registries)).way).toBe('keep');
+    expect(decide(image, machine([[image.name, 'new']], ...registries)).action).toBe('keep');
+    expect(decide(image, machine([[image.name, undefined]], ...registries)).action).toBe('keep');
   },
 );

@@ -18,7 +18,7 @@ export interface Machine {
 /** How an image gets onto the engine, and why so; `missing`: not at all. */
 export interface Decision {
   readonly name: string;
-  readonly way: 'keep' | 'pull' | 'build' | 'missing';
+  readonly action: 'keep' | 'pull' | 'build' | 'missing';
   readonly because: string;
 }
 
@@ -43,15 +43,16 @@ export function isUnpublished({ name, recipe }: Wanted): boolean {
 export function decide({ name, recipe }: Wanted, { images, registries }: Machine): Decision {
   if (images.has(name)) {
     const built = images.get(name);
-    if (recipe === undefined) return { name, way: 'keep', because: 'it is there' };
-    if (built === undefined) return { name, way: 'keep', because: 'it is there, and was not built here' };
-    if (built === recipe) return { name, way: 'keep', because: 'it is there, built by this recipe' };
+    if (recipe === undefined) return { name, action: 'keep', because: 'it is there' };
+    if (built === undefined) return { name, action: 'keep', because: 'it is there, and was not built here' };
+    if (built === recipe) return { name, action: 'keep', because: 'it is there, built by this recipe' };
   }
   const registry = registryOf(name);
   const cause = images.has(name) ? 'its recipe has changed' : 'it is not there';
   if (isUnpublished({ name, recipe }))
-    return { name, way: 'build', because: `${cause}, and nobody publishes it` };
-  if (registries.has(registry)) return { name, way: 'pull', because: `${cause}, and ${registry} responds` };
-  const way = recipe === undefined ? 'missing' : 'build';
-  return { name, way, because: `${cause}, and ${registry} does not respond` };
+    return { name, action: 'build', because: `${cause}, and nobody publishes it` };
+  if (registries.has(registry))
+    return { name, action: 'pull', because: `${cause}, and ${registry} responds` };
+  const action = recipe === undefined ? 'missing' : 'build';
+  return { name, action, because: `${cause}, and ${registry} does not respond` };
 }

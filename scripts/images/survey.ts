@@ -16,7 +16,7 @@ export async function surveyImages(keys: readonly ImageKey[]): Promise<Planned[]
     if (planned.has(key)) return;
     const recipe = RECIPES[key];
     const decision = await decideOn(IMAGES[key], recipe, reachable);
-    if (decision.way === 'build') for (const base of recipe?.bases ?? []) await plan(base);
+    if (decision.action === 'build') for (const base of recipe?.bases ?? []) await plan(base);
     planned.set(key, { key, recipe, ...decision });
   };
   for (const key of keys) await plan(key);
@@ -32,7 +32,7 @@ async function decideOn(
   const wanted = { name, recipe: recipe && (await fingerprint(recipe)) };
   const images = await findImage(name);
   const offline = decide(wanted, { images, registries: new Set() });
-  if (offline.way === 'keep' || isUnpublished(wanted)) return offline;
+  if (offline.action === 'keep' || isUnpublished(wanted)) return offline;
   const registry = registryOf(name);
   reachable.set(registry, reachable.get(registry) ?? (await isReachable(registry)));
   return reachable.get(registry) ? decide(wanted, { images, registries: new Set([registry]) }) : offline;

@@ -156,7 +156,7 @@ async function removeNodes(filter: string): Promise<void> {
   const remove = (): Promise<string> => run('docker', ['rm', '--force', '--volumes', ...nodes]);
   // Docker does not wait long for a node to end, and one full of pods takes its time.
   const worthwhile = (error: unknown): boolean => error instanceof ProgramFailure;
-  if (nodes.length > 0) await retry(remove, { attempts: 4, firstDelay: 5_000, worthwhile });
+  if (nodes.length > 0) await retry(remove, { attempts: 4, firstDelay: 5_000, shouldRetry: worthwhile });
   const others = await list('ps', '--all', '--quiet', `--filter=network=${NETWORK}`);
   const networks = await list('network', 'ls', '--quiet', `--filter=name=^${NETWORK}$`);
   if (others.length === 0 && networks.length > 0) await run('docker', ['network', 'rm', ...networks]);

@@ -23,7 +23,7 @@ function annotate(chart: string, annotations: Readonly<Record<string, string>>):
 
 /** Chart.yaml with what follows from the code: the version, the kinds and the images. */
 export function describeChart(chart: string, version: string): string {
-  const crds = KINDS.map(({ kind, plural, says }) => ({
+  const crds = KINDS.map(({ kind, plural, description: says }) => ({
     ...{ kind, version: API_VERSION.replace(`${GROUP}/`, ''), name: `${plural}.${GROUP}` },
     displayName: kind,
     description: says,

@@ -21,7 +21,11 @@ export function go(args: readonly string[], options: Omit<RunOptions, 'signal'> 
   };
   const worthwhile = (error: unknown): boolean =>
     error instanceof ProgramFailure && BROKEN_OFF.test(error.output);
-  return retry(() => run('go', args, { ...options, env }), { attempts: 4, firstDelay: 5_000, worthwhile });
+  return retry(() => run('go', args, { ...options, env }), {
+    attempts: 4,
+    firstDelay: 5_000,
+    shouldRetry: worthwhile,
+  });
 }
 
 /** Turns the output of `go build -v` into progress. */

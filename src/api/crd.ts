@@ -16,7 +16,7 @@ export interface KindDefinition {
   readonly kind: string;
   readonly plural: string;
   readonly shortNames: readonly string[];
-  readonly says: string;
+  readonly description: string;
   readonly spec: z.ZodType;
   readonly status: z.ZodType;
   readonly columns: readonly Column[];
@@ -32,7 +32,7 @@ const SCALE = { specReplicasPath: '.spec.replicas', statusReplicasPath: '.status
 
 /** The CustomResourceDefinition of a kind. */
 export function crdOf(definition: KindDefinition): Json {
-  const { kind, plural, shortNames, says, columns, rules, scales = false } = definition;
+  const { kind, plural, shortNames, description, columns, rules, scales = false } = definition;
   return {
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
@@ -51,7 +51,7 @@ export function crdOf(definition: KindDefinition): Json {
           schema: {
             openAPIV3Schema: {
               type: 'object',
-              description: says,
+              description,
               properties: {
                 apiVersion: { type: 'string' },
                 kind: { type: 'string' },

@@ -25,7 +25,7 @@ export const KINDS: readonly KindDefinition[] = [
     kind: 'OpenBaoCluster',
     plural: 'openbaoclusters',
     shortNames: ['obc'],
-    says: 'An OpenBao cluster with verified backups.',
+    description: 'An OpenBao cluster with verified backups.',
     spec: clusterSpecSchema.default({} as never).describe('Desired state of the cluster.'),
     status: clusterStatusSchema.default(UNSEEN).describe('Observed state of the cluster.'),
     scales: true,
@@ -63,7 +63,7 @@ export const KINDS: readonly KindDefinition[] = [
     kind: 'OpenBaoRestore',
     plural: 'openbaorestores',
     shortNames: ['obr'],
-    says: 'Restores a backup into an OpenBaoCluster, once.',
+    description: 'Restores a backup into an OpenBaoCluster, once.',
     spec: restoreSpecSchema.describe('Desired restore. Cannot be changed.'),
     status: restoreStatusSchema.default(UNSEEN).describe('Progress and result of the restore.'),
     rules: [
@@ -85,7 +85,7 @@ export const KINDS: readonly KindDefinition[] = [
     kind: 'OpenBaoTenant',
     plural: 'openbaotenants',
     shortNames: ['obt'],
-    says: 'Allows OpenBaoClusters in a namespace.',
+    description: 'Allows OpenBaoClusters in a namespace.',
     spec: tenantSpecSchema.default({}).describe('Desired state of the tenant.'),
     status: tenantStatusSchema.default(UNSEEN).describe('Observed state of the tenant.'),
     columns: [

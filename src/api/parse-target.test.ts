@@ -34,8 +34,8 @@ describe('parseTarget', () => {
     [{ bucket: 'b', serverSideEncryption: 'AES256', kmsKey: 'k' }, '--kmsKey: AES256 does not use a kmsKey'],
     [{ bucket: 'b', tags: { 'a,b': '' } }, '--tags: names and values may contain letters'],
     [{ bucket: 'b', storageClass: 'STANDARD IA' }, '--storageClass: is not the name of a storage class'],
-  ])('names the wrong field as the user calls it: %j', (input, says) => {
-    expect(() => parseTarget(input, (path) => `--${path}`)).toThrow(says);
+  ])('names the wrong field as the user calls it: %j', (input, description) => {
+    expect(() => parseTarget(input, (path) => `--${path}`)).toThrow(description);
   });
 });
 

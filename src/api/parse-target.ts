@@ -22,7 +22,7 @@ export function parseTarget(
   }
   const target = result.data;
   const wrong = conflictIn(target) ?? namingProblem(target);
-  if (wrong !== undefined) throw new Failure('config', `${nameOf(wrong.field)}: ${wrong.says}`, wrong);
+  if (wrong !== undefined) throw new Failure('config', `${nameOf(wrong.field)}: ${wrong.description}`, wrong);
   const { endpoint } = target;
   if (endpoint === undefined) return target;
   return { ...target, endpoint: withPlainScheme(withoutSecrets(endpoint)).replace(/\/+$/, '') };
@@ -31,17 +31,17 @@ export function parseTarget(
 /** A field that is wrong, why, and what to write instead. */
 interface TargetProblem {
   readonly field: string;
-  readonly says: string;
+  readonly description: string;
   readonly hint?: string;
 }
 
 /** Fields that do not fit each other. */
 function conflictIn(target: Target): TargetProblem | undefined {
   if (target.provider === 'azure' && target.azure.storageAccount === undefined) {
-    return { field: 'azure.storageAccount', says: 'is required for provider azure' };
+    return { field: 'azure.storageAccount', description: 'is required for provider azure' };
   }
   if (target.kmsKey !== undefined && target.serverSideEncryption === 'AES256') {
-    return { field: 'kmsKey', says: KEY_WITHOUT_KMS };
+    return { field: 'kmsKey', description: KEY_WITHOUT_KMS };
   }
   return undefined;
 }
@@ -81,13 +81,13 @@ function addressInName(
   const plain = name.trim().replace(/^(?:[a-z][a-z0-9]*:\/\/|arn:[a-z-]+:s3:::)/i, '');
   // S3 access points are named by their whole ARN.
   if (plain.startsWith('arn:') || (plain === name && !name.includes('/'))) return undefined;
-  const says = `"${name}" is not the name of a bucket`;
+  const description = `"${name}" is not the name of a bucket`;
   if (/^https?:/i.test(name))
-    return { says, hint: 'Write only the name. The URL of the store belongs in endpoint.' };
+    return { description, hint: 'Write only the name. The URL of the store belongs in endpoint.' };
   const [first = '', ...rest] = plain.split('/');
   const prefix = trimSlashes([...rest, pathPrefix].join('/').replace(/\/{2,}/g, '/'));
   const hasFolder = rest.some((part) => part !== '');
-  return { says, hint: `Write ${field}: ${first}${hasFolder ? ` and pathPrefix: ${prefix}` : ''}.` };
+  return { description, hint: `Write ${field}: ${first}${hasFolder ? ` and pathPrefix: ${prefix}` : ''}.` };
 }
 
 /** What a cloud allows in names. Emulators and other servers at a custom endpoint may allow more. */
@@ -95,7 +95,7 @@ interface NamingRule {
   /** Hosts of the cloud itself. */
   readonly hosts: RegExp;
   readonly form: RegExp;
-  readonly says: string;
+  readonly description: string;
 }
 
 /** Without S3: old AWS buckets, and S3-compatible stores, have names that AWS no longer allows. */
@@ -103,12 +103,12 @@ const RULES: Partial<Record<Target['provider'], NamingRule>> = {
   gcs: {
     hosts: /(^|\.)googleapis\.com$/,
     form: /^[a-z0-9](?:[a-z0-9._-]*[a-z0-9])?$/,
-    says: 'Google allows lowercase letters, digits, hyphens, underscores and dots.',
+    description: 'Google allows lowercase letters, digits, hyphens, underscores and dots.',
   },
   azure: {
     hosts: /\.(core\.windows\.net|usgovcloudapi\.net|chinacloudapi\.cn)$/,
     form: /^(?:\$(?:root|web|logs)|[a-z0-9]+(?:-[a-z0-9]+)*)$/,
-    says: 'Azure allows lowercase letters, digits and single hyphens.',
+    description: 'Azure allows lowercase letters, digits and single hyphens.',
   },
 };
 
@@ -116,7 +116,7 @@ function wrongCharacters(name: string, { provider, endpoint }: Naming): Explanat
   const rule = RULES[provider];
   if (rule === undefined || rule.form.test(name)) return undefined;
   if (endpoint !== undefined && !rule.hosts.test(new URL(endpoint).hostname)) return undefined;
-  return { says: `"${name}" cannot be the name of a bucket`, hint: rule.says };
+  return { description: `"${name}" cannot be the name of a bucket`, hint: rule.description };
 }
 
 /** Services whose host names can begin with the bucket. Any other host may just happen to be called like it. */
@@ -136,7 +136,7 @@ function namedTwice(name: string, { provider, endpoint, azure }: Naming): Naming
   const server = isService ? host.slice(name.length + 1) : host;
   return {
     field: 'endpoint',
-    says: `contains the bucket ${name}, which has a field of its own`,
+    description: `contains the bucket ${name}, which has a field of its own`,
     hint: `Write endpoint: ${[`${protocol}//${server}`, ...account].join('/')}.`,
   };
 }

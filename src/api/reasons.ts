@@ -5,14 +5,14 @@ type Reasons = Readonly<Record<string, string>>;
 
 /** One type of condition. */
 interface ConditionType {
-  readonly says: string;
+  readonly description: string;
   readonly reasons: Reasons;
 }
 
 /** Every condition of an OpenBaoCluster with every reason that the operator gives. Programs of users compare them: none may go. */
 export const CLUSTER_CONDITIONS = {
   Ready: {
-    says: 'Whether all members serve. While `Stalled` is `True`, it may have the reason of that.',
+    description: 'Whether all members serve. While `Stalled` is `True`, it may have the reason of that.',
     reasons: {
       Serving: 'All members serve.',
       MembersMissing:
@@ -30,7 +30,7 @@ export const CLUSTER_CONDITIONS = {
     },
   },
   Reconciling: {
-    says: 'Whether members are being added, removed or replaced.',
+    description: 'Whether members are being added, removed or replaced.',
     reasons: {
       Progressing: 'The message says what the operator is doing or waiting for.',
       UpToDate: 'All members are as the spec wants them.',
@@ -38,7 +38,7 @@ export const CLUSTER_CONDITIONS = {
     },
   },
   Stalled: {
-    says:
+    description:
       '`True` when the operator needs you to change something. Running members keep serving, and backups continue. Upgrades set it with ' +
       'some reasons of `Upgraded`.',
     reasons: {
@@ -75,7 +75,7 @@ export const CLUSTER_CONDITIONS = {
     },
   },
   OperatorAccess: {
-    says: 'Whether the operator can log in to OpenBao, to manage members and logins.',
+    description: 'Whether the operator can log in to OpenBao, to manage members and logins.',
     reasons: {
       LoggedIn: 'It can.',
       Unreachable: 'No leader responds to the operator: check the pods and network policies.',
@@ -85,7 +85,7 @@ export const CLUSTER_CONDITIONS = {
     },
   },
   MembersJoined: {
-    says: 'Whether all members that run are part of the Raft cluster.',
+    description: 'Whether all members that run are part of the Raft cluster.',
     reasons: {
       Joined: 'They are.',
       NotJoined:
@@ -93,7 +93,8 @@ export const CLUSTER_CONDITIONS = {
     },
   },
   CertificatesValid: {
-    says: 'Whether the TLS certificates of the members are valid and not about to expire. `status.certificateExpiry` has the time.',
+    description:
+      'Whether the TLS certificates of the members are valid and not about to expire. `status.certificateExpiry` has the time.',
     reasons: {
       Valid: 'They are.',
       ExpiresSoon:
@@ -103,7 +104,8 @@ export const CLUSTER_CONDITIONS = {
     },
   },
   BackupHealthy: {
-    says: 'Whether backups are being made, the latest one is in the bucket, and the cluster has its seal keys. Use it for alerts.',
+    description:
+      'Whether backups are being made, the latest one is in the bucket, and the cluster has its seal keys. Use it for alerts.',
     reasons: {
       Proven: 'The last run made a verified backup.',
       SealKeyMissing:
@@ -124,7 +126,7 @@ export const CLUSTER_CONDITIONS = {
     },
   },
   BackupReady: {
-    says: 'Whether a backup could be made now.',
+    description: 'Whether a backup could be made now.',
     reasons: {
       Ready: 'Login and bucket work.',
       SecretNotUsable: 'A Secret, or a key in it, is missing. Create it in the namespace of the cluster.',
@@ -152,7 +154,8 @@ export const CLUSTER_CONDITIONS = {
     },
   },
   BackupRestorable: {
-    says: 'Whether a [rehearsal](../rehearsals.md) has restored a recent backup. Only with `spec.backup.rehearsal`.',
+    description:
+      'Whether a [rehearsal](../rehearsals.md) has restored a recent backup. Only with `spec.backup.rehearsal`.',
     reasons: {
       Opened: 'A throwaway OpenBao has unsealed a backup with the present seal key.',
       NotOpened:
@@ -176,7 +179,7 @@ export const CLUSTER_CONDITIONS = {
     },
   },
   RetentionHeld: {
-    says:
+    description:
       'Whether old backups are kept although `retention` would delete them, since the latest one has other data. ' +
       '[Check it, then accept it](../runbooks/retention-held.md).',
     reasons: {
@@ -188,7 +191,8 @@ export const CLUSTER_CONDITIONS = {
     },
   },
   PredecessorBackups: {
-    says: 'Whether the bucket has backups of an earlier cluster with this name and other data. Only set once such backups were found.',
+    description:
+      'Whether the bucket has backups of an earlier cluster with this name and other data. Only set once such backups were found.',
     reasons: {
       Undecided:
         'It has, so this cluster may have been recreated empty. Restore the backup in the message, or accept the present data.',
@@ -197,7 +201,8 @@ export const CLUSTER_CONDITIONS = {
     },
   },
   BackupLogin: {
-    says: 'Whether OpenBao would let backups log in. Part of `BackupReady`, which has the same reasons when it would not.',
+    description:
+      'Whether OpenBao would let backups log in. Part of `BackupReady`, which has the same reasons when it would not.',
     reasons: {
       RoleFits: 'It would.',
       LoggedIn: 'A Job has logged in: with `spec.external`, or another auth method than `auth/jwt`.',
@@ -211,7 +216,7 @@ export const CLUSTER_CONDITIONS = {
     },
   },
   Upgraded: {
-    says: 'How far an [upgrade](../upgrades.md) is.',
+    description: 'How far an [upgrade](../upgrades.md) is.',
     reasons: {
       UpToDate: 'All members run the version of the spec.',
       Replacing: 'Members are being replaced. The message counts them, and says what the next one waits for.',
@@ -250,7 +255,7 @@ export const CLUSTER_CONDITIONS = {
     },
   },
   ProductionReady: {
-    says: 'What a cluster lacks for [production](../production.md). It changes nothing.',
+    description: 'What a cluster lacks for [production](../production.md). It changes nothing.',
     reasons: {
       Complete: 'It lacks nothing.',
       Incomplete: 'The message lists what it lacks, field by field.',
@@ -261,7 +266,8 @@ export const CLUSTER_CONDITIONS = {
 /** The conditions of an OpenBaoTenant. */
 export const TENANT_CONDITIONS = {
   Ready: {
-    says: 'Whether clusters in its namespace are served. `Stalled` is the opposite, with the same reasons.',
+    description:
+      'Whether clusters in its namespace are served. `Stalled` is the opposite, with the same reasons.',
     reasons: {
       Served: 'They are.',
       ForeignNamespace:

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
-import { createOneTimeKey, encryptorFor } from './envelope.ts';
-import { describeWriteBack } from './kv-commands.ts';
-import { apiPath, namespaceIn, secretPath } from './kv-path.ts';
+import { createOneTimeKey, encryptorFor } from '../recovery/envelope.ts';
+import { describeWriteBack } from '../recovery/kv-commands.ts';
+import { apiPath, namespaceIn, secretPath } from '../recovery/kv-path.ts';
 import { chooseVersion, describeSecret, type RecoveredSecret } from './recovered.ts';
 
 const SECRET: RecoveredSecret = {

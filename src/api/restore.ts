@@ -2,13 +2,15 @@ import * as z from 'zod';
 import { bucketSchema } from './cluster/backup.ts';
 import type { OpenBaoCluster } from './cluster/resource.ts';
 import { commonStatus } from './condition.ts';
-import { parseSpec, secretRef, withRules, words } from './schema.ts';
+import { parseSpec, secretRef, withRules, nonEmptyText } from './schema.ts';
 
 const time = z.string().meta({ format: 'date-time' });
 
 const source = withRules(
   z.object({
-    key: words('Object key of the backup, from the status of its cluster or from backup-executor list.')
+    key: nonEmptyText(
+      'Object key of the backup, from the status of its cluster or from backup-executor list.',
+    )
       .max(1_024)
       .optional(),
     before: time
@@ -19,12 +21,12 @@ const source = withRules(
     target: bucketSchema
       .optional()
       .describe('Bucket with the backup. The default is spec.backup.target of the cluster.'),
-    namespace: words(
+    namespace: nonEmptyText(
       'Namespace of the cluster that was backed up. The default is the namespace of this resource.',
     )
       .max(63)
       .optional(),
-    cluster: words('Name of the cluster that was backed up. The default is the cluster to restore.')
+    cluster: nonEmptyText('Name of the cluster that was backed up. The default is the cluster to restore.')
       .max(253)
       .optional(),
   }),
@@ -37,7 +39,7 @@ const source = withRules(
 /** `spec` of an OpenBaoRestore. */
 export const restoreSpecSchema = withRules(
   z.object({
-    cluster: words('Name of the OpenBaoCluster whose data is replaced. It must be running.').max(253),
+    cluster: nonEmptyText('Name of the OpenBaoCluster whose data is replaced. It must be running.').max(253),
     source: source.default({}).describe('Backup to restore. The default is the latest one of the cluster.'),
     preRestoreSnapshot: z
       .boolean()
@@ -52,13 +54,15 @@ export const restoreSpecSchema = withRules(
         'Restore even if the backup needs another seal key or was made by a newer OpenBao. Without that key the cluster will ' +
           'be sealed.',
       ),
-    jwtAuthRole: words(
+    jwtAuthRole: nonEmptyText(
       'Role of the JWT auth method to log in with. Needed only if the operator itself has no access to OpenBao.',
     ).optional(),
     tokenSecretRef: secretRef(
       'Secret with an OpenBao token under the key token, instead of jwtAuthRole. Required for external servers.',
     ).optional(),
-    image: words('Image of the backup executor. The default is the one that makes backups.').optional(),
+    image: nonEmptyText(
+      'Image of the backup executor. The default is the one that makes backups.',
+    ).optional(),
   }),
   {
     rule: 'self == oldSelf',

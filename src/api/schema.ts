@@ -18,23 +18,23 @@ export function withRules<T extends z.ZodType>(schema: T, ...rules: CelRule[]): 
 }
 
 /** An object whose fields belong to Kubernetes or OpenBao and are checked there. */
-export function foreign(says: string): z.ZodOptional<z.ZodRecord<z.ZodString, z.ZodUnknown>> {
+export function foreign(description: string): z.ZodOptional<z.ZodRecord<z.ZodString, z.ZodUnknown>> {
   return z
     .record(z.string(), z.unknown())
     .optional()
-    .meta({ description: says, 'x-kubernetes-preserve-unknown-fields': true });
+    .meta({ description: description, 'x-kubernetes-preserve-unknown-fields': true });
 }
 
 /** An amount as Kubernetes writes it: 500m, 1.5Gi. */
 const AMOUNT = /^[0-9]+(\.[0-9]+)?([numkMGTPE]|[KMGTPE]i|[eE][0-9]+)?$/;
 
 /** Amounts by name, such as a quota has them. */
-export function amounts(says: string): z.ZodOptional<z.ZodRecord<z.ZodString, z.ZodString>> {
-  return z.record(z.string(), z.string().regex(AMOUNT)).optional().describe(says);
+export function amounts(description: string): z.ZodOptional<z.ZodRecord<z.ZodString, z.ZodString>> {
+  return z.record(z.string(), z.string().regex(AMOUNT)).optional().describe(description);
 }
 
 /** Requests and limits of a container. Kubernetes answers a wrong amount with an error that looks like one of its own. */
-export function resources(says: string): ReturnType<typeof foreign> {
+export function resources(description: string): ReturnType<typeof foreign> {
   const listed = {
     type: 'object',
     // Untyped, since 0.5 is as good as "500m": the pattern is only for texts.
@@ -43,17 +43,17 @@ export function resources(says: string): ReturnType<typeof foreign> {
       'x-kubernetes-preserve-unknown-fields': true,
     },
   };
-  return foreign(says).meta({ properties: { requests: listed, limits: listed } });
+  return foreign(description).meta({ properties: { requests: listed, limits: listed } });
 }
 
 /** Labels, annotations and the like. */
-export function textMap(says: string): z.ZodOptional<z.ZodRecord<z.ZodString, z.ZodString>> {
-  return z.record(z.string(), z.string()).optional().describe(says);
+export function textMap(description: string): z.ZodOptional<z.ZodRecord<z.ZodString, z.ZodString>> {
+  return z.record(z.string(), z.string()).optional().describe(description);
 }
 
 /** Text that, where it is given, is not empty. */
-export function words(says: string): z.ZodString {
-  return z.string().min(1, 'must not be empty').describe(says);
+export function nonEmptyText(description: string): z.ZodString {
+  return z.string().min(1, 'must not be empty').describe(description);
 }
 
 /**
@@ -70,11 +70,11 @@ export function shaped(form: RegExp, message: string, limit = 100): z.ZodString 
 }
 
 /** A duration as Go writes it. */
-export function duration(says: string): z.ZodString {
+export function duration(description: string): z.ZodString {
   return shaped(
     /^([0-9]+(\.[0-9]+)?(ns|us|µs|ms|s|m|h))+$/,
     'is not a duration: write it like 168h, 1h30m or 45s',
-  ).describe(says);
+  ).describe(description);
 }
 
 /**
@@ -84,13 +84,13 @@ export function duration(says: string): z.ZodString {
  * the Secret of the wrong namespace be read.
  */
 export function secretRef(
-  says: string,
+  description: string,
 ): z.ZodObject<{ name: z.ZodString; namespace: z.ZodOptional<z.ZodString> }> {
   const schema = z.object({
-    name: words('Name of the Secret.'),
+    name: nonEmptyText('Name of the Secret.'),
     namespace: z.string().optional().describe('Must not be set.'),
   });
-  return withRules(schema.describe(says), {
+  return withRules(schema.describe(description), {
     rule: '!has(self.__namespace__)',
     message: 'the Secret must be in the same namespace as this resource: leave namespace out',
   });

@@ -10,7 +10,7 @@ export interface Setting<T> {
   readonly env: string;
   /** The field of an OpenBaoCluster that the operator passes on as this setting. */
   readonly field?: string;
-  readonly says: string;
+  readonly description: string;
   /** What holds when it is not given, for people. */
   readonly default?: string;
   /** The value from its text. `name` is what the user calls the setting, for messages. */

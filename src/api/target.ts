@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { trimSlashes } from '../base/paths.ts';
-import { urlTrouble } from '../base/urls.ts';
-import { shaped, withRules, words } from './schema.ts';
+import { urlProblem } from '../base/urls.ts';
+import { shaped, withRules, nonEmptyText } from './schema.ts';
 
 /** Smallest part that S3 accepts, except for the last one: 5 MiB. */
 export const MIN_PART_SIZE = 5 * 2 ** 20;
@@ -14,11 +14,13 @@ const NO_URL = 'is not a URL that begins with https:// or http://';
 export const KEY_WITHOUT_KMS =
   'AES256 does not use a kmsKey: remove it, or set serverSideEncryption to aws:kms';
 
-function url(says: string): z.ZodURL {
+function url(description: string): z.ZodURL {
   const schema = z
-    .url({ protocol: /^https?$/, error: ({ input }) => urlTrouble(String(input)) ?? NO_URL })
+    .url({ protocol: /^https?$/, error: ({ input }) => urlProblem(String(input)) ?? NO_URL })
     .max(1_000);
-  return withRules(schema, { rule: 'self.matches("^https?://[^/ ]+")', message: NO_URL }).describe(says);
+  return withRules(schema, { rule: 'self.matches("^https?://[^/ ]+")', message: NO_URL }).describe(
+    description,
+  );
 }
 
 /** What S3 accepts in tags, and what is unambiguous in a flag. Azure does not accept `@`; its store checks that before it writes. */
@@ -27,13 +29,13 @@ const TAG_VALUE = /^[A-Za-z0-9 +.:/_@=-]{0,256}$/;
 
 const TAGS_SAY = 'names and values may contain letters, digits, spaces and + - . : / _ @';
 
-function tags(says: string): z.ZodRecord<z.ZodString, z.ZodString> {
+function tags(description: string): z.ZodRecord<z.ZodString, z.ZodString> {
   const fits = ([name, value]: [string, string]): boolean => TAG_NAME.test(name) && TAG_VALUE.test(value);
   const schema = z
     .record(z.string(), z.string().max(256))
     .refine((given) => Object.keys(given).length <= 10, 'has more than 10 tags')
     .refine((given) => Object.entries(given).every(fits), TAGS_SAY)
-    .meta({ description: says, maxProperties: 10 });
+    .meta({ description, maxProperties: 10 });
   return withRules(schema, {
     rule: `self.all(name, name.matches(r"${TAG_NAME.source}") && self[name].matches(r"${TAG_VALUE.source}"))`,
     message: TAGS_SAY,
@@ -48,20 +50,22 @@ function tags(says: string): z.ZodRecord<z.ZodString, z.ZodString> {
 export const targetSchema = z.object({
   provider: z.enum(['s3', 'gcs', 'azure', 'file']).default('s3').describe('Kind of store.'),
   endpoint: url('URL of the service. Not needed for AWS, Google Cloud and Azure themselves.').optional(),
-  bucket: words('Bucket (s3, gcs), container (azure), or absolute path of a folder (file).'),
+  bucket: nonEmptyText('Bucket (s3, gcs), container (azure), or absolute path of a folder (file).'),
   pathPrefix: z.string().max(500).default('').transform(trimSlashes).describe('Prefix of every object key.'),
-  region: words('s3: region. A region in the credentials Secret takes precedence.').default('us-east-1'),
+  region: nonEmptyText('s3: region. A region in the credentials Secret takes precedence.').default(
+    'us-east-1',
+  ),
   usePathStyle: z
     .boolean()
     .default(false)
     .describe('s3: put the bucket in the path of the URL, as MinIO and most S3-compatible stores require.'),
-  roleArn: words(
+  roleArn: nonEmptyText(
     's3: IAM role to assume with the web identity of the pod (IRSA). Cannot be combined with keys.',
   ).optional(),
   assumeRole: z
     .object({
-      roleArn: words('IAM role to assume.'),
-      externalId: words('External ID that the role requires.').optional(),
+      roleArn: nonEmptyText('IAM role to assume.'),
+      externalId: nonEmptyText('External ID that the role requires.').optional(),
     })
     .optional()
     .describe(
@@ -73,7 +77,7 @@ export const targetSchema = z.object({
     .describe(
       's3: encryption to request, if the bucket policy requires it. The default with kmsKey is aws:kms.',
     ),
-  kmsKey: words(
+  kmsKey: nonEmptyText(
     'Key with which the store encrypts backups: ID, ARN or alias (s3), projects/…/cryptoKeys/… (gcs).',
   ).optional(),
   storageClass: shaped(/^[A-Za-z0-9_.-]+$/, 'is not the name of a storage class, such as STANDARD_IA')
@@ -97,16 +101,20 @@ export const targetSchema = z.object({
   ).optional(),
   gcs: z
     .object({
-      project: words('Project to bill.').optional(),
-      impersonateServiceAccount: words('Email address of a service account to impersonate.').optional(),
+      project: nonEmptyText('Project to bill.').optional(),
+      impersonateServiceAccount: nonEmptyText(
+        'Email address of a service account to impersonate.',
+      ).optional(),
     })
     .default({})
     .describe('Options of provider gcs.'),
   azure: z
     .object({
-      storageAccount: words('Storage account. Required for this provider.').optional(),
-      container: words('Container, instead of bucket.').optional(),
-      encryptionScope: words("Encryption scope for new objects. The default is the container's.").optional(),
+      storageAccount: nonEmptyText('Storage account. Required for this provider.').optional(),
+      container: nonEmptyText('Container, instead of bucket.').optional(),
+      encryptionScope: nonEmptyText(
+        "Encryption scope for new objects. The default is the container's.",
+      ).optional(),
     })
     .default({})
     .describe('Options of provider azure.'),

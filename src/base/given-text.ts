@@ -25,7 +25,7 @@ export function readText(bytes: Uint8Array, name: string, form: TextForm): strin
   const text = keepsSpaces ? decoded.replace(/^[\r\n]+/, '') : decoded.trimStart();
   const trouble = TROUBLES[form].map((find) => find(text, form)).find((found) => found !== undefined);
   if (trouble === undefined) return text;
-  throw new Failure('config', `${name}: ${trouble.says}`, { hint: trouble.hint });
+  throw new Failure('config', `${name}: ${trouble.message}`, { hint: trouble.hint });
 }
 
 /** PowerShell and Notepad write UTF-16. Without its mark, every other byte of a plain text is zero. */
@@ -39,7 +39,7 @@ function decode(bytes: Uint8Array): string {
 const as = (encoding: string, bytes: Uint8Array): string => new TextDecoder(encoding).decode(bytes);
 
 interface Trouble {
-  readonly says: string;
+  readonly message: string;
   readonly hint: string;
 }
 
@@ -48,7 +48,7 @@ type Finder = (text: string, form: TextForm) => Trouble | undefined;
 
 const inQuotes: Finder = (text) =>
   /^(["'`]).*\1$/s.test(text)
-    ? { says: 'is in quotes, which count as part of it', hint: 'Save it without them.' }
+    ? { message: 'is in quotes, which count as part of it', hint: 'Save it without them.' }
     : undefined;
 
 /** Control characters, and those that only tell how others are shown, such as a zero-width space. */
@@ -56,11 +56,11 @@ const unseen: Finder = (text) => {
   // Joiners (U+200C, U+200D) are part of Persian words, and of emojis.
   const [sign] = /[\u2028\u2029\uFFFD]|(?![\u200C\u200D])[\p{Cc}\p{Cf}]/u.exec(text) ?? [];
   if (sign === undefined) return undefined;
-  if (/[\r\n]/.test(sign)) return { says: 'has more than one line', hint: 'Save it as a single line.' };
-  if (sign === '\uFFFD') return { says: 'is not UTF-8', hint: 'Save it in this encoding.' };
+  if (/[\r\n]/.test(sign)) return { message: 'has more than one line', hint: 'Save it as a single line.' };
+  if (sign === '\uFFFD') return { message: 'is not UTF-8', hint: 'Save it in this encoding.' };
   const code = sign.codePointAt(0)?.toString(16).toUpperCase().padStart(4, '0') ?? '';
   return {
-    says: `has an invisible character (U+${code})`,
+    message: `has an invisible character (U+${code})`,
     hint: 'Type it again, or copy it from its source instead of a web page or chat.',
   };
 };
@@ -68,7 +68,7 @@ const unseen: Finder = (text) => {
 /** What samples have in place of a value. A password may have three dots in it, which some keyboards join. */
 const placeholder: Finder = (text, form) =>
   (form === 'password' ? text === '…' : text.includes('…'))
-    ? { says: 'is the placeholder of a sample', hint: 'Put your own value there.' }
+    ? { message: 'is the placeholder of a sample', hint: 'Put your own value there.' }
     : undefined;
 
 /** Such texts travel in headers of HTTP. */
@@ -76,7 +76,7 @@ const foreign: Finder = (text) => {
   const [sign] = /[^\x20-\x7E]/u.exec(text) ?? [];
   if (sign === undefined) return undefined;
   return {
-    says: `has the character ${sign}, which cannot belong to it`,
+    message: `has the character ${sign}, which cannot belong to it`,
     hint: 'Copy it again from its source.',
   };
 };
@@ -93,7 +93,7 @@ const encodedTwice: Finder = (text, form) => {
   if (!/^[A-Za-z0-9+/\s]+={0,2}$/.test(text)) return undefined;
   if (!BEGINNINGS[form]?.test(Buffer.from(text, 'base64').toString())) return undefined;
   return {
-    says: 'is base64 of what belongs there',
+    message: 'is base64 of what belongs there',
     hint: 'Decode it. In a Secret, data takes base64 once, and stringData the text itself.',
   };
 };

@@ -1,55 +1,55 @@
 import { messageOf } from './failure.ts';
 
 /** Why a connection could not be made or broke, in words, and the fix where there is one. */
-export interface NetworkTrouble {
-  readonly says: string;
+export interface NetworkProblem {
+  readonly description: string;
   readonly hint?: string;
   /** Whether it may be gone when tried again. */
-  readonly mayPass: boolean;
+  readonly retryable: boolean;
   /** Whether it is about an authority that is not trusted, so that providing its certificate is the fix. */
   readonly untrusted?: true;
   /** The name that did not resolve. */
   readonly host?: string;
 }
 
-const TROUBLE: Record<string, NetworkTrouble> = {
+const TROUBLE: Record<string, NetworkProblem> = {
   ECONNREFUSED: {
-    mayPass: true,
-    says: 'connection refused',
+    retryable: true,
+    description: 'connection refused',
     hint: 'Nothing listens there: check host, port and network policies.',
   },
-  ECONNRESET: { says: 'connection reset', mayPass: true },
-  EPIPE: { says: 'connection closed while sending', mayPass: true },
-  UND_ERR_SOCKET: { says: 'connection closed', mayPass: true },
+  ECONNRESET: { description: 'connection reset', retryable: true },
+  EPIPE: { description: 'connection closed while sending', retryable: true },
+  UND_ERR_SOCKET: { description: 'connection closed', retryable: true },
   ETIMEDOUT: {
-    says: 'connection timed out',
+    description: 'connection timed out',
     hint: 'Check that egress to this address is allowed.',
-    mayPass: true,
+    retryable: true,
   },
   EHOSTUNREACH: {
-    says: 'no route to host',
+    description: 'no route to host',
     hint: 'Check that egress to this address is allowed.',
-    mayPass: true,
+    retryable: true,
   },
   ENETUNREACH: {
-    says: 'network unreachable',
+    description: 'network unreachable',
     hint: 'Check that egress to this address is allowed.',
-    mayPass: true,
+    retryable: true,
   },
   ENOTFOUND: {
-    mayPass: false,
-    says: 'the host name does not resolve',
+    retryable: false,
+    description: 'the host name does not resolve',
     hint: 'Check the name, and that egress to DNS is allowed.',
   },
   EAI_AGAIN: {
-    says: 'the name server does not respond',
+    description: 'the name server does not respond',
     hint: 'Check that egress to DNS is allowed.',
-    mayPass: true,
+    retryable: true,
   },
-  CERT_HAS_EXPIRED: { says: 'its certificate has expired', mayPass: false },
+  CERT_HAS_EXPIRED: { description: 'its certificate has expired', retryable: false },
   EPROTO: {
-    mayPass: false,
-    says: 'the server does not speak TLS',
+    retryable: false,
+    description: 'the server does not speak TLS',
     hint: 'Check whether the address should begin with http:// instead of https://.',
   },
 };
@@ -84,20 +84,20 @@ export function isAboutCertificate(error: unknown): boolean {
 }
 
 /** What is wrong with the connection, if `error` is of that kind; undefined for any other error. */
-export function networkTrouble(error: unknown): NetworkTrouble | undefined {
+export function networkProblem(error: unknown): NetworkProblem | undefined {
   const code = codeOf(error);
   if (code === undefined) return undefined;
   if (UNKNOWN_AUTHORITY.has(code)) {
     return {
-      says: 'TLS certificate signed by an unknown authority',
+      description: 'TLS certificate signed by an unknown authority',
       hint: 'Provide the CA certificate that signed it.',
-      mayPass: false,
+      retryable: false,
       untrusted: true,
     };
   }
-  const trouble = TROUBLE[code] ?? { says: messageOf(error), mayPass: false };
+  const trouble = TROUBLE[code] ?? { description: messageOf(error), retryable: false };
   const host = UNRESOLVED.has(code) ? hostIn(error) : undefined;
-  return host === undefined ? trouble : { ...trouble, says: `${trouble.says} (${host})`, host };
+  return host === undefined ? trouble : { ...trouble, description: `${trouble.description} (${host})`, host };
 }
 
 const UNRESOLVED = new Set(['ENOTFOUND', 'EAI_AGAIN']);

@@ -3,9 +3,9 @@ import { Failure } from './failure.ts';
 
 /** What people are asked before something is replaced. */
 export interface Question {
-  readonly asks: string;
+  readonly prompt: string;
   /** The only answer that agrees. */
-  readonly answer: string;
+  readonly expected: string;
   /** What holds after any other. */
   readonly otherwise: string;
 }
@@ -15,7 +15,7 @@ export interface Question {
  * @throws {Failure} `config` where there is no terminal, `interrupted` for any other answer
  */
 export async function confirm(
-  { asks, answer, otherwise }: Question,
+  { prompt: asks, expected: answer, otherwise }: Question,
   { stdin, stderr }: Pick<NodeJS.Process, 'stdin' | 'stderr'>,
   signal: AbortSignal,
 ): Promise<void> {

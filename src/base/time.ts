@@ -14,7 +14,7 @@ export async function sleep(milliseconds: number, signal?: AbortSignal): Promise
  * The outcome of `work`, or the rejection `late()` when it takes longer than `milliseconds`.
  * The work itself continues: give it a signal of its own where it has to end.
  */
-export async function inTime<T>(work: Promise<T>, milliseconds: number, late: () => Error): Promise<T> {
+export async function withTimeout<T>(work: Promise<T>, milliseconds: number, late: () => Error): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const tooLate = new Promise<never>((_resolve, reject) => {
     timer = setTimeout(() => reject(late()), milliseconds);
@@ -52,7 +52,7 @@ export interface RetryOptions {
   /** Milliseconds before the second try; doubled before each further one, with up to a quarter of jitter. */
   readonly firstDelay: number;
   /** Whether it is worth trying again after this error. */
-  readonly worthwhile: (error: unknown) => boolean;
+  readonly shouldRetry: (error: unknown) => boolean;
   readonly signal?: AbortSignal;
 }
 
@@ -63,7 +63,7 @@ export async function retry<T>(work: (attempt: number) => Promise<T>, options: R
     try {
       return await work(attempt);
     } catch (error) {
-      if (attempt >= options.attempts || !options.worthwhile(error)) throw error;
+      if (attempt >= options.attempts || !options.shouldRetry(error)) throw error;
       const pause = options.firstDelay * 2 ** (attempt - 1);
       await sleep(pause * (1 + Math.random() / 4), options.signal);
     }

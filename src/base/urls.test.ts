@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { urlTrouble, withoutPassword } from './urls.ts';
+import { urlProblem, withoutPassword } from './urls.ts';
 
 test.each([
   ['https://minio:9000', undefined],
@@ -9,7 +9,7 @@ test.each([
   ['http://minio:99999', 'has the port 99999, and the last one is 65535'],
   ['http://mi nio:9000', 'is not a valid URL'],
 ])('%s: %s', (text, trouble) => {
-  expect(urlTrouble(text)).toBe(trouble);
+  expect(urlProblem(text)).toBe(trouble);
 });
 
 test.each([

@@ -1,5 +1,5 @@
 /** What is wrong with the URL of a server, to follow its name; undefined when it can be used. */
-export function urlTrouble(text: string): string | undefined {
+export function urlProblem(text: string): string | undefined {
   if (!/^https?:\/\/[^/\s]/i.test(text)) return 'is not a URL that begins with https:// or http://';
   if (URL.canParse(text)) return undefined;
   const [, port = ''] = /:(\d+)\/*$/.exec(text) ?? [];

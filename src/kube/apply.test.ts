@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { Applier, desired, matches } from './apply.ts';
 import type { KubeClient } from './client.ts';
 import { ServiceAccount } from './kinds.ts';
-import { keyOf, stored, type KubeObject, type Manifest, type Ref, type Stored } from './object.ts';
+import { keyOf, stored, type KubeObject, type KubeManifest, type Ref, type Stored } from './object.ts';
 
 const service = {
   metadata: { name: 'main', uid: '1', labels: { app: 'bao', added: 'x' } },
@@ -33,7 +33,7 @@ function shelf(...names: readonly string[]): { objects: Map<string, Stored<KubeO
   const objects = new Map(names.map((name) => [name, stored(ServiceAccount, { metadata: { name } })]));
   const client: Pick<KubeClient, 'get' | 'apply'> = {
     get: (_kind, ref: Ref) => Promise.resolve(objects.get(keyOf(ref)) as never),
-    apply: (kind, object: Manifest<KubeObject>) => {
+    apply: (kind, object: KubeManifest<KubeObject>) => {
       const written = stored(kind, object);
       objects.set(keyOf(written.metadata), written);
       return Promise.resolve(written as never);

@@ -7,7 +7,7 @@ import type { Informer } from './informer.ts';
 import {
   type Kind,
   type KubeObject,
-  type Manifest,
+  type KubeManifest,
   type Ref,
   type Stored,
   type Wire,
@@ -17,13 +17,13 @@ import {
 /** An object that should be there. */
 export interface Desired<T extends KubeObject = KubeObject> {
   readonly kind: Kind<T>;
-  readonly object: Manifest<T>;
+  readonly object: KubeManifest<T>;
   /** Called with the reason if this object is refused; the others are applied all the same. Without it, the first refusal ends the work. */
   readonly refused?: (failure: Failure) => void;
 }
 
 /** An object that should be there, with the type of its kind. */
-export function desired<T extends KubeObject>(kind: Kind<T>, object: Manifest<T>): Desired {
+export function desired<T extends KubeObject>(kind: Kind<T>, object: KubeManifest<T>): Desired {
   return { kind, object };
 }
 
@@ -112,7 +112,7 @@ export class Applier {
     throw nameTaken(kind, object.metadata, instead);
   }
 
-  #mark(owner: Stored<KubeObject>, object: Manifest<KubeObject>): Manifest<KubeObject> {
+  #mark(owner: Stored<KubeObject>, object: KubeManifest<KubeObject>): KubeManifest<KubeObject> {
     const { name, annotation } = this.#options;
     const owned = { ownerReferences: [controllerReference(owner)], ...object.metadata };
     const hash = createHash('sha256')

@@ -1,39 +1,39 @@
 import { describe, expect, test } from '@jest/globals';
-import { pauseAfter } from './backoff.ts';
-import { pauseBeforeRepeat } from './transport.ts';
+import { backoffDelay } from './backoff.ts';
+import { retryDelay } from './transport.ts';
 
-type Fault = Parameters<typeof pauseBeforeRepeat>[1];
+type Fault = Parameters<typeof retryDelay>[1];
 
 test('pauses double up to the longest, and lose up to half of it at random', () => {
   const backoff = { first: 100, longest: 1_000 };
-  expect([1, 2, 3, 4, 5, 2_000].map((failures) => pauseAfter(failures, backoff, () => 0))).toEqual([
+  expect([1, 2, 3, 4, 5, 2_000].map((failures) => backoffDelay(failures, backoff, () => 0))).toEqual([
     100, 200, 400, 800, 1_000, 1_000,
   ]);
-  expect(pauseAfter(3, backoff, () => 0.999)).toBeCloseTo(200, -1);
+  expect(backoffDelay(3, backoff, () => 0.999)).toBeCloseTo(200, -1);
 });
 
 describe('a request that failed', () => {
   const refused = (status: number): Fault => ({ status, mayPass: status >= 429, retryAfter: undefined });
 
   test('is sent again later if that may help, four times in all', () => {
-    expect(pauseBeforeRepeat({ verb: 'get' }, refused(503), 1)).toBeGreaterThan(0);
-    expect(pauseBeforeRepeat({ verb: 'get' }, refused(503), 4)).toBeUndefined();
-    expect(pauseBeforeRepeat({ verb: 'get' }, refused(403), 1)).toBeUndefined();
+    expect(retryDelay({ verb: 'get' }, refused(503), 1)).toBeGreaterThan(0);
+    expect(retryDelay({ verb: 'get' }, refused(503), 4)).toBeUndefined();
+    expect(retryDelay({ verb: 'get' }, refused(403), 1)).toBeUndefined();
   });
 
   test('for its token is sent again once, at once, since tokens are rotated', () => {
-    expect(pauseBeforeRepeat({ verb: 'get' }, refused(401), 1)).toBe(0);
-    expect(pauseBeforeRepeat({ verb: 'get' }, refused(401), 2)).toBeUndefined();
+    expect(retryDelay({ verb: 'get' }, refused(401), 1)).toBe(0);
+    expect(retryDelay({ verb: 'get' }, refused(401), 2)).toBeUndefined();
   });
 
   test('waits as long as the server says, up to half a minute', () => {
     const busy = { ...refused(429), retryAfter: 7_000 };
-    expect(pauseBeforeRepeat({ verb: 'create' }, busy, 1)).toBe(7_000);
-    expect(pauseBeforeRepeat({ verb: 'create' }, { ...busy, retryAfter: 900_000 }, 1)).toBe(30_000);
+    expect(retryDelay({ verb: 'create' }, busy, 1)).toBe(7_000);
+    expect(retryDelay({ verb: 'create' }, { ...busy, retryAfter: 900_000 }, 1)).toBe(30_000);
   });
 
   test('and may have been done is not repeated if twice is not the same as once', () => {
-    expect(pauseBeforeRepeat({ verb: 'create' }, refused(503), 1)).toBeUndefined();
-    expect(pauseBeforeRepeat({ verb: 'apply' }, refused(503), 1)).toBeGreaterThan(0);
+    expect(retryDelay({ verb: 'create' }, refused(503), 1)).toBeUndefined();
+    expect(retryDelay({ verb: 'apply' }, refused(503), 1)).toBeGreaterThan(0);
   });
 });

@@ -10,7 +10,7 @@ export interface Backoff {
  * those who failed together do not come back together.
  * @param random from 0 to below 1, as `Math.random`
  */
-export function pauseAfter(failures: number, { first, longest }: Backoff, random = Math.random): number {
+export function backoffDelay(failures: number, { first, longest }: Backoff, random = Math.random): number {
   const pause = Math.min(first * 2 ** (failures - 1), longest);
   return pause * (1 - random() / 2);
 }

@@ -5,7 +5,7 @@ import {
   complete,
   type Kind,
   type KubeObject,
-  type Manifest,
+  type KubeManifest,
   type Ref,
   type Stored,
   stored,
@@ -140,7 +140,7 @@ export class KubeClient {
   /** Fails with reason AlreadyExists when there is one. */
   async create<T extends KubeObject>(
     kind: Kind<T>,
-    object: Manifest<T>,
+    object: KubeManifest<T>,
     signal?: AbortSignal,
   ): Promise<Stored<T>> {
     return this.#write('create', kind, object, { signal });
@@ -149,7 +149,7 @@ export class KubeClient {
   /** Server-side apply, forced: takes over fields that others have set. Give only fields that are ours. */
   async apply<T extends KubeObject>(
     kind: Kind<T>,
-    object: Manifest<T>,
+    object: KubeManifest<T>,
     signal?: AbortSignal,
   ): Promise<Stored<T>> {
     return this.#write('apply', kind, object, { signal });
@@ -179,7 +179,7 @@ export class KubeClient {
   /** Puts `object` in place of the one that is there; with a `resourceVersion` only if that is still so (else Conflict). */
   async replace<T extends KubeObject>(
     kind: Kind<T>,
-    object: Manifest<T>,
+    object: KubeManifest<T>,
     signal?: AbortSignal,
   ): Promise<Stored<T>> {
     return this.#write('replace', kind, object, { signal });
@@ -278,7 +278,7 @@ export class KubeClient {
   async #write<T extends KubeObject>(
     verb: 'create' | 'apply' | 'replace',
     kind: Kind<T>,
-    object: Manifest<KubeObject>,
+    object: KubeManifest<KubeObject>,
     { signal, subresource }: { signal: AbortSignal | undefined; subresource?: 'status' },
   ): Promise<Stored<T>> {
     const request = {

@@ -3,7 +3,7 @@ import type { Logger } from '../telemetry/log.ts';
 import type { KubeClient } from './client.ts';
 import { KubeEvent } from './kinds.ts';
 import { microTime } from './lease.ts';
-import type { KubeObject, Manifest, Ref, Stored } from './object.ts';
+import type { KubeObject, KubeManifest, Ref, Stored } from './object.ts';
 
 /** What `kubectl describe` shows about an object. */
 export interface EventDetails {
@@ -81,7 +81,7 @@ export class EventRecorder {
     ref: Ref,
     { apiVersion, kind, metadata }: Stored<KubeObject>,
     what: EventDetails,
-  ): Manifest<KubeEvent> {
+  ): KubeManifest<KubeEvent> {
     const { name, namespace, uid, resourceVersion } = metadata;
     return {
       metadata: ref,

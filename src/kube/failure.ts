@@ -1,5 +1,5 @@
 import { Failure, messageOf } from '../base/failure.ts';
-import { networkTrouble } from '../base/network.ts';
+import { networkProblem } from '../base/network.ts';
 
 /** Why the API server refused a request, in its own words (`reason` of its `Status`), or `Unreachable`. */
 export type Reason =
@@ -55,11 +55,11 @@ export class KubeFailure extends Failure {
 
   /** @param error why there was no answer, or only a part of one */
   static unreachable(doing: string, server: URL, error: unknown): KubeFailure {
-    const trouble = networkTrouble(error);
-    return new KubeFailure(`${doing}: ${server.origin}: ${trouble?.says ?? messageOf(error)}`, {
+    const trouble = networkProblem(error);
+    return new KubeFailure(`${doing}: ${server.origin}: ${trouble?.description ?? messageOf(error)}`, {
       reason: 'Unreachable',
       status: 0,
-      mayPass: trouble?.mayPass ?? true,
+      mayPass: trouble?.retryable ?? true,
       retryAfter: undefined,
       details: trouble?.hint === undefined ? { cause: error } : { cause: error, hint: trouble.hint },
     });

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../base/failure.ts';
 import { sleep } from '../base/time.ts';
 import type { Logger } from '../telemetry/log.ts';
-import { pauseAfter } from './backoff.ts';
+import { backoffDelay } from './backoff.ts';
 import type { KubeClient, Selection } from './client.ts';
 import { isRefusal, isSilence } from './failure.ts';
 import { type Key, type Kind, type KubeObject, type Stored, keyOf } from './object.ts';
@@ -258,7 +258,7 @@ function retryAfterOf(error: unknown): number {
 }
 
 function pauseBefore(failures: number): number {
-  return failures === 0 ? 0 : pauseAfter(failures, PAUSE);
+  return failures === 0 ? 0 : backoffDelay(failures, PAUSE);
 }
 
 /** Versions of one kind grow with each write. An object of the same name that was created again is newer as well. */

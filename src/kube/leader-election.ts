@@ -5,7 +5,7 @@ import type { Metrics } from '../telemetry/metrics.ts';
 import type { KubeClient } from './client.ts';
 import { isRefusal } from './failure.ts';
 import { Lease } from './kinds.ts';
-import { type LeaseSpec, type Sighting, givenBack, heldBy, mayTake, sight } from './lease.ts';
+import { type LeaseSpec, type Sighting, released, heldBy, mayTake, sight } from './lease.ts';
 import { type Ref, type Stored, keyOf } from './object.ts';
 
 export interface LeaderElectionOptions {
@@ -119,7 +119,7 @@ class LeaseHolder {
   /** Lets others take the lease at once. If that fails they have to wait until it runs out. */
   async giveBack(): Promise<void> {
     try {
-      await this.#write((spec) => givenBack(spec, new Date()), AbortSignal.timeout(PATIENCE));
+      await this.#write((spec) => released(spec, new Date()), AbortSignal.timeout(PATIENCE));
     } catch (error) {
       this.#options.log.warn({ err: error }, 'cannot release the lease');
     }

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { givenBack, heldBy, mayTake, sight } from './lease.ts';
+import { released, heldBy, mayTake, sight } from './lease.ts';
 
 const at = new Date('2026-01-02T03:04:05.678Z');
 
@@ -17,7 +17,7 @@ test('a lease runs out by when we saw it change last, whatever time it says itse
 test('one that is ours or was given back is free at once', () => {
   const mine = heldBy('me', {}, at, 15_000);
   expect(mayTake(sight(mine, undefined, 0), 'me', 0, 15_000)).toBe(true);
-  expect(mayTake(sight(givenBack(mine, at), undefined, 0), 'other', 0, 15_000)).toBe(true);
+  expect(mayTake(sight(released(mine, at), undefined, 0), 'other', 0, 15_000)).toBe(true);
 });
 
 test('renewing keeps the time it was taken, another holder counts as a transition', () => {
@@ -31,5 +31,5 @@ test('renewing keeps the time it was taken, another holder counts as a transitio
   });
   const later = new Date(at.getTime() + 2_000);
   expect(heldBy('me', taken, later, 15_000)).toEqual({ ...taken, renewTime: '2026-01-02T03:04:07.678000Z' });
-  expect(heldBy('other', givenBack(taken, later), later, 15_000).leaseTransitions).toBe(2);
+  expect(heldBy('other', released(taken, later), later, 15_000).leaseTransitions).toBe(2);
 });

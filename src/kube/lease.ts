@@ -33,7 +33,7 @@ export function heldBy(me: string, spec: LeaseSpec, at: Date, duration: number):
 }
 
 /** The lease released: any process may take it immediately. */
-export function givenBack(spec: LeaseSpec, at: Date): LeaseSpec {
+export function released(spec: LeaseSpec, at: Date): LeaseSpec {
   return { leaseTransitions: spec.leaseTransitions, leaseDurationSeconds: 1, renewTime: microTime(at) };
 }
 

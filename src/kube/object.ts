@@ -24,7 +24,7 @@ export interface KubeObject {
 }
 
 /** An object to be created or applied: it has at least a name. `apiVersion` and `kind` are filled in from its {@link Kind}. */
-export type Manifest<T extends KubeObject> = T & { readonly metadata: { readonly name: string } };
+export type KubeManifest<T extends KubeObject> = T & { readonly metadata: { readonly name: string } };
 
 /** An object as the API server gave it out. Only one that was asked for by name has its `managedFields`: they are large. */
 export type Stored<T extends KubeObject> = T & {

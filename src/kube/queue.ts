@@ -1,4 +1,4 @@
-import { type Backoff, pauseAfter } from './backoff.ts';
+import { type Backoff, backoffDelay } from './backoff.ts';
 import { type Clock, machineClock } from './clock.ts';
 import type { Key } from './object.ts';
 
@@ -88,7 +88,7 @@ export class WorkQueue {
       () => {
         const failures = (this.#failures.get(key) ?? 0) + 1;
         this.#failures.set(key, failures);
-        return pauseAfter(failures, this.#options.backoff, this.#options.random);
+        return backoffDelay(failures, this.#options.backoff, this.#options.random);
       },
     );
     this.#running.delete(key);

@@ -26,7 +26,11 @@ export interface ApiRequest {
 }
 
 /** Method, content type and whether it must not be repeated blindly. */
-export function wayOf(verb: Verb): { readonly method: string; readonly type?: string; readonly once?: true } {
+export function httpMethodOf(verb: Verb): {
+  readonly method: string;
+  readonly type?: string;
+  readonly once?: true;
+} {
   return VERBS[verb];
 }
 

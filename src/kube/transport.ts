@@ -4,11 +4,11 @@ import { text } from 'node:stream/consumers';
 import { Failure } from '../base/failure.ts';
 import { sleep } from '../base/time.ts';
 import type { Metrics } from '../telemetry/metrics.ts';
-import { pauseAfter } from './backoff.ts';
+import { backoffDelay } from './backoff.ts';
 import type { Connection } from './connection.ts';
 import { KubeFailure, type Status } from './failure.ts';
 import { HttpClient, type HttpResponse } from './http.ts';
-import { type ApiRequest, wayOf } from './request.ts';
+import { type ApiRequest, httpMethodOf } from './request.ts';
 import { linesIn } from './watch.ts';
 
 export interface TransportOptions {
@@ -46,7 +46,7 @@ export class Transport {
         return JSON.parse(await text(answer));
       } catch (error) {
         const failure = this.#failure(request, error, signal);
-        const pause = pauseBeforeRepeat(request, failure, attempt);
+        const pause = retryDelay(request, failure, attempt);
         if (pause === undefined) throw failure;
         await sleep(pause, signal);
       }
@@ -93,7 +93,7 @@ export class Transport {
 
   async #send(request: ApiRequest, signal: AbortSignal | undefined, timeout: number): Promise<HttpResponse> {
     const { headers: authorization, ...tls } = await this.#connection.credentials();
-    const { method, type } = wayOf(request.verb);
+    const { method, type } = httpMethodOf(request.verb);
     const body = request.body === undefined ? undefined : Buffer.from(JSON.stringify(request.body));
     const headers: OutgoingHttpHeaders = {
       ...authorization,
@@ -141,7 +141,7 @@ function statusIn(body: string, retryAfter: string | undefined): Status {
  * Milliseconds to wait before a request is sent again, or undefined when it must not be.
  * A token may be refused in the moment of its rotation: that is tried once more, at once.
  */
-export function pauseBeforeRepeat(
+export function retryDelay(
   { verb }: Pick<ApiRequest, 'verb'>,
   failure: Pick<KubeFailure, 'status' | 'mayPass' | 'retryAfter'>,
   attempt: number,
@@ -149,5 +149,5 @@ export function pauseBeforeRepeat(
   if (failure.status === 401 && attempt === 1) return 0;
   if (!failure.mayPass || attempt === ATTEMPTS) return undefined;
   if (failure.retryAfter !== undefined) return Math.min(failure.retryAfter, LONGEST_RETRY_AFTER);
-  return wayOf(verb).once ? undefined : pauseAfter(attempt, PAUSE);
+  return httpMethodOf(verb).once ? undefined : backoffDelay(attempt, PAUSE);
 }

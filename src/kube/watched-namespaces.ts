@@ -1,5 +1,5 @@
 import { Failure } from '../base/failure.ts';
-import { inTime } from '../base/time.ts';
+import { withTimeout } from '../base/time.ts';
 import type { KubeClient } from './client.ts';
 import type { Informer } from './informer.ts';
 import type { KubeObject } from './object.ts';
@@ -37,7 +37,7 @@ export class WatchedNamespaces {
     if (!this.#watched.has(namespace) && !(await this.hasAccess(namespace, signal))) return false;
     // Another reconcile may have come first while the server was asked.
     const { known } = this.#watched.get(namespace) ?? this.#begin(namespace);
-    await inTime(known, PATIENCE, () => {
+    await withTimeout(known, PATIENCE, () => {
       const trouble = informers.find((informer) => informer.lastError !== undefined)?.lastError;
       return new Failure(
         'kubernetes-unreachable',

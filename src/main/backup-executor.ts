@@ -4,19 +4,19 @@ import tab from '@bomb.sh/tab/commander';
 import { Command as Program, CommanderError, Option } from 'commander';
 import { SETTINGS, type Setting, type SettingName } from '../api/settings.ts';
 import { FAILURES } from '../base/failure.ts';
-import { OUTPUT_SETTINGS, type Command } from '../executor/command.ts';
-import { backupCommand } from '../executor/commands/backup.ts';
-import { checkCommand } from '../executor/commands/check.ts';
-import { compareCommand } from '../executor/commands/compare.ts';
-import { checkIsolationCommand } from '../executor/commands/check-isolation.ts';
-import { listCommand } from '../executor/commands/list.ts';
-import { pruneCommand } from '../executor/commands/prune.ts';
-import { recoverCommand } from '../executor/commands/recover.ts';
-import { rehearseCommand } from '../executor/commands/rehearse.ts';
-import { restoreCommand } from '../executor/commands/restore.ts';
-import { verifyCommand } from '../executor/commands/verify.ts';
-import { runCommand } from '../executor/run.ts';
-import type { GivenFlags } from '../executor/settings.ts';
+import { OUTPUT_SETTINGS, type Command } from '../executor/cli/command.ts';
+import { backupCommand } from '../executor/cli/commands/backup.ts';
+import { checkCommand } from '../executor/cli/commands/check.ts';
+import { compareCommand } from '../executor/cli/commands/compare.ts';
+import { checkIsolationCommand } from '../executor/cli/commands/check-isolation.ts';
+import { listCommand } from '../executor/cli/commands/list.ts';
+import { pruneCommand } from '../executor/cli/commands/prune.ts';
+import { recoverCommand } from '../executor/cli/commands/recover.ts';
+import { rehearseCommand } from '../executor/cli/commands/rehearse.ts';
+import { restoreCommand } from '../executor/cli/commands/restore.ts';
+import { verifyCommand } from '../executor/cli/commands/verify.ts';
+import { runCommand } from '../executor/cli/run.ts';
+import type { GivenFlags } from '../executor/config/settings.ts';
 import packageJson from '../../package.json' with { type: 'json' };
 
 // V8 lets the space for new objects grow for as long as a program runs: by 25 MB during a backup of 5 GB.
@@ -39,7 +39,7 @@ function optionFor(name: SettingName): Option {
   const setting: Setting<unknown> = SETTINGS[name];
   const standard = setting.default === undefined ? '' : `; default: ${setting.default}`;
   const value = setting.value === undefined ? '' : ` <${setting.value}>`;
-  return new Option(`--${setting.flag}${value}`, `${setting.says} [${setting.env}${standard}]`);
+  return new Option(`--${setting.flag}${value}`, `${setting.description} [${setting.env}${standard}]`);
 }
 
 /** The flags by the names of their settings; commander names them by their spelling. */
@@ -54,9 +54,9 @@ function add(program: Program, command: Command): void {
   const sub = program.command(command.name).description(command.summary);
   if (command.details !== undefined) sub.addHelpText('after', `\n${command.details}`);
   if (command.argument !== undefined) {
-    sub.argument(`[${command.argument.name}]`, command.argument.says, command.argument.default);
+    sub.argument(`[${command.argument.name}]`, command.argument.description, command.argument.default);
   }
-  for (const { flags, says } of command.options ?? []) sub.option(flags, says);
+  for (const { flags, description: says } of command.options ?? []) sub.option(flags, says);
   for (const name of names) sub.addOption(optionFor(name));
   sub.action(async () => {
     const options: Record<string, string | boolean | undefined> = sub.opts();

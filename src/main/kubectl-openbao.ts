@@ -9,21 +9,21 @@ import {
   findCluster,
   listClusters,
   openAccess,
-  WHERE_ELSE,
+  OTHER_NAMESPACES_HINT,
   type OpenAccess,
-} from '../kubectl/access.ts';
-import { backUpNow } from '../kubectl/backup.ts';
-import { describeCard, stepsOf } from '../kubectl/card-text.ts';
-import { readCard } from '../kubectl/card.ts';
-import { chooseBackup, type BackupSelector } from '../kubectl/choose-backup.ts';
-import { compare } from '../kubectl/compare.ts';
-import { describeExamination, examine } from '../kubectl/doctor.ts';
-import { globalFlagsIn, globalOptions, normalizeArguments } from '../kubectl/global-flags.ts';
-import { passToKubectl, readKubectl } from '../kubectl/kubectl.ts';
-import { logCommand, LOG_SOURCES, sourcesOf, type LogSource } from '../kubectl/logs.ts';
-import { overviewOf } from '../kubectl/overview.ts';
-import { recover, type RecoverOptions } from '../kubectl/recover.ts';
-import { collectReport, writeArchive } from '../kubectl/report.ts';
+} from '../kubectl/connection/access.ts';
+import { backUpNow } from '../kubectl/commands/backup.ts';
+import { describeCard, stepsOf } from '../kubectl/render/card.ts';
+import { readCard } from '../kubectl/state/card.ts';
+import { chooseBackup, type BackupSelector } from '../kubectl/state/choose-backup.ts';
+import { compare } from '../kubectl/commands/compare.ts';
+import { describeDoctorResult, runDoctor } from '../kubectl/commands/doctor.ts';
+import { globalFlagsIn, globalOptions, normalizeArguments } from '../kubectl/connection/global-flags.ts';
+import { passToKubectl, readKubectl } from '../kubectl/connection/kubectl.ts';
+import { logCommand, LOG_SOURCES, sourcesOf, type LogSource } from '../kubectl/state/log-selection.ts';
+import { overviewOf } from '../kubectl/diagnosis/overview.ts';
+import { recover, type RecoverOptions } from '../kubectl/commands/recover.ts';
+import { collectReport, writeArchive } from '../kubectl/commands/report.ts';
 import {
   createRestore,
   describeRestore,
@@ -31,9 +31,9 @@ import {
   restoreQuestion,
   untilRestored,
   type Login,
-} from '../kubectl/restore.ts';
-import { lookAt } from '../kubectl/scene.ts';
-import { describeCluster, describeClusters } from '../kubectl/status.ts';
+} from '../kubectl/commands/restore.ts';
+import { readClusterStates } from '../kubectl/state/cluster-state.ts';
+import { describeCluster, describeClusters } from '../kubectl/render/status.ts';
 import packageJson from '../../package.json' with { type: 'json' };
 
 const stop = new AbortController();
@@ -100,12 +100,12 @@ add('status', 'show members, seal, backups, and what needs attention')
       const clusters =
         name === undefined ? await listClusters(access, namespace) : [await findCluster(access, name)];
       const now = new Date();
-      const overviews = (await lookAt(access, clusters, { namespace, now })).map(overviewOf);
+      const overviews = (await readClusterStates(access, clusters, { namespace, now })).map(overviewOf);
       const [first] = overviews;
       if (output === 'json') printJson(name === undefined ? overviews : first);
       else if (first === undefined)
         print(
-          `There is no OpenBaoCluster${allNamespaces ? '.' : ` in the namespace ${access.namespace}. ${WHERE_ELSE}`}`,
+          `There is no OpenBaoCluster${allNamespaces ? '.' : ` in the namespace ${access.namespace}. ${OTHER_NAMESPACES_HINT}`}`,
         );
       else
         print(
@@ -121,7 +121,7 @@ add('backup', 'back up now')
   .addHelpText('after', '\nCreates a Job from the CronJob of the cluster. It continues if you stop waiting.')
   .action(async (name: string | undefined, { wait = false }: { readonly wait?: boolean }) => {
     const { access, output } = await begin('change');
-    const result = await backUpNow(access, await findCluster(access, name), { wait, tell, signal });
+    const result = await backUpNow(access, await findCluster(access, name), { wait, log: tell, signal });
     if (output === 'json') printJson(result);
   });
 
@@ -194,9 +194,9 @@ add('doctor', 'try login and bucket as backups do, and print the smallest policy
   .action(async (name: string | undefined) => {
     const { access, output } = await begin('change');
     const json = output === 'json';
-    const found = await examine(access, await findCluster(access, name), { json, tell, signal });
+    const found = await runDoctor(access, await findCluster(access, name), { json, log: tell, signal });
     if (json) printJson(found);
-    else print(describeExamination(found));
+    else print(describeDoctorResult(found));
     process.exitCode = found.exitCode;
   });
 
@@ -220,7 +220,7 @@ program
       access,
       await findCluster(access, name),
       { ...options, path },
-      { process, tell, signal },
+      { process, log: tell, signal },
     );
     if (output === 'json') printJson(result);
   });
@@ -239,7 +239,7 @@ program
     const { access, output } = await begin('change');
     const found = await compare(access, await findCluster(access, name), [one, other], {
       process,
-      tell,
+      log: tell,
       signal,
     });
     if (output === 'json') printJson(found);

@@ -104,7 +104,7 @@ function always(ip: string): LookupFunction {
 }
 
 /** The beginning of the answer to a request. */
-export async function answerTo(request: http.ClientRequest): Promise<http.IncomingMessage> {
+export async function responseTo(request: http.ClientRequest): Promise<http.IncomingMessage> {
   const [response] = (await once(request, 'response')) as [http.IncomingMessage];
   return response;
 }

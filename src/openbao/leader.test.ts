@@ -2,19 +2,19 @@ import { expect, test } from '@jest/globals';
 import { Failure } from '../base/failure.ts';
 import { findLeader, noLeader } from './leader.ts';
 import type { ServerState } from './state.ts';
-import { AnsweringServer } from './testing/answering-server.ts';
+import { ReplayServer } from './testing/replay-server.ts';
 
-const sealed: ServerState = { address: 'https://a', role: 'sealed', says: 'is sealed' };
+const sealed: ServerState = { address: 'https://a', role: 'sealed', description: 'is sealed' };
 const away: ServerState = {
   address: 'https://b',
   role: 'unknown',
-  says: 'connection refused',
+  description: 'connection refused',
   failure: new Failure('server-unreachable', 'https://b: connection refused', { hint: 'Check the port.' }),
 };
 const standby = (leaderAddress: string): ServerState => ({
   address: 'https://c',
   role: 'standby',
-  says: 'is a standby',
+  description: 'is a standby',
   leaderAddress,
 });
 
@@ -48,7 +48,7 @@ test.each([302, 403, 500, 503])(
       headers: { location: 'http://inner-words' },
       body: { errors: ['inner-words is sealed'] },
     };
-    await using server = await AnsweringServer.start(() => response);
+    await using server = await ReplayServer.start(() => response);
     const cluster = { addresses: [server.address], timeout: 5_000 };
     const search = { timeout: 0, signal: AbortSignal.timeout(10_000) };
     await expect(findLeader(cluster, search)).rejects.toThrow('inner-words');

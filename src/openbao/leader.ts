@@ -6,8 +6,8 @@ import { sleep } from '../base/time.ts';
 import { leadershipSchema, OpenBaoNode, type ClusterAccess, type Leadership } from './node.ts';
 import { LEADER, type Role } from './role.ts';
 import { shortText, STATE_LIMIT } from './short-text.ts';
-import { askState, type ServerState } from './state.ts';
-import type { Wire } from './wire.ts';
+import { readState, type ServerState } from './state.ts';
+import type { SnapshotConnection } from './snapshot-connection.ts';
 
 /** How {@link findLeader} looks. */
 export interface LeaderSearch {
@@ -46,7 +46,11 @@ export async function findLeader(cluster: ClusterAccess, search: LeaderSearch): 
  * this server and no other goes over it.
  * @throws {Failure} `no-leader` when it has that role no more
  */
-export async function lineTo(server: OpenBaoNode, signal: AbortSignal, role = LEADER): Promise<OpenBaoNode> {
+export async function pinConnection(
+  server: OpenBaoNode,
+  signal: AbortSignal,
+  role = LEADER,
+): Promise<OpenBaoNode> {
   return (await askOnLine(server, signal, role)).connection;
 }
 
@@ -64,16 +68,20 @@ export async function leadershipOf(leader: OpenBaoNode, signal: AbortSignal): Pr
 function askOnLine(server: OpenBaoNode, signal: AbortSignal, role: Role): Promise<Fitting<OpenBaoNode>> {
   return firstToFit(
     { server, role },
-    () => server.line(),
+    () => server.pinned(),
     (line) => line.leadership(signal),
   );
 }
 
 /** The same for large answers. */
-export async function wireTo(server: OpenBaoNode, signal: AbortSignal, role = LEADER): Promise<Wire> {
+export async function connectForSnapshot(
+  server: OpenBaoNode,
+  signal: AbortSignal,
+  role = LEADER,
+): Promise<SnapshotConnection> {
   const { connection } = await firstToFit(
     { server, role },
-    () => server.wire(signal),
+    () => server.snapshotConnection(signal),
     async (wire) => {
       const { body } = await wire.get('sys/leader');
       // A server that is sealed or in trouble says something else, and has no role.
@@ -159,7 +167,7 @@ export async function withNodes<T>(
 }
 
 /** What each server of a cluster says of itself. Never rejects for what they say. */
-export function askStates(cluster: ClusterAccess, signal: AbortSignal): Promise<ServerState[]> {
+export function readStates(cluster: ClusterAccess, signal: AbortSignal): Promise<ServerState[]> {
   return withNodes(cluster, (nodes) => askNodes(cluster, nodes, signal));
 }
 
@@ -168,7 +176,7 @@ async function askNodes(
   nodes: readonly OpenBaoNode[],
   signal: AbortSignal,
 ): Promise<ServerState[]> {
-  const states = await Promise.all(nodes.map((node) => askState(node, signal)));
+  const states = await Promise.all(nodes.map((node) => readState(node, signal)));
   // With a namespace, the operator asks for a tenant, who may name any address and must not read its responses.
   return cluster.namespace === undefined ? states : states.map(withoutResponse);
 }
@@ -178,9 +186,11 @@ const WITHOUT_RESPONSE: ReadonlySet<FailureCode> = new Set(['server-unreachable'
 
 function withoutResponse(state: ServerState): ServerState {
   if (state.failure === undefined || WITHOUT_RESPONSE.has(state.failure.code)) return state;
-  const says = 'its response is not from OpenBao';
-  const failure = new Failure('server-failed', `${state.address}: ${says}`, { hint: 'Check the address.' });
-  return { ...state, says, failure };
+  const description = 'its response is not from OpenBao';
+  const failure = new Failure('server-failed', `${state.address}: ${description}`, {
+    hint: 'Check the address.',
+  });
+  return { ...state, description, failure };
 }
 
 function isAddress(host: string): boolean {
@@ -202,7 +212,7 @@ async function ipsOf(host: string): Promise<string[]> {
 /** Why there is no active server among those that were asked. */
 export function noLeader(given: readonly string[], asked: readonly ServerState[]): Failure {
   const { code, hint } = diagnose(given, asked);
-  const lines = asked.map(({ address, says }) => `${address}: ${says}`);
+  const lines = asked.map(({ address, description }) => `${address}: ${description}`);
   const message =
     lines.length === 1 ? lines.join() : ['none of these addresses is the leader', ...lines].join('\n  ');
   return new Failure(code, message, hint === undefined ? {} : { hint });

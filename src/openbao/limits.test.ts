@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { brokenLimit, type Course, type SnapshotLimits } from './limits.ts';
+import { exceededLimit, type SnapshotProgress, type SnapshotLimits } from './limits.ts';
 
 const limits: SnapshotLimits = {
   healthSilence: 3_000,
@@ -10,7 +10,7 @@ const limits: SnapshotLimits = {
 };
 
 /** A snapshot that has come along well for `now` milliseconds, but for what `course` says. */
-const at = (now: number, course: Partial<Course> = {}): ReturnType<typeof brokenLimit> => {
+const at = (now: number, course: Partial<SnapshotProgress> = {}): ReturnType<typeof exceededLimit> => {
   const well = {
     begun: 0,
     firstByte: 0,
@@ -20,7 +20,7 @@ const at = (now: number, course: Partial<Course> = {}): ReturnType<typeof broken
     readerIsBehind: false,
     isFromStandby: false,
   };
-  return brokenLimit('https://bao', limits, { ...well, ...course }, now);
+  return exceededLimit('https://bao', limits, { ...well, ...course }, now);
 };
 
 test('a snapshot that comes along may be read until the budget is spent', () => {
@@ -63,7 +63,7 @@ test('the lowest rate counts only after its grace, and from the first byte on', 
   expect(at(130_001, { firstByte: 100_001, bytes: 1 })).toBeUndefined();
 });
 
-test.each<[string, Partial<Course>, string]>([
+test.each<[string, Partial<SnapshotProgress>, string]>([
   ['a standby that sends nothing', { lastByte: 0 }, 'server-failed'],
   ['a standby that sends slowly', { bytes: 1 }, 'server-failed'],
   ['a store that takes nothing', { lastByte: 0, readerIsBehind: true }, 'yielded'],

@@ -30,7 +30,7 @@ export const DEFAULT_SNAPSHOT_LIMITS: SnapshotLimits = {
 };
 
 /** Progress of a snapshot. Times are milliseconds of one clock. */
-export interface Course {
+export interface SnapshotProgress {
   readonly begun: number;
   /** When the first byte came; undefined before. A big database takes minutes until then, which is no stall. */
   readonly firstByte: number | undefined;
@@ -45,10 +45,10 @@ export interface Course {
 }
 
 /** The first limit that is exceeded at the time `now`, as a failure that says how to set it. */
-export function brokenLimit(
+export function exceededLimit(
   server: string,
   limits: SnapshotLimits,
-  course: Course,
+  course: SnapshotProgress,
   now: number,
 ): Failure | undefined {
   const { begun, firstByte, lastByte, bytes, signs, readerIsBehind } = course;

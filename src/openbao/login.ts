@@ -60,8 +60,8 @@ async function useToken(node: OpenBaoNode, token: string, signal: AbortSignal): 
     await node.request('GET', 'sys/internal/ui/mounts', { token, signal });
   } catch (error) {
     if (!(error instanceof Failure) || error.code !== 'server-forbidden') throw error;
-    const says = isOfNamespace(token) ? 'belongs to an OpenBao namespace' : 'is not valid';
-    throw new Failure('login-refused', `${node.address}: the token ${says}`, {
+    const description = isOfNamespace(token) ? 'belongs to an OpenBao namespace' : 'is not valid';
+    throw new Failure('login-refused', `${node.address}: the token ${description}`, {
       hint: isOfNamespace(token)
         ? 'Snapshots can be read only in the root namespace: create a token there, without BAO_NAMESPACE.'
         : 'It has expired, was revoked, or belongs to another cluster: create a new one.',

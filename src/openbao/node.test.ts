@@ -4,18 +4,18 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { OpenBaoNode } from './node.ts';
-import { askState, type ServerState } from './state.ts';
-import { AnsweringServer } from './testing/answering-server.ts';
+import { readState, type ServerState } from './state.ts';
+import { ReplayServer } from './testing/replay-server.ts';
 
 const signal = AbortSignal.timeout(60_000);
 
 /** Asks a server that gives these answers to `sys/health` and `sys/leader` what it is. */
 async function stateOf(health: unknown, leader: unknown = {}): Promise<ServerState> {
   const answers: Record<string, unknown> = { 'sys/health': health, 'sys/leader': leader };
-  await using server = await AnsweringServer.start((_method, path) => ({ body: answers[path] }));
+  await using server = await ReplayServer.start((_method, path) => ({ body: answers[path] }));
   const node = new OpenBaoNode({ timeout: 5_000 }, server.address);
   try {
-    return await askState(node, signal);
+    return await readState(node, signal);
   } finally {
     node.close();
   }
@@ -41,7 +41,7 @@ test.each<[string, unknown, unknown, Partial<ServerState>]>([
     'a standby during an election',
     { initialized: true, standby: true, version },
     { ha_enabled: true, raft_applied_index: 7 },
-    { role: 'standby', says: 'is a standby without a leader' },
+    { role: 'standby', description: 'is a standby without a leader' },
   ],
   ['a sealed server', { initialized: true, sealed: true, version }, {}, { role: 'sealed' }],
   ['one that is not initialized', { sealed: true, version }, {}, { role: 'uninitialized' }],
@@ -62,11 +62,11 @@ test.each([
   const stranger = { role: 'unknown', failure: { code: 'server-failed' } };
   expect(await stateOf(answer)).toMatchObject({
     ...stranger,
-    says: 'its response to sys/health is not from OpenBao',
+    description: 'its response to sys/health is not from OpenBao',
   });
   expect(await stateOf({ initialized: true, version }, answer)).toMatchObject({
     ...stranger,
-    says: 'its response to sys/leader is not from OpenBao',
+    description: 'its response to sys/leader is not from OpenBao',
   });
 });
 
@@ -78,12 +78,15 @@ test.each([
   ['a long leader address', {}, { leader_address: `https://${'x'.repeat(600)}` }],
 ])('%s is refused', async (_what, health, leader) => {
   const state = await stateOf({ initialized: true, version, ...health }, { ha_enabled: true, ...leader });
-  expect(state).toMatchObject({ role: 'unknown', says: expect.stringContaining('is not from OpenBao') });
+  expect(state).toMatchObject({
+    role: 'unknown',
+    description: expect.stringContaining('is not from OpenBao'),
+  });
 });
 
 test('the state of a server may take only a few kB', async () => {
   const state = await stateOf({ initialized: true, version, padding: 'x'.repeat(10_000) });
-  expect(state).toMatchObject({ says: expect.stringContaining('longer than 8192 bytes') });
+  expect(state).toMatchObject({ description: expect.stringContaining('longer than 8192 bytes') });
 });
 
 test('paths are escaped and dot segments refused, also over a unix socket', async () => {

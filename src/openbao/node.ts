@@ -2,12 +2,12 @@ import type { ClientRequest, OutgoingHttpHeaders } from 'node:http';
 import * as z from 'zod';
 import { Failure, messageOf } from '../base/failure.ts';
 import { parseExactJson, parseJson } from '../base/json.ts';
-import { networkTrouble } from '../base/network.ts';
+import { networkProblem } from '../base/network.ts';
 import { withoutPassword } from '../base/urls.ts';
-import { answerTo, Connection, type Call } from './connection.ts';
+import { responseTo, Connection, type Call } from './connection.ts';
 import { shortText, STATE_LIMIT } from './short-text.ts';
-import { isNothing, refused, STATE_PATH, stranger } from './refusal.ts';
-import { Wire } from './wire.ts';
+import { isNotFound, refused, STATE_PATH, notOpenBao } from './refusal.ts';
+import { SnapshotConnection } from './snapshot-connection.ts';
 
 /** How the servers of one OpenBao cluster are reached. */
 export interface ClusterAccess {
@@ -32,7 +32,7 @@ export interface StandIn {
 }
 
 /** The whole answer to a request. */
-export interface RawAnswer {
+export interface RawResponse {
   readonly status: number;
   readonly location?: string | undefined;
   readonly body: string;
@@ -206,14 +206,14 @@ export class OpenBaoNode {
   }
 
   /** The same server over one new connection, which all its requests share. */
-  line(): OpenBaoNode {
+  pinned(): OpenBaoNode {
     return new OpenBaoNode(this.#access, this.#url, { ip: this.#ip, single: true });
   }
 
   /** One new connection for large answers. */
-  wire(signal: AbortSignal): Wire {
+  snapshotConnection(signal: AbortSignal): SnapshotConnection {
     const { ca, socketPath } = this.#access;
-    return new Wire({ url: this.#url, ip: this.#ip, ca, socketPath }, signal);
+    return new SnapshotConnection({ url: this.#url, ip: this.#ip, ca, socketPath }, signal);
   }
 
   /** Closes all connections, also those in use. */
@@ -222,10 +222,10 @@ export class OpenBaoNode {
   }
 
   /** Names this server in an error of the network. */
-  trouble(error: unknown): Failure {
+  connectionFailure(error: unknown): Failure {
     if (error instanceof Failure) return error;
-    const { says, hint } = networkTrouble(error) ?? { says: messageOf(error) };
-    return new Failure('server-unreachable', `${this.address}: ${says}`, {
+    const { description, hint } = networkProblem(error) ?? { description: messageOf(error) };
+    return new Failure('server-unreachable', `${this.address}: ${description}`, {
       cause: error,
       ...(hint !== undefined && { hint }),
     });
@@ -233,7 +233,7 @@ export class OpenBaoNode {
 
   async #ask<T>(path: string, schema: z.ZodType<T>, signal?: AbortSignal, query?: Call['query']): Promise<T> {
     const answer = schema.safeParse(await this.request('GET', path, { query, ...(signal && { signal }) }));
-    if (!answer.success) throw stranger(this.address, path);
+    if (!answer.success) throw notOpenBao(this.address, path);
     return answer.data;
   }
 
@@ -253,29 +253,34 @@ export class OpenBaoNode {
     return this.#parse(method, path, answer, reading);
   }
 
-  #parse(method: string, path: string, answer: RawAnswer, { exact, readNotFound }: RequestOptions): unknown {
+  #parse(
+    method: string,
+    path: string,
+    answer: RawResponse,
+    { exact, readNotFound }: RequestOptions,
+  ): unknown {
     const parse = exact ? parseExactJson : parseJson;
-    if (isNothing({ method, ...answer })) return readNotFound ? parse(answer.body) : undefined;
+    if (isNotFound({ method, ...answer })) return readNotFound ? parse(answer.body) : undefined;
     if (answer.status >= 300) throw refused({ server: this.address, method, path, ...answer });
     if (answer.body === '') return undefined;
     const json = parse(answer.body);
-    if (json === undefined) throw stranger(this.address, path);
+    if (json === undefined) throw notOpenBao(this.address, path);
     return json;
   }
 
   /** Sends one request as it is, and reads the whole answer. */
-  protected async send(call: Call, content: Buffer | undefined, limit?: number): Promise<RawAnswer> {
+  protected async send(call: Call, content: Buffer | undefined, limit?: number): Promise<RawResponse> {
     try {
       const request = this.begin(call);
       request.end(content);
-      const response = await answerTo(request);
+      const response = await responseTo(request);
       return {
         status: response.statusCode ?? 0,
         location: response.headers.location,
         body: await shortText(response, limit),
       };
     } catch (error) {
-      throw this.trouble(error);
+      throw this.connectionFailure(error);
     }
   }
 }

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { login } from './login.ts';
 import { OpenBaoNode } from './node.ts';
 import { postSnapshot } from './restore.ts';
-import { AnsweringServer } from './testing/answering-server.ts';
+import { ReplayServer } from './testing/replay-server.ts';
 
 const signal = AbortSignal.timeout(60_000);
 
@@ -12,7 +12,7 @@ async function behindProxy<T>(
   status: number,
   work: (node: OpenBaoNode) => Promise<T>,
 ): Promise<T> {
-  await using server = await AnsweringServer.start((method, path) => {
+  await using server = await ReplayServer.start((method, path) => {
     if (`${method} ${path}` === request) return { status, body: '<h1>Sorry</h1>' };
     return { body: { ha_enabled: true, is_self: true, raft_applied_index: 7 } };
   });

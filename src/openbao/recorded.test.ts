@@ -6,7 +6,7 @@ import { OpenBaoNode } from './node.ts';
 import { postSnapshot, readTimeoutOf } from './restore.ts';
 import { STANDBY } from './role.ts';
 import { DEFAULT_SNAPSHOT_LIMITS, readSnapshot } from './snapshot.ts';
-import { askState } from './state.ts';
+import { readState } from './state.ts';
 import { ID, recordings, replay } from './testing/recordings.ts';
 import { readMarker, leaveMarker } from './restore-marker.ts';
 
@@ -31,9 +31,12 @@ describe.each(recordings())('OpenBao %s', (version, recording) => {
     ['without its leader', { role: 'standby' }],
     ['sealed', { role: 'sealed' }],
     ['uninitialized', { role: 'uninitialized' }],
-    ['without Raft', { role: 'unknown', says: 'uses inmem storage, and only Raft storage has snapshots' }],
+    [
+      'without Raft',
+      { role: 'unknown', description: 'uses inmem storage, and only Raft storage has snapshots' },
+    ],
   ])('a server that is %s is known as that', async (situation, state) => {
-    expect(await at([situation], (node) => askState(node, signal))).toMatchObject(state);
+    expect(await at([situation], (node) => readState(node, signal))).toMatchObject(state);
     const seal = { type: 'static', version, sealed: /^(sealed|uninit)/.test(situation) };
     expect(await at([situation], (node) => node.sealStatus(signal))).toMatchObject(seal);
   });

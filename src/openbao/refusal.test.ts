@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { isNothing, refused, wordsOf } from './refusal.ts';
+import { isNotFound, refused, errorTextOf } from './refusal.ts';
 
 test.each([
   ['{"errors":["1 error occurred:\\n\\t* permission denied\\n\\n"]}', 'permission denied'],
@@ -7,7 +7,7 @@ test.each([
   ['{"errors":[]}', ''],
   ['null', ''],
   ['<html>\n<b>Bad</b> Gateway</html>', 'Bad Gateway'],
-])('the words of %s', (body, words) => expect(wordsOf(body)).toBe(words));
+])('the words of %s', (body, words) => expect(errorTextOf(body)).toBe(words));
 
 const refusal = { server: 'https://bao', method: 'GET', path: 'sys/x', body: '' };
 
@@ -55,7 +55,7 @@ test.each<[string, number, string[], boolean]>([
   ['GET', 404, ['unsupported path'], false],
   ['GET', 400, [], false],
 ])('whether %s with the answer %i %j finds nothing', (method, status, errors, expected) => {
-  expect(isNothing({ method, status, body: JSON.stringify({ errors }) })).toBe(expected);
+  expect(isNotFound({ method, status, body: JSON.stringify({ errors }) })).toBe(expected);
 });
 
 test('a missing right comes with the line that the policy lacks', () => {

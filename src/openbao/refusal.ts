@@ -18,7 +18,7 @@ export interface Refusal {
  * The server's own words in an answer: its `errors`, without the decoration that OpenBao puts around lists; or the
  * beginning of the body if that is not from OpenBao at all.
  */
-export function wordsOf(answer: string): string {
+export function errorTextOf(answer: string): string {
   return printable(rawWordsOf(answer));
 }
 
@@ -51,9 +51,9 @@ function errorsOf(json: unknown): readonly unknown[] | undefined {
  * Whether an answer only says that there is nothing at a path, be it that nothing is mounted there. What was to be written to
  * such a place is refused: it would be lost in silence.
  */
-export function isNothing({ method, status, body }: Pick<Refusal, 'method' | 'status' | 'body'>): boolean {
+export function isNotFound({ method, status, body }: Pick<Refusal, 'method' | 'status' | 'body'>): boolean {
   if (status !== 404) return false;
-  const words = wordsOf(body);
+  const words = errorTextOf(body);
   // Vault Community has nothing at the paths of Vault Enterprise, such as sys/namespaces.
   if (words === 'enterprise-only feature') return method === 'GET' || method === 'LIST';
   return words === '' || (method === 'GET' && words.startsWith('no handler for route'));
@@ -66,7 +66,7 @@ const CAPABILITIES: Record<string, string> = { GET: 'read', LIST: 'list', DELETE
 const CHECK_ADDRESS = 'Check the address (--address): a proxy or another service seems to answer there.';
 
 /** The failure of a server whose good answer is not one that OpenBao gives. */
-export function stranger(server: string, path: string): Failure {
+export function notOpenBao(server: string, path: string): Failure {
   const message = `${server}: its response to ${path} is not from OpenBao`;
   return new Failure('server-failed', message, { hint: CHECK_ADDRESS });
 }
@@ -80,9 +80,9 @@ export function isForeign({ body }: Pick<Refusal, 'body'>): boolean {
 export function refused(refusal: Refusal): Failure {
   const { server, method, path, status } = refusal;
   if (status >= 300 && status < 400) return redirected(refusal);
-  const words = wordsOf(refusal.body);
-  const says = `${server}: ${method} ${path}: ${status} ${words || 'without a reason'}`;
-  if (isForeign(refusal)) return new Failure('server-failed', says, { hint: addressHint(words) });
+  const words = errorTextOf(refusal.body);
+  const description = `${server}: ${method} ${path}: ${status} ${words || 'without a reason'}`;
+  if (isForeign(refusal)) return new Failure('server-failed', description, { hint: addressHint(words) });
   if (status === 403) {
     return new Failure('server-forbidden', `${server}: ${method} ${path}: ${words || 'forbidden'}`, {
       hint: `The token's policy needs: path "${path}" { capabilities = ["${CAPABILITIES[method] ?? 'update'}"] }`,
@@ -92,7 +92,7 @@ export function refused(refusal: Refusal): Failure {
   if (/active (cluster )?node not found|no active/i.test(words)) {
     return new Failure('no-leader', `${server}: ${words}`);
   }
-  return new Failure('server-failed', says);
+  return new Failure('server-failed', description);
 }
 
 /**

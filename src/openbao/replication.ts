@@ -1,7 +1,7 @@
 import { sleep } from '../base/time.ts';
 import { withNodes } from './leader.ts';
 import type { ClusterAccess } from './node.ts';
-import { askState, type ServerState } from './state.ts';
+import { readState, type ServerState } from './state.ts';
 
 /** Milliseconds within which a standby learns of a commit: with the next heartbeat of the leader. */
 const HEARTBEAT = 500;
@@ -12,7 +12,7 @@ const HEARTBEAT = 500;
  */
 export function readLagging(cluster: ClusterAccess, signal: AbortSignal): Promise<ServerState[]> {
   return withNodes(cluster, async (nodes) => {
-    const ask = () => Promise.all(nodes.map((node) => askState(node, signal)));
+    const ask = () => Promise.all(nodes.map((node) => readState(node, signal)));
     const newest = Math.max(...(await ask()).map(({ appliedIndex = 0 }) => appliedIndex));
     await (cluster.standIn?.sleep ?? sleep)(HEARTBEAT, signal);
     return (await ask()).filter(({ appliedIndex = -1 }) => appliedIndex < newest);

@@ -4,11 +4,11 @@ import { pipeline } from 'node:stream/promises';
 import * as z from 'zod';
 import { Failure, messageOf } from '../base/failure.ts';
 import { parseDuration } from '../base/units.ts';
-import { answerTo } from './connection.ts';
+import { responseTo } from './connection.ts';
 import { shortText } from './short-text.ts';
-import { lineTo } from './leader.ts';
+import { pinConnection } from './leader.ts';
 import type { OpenBaoNode } from './node.ts';
-import { isForeign, refused, wordsOf } from './refusal.ts';
+import { isForeign, refused, errorTextOf } from './refusal.ts';
 import { leaveMarker, type RestoreMarker } from './restore-marker.ts';
 
 /** A proven snapshot to send. */
@@ -114,7 +114,7 @@ export async function postSnapshot(
   const { force, sealType, signal } = options;
   const path = restorePath(force);
   const marker = await leaveMarker(leader, token, signal).catch(withoutMarker);
-  const line = await lineTo(leader, signal);
+  const line = await pinConnection(leader, signal);
   try {
     const response = await upload(line, { path, token, snapshot, signal });
     const { statusCode: status = 0, headers } = response;
@@ -167,7 +167,7 @@ async function upload(line: OpenBaoNode, { path, token, snapshot, signal }: Post
     signal,
     sameConnection: true,
   });
-  const answer = answerTo(request);
+  const answer = responseTo(request);
   const consent = once(request, 'continue', { signal: AbortSignal.timeout(CONSENT) }).catch(() => undefined);
   const early = await Promise.race([answer, consent.then(() => undefined)]);
   if (early) return early;
@@ -218,7 +218,7 @@ function restoreRefused(refusal: Parameters<typeof refused>[0], sealType: string
   // After these words it may have begun all the same, and only its answer could not be written into an audit log.
   if (/: 500 internal error/.test(failure.message)) return failure;
   if (isForeign(refusal)) return refusedByProxy(failure, refusal.status);
-  const words = wordsOf(refusal.body);
+  const words = errorTextOf(refusal.body);
   const isOfShamir = sealType === 'shamir' && OTHER_SEAL.test(words);
   const hint = isOfShamir ? SHAMIR_FIX : FIXES.find(([pattern]) => pattern.test(words))?.[1];
   return new Failure('restore-refused', failure.message, hint === undefined ? {} : { hint });

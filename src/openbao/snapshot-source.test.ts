@@ -5,7 +5,7 @@ import { OpenBaoNode } from './node.ts';
 import { DEFAULT_SNAPSHOT_LIMITS } from './snapshot.ts';
 import { lastCaughtUp, openSnapshot, type SourcedSnapshot } from './snapshot-source.ts';
 import type { ServerState } from './state.ts';
-import { AnsweringServer, type Answer } from './testing/answering-server.ts';
+import { ReplayServer, type CannedResponse } from './testing/replay-server.ts';
 
 const leaderAddress = 'https://bao-1:8200';
 const leader = { isSelf: true, leaderAddress, appliedIndex: 100, clusterId: 'c-1' };
@@ -14,7 +14,7 @@ const leader = { isSelf: true, leaderAddress, appliedIndex: 100, clusterId: 'c-1
 const standby = (changes: Partial<ServerState> = {}): ServerState => ({
   address: 'https://bao-0:8200',
   role: 'standby',
-  says: '',
+  description: '',
   leaderAddress,
   clusterId: 'c-1',
   appliedIndex: 100,
@@ -43,12 +43,12 @@ interface Member {
   isLeader: boolean;
   appliedIndex: number;
   /** Its answer when it is asked for a snapshot. */
-  snapshot: Answer;
+  snapshot: CannedResponse;
   /** How often it was asked who leads. */
   questions: number;
 }
 
-const SNAPSHOT: Answer = { headers: { 'content-type': 'application/gzip' }, body: 'a snapshot' };
+const SNAPSHOT: CannedResponse = { headers: { 'content-type': 'application/gzip' }, body: 'a snapshot' };
 
 /** Runs `use` with a leader and a standby that answer as OpenBao does, and with what reads a snapshot from them. */
 async function withCluster(
@@ -60,7 +60,7 @@ async function withCluster(
     standby: { isLeader: false, appliedIndex: 100, snapshot: SNAPSHOT, questions: 0 },
   };
   const start = (member: Member) =>
-    AnsweringServer.start((_method, path) => {
+    ReplayServer.start((_method, path) => {
       if (path === 'sys/storage/raft/snapshot') return member.snapshot;
       const { isLeader: is_self, appliedIndex: raft_applied_index } = member;
       const health = { initialized: true, standby: !is_self, version: '2.6.2', cluster_id: 'c-1' };
@@ -78,7 +78,7 @@ async function withCluster(
   const tell = (line: string): never => {
     throw new Error(line);
   };
-  await use(members, () => openSnapshot({ ...request, tell }, AbortSignal.timeout(60_000)));
+  await use(members, () => openSnapshot({ ...request, log: tell }, AbortSignal.timeout(60_000)));
   node.close();
 }
 
@@ -144,7 +144,7 @@ test('a standby that stops sending is a fault of that server, after which the le
 
 test('behind a proxy that asks any server, a snapshot is compared with what the leader had', async () => {
   let questions = 0;
-  await using proxy = await AnsweringServer.start((_method, path) => {
+  await using proxy = await ReplayServer.start((_method, path) => {
     if (path === 'sys/storage/raft/snapshot') return SNAPSHOT;
     const is_self = questions++ % 2 === 0;
     return { body: { ha_enabled: true, is_self, raft_applied_index: is_self ? 100 : 50 } };
@@ -154,7 +154,7 @@ test('behind a proxy that asks any server, a snapshot is compared with what the 
   const limits = { ...DEFAULT_SNAPSHOT_LIMITS, healthSilence: 60_000 };
   const request = { cluster, leader: node, clusterId: 'c-1', sealType: 'static', token: 't', limits };
   const snapshot = await openSnapshot(
-    { ...request, standbys: true, tell: () => undefined },
+    { ...request, standbys: true, log: () => undefined },
     AbortSignal.timeout(60_000),
   );
   await Array.fromAsync(snapshot.chunks, String);

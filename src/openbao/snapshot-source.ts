@@ -5,7 +5,7 @@ import type { SnapshotLimits } from './limits.ts';
 import type { ClusterAccess, Leadership, OpenBaoNode } from './node.ts';
 import { caughtUpWith, type Role } from './role.ts';
 import { readSnapshot, type SnapshotStream, type StandbyOptions } from './snapshot.ts';
-import { askState, type ServerState } from './state.ts';
+import { readState, type ServerState } from './state.ts';
 
 /** Milliseconds in which a standby has to have caught up: it hears within half a second what the leader has written. */
 const CATCH_UP_TIMEOUT = 5_000;
@@ -32,7 +32,7 @@ export interface SnapshotRequest {
   /** Whether a standby may give it. */
   readonly standbys: boolean;
   /** Called with a line for people when a standby fails that should have given it. */
-  readonly tell: (line: string) => void;
+  readonly log: (line: string) => void;
 }
 
 /** A snapshot on its way, and where it comes from. */
@@ -51,7 +51,7 @@ export interface SourcedSnapshot extends SnapshotStream {
  * @throws {Failure} as {@link readSnapshot}
  */
 export async function openSnapshot(request: SnapshotRequest, signal: AbortSignal): Promise<SourcedSnapshot> {
-  const { leader, clusterId, sealType, token, limits, standbys, tell } = request;
+  const { leader, clusterId, sealType, token, limits, standbys, log: tell } = request;
   const begun = performance.now();
   const before = { ...(await leadershipOf(leader, signal)), clusterId };
   const read = async (server: OpenBaoNode, standby?: StandbyOptions): Promise<SourcedSnapshot> => {
@@ -95,7 +95,7 @@ async function findStandby(
   try {
     for (;;) {
       const inTime = AbortSignal.any([signal, AbortSignal.timeout(RESPONSE_TIMEOUT)]);
-      const asked = await Promise.all(others.map((node) => askState(node, inTime)));
+      const asked = await Promise.all(others.map((node) => readState(node, inTime)));
       found = others[lastCaughtUp(asked, before)];
       const mayCatchUp = asked.some(({ role }) => role === 'standby') && performance.now() < end;
       if (found !== undefined || !mayCatchUp) return found;

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { OpenBaoNode } from './node.ts';
 import { LEADER, STANDBY, type Role } from './role.ts';
-import { AnsweringServer } from './testing/answering-server.ts';
+import { ReplayServer } from './testing/replay-server.ts';
 import { watchRole } from './snapshot-watchdog.ts';
 
 const leads = { ha_enabled: true, is_self: true, leader_address: 'https://bao-0:8200' };
@@ -12,7 +12,7 @@ const knowsNoLeader = { ha_enabled: true };
 async function watch(role: Role, answers: readonly object[]): Promise<{ yes: number; end: unknown }> {
   const left = [...answers];
   const over = new AbortController();
-  await using server = await AnsweringServer.start(() => {
+  await using server = await ReplayServer.start(() => {
     const body = left.shift();
     if (left.length === 0) setImmediate(() => over.abort());
     return { body };
@@ -30,7 +30,7 @@ test('a standby that knows no leader is as good as silent: it may have been elec
 test.each<[string, Role, object[]]>([
   ['lost the leadership', LEADER, [leads, follows, {}]],
   ['became leader', STANDBY, [follows, leads, {}]],
-])('a server that %s is told at once', async (says, role, answers) => {
-  const end = { code: 'no-leader', message: expect.stringContaining(says) };
+])('a server that %s is told at once', async (description, role, answers) => {
+  const end = { code: 'no-leader', message: expect.stringContaining(description) };
   expect(await watch(role, answers)).toMatchObject({ yes: 1, end });
 });

@@ -1,7 +1,7 @@
 import { asFailure, Failure, messageOf } from '../base/failure.ts';
 import { sleep } from '../base/time.ts';
-import { lineTo } from './leader.ts';
-import { abortedRead, brokenLimit, type SnapshotLimits } from './limits.ts';
+import { pinConnection } from './leader.ts';
+import { abortedRead, exceededLimit, type SnapshotLimits } from './limits.ts';
 import type { OpenBaoNode } from './node.ts';
 import type { Role } from './role.ts';
 
@@ -117,7 +117,7 @@ export class SnapshotWatchdog {
       readerIsBehind: this.readerIsBehind,
       isFromStandby: this.#isFromStandby,
     };
-    const failure = brokenLimit(this.#server, this.#limits, course, now);
+    const failure = exceededLimit(this.#server, this.#limits, course, now);
     if (failure) this.#break(failure);
   }
 
@@ -146,7 +146,7 @@ export async function watchRole(
 ): Promise<void> {
   while (!signal.aborted) {
     try {
-      await watchLine(await lineTo(server, signal, role), role, alive, signal);
+      await watchLine(await pinConnection(server, signal, role), role, alive, signal);
     } catch (error) {
       if (error instanceof Failure && error.code === 'no-leader') throw error;
       await sleep(ROLE_POLL_INTERVAL, signal).catch(() => undefined);

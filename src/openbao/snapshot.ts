@@ -2,12 +2,12 @@ import { Failure, messageOf } from '../base/failure.ts';
 import { formatBytes } from '../base/units.ts';
 import { SnapshotWatchdog } from './snapshot-watchdog.ts';
 import { shortText } from './short-text.ts';
-import { wireTo } from './leader.ts';
+import { connectForSnapshot } from './leader.ts';
 import type { SnapshotLimits } from './limits.ts';
 import type { OpenBaoNode } from './node.ts';
-import { refused, wordsOf } from './refusal.ts';
+import { refused, errorTextOf } from './refusal.ts';
 import { LEADER, STANDBY, type Role } from './role.ts';
-import type { Wire, WireAnswer } from './wire.ts';
+import type { SnapshotConnection, StreamedResponse } from './snapshot-connection.ts';
 
 export { DEFAULT_SNAPSHOT_LIMITS, type SnapshotLimits } from './limits.ts';
 
@@ -56,9 +56,9 @@ export async function readSnapshot(
   const watched = standby ? [{ server, role: STANDBY }, leader] : [leader];
   const watchdog = new SnapshotWatchdog(server.address, watched, limits);
   const stop = AbortSignal.any([signal, watchdog.broken]);
-  let wire: Wire | undefined;
+  let wire: SnapshotConnection | undefined;
   try {
-    wire = await wireTo(server, stop, standby?.role);
+    wire = await connectForSnapshot(server, stop, standby?.role);
     const answer = await wire.get(PATH, { 'x-vault-token': token });
     await requireSnapshot(answer, server.address);
     watchdog.begins(wire);
@@ -71,27 +71,31 @@ export async function readSnapshot(
     watchdog.end();
     wire?.close();
     stop.throwIfAborted(); // A broken connection is only the consequence of that.
-    throw server.trouble(error);
+    throw server.connectionFailure(error);
   }
 }
 
 /** Refuses an answer that cannot be a snapshot, in the words that it holds. */
-async function requireSnapshot({ status, headers, body }: WireAnswer, server: string): Promise<void> {
+async function requireSnapshot({ status, headers, body }: StreamedResponse, server: string): Promise<void> {
   const type = headers['content-type'] ?? '';
   if (status === 200 && !/html|json|text/.test(type)) return;
   const words = await shortText(body);
   if (status >= 300) {
     throw refused({ server, method: 'GET', path: PATH, status, location: headers.location, body: words });
   }
-  throw new Failure('server-failed', `${server}: returned ${type} instead of a snapshot: ${wordsOf(words)}`, {
-    hint: 'Check the address: a proxy or another service seems to answer there.',
-  });
+  throw new Failure(
+    'server-failed',
+    `${server}: returned ${type} instead of a snapshot: ${errorTextOf(words)}`,
+    {
+      hint: 'Check the address: a proxy or another service seems to answer there.',
+    },
+  );
 }
 
 interface Reading {
   readonly server: string;
   readonly watchdog: SnapshotWatchdog;
-  readonly wire: Wire;
+  readonly wire: SnapshotConnection;
   readonly stop: AbortSignal;
 }
 

@@ -6,7 +6,7 @@ export interface ServerState {
   readonly address: string;
   readonly role: 'active' | 'standby' | 'sealed' | 'uninitialized' | 'unknown';
   /** For people, such as `is sealed`. */
-  readonly says: string;
+  readonly description: string;
   /** Where it says that the active server is; only of an active one or a standby, as all below. */
   readonly leaderAddress?: string;
   readonly product?: Health['product'];
@@ -20,25 +20,33 @@ export interface ServerState {
 }
 
 /** Asks a server what it is. Never rejects. */
-export async function askState(node: OpenBaoNode, signal: AbortSignal): Promise<ServerState> {
+export async function readState(node: OpenBaoNode, signal: AbortSignal): Promise<ServerState> {
   const { address } = node;
   try {
     const { initialized, sealed, clusterId, product, version } = await node.health(signal);
-    if (!initialized) return { address, role: 'uninitialized', says: 'is not initialized' };
+    if (!initialized) return { address, role: 'uninitialized', description: 'is not initialized' };
     if (sealed) {
       const seal = await node.sealStatus(signal).catch(() => undefined);
-      return { address, role: 'sealed', says: 'is sealed', seal };
+      return { address, role: 'sealed', description: 'is sealed', seal };
     }
     const { isSelf, ...leadership } = await node.leadership(signal);
     const { leaderAddress, appliedIndex } = leadership;
     if (appliedIndex === 0) await requireRaft(node, signal);
-    const says = isSelf
+    const description = isSelf
       ? 'is the leader'
       : `is a standby ${leaderAddress ? `of ${leaderAddress}` : 'without a leader'}`;
-    return { address, role: isSelf ? 'active' : 'standby', says, clusterId, product, version, ...leadership };
+    return {
+      address,
+      role: isSelf ? 'active' : 'standby',
+      description,
+      clusterId,
+      product,
+      version,
+      ...leadership,
+    };
   } catch (error) {
     const failure = asFailure(error);
-    return { address, role: 'unknown', says: failure.message.replace(`${address}: `, ''), failure };
+    return { address, role: 'unknown', description: failure.message.replace(`${address}: `, ''), failure };
   }
 }
 

@@ -2,8 +2,8 @@ import { describe, expect, test } from '@jest/globals';
 import { findLeader } from './leader.ts';
 import { login } from './login.ts';
 import { OpenBaoNode } from './node.ts';
-import { askState } from './state.ts';
-import { AnsweringServer, type Answer } from './testing/answering-server.ts';
+import { readState } from './state.ts';
+import { ReplayServer, type CannedResponse } from './testing/replay-server.ts';
 
 // These answers are written after Vault's public API documentation and its client library. They were not recorded from a server.
 
@@ -21,7 +21,7 @@ const HEALTH: readonly [version: string, more: object][] = [
 ];
 
 /** A Vault with Raft storage and a Shamir seal. */
-function answersOf(version: string, more: object, standby: boolean): Record<string, Answer> {
+function answersOf(version: string, more: object, standby: boolean): Record<string, CannedResponse> {
   return {
     'GET sys/health': {
       body: {
@@ -54,9 +54,9 @@ function answersOf(version: string, more: object, standby: boolean): Record<stri
   };
 }
 
-function serve(version: string, more: object, standby = false): Promise<AnsweringServer> {
+function serve(version: string, more: object, standby = false): Promise<ReplayServer> {
   const answers = answersOf(version, more, standby);
-  return AnsweringServer.start((method, path) => answers[`${method} ${path}`] ?? { status: 404 });
+  return ReplayServer.start((method, path) => answers[`${method} ${path}`] ?? { status: 404 });
 }
 
 const signal = AbortSignal.timeout(60_000);
@@ -69,7 +69,7 @@ describe.each(HEALTH)('Vault %s', (version, more) => {
     const leader = await findLeader({ addresses, timeout: 5_000 }, { signal });
     try {
       expect(leader.address).toBe(active.address);
-      expect(await askState(leader, signal)).toMatchObject({ role: 'active', clusterId, appliedIndex: 40 });
+      expect(await readState(leader, signal)).toMatchObject({ role: 'active', clusterId, appliedIndex: 40 });
       expect(await leader.health(signal)).toMatchObject({ product: 'vault', version, clusterId });
       expect(await leader.sealStatus(signal)).toMatchObject({ type: 'shamir', storage: 'raft' });
     } finally {

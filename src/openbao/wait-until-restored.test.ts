@@ -5,7 +5,7 @@ import type { ServerState } from './state.ts';
 const server = (role: ServerState['role'], more: Partial<ServerState> = {}): ServerState => ({
   address: 'https://bao',
   role,
-  says: '',
+  description: '',
   clusterId: 'one',
   ...more,
 });

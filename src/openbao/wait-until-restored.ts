@@ -6,7 +6,7 @@ import { withNodes } from './leader.ts';
 import type { ClusterAccess } from './node.ts';
 import type { PostedSnapshot } from './restore.ts';
 import { hasStandbyReads } from './standby-reads.ts';
-import { askState, type ServerState } from './state.ts';
+import { readState, type ServerState } from './state.ts';
 import { readMarker, type MarkerState, type RestoreMarker } from './restore-marker.ts';
 
 /** How {@link waitUntilRestored} waits. */
@@ -25,7 +25,7 @@ export interface RestoredCluster {
   readonly clusterId: string;
   readonly servers: number;
   /** Whether it is proven that the old data is gone. */
-  readonly proven: boolean;
+  readonly verified: boolean;
   /** Whether its standbys serve reads, and so need a restart after a restore. */
   readonly hasStandbyReads: boolean;
   /** Addresses of the standbys that apply the old policies and mounts until they are restarted. */
@@ -75,7 +75,7 @@ export async function waitUntilRestored(
 /** @param wereSealed addresses of servers that were unsealed since the restore, which reloads everything */
 function settled(
   states: readonly ServerState[],
-  proven: boolean,
+  verified: boolean,
   wereSealed: ReadonlySet<string>,
 ): RestoredCluster {
   const [{ clusterId = '' } = {}] = states;
@@ -85,7 +85,7 @@ function settled(
   return {
     clusterId,
     servers: states.length,
-    proven,
+    verified,
     hasStandbyReads: reading.length > 0,
     standbysToRestart,
   };
@@ -95,9 +95,9 @@ function settled(
 function onChange(tell: (line: string) => void = () => undefined): (states: readonly ServerState[]) => void {
   const last = new Map<string, string>();
   return (states) => {
-    for (const { address, says } of states) {
-      if (says !== last.get(address)) tell(`${address}: ${says}`);
-      last.set(address, says);
+    for (const { address, description } of states) {
+      if (description !== last.get(address)) tell(`${address}: ${description}`);
+      last.set(address, description);
     }
   };
 }
@@ -118,7 +118,7 @@ function observe(
   signal: AbortSignal,
 ): Promise<{ states: ServerState[]; markerState: MarkerState | undefined }> {
   return withNodes(cluster, async (nodes) => {
-    const states = (await Promise.all(nodes.map((node) => askState(node, signal)))).map(withCommand);
+    const states = (await Promise.all(nodes.map((node) => readState(node, signal)))).map(withCommand);
     const leader = nodes[states.findIndex(({ role }) => role === 'active')];
     if (marker === undefined) return { states, markerState: undefined };
     return { states, markerState: leader ? await readMarker(marker, leader, signal) : 'silent' };
@@ -131,7 +131,7 @@ function withCommand(state: ServerState): ServerState {
   const [url = ''] = state.address.split(' ');
   return {
     ...state,
-    says: `is sealed. Unseal it with the keys of the backup: ${UNSEAL} -address=${url}`,
+    description: `is sealed. Unseal it with the keys of the backup: ${UNSEAL} -address=${url}`,
   };
 }
 
@@ -156,7 +156,7 @@ async function whoLags(cluster: ClusterAccess, signal: AbortSignal): Promise<str
 }
 
 function unsettled(states: readonly ServerState[], missing: string, elapsed: number): Failure {
-  const picture = states.map(({ address, says }) => `  ${address}: ${says}`);
+  const picture = states.map(({ address, description }) => `  ${address}: ${description}`);
   const message = [`${missing} after ${formatDuration(elapsed)}`, ...picture].join('\n');
   const code = missing === OLD_DATA ? 'restore-dropped' : 'restore-unsettled';
   return new Failure(code, message, { hint: nextStep(states, missing) });
@@ -166,7 +166,7 @@ function unsettled(states: readonly ServerState[], missing: string, elapsed: num
 function nextStep(states: readonly ServerState[], missing: string): string {
   if (missing === OLD_DATA)
     return 'The server may have crashed before it applied the snapshot: restore again.';
-  if (states.some(({ says }) => says.includes(UNSEAL))) {
+  if (states.some(({ description }) => description.includes(UNSEAL))) {
     return 'Run the commands above, each as often as there are keys needed. The data is restored once every server is unsealed.';
   }
   if (states.some(({ role }) => role === 'sealed')) {

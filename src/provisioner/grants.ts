@@ -4,7 +4,7 @@ import type { KubeClient } from '../kube/client.ts';
 import { isRefusal } from '../kube/failure.ts';
 import { Informer } from '../kube/informer.ts';
 import { ClusterRole, ResourceQuota, RoleBinding } from '../kube/kinds.ts';
-import type { Kind, KubeObject, Manifest, Stored } from '../kube/object.ts';
+import type { Kind, KubeObject, KubeManifest, Stored } from '../kube/object.ts';
 import type { Logger } from '../telemetry/log.ts';
 
 /** Marks what the provisioner has made. Nothing else is ever changed or deleted. */
@@ -49,7 +49,7 @@ export class Grants {
     }
     const owner = await this.#client.get(ClusterRole, { name: role }, signal);
     const { apiVersion, kind } = ClusterRole;
-    const binding: Manifest<RoleBinding> = {
+    const binding: KubeManifest<RoleBinding> = {
       metadata: {
         namespace,
         name: role,
@@ -98,7 +98,7 @@ export class Grants {
   }
 
   /** The name depends on the tenant's namespace, because the owners of a namespace may choose the name of one of the operator's tenants. */
-  #quotaOf(namespace: string, { metadata, spec }: OpenBaoTenant): Manifest<ResourceQuota> | undefined {
+  #quotaOf(namespace: string, { metadata, spec }: OpenBaoTenant): KubeManifest<ResourceQuota> | undefined {
     if (spec?.quota === undefined) return undefined;
     const prefix = metadata.namespace === this.#grantee.home ? 'openbao' : 'own-openbao';
     return {

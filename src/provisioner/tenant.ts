@@ -41,16 +41,16 @@ export function isAllowed(tenant: OpenBaoTenant, home: string): boolean {
 
 /**
  * The status of a tenant: whether it is served, and what its roles in OpenBao have to bind.
- * @param trouble why its namespace could not be made ready
+ * @param problem why its namespace could not be made ready
  */
 export function statusOf(
   tenant: Stored<OpenBaoTenant>,
   { home, audience, now }: Surroundings,
-  trouble?: string,
+  problem?: string,
 ): TenantStatus {
   const { generation } = tenant.metadata;
-  const isServed = isAllowed(tenant, home) && trouble === undefined;
-  const findings = isServed ? served(tenant) : refused(tenant, trouble);
+  const isServed = isAllowed(tenant, home) && problem === undefined;
+  const findings = isServed ? served(tenant) : refused(tenant, problem);
   return {
     observedGeneration: generation,
     conditions: mergeConditions(tenant.status?.conditions ?? [], findings, { now, generation }),
@@ -66,12 +66,12 @@ function served(tenant: OpenBaoTenant): Finding[] {
   ];
 }
 
-function refused(tenant: OpenBaoTenant, trouble: string | undefined): Finding[] {
+function refused(tenant: OpenBaoTenant, problem: string | undefined): Finding[] {
   const foreign =
     `spec.targetNamespace: ${targetOf(tenant)} is not the namespace of this OpenBaoTenant: ` +
     `leave it out to get ${tenant.metadata.namespace}`;
-  const reason = trouble === undefined ? 'ForeignNamespace' : 'NamespaceNotReady';
-  const finding = { reason, message: trouble ?? foreign } as const;
+  const reason = problem === undefined ? 'ForeignNamespace' : 'NamespaceNotReady';
+  const finding = { reason, message: problem ?? foreign } as const;
   return [
     { type: 'Ready', status: 'False', ...finding },
     { type: 'Stalled', status: 'True', ...finding },

@@ -34,7 +34,7 @@ export function usedAuditTables(entries: Buffer): string[] {
 }
 
 /** An open copy whose data is no longer needed. */
-export interface UsedCopy {
+export interface UsedSandbox {
   readonly server: Server;
   readonly input: ServerInput;
   readonly token: string;
@@ -49,7 +49,7 @@ export interface UsedCopy {
  * in recovery mode, which sets up nothing.
  * @param entries the keys and audit tables of the backup, as they stand in `state.bin`
  */
-export async function readAuditDevices(copy: UsedCopy, entries: Buffer): Promise<string[]> {
+export async function readAuditDevices(copy: UsedSandbox, entries: Buffer): Promise<string[]> {
   const { server, input, key } = copy;
   const { signal } = input;
   await sendSnapshot(server.node, copy.token, snapshotOf(Buffer.concat([entries, BROKEN_MOUNTS])), signal);

@@ -1,4 +1,4 @@
-import { ArchiveProof, stateListener } from '../snapshot/archive.ts';
+import { ArchiveVerifier, stateListener } from '../snapshot/archive.ts';
 import { entryAt } from '../snapshot/state.ts';
 
 /**
@@ -29,7 +29,7 @@ export async function readCoreEntries(
   names: readonly string[],
 ): Promise<Buffer> {
   const picker = new EntryPicker(new Set(names.map((name) => `core/${name}`)));
-  const proof = new ArchiveProof(stateListener((bytes) => picker.write(bytes)));
+  const proof = new ArchiveVerifier(stateListener((bytes) => picker.write(bytes)));
   try {
     for await (const chunk of chunks) {
       await proof.write(chunk);

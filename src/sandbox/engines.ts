@@ -4,7 +4,7 @@ import type { Health, OpenBaoNode } from '../openbao/node.ts';
 import type { StateSummary } from '../snapshot/state.ts';
 
 /** Access to an open copy. */
-export interface CopyAccess {
+export interface SandboxAccess {
   readonly node: Pick<OpenBaoNode, 'request' | 'health'>;
   readonly token: string;
   readonly signal: AbortSignal;
@@ -29,7 +29,7 @@ export function programName(product: Health['product'] = 'openbao', version = ''
 }
 
 async function readTypes(
-  { node, token, signal }: CopyAccess,
+  { node, token, signal }: SandboxAccess,
   namespace: string,
 ): Promise<Map<string, string>> {
   const response = await node.request('GET', `${namespace}sys/mounts`, { token, signal });
@@ -37,7 +37,7 @@ async function readTypes(
 }
 
 /** Reads the mounts of all namespaces. */
-export async function readMountedEngines(copy: CopyAccess): Promise<MountedEngines> {
+export async function readMountedEngines(copy: SandboxAccess): Promise<MountedEngines> {
   const { node, token, signal } = copy;
   const found: MountedEngines = { types: await readTypes(copy, ''), closedNamespaces: [] };
   const open = [''];
@@ -60,7 +60,7 @@ export async function readMountedEngines(copy: CopyAccess): Promise<MountedEngin
  * A program that does not understand the backup's mount table starts with an empty one, and logs no error.
  * @throws {Failure} `rehearsal-failed` if the copy has mounted none of the engines in the backup's root namespace
  */
-export async function requireAnyEngine(copy: CopyAccess, { engines = [] }: StateSummary): Promise<void> {
+export async function requireAnyEngine(copy: SandboxAccess, { engines = [] }: StateSummary): Promise<void> {
   const wanted = engines.filter(({ namespace }) => namespace === undefined);
   const types = await readTypes(copy, '');
   if (wanted.length === 0 || wanted.some(({ id }) => types.has(id))) return;

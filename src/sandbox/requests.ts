@@ -3,7 +3,7 @@ import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import * as z from 'zod';
 import { Failure } from '../base/failure.ts';
-import { answerTo } from '../openbao/connection.ts';
+import { responseTo } from '../openbao/connection.ts';
 import type { OpenBaoNode } from '../openbao/node.ts';
 import { refused } from '../openbao/refusal.ts';
 import { shortText } from '../openbao/short-text.ts';
@@ -104,7 +104,7 @@ export async function sendSnapshot(
 ): Promise<void> {
   const path = 'sys/storage/raft/snapshot-force';
   const request = node.begin({ method: 'POST', path, headers: { 'x-vault-token': token }, signal });
-  const answer = answerTo(request);
+  const answer = responseTo(request);
   // A damaged backup breaks the request off: the failure comes from what sends it.
   answer.catch(() => undefined);
   // OpenBao takes gzip only. Packing would cost more than it saves on the way to the same machine.

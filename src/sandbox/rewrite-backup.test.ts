@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import type { ProvenArchive } from '../snapshot/archive.ts';
+import type { VerifiedArchive } from '../snapshot/archive.ts';
 import { StateReader } from '../snapshot/state.ts';
 import { tarHeader } from '../snapshot/tar-header.ts';
 import { readState } from '../snapshot/testing/read-state.ts';
@@ -25,7 +25,7 @@ const ADDED = Buffer.concat([
 
 async function rewrite(bytes: Buffer, size = 1_000) {
   const pieces: Buffer[] = [];
-  let proven: ProvenArchive | undefined;
+  let proven: VerifiedArchive | undefined;
   for await (const piece of rewriteBackup(chunksOf(bytes, size), ADDED, (archive) => (proven = archive)))
     pieces.push(piece);
   return { archive: Buffer.concat(pieces), proven };

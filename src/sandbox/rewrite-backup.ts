@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { Failure } from '../base/failure.ts';
 import { parseJson } from '../base/json.ts';
-import { ArchiveProof, type ProvenArchive } from '../snapshot/archive.ts';
+import { ArchiveVerifier, type VerifiedArchive } from '../snapshot/archive.ts';
 import { StateReader } from '../snapshot/state.ts';
 import { TAR_BLOCK, tarHeader } from '../snapshot/tar-header.ts';
 import type { TarListener } from '../snapshot/tar.ts';
@@ -30,10 +30,10 @@ export interface BackupSetup {
 export async function* rewriteBackup(
   chunks: AsyncIterable<Buffer>,
   added: Buffer,
-  onProven: (archive: ProvenArchive, setup: BackupSetup) => void,
+  onProven: (archive: VerifiedArchive, setup: BackupSetup) => void,
 ): AsyncGenerator<Buffer> {
   const rewriter = new Rewriter(added);
-  const proof = new ArchiveProof(rewriter);
+  const proof = new ArchiveVerifier(rewriter);
   try {
     for await (const chunk of chunks) {
       await proof.write(chunk);

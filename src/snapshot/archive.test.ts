@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
 import { describe, expect, test } from '@jest/globals';
 import { Failure } from '../base/failure.ts';
-import { ArchiveProof, type ProvenArchive } from './archive.ts';
+import { ArchiveVerifier, type VerifiedArchive } from './archive.ts';
 import { pack, snapshotFiles, sumsOf, type PlainFile } from './testing/generate.ts';
 
 const FILES = snapshotFiles({ stateBytes: 300 });
@@ -20,8 +20,8 @@ function changed(bytes: Buffer, at: number): Buffer {
   return copy;
 }
 
-async function prove(bytes: Buffer, chunkSize = 16_384): Promise<ProvenArchive> {
-  const proof = new ArchiveProof();
+async function prove(bytes: Buffer, chunkSize = 16_384): Promise<VerifiedArchive> {
+  const proof = new ArchiveVerifier();
   try {
     for (let at = 0; at < bytes.length; at += chunkSize)
       await proof.write(bytes.subarray(at, at + chunkSize));
@@ -199,8 +199,8 @@ describe('what is no whole snapshot', () => {
       withMeta(META.content.toString().replace('"Size":300', '"Size":301')),
       'has 300 bytes of state.bin, but 301 according to meta.json',
     ],
-  ])('%s', async (_name, damaged, says) => {
-    expect(await refusal(damaged)).toBe(`the snapshot ${says}`);
+  ])('%s', async (_name, damaged, description) => {
+    expect(await refusal(damaged)).toBe(`the snapshot ${description}`);
   });
 
   test(
@@ -230,7 +230,7 @@ describe('what is no whole snapshot', () => {
   );
 
   test('stays refused, whatever is asked of its proof afterwards', async () => {
-    const proof = new ArchiveProof();
+    const proof = new ArchiveVerifier();
     await proof.write(Buffer.concat([snapshot(), Buffer.alloc(1)]));
     await expect(proof.end()).rejects.toThrow('after its end');
     await expect(proof.write(Buffer.alloc(1))).rejects.toThrow('after its end');

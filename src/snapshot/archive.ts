@@ -1,15 +1,15 @@
 import { createHash } from 'node:crypto';
 import { asFailure, type Failure } from '../base/failure.ts';
-import { ContentsProof, type ProvenContents } from './contents.ts';
+import { ContentsVerifier, type VerifiedContents } from './contents.ts';
 import { GzipReader } from './gzip.ts';
 import { TarReader, type TarListener } from './tar.ts';
-import { unproven } from './unproven.ts';
+import { invalidSnapshot } from './invalid-snapshot.ts';
 
 const CUT_HINT =
   'OpenBao ends its answer like this, without an error, if its disk or seal fails meanwhile. Check the OpenBao log.';
 
 /** What is known of a snapshot once all of it is verified. */
-export interface ProvenArchive extends ProvenContents {
+export interface VerifiedArchive extends VerifiedContents {
   /** Length of the whole object, as stored: compressed. */
   readonly bytes: number;
   /** SHA-256 of the whole object, in hex. */
@@ -22,9 +22,9 @@ export interface ProvenArchive extends ProvenContents {
  * Memory use does not depend on the size. An error in the snapshot fails {@link write}, or at the latest {@link end}, with
  * `snapshot-unproven` and what is wrong; every later call fails with the same.
  */
-export class ArchiveProof {
+export class ArchiveVerifier {
   readonly #hash = createHash('sha256');
-  readonly #contents = new ContentsProof();
+  readonly #contents = new ContentsVerifier();
   readonly #gzip: GzipReader;
   #bytes = 0;
   #refused: Failure | undefined;
@@ -46,13 +46,13 @@ export class ArchiveProof {
   }
 
   /** Call it once, after the last byte. Resolves with what the snapshot contains, if it is complete and undamaged. */
-  end(): Promise<ProvenArchive> {
+  end(): Promise<VerifiedArchive> {
     return this.#unlessRefused(async () => {
-      if (this.#bytes === 0) throw unproven('is empty', CUT_HINT);
+      if (this.#bytes === 0) throw invalidSnapshot('is empty', CUT_HINT);
       const isWhole = await this.#gzip.end();
-      const { proven, position } = this.#contents;
-      if (!isWhole) throw unproven(`is cut off after ${this.#bytes} bytes, ${position}`, CUT_HINT);
-      if (!proven) throw unproven(`contains an archive that ends ${position}`);
+      const { verified: proven, position } = this.#contents;
+      if (!isWhole) throw invalidSnapshot(`is cut off after ${this.#bytes} bytes, ${position}`, CUT_HINT);
+      if (!proven) throw invalidSnapshot(`contains an archive that ends ${position}`);
       return { bytes: this.#bytes, sha256: this.#hash.digest('hex'), ...proven };
     });
   }

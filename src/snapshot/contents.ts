@@ -4,7 +4,7 @@ import { parseJson } from '../base/json.ts';
 import { sealKeyId } from './seal.ts';
 import { StateReader, type StateSummary } from './state.ts';
 import type { TarListener } from './tar.ts';
-import { unproven } from './unproven.ts';
+import { invalidSnapshot } from './invalid-snapshot.ts';
 
 const FILES = ['meta.json', 'state.bin', 'SHA256SUMS', 'SHA256SUMS.sealed'] as const;
 /** The server accepts fewer bytes than this for every file except `state.bin`. */
@@ -55,7 +55,7 @@ class ArchiveFile {
 }
 
 /** What the files of a snapshot say, once they are verified. */
-export interface ProvenContents extends StateSummary {
+export interface VerifiedContents extends StateSummary {
   readonly entries: readonly ArchiveEntry[];
   /** The last entry of the Raft log in the snapshot. */
   readonly raft: { readonly index: number; readonly term: number };
@@ -80,14 +80,14 @@ export interface RaftMember {
 }
 
 /** Verifies the files of a snapshot as a restore does, except for the seal, which only the server can open. */
-export class ContentsProof implements TarListener {
+export class ContentsVerifier implements TarListener {
   readonly #files = new Map<string, ArchiveFile>();
   readonly #state = new StateReader();
   #current: ArchiveFile | undefined;
-  #proven: ProvenContents | undefined;
+  #proven: VerifiedContents | undefined;
 
   /** Undefined before the archive's end. */
-  get proven(): ProvenContents | undefined {
+  get verified(): VerifiedContents | undefined {
     return this.#proven;
   }
 
@@ -104,10 +104,10 @@ export class ContentsProof implements TarListener {
   /** Refuses at once what a restore would refuse, so that nothing large is kept in memory. */
   begin(name: string, bytes: number): void {
     if (!FILES.some((known) => known === name))
-      throw unproven(`contains ${JSON.stringify(name)}, which OpenBao would refuse`);
-    if (this.#files.has(name)) throw unproven(`contains ${name} twice`);
+      throw invalidSnapshot(`contains ${JSON.stringify(name)}, which OpenBao would refuse`);
+    if (this.#files.has(name)) throw invalidSnapshot(`contains ${name} twice`);
     if (name !== 'state.bin' && bytes >= SMALL_FILE_BYTES) {
-      throw unproven(`has a ${name} of ${bytes} bytes; OpenBao accepts less than ${SMALL_FILE_BYTES}`);
+      throw invalidSnapshot(`has a ${name} of ${bytes} bytes; OpenBao accepts less than ${SMALL_FILE_BYTES}`);
     }
     this.#current = new ArchiveFile(name, bytes);
     this.#files.set(name, this.#current);
@@ -125,12 +125,12 @@ export class ContentsProof implements TarListener {
     requireSums(sums.content.toString('latin1'), [meta, state]);
     const sealed = this.#files.get('SHA256SUMS.sealed');
     if (!sealed || sealed.bytes === 0) {
-      throw unproven(
+      throw invalidSnapshot(
         `${sealed ? 'has an empty' : 'lacks'} SHA256SUMS.sealed: the seal of the server failed in the last step`,
         'No server would restore it. Fix the seal error that is in the OpenBao log, then take a new snapshot.',
       );
     }
-    if (state.bytes === 0) throw unproven('has no entries: state.bin is empty');
+    if (state.bytes === 0) throw invalidSnapshot('has no entries: state.bin is empty');
     const keyId = sealKeyId(sealed.content);
     this.#proven = {
       entries: [...this.#files.values()].map(({ name, bytes, sha256 }) => ({ name, bytes, sha256 })),
@@ -142,7 +142,7 @@ export class ContentsProof implements TarListener {
 
   #file(name: (typeof FILES)[number]): ArchiveFile {
     const file = this.#files.get(name);
-    if (!file) throw unproven(`lacks ${name}`);
+    if (!file) throw invalidSnapshot(`lacks ${name}`);
     return file;
   }
 }
@@ -152,26 +152,28 @@ function requireSums(list: string, files: readonly ArchiveFile[]): void {
   const listed = new Map<string, string>();
   for (const line of list.split('\n').filter((text) => text !== '')) {
     const [, sum, name] = /^([0-9a-f]{64}) {2}(\S+)$/.exec(line) ?? [];
-    if (sum === undefined || name === undefined) throw unproven('has an invalid line in SHA256SUMS');
+    if (sum === undefined || name === undefined) throw invalidSnapshot('has an invalid line in SHA256SUMS');
     listed.set(name, sum);
   }
   for (const file of files) {
     const sum = listed.get(file.name);
-    if (sum === undefined) throw unproven(`has no checksum for ${file.name} in SHA256SUMS`);
+    if (sum === undefined) throw invalidSnapshot(`has no checksum for ${file.name} in SHA256SUMS`);
     if (sum !== file.sha256)
-      throw unproven(`is damaged: the checksum of ${file.name} does not match SHA256SUMS`);
+      throw invalidSnapshot(`is damaged: the checksum of ${file.name} does not match SHA256SUMS`);
     listed.delete(file.name);
   }
   const [other] = listed.keys();
   if (other !== undefined)
-    throw unproven(`has a checksum in SHA256SUMS for ${JSON.stringify(other)}, which it does not contain`);
+    throw invalidSnapshot(
+      `has a checksum in SHA256SUMS for ${JSON.stringify(other)}, which it does not contain`,
+    );
 }
 
-function readMeta(text: string, stateBytes: number): Pick<ProvenContents, 'raft' | 'members'> {
+function readMeta(text: string, stateBytes: number): Pick<VerifiedContents, 'raft' | 'members'> {
   const { data: meta } = metaSchema.safeParse(parseJson(text));
-  if (!meta) throw unproven('has a meta.json that does not describe a Raft snapshot');
+  if (!meta) throw invalidSnapshot('has a meta.json that does not describe a Raft snapshot');
   if (meta.Size !== stateBytes) {
-    throw unproven(`has ${stateBytes} bytes of state.bin, but ${meta.Size} according to meta.json`);
+    throw invalidSnapshot(`has ${stateBytes} bytes of state.bin, but ${meta.Size} according to meta.json`);
   }
   return {
     raft: { index: meta.Index, term: meta.Term },

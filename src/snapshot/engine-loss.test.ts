@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { formatEngineList } from './engine-list.ts';
-import type { Manifest } from './manifest.ts';
+import type { BackupManifest } from './manifest.ts';
 import type { KnownBackup, RestoreRecord } from './restores.ts';
 import { planRetention, type RetentionPlan } from './retention.ts';
 import { aManifest } from './testing/manifest.ts';
@@ -11,7 +11,7 @@ const keyOf = (day: number): string => `ns/bao/${String(day).padStart(2, '0')}`;
 /** A backup with these engines and 36 other entries, or with other changes. */
 type Day = string | Partial<KnownBackup>;
 
-function contentsOf(engines: string, certificates = 0): NonNullable<Manifest['contents']> {
+function contentsOf(engines: string, certificates = 0): NonNullable<BackupManifest['contents']> {
   const counts = engines
     .split(' ')
     .filter(Boolean)
@@ -26,7 +26,7 @@ function contentsOf(engines: string, certificates = 0): NonNullable<Manifest['co
 
 /** Makes one backup a day with `maxCount: 2`. Returns the days that are left, and the last hold. */
 function run(days: readonly Day[], accepted?: number): { kept: number[]; held: RetentionPlan['held'] } {
-  let manifests: Manifest[] = [];
+  let manifests: BackupManifest[] = [];
   let held: RetentionPlan['held'];
   for (const [day, each] of days.entries()) {
     const started = new Date(day * DAY);
@@ -160,7 +160,7 @@ test.each<[string, Day[]]>([
 });
 
 test('a backup that a slow clock dated before the accepted one is still compared', () => {
-  const on = (day: number, index: number, engines: string): Manifest => {
+  const on = (day: number, index: number, engines: string): BackupManifest => {
     const started = new Date(Date.UTC(2027, 0, day));
     const key = `ns/bao/202701${day}T000000.000Z-scheduled-56153d23.snap`;
     return aManifest({
@@ -179,7 +179,7 @@ test('a backup that a slow clock dated before the accepted one is still compared
 });
 
 test('a log that went back stays a hold in a copy whose store times have another order', () => {
-  const on = (day: number, index: number): Manifest => {
+  const on = (day: number, index: number): BackupManifest => {
     const started = new Date(day * DAY);
     return aManifest({
       key: keyOf(day),
@@ -206,7 +206,7 @@ test('with thousands of engines a manifest stays small, and a vanished one is no
     sealable: false,
     ...{ entries: 99_999_999 - at, secrets: 10_000_000, versions: 10_000_000, certificates: 0 },
   }));
-  const day = (list: typeof engines): Partial<Manifest> => ({
+  const day = (list: typeof engines): Partial<BackupManifest> => ({
     contents: { entries: 1, mounts: list.length, engines: formatEngineList(list) },
   });
   expect(JSON.stringify(aManifest(day(engines)), undefined, 2).length).toBeLessThan(60_000);

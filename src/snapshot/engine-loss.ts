@@ -1,12 +1,12 @@
 import { MAX_LISTED_ENGINES, parseEngineList, type EngineCounts } from './engine-list.ts';
-import type { Manifest } from './manifest.ts';
+import type { BackupManifest } from './manifest.ts';
 import { comparableContents, restoresDataOf, wasReplaced, type KnownBackup } from './restores.ts';
 
 /** A secrets engine has vanished or lost most of its data. */
 export interface EngineLoss {
   readonly message: string;
   /** The last backup with the data. */
-  readonly lastGood: Manifest;
+  readonly lastGood: BackupManifest;
   /** How many entries were lost. */
   readonly size: number;
   /** Keys of the backups that have the data. */
@@ -23,12 +23,12 @@ export const REGAINED = 0.9;
 const MEASURES = ['entries', 'secrets', 'versions'] as const;
 
 interface Sample {
-  readonly backup: Manifest;
+  readonly backup: BackupManifest;
   readonly count: number;
 }
 
 /** A restore before a sample. Returns whether it is of data from before a drop, given the last backup before that. */
-type Restore = (last: Manifest) => boolean;
+type Restore = (last: BackupManifest) => boolean;
 
 interface Drop {
   /** The count that the others are compared with. */
@@ -92,13 +92,13 @@ class EngineTrend {
   #isVersioned = false;
   #isAbsent = false;
 
-  constructor(id: string, backup: Manifest) {
+  constructor(id: string, backup: BackupManifest) {
     this.#id = id;
     this.#trends = MEASURES.map((measure) => [measure, new Trend({ backup, count: 0 })]);
   }
 
   /** @param counts a number if the engine is not listed: the most that it can have */
-  add(backup: Manifest, counts: EngineCounts | number, recorded: Restore | undefined): void {
+  add(backup: BackupManifest, counts: EngineCounts | number, recorded: Restore | undefined): void {
     const isListed = typeof counts !== 'number';
     // KV version 2 always stores its configuration, so only a restore brings it back.
     const restore = this.#isVersioned && this.#isAbsent && isListed ? () => true : recorded;
@@ -133,7 +133,7 @@ class EngineTrend {
 export function findEngineLosses(history: readonly KnownBackup[]): EngineLoss[] {
   const engines = new Map<string, EngineTrend>();
   const losses: EngineLoss[] = [];
-  let unlisted: Manifest | undefined;
+  let unlisted: BackupManifest | undefined;
   let replaced: KnownBackup | undefined;
   for (const backup of history) {
     const listed = parseEngineList(backup.contents?.engines);
@@ -148,13 +148,13 @@ export function findEngineLosses(history: readonly KnownBackup[]): EngineLoss[] 
   return [...losses, ...engines.values().flatMap((engine) => engine.losses)].sort((a, b) => b.size - a.size);
 }
 
-function restoreBetween(previous: KnownBackup | undefined, next: Manifest): Restore | undefined {
+function restoreBetween(previous: KnownBackup | undefined, next: BackupManifest): Restore | undefined {
   return previous && ((last) => restoresDataOf(last, { previous, next }));
 }
 
 function addBackup(
   engines: Map<string, EngineTrend>,
-  backup: Manifest,
+  backup: BackupManifest,
   listed: ReadonlyMap<string, EngineCounts>,
   restore: Restore | undefined,
 ): void {
@@ -167,7 +167,7 @@ function addBackup(
 }
 
 /** Of a backup that does not list all its engines, only their number can be compared. */
-function mountLoss(before: Manifest | undefined, next: Manifest): EngineLoss[] {
+function mountLoss(before: BackupManifest | undefined, next: BackupManifest): EngineLoss[] {
   if (before === undefined || wasReplaced(before)) return [];
   const [had = 0, left = Infinity] = [before.contents?.mounts, comparableContents(next, before)?.mounts];
   if (left >= had) return [];

@@ -1,7 +1,7 @@
 import { crc32 } from 'node:zlib';
 import type { Failure } from '../base/failure.ts';
 import { Inflater } from './inflater.ts';
-import { unproven } from './unproven.ts';
+import { invalidSnapshot } from './invalid-snapshot.ts';
 
 /** The signature, the method "deflate", and no flags: OpenBao writes no optional fields. */
 const SIGNATURE = Buffer.from([0x1f, 0x8b, 8, 0]);
@@ -38,10 +38,10 @@ export class GzipReader {
     if (this.#trailer === undefined) await this.#inflate();
     if (this.#trailer === undefined || this.#trailer.length < TRAILER_BYTES) return false;
     if (this.#trailer.readUInt32LE(0) !== this.#crc) {
-      throw unproven('is damaged: its CRC-32 does not match the gzip trailer');
+      throw invalidSnapshot('is damaged: its CRC-32 does not match the gzip trailer');
     }
     if (this.#trailer.readUInt32LE(4) !== this.#length % 2 ** 32) {
-      throw unproven('is damaged: its length does not match the gzip trailer');
+      throw invalidSnapshot('is damaged: its length does not match the gzip trailer');
     }
     return true;
   }
@@ -69,7 +69,7 @@ export class GzipReader {
   #takeTrailer(before: Buffer, bytes: Buffer): void {
     this.#trailer = Buffer.concat([before, bytes]);
     if (this.#trailer.length > TRAILER_BYTES) {
-      throw unproven(
+      throw invalidSnapshot(
         'has extra bytes after its end',
         'Something was appended to it, or two files were joined.',
       );
@@ -86,13 +86,13 @@ export class GzipReader {
 function notGzip(bytes: Buffer): Failure {
   if (bytes.indexOf(SIGNATURE.subarray(0, 2)) === 0) {
     const hint = 'gunzip -c OLD | gzip > NEW gives it a plain header.';
-    return unproven('was recompressed in a way that OpenBao does not use', hint);
+    return invalidSnapshot('was recompressed in a way that OpenBao does not use', hint);
   }
   const text = bytes.toString('latin1', 0, 60).replace(/\s+/g, ' ').trim();
   if (!/^[\x20-\x7e]+$/.test(text)) {
-    return unproven(`is not gzip data: it begins with the bytes ${bytes.toString('hex', 0, 4)}`);
+    return invalidSnapshot(`is not gzip data: it begins with the bytes ${bytes.toString('hex', 0, 4)}`);
   }
   const hint =
     'Something else answered instead of OpenBao, such as a proxy or a login page. Check the address.';
-  return unproven(`is not gzip data: it begins with "${text}"`, hint);
+  return invalidSnapshot(`is not gzip data: it begins with "${text}"`, hint);
 }

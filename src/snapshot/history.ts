@@ -1,5 +1,5 @@
 import { parseObjectKey } from './keys.ts';
-import type { Manifest } from './manifest.ts';
+import type { BackupManifest } from './manifest.ts';
 
 /** When the store received each snapshot, by its own clock. */
 export type StoredTimes = ReadonlyMap<string, Date>;
@@ -8,14 +8,14 @@ export type StoredTimes = ReadonlyMap<string, Date>;
  * Backups in the order in which they were made. Their own dates decide, unless both the Raft log and the store's clock contradict
  * them. None of the three is reliable alone: clocks are wrong, restores reset the log, and copies are stored in any order.
  */
-export function inOrder(manifests: readonly Manifest[], modified?: StoredTimes): Manifest[] {
-  const stored = ({ key, finished }: Manifest): Date => modified?.get(key) ?? finished;
-  const isLater = (one: Manifest, other: Manifest): boolean =>
+export function inOrder(manifests: readonly BackupManifest[], modified?: StoredTimes): BackupManifest[] {
+  const stored = ({ key, finished }: BackupManifest): Date => modified?.get(key) ?? finished;
+  const isLater = (one: BackupManifest, other: BackupManifest): boolean =>
     one.cluster.id === other.cluster.id && one.raft.index > other.raft.index && stored(one) > stored(other);
   const dated = manifests.toSorted(
     (a, b) => a.started.getTime() - b.started.getTime() || (a.key < b.key ? -1 : 1),
   );
-  const history: Manifest[] = [];
+  const history: BackupManifest[] = [];
   for (const next of dated) {
     // Backups of other clusters say nothing about the order.
     const earlier = history.findLastIndex(
@@ -28,8 +28,8 @@ export function inOrder(manifests: readonly Manifest[], modified?: StoredTimes):
 }
 
 /** Backups by their own dates. A backup was not made after the store received it, which also holds for copies. */
-export function byDate(manifests: readonly Manifest[], modified?: StoredTimes): Manifest[] {
-  const timeOf = ({ key, started }: Manifest): number => {
+export function byDate(manifests: readonly BackupManifest[], modified?: StoredTimes): BackupManifest[] {
+  const timeOf = ({ key, started }: BackupManifest): number => {
     const stored = (modified?.get(key) ?? started).getTime();
     return started.getTime() > stored + SKEW ? stored : started.getTime();
   };
@@ -44,16 +44,16 @@ const SKEW = 10 * 60_000;
 
 /** The part of a history from the accepted backup on. That backup may have been deleted since. */
 export function sinceAccepted(
-  history: readonly Manifest[],
+  history: readonly BackupManifest[],
   accepted = '',
   modified?: StoredTimes,
-): readonly Manifest[] {
+): readonly BackupManifest[] {
   const at = history.findIndex(({ key }) => nameOf(key) === nameOf(accepted));
   if (at >= 0) return history.slice(at);
   const newest = history.at(-1)?.key ?? '';
   // A clock that was behind gives a later backup an earlier key.
   const limit = (parseObjectKey(accepted)?.time.getTime() ?? Infinity) + SKEW;
-  const isCovered = ({ key, finished }: Manifest): boolean =>
+  const isCovered = ({ key, finished }: BackupManifest): boolean =>
     isAccepted(key, { accepted, newest }) && (modified?.get(key) ?? finished).getTime() <= limit;
   return history.slice(history.findIndex((each) => !isCovered(each)));
 }

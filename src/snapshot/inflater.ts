@@ -1,5 +1,5 @@
 import { createInflateRaw } from 'node:zlib';
-import { unproven } from './unproven.ts';
+import { invalidSnapshot } from './invalid-snapshot.ts';
 
 /** Bytes that go to zlib in one call. Each call crosses to another thread and back, so small ones cost most of the time. */
 const BATCH_BYTES = 2 ** 20;
@@ -21,7 +21,7 @@ export class Inflater {
   constructor(sink: (bytes: Buffer) => void) {
     this.#allHandedOn = new Promise((resolve) => this.#zlib.once('end', resolve).once('close', resolve));
     this.#zlib.on('error', (error) => {
-      this.#fail(unproven(`is damaged: its compressed data is invalid (${error.message})`));
+      this.#fail(invalidSnapshot(`is damaged: its compressed data is invalid (${error.message})`));
     });
     this.#zlib.on('data', (bytes: Buffer<ArrayBuffer>) => {
       try {

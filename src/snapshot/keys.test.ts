@@ -44,6 +44,6 @@ test.each<[Partial<KeyParts>, string]>([
   [{ cluster: '../other' }, 'cluster: "../other" is not a valid Kubernetes name'],
   [{ pathPrefix: 'a//b' }, 'pathPrefix: "a//b" contains an empty step, "." or ".."'],
   [{ pathPrefix: 'a/../b' }, 'pathPrefix: "a/../b" contains an empty step, "." or ".."'],
-])('%j makes no key', (wrong, says) => {
-  expect(() => objectKey({ ...PARTS, ...wrong })).toThrow(says);
+])('%j makes no key', (wrong, description) => {
+  expect(() => objectKey({ ...PARTS, ...wrong })).toThrow(description);
 });

@@ -6,7 +6,7 @@ export const BACKUP_KINDS = ['scheduled', 'manual', 'pre-upgrade', 'pre-restore'
 export type BackupKind = (typeof BACKUP_KINDS)[number];
 
 /** The location of a cluster's backups in a bucket: everything below it belongs to that cluster. */
-export interface ClusterPlace {
+export interface BackupLocation {
   /** Without slashes at its ends; may be empty. */
   readonly pathPrefix: string;
   readonly namespace: string;
@@ -14,7 +14,7 @@ export interface ClusterPlace {
 }
 
 /** What the key of a backup says. */
-export interface KeyParts extends ClusterPlace {
+export interface KeyParts extends BackupLocation {
   /** When the backup started. */
   readonly time: Date;
   readonly kind: BackupKind;
@@ -34,7 +34,7 @@ const FILE = new RegExp(
  * The prefix that all keys of a cluster share, with a slash at its end, so that it matches no other cluster's name.
  * @throws {Failure} `config` for a name that is invalid in Kubernetes, or a prefix with empty or dotted steps
  */
-export function clusterPrefix(place: ClusterPlace): string {
+export function clusterPrefix(place: BackupLocation): string {
   for (const field of ['namespace', 'cluster'] as const) {
     if (!NAME.test(place[field])) {
       throw new Failure('config', `${field}: "${place[field]}" is not a valid Kubernetes name`, {

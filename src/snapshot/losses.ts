@@ -1,12 +1,12 @@
-import { findDisputedRewinds, findUnrecordedRestores } from './doubts.ts';
+import { findDisputedRewinds, findUnrecordedRestores } from './possible-losses.ts';
 import { findEngineLosses } from './engine-loss.ts';
 import { isAccepted, sinceAccepted, type StoredTimes } from './history.ts';
-import type { Manifest } from './manifest.ts';
+import type { BackupManifest } from './manifest.ts';
 import { withoutOtherServers } from './restores.ts';
-import { findRewind, type Rewind } from './rewind.ts';
+import { findClusterLoss, type SuspectedDataLoss } from './cluster-loss.ts';
 
 /** Why retention keeps more than its limits allow. */
-export interface Hold extends Rewind {
+export interface Hold extends SuspectedDataLoss {
   /** The newest backup. Accepting it accepts all earlier losses. */
   readonly key: string;
 }
@@ -24,11 +24,11 @@ export interface Losses {
 
 /** What {@link findLosses} needs besides the history. */
 export interface LossOptions {
-  readonly verified: Manifest;
+  readonly verified: BackupManifest;
   readonly accepted?: string | undefined;
   readonly modified?: StoredTimes | undefined;
   /** Backups whose manifest may be wrong. It must neither hide a loss nor be needed to see one. */
-  readonly doubted: ReadonlyMap<string, unknown>;
+  readonly failedChecks: ReadonlyMap<string, unknown>;
   /** Keys of backups that an earlier run has marked, and whose manifest is archived. */
   readonly marked: readonly string[];
 }
@@ -37,14 +37,14 @@ export interface LossOptions {
  * All losses up to the verified backup.
  * @param ordered the backups of one origin, oldest first
  */
-export function findLosses(ordered: readonly Manifest[], options: LossOptions): Losses {
-  const { verified, accepted, doubted } = options;
+export function findLosses(ordered: readonly BackupManifest[], options: LossOptions): Losses {
+  const { verified, accepted, failedChecks: doubted } = options;
   const { key } = verified;
   const history = ordered.slice(0, ordered.indexOf(verified) + 1);
   const open = sinceAccepted(history, accepted, options.modified);
   const lists = doubted.size === 0 ? [open] : [open.filter((each) => !doubted.has(each.key)), open];
   const views = lists.map(withoutOtherServers);
-  const rewind = views.map(findRewind).find((found) => found !== undefined);
+  const rewind = views.map(findClusterLoss).find((found) => found !== undefined);
   const own = views.map((view) => view.filter(({ cluster }) => cluster.id === verified.cluster.id));
   const engines = own.flatMap(findEngineLosses);
   const doubts = [...findDisputedRewinds(ordered, options), ...own.flatMap(findUnrecordedRestores)];
@@ -72,7 +72,7 @@ export function findLosses(ordered: readonly Manifest[], options: LossOptions): 
 }
 
 /** The accepted backup, if a wrong clock has put keys on the wrong side of it. Once it is deleted, only its key is left to go by. */
-function misdatedAcceptance(history: readonly Manifest[], open: readonly Manifest[]): string[] {
+function misdatedAcceptance(history: readonly BackupManifest[], open: readonly BackupManifest[]): string[] {
   const { key = '' } = open[0] ?? {};
   const start = history.length - open.length;
   const isMisdated = history.some((each, at) => (at < start ? each.key > key : each.key < key));

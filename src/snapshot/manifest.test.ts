@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import type { ProvenArchive } from './archive.ts';
+import type { VerifiedArchive } from './archive.ts';
 import { parseManifest, requireDescribed } from './manifest.ts';
 import { aManifest } from './testing/manifest.ts';
 
@@ -29,12 +29,12 @@ test.each<[string, string]>([
     'is not a backup manifest: sha256: is not a SHA-256 in hex',
   ],
   [JSON.stringify({ ...MANIFEST, raft: { index: 1 } }), 'is not a backup manifest: raft.term:'],
-])('%.30s… is refused with its name', (text, says) => {
-  expect(() => parseManifest(text, 'x.snap.json')).toThrow(`x.snap.json: ${says}`);
+])('%.30s… is refused with its name', (text, description) => {
+  expect(() => parseManifest(text, 'x.snap.json')).toThrow(`x.snap.json: ${description}`);
 });
 
 test('an object is held against its manifest', () => {
-  const proven: ProvenArchive = { ...MANIFEST, members: [] };
+  const proven: VerifiedArchive = { ...MANIFEST, members: [] };
   expect(() => requireDescribed(MANIFEST, proven)).not.toThrow();
   expect(() => requireDescribed(MANIFEST, { ...proven, bytes: 5 })).toThrow(
     `${MANIFEST.key}: its length is 5, but 16314 according to its manifest`,

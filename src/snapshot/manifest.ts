@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { productSchema } from '../api/product.ts';
 import { Failure } from '../base/failure.ts';
 import { parseJson } from '../base/json.ts';
-import type { ProvenArchive } from './archive.ts';
+import type { VerifiedArchive } from './archive.ts';
 import { formatEngineList } from './engine-list.ts';
 import { BACKUP_KINDS } from './keys.ts';
 
@@ -73,14 +73,14 @@ export const manifestSchema = z.object({
 });
 
 /** What is known about a backup, stored beside it. `JSON.stringify` gives its text. */
-export type Manifest = z.output<typeof manifestSchema>;
+export type BackupManifest = z.output<typeof manifestSchema>;
 
 /**
  * A manifest from its text.
  * @param name the name of the manifest, for messages
  * @throws {Failure} `not-a-backup` if it is not one, or has an unknown version
  */
-export function parseManifest(text: string, name = 'manifest'): Manifest {
+export function parseManifest(text: string, name = 'manifest'): BackupManifest {
   const value = parseJson(text);
   const { version } = z.object({ version: z.int() }).catch({ version: 0 }).parse(value);
   if (version > 1) {
@@ -104,9 +104,9 @@ export function parseManifest(text: string, name = 'manifest'): Manifest {
 
 /** The fields of a manifest that come from its verified archive. */
 export function describeArchive(
-  archive: ProvenArchive,
+  archive: VerifiedArchive,
   sealType: string,
-): Pick<Manifest, 'bytes' | 'sha256' | 'entries' | 'raft' | 'contents' | 'seal'> {
+): Pick<BackupManifest, 'bytes' | 'sha256' | 'entries' | 'raft' | 'contents' | 'seal'> {
   const { bytes, sha256, entries, raft, contents, engines = [], sealKeyId, rootKeyId } = archive;
   return {
     bytes,
@@ -132,7 +132,7 @@ export function describeArchive(
  * Compares what was just verified about an object with its manifest.
  * @throws {Failure} `not-a-backup`, naming the first thing that differs
  */
-export function requireDescribed(manifest: Manifest, proven: ProvenArchive): void {
+export function requireDescribed(manifest: BackupManifest, proven: VerifiedArchive): void {
   const facts = [
     ['length', proven.bytes, manifest.bytes],
     ['SHA-256', proven.sha256, manifest.sha256],

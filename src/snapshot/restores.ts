@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import * as z from 'zod';
 import { trimSlashes } from '../base/paths.ts';
-import type { Manifest } from './manifest.ts';
+import type { BackupManifest } from './manifest.ts';
 
 /** What `restore` writes next to the last backup of the data that it has replaced. */
 export const restoreRecordSchema = z.object({
@@ -20,11 +20,11 @@ export const restoreRecordSchema = z.object({
 export type RestoreRecord = z.output<typeof restoreRecordSchema>;
 
 /** A manifest, with what was learned about its backup later. */
-export type KnownBackup = Manifest & {
+export type KnownBackup = BackupManifest & {
   /** The restore that followed it. */
   readonly replacedBy?: RestoreRecord | undefined;
   /** The counts in a manifest of an earlier release, if `contents` was counted again from the snapshot. */
-  readonly legacyContents?: Manifest['contents'];
+  readonly legacyContents?: BackupManifest['contents'];
 };
 
 /** Whether a release made the backup that neither lists engines nor records restores. */
@@ -33,7 +33,7 @@ export function isLegacy({ contents, legacyContents }: KnownBackup): boolean {
 }
 
 /** The counts of a backup that can be compared with an older one's: earlier releases include cubbyholes. */
-export function comparableContents(next: KnownBackup, older: KnownBackup): Manifest['contents'] {
+export function comparableContents(next: KnownBackup, older: KnownBackup): BackupManifest['contents'] {
   return older.contents?.engines === undefined ? (next.legacyContents ?? next.contents) : next.contents;
 }
 
@@ -46,7 +46,7 @@ export function wasReplaced(backup: KnownBackup): boolean {
 export type Step = Readonly<Record<'previous' | 'next', KnownBackup>>;
 
 /** Whether `good` or an older backup was provably restored between two backups, into the servers that made the second. */
-export function restoresDataOf(good: Manifest, { previous, next }: Step): boolean {
+export function restoresDataOf(good: BackupManifest, { previous, next }: Step): boolean {
   const { replacedBy: record, kind } = previous;
   if (kind !== 'pre-restore' || !record?.proven || record.clusterId !== good.cluster.id) return false;
   // A copy of the cluster on other servers has the same ID.
@@ -76,7 +76,7 @@ export function withoutOtherServers(history: readonly KnownBackup[]): KnownBacku
 }
 
 /** Whether the cluster went on from one backup to the next, and the backup between them does not fit. */
-function interrupts({ cluster, raft }: Manifest, { previous, next }: Step): boolean {
+function interrupts({ cluster, raft }: BackupManifest, { previous, next }: Step): boolean {
   if (previous.cluster.id !== next.cluster.id) return false;
   if (cluster.id !== previous.cluster.id) return true;
   return raft.index < previous.raft.index && previous.raft.index <= next.raft.index;

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { forAll, oracleTimeout, type Random } from '../base/testing/oracle.ts';
 import { objectKey, type BackupKind } from './keys.ts';
-import type { Manifest } from './manifest.ts';
+import type { BackupManifest } from './manifest.ts';
 import type { KnownBackup, RestoreRecord } from './restores.ts';
 import { planRetention, type RetentionPlan, type RetentionPolicy } from './retention.ts';
 import { aManifest } from './testing/manifest.ts';
@@ -11,7 +11,7 @@ const DAY = 24 * 3_600_000;
 const PLACE = { pathPrefix: '', namespace: 'ns', cluster: 'bao', clusterId: aManifest().cluster.id };
 const SCRATCH = { id: 'ffffffff', name: '' };
 
-function recordOf({ key, raft, cluster }: Manifest): RestoreRecord {
+function recordOf({ key, raft, cluster }: BackupManifest): RestoreRecord {
   return { key, raftIndex: raft.index, clusterId: cluster.id, addresses: [], proven: true };
 }
 
@@ -79,7 +79,7 @@ class World {
     this.#retain(verified);
   }
 
-  #retain(verified: Manifest): void {
+  #retain(verified: BackupManifest): void {
     const manifests = this.backups.map(({ manifest }) => manifest);
     const modified = new Map(this.backups.map(({ manifest, stored }) => [manifest.key, stored]));
     const stored = { verified, manifests, modified, withoutObject: [], accepted: this.#accepted };

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { inOrder } from './history.ts';
-import type { Manifest } from './manifest.ts';
+import type { BackupManifest } from './manifest.ts';
 import { planRetention, type RetentionPlan, type RetentionPolicy, type StoredBackups } from './retention.ts';
 import { aManifest } from './testing/manifest.ts';
 
@@ -16,7 +16,7 @@ function planOf(stored: Partial<StoredBackups>, policy: Partial<RetentionPolicy>
 }
 
 /** A backup by its place in the Raft log and its age in days; its key is `<index>@<age>`. */
-function backup(index: number, age: number, changes: Partial<Manifest> = {}): Manifest {
+function backup(index: number, age: number, changes: Partial<BackupManifest> = {}): BackupManifest {
   const started = new Date(NOW.getTime() - age * DAY);
   return aManifest({
     key: `${index}@${age}`,
@@ -27,7 +27,7 @@ function backup(index: number, age: number, changes: Partial<Manifest> = {}): Ma
   });
 }
 
-function deleted(manifests: Manifest[], policy: Partial<RetentionPolicy>): string[] {
+function deleted(manifests: BackupManifest[], policy: Partial<RetentionPolicy>): string[] {
   const plan = planOf({ manifests }, policy);
   expect([...plan.keep, ...plan.delete].map(({ key }) => key).sort()).toEqual(
     manifests.map(({ key }) => key).sort(),
@@ -57,7 +57,7 @@ test('the newest backup stays, however old', () => {
 });
 
 test('backups before upgrades and restores have their own counts, and one of each stays', () => {
-  const before = (kind: Manifest['kind']): Manifest[] =>
+  const before = (kind: BackupManifest['kind']): BackupManifest[] =>
     [1, 2, 3, 4].map((age) => backup(100 - age, age, { kind, key: `${kind}-${age}` }));
   const manifests = [...before('pre-upgrade'), ...before('pre-restore'), backup(10, 20), backup(9, 21)];
   expect(deleted(manifests, { maxCount: 1 })).toEqual(['9@21', 'pre-restore-4', 'pre-upgrade-4']);
@@ -114,7 +114,7 @@ test('a cluster that was restored elsewhere rotates out none of the backups of t
 
 test('only backups that are older than the verified one are deleted or counted', () => {
   const manifests = [backup(10, 4), backup(20, 3), backup(30, 2), backup(40, 1), backup(50, 0)];
-  const keys = (verified?: Manifest) =>
+  const keys = (verified?: BackupManifest) =>
     planOf({ manifests, verified }, { maxCount: 2 }).delete.map(({ key }) => key);
   expect(keys(manifests[2])).toEqual(['10@4']);
   expect(keys(undefined)).toEqual([]);

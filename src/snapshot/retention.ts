@@ -2,7 +2,7 @@ import { formatDuration } from '../base/units.ts';
 import { inOrder, type StoredTimes } from './history.ts';
 import { parseObjectKey, type BackupKind } from './keys.ts';
 import { findLosses, type Hold, type Losses } from './losses.ts';
-import type { Manifest } from './manifest.ts';
+import type { BackupManifest } from './manifest.ts';
 import { isLegacy, type KnownBackup } from './restores.ts';
 
 /** Which backups are deleted. Without `maxCount` and `maxAge` all are kept; 0 means the same as absent. */
@@ -18,10 +18,10 @@ export interface RetentionPolicy {
 /** The backups of a cluster that exist. */
 export interface StoredBackups {
   /** The backup that this run has verified. Only older ones of its cluster and origin are deleted. */
-  readonly verified: Manifest | undefined;
+  readonly verified: BackupManifest | undefined;
   readonly manifests: readonly KnownBackup[];
   /** Backups that failed a check in this run, with the cause. They stay, and displace no other. */
-  readonly doubted?: ReadonlyMap<string, string>;
+  readonly failedChecks?: ReadonlyMap<string, string>;
   /** Backups whose manifest is in an archive tier. `isMarked` if an earlier run found data in them that newer ones lack. */
   readonly archived?: readonly { readonly key: string; readonly isMarked: boolean }[];
   /** Manifests without their snapshot, and when they were stored. */
@@ -81,21 +81,21 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
       ? { key, goes: true, because: 'its snapshot no longer exists' }
       : stay(key, 'its snapshot may still be on its way'),
   );
-  const { verified, manifests, archived = [], doubted = new Map<string, string>() } = stored;
+  const { verified, manifests, archived = [], failedChecks: doubted = new Map<string, string>() } = stored;
   if (verified === undefined) {
     const all = [...manifests, ...archived].map(({ key }) => stay(key, 'no backup was verified in this run'));
     return planOf([...leftovers, ...all]);
   }
   const ordered = orderOf(stored, verified);
   const history = ordered.slice(0, ordered.indexOf(verified) + 1);
-  const { candidates, exempt } = sortOut({ manifests, archived, doubted }, verified, history);
+  const { candidates, exempt } = sortOut({ manifests, archived, failedChecks: doubted }, verified, history);
   const groups = Map.groupBy(candidates, ({ kind }) => (kind === 'manual' ? 'scheduled' : kind));
   const limited = [...groups.values()].flatMap((group) => applyLimits(group, policy, now));
   const verdicts = [...leftovers, ...exempt, ...limited];
   if (!hasLimit(policy)) return planOf(verdicts);
   const marked = archived.filter(({ isMarked }) => isMarked).map(({ key }) => key);
-  const lossesIn = (backups: readonly Manifest[]): Losses =>
-    findLosses(backups, { ...stored, verified, doubted, marked });
+  const lossesIn = (backups: readonly BackupManifest[]): Losses =>
+    findLosses(backups, { ...stored, verified, failedChecks: doubted, marked });
   const losses = lossesIn(ordered);
   const { held, isTotal, withData } = losses;
   const rescued = verdicts.map((verdict) => rescue(verdict, verified, losses));
@@ -108,8 +108,8 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
 /** Keeps the pre-restore backups without which the next run would take a restore for a loss. */
 function keepExplanations(
   verdicts: readonly Verdict[],
-  ordered: readonly Manifest[],
-  lossesIn: (backups: readonly Manifest[]) => Losses,
+  ordered: readonly BackupManifest[],
+  lossesIn: (backups: readonly BackupManifest[]) => Losses,
 ): Verdict[] {
   const going = new Set(verdicts.filter(({ goes }) => goes).map(({ key }) => key));
   let left = ordered.filter(({ key, kind }) => kind === 'pre-restore' || !going.has(key));
@@ -140,16 +140,20 @@ function planOf(verdicts: readonly Verdict[]): RetentionPlan {
 }
 
 /** The backups of the verified one's origin, oldest first. */
-function orderOf({ manifests, modified }: StoredBackups, verified: Manifest): Manifest[] {
+function orderOf({ manifests, modified }: StoredBackups, verified: BackupManifest): BackupManifest[] {
   const others = manifests.filter(({ key, origin }) => origin === verified.origin && key !== verified.key);
   return inOrder([...others, verified], modified);
 }
 
 /** Separates the backups that the limits apply to from those that stay in any case. */
 function sortOut(
-  { manifests, archived, doubted }: Required<Pick<StoredBackups, 'manifests' | 'archived' | 'doubted'>>,
-  verified: Manifest,
-  history: readonly Manifest[],
+  {
+    manifests,
+    archived,
+    failedChecks: doubted,
+  }: Required<Pick<StoredBackups, 'manifests' | 'archived' | 'failedChecks'>>,
+  verified: BackupManifest,
+  history: readonly BackupManifest[],
 ): { readonly candidates: Candidate[]; readonly exempt: Verdict[] } {
   const candidates: Candidate[] = [];
   const exempt: Verdict[] = [];
@@ -178,7 +182,7 @@ function sortOut(
 }
 
 /** An archived backup, if its key shows that it is an older one of the verified one's cluster. */
-function archivedCandidate(key: string, { cluster, started }: Manifest): Candidate | undefined {
+function archivedCandidate(key: string, { cluster, started }: BackupManifest): Candidate | undefined {
   const parts = parseObjectKey(key);
   if (parts === undefined || !cluster.id.startsWith(parts.clusterId) || parts.time >= started)
     return undefined;
@@ -186,7 +190,7 @@ function archivedCandidate(key: string, { cluster, started }: Manifest): Candida
 }
 
 /** A cluster that was rebuilt under its old name, or restored elsewhere, must not delete the other one's backups. */
-function whyForeign({ cluster, origin }: Manifest, verified: Manifest): string | undefined {
+function whyForeign({ cluster, origin }: BackupManifest, verified: BackupManifest): string | undefined {
   const advice = 'Delete it manually if it is no longer needed';
   if (cluster.id !== verified.cluster.id)
     return `belongs to another cluster that had this name (${cluster.id}). ${advice}`;
@@ -228,7 +232,7 @@ function certaintyOf({ manifest }: Candidate): number {
 }
 
 /** Keeps a backup that exceeds the limits, if there is a reason. */
-function rescue(verdict: Verdict, verified: Manifest, losses: Losses): Verdict {
+function rescue(verdict: Verdict, verified: BackupManifest, losses: Losses): Verdict {
   const { key, goes, because } = verdict;
   if (!goes) return verdict;
   if (losses.isTotal) return stay(key, `${because}, but retention is held`);
@@ -244,7 +248,7 @@ function rescue(verdict: Verdict, verified: Manifest, losses: Losses): Verdict {
  * Neither alone can be trusted. Clocks can be set back, and so is the log of a cluster that was restored from an old
  * snapshot: judged by one of them, the backups made since would be deleted first. If the two disagree, both are kept.
  */
-export function surpasses(one: Manifest, other: Manifest): boolean {
+export function surpasses(one: BackupManifest, other: BackupManifest): boolean {
   const further = one.raft.index - other.raft.index || one.raft.term - other.raft.term;
   const later = one.started.getTime() - other.started.getTime();
   if (further === 0 && later === 0) return one.key > other.key;

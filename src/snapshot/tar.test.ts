@@ -75,6 +75,6 @@ test.each<[string, Buffer, string]>([
     Buffer.concat([Buffer.alloc(512), tarHeader('a', 0)]),
     'is damaged: it contains an invalid tar header',
   ],
-])('%s is refused', (_name, archive, says) => {
-  expect(() => read(archive)).toThrow(`the snapshot ${says}`);
+])('%s is refused', (_name, archive, description) => {
+  expect(() => read(archive)).toThrow(`the snapshot ${description}`);
 });

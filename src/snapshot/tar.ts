@@ -1,5 +1,5 @@
 import type { Failure } from '../base/failure.ts';
-import { unproven } from './unproven.ts';
+import { invalidSnapshot } from './invalid-snapshot.ts';
 
 const BLOCK_BYTES = 512;
 /** OpenBao needs 40 bytes for a size beyond 8 GiB, and writes nothing else there. */
@@ -73,7 +73,7 @@ export class TarReader {
       return;
     }
     if (!isRegularFile(type, name))
-      throw unproven(`contains ${JSON.stringify(name)}, which is not a regular file`);
+      throw invalidSnapshot(`contains ${JSON.stringify(name)}, which is not a regular file`);
     this.#sizeAhead = undefined;
     this.#listener.begin(name, size);
     if (size > 0) this.#step = (next) => this.#data(next);
@@ -85,7 +85,7 @@ export class TarReader {
     if (bytes.length < used) return 0;
     const [, length, size] = /^(\d+) size=(\d+)\n$/.exec(bytes.toString('latin1', 0, this.#left)) ?? [];
     if (Number(length) !== this.#left)
-      throw unproven('contains an extended tar header that OpenBao does not write');
+      throw invalidSnapshot('contains an extended tar header that OpenBao does not write');
     this.#sizeAhead = Number(size);
     this.#step = (next) => this.#header(next);
     return used;
@@ -104,11 +104,11 @@ export class TarReader {
 }
 
 function refuseMore(): never {
-  throw unproven('has extra data after the end of its archive');
+  throw invalidSnapshot('has extra data after the end of its archive');
 }
 
 function invalidHeader(): Failure {
-  return unproven('is damaged: it contains an invalid tar header');
+  return invalidSnapshot('is damaged: it contains an invalid tar header');
 }
 
 /** For tar, a name that ends with a slash is a folder whatever its type. */

@@ -49,7 +49,12 @@ export interface ObjectStore {
    * upload whose key exists as an object is left unchanged.
    * @param only limits it to the keys that this accepts
    */
-  sweep(prefix: string, before: Date, signal: AbortSignal, only?: KeyFilter): Promise<Swept>;
+  abortStaleUploads(
+    prefix: string,
+    before: Date,
+    signal: AbortSignal,
+    only?: KeyFilter,
+  ): Promise<StaleUploads>;
 
   /** Closes idle connections. */
   close(): void;
@@ -58,8 +63,8 @@ export interface ObjectStore {
 /** Selects objects or uploads by their keys. */
 export type KeyFilter = (key: string) => boolean;
 
-/** What {@link ObjectStore.sweep} found, by the keys of the uploads. */
-export interface Swept {
+/** What {@link ObjectStore.abortStaleUploads} found, by the keys of the uploads. */
+export interface StaleUploads {
   readonly ended: readonly string[];
   /** Left unchanged: the store still lists the upload, but its object exists. */
   readonly finished: readonly string[];

@@ -6,7 +6,7 @@ import { endOf } from '../harness/job.ts';
 import { ManagedCluster, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { CONTROLLER, operatorSpace, RELEASE } from '../harness/release.ts';
-import { askRestore, untilPhase } from '../harness/restored.ts';
+import { createRestore, untilPhase } from '../harness/restored.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 
 const space = shared(() => TestNamespace.create('restart-restore'));
@@ -27,7 +27,7 @@ test('an operator that is killed in every phase of a restore ends it, and restor
       ...['delete', 'pod', `--selector=${CONTROLLER.labels}`],
       ...['--grace-period=0', '--force', '--wait=false'],
     );
-  await askRestore(space(), 'once', { cluster: 'bao' });
+  await createRestore(space(), 'once', { cluster: 'bao' });
   const phases: RestoreStatus['phase'][] = ['Preparing', 'Restoring', 'Settling', 'Completed'];
   for (const [index, phase] of phases.entries()) {
     const { status } = await untilPhase(space(), 'once', ...phases.slice(index), 'Failed', 'Unknown');

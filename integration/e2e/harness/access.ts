@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { run } from '../../../scripts/run.ts';
 import { sleep } from '../../../src/base/time.ts';
-import { isReady } from '../../../src/controller/model/members.ts';
+import { isReady } from '../../../src/model/members.ts';
 import type { Desired } from '../../../src/kube/apply.ts';
 import { KubeClient, type Selection } from '../../../src/kube/client.ts';
 import { connect } from '../../../src/kube/connection.ts';

@@ -1,17 +1,17 @@
 import { messageOf } from '../../../src/base/failure.ts';
 import { retry } from '../../../src/base/time.ts';
-import type { HttpAnswer } from '../../servers/http.ts';
+import type { HttpResponse } from '../../servers/http.ts';
 import { OpenBaoClient } from '../../servers/openbao-client.ts';
 
 /** An OpenBao that is reached through forwarded ports. */
 export class ForwardedOpenBao extends OpenBaoClient {
   /** A member that starts again lets nobody in: the request is then sent again. None here does harm when it is done twice. */
-  override ask(...request: Parameters<OpenBaoClient['ask']>): Promise<HttpAnswer> {
+  override sendToLeader(...request: Parameters<OpenBaoClient['sendToLeader']>): Promise<HttpResponse> {
     const breaks = /ECONNRESET|hang up|before secure TLS connection/;
-    return retry(() => super.ask(...request), {
+    return retry(() => super.sendToLeader(...request), {
       attempts: 5,
       firstDelay: 500,
-      worthwhile: (error) => breaks.test(messageOf(error)),
+      shouldRetry: (error) => breaks.test(messageOf(error)),
     });
   }
 }

@@ -5,7 +5,7 @@ import type { clusterSpecSchema } from '../../../src/api/cluster/spec.ts';
 import type { ClusterStatus } from '../../../src/api/cluster/status.ts';
 import type { Condition } from '../../../src/api/condition.ts';
 import { OpenBaoClusters } from '../../../src/controller/cluster/status.ts';
-import { API_PORT, memberNames, namesOf, type ClusterNames } from '../../../src/controller/model/names.ts';
+import { API_PORT, memberNames, namesOf, type ClusterNames } from '../../../src/model/names.ts';
 import { readTokenIssuer } from '../../../src/controller/model/token-issuer.ts';
 import { Secret } from '../../../src/kube/kinds.ts';
 import type { Stored } from '../../../src/kube/object.ts';

@@ -9,14 +9,8 @@ import {
   serverConfiguration,
 } from '../../../src/controller/manifests/configuration.ts';
 import { statefulSet } from '../../../src/controller/manifests/stateful-set.ts';
-import {
-  API_PORT,
-  hostOf,
-  memberNames,
-  namesOf,
-  type ClusterNames,
-} from '../../../src/controller/model/names.ts';
-import { UNSEAL_KEY_FILE } from '../../../src/controller/model/server-pod.ts';
+import { API_PORT, hostOf, memberNames, namesOf, type ClusterNames } from '../../../src/model/names.ts';
+import { UNSEAL_KEY_FILE } from '../../../src/model/server-pod.ts';
 import { readTokenIssuer } from '../../../src/controller/model/token-issuer.ts';
 import { desired, type Desired } from '../../../src/kube/apply.ts';
 import {

@@ -59,7 +59,7 @@ async function installChart(chart: string, images: AppImages, values: readonly s
   ];
   // Another run of these tests may be doing the same.
   const worthwhile = (error: unknown): boolean => /another operation .* in progress/.test(messageOf(error));
-  await retry(() => run('helm', upgrade), { attempts: 6, firstDelay: 2_000, worthwhile });
+  await retry(() => run('helm', upgrade), { attempts: 6, firstDelay: 2_000, shouldRetry: worthwhile });
 }
 
 /** Access to the operator's own namespace. */

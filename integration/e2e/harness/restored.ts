@@ -1,6 +1,6 @@
 import type { input } from 'zod';
 import type { OpenBaoRestore, restoreSpecSchema, RestoreStatus } from '../../../src/api/restore.ts';
-import { hasEnded, OpenBaoRestores } from '../../../src/controller/model/restores.ts';
+import { hasEnded, OpenBaoRestores } from '../../../src/model/restores.ts';
 import type { Stored } from '../../../src/kube/object.ts';
 import type { NamespaceAccess } from './access.ts';
 
@@ -8,7 +8,7 @@ import type { NamespaceAccess } from './access.ts';
 export type RestoreInput = input<typeof restoreSpecSchema>;
 
 /** Applies an OpenBaoRestore, and waits for nothing. */
-export async function askRestore(space: NamespaceAccess, name: string, spec: RestoreInput): Promise<void> {
+export async function createRestore(space: NamespaceAccess, name: string, spec: RestoreInput): Promise<void> {
   const { apiVersion, kind } = OpenBaoRestores;
   await space.applyText(JSON.stringify({ apiVersion, kind, metadata: { name }, spec }));
 }
@@ -30,7 +30,7 @@ export async function restore(
   name: string,
   spec: RestoreInput,
 ): Promise<RestoreStatus> {
-  await askRestore(space, name, spec);
+  await createRestore(space, name, spec);
   const { status } = await space.until(OpenBaoRestores, name, 'has ended', hasEnded);
   return status ?? {};
 }

@@ -1,10 +1,10 @@
 import { expect } from '@jest/globals';
 import type { ClusterStatus } from '../../../src/api/cluster/status.ts';
 import { MIN_PART_SIZE } from '../../../src/api/target.ts';
-import { hasBackup } from '../../../src/controller/model/backup-history.ts';
-import { terminatedOf } from '../../../src/controller/model/job-failure.ts';
-import { outcomeOf, type Outcome } from '../../../src/controller/model/job-outcome.ts';
-import { selectorOf } from '../../../src/controller/model/names.ts';
+import { hasBackup } from '../../../src/model/backup/history.ts';
+import { terminatedOf } from '../../../src/model/backup/job-failure.ts';
+import { outcomeOf, type Outcome } from '../../../src/model/backup/job-outcome.ts';
+import { selectorOf } from '../../../src/model/names.ts';
 import { Job, Pod } from '../../../src/kube/kinds.ts';
 import type { Stored } from '../../../src/kube/object.ts';
 import { manifestKey } from '../../../src/snapshot/keys.ts';

@@ -3,10 +3,10 @@ import { KubeClient } from '../../../src/kube/client.ts';
 import type { Connection } from '../../../src/kube/connection.ts';
 import { ConfigMap, PersistentVolumeClaim, Secret, Service } from '../../../src/kube/kinds.ts';
 import { createMetrics } from '../../../src/telemetry/metrics.ts';
-import { openWorkshop, type Workshop } from './workshop.ts';
+import { openKubeFixture, type KubeFixture } from './fixture.ts';
 
-let shop: Workshop;
-beforeAll(async () => void (shop = await openWorkshop()));
+let shop: KubeFixture;
+beforeAll(async () => void (shop = await openKubeFixture()));
 afterAll(async () => shop[Symbol.asyncDispose]());
 
 test('applying the same again changes nothing, and applying wins over what others wrote', async () => {

@@ -5,13 +5,13 @@ import { Informer } from '../../../src/kube/informer.ts';
 import { ConfigMap, Service } from '../../../src/kube/kinds.ts';
 import { createMetrics } from '../../../src/telemetry/metrics.ts';
 import { until } from '../../servers/until.ts';
-import { openWorkshop } from './workshop.ts';
+import { openKubeFixture } from './fixture.ts';
 
 /**
  * The smallest operator: each ConfigMap `plan` says in its text which Services there have to be, `!` makes it panic.
  */
 test('the world becomes what objects say, whoever interferes, and one that fails holds up no other', async () => {
-  await using shop = await openWorkshop();
+  await using shop = await openKubeFixture();
   const { client, log, logged, namespace, note, stop } = shop;
   const metrics = createMetrics();
   const plans = new Informer(client, ConfigMap, { namespaces: [namespace], labels: 'test=plan', log });

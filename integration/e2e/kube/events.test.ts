@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { EventRecorder } from '../../../src/kube/events.ts';
 import { ConfigMap, KubeEvent } from '../../../src/kube/kinds.ts';
-import { openWorkshop, type Workshop } from './workshop.ts';
+import { openKubeFixture, type KubeFixture } from './fixture.ts';
 
-let shop: Workshop;
-beforeAll(async () => void (shop = await openWorkshop()));
+let shop: KubeFixture;
+beforeAll(async () => void (shop = await openKubeFixture()));
 afterAll(async () => shop[Symbol.asyncDispose]());
 
 test('what happens again and again is one event, and a flood is cut off', async () => {

@@ -4,13 +4,13 @@ import { Informer } from '../../../src/kube/informer.ts';
 import { ConfigMap } from '../../../src/kube/kinds.ts';
 import type { Stored } from '../../../src/kube/object.ts';
 import { until } from '../../servers/until.ts';
-import { Cable } from './cable.ts';
-import { openWorkshop } from './workshop.ts';
+import { TcpProxy } from './tcp-proxy.ts';
+import { openKubeFixture } from './fixture.ts';
 
 test('it knows what changed while the API server could not be reached', async () => {
-  await using shop = await openWorkshop();
+  await using shop = await openKubeFixture();
   const { connection, log, logged, namespace, note, stop } = shop;
-  await using cable = await Cable.to(connection.server);
+  await using cable = await TcpProxy.to(connection.server);
   const client = new KubeClient({ ...connection, server: cable.server }, { agent: 'workshop' });
   const informer = new Informer(client, ConfigMap, { namespaces: [namespace], labels: 'test=cable', log });
   const changes: string[] = [];
@@ -38,7 +38,7 @@ test('it knows what changed while the API server could not be reached', async ()
   informer.learn(await say('stays', 'c'));
   expect(text('stays')).toBe('c');
 
-  cable.mend();
+  cable.reconnect();
   await until('it has caught up', () => text('stays') === 'c' && text('comes') === 'y');
   await until('it saw one go', () => informer.list().length === 2);
   await until('it watches again', () => informer.lastError === undefined);
@@ -51,7 +51,7 @@ test('it knows what changed while the API server could not be reached', async ()
 });
 
 test('the server says when it has forgotten the moment from which to watch', async () => {
-  await using shop = await openWorkshop();
+  await using shop = await openKubeFixture();
   const { client, namespace } = shop;
   const watching = (async () => {
     const events = await client.watch(

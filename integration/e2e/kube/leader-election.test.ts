@@ -4,8 +4,8 @@ import { Lease } from '../../../src/kube/kinds.ts';
 import { whileLeading } from '../../../src/kube/leader-election.ts';
 import { createMetrics } from '../../../src/telemetry/metrics.ts';
 import { until } from '../../servers/until.ts';
-import { Cable } from './cable.ts';
-import { openWorkshop, type Workshop } from './workshop.ts';
+import { TcpProxy } from './tcp-proxy.ts';
+import { openKubeFixture, type KubeFixture } from './fixture.ts';
 
 interface Candidate {
   leads(): boolean;
@@ -14,7 +14,7 @@ interface Candidate {
 }
 
 /** One whose work is to wait until it is told to stop. */
-function candidate(shop: Workshop, identity: string, client = shop.client): Candidate {
+function candidate(shop: KubeFixture, identity: string, client = shop.client): Candidate {
   const { log, namespace } = shop;
   const lease = { namespace, name: 'crown' };
   const stop = new AbortController();
@@ -32,7 +32,7 @@ function candidate(shop: Workshop, identity: string, client = shop.client): Cand
 }
 
 test('one leads at a time, and gives the lease back when it stops, whoever else wrote to it', async () => {
-  await using shop = await openWorkshop();
+  await using shop = await openKubeFixture();
   const { client, namespace } = shop;
   const first = candidate(shop, 'first');
   await until('the first leads', () => first.leads());
@@ -46,7 +46,7 @@ test('one leads at a time, and gives the lease back when it stops, whoever else 
 });
 
 test('work ends when another one has the lease', async () => {
-  await using shop = await openWorkshop();
+  await using shop = await openKubeFixture();
   const { client, namespace } = shop;
   const leader = candidate(shop, 'leader');
   await until('it leads', () => leader.leads());
@@ -59,8 +59,8 @@ test('work ends when another one has the lease', async () => {
 });
 
 test('one that is cut off ends its work before another one begins', async () => {
-  await using shop = await openWorkshop();
-  await using cable = await Cable.to(shop.connection.server);
+  await using shop = await openKubeFixture();
+  await using cable = await TcpProxy.to(shop.connection.server);
   const remote = new KubeClient({ ...shop.connection, server: cable.server }, { agent: 'workshop' });
   const first = candidate(shop, 'first', remote);
   await until('the first leads', () => first.leads());

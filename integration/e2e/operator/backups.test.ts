@@ -2,10 +2,10 @@ import { describe, expect, test } from '@jest/globals';
 import { APP_IMAGES } from '../../../scripts/app-images.ts';
 import type { ClusterStatus } from '../../../src/api/cluster/status.ts';
 import type { TargetInput } from '../../../src/api/target.ts';
-import { TARGET } from '../../../src/controller/model/backup-target.ts';
+import { TARGET } from '../../../src/model/backup/target.ts';
 import { desired } from '../../../src/kube/apply.ts';
 import { CronJob, Job, Secret } from '../../../src/kube/kinds.ts';
-import type { Manifest } from '../../../src/kube/object.ts';
+import type { KubeManifest } from '../../../src/kube/object.ts';
 import { shared } from '../../servers/shared.ts';
 import { endOf } from '../harness/job.ts';
 import { applyCluster, ManagedCluster, untilCondition, type SpecInput } from '../harness/managed.ts';
@@ -123,7 +123,7 @@ test('a run that is begun while members change waits until they have', async () 
 
 test('a sidecar that goes on does not hold up a run, which is proven and never told as failed', async () => {
   const made = ['create', 'job', '--from=cronjob/prod-backup', 'with-sidecar', '--dry-run=client'];
-  const job = JSON.parse(await space().kubectl(...made, '--output=json')) as Manifest<Job>;
+  const job = JSON.parse(await space().kubectl(...made, '--output=json')) as KubeManifest<Job>;
   const sidecar = {
     name: 'a-proxy',
     image: APP_IMAGES['backup-executor'],

@@ -73,7 +73,7 @@ async function backUpWith(job: string, executorImage: string | null): Promise<st
 async function capabilities(path: string, account: string, audience: string): Promise<unknown> {
   const jwt = await space().kubectl('create', 'token', account, `--audience=${audience}`);
   const headers = { 'x-vault-token': await bao().login('backup', jwt) };
-  const answer = await bao().ask('sys/capabilities-self', {
+  const answer = await bao().sendToLeader('sys/capabilities-self', {
     method: 'POST',
     headers,
     body: { paths: [path] },

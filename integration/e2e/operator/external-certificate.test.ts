@@ -3,7 +3,7 @@ import { expect, test } from '@jest/globals';
 import { clusterSpecSchema } from '../../../src/api/cluster/spec.ts';
 import { fingerprintOf } from '../../../src/controller/cluster/served-certificate.ts';
 import { certificateHosts } from '../../../src/controller/manifests/access.ts';
-import { namesOf } from '../../../src/controller/model/names.ts';
+import { namesOf } from '../../../src/model/names.ts';
 import { desired } from '../../../src/kube/apply.ts';
 import { Secret } from '../../../src/kube/kinds.ts';
 import { authority } from '../../servers/certificates.ts';

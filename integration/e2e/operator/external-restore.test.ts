@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { OpenBaoRestores } from '../../../src/controller/model/restores.ts';
+import { OpenBaoRestores } from '../../../src/model/restores.ts';
 import { desired } from '../../../src/kube/apply.ts';
 import { Pod, Secret, StatefulSet } from '../../../src/kube/kinds.ts';
 import { shared } from '../../servers/shared.ts';
@@ -7,7 +7,7 @@ import { ForeignOpenBao } from '../harness/foreign-openbao.ts';
 import { endOf } from '../harness/job.ts';
 import { applyCluster, untilCondition, type SpecInput } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
-import { askRestore, restore, untilPhase } from '../harness/restored.ts';
+import { createRestore, restore, untilPhase } from '../harness/restored.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 
 const space = shared(() => TestNamespace.create('external-restore'));
@@ -74,7 +74,11 @@ test(
       message: expect.stringMatching(/^spec\.tokenSecretRef is missing/) as unknown,
     });
 
-    await askRestore(space(), 'move', { ...wanted, force: true, tokenSecretRef: { name: 'restore-login' } });
+    await createRestore(space(), 'move', {
+      ...wanted,
+      force: true,
+      tokenSecretRef: { name: 'restore-login' },
+    });
     const { status } = await untilPhase(space(), 'move', 'Settling', 'Failed', 'Unknown');
     expect(status?.phase).toBe('Settling');
     const asked = await space().until(

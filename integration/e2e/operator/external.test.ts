@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { partsOf } from '../../../src/controller/model/backup-login.ts';
+import { partsOf } from '../../../src/model/backup/login.ts';
 import { OpenBaoClusters } from '../../../src/controller/cluster/status.ts';
 import { Pod, StatefulSet } from '../../../src/kube/kinds.ts';
 import { shared } from '../../servers/shared.ts';

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { beforeAll, expect, test } from '@jest/globals';
-import { OpenBaoRestores } from '../../../src/controller/model/restores.ts';
+import { OpenBaoRestores } from '../../../src/model/restores.ts';
 import { desired } from '../../../src/kube/apply.ts';
 import { Secret } from '../../../src/kube/kinds.ts';
 import { shared } from '../../servers/shared.ts';
@@ -9,7 +9,7 @@ import { ForeignOpenBao } from '../harness/foreign-openbao.ts';
 import { endOf } from '../harness/job.ts';
 import { applyCluster, untilCondition, type SpecInput } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
-import { askRestore, restore, untilPhase } from '../harness/restored.ts';
+import { createRestore, restore, untilPhase } from '../harness/restored.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 
 const space = shared(() => TestNamespace.create('moving'));
@@ -44,7 +44,7 @@ test('an OpenBao with a Shamir seal moves into a cluster, as the manual says', a
   const refused = await restore(space(), 'without-force', wanted);
   expect(refused).toMatchObject({ phase: 'Failed', message: expect.stringContaining('force: true') });
 
-  await askRestore(space(), 'move-in', { ...wanted, force: true });
+  await createRestore(space(), 'move-in', { ...wanted, force: true });
   const command = `kubectl exec -it bao-0 --namespace=${space().name} -- bao operator unseal -migrate ${CA}`;
   await space().until(OpenBaoRestores, 'move-in', 'asks for the old keys', ({ status }) =>
     Boolean(status?.message?.endsWith(command)),

@@ -10,7 +10,7 @@ import { ManagedCluster, untilCondition, type SpecInput } from '../harness/manag
 import { TestNamespace } from '../harness/namespace.ts';
 import { killProgram } from '../harness/node.ts';
 import { RELEASE } from '../harness/release.ts';
-import { askRestore, restore, untilPhase } from '../harness/restored.ts';
+import { createRestore, restore, untilPhase } from '../harness/restored.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 
 const SERVES = { type: 'Ready', status: 'True' } as const;
@@ -65,7 +65,7 @@ async function showTokenOfProd(to: ManagedCluster): Promise<number> {
   const wanted = { audience: loginAudience(prod().names), seconds: 600 };
   const jwt = await space().client.createToken(account, wanted);
   const body = { role: 'operator', jwt };
-  const { status } = await to.ask('auth/openbao-operator/login', { method: 'POST', body });
+  const { status } = await to.sendToLeader('auth/openbao-operator/login', { method: 'POST', body });
   return status;
 }
 
@@ -140,7 +140,7 @@ test('a backup of a foreign seal is refused before anything is touched', async (
 test('a restore whose program is killed after the data was sent is found to be complete, and not done again', async () => {
   await backUp('before the kill');
   await prod().setSecret('greeting', 'later');
-  await askRestore(space(), 'killed', { cluster: 'prod', preRestoreSnapshot: false });
+  await createRestore(space(), 'killed', { cluster: 'prod', preRestoreSnapshot: false });
   await untilSent('killed');
   const [pod] = await space().client.list(Pod, {
     namespace: space().name,
@@ -155,7 +155,7 @@ test('a restore whose program is killed after the data was sent is found to be c
 test('a restore that is deleted after its data was sent still looks after the members, and then goes', async () => {
   await backUp('before it was given up');
   await prod().setSecret('greeting', 'later');
-  await askRestore(space(), 'given-up', { cluster: 'prod', preRestoreSnapshot: false });
+  await createRestore(space(), 'given-up', { cluster: 'prod', preRestoreSnapshot: false });
   await untilSent('given-up');
   const [{ status }] = await Promise.all([
     untilPhase(space(), 'given-up', 'Completed', 'Failed', 'Unknown'),
@@ -170,7 +170,7 @@ test('a restore that is deleted after its data was sent still looks after the me
 test('a restore whose pod is deleted before it could send anything has changed nothing', async () => {
   await backUp('before the deletion');
   await prod().setSecret('greeting', 'kept');
-  await askRestore(space(), 'deleted', { cluster: 'prod', preRestoreSnapshot: false });
+  await createRestore(space(), 'deleted', { cluster: 'prod', preRestoreSnapshot: false });
   const made = await space().until(Job, 'deleted-restore', 'is there', () => true);
   await space().client.delete(Job, made.metadata);
   const { status } = await untilPhase(space(), 'deleted', 'Completed', 'Failed', 'Unknown');

@@ -3,7 +3,7 @@ import { mkdir, open, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path';
 import { sleep } from '../../../src/base/time.ts';
 import { aptInstall } from '../../apt.ts';
-import { answers } from '../../engine-answers.ts';
+import { isReachable } from '../../engine-reachable.ts';
 import { step } from '../../progress.ts';
 import { run, succeeds } from '../../run.ts';
 import { runcWithout, withheldCapabilities } from './capabilities.ts';
@@ -31,7 +31,7 @@ export class PrivateEngine {
   async start(): Promise<void> {
     const child = (await this.#pid()) === undefined ? await this.#spawn() : undefined;
     const giveUp = Date.now() + PATIENCE.toAnswer;
-    while (!(await answers(this.dockerHost))) {
+    while (!(await isReachable(this.dockerHost))) {
       const lives = (child && runs(child)) || (await this.#pid()) !== undefined;
       if (!lives || Date.now() > giveUp) throw await this.#failure(lives);
       await sleep(PATIENCE.betweenLooks);
@@ -141,7 +141,7 @@ function isInstalled(): Promise<boolean> {
 /** Removes the network interface that Docker leaves behind, unless another engine has it by now. */
 async function removeBridge(): Promise<void> {
   const ports = await readdir('/sys/class/net/docker0/brif').catch(() => undefined);
-  if (ports?.length !== 0 || (await answers())) return;
+  if (ports?.length !== 0 || (await isReachable())) return;
   // Where there is no program for it, an idle interface stays: it is no reason to fail.
   await run('ip', ['link', 'delete', 'docker0']).catch(() => undefined);
 }

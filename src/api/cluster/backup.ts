@@ -6,7 +6,7 @@ import {
   shaped,
   textMap,
   withRules,
-  words,
+  nonEmptyText,
   type CelRule,
 } from '../schema.ts';
 import { KEY_WITHOUT_KMS, targetSchema } from '../target.ts';
@@ -35,7 +35,7 @@ export const bucketSchema = withRules(
   targetSchema.extend({
     // No file: the pod of a backup has no folder that outlives it.
     provider: z.enum(['s3', 'gcs', 'azure']).default('s3').describe('Kind of store.'),
-    bucket: words('Bucket (s3, gcs) or container (azure).'),
+    bucket: nonEmptyText('Bucket (s3, gcs) or container (azure).'),
     credentialsSecretRef: secretRef(
       'Secret with the credentials of the store: accessKeyId, secretAccessKey, sessionToken, region (s3); credentials.json ' +
         '(gcs); accountKey, connectionString, sasToken, or tenantId, clientId and clientSecret (azure); caCert for a private ' +
@@ -119,9 +119,9 @@ export const backupSchema = withRules(
     schedule: schedule(
       'Schedule of backups, as a cron expression. Without it, backups are made only on demand.',
     ).optional(),
-    timeZone: words('Time zone of the schedule, such as Europe/Berlin.').default('Etc/UTC'),
+    timeZone: nonEmptyText('Time zone of the schedule, such as Europe/Berlin.').default('Etc/UTC'),
     suspend: z.boolean().default(false).describe('Pause scheduled backups.'),
-    executorImage: words(
+    executorImage: nonEmptyText(
       'Image of the backup executor. The default has the same version as the operator.',
     ).optional(),
     authPath: authPath
@@ -129,7 +129,9 @@ export const backupSchema = withRules(
       .describe(
         'Path of the auth method that backups log in with, such as kubernetes. The default is jwt, and approle with appRoleSecretRef.',
       ),
-    jwtAuthRole: words('Role of the JWT or Kubernetes auth method that backups log in with.').optional(),
+    jwtAuthRole: nonEmptyText(
+      'Role of the JWT or Kubernetes auth method that backups log in with.',
+    ).optional(),
     tokenSecretRef: secretRef(
       'Secret with an OpenBao token under the key token. Each backup renews it.',
     ).optional(),
@@ -154,7 +156,7 @@ export const backupSchema = withRules(
       .max(64)
       .optional()
       .describe('Tolerations of the backup pod. By default those of the members.'),
-    priorityClassName: words('Priority class of the backup pod.').optional(),
+    priorityClassName: nonEmptyText('Priority class of the backup pod.').optional(),
     rehearsal: rehearsalSchema
       .optional()
       .describe(

@@ -1,13 +1,13 @@
 import * as z from 'zod';
-import { duration, shaped, textMap, withRules, words } from '../schema.ts';
+import { duration, shaped, textMap, withRules, nonEmptyText } from '../schema.ts';
 
 /** A list whose items Kubernetes checks. */
-const listOf = (says: string) =>
+const listOf = (description: string) =>
   z
     .array(z.record(z.string(), z.unknown()).meta({ 'x-kubernetes-preserve-unknown-fields': true }))
     .max(64)
     .optional()
-    .describe(says);
+    .describe(description);
 
 const allow = z.object({
   clients: listOf(
@@ -44,7 +44,7 @@ const serviceFields = {
     .default('ClusterIP')
     .describe('ClusterIP can be reached only inside the Kubernetes cluster.'),
   annotations: textMap('Annotations of the Service, such as settings of a load balancer.'),
-  loadBalancerClass: words('LoadBalancer: its class, if there are several.').max(316).optional(),
+  loadBalancerClass: nonEmptyText('LoadBalancer: its class, if there are several.').max(316).optional(),
   loadBalancerSourceRanges: z
     .array(range)
     .max(64)
@@ -111,7 +111,7 @@ const further = withRules(
 );
 
 /** An address or a range of them, of a proxy that OpenBao trusts. */
-const proxies = (says: string) =>
+const proxies = (description: string) =>
   z
     .array(
       shaped(
@@ -123,7 +123,7 @@ const proxies = (says: string) =>
     .min(1)
     .max(64)
     .optional()
-    .describe(says);
+    .describe(description);
 
 const listener = withRules(
   z.object({

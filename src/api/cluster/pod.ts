@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { textMap, withRules, words, type CelRule } from '../schema.ts';
+import { textMap, withRules, nonEmptyText, type CelRule } from '../schema.ts';
 import { variables } from './variables.ts';
 
 /** Fields beside those that are declared belong to Kubernetes, and are checked there. */
@@ -11,7 +11,7 @@ const byName = (key = 'name') => ({
   'x-kubernetes-list-map-keys': [key],
 });
 
-const name = (of: string) => words(`Name of the ${of}.`).max(63);
+const name = (of: string) => nonEmptyText(`Name of the ${of}.`).max(63);
 
 /** Variables of OpenBao in a pod. */
 export const serverVariables = variables({
@@ -49,7 +49,7 @@ const volumeMounts = z
     z
       .looseObject({
         name: name('volume'),
-        mountPath: withRules(words('Path in the container.').max(1_024), {
+        mountPath: withRules(nonEmptyText('Path in the container.').max(1_024), {
           rule:
             '!self.matches(r"^/*(openbao/*((config|bootstrap|data|tls|unseal|registry)(/.*)?)?|' +
             '(tmp|bin|lib|usr|etc|var|run|dev|proc|sys)/*|var/run/secrets/kubernetes.io(/.*)?)?$")',
@@ -74,7 +74,7 @@ const port = withRules(
 );
 
 /** Containers beside OpenBao. */
-const containers = (says: string) =>
+const containers = (description: string) =>
   z
     .array(
       z
@@ -83,14 +83,14 @@ const containers = (says: string) =>
             rule: "self != 'openbao'",
             message: 'OpenBao runs in the container openbao: choose another name',
           }),
-          image: words('Container image.').max(1_024),
+          image: nonEmptyText('Container image.').max(1_024),
           ports: z.array(port).max(16).optional().describe('Container ports.'),
         })
         .meta(OPEN),
     )
     .max(8)
     .optional()
-    .meta({ description: says, ...byName() });
+    .meta({ description, ...byName() });
 
 const accountTemplate = z.object({
   metadata: z
@@ -102,8 +102,8 @@ const accountTemplate = z.object({
 });
 
 /** A field that describes a ServiceAccount which the operator creates. */
-export function serviceAccountTemplate(says: string): z.ZodOptional<typeof accountTemplate> {
-  return accountTemplate.optional().describe(says);
+export function serviceAccountTemplate(description: string): z.ZodOptional<typeof accountTemplate> {
+  return accountTemplate.optional().describe(description);
 }
 
 /** What the pods of members have besides OpenBao, under the names that Kubernetes and its operators use. */

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { duration, resources, secretRef, shaped, withRules, words, type CelRule } from '../schema.ts';
+import { duration, resources, secretRef, shaped, withRules, nonEmptyText, type CelRule } from '../schema.ts';
 import { serverVariables, serviceAccountTemplate } from './pod.ts';
 import { schedule } from './schedule.ts';
 
@@ -37,7 +37,7 @@ export const rehearsalSchema = z.object({
     .describe(
       'API path of a secret that each backup must contain, such as secret/data/canary. Its value is never shown.',
     ),
-  image: words(
+  image: nonEmptyText(
     'Image of OpenBao for the copy. The default is that of the members; with external, the version that the servers report.',
   ).optional(),
   sealSecretRef: secretRef(

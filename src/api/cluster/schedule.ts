@@ -23,7 +23,7 @@ const NAMED = '@(yearly|annually|monthly|weekly|daily|midnight|hourly)';
 const SPACE = '[ \\t\\r\\n]';
 
 /** A schedule that a CronJob takes. What no pattern can see, such as a range from 5 to 3, the CronJob refuses later. */
-export function schedule(says: string): z.ZodString {
+export function schedule(description: string): z.ZodString {
   const form = `^${SPACE}*(${FIELDS.join(`${SPACE}+`)}|${NAMED})${SPACE}*$`;
   return shaped(
     new RegExp(form.replaceAll(/[A-Z]{3}/g, anyCase)),
@@ -31,7 +31,7 @@ export function schedule(says: string): z.ZodString {
       'Sunday is 0 or SUN. Set the time zone in timeZone',
   )
     .overwrite((text) => text.trim())
-    .describe(says);
+    .describe(description);
 }
 
 /** `JAN` as an expression that also takes `Jan` and `jan`: rules know no flag for it. */

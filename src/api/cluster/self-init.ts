@@ -1,9 +1,9 @@
 import * as z from 'zod';
-import { foreign, shaped, withRules, words } from '../schema.ts';
+import { foreign, shaped, withRules, nonEmptyText } from '../schema.ts';
 
 const enable = (types: string) =>
   z.object({
-    type: words(`Type, such as ${types}.`),
+    type: nonEmptyText(`Type, such as ${types}.`),
     description: z.string().optional().describe('Description that OpenBao shows.'),
     options: foreign('Options of the mount.'),
     config: foreign('Configuration of the mount.'),
@@ -29,7 +29,7 @@ export const requestSchema = withRules(
       .optional()
       .describe('Secrets engine to enable at a path below sys/mounts/.'),
     policy: z
-      .object({ policy: words('Text of the policy.') })
+      .object({ policy: nonEmptyText('Text of the policy.') })
       .optional()
       .describe('Policy to write at a path below sys/policies/acl/.'),
     data: foreign('Body of any other request.'),

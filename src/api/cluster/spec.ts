@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { foreign, resources, secretRef, shaped, textMap, withRules, words } from '../schema.ts';
+import { foreign, resources, secretRef, shaped, textMap, withRules, nonEmptyText } from '../schema.ts';
 import { backupSchema } from './backup.ts';
 import { externalRules, externalSchema } from './external.ts';
 import { networkSchema } from './network.ts';
@@ -22,7 +22,7 @@ const storage = withRules(
       .describe(
         'Volume size of each member. Volumes can grow if the storage class supports expansion, but never shrink.',
       ),
-    storageClassName: words('Storage class. The default is that of the Kubernetes cluster.')
+    storageClassName: nonEmptyText('Storage class. The default is that of the Kubernetes cluster.')
       .max(253)
       .optional(),
   }),
@@ -83,7 +83,7 @@ const WRITTEN_BY_OPERATOR = {
 } as const;
 
 /** Settings of the server, but those that the operator writes. */
-function configuration(says: string): ReturnType<typeof foreign> {
+function configuration(description: string): ReturnType<typeof foreign> {
   const written = Object.entries(WRITTEN_BY_OPERATOR);
   // A rule sees only fields that the schema declares with a type.
   const properties = written.map(([name, [type]]) => [
@@ -91,7 +91,7 @@ function configuration(says: string): ReturnType<typeof foreign> {
     { type, ...(type === 'object' && { 'x-kubernetes-preserve-unknown-fields': true }) },
   ]);
   return withRules(
-    foreign(says).meta({ properties: Object.fromEntries(properties) }),
+    foreign(description).meta({ properties: Object.fromEntries(properties) }),
     ...written.map(([name, [, instead]]) => ({
       rule: `!has(self.${name})`,
       message: `leave ${name} out, the operator writes it: ${instead}`,
@@ -121,7 +121,9 @@ export const clusterSpecSchema = withRules(
     )
       .default(DEFAULT_OPENBAO_VERSION)
       .describe('Version of OpenBao.'),
-    image: words('Image of OpenBao. The default is openbao/openbao with the version as its tag.').optional(),
+    image: nonEmptyText(
+      'Image of OpenBao. The default is openbao/openbao with the version as its tag.',
+    ).optional(),
     replicas: z.literal([1, 3, 5]).default(3).meta({
       type: 'integer',
       description: 'Number of members: 1, 3 or 5. An even number would not tolerate more failures.',
@@ -157,7 +159,7 @@ export const clusterSpecSchema = withRules(
       .optional()
       .describe('Topology spread constraints of the members.'),
     nodeSelector: textMap('Node selector of the members.'),
-    priorityClassName: words('Priority class of the members.').optional(),
+    priorityClassName: nonEmptyText('Priority class of the members.').optional(),
     podLabels: textMap('Additional labels of the members.'),
     podAnnotations: textMap('Additional annotations of the members.'),
     ...podFields,

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { foreign, secretRef, shaped, withRules, words } from '../schema.ts';
+import { foreign, secretRef, shaped, withRules, nonEmptyText } from '../schema.ts';
 
 const plugin = withRules(
   z.object({
@@ -13,8 +13,8 @@ const plugin = withRules(
     file: shaped(/^(\/[^/]+)+$/, 'is not an absolute path', 255)
       .optional()
       .describe('Path of the plugin in spec.image, if that image already contains it.'),
-    version: words('Tag of the image.').max(128).optional(),
-    binaryName: words(
+    version: nonEmptyText('Tag of the image.').max(128).optional(),
+    binaryName: nonEmptyText(
       'File name of the plugin in the image. The default is the program that the image runs; before 2.7, the name of the ' +
         'image.',
     )
@@ -45,7 +45,9 @@ const plugin = withRules(
 /** `unseal` in the `spec` of an OpenBaoCluster. */
 export const unsealSchema = withRules(
   z.object({
-    type: words('Type of the seal: static, transit, awskms, gcpckms, azurekeyvault, …').default('static'),
+    type: nonEmptyText('Type of the seal: static, transit, awskms, gcpckms, azurekeyvault, …').default(
+      'static',
+    ),
     config: foreign(
       'Options of the seal stanza. They are stored in a ConfigMap: put secrets in credentialsSecretRef. For static, the ' +
         'operator creates a key in a Secret.',

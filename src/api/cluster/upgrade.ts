@@ -1,8 +1,8 @@
 import * as z from 'zod';
-import { duration, words } from '../schema.ts';
+import { duration, nonEmptyText } from '../schema.ts';
 
 const hook = z.object({
-  image: words('Image of the check.'),
+  image: nonEmptyText('Image of the check.'),
   command: z.array(z.string()).optional().describe('Command to run instead of the entrypoint of the image.'),
   args: z.array(z.string()).optional().describe('Arguments of the command.'),
   timeoutSeconds: z.int().min(1).default(300).describe('Timeout of the check in seconds.'),

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { shaped, withRules, words, type CelRule } from '../schema.ts';
+import { shaped, withRules, nonEmptyText, type CelRule } from '../schema.ts';
 import { SETTINGS, type Setting, type SettingName } from '../settings.ts';
 
 /** Settings of the executor that the operator knows itself. */
@@ -37,18 +37,21 @@ const GIVEN = [
 ];
 
 const keyOf = (what: string) =>
-  z.object({ name: words(`Name of the ${what}.`).max(253), key: words(`Key in the ${what}.`).max(253) });
+  z.object({
+    name: nonEmptyText(`Name of the ${what}.`).max(253),
+    key: nonEmptyText(`Key in the ${what}.`).max(253),
+  });
 
 const valueFrom = withRules(
   z.object({
     secretKeyRef: keyOf('Secret').optional().describe('A key of a Secret in the same namespace.'),
     configMapKeyRef: keyOf('ConfigMap').optional().describe('A key of a ConfigMap in the same namespace.'),
     fieldRef: z
-      .object({ fieldPath: words('Path of the field.').max(253) })
+      .object({ fieldPath: nonEmptyText('Path of the field.').max(253) })
       .optional()
       .describe('A field of the pod, such as status.hostIP.'),
     resourceFieldRef: z
-      .object({ resource: words('Name of the resource.').max(63) })
+      .object({ resource: nonEmptyText('Name of the resource.').max(63) })
       .optional()
       .describe('A request or limit of the container, such as limits.memory.'),
   }),

@@ -4,9 +4,9 @@ import { Secret } from '../../kube/kinds.ts';
 import { textIn } from '../../kube/secret-value.ts';
 import { reloadsCertificate } from '../manifests/configuration.ts';
 import type { ClusterContext } from '../model/context.ts';
-import { certificateOf } from '../model/names.ts';
+import { certificateOf } from '../../model/names.ts';
 import { digestOf, type ClusterSecrets } from '../model/secrets.ts';
-import { certificateIn, imageIn } from '../model/server-pod.ts';
+import { certificateIn, imageIn } from '../../model/server-pod.ts';
 
 const type = 'CertificatesValid';
 const DAY = 24 * 3_600_000;

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { Secret } from '../../kube/kinds.ts';
-import type { Manifest } from '../../kube/object.ts';
+import type { KubeManifest } from '../../kube/object.ts';
 import { MemoryKube } from '../testing/memory-kube.ts';
 import { OpenBaoClusters } from './status.ts';
 
@@ -66,7 +66,7 @@ test('a seal key that was copied from another cluster does not go with that one'
   await kube.reconcile('bao');
   // As in the guide.
   const text = JSON.stringify(kube.get(Secret, 'bao-unseal-key'), undefined, 2).replace(/bao-/g, 'copy-');
-  kube.put(Secret, JSON.parse(text) as Manifest<Secret>);
+  kube.put(Secret, JSON.parse(text) as KubeManifest<Secret>);
   kube.putCluster('copy', {});
   await kube.reconcile('copy');
   const [key, copy] = ['bao', 'copy'].map((name) => kube.get(Secret, `${name}-unseal-key`));

@@ -3,7 +3,7 @@ import { Failure } from '../../base/failure.ts';
 import { controllerReference, matches, nameTaken } from '../../kube/apply.ts';
 import { isRefusal } from '../../kube/failure.ts';
 import { Secret } from '../../kube/kinds.ts';
-import type { Manifest, Ref, Stored } from '../../kube/object.ts';
+import type { KubeManifest, Ref, Stored } from '../../kube/object.ts';
 import { textIn } from '../../kube/secret-value.ts';
 import { certificateHosts } from '../manifests/access.ts';
 import {
@@ -15,9 +15,9 @@ import {
 } from '../manifests/certificates.ts';
 import { readsFolders } from '../manifests/stateful-set.ts';
 import type { ClusterContext } from '../model/context.ts';
-import { certificateOf, KEPT, labelsOf, MANAGED_BY, selectorOf } from '../model/names.ts';
+import { certificateOf, KEPT, labelsOf, MANAGED_BY, selectorOf } from '../../model/names.ts';
 import { digestOf, keyIn, type ClusterSecrets } from '../model/secrets.ts';
-import { UNSEAL_KEY_FILE } from '../model/server-pod.ts';
+import { UNSEAL_KEY_FILE } from '../../model/server-pod.ts';
 import { hasData, lostKeyFailure, requireSealKey } from './seal-key.ts';
 
 /** Makes sure that the cluster has its unseal key and its certificates. */
@@ -80,7 +80,7 @@ async function adoptSecret(ctx: ClusterContext, ref: Ref): Promise<Stored<Secret
 }
 
 /** Creates such a Secret, or takes the one that came to be in the meantime. */
-async function createSecret(ctx: ClusterContext, secret: Manifest<Secret>): Promise<Stored<Secret>> {
+async function createSecret(ctx: ClusterContext, secret: KubeManifest<Secret>): Promise<Stored<Secret>> {
   const { client } = ctx.operator;
   try {
     const metadata = { ...secret.metadata, ...ownershipOf(ctx) };
@@ -120,7 +120,7 @@ async function ensureCertificate(ctx: ClusterContext): Promise<{ certificate: st
     throw nameTaken(Secret, ref, 'Remove it, or name it in spec.tls.secretRef with mode External.');
   }
   const pair = await issueCertificate(authority, hosts, now);
-  const secret: Manifest<Secret> = {
+  const secret: KubeManifest<Secret> = {
     metadata: {
       ...ref,
       labels: labelsOf(names.cluster, 'server'),

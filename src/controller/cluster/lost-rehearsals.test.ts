@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { ClusterContext } from '../model/context.ts';
-import { labelsOf } from '../model/names.ts';
+import { labelsOf } from '../../model/names.ts';
 import { deleteLostRehearsalPods } from './lost-rehearsals.ts';
 
 test('only a rehearsal pod that is long overdue, and whose Job is gone, is deleted by force', async () => {

@@ -1,8 +1,8 @@
 import { Pod } from '../../kube/kinds.ts';
 import { jobsOf } from '../model/backup-runs.ts';
 import type { ClusterContext } from '../model/context.ts';
-import { lossOf } from '../model/job-failure.ts';
-import { selectorOf } from '../model/names.ts';
+import { lossOf } from '../../model/backup/job-failure.ts';
+import { selectorOf } from '../../model/names.ts';
 
 /**
  * Force-deletes rehearsal pods on lost nodes once their Job is gone. The scheduler counts a terminating pod for anti-affinity, so it

@@ -1,9 +1,9 @@
 import { PersistentVolumeClaim } from '../../kube/kinds.ts';
 import type { ClusterContext } from '../model/context.ts';
-import type { Member } from '../model/members.ts';
+import type { Member } from '../../model/members.ts';
 import { annotationsOf, dataVolumes, readMarks, type SealMarks } from '../model/seal-marks.ts';
 import { sealKeyIds, type ClusterSecrets } from '../model/secrets.ts';
-import { RESTART_ON, restartOnIn } from '../model/server-pod.ts';
+import { RESTART_ON, restartOnIn } from '../../model/server-pod.ts';
 import { readConfiguredKeys } from './seal-key.ts';
 
 /**

@@ -6,14 +6,14 @@ import { isRefusal } from '../../kube/failure.ts';
 import type { Stored } from '../../kube/object.ts';
 import { contextOf, type ClusterContext } from '../model/context.ts';
 import { RESYNC_INTERVAL } from '../model/maintenance-schedule.ts';
-import { observeMembers, type Member } from '../model/members.ts';
+import { observeMembers, type Member } from '../../model/members.ts';
 import type { Operator } from '../model/operator.ts';
-import { restoresOf } from '../model/restores.ts';
-import { readSealKeys } from '../model/seal-keys.ts';
+import { restoresOf } from '../../model/restores.ts';
+import { readSealKeys } from '../../model/seal-keys.ts';
 import { membersLosingVolume } from '../model/volumes.ts';
 import { BACKUP_LOGIN } from '../openbao/backup-role.ts';
 import { suspendRehearsals } from './backup/rehearse.ts';
-import { releaseCronJob } from './backup/release.ts';
+import { resumeCronJob } from './backup/resume.ts';
 import { reconcileBackups, type BackupResult } from './backup/reconcile.ts';
 import { readCertificateExpiry } from './certificate-expiry.ts';
 import { reconcileExternal } from './external/reconcile.ts';
@@ -113,7 +113,7 @@ async function continueBackups(ctx: ClusterContext): Promise<BackupResult> {
   const { operator, cluster, names } = ctx;
   const held = restoresOf(operator, names).length > 0;
   // They may have been paused for a change that does not continue now.
-  if (!held) await releaseCronJob(ctx);
+  if (!held) await resumeCronJob(ctx);
   await suspendRehearsals(ctx);
   const login = cluster.status?.conditions?.find(({ type }) => type === BACKUP_LOGIN) as Finding | undefined;
   return reconcileBackups(ctx, { held, login, sealKeys: await readSealKeys(ctx) });

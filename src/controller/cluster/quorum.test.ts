@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { specOf } from '../../api/cluster/resource.ts';
-import type { Member } from '../model/members.ts';
+import type { Member } from '../../model/members.ts';
 import { member } from '../testing/member.ts';
 import { MemoryKube } from '../testing/memory-kube.ts';
 import { clusterFindings, OpenBaoClusters } from './status.ts';

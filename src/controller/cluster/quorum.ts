@@ -1,7 +1,7 @@
 import type { Finding } from '../../kube/conditions.ts';
 import type { ClusterContext } from '../model/context.ts';
-import type { Member } from '../model/members.ts';
-import { addressOf } from '../model/names.ts';
+import type { Member } from '../../model/members.ts';
+import { addressOf } from '../../model/names.ts';
 
 /** Members that keep a cluster without a quorum, and those that still serve its data. */
 interface LostQuorum {

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import type { Condition } from '../../api/condition.ts';
 import { merge, SMALLEST } from '../../api/testing/examples.ts';
 import { CronJob, PersistentVolumeClaim, Role, Secret, StatefulSet } from '../../kube/kinds.ts';
-import { imageIn } from '../model/server-pod.ts';
+import { imageIn } from '../../model/server-pod.ts';
 import { afterEachWrite, MemoryKube } from '../testing/memory-kube.ts';
 import { OpenBaoClusters } from './status.ts';
 

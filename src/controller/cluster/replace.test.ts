@@ -4,7 +4,7 @@ import { DEFAULT_OPENBAO_VERSION } from '../../api/cluster/spec.ts';
 import { Failure } from '../../base/failure.ts';
 import { PersistentVolumeClaim, Pod, StatefulSet } from '../../kube/kinds.ts';
 import type { ServerState } from '../../openbao/state.ts';
-import { memberNames, namesOf } from '../model/names.ts';
+import { memberNames, namesOf } from '../../model/names.ts';
 import type { Peer } from '../model/openbao.ts';
 import { member } from '../testing/member.ts';
 import { MemoryKube } from '../testing/memory-kube.ts';
@@ -67,7 +67,7 @@ function unknown(ordinal: number, code?: string): [string, ServerState] {
   const failure = new Failure('server-unreachable', 'no answer', { cause });
   return [
     `bao-${ordinal}`,
-    { address: `https://bao-${ordinal}`, role: 'unknown', says: 'no answer', failure },
+    { address: `https://bao-${ordinal}`, role: 'unknown', description: 'no answer', failure },
   ];
 }
 
@@ -209,7 +209,7 @@ describe('a member whose volume goes with it', () => {
   const failure = new Failure('server-unreachable', 'no answer');
   const lacking = (...members: string[]) =>
     new Map<string, ServerState>(
-      members.map((one) => [one, { address: one, role: 'unknown', says: '', failure }]),
+      members.map((one) => [one, { address: one, role: 'unknown', description: '', failure }]),
     );
 
   test('may go when the others hold the data and are a majority', () => {
@@ -217,7 +217,7 @@ describe('a member whose volume goes with it', () => {
   });
 
   test('may go when it says that it has no data, and is no peer', () => {
-    const empty: ServerState = { address: 'bao-2', role: 'uninitialized', says: 'is not initialized' };
+    const empty: ServerState = { address: 'bao-2', role: 'uninitialized', description: 'is not initialized' };
     const lagging = new Map([['bao-2', empty]]);
     expect(canLose('bao-2', NAMES, { lagging, peers: peers(2) })).toBe(true);
     expect(canLose('bao-2', NAMES, { lagging })).toBe(false);
@@ -324,13 +324,16 @@ describe('a rolling upgrade', () => {
       },
       'bao-2 is not a voter yet',
     ],
-  ])('replaces no other member while one %s', async (_what, change, says) => {
+  ])('replaces no other member while one %s', async (_what, change, description) => {
     const kube = await upgrading();
     putMember(kube, 'bao-2', ['new', NEXT]);
     change(kube);
     await kube.reconcile('bao');
     expect(missing(kube)).toEqual([]);
-    expect(upgraded(kube)).toMatchObject({ reason: 'Replacing', message: expect.stringContaining(says) });
+    expect(upgraded(kube)).toMatchObject({
+      reason: 'Replacing',
+      message: expect.stringContaining(description),
+    });
   });
 
   test('replaces members one at a time where a sidecar has failed in all of them, and OpenBao serves', async () => {

@@ -3,9 +3,9 @@ import { isAboutCertificate } from '../../base/network.ts';
 import { PersistentVolumeClaim, Pod } from '../../kube/kinds.ts';
 import type { ServerState } from '../../openbao/state.ts';
 import type { ClusterContext } from '../model/context.ts';
-import { hearEachOther } from '../model/image-version.ts';
-import type { Member } from '../model/members.ts';
-import { memberNames, volumeOf, type ClusterNames } from '../model/names.ts';
+import { haveCompatibleHeartbeats } from '../model/image-version.ts';
+import type { Member } from '../../model/members.ts';
+import { memberNames, volumeOf, type ClusterNames } from '../../model/names.ts';
 import type { Replication } from '../model/openbao.ts';
 import { STEP_TIMEOUT } from '../model/rollout.ts';
 import { requireSealKeyNow } from './seal-key.ts';
@@ -82,7 +82,7 @@ export function nextToReplace(members: readonly Member[], replicas: number, now:
 
 /** Replaces one of several members that all serve, as soon as OpenBao says that the others can do without it. */
 async function replaceReady(ctx: ClusterContext, { members }: ReplaceInput): Promise<Wait | undefined> {
-  let choice: Choice;
+  let choice: MemberChoice;
   try {
     choice = await chooseOrStepDown(ctx, members);
   } catch (error) {
@@ -92,7 +92,7 @@ async function replaceReady(ctx: ClusterContext, { members }: ReplaceInput): Pro
   return choice.member === undefined ? choice.wait : replaceMember(ctx, choice.member);
 }
 
-async function chooseOrStepDown(ctx: ClusterContext, members: readonly Member[]): Promise<Choice> {
+async function chooseOrStepDown(ctx: ClusterContext, members: readonly Member[]): Promise<MemberChoice> {
   const pods = members.map(({ pod }) => pod);
   const lagging = await ctx.openbao.findLagging(pods);
   const first = chooseMember(members, { lagging });
@@ -123,7 +123,7 @@ export interface Wait {
 }
 
 /** Which member is replaced next. */
-export interface Choice {
+export interface MemberChoice {
   readonly member?: Member;
   /** Whether the leader has to step down before that. */
   readonly stepsDown?: boolean;
@@ -135,7 +135,7 @@ export interface Choice {
  * how it is itself does not matter, since it starts again. Only one that is about to get its vote is left that time. The leader
  * goes last, and steps down before that, which takes clients less time than its end would.
  */
-export function chooseMember(members: readonly Member[], copies: Replication): Choice {
+export function chooseMember(members: readonly Member[], copies: Replication): MemberChoice {
   const { lagging, peers } = copies;
   const leader = leaderOf(members, peers);
   const leading = members.find(({ pod }) => pod === leader);
@@ -179,7 +179,11 @@ function whoLags(others: readonly Member[], lagging: Replication['lagging']): Wa
 function isJoining(member: Member, leading: Member | undefined, { lagging, peers }: Replication): boolean {
   if (leading === undefined) return false;
   const peer = peers?.find(({ node_id: id }) => id === member.pod);
-  return peer?.voter === false && !lagging.has(member.pod) && hearEachOther(member.version, leading.version);
+  return (
+    peer?.voter === false &&
+    !lagging.has(member.pod) &&
+    haveCompatibleHeartbeats(member.version, leading.version)
+  );
 }
 
 function whoCannotVote(
@@ -192,7 +196,7 @@ function whoCannotVote(
   if (silent === undefined) return undefined;
   const { pod, version = '' } = silent;
   const given = leading?.version ?? '';
-  const fix = hearEachOther(given, version)
+  const fix = haveCompatibleHeartbeats(given, version)
     ? `See the log of the leader. To restart ${pod}: kubectl delete pod ${pod}`
     : `The leader runs OpenBao ${given} and does not receive heartbeats of ${version}. Set spec.version back to ${given} until ` +
       `${pod} is a voter, then to ${version} again`;
@@ -200,8 +204,8 @@ function whoCannotVote(
 }
 
 /** What there is to say of a member that is behind. */
-export function lagOf({ address, appliedIndex, says }: ServerState): string {
-  return `${address} ${appliedIndex === undefined ? says : 'is catching up'}`;
+export function lagOf({ address, appliedIndex, description }: ServerState): string {
+  return `${address} ${appliedIndex === undefined ? description : 'is catching up'}`;
 }
 
 /**

@@ -1,7 +1,7 @@
 import { isTrue, type Finding } from '../../kube/conditions.ts';
 import type { ClusterContext } from '../model/context.ts';
-import type { Member } from '../model/members.ts';
-import { memberNames } from '../model/names.ts';
+import type { Member } from '../../model/members.ts';
+import { memberNames } from '../../model/names.ts';
 import { readPodRefusal } from '../model/pod-refusals.ts';
 import { isObserved, STEP_TIMEOUT } from '../model/rollout.ts';
 import { waitingFinding, type Maintenance } from '../openbao/maintenance.ts';
@@ -132,12 +132,12 @@ function standsStill(
 ): boolean {
   const { metadata, status } = cluster;
   if (wait?.fix === undefined) {
-    operator.standstills.end(metadata);
+    operator.progressDeadline.end(metadata);
     return false;
   }
   const told = status?.conditions?.find(({ type, reason }) => type === 'Stalled' && reason === 'MemberStuck');
   const isTold = told?.status === 'True' && told.observedGeneration === metadata.generation;
-  return operator.standstills.lasts(metadata, members, { now: operator.now(), isTold }) > STEP_TIMEOUT;
+  return operator.progressDeadline.lasts(metadata, members, { now: operator.now(), isTold }) > STEP_TIMEOUT;
 }
 
 /** Milliseconds after which Kubernetes has tried to create a pod, and has said why that failed. */

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { PersistentVolumeClaim, StatefulSet } from '../../kube/kinds.ts';
-import { memberNames } from '../model/names.ts';
+import { memberNames } from '../../model/names.ts';
 import { afterEachWrite, MemoryKube } from '../testing/memory-kube.ts';
 
 /** A cluster of five members that serve, and of which three are to stay. */

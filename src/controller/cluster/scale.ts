@@ -1,7 +1,7 @@
 import type { Finding } from '../../kube/conditions.ts';
 import type { ClusterContext } from '../model/context.ts';
-import type { Member } from '../model/members.ts';
-import { memberNames, volumeOf } from '../model/names.ts';
+import type { Member } from '../../model/members.ts';
+import { memberNames, volumeOf } from '../../model/names.ts';
 import { keptMembers } from '../model/volumes.ts';
 import { beforeRemoval, maintainRaft, waitingFinding, type Maintenance } from '../openbao/maintenance.ts';
 import { deleteVolumes } from './volumes.ts';

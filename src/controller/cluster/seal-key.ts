@@ -7,12 +7,12 @@ import type { Stored } from '../../kube/object.ts';
 import { textIn } from '../../kube/secret-value.ts';
 import { CONFIGURATION_FILE } from '../manifests/configuration.ts';
 import type { ClusterContext } from '../model/context.ts';
-import { hasNeverUnsealed, isReady } from '../model/members.ts';
-import { memberNames, volumeOf } from '../model/names.ts';
+import { hasNeverUnsealed, isReady } from '../../model/members.ts';
+import { memberNames, volumeOf } from '../../model/names.ts';
 import { isObserved } from '../model/rollout.ts';
 import { dataVolumes, readMarks, rootKeyEvidence } from '../model/seal-marks.ts';
 import { digestOf, keyIn, sealKeyIds } from '../model/secrets.ts';
-import { PATHS, RESTART_ON, restartOnIn } from '../model/server-pod.ts';
+import { PATHS, RESTART_ON, restartOnIn } from '../../model/server-pod.ts';
 
 const GUIDE = 'The manual shows how under "The Secret holds another seal key"';
 

@@ -8,7 +8,7 @@ import { issueCertificate, makeAuthority, type KeyPair } from '../manifests/cert
 import { CONFIGURATION_FILE } from '../manifests/configuration.ts';
 import { contextOf } from '../model/context.ts';
 import { digestOf } from '../model/secrets.ts';
-import { restartOnIn } from '../model/server-pod.ts';
+import { restartOnIn } from '../../model/server-pod.ts';
 import { member } from '../testing/member.ts';
 import { MemoryKube } from '../testing/memory-kube.ts';
 import { checkCertificates, fingerprintOf } from './served-certificate.ts';

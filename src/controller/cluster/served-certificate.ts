@@ -6,9 +6,9 @@ import { Secret } from '../../kube/kinds.ts';
 import { isPair } from '../manifests/certificates.ts';
 import { reloadsCertificate } from '../manifests/configuration.ts';
 import type { ClusterContext } from '../model/context.ts';
-import type { Member } from '../model/members.ts';
-import { API_PORT, certificateOf, hostOf } from '../model/names.ts';
-import { certificateIn } from '../model/server-pod.ts';
+import type { Member } from '../../model/members.ts';
+import { API_PORT, certificateOf, hostOf } from '../../model/names.ts';
+import { certificateIn } from '../../model/server-pod.ts';
 import { pairIn } from './ensure-secrets.ts';
 
 /** Milliseconds after which a member has a new certificate: Kubernetes takes up to two minutes, and OpenBao looks every 30 s. */

@@ -2,8 +2,8 @@ import { expect, test } from '@jest/globals';
 import { specOf } from '../../api/cluster/resource.ts';
 import type { Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
-import { observeMembers } from '../model/members.ts';
-import { namesOf } from '../model/names.ts';
+import { observeMembers } from '../../model/members.ts';
+import { namesOf } from '../../model/names.ts';
 import { member } from '../testing/member.ts';
 import { clusterFindings } from './status.ts';
 

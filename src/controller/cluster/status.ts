@@ -6,7 +6,7 @@ import { sentence, type Failure } from '../../base/failure.ts';
 import { mergeConditions, type Finding } from '../../kube/conditions.ts';
 import type { Kind } from '../../kube/object.ts';
 import type { ClusterContext } from '../model/context.ts';
-import type { Member } from '../model/members.ts';
+import type { Member } from '../../model/members.ts';
 import type { CertificateExpiry } from './certificate-expiry.ts';
 import { quorumFinding } from './quorum.ts';
 

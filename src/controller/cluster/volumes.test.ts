@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { KubeFailure } from '../../kube/failure.ts';
 import { PersistentVolumeClaim } from '../../kube/kinds.ts';
 import { contextOf, type ClusterContext } from '../model/context.ts';
-import { labelsOf } from '../model/names.ts';
+import { labelsOf } from '../../model/names.ts';
 import { MemoryKube } from '../testing/memory-kube.ts';
 import { OpenBaoClusters } from './status.ts';
 import { growVolumes, markVolumes } from './volumes.ts';

@@ -5,7 +5,7 @@ import { KubeFailure } from '../../kube/failure.ts';
 import { PersistentVolumeClaim } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import type { ClusterContext } from '../model/context.ts';
-import { KEPT, memberNames, volumeOf, type ClusterNames } from '../model/names.ts';
+import { KEPT, memberNames, volumeOf, type ClusterNames } from '../../model/names.ts';
 import { SET_UP, volumesOfMembers, WRITTEN_BY, type SetNames } from '../model/volumes.ts';
 
 /**

@@ -2,7 +2,7 @@ import { expect, jest, test } from '@jest/globals';
 import { SMALLEST } from '../../api/testing/examples.ts';
 import { Job } from '../../kube/kinds.ts';
 import { contextOf } from '../model/context.ts';
-import { labelsOf } from '../model/names.ts';
+import { labelsOf } from '../../model/names.ts';
 import { MemoryKube } from '../testing/memory-kube.ts';
 import { replaceJob } from './write-jobs.ts';
 

@@ -2,11 +2,11 @@ import { createHash } from 'node:crypto';
 import { controllerReference } from '../../kube/apply.ts';
 import { isRefusal } from '../../kube/failure.ts';
 import { Job, Pod } from '../../kube/kinds.ts';
-import { keyOf, type Manifest, type Stored } from '../../kube/object.ts';
+import { keyOf, type KubeManifest, type Stored } from '../../kube/object.ts';
 import type { Run } from '../model/backup-runs.ts';
 import type { ClusterContext } from '../model/context.ts';
-import { isLeftToSidecars, lossOf, terminatedOf } from '../model/job-failure.ts';
-import { markOfEnd } from '../model/job-outcome.ts';
+import { isLeftToSidecars, lossOf, terminatedOf } from '../../model/backup/job-failure.ts';
+import { markOfEnd } from '../../model/backup/job-outcome.ts';
 
 /** Annotation with a digest of what a Job was made from. */
 const ASKED = 'openbao.org/asked';
@@ -15,7 +15,7 @@ const ASKED = 'openbao.org/asked';
  * Marks a Job with all that it is asked, to distinguish it from one of the same name that was asked for something else.
  * @param more what its outcome depends on besides its own spec
  */
-export function withDigest(job: Manifest<Job>, more: string): Manifest<Job> {
+export function withDigest(job: KubeManifest<Job>, more: string): KubeManifest<Job> {
   const mark = createHash('sha256')
     .update(JSON.stringify([job.spec, more]))
     .digest('hex')
@@ -25,7 +25,7 @@ export function withDigest(job: Manifest<Job>, more: string): Manifest<Job> {
 }
 
 /** Whether a Job that is there was asked the same. */
-export function hasSameDigest(there: Stored<Job> | undefined, job: Manifest<Job>): boolean {
+export function hasSameDigest(there: Stored<Job> | undefined, job: KubeManifest<Job>): boolean {
   return there?.metadata.annotations?.[ASKED] === job.metadata.annotations?.[ASKED];
 }
 
@@ -35,7 +35,7 @@ export function hasSameDigest(there: Stored<Job> | undefined, job: Manifest<Job>
  */
 export async function replaceJob(
   { operator, cluster, signal }: ClusterContext,
-  job: Manifest<Job>,
+  job: KubeManifest<Job>,
   there: Stored<Job> | undefined,
 ): Promise<void> {
   const { metadata } = job;

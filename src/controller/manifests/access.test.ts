@@ -3,7 +3,7 @@ import { expect, test } from '@jest/globals';
 import { parseAllDocuments } from 'yaml';
 import type { clusterSpecSchema } from '../../api/cluster/spec.ts';
 import { specOf } from '../../api/cluster/resource.ts';
-import { namesOf } from '../model/names.ts';
+import { namesOf } from '../../model/names.ts';
 import { certificateHosts, clientServices, disruptionBudget, memberAccount } from './access.ts';
 import type { input } from 'zod';
 

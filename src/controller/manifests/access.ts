@@ -1,8 +1,8 @@
 import type { ServiceSpec } from '../../api/cluster/network.ts';
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import type { PodDisruptionBudget, Role, RoleBinding, Service, ServiceAccount } from '../../kube/kinds.ts';
-import type { Manifest } from '../../kube/object.ts';
-import { API_PORT, hostOf, labelsOf, RAFT_PORT, selectorOf, type ClusterNames } from '../model/names.ts';
+import type { KubeManifest } from '../../kube/object.ts';
+import { API_PORT, hostOf, labelsOf, RAFT_PORT, selectorOf, type ClusterNames } from '../../model/names.ts';
 
 const metadata = (names: ClusterNames, name: string) => ({
   name,
@@ -11,7 +11,7 @@ const metadata = (names: ClusterNames, name: string) => ({
 });
 
 /** Gives every member a DNS name, also before it is ready: members have to find each other to become ready. */
-export function internalService(names: ClusterNames): Manifest<Service> {
+export function internalService(names: ClusterNames): KubeManifest<Service> {
   return {
     metadata: metadata(names, names.internal),
     spec: {
@@ -52,7 +52,7 @@ const LED_TO = {
 } as const;
 
 /** The Services that the spec describes. The first one leads to the leader, and is named like the cluster. */
-export function clientServices(names: ClusterNames, { network }: ClusterSpec): Manifest<Service>[] {
+export function clientServices(names: ClusterNames, { network }: ClusterSpec): KubeManifest<Service>[] {
   const { service, services = [] } = network;
   return [
     clientService(names, names.cluster, { service }),
@@ -66,7 +66,7 @@ function clientService(
   names: ClusterNames,
   name: string,
   { service, members = 'Leader' }: { readonly service: ServiceSpec; readonly members?: keyof typeof LED_TO },
-): Manifest<Service> {
+): KubeManifest<Service> {
   return {
     metadata: { ...metadata(names, name), annotations: service.annotations },
     spec: {
@@ -90,7 +90,7 @@ function clientService(
 export function disruptionBudget(
   names: ClusterNames,
   { replicas, isBeingRestored }: { readonly replicas: number; readonly isBeingRestored: boolean },
-): Manifest<PodDisruptionBudget> | undefined {
+): KubeManifest<PodDisruptionBudget> | undefined {
   if (replicas === 1) return undefined;
   return {
     metadata: metadata(names, names.cluster),
@@ -108,9 +108,9 @@ export function memberAccount(
   { serviceAccountTemplate }: ClusterSpec,
   members: readonly string[],
 ): {
-  readonly account: Manifest<ServiceAccount>;
-  readonly role: Manifest<Role>;
-  readonly binding: Manifest<RoleBinding>;
+  readonly account: KubeManifest<ServiceAccount>;
+  readonly role: KubeManifest<Role>;
+  readonly binding: KubeManifest<RoleBinding>;
 } {
   const own = metadata(names, names.cluster);
   const { metadata: template = {} } = serviceAccountTemplate ?? {};

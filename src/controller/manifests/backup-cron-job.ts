@@ -1,19 +1,19 @@
 import type { BackupSpec } from '../../api/cluster/backup.ts';
 import type { CronJob, ServiceAccount } from '../../kube/kinds.ts';
-import type { Manifest } from '../../kube/object.ts';
-import { scheduleTrouble } from '../model/backup-schedule.ts';
-import { placeOf, TARGET } from '../model/backup-target.ts';
-import { labelsOf, type ClusterNames } from '../model/names.ts';
+import type { KubeManifest } from '../../kube/object.ts';
+import { scheduleProblem } from '../../model/backup/schedule.ts';
+import { targetUrl, TARGET } from '../../model/backup/target.ts';
+import { labelsOf, type ClusterNames } from '../../model/names.ts';
 import { executorJob, type ExecutorInput } from './executor-pod.ts';
 
 /** A date that no year has: a CronJob needs a schedule, and one without a schedule of its own must never fire. */
 export const NEVER = '0 0 31 2 *';
 
 /** Marks Jobs that were created while backups were paused, to tell them from those that a user suspended. */
-export const HELD = 'openbao.org/held';
+export const SUSPENDED_BY_OPERATOR = 'openbao.org/held';
 
 /** The identity of backup Jobs. Its name is part of the contract: roles in OpenBao are bound to it. */
-export function backupAccount(names: ClusterNames, backup: BackupSpec): Manifest<ServiceAccount> {
+export function backupAccount(names: ClusterNames, backup: BackupSpec): KubeManifest<ServiceAccount> {
   return {
     metadata: {
       name: names.backupAccount,
@@ -30,10 +30,12 @@ export function backupAccount(names: ClusterNames, backup: BackupSpec): Manifest
  * @param input its `held` holds new runs back, scheduled and manual ones, while members change: a leader that has to go
  *   while it sends a snapshot would freeze the cluster. CronJob.suspend would not do, since it stops only the schedule.
  */
-export function backupCronJob(input: ExecutorInput & { readonly held: boolean }): Manifest<CronJob> {
-  const { names, backup, held } = input;
+export function backupCronJob(
+  input: ExecutorInput & { readonly backupsSuspended: boolean },
+): KubeManifest<CronJob> {
+  const { names, backup, backupsSuspended: held } = input;
   const labels = labelsOf(names.cluster, 'backup');
-  const schedule = scheduleTrouble(backup) === undefined ? backup.schedule : undefined;
+  const schedule = scheduleProblem(backup) === undefined ? backup.schedule : undefined;
   return {
     metadata: { name: names.backup, namespace: names.namespace, labels },
     spec: {
@@ -48,7 +50,10 @@ export function backupCronJob(input: ExecutorInput & { readonly held: boolean })
       jobTemplate: {
         metadata: {
           labels,
-          annotations: { [TARGET]: placeOf(backup.target), ...(held && { [HELD]: 'true' }) },
+          annotations: {
+            [TARGET]: targetUrl(backup.target),
+            ...(held && { [SUSPENDED_BY_OPERATOR]: 'true' }),
+          },
         },
         spec: { ...executorJob(input, 'backup'), suspend: held },
       },

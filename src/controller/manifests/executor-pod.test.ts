@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { backupSchema } from '../../api/cluster/backup.ts';
 import { clusterSpecSchema } from '../../api/cluster/spec.ts';
-import { namesOf } from '../model/names.ts';
+import { namesOf } from '../../model/names.ts';
 import { executorJob, type ExecutorInput } from './executor-pod.ts';
 
 function podOf(backup: object, spec: object = {}) {

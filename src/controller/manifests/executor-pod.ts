@@ -5,8 +5,8 @@ import { SETTINGS } from '../../api/settings.ts';
 import { settingsFrom } from '../../api/target-settings.ts';
 import { parseDuration } from '../../base/units.ts';
 import type { Job } from '../../kube/kinds.ts';
-import { EXECUTOR } from '../model/job-failure.ts';
-import { caSecretOf, labelsOf, serverAddresses, type ClusterNames } from '../model/names.ts';
+import { EXECUTOR } from '../../model/backup/job-failure.ts';
+import { caSecretOf, labelsOf, serverAddresses, type ClusterNames } from '../../model/names.ts';
 import { backupResources } from './job-resources.ts';
 
 type JobSpec = NonNullable<Job['spec']>;

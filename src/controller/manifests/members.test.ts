@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { specOf } from '../../api/cluster/resource.ts';
 import { StatefulSet } from '../../kube/kinds.ts';
-import { namesOf } from '../model/names.ts';
+import { namesOf } from '../../model/names.ts';
 import { MemoryKube } from '../testing/memory-kube.ts';
 import { serverConfiguration } from './configuration.ts';
 import { statefulSet } from './stateful-set.ts';

@@ -3,7 +3,7 @@ import { clusterSpecSchema } from '../../api/cluster/spec.ts';
 import { merge, SMALLEST } from '../../api/testing/examples.ts';
 import type { EndpointSlice, NetworkPolicy } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
-import { namesOf } from '../model/names.ts';
+import { namesOf } from '../../model/names.ts';
 import { networkObjects, type KubernetesApi } from './network-policies.ts';
 
 type Egress = NonNullable<NonNullable<NetworkPolicy['spec']>['egress']>;

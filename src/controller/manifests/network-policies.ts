@@ -2,8 +2,8 @@ import { isIPv6 } from 'node:net';
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import { desired, type Desired } from '../../kube/apply.ts';
 import { NetworkPolicy, type EndpointSlice } from '../../kube/kinds.ts';
-import type { Manifest, Stored } from '../../kube/object.ts';
-import { API_PORT, labelsOf, RAFT_PORT, selectorOf, type ClusterNames } from '../model/names.ts';
+import type { KubeManifest, Stored } from '../../kube/object.ts';
+import { API_PORT, labelsOf, RAFT_PORT, selectorOf, type ClusterNames } from '../../model/names.ts';
 
 type PolicySpec = NonNullable<NetworkPolicy['spec']>;
 type Peer = NonNullable<NonNullable<PolicySpec['ingress']>[number]['from']>[number];
@@ -43,7 +43,7 @@ const DNS: Egress = {
  * With profile Hardened the network of a cluster is closed but for what it needs and `spec.network.allow` lists. Three
  * policies hold that: one for members, one for the pods of backups and restores, and one for rehearsals.
  */
-function networkPolicies(input: NetworkInput): Manifest<NetworkPolicy>[] {
+function networkPolicies(input: NetworkInput): KubeManifest<NetworkPolicy>[] {
   const { names, spec, home } = input;
   const { clients = [], storage = [], members = [] } = spec.network.allow ?? {};
   const { isolated } = spec.network;
@@ -56,7 +56,7 @@ function networkPolicies(input: NetworkInput): Manifest<NetworkPolicy>[] {
     namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': home } },
     podSelector: { matchLabels: { 'app.kubernetes.io/component': 'controller' } },
   };
-  const metadata = (name: string): Manifest<NetworkPolicy>['metadata'] => ({
+  const metadata = (name: string): KubeManifest<NetworkPolicy>['metadata'] => ({
     name,
     namespace: names.namespace,
     labels: labelsOf(names.cluster, 'server'),
@@ -112,7 +112,7 @@ function networkPolicies(input: NetworkInput): Manifest<NetworkPolicy>[] {
  * Lets the members of an isolated cluster reach only each other, DNS and the Kubernetes API. It holds for a pod that tries whether that
  * is so, too.
  */
-function isolationPolicy(input: NetworkInput): Manifest<NetworkPolicy> {
+function isolationPolicy(input: NetworkInput): KubeManifest<NetworkPolicy> {
   const { names } = input;
   const { 'app.kubernetes.io/component': server = '', ...whole } = selectorOf(names.cluster, 'server');
   const members = { podSelector: { matchLabels: selectorOf(names.cluster, 'server') } };

@@ -10,10 +10,10 @@ import {
 } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { sizeOf, type ClusterContext } from '../model/context.ts';
-import { labelsOf, memberNames, type ClusterNames } from '../model/names.ts';
-import { isBeingRestored } from '../model/restores.ts';
+import { labelsOf, memberNames, type ClusterNames } from '../../model/names.ts';
+import { isBeingRestored } from '../../model/restores.ts';
 import { digestOf, type ClusterSecrets } from '../model/secrets.ts';
-import { certificateSince, imageIn, restartOnIn } from '../model/server-pod.ts';
+import { certificateSince, imageIn, restartOnIn } from '../../model/server-pod.ts';
 import { clientServices, disruptionBudget, internalService, memberAccount } from './access.ts';
 import { CONFIGURATION_FILE, reloadsCertificate, serverConfiguration } from './configuration.ts';
 import { readsFolders, statefulSet, type MembersInput } from './stateful-set.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { specOf } from '../../api/cluster/resource.ts';
 import { merge, SMALLEST } from '../../api/testing/examples.ts';
-import { namesOf } from '../model/names.ts';
+import { namesOf } from '../../model/names.ts';
 import { rehearsalAccount, rehearsalCronJob } from './rehearsal-cron-job.ts';
 
 /** What a rehearsal is made of, for a cluster with these fields beside those of the smallest one. */

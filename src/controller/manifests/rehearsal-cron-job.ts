@@ -1,11 +1,11 @@
 import { SERVER_ENV, type RehearsalSpec } from '../../api/cluster/rehearsal.ts';
 import { SETTINGS } from '../../api/settings.ts';
 import type { CronJob, Job, ServiceAccount } from '../../kube/kinds.ts';
-import type { Manifest } from '../../kube/object.ts';
-import { scheduleTrouble } from '../model/backup-schedule.ts';
-import { placeOf, TARGET } from '../model/backup-target.ts';
-import { PROGRAM_COPIER } from '../model/job-failure.ts';
-import { labelsOf, selectorOf } from '../model/names.ts';
+import type { KubeManifest } from '../../kube/object.ts';
+import { scheduleProblem } from '../../model/backup/schedule.ts';
+import { targetUrl, TARGET } from '../../model/backup/target.ts';
+import { PROGRAM_COPIER } from '../../model/backup/job-failure.ts';
+import { labelsOf, selectorOf } from '../../model/names.ts';
 import { NEVER } from './backup-cron-job.ts';
 import { executorJob, type ExecutorInput } from './executor-pod.ts';
 import { rehearsalResources } from './job-resources.ts';
@@ -31,10 +31,10 @@ const PLUGINS = `${WORK}/plugins`;
  * The CronJob that rehearses restores; `kubectl create job --from=cronjob/<cluster>-rehearsal` starts one on demand. Its pods have no
  * access to the OpenBao of the cluster.
  */
-export function rehearsalCronJob(input: RehearsalInput): Manifest<CronJob> {
+export function rehearsalCronJob(input: RehearsalInput): KubeManifest<CronJob> {
   const { names, spec, backup, rehearsal } = input;
   const { timeZone } = backup;
-  const isValid = scheduleTrouble({ schedule: rehearsal.schedule, timeZone }) === undefined;
+  const isValid = scheduleProblem({ schedule: rehearsal.schedule, timeZone }) === undefined;
   const schedule = isValid ? rehearsal.schedule : undefined;
   const labels = labelsOf(names.cluster, 'rehearsal');
   return {
@@ -48,7 +48,7 @@ export function rehearsalCronJob(input: RehearsalInput): Manifest<CronJob> {
       successfulJobsHistoryLimit: 3,
       failedJobsHistoryLimit: 3,
       jobTemplate: {
-        metadata: { labels, annotations: { [TARGET]: placeOf(backup.target) } },
+        metadata: { labels, annotations: { [TARGET]: targetUrl(backup.target) } },
         spec: rehearsalJob(input),
       },
     },
@@ -56,7 +56,10 @@ export function rehearsalCronJob(input: RehearsalInput): Manifest<CronJob> {
 }
 
 /** The identity of rehearsals, if they have their own: with the right to use the seal, that of backups could read every backup. */
-export function rehearsalAccount({ names, rehearsal }: RehearsalInput): Manifest<ServiceAccount> | undefined {
+export function rehearsalAccount({
+  names,
+  rehearsal,
+}: RehearsalInput): KubeManifest<ServiceAccount> | undefined {
   const { metadata } = rehearsal.serviceAccountTemplate ?? {};
   return (
     metadata && {

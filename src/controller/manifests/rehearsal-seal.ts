@@ -1,11 +1,11 @@
 import { DEVICE_SEAL, type RehearsalSpec } from '../../api/cluster/rehearsal.ts';
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import type { Pod } from '../../kube/kinds.ts';
-import { certificateOf, type ClusterNames } from '../model/names.ts';
-import { PATHS } from '../model/server-pod.ts';
+import { certificateOf, type ClusterNames } from '../../model/names.ts';
+import { PATHS } from '../../model/server-pod.ts';
 import { CONFIGURATION_FILE } from './configuration.ts';
 import { sealPluginOf } from './seal-plugin.ts';
-import { beside, registryVolumes } from './stateful-set.ts';
+import { sidecarOf, registryVolumes } from './stateful-set.ts';
 
 type PodSpec = NonNullable<Pod['spec']>;
 type Container = PodSpec['containers'][number];
@@ -98,7 +98,7 @@ function filesOf(spec: ClusterSpec, plugin = ''): RehearsalSeal {
     volumes: given.map((volume, index) => ({ ...volume, name: `member-${index}` })),
     mounts: renamed(mounts).map((mount) => ({ ...mount, readOnly: true })),
     initContainers: (spec.initContainers ?? [])
-      .map(beside)
+      .map(sidecarOf)
       .filter(({ volumeMounts = [] }) => volumeMounts.some(({ name }) => name === withPlugin))
       .map((one, index) => ({ ...one, name: `plugin-${index}`, volumeMounts: renamed(one.volumeMounts) })),
   };

@@ -1,6 +1,6 @@
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import type { StatefulSet } from '../../kube/kinds.ts';
-import type { Manifest, Stored } from '../../kube/object.ts';
+import type { KubeManifest, Stored } from '../../kube/object.ts';
 import {
   API_PORT,
   certificateOf,
@@ -8,8 +8,8 @@ import {
   RAFT_PORT,
   selectorOf,
   type ClusterNames,
-} from '../model/names.ts';
-import { CERTIFICATE, GROUP, IMAGE, PATHS, RESTART_ON, SERVER, TURN, USER } from '../model/server-pod.ts';
+} from '../../model/names.ts';
+import { CERTIFICATE, GROUP, IMAGE, PATHS, RESTART_ON, SERVER, TURN, USER } from '../../model/server-pod.ts';
 import { CONFIGURATION_FILE } from './configuration.ts';
 import { sealPluginOf } from './seal-plugin.ts';
 
@@ -46,7 +46,7 @@ const HEALTH = '/v1/sys/health?standbyok=true';
 const ALIVE = `${HEALTH}&uninitcode=200&sealedcode=200`;
 
 /** The StatefulSet of a cluster's members. The operator decides which member is replaced when, hence OnDelete. */
-export function statefulSet(input: MembersInput): Manifest<StatefulSet> {
+export function statefulSet(input: MembersInput): KubeManifest<StatefulSet> {
   const {
     names,
     spec,
@@ -155,8 +155,8 @@ function podSpec({ names, spec, image, readsFolders = false }: MembersInput): Po
       fsGroup: GROUP,
       seccompProfile: { type: 'RuntimeDefault' },
     },
-    initContainers: spec.initContainers?.map(beside),
-    containers: [server(names, spec, { image, readsFolders }), ...(spec.sidecars ?? []).map(beside)],
+    initContainers: spec.initContainers?.map(sidecarOf),
+    containers: [server(names, spec, { image, readsFolders }), ...(spec.sidecars ?? []).map(sidecarOf)],
     volumes: [
       ...configurationVolumes(names, readsFolders),
       { name: 'tls', secret: { secretName: certificateOf(names, spec) } },
@@ -181,7 +181,7 @@ function podSpec({ names, spec, image, readsFolders = false }: MembersInput): Po
 export const CONFINED = { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } };
 
 /** A container of the user's. Without a `securityContext` of its own it has one that the level `restricted` lets in. */
-export function beside(container: Beside): Container {
+export function sidecarOf(container: Beside): Container {
   return { securityContext: CONFINED, ...container };
 }
 

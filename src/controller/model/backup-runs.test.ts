@@ -4,8 +4,8 @@ import type { Stored } from '../../kube/object.ts';
 import { deleteLostJobs, endSidecars } from '../cluster/write-jobs.ts';
 import { isReading, runsOf } from './backup-runs.ts';
 import type { ClusterContext } from './context.ts';
-import { outcomeOf } from './job-outcome.ts';
-import { labelsOf, namesOf } from './names.ts';
+import { outcomeOf } from '../../model/backup/job-outcome.ts';
+import { labelsOf, namesOf } from '../../model/names.ts';
 
 const metadata = { namespace: 'team', creationTimestamp: '2026-01-02T03:00:00Z', resourceVersion: '1' };
 /** The executor as a CronJob of the cluster `uid` runs it. */

@@ -2,11 +2,11 @@ import { SETTINGS } from '../../api/settings.ts';
 import { isTrue } from '../../kube/conditions.ts';
 import type { Job, Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
-import type { BackupStatus } from './backup-history.ts';
+import type { BackupStatus } from '../../model/backup/history.ts';
 import type { ClusterContext } from './context.ts';
-import { outcomeOf, podOf, type Outcome } from './job-outcome.ts';
-import { troubleOf } from './members.ts';
-import { selectorOf, type Component } from './names.ts';
+import { outcomeOf, podOf, type Outcome } from '../../model/backup/job-outcome.ts';
+import { startProblemOf } from '../../model/members.ts';
+import { selectorOf, type Component } from '../../model/names.ts';
 import { readPodRefusal } from './pod-refusals.ts';
 
 /** Milliseconds in which a pod that can run has begun to: one that waits for longer reads nothing yet. */
@@ -76,7 +76,7 @@ function isMadeFor(
 }
 
 /** Whether a run has begun, or may do so at any time, and has not ended. */
-export function isUnderWay({ job, outcome }: Run): boolean {
+export function isActive({ job, outcome }: Run): boolean {
   return outcome === undefined && job.spec?.suspend !== true;
 }
 
@@ -95,7 +95,7 @@ export async function readStuck(
   otherwise?: string,
 ): Promise<string | undefined> {
   for (const run of runs) {
-    const trouble = isUnderWay(run) ? troubleWith(run, ctx.operator.now(), otherwise) : undefined;
+    const trouble = isActive(run) ? troubleWith(run, ctx.operator.now(), otherwise) : undefined;
     if (trouble === undefined) continue;
     const refusal = run.pod === undefined ? await readPodRefusal(ctx, 'Job', run.job) : undefined;
     // Each attempt has another pod name, and the status must not change with it.
@@ -123,7 +123,7 @@ export function isRunning({ pod, outcome }: Run): boolean {
 
 /** Whether a run waits for room: for a node, or for a quota that lets Kubernetes create its pod. */
 export function waitsForRoom(run: Run, now: Date): boolean {
-  if (!isUnderWay(run)) return false;
+  if (!isActive(run)) return false;
   const { job, pod } = run;
   if (pod === undefined) return troubleWith(run, now, undefined) !== undefined;
   return (
@@ -133,7 +133,8 @@ export function waitsForRoom(run: Run, now: Date): boolean {
 }
 
 function troubleWith({ job, pod }: Run, now: Date, otherwise: string | undefined): string | undefined {
-  if (pod !== undefined) return pod.status?.phase === 'Pending' ? (troubleOf(pod) ?? otherwise) : undefined;
+  if (pod !== undefined)
+    return pod.status?.phase === 'Pending' ? (startProblemOf(pod) ?? otherwise) : undefined;
   const begun = job.status?.startTime;
   return begun === undefined || now.getTime() - new Date(begun).getTime() < FIRST_TRY
     ? undefined
@@ -145,7 +146,7 @@ function troubleWith({ job, pod }: Run, now: Date, otherwise: string | undefined
  * the reader is gone.
  */
 export function isReading(run: Run, now: Date): boolean {
-  if (!isUnderWay(run)) return false;
+  if (!isActive(run)) return false;
   const { metadata, status } = run.job;
   const begun = new Date(status?.startTime ?? metadata.creationTimestamp);
   return run.pod?.status?.phase === 'Running' || now.getTime() - begun.getTime() < START;

@@ -3,10 +3,10 @@ import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import type { Stored } from '../../kube/object.ts';
 import { versionOf } from './image-version.ts';
 import { findMemberSets, type MemberSets } from './member-sets.ts';
-import { memberAddresses, namesOf, type ClusterNames } from './names.ts';
+import { memberAddresses, namesOf, type ClusterNames } from '../../model/names.ts';
 import type { OpenBao } from './openbao.ts';
 import type { Operator } from './operator.ts';
-import { imageIn } from './server-pod.ts';
+import { imageIn } from '../../model/server-pod.ts';
 import { withPullSecrets } from './settings.ts';
 
 /**

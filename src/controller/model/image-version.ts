@@ -25,7 +25,7 @@ export function isSameRelease(one: string | undefined, other: string): boolean {
 export const HEARTBEATS_DIFFER = { since: '2.6.0', until: '2.6.3' } as const;
 
 /** Whether a member and its leader hear each other. Without heartbeats a member gets no vote. */
-export function hearEachOther(one: string | undefined, other: string | undefined): boolean {
+export function haveCompatibleHeartbeats(one: string | undefined, other: string | undefined): boolean {
   const { since, until } = HEARTBEATS_DIFFER;
   const [older, newer] = isOlder(one, other) ? [one, other] : [other, one];
   return !isOlder(older, since) || isOlder(newer, since) || !isOlder(newer, until);

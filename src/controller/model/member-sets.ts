@@ -1,9 +1,9 @@
 import { isExternal, type OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { StatefulSet } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
-import { memberSets } from './names.ts';
+import { memberSets } from '../../model/names.ts';
 import type { Operator } from './operator.ts';
-import { TURN } from './server-pod.ts';
+import { TURN } from '../../model/server-pod.ts';
 import { isSetUp, volumesOf } from './volumes.ts';
 
 /** The StatefulSets of a cluster. There are two only during a blue/green upgrade. */

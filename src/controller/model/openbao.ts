@@ -5,7 +5,7 @@ import type { Stored } from '../../kube/object.ts';
 import type { ClusterAccess } from '../../openbao/node.ts';
 import type { ServerState } from '../../openbao/state.ts';
 import type { RestoreMarker } from '../../openbao/restore-marker.ts';
-import type { ClusterNames } from './names.ts';
+import type { ClusterNames } from '../../model/names.ts';
 
 /** Sends a request to the active member with the operator's rights; undefined for an empty answer. */
 export type Send = (

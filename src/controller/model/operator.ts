@@ -10,7 +10,7 @@ import type { Logger } from '../../telemetry/log.ts';
 import type { MaintenanceSchedule } from './maintenance-schedule.ts';
 import type { OpenBao, OpenBaoTarget } from './openbao.ts';
 import type { OperatorSettings } from './settings.ts';
-import type { Standstills } from './standstills.ts';
+import type { ProgressDeadline } from './progress-deadline.ts';
 import type { TokenIssuerReader } from './token-issuer.ts';
 
 /** Everything a reconcile works with. */
@@ -29,7 +29,7 @@ export interface Operator {
   /** Gives what the operator does inside the OpenBao of a cluster. */
   readonly connect: (target: OpenBaoTarget) => OpenBao;
   readonly maintenanceSchedule: MaintenanceSchedule;
-  readonly standstills: Standstills;
+  readonly progressDeadline: ProgressDeadline;
   readonly tokenIssuer: TokenIssuerReader;
   readonly log: Logger;
   readonly now: () => Date;

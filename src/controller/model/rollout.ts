@@ -1,7 +1,7 @@
 import type { Condition } from '../../api/condition.ts';
 import type { StatefulSet } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
-import type { Member } from './members.ts';
+import type { Member } from '../../model/members.ts';
 
 /** Milliseconds in which a new member has to be ready, and any step of a replacement be done: more than OpenBao ever takes. */
 export const STEP_TIMEOUT = 5 * 60000;

@@ -3,7 +3,7 @@ import { parseJson } from '../../base/json.ts';
 import type { PersistentVolumeClaim } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import type { ClusterContext } from './context.ts';
-import { memberSets } from './names.ts';
+import { memberSets } from '../../model/names.ts';
 import { isSetUp, volumesOf } from './volumes.ts';
 
 /** Annotation of a volume: ID of the static seal key that encrypts the stored root key, as last known. */

@@ -4,8 +4,8 @@ import { Secret } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { textIn } from '../../kube/secret-value.ts';
 import type { ClusterContext } from './context.ts';
-import { caSecretOf } from './names.ts';
-import { UNSEAL_KEY_FILE } from './server-pod.ts';
+import { caSecretOf } from '../../model/names.ts';
+import { UNSEAL_KEY_FILE } from '../../model/server-pod.ts';
 
 /** What the other parts need to know of a cluster's Secrets. */
 export interface ClusterSecrets {

@@ -1,7 +1,7 @@
 import { isOlder } from '../../base/version.ts';
 import type { PersistentVolumeClaim } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
-import { memberNames, volumeOf, type ClusterNames } from './names.ts';
+import { memberNames, volumeOf, type ClusterNames } from '../../model/names.ts';
 import type { Operator } from './operator.ts';
 
 /** Marks the volume of a member whose cluster was set up to its end. */

@@ -3,11 +3,11 @@ import type { SelfInitRequest } from '../../api/cluster/self-init.ts';
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import { Failure } from '../../base/failure.ts';
 import type { Secret } from '../../kube/kinds.ts';
-import type { Manifest } from '../../kube/object.ts';
+import type { KubeManifest } from '../../kube/object.ts';
 import { CONFIGURATION_FILE, initializeStanza, serverConfiguration } from '../manifests/configuration.ts';
-import { subjectOf } from '../model/backup-login.ts';
+import { subjectOf } from '../../model/backup/login.ts';
 import type { ClusterContext } from '../model/context.ts';
-import { labelsOf } from '../model/names.ts';
+import { labelsOf } from '../../model/names.ts';
 import { digestOf, readSealKey } from '../model/secrets.ts';
 import { wantedImage } from '../model/settings.ts';
 import {
@@ -25,7 +25,7 @@ import type { TokenIssuer } from '../model/token-issuer.ts';
  * OpenBao.
  * @throws {Failure} `config` for a request that OpenBao refuses in any case
  */
-export async function bootstrapSecret(ctx: ClusterContext): Promise<Manifest<Secret>> {
+export async function bootstrapSecret(ctx: ClusterContext): Promise<KubeManifest<Secret>> {
   const { operator, cluster, names, spec, signal } = ctx;
   refuseAuditDevices(spec);
   const issuer = await operator.tokenIssuer.read(names.namespace, signal);

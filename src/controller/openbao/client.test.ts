@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import type { Answer } from '../../openbao/testing/answering-server.ts';
+import type { CannedResponse } from '../../openbao/testing/replay-server.ts';
 import { recordings } from '../../openbao/testing/recordings.ts';
 import { contextOf } from '../model/context.ts';
 import type { OpenBao, Send } from '../model/openbao.ts';
@@ -20,7 +20,7 @@ function serving(): { kube: MemoryKube; openbao: OpenBao } {
 const LOGIN = 'POST auth/openbao-operator/login';
 const LOGOUT = 'POST auth/token/revoke-self';
 const nothing = (): Promise<void> => Promise.resolve();
-const refusal = (status: number, ...errors: string[]): Answer => ({ status, body: { errors } });
+const refusal = (status: number, ...errors: string[]): CannedResponse => ({ status, body: { errors } });
 
 describe('a session', () => {
   test('logs in at the leader and out again, also after a failure', async () => {
@@ -45,7 +45,7 @@ describe('a session', () => {
     expect(kube.openbao.writes).toEqual([]);
   });
 
-  test.each<[string, Answer | undefined, number]>([
+  test.each<[string, CannedResponse | undefined, number]>([
     ['each time', undefined, 3],
     ['each time, though the server fails', refusal(500, 'internal error'), 3],
     ['once, where its policy does not allow that', refusal(403, 'permission denied'), 1],
@@ -58,7 +58,7 @@ describe('a session', () => {
 });
 
 describe('whether OpenBao was set up for the operator', () => {
-  const asked = (roles: readonly string[], answer?: Answer) => {
+  const asked = (roles: readonly string[], answer?: CannedResponse) => {
     const { kube, openbao } = serving();
     kube.openbao.roles = roles;
     kube.openbao.intercept = ({ body }) => (body.role === 'operator' ? answer : undefined);

@@ -3,14 +3,14 @@ import { Failure } from '../../base/failure.ts';
 import { isAboutCertificate } from '../../base/network.ts';
 import { sleep } from '../../base/time.ts';
 import { readLagging } from '../../openbao/replication.ts';
-import { askStates, withLeader } from '../../openbao/leader.ts';
+import { readStates, withLeader } from '../../openbao/leader.ts';
 import { login, type Session } from '../../openbao/login.ts';
 import type { ClusterAccess, OpenBaoNode, StandIn } from '../../openbao/node.ts';
 import type { ServerState } from '../../openbao/state.ts';
 import { Secret } from '../../kube/kinds.ts';
 import { textIn } from '../../kube/secret-value.ts';
 import { leaveMarker, type RestoreMarker } from '../../openbao/restore-marker.ts';
-import { addressOf } from '../model/names.ts';
+import { addressOf } from '../../model/names.ts';
 import type { Lagging, OpenBao, OpenBaoTarget, Replication, Send } from '../model/openbao.ts';
 import type { Operator } from '../model/operator.ts';
 import { readCa, readSealKey } from '../model/secrets.ts';
@@ -53,7 +53,7 @@ export class OpenBaoClient implements OpenBao {
   }
 
   async readStates(): Promise<ServerState[]> {
-    return askStates(await this.access(), this.#target.signal);
+    return readStates(await this.access(), this.#target.signal);
   }
 
   async findLagging(members: readonly string[]): Promise<Lagging> {

@@ -1,7 +1,7 @@
 import { createECDH, createPrivateKey, createPublicKey, hkdfSync, sign, type KeyObject } from 'node:crypto';
 import type { SelfInitRequest } from '../../api/cluster/self-init.ts';
 import type { ClusterContext } from '../model/context.ts';
-import type { ClusterNames } from '../model/names.ts';
+import type { ClusterNames } from '../../model/names.ts';
 import type { KubernetesIdentity } from '../model/token-issuer.ts';
 
 /** Mount and role with which the operator logs in. No user's request can use the name by accident. */

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { ServerState } from '../../openbao/state.ts';
-import { namesOf } from '../model/names.ts';
+import { namesOf } from '../../model/names.ts';
 import type { Peer } from '../model/openbao.ts';
 import {
   decidingPeers,
@@ -148,7 +148,7 @@ test('a member that leads is never removed', () => {
 });
 
 const state = (pod: string, role: ServerState['role'], clusterId: string): ServerState => ({
-  ...{ address: `https://${pod}.bao-internal.team.svc:8200`, role, says: '', clusterId },
+  ...{ address: `https://${pod}.bao-internal.team.svc:8200`, role, description: '', clusterId },
 });
 
 test('members that lead clusters of their own are named, with the fix', () => {

@@ -3,8 +3,8 @@ import { Failure } from '../../base/failure.ts';
 import type { Finding } from '../../kube/conditions.ts';
 import type { ServerState } from '../../openbao/state.ts';
 import type { ClusterContext } from '../model/context.ts';
-import type { Member } from '../model/members.ts';
-import { memberNames, volumeOf, type ClusterNames } from '../model/names.ts';
+import type { Member } from '../../model/members.ts';
+import { memberNames, volumeOf, type ClusterNames } from '../../model/names.ts';
 import type { Peer, Send } from '../model/openbao.ts';
 
 const configurationSchema = z.object({

@@ -1,15 +1,15 @@
 import { Failure, sentence } from '../../base/failure.ts';
 import { Job } from '../../kube/kinds.ts';
-import type { Manifest, Stored } from '../../kube/object.ts';
-import { podOf } from '../model/job-outcome.ts';
+import type { KubeManifest, Stored } from '../../kube/object.ts';
+import { podOf } from '../../model/backup/job-outcome.ts';
 import type { Operator } from '../model/operator.ts';
-import { OpenBaoRestores } from '../model/restores.ts';
+import { OpenBaoRestores } from '../../model/restores.ts';
 import { deleteMember } from '../cluster/replace.ts';
 import { endSidecars } from '../cluster/write-jobs.ts';
 import { requireOwned, type RestoreContext } from './context.ts';
 import { checkJob, isolationJob, loginOf, restoreJob, snapshotJob } from './jobs.ts';
 import { BEGUN } from './observe.ts';
-import type { Act, Seen } from './phases.ts';
+import type { Act, Observed } from './phases.ts';
 import { serversOf } from './servers.ts';
 import { ensureToken, tokenRef } from './token.ts';
 
@@ -18,11 +18,17 @@ import { ensureToken, tokenRef } from './token.ts';
  * before, so it finds what is there already.
  * @returns what it found out, which may change the step
  */
-export function perform(ctx: RestoreContext, act: Act, seen: Seen): Promise<Partial<Seen> | undefined> {
+export function perform(
+  ctx: RestoreContext,
+  act: Act,
+  seen: Observed,
+): Promise<Partial<Observed> | undefined> {
   return ACTS[act](ctx, seen);
 }
 
-const ACTS: Readonly<Record<Act, (ctx: RestoreContext, seen: Seen) => Promise<Partial<Seen> | undefined>>> = {
+const ACTS: Readonly<
+  Record<Act, (ctx: RestoreContext, seen: Observed) => Promise<Partial<Observed> | undefined>>
+> = {
   run: async (ctx, { due }) => {
     if (due === 'check') await ensureJob(ctx, checkJob(ctx));
     else await ensureJob(ctx, due === 'isolation' ? isolationJob(ctx) : await preRestoreJob(ctx));
@@ -72,13 +78,13 @@ const ACTS: Readonly<Record<Act, (ctx: RestoreContext, seen: Seen) => Promise<Pa
 };
 
 /** Deletes the pod of a Job whose program has ended, where a sidecar would keep it. */
-export async function endSidecarsOf(ctx: RestoreContext, { job }: Partial<Seen>): Promise<void> {
+export async function endSidecarsOf(ctx: RestoreContext, { job }: Partial<Observed>): Promise<void> {
   if (job?.job === undefined) return;
   const pod = podOf(job.job, ctx.operator.pods.list(ctx.names.namespace));
   await endSidecars(ctx, [{ job: job.job, pod }]);
 }
 
-async function preRestoreJob(ctx: RestoreContext): Promise<Manifest<Job>> {
+async function preRestoreJob(ctx: RestoreContext): Promise<KubeManifest<Job>> {
   const { backup } = ctx.spec;
   if (backup === undefined) throw new Failure('config', 'spec.backup was removed from the OpenBaoCluster');
   const token = serversOf(ctx).givesLogin ? await ensureToken(ctx) : undefined;
@@ -88,7 +94,7 @@ async function preRestoreJob(ctx: RestoreContext): Promise<Manifest<Job>> {
 /** Creates a Job of a restore, or gives the one that is there. */
 async function ensureJob(
   { operator, restore, signal }: RestoreContext,
-  job: Manifest<Job>,
+  job: KubeManifest<Job>,
 ): Promise<Stored<Job>> {
   const there = await operator.client.get(Job, job.metadata, signal);
   if (there === undefined) return operator.client.create(Job, job, signal);

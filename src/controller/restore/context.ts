@@ -3,7 +3,7 @@ import { asFailure, Failure, sentence } from '../../base/failure.ts';
 import type { KubeObject, Stored } from '../../kube/object.ts';
 import { contextOf, type ClusterContext } from '../model/context.ts';
 import type { Operator } from '../model/operator.ts';
-import { OpenBaoRestores } from '../model/restores.ts';
+import { OpenBaoRestores } from '../../model/restores.ts';
 
 /** What a reconcile of a restore works with: the restore, and the cluster that it is about. */
 export interface RestoreContext extends ClusterContext {

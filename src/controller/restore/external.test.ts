@@ -48,7 +48,7 @@ test('standbys restart one after the other, and the restore is complete when eac
     const { ctx, openbao } = scene(pods);
     const marker = await EXTERNAL.mark(ctx);
     openbao.replaceData();
-    const { isProven, userTask } = await EXTERNAL.observe(ctx, marker);
+    const { isVerified: isProven, userTask } = await EXTERNAL.observe(ctx, marker);
     expect(isProven).toBe(true);
     return userTask?.replace(/.*: /, '');
   };

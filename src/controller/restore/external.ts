@@ -45,7 +45,11 @@ export const EXTERNAL: Servers = {
 
   observe: async (ctx, marker) => {
     const isProven = await isReplaced(ctx, marker);
-    return { isProven, hasAccess: true, userTask: restartTask(ctx, await ctx.openbao.readStates()) };
+    return {
+      isVerified: isProven,
+      hasAccess: true,
+      userTask: restartTask(ctx, await ctx.openbao.readStates()),
+    };
   },
 
   observeFailure: async (ctx, error) => {

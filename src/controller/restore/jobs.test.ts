@@ -1,11 +1,11 @@
 import { expect, test } from '@jest/globals';
 import type { Job } from '../../kube/kinds.ts';
-import type { Manifest } from '../../kube/object.ts';
+import type { KubeManifest } from '../../kube/object.ts';
 import { checkJob, loginOf, restoreJob, snapshotJob } from './jobs.ts';
 import { aContext, BACKUP } from './testing/context.ts';
 
-const containerOf = ({ spec }: Manifest<Job>) => spec?.template.spec?.containers[0];
-const variables = (job: Manifest<Job>): string[] => (containerOf(job)?.env ?? []).map(({ name }) => name);
+const containerOf = ({ spec }: KubeManifest<Job>) => spec?.template.spec?.containers[0];
+const variables = (job: KubeManifest<Job>): string[] => (containerOf(job)?.env ?? []).map(({ name }) => name);
 
 test('the Job that replaces the data waits to be released, and its pod never begins again', () => {
   const ctx = aContext({});

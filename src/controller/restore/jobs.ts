@@ -2,11 +2,11 @@ import { backupSchema, type BackupSpec } from '../../api/cluster/backup.ts';
 import { Failure } from '../../base/failure.ts';
 import { controllerReference } from '../../kube/apply.ts';
 import type { Job } from '../../kube/kinds.ts';
-import type { Manifest } from '../../kube/object.ts';
+import type { KubeManifest } from '../../kube/object.ts';
 import { executorInput } from '../cluster/backup/reconcile.ts';
 import { executorJob, type ExecutorInput } from '../manifests/executor-pod.ts';
-import { placeOf, TARGET } from '../model/backup-target.ts';
-import { labelsOf } from '../model/names.ts';
+import { targetUrl, TARGET } from '../../model/backup/target.ts';
+import { labelsOf } from '../../model/names.ts';
 import type { RestoreContext } from './context.ts';
 import type { Purpose } from './phases.ts';
 import { serversOf } from './servers.ts';
@@ -29,7 +29,7 @@ export function jobName({ restore }: Pick<RestoreContext, 'restore'>, purpose: P
 }
 
 /** The Job that finds the backup, and reads it to its end to prove it again. It has no access to OpenBao. */
-export function checkJob(ctx: RestoreContext): Manifest<Job> {
+export function checkJob(ctx: RestoreContext): KubeManifest<Job> {
   const { names, wanted } = ctx;
   const { key, before, namespace = names.namespace, cluster = names.cluster } = wanted.source;
   const which =
@@ -45,7 +45,7 @@ export function checkJob(ctx: RestoreContext): Manifest<Job> {
 }
 
 /** The Job that tries whether the members could reach the store, which other pods can: it has the network of a member. */
-export function isolationJob(ctx: RestoreContext): Manifest<Job> {
+export function isolationJob(ctx: RestoreContext): KubeManifest<Job> {
   const spec = executorJob(sourceOf(ctx, {}), 'check-isolation');
   const { metadata } = spec.template;
   const labels = { ...metadata?.labels, ...labelsOf(ctx.names.cluster, 'isolation') };
@@ -61,14 +61,14 @@ export function snapshotJob(
   ctx: RestoreContext,
   backup: BackupSpec,
   token?: { readonly name: string },
-): Manifest<Job> {
+): KubeManifest<Job> {
   const login = token === undefined ? {} : { ...NO_LOGIN, tokenSecretRef: token };
   const input = podsOf(ctx, { ...backup, ...login, retention: {} });
   return jobOf(ctx, 'snapshot', {
     spec: executorJob(input, 'backup', '--kind=pre-restore'),
     // It counts as a backup of the cluster, and is in its status.
     component: 'backup',
-    annotations: { [TARGET]: placeOf(backup.target) },
+    annotations: { [TARGET]: targetUrl(backup.target) },
   });
 }
 
@@ -76,7 +76,7 @@ export function snapshotJob(
  * The Job that replaces the data. It is suspended at first: before it may run its uid has to be in the status, so that
  * there is never a second one. Nor does its pod begin again, whatever ended it.
  */
-export function restoreJob(ctx: RestoreContext, key: string, login: Login): Manifest<Job> {
+export function restoreJob(ctx: RestoreContext, key: string, login: Login): KubeManifest<Job> {
   const force = ctx.wanted.force ? ['--force'] : [];
   const options = serversOf(ctx).restoreOptions(ctx.wanted);
   const spec = executorJob(sourceOf(ctx, login), 'restore', key, ...force, ...options);
@@ -91,7 +91,7 @@ function jobOf(
     readonly component?: 'backup';
     readonly annotations?: Record<string, string>;
   },
-): Manifest<Job> {
+): KubeManifest<Job> {
   const { spec, component = 'restore', annotations } = job;
   return {
     metadata: {

@@ -5,11 +5,11 @@ import { hasStandbyReads } from '../../openbao/standby-reads.ts';
 import type { ServerState } from '../../openbao/state.ts';
 import { waitUntilRestored } from '../../openbao/wait-until-restored.ts';
 import { markBeforeRestore } from '../cluster/mark-seal-keys.ts';
-import { observeMembers, type Member } from '../model/members.ts';
-import { PATHS } from '../model/server-pod.ts';
+import { observeMembers, type Member } from '../../model/members.ts';
+import { PATHS } from '../../model/server-pod.ts';
 import { readSealKeyIds } from '../model/secrets.ts';
 import { phaseStart, timeInPhase, type RestoreContext } from './context.ts';
-import type { Seen } from './phases.ts';
+import type { Observed } from './phases.ts';
 
 /** What a restore does in another way for members, which the operator runs, than for servers that others run. */
 export interface Servers {
@@ -28,9 +28,12 @@ export interface Servers {
   /** Records that the data may need other seal keys, before a backup replaces it. */
   readonly markSealKeys: (ctx: RestoreContext) => Promise<void>;
   /** Whether all servers serve the data of the backup, and what that still takes. */
-  readonly observe: (ctx: RestoreContext, marker: RestoreMarker | undefined) => Promise<Partial<Seen>>;
+  readonly observe: (ctx: RestoreContext, marker: RestoreMarker | undefined) => Promise<Partial<Observed>>;
   /** What is known when {@link observe} or an act that followed has failed. */
-  readonly observeFailure: (ctx: RestoreContext, error: unknown) => Partial<Seen> | Promise<Partial<Seen>>;
+  readonly observeFailure: (
+    ctx: RestoreContext,
+    error: unknown,
+  ) => Partial<Observed> | Promise<Partial<Observed>>;
 }
 
 /** Members: the operator restarts those that do not serve the restored data by themselves. */
@@ -45,7 +48,7 @@ export const MEMBERS: Servers = {
   markSealKeys: (ctx) => markBeforeRestore(ctx, ctx.wanted.force),
 
   observe: async (ctx, marker) => {
-    return { isProven: await isReplaced(ctx, marker), restart: memberToRestart(ctx, needsRestart) };
+    return { isVerified: await isReplaced(ctx, marker), restart: memberToRestart(ctx, needsRestart) };
   },
 
   // Members that have sealed themselves need a restart. With the data of a Shamir seal they then need its keys, once.
@@ -64,7 +67,7 @@ export const MEMBERS: Servers = {
  */
 export async function isReplaced(ctx: RestoreContext, marker: RestoreMarker | undefined): Promise<boolean> {
   const wait = { timeout: 0, waited: timeInPhase(ctx), signal: ctx.signal };
-  return (await waitUntilRestored(await ctx.openbao.access(), { marker }, wait)).proven;
+  return (await waitUntilRestored(await ctx.openbao.access(), { marker }, wait)).verified;
 }
 
 /** Asks for the unseal keys with which a member changes restored data from a Shamir seal to its own. */

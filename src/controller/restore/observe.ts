@@ -1,24 +1,24 @@
 import { Failure } from '../../base/failure.ts';
 import { CronJob, Job } from '../../kube/kinds.ts';
-import { explained } from '../cluster/backup/conditions.ts';
+import { withStorageHint } from '../cluster/backup/conditions.ts';
 import { storageHint } from '../manifests/network-policies.ts';
 import { readingJob } from '../model/backup-runs.ts';
-import { mayRun, outcomeOf, podOf } from '../model/job-outcome.ts';
-import { troubleOf } from '../model/members.ts';
-import { restoresOf } from '../model/restores.ts';
+import { mayRun, outcomeOf, podOf } from '../../model/backup/job-outcome.ts';
+import { startProblemOf } from '../../model/members.ts';
+import { restoresOf } from '../../model/restores.ts';
 import { requireOwned, timeInPhase, type RestoreContext } from './context.ts';
 import { jobName } from './jobs.ts';
-import { isOver, phaseOf, type JobSeen, type Purpose, type Seen } from './phases.ts';
+import { isOver, phaseOf, type ObservedJob, type Purpose, type Observed } from './phases.ts';
 import { serversOf } from './servers.ts';
 import { readToken } from './token.ts';
 
 /** What a restore is, before Kubernetes or OpenBao is asked anything. */
-export function factsOf({ operator, names, restore, wanted }: RestoreContext): Seen {
+export function factsOf({ operator, names, restore, wanted }: RestoreContext): Observed {
   return { restore, wanted, cluster: names.cluster, elapsed: timeInPhase({ operator, restore }) };
 }
 
 /** Reads what the next step depends on. It changes nothing. */
-export async function observe(ctx: RestoreContext): Promise<Partial<Seen>> {
+export async function observe(ctx: RestoreContext): Promise<Partial<Observed>> {
   switch (phaseOf(ctx.restore)) {
     case 'Pending':
       requireOriginal(ctx.restore);
@@ -74,7 +74,7 @@ function pauseOf({ names }: RestoreContext): string {
   return `OpenBaoCluster ${names.cluster} is paused (spec.paused is true)`;
 }
 
-async function observePreparation(ctx: RestoreContext): Promise<Partial<Seen>> {
+async function observePreparation(ctx: RestoreContext): Promise<Partial<Observed>> {
   const obstacle = await activeBackup(ctx);
   if (obstacle !== undefined) return { obstacle };
   if (ctx.restore.status?.key !== undefined) return observeLastChecks(ctx);
@@ -83,7 +83,7 @@ async function observePreparation(ctx: RestoreContext): Promise<Partial<Seen>> {
 }
 
 /** What comes between the proof of the backup and the moment when data is replaced. */
-async function observeLastChecks(ctx: RestoreContext): Promise<Partial<Seen>> {
+async function observeLastChecks(ctx: RestoreContext): Promise<Partial<Observed>> {
   const { restore, spec, wanted } = ctx;
   const isolation = spec.network.isolated ? await observeJob(ctx, 'isolation') : undefined;
   if (isolation !== undefined && isolation.outcome?.succeeded !== true)
@@ -110,20 +110,20 @@ async function activeBackup(ctx: RestoreContext): Promise<string | undefined> {
 }
 
 /** A Job that touches nothing. */
-async function observeJob(ctx: RestoreContext, purpose: Purpose): Promise<JobSeen> {
+async function observeJob(ctx: RestoreContext, purpose: Purpose): Promise<ObservedJob> {
   const { operator, names, restore, spec, signal } = ctx;
   const name = jobName(ctx, purpose);
   const job = await operator.client.get(Job, { namespace: names.namespace, name }, signal);
-  if (job === undefined) return { name, isAtWork: false };
+  if (job === undefined) return { name, isActive: false };
   requireOwned(restore, 'Job', job);
   const seen = describeJob(ctx, job);
   const { outcome } = seen;
   if (outcome?.failure === undefined) return seen;
-  return { ...seen, outcome: { ...outcome, failure: explained(outcome.failure, storageHint(spec)) } };
+  return { ...seen, outcome: { ...outcome, failure: withStorageHint(outcome.failure, storageHint(spec)) } };
 }
 
 /** The one Job that may replace the data. Another one of its name does not count. */
-async function observeRun(ctx: RestoreContext): Promise<JobSeen> {
+async function observeRun(ctx: RestoreContext): Promise<ObservedJob> {
   const { operator, names, restore, signal } = ctx;
   const name = jobName(ctx, 'restore');
   const job = await operator.client.get(Job, { namespace: names.namespace, name }, signal);
@@ -132,19 +132,19 @@ async function observeRun(ctx: RestoreContext): Promise<JobSeen> {
     .list(names.namespace)
     .filter(({ metadata }) => metadata.labels?.['batch.kubernetes.io/job-name'] === name)
     .some((pod) => mayRun(pod, operator.now()));
-  return { name, isAtWork };
+  return { name, isActive: isAtWork };
 }
 
-function describeJob({ operator, names }: RestoreContext, job: NonNullable<JobSeen['job']>): JobSeen {
+function describeJob({ operator, names }: RestoreContext, job: NonNullable<ObservedJob['job']>): ObservedJob {
   const pods = operator.pods.list(names.namespace);
   const pod = podOf(job, pods);
   const outcome = outcomeOf(job, pods, operator.now());
-  const trouble = pod && troubleOf(pod);
-  return { name: job.metadata.name, job, outcome, trouble, isAtWork: outcome === undefined };
+  const trouble = pod && startProblemOf(pod);
+  return { name: job.metadata.name, job, outcome, problem: trouble, isActive: outcome === undefined };
 }
 
 /** Whether all servers serve the data of the backup, and what that still takes. */
-async function observeServers(ctx: RestoreContext): Promise<Partial<Seen>> {
+async function observeServers(ctx: RestoreContext): Promise<Partial<Observed>> {
   const servers = serversOf(ctx);
   try {
     return await servers.observe(ctx, await readToken(ctx));

@@ -1,36 +1,36 @@
 import { expect, test } from '@jest/globals';
 import type { RestoreStatus } from '../../api/restore.ts';
 import { Failure } from '../../base/failure.ts';
-import type { Member } from '../model/members.ts';
+import type { Member } from '../../model/members.ts';
 import { needsRestart } from './members.ts';
-import { decide, type JobSeen, type Seen } from './phases.ts';
+import { decide, type ObservedJob, type Observed } from './phases.ts';
 import { aContext } from './testing/context.ts';
 
 const MINUTE = 60_000;
 
 /** What follows in a phase from what is seen: the act, if there is one, the phase, and what the user is told. */
-function next(phase: RestoreStatus['phase'], seen: Partial<Seen>): string {
+function next(phase: RestoreStatus['phase'], seen: Partial<Observed>): string {
   const { restore, wanted } = aContext({ status: { phase, key: 'a.snap' } });
   const { act, progress } = decide({ restore, wanted, cluster: 'bao', elapsed: 0, ...seen });
   return [act, progress.phase, progress.message].filter(Boolean).join(': ');
 }
 
 /** A Job that has ended with a report, or with a failure. */
-function ended(report: object, code?: string): JobSeen {
+function ended(report: object, code?: string): ObservedJob {
   const failure = code === undefined ? undefined : { code, message: 'no' };
-  const outcome = { report, failure } as NonNullable<JobSeen['outcome']>;
-  return { name: 'undo-x', job: {} as NonNullable<JobSeen['job']>, outcome, isAtWork: false };
+  const outcome = { report, failure } as NonNullable<ObservedJob['outcome']>;
+  return { name: 'undo-x', job: {} as NonNullable<ObservedJob['job']>, outcome, isActive: false };
 }
 
-const RUNNING: JobSeen = { name: 'undo-x', job: {} as NonNullable<JobSeen['job']>, isAtWork: true };
-const LOST: JobSeen = { name: 'undo-x', isAtWork: false };
+const RUNNING: ObservedJob = { name: 'undo-x', job: {} as NonNullable<ObservedJob['job']>, isActive: true };
+const LOST: ObservedJob = { name: 'undo-x', isActive: false };
 const MEMBER = { pod: 'bao-1' } as Member;
 const failure = (code: ConstructorParameters<typeof Failure>[0]): Failure => new Failure(code, 'no');
 const TWO_KEYS = { key: 'a.snap', sealKeyId: 'k1', rootSealKeyId: 'k0' };
 const UNCHANGED =
   "The cluster's data is unchanged. To retry, create a new OpenBaoRestore with source.before: '2026-12-18T09:00:00Z'";
 
-test.each<[string, Partial<Seen>]>([
+test.each<[string, Partial<Observed>]>([
   ['Preparing: waiting for backups to be paused', {}],
   ['Pending: bao is not ready', { obstacle: 'bao is not ready' }],
   ['Pending: no (no-leader)', { failure: failure('no-leader') }],
@@ -43,13 +43,13 @@ test.each<[string, Partial<Seen>]>([
   expect(next('Pending', seen)).toBe(expected);
 });
 
-test.each<[string, Partial<Seen>]>([
+test.each<[string, Partial<Observed>]>([
   ['Pending: no cluster', { absence: 'no cluster' }],
   ['Preparing: waiting for a backup', { obstacle: 'waiting for a backup' }],
   ['run: Preparing: verifying the backup', { due: 'check', job: LOST }],
   [
     'Preparing: verifying the backup; Job undo-x has not started: no node',
-    { due: 'check', job: { ...RUNNING, trouble: 'no node' } },
+    { due: 'check', job: { ...RUNNING, problem: 'no node' } },
   ],
   [`Failed: no (object-missing). ${UNCHANGED}`, { due: 'check', job: ended({}, 'object-missing') }],
   [`Failed: the report of the verification was lost. ${UNCHANGED}`, { due: 'check', job: ended({}) }],
@@ -91,13 +91,13 @@ test.each<[string, Partial<Seen>]>([
   expect(next('Preparing', seen)).toBe(expected);
 });
 
-test.each<[string, Partial<Seen>]>([
+test.each<[string, Partial<Observed>]>([
   ['Restoring: no cluster', { absence: 'no cluster' }],
   [
     'Unknown: the restore had started, and its result cannot be checked: no cluster',
     { absence: 'no cluster', elapsed: 61 * MINUTE },
   ],
-  ['Restoring: Job undo-x was deleted; waiting for its pod to stop', { job: { ...LOST, isAtWork: true } }],
+  ['Restoring: Job undo-x was deleted; waiting for its pod to stop', { job: { ...LOST, isActive: true } }],
   ['Settling: waiting for all members to serve the restored data', { job: LOST }],
   ['Settling: waiting for all members to serve the restored data', { job: ended({}, 'no-report') }],
   [`Failed: no (login-refused). ${UNCHANGED}`, { job: ended({}, 'login-refused') }],
@@ -110,7 +110,7 @@ const UNSURE =
   'could not confirm whether a.snap was restored. The cluster is serving. Read a secret that was changed after the backup: if it ' +
   'still has the newer value, create a new OpenBaoRestore';
 
-test.each<[string, Partial<Seen>]>([
+test.each<[string, Partial<Observed>]>([
   ['Settling: no', { job: REPLACED, failure: failure('restore-dropped') }],
   [`Failed: no. ${UNCHANGED}`, { job: REPLACED, failure: failure('restore-dropped'), elapsed: MINUTE }],
   [
@@ -141,7 +141,7 @@ test.each<[string, Partial<Seen>]>([
   [`Unknown: ${UNSURE}`, { job: ended({}), hasAccess: true }],
   [
     'Completed: restored a.snap. Log in again: users, policies and tokens are now the ones from the backup',
-    { job: ended({}, 'no-report'), isProven: true, hasAccess: true },
+    { job: ended({}, 'no-report'), isVerified: true, hasAccess: true },
   ],
   [
     'Completed: restored a.snap. Log in again: users, policies and tokens are now the ones from the backup. The operator can no longer ' +

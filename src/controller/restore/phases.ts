@@ -2,9 +2,9 @@ import type { OpenBaoRestore, RestoreSpec, RestoreStatus } from '../../api/resto
 import { sentence, type Failure } from '../../base/failure.ts';
 import type { Job } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
-import type { Outcome } from '../model/job-outcome.ts';
-import type { Member } from '../model/members.ts';
-import { ENDS, type Phase } from '../model/restores.ts';
+import type { Outcome } from '../../model/backup/job-outcome.ts';
+import type { Member } from '../../model/members.ts';
+import { ENDS, type Phase } from '../../model/restores.ts';
 import { adminTokenHint } from '../openbao/admin-token.ts';
 import { failedMessage, withoutStop } from './failed-message.ts';
 import { whyKeyIsMissing } from './seal-key.ts';
@@ -13,20 +13,20 @@ import { whyKeyIsMissing } from './seal-key.ts';
 export type Purpose = 'check' | 'isolation' | 'snapshot' | 'restore';
 
 /** A Job of a restore as it is now. */
-export interface JobSeen {
+export interface ObservedJob {
   readonly name: string;
   /** Undefined before it was created, and after it was deleted. */
   readonly job?: Stored<Job> | undefined;
   /** How it ended; undefined while it runs. */
   readonly outcome?: Outcome | undefined;
   /** Why its pod cannot start. */
-  readonly trouble?: string | undefined;
+  readonly problem?: string | undefined;
   /** Whether a pod of it may still do something. */
-  readonly isAtWork: boolean;
+  readonly isActive: boolean;
 }
 
 /** What is known of a restore when its next step is chosen. Each phase needs only some of it. */
-export interface Seen {
+export interface Observed {
   readonly restore: Stored<OpenBaoRestore>;
   /** Milliseconds since it came to its phase. */
   readonly elapsed: number;
@@ -40,13 +40,13 @@ export interface Seen {
   readonly failure?: Failure | undefined;
   /** The Job that is due. */
   readonly due?: Purpose;
-  readonly job?: JobSeen;
+  readonly job?: ObservedJob;
   /** IDs of the seal keys of the cluster; undefined where they are kept elsewhere. */
   readonly sealKeyIds?: readonly string[] | undefined;
   /** The Job that will replace the data, once it was created. */
   readonly created?: RestoreStatus['job'];
   /** Whether the marks of the old data are gone. */
-  readonly isProven?: boolean;
+  readonly isVerified?: boolean;
   /** A member that has to restart before the restore is complete. */
   readonly restart?: Member | undefined;
   /** Why that member cannot restart. */
@@ -72,14 +72,14 @@ export type Act = 'run' | 'create' | 'release' | 'cancel' | 'restart' | 'log in'
 
 /** One row of the table: the first of its phase whose condition holds decides. */
 interface Row {
-  readonly when: (seen: Seen) => boolean;
+  readonly when: (seen: Observed) => boolean;
   readonly act?: Act;
   /** The phase that follows; the same one when left out. */
   readonly next?: Phase;
   /** What the user is told. For `Failed` it is the cause alone. */
-  readonly tell: (seen: Seen) => string;
+  readonly tell: (seen: Observed) => string;
   /** What the status keeps of this step. */
-  readonly keep?: (seen: Seen) => Pick<RestoreStatus, 'key' | 'snapshot' | 'job'>;
+  readonly keep?: (seen: Observed) => Pick<RestoreStatus, 'key' | 'snapshot' | 'job'>;
 }
 
 /** Milliseconds that a restore waits for its cluster, or for OpenBao: one that begins a day later would be a surprise. */
@@ -121,20 +121,21 @@ const PREPARATIONS: Readonly<Record<Purpose, string>> = {
   snapshot: 'backing up the current data',
   restore: SENDING,
 };
-const preparing = ({ due = 'restore' }: Seen): string => PREPARATIONS[due];
+const preparing = ({ due = 'restore' }: Observed): string => PREPARATIONS[due];
 const always = (): boolean => true;
 
 /** What a restore waits for before it changes anything. */
-function obstacleIn({ absence, obstacle, failure }: Seen): string | undefined {
+function obstacleIn({ absence, obstacle, failure }: Observed): string | undefined {
   const passing = failure && MAY_PASS.has(failure.code) ? sentence(failure) : undefined;
   return absence ?? obstacle ?? passing;
 }
 
-const blocked = (seen: Seen): boolean => obstacleIn(seen) !== undefined;
-const reportOf = ({ job }: Seen): Outcome['report'] => job?.outcome?.report;
-const causeOf = ({ job }: Seen): string | undefined => job?.outcome?.failure && sentence(job.outcome.failure);
-const during = (what: string, { job }: Seen): string =>
-  job?.trouble === undefined ? what : `${what}; Job ${job.name} has not started: ${job.trouble}`;
+const blocked = (seen: Observed): boolean => obstacleIn(seen) !== undefined;
+const reportOf = ({ job }: Observed): Outcome['report'] => job?.outcome?.report;
+const causeOf = ({ job }: Observed): string | undefined =>
+  job?.outcome?.failure && sentence(job.outcome.failure);
+const during = (what: string, { job }: Observed): string =>
+  job?.problem === undefined ? what : `${what}; Job ${job.name} has not started: ${job.problem}`;
 
 /** What may end a restore, or keep it waiting, before the data is touched. */
 const BEFORE_THE_START: readonly Row[] = [
@@ -152,9 +153,9 @@ const BEFORE_THE_START: readonly Row[] = [
   },
 ];
 
-const isLost = ({ job }: Seen): boolean => job !== undefined && job.job === undefined;
-const isDeleted = ({ restore }: Seen): boolean => restore.metadata.deletionTimestamp !== undefined;
-const isRunning = (seen: Seen): boolean => !isLost(seen) && seen.job?.outcome === undefined;
+const isLost = ({ job }: Observed): boolean => job !== undefined && job.job === undefined;
+const isDeleted = ({ restore }: Observed): boolean => restore.metadata.deletionTimestamp !== undefined;
+const isRunning = (seen: Observed): boolean => !isLost(seen) && seen.job?.outcome === undefined;
 
 /** What holds until the run has ended that replaces the data. */
 const UNTIL_THE_RUN_ENDS: readonly Row[] = [
@@ -165,7 +166,7 @@ const UNTIL_THE_RUN_ENDS: readonly Row[] = [
   },
   { when: ({ absence }) => absence !== undefined, tell: ({ absence = '' }) => absence },
   {
-    when: (seen) => isLost(seen) && seen.job?.isAtWork === true,
+    when: (seen) => isLost(seen) && seen.job?.isActive === true,
     next: 'Restoring',
     tell: ({ job }) => `Job ${job?.name ?? ''} was deleted; waiting for its pod to stop`,
   },
@@ -190,15 +191,15 @@ const UNTIL_THE_RUN_ENDS: readonly Row[] = [
 ];
 
 /** Whether the run that replaces the data is over, and only the members can tell whether it did. */
-export function isOver(seen: Seen): boolean {
+export function isOver(seen: Observed): boolean {
   return !UNTIL_THE_RUN_ENDS.some(({ when }) => when(seen));
 }
 
-const backupOf = ({ restore }: Seen): string => restore.status?.key ?? 'the backup';
-const doubtIn = (seen: Seen): string | undefined =>
+const backupOf = ({ restore }: Observed): string => restore.status?.key ?? 'the backup';
+const doubtIn = (seen: Observed): string | undefined =>
   isLost(seen) ? `Job ${seen.job?.name ?? ''} was deleted` : causeOf(seen);
-const isRestarting = ({ restart, kept }: Seen): boolean => restart !== undefined && kept === undefined;
-const restarting = ({ restart, kept }: Seen): string | undefined =>
+const isRestarting = ({ restart, kept }: Observed): boolean => restart !== undefined && kept === undefined;
+const restarting = ({ restart, kept }: Observed): string | undefined =>
   kept ?? (restart && `${restart.pod} is restarting`);
 
 /**
@@ -317,7 +318,7 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
       tell: () => 'all members serve; the operator is logging in',
     },
     {
-      when: (seen) => seen.isProven === true || reportOf(seen)?.restored?.proven === true,
+      when: (seen) => seen.isVerified === true || reportOf(seen)?.restored?.proven === true,
       next: 'Completed',
       tell: (seen) =>
         `restored ${backupOf(seen)}. Log in again: users, policies and tokens are now the ones from the backup` +
@@ -336,10 +337,10 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
   ],
 };
 
-const noAccess = ({ restore, cluster = '' }: Seen): string =>
+const noAccess = ({ restore, cluster = '' }: Observed): string =>
   `. The operator can no longer log in. ${adminTokenHint({ namespace: restore.metadata.namespace, cluster })}`;
 
-function foreignKeyIn(seen: Seen): string | undefined {
+function foreignKeyIn(seen: Observed): string | undefined {
   const { wanted, sealKeyIds, cluster = '' } = seen;
   const verified = reportOf(seen)?.verified;
   return whyKeyIsMissing({ verified, sealKeyIds, cluster, isForced: wanted?.force === true });
@@ -360,7 +361,7 @@ export interface Step {
 }
 
 /** Chooses the next step of a restore that has not ended. */
-export function decide(seen: Seen): Step {
+export function decide(seen: Observed): Step {
   const before = phaseOf(seen.restore);
   const row = PHASES[before].find(({ when }) => when(seen));
   if (row === undefined) throw new Error(`no step for phase ${before}`);
@@ -377,6 +378,6 @@ export function phaseOf({ status }: Pick<OpenBaoRestore, 'status'>): keyof typeo
 }
 
 /** Whether the Job that read the stored backup found it damaged. */
-function damageIn({ due, job }: Seen): boolean {
+function damageIn({ due, job }: Observed): boolean {
   return due !== 'snapshot' && job?.outcome?.failure?.code === 'snapshot-unproven';
 }

@@ -5,7 +5,7 @@ import { CronJob, Job, Pod, Secret, StatefulSet } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../cluster/status.ts';
 import type { Operator } from '../model/operator.ts';
-import { OpenBaoRestores } from '../model/restores.ts';
+import { OpenBaoRestores } from '../../model/restores.ts';
 import { digestOf } from '../model/secrets.ts';
 import { MemoryKube } from '../testing/memory-kube.ts';
 import { reconcileRestore } from './reconcile.ts';

@@ -5,11 +5,11 @@ import { mergeConditions, type Finding } from '../../kube/conditions.ts';
 import type { Result } from '../../kube/controller.ts';
 import type { Key, Stored } from '../../kube/object.ts';
 import type { Operator } from '../model/operator.ts';
-import { ENDS, hasBegun, hasEnded, OpenBaoRestores } from '../model/restores.ts';
+import { ENDS, hasBegun, hasEnded, OpenBaoRestores } from '../../model/restores.ts';
 import { endSidecarsOf, hasFinalizer, perform, removeFinalizer } from './act.ts';
 import { restoreContextOf, timeInPhase, type RestoreContext } from './context.ts';
 import { factsOf, observe } from './observe.ts';
-import { decide, phaseOf, type RestoreProgress, type Seen } from './phases.ts';
+import { decide, phaseOf, type RestoreProgress, type Observed } from './phases.ts';
 import { serversOf } from './servers.ts';
 import { deleteToken } from './token.ts';
 
@@ -82,7 +82,7 @@ function expected({ restore }: RestoreContext, error: unknown): Failure {
 }
 
 /** Does what the table of phases says. What an act finds out may change that. */
-async function actOn(ctx: RestoreContext, seen: Seen): Promise<RestoreProgress> {
+async function actOn(ctx: RestoreContext, seen: Observed): Promise<RestoreProgress> {
   const { act, progress } = decide(seen);
   const found = act && (await perform(ctx, act, seen));
   return found === undefined ? progress : actOn(ctx, { ...seen, ...found });

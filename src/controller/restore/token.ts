@@ -3,7 +3,7 @@ import { controllerReference } from '../../kube/apply.ts';
 import { Secret } from '../../kube/kinds.ts';
 import type { Ref, Stored } from '../../kube/object.ts';
 import type { RestoreMarker } from '../../openbao/restore-marker.ts';
-import { MANAGED_BY } from '../model/names.ts';
+import { MANAGED_BY } from '../../model/names.ts';
 import { isOwned, requireOwned, type RestoreContext } from './context.ts';
 import { serversOf } from './servers.ts';
 

@@ -35,6 +35,6 @@ test.each([
     'no-leader',
   ],
   [{ observedGeneration: -1 }, 'prod/bao: is not ready: the operator has not reconciled it yet', 'no-leader'],
-])('%j', (status, says, code) => {
-  expect(judged(status)).toEqual([says, code]);
+])('%j', (status, description, code) => {
+  expect(judged(status)).toEqual([description, code]);
 });

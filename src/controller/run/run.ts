@@ -25,14 +25,14 @@ import { keyOf, type Kind, type KubeObject } from '../../kube/object.ts';
 import type { Logger } from '../../telemetry/log.ts';
 import { createMetrics } from '../../telemetry/metrics.ts';
 import { serveTelemetry, telemetryPort } from '../../telemetry/server.ts';
-import { releaseAll } from '../cluster/backup/release.ts';
+import { resumeAll } from '../cluster/backup/resume.ts';
 import { reconcileCluster } from '../cluster/reconcile.ts';
 import { OpenBaoClusters } from '../cluster/status.ts';
 import { MaintenanceSchedule } from '../model/maintenance-schedule.ts';
 import type { Operator } from '../model/operator.ts';
-import { OpenBaoRestores, restoresOf } from '../model/restores.ts';
+import { OpenBaoRestores, restoresOf } from '../../model/restores.ts';
 import { LEASE, operatorSettings, watchedNamespaces } from '../model/settings.ts';
-import { Standstills } from '../model/standstills.ts';
+import { ProgressDeadline } from '../model/progress-deadline.ts';
 import { TokenIssuerReader } from '../model/token-issuer.ts';
 import { OpenBaoClient } from '../openbao/client.ts';
 import { reconcileRestore } from '../restore/reconcile.ts';
@@ -98,7 +98,7 @@ export async function runOperator(env: NodeJS.ProcessEnv, log: Logger, signal: A
     events,
     log,
     maintenanceSchedule: new MaintenanceSchedule(),
-    standstills: new Standstills(),
+    progressDeadline: new ProgressDeadline(),
     connect: (target) => new OpenBaoClient(operator, target),
     tokenIssuer: new TokenIssuerReader(client, () => new Date()),
     now: () => new Date(),
@@ -149,7 +149,7 @@ export async function runOperator(env: NodeJS.ProcessEnv, log: Logger, signal: A
             leading,
           ),
         ]);
-        await releaseAll(operator, lost);
+        await resumeAll(operator, lost);
       },
       signal,
     );

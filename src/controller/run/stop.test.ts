@@ -15,11 +15,13 @@ test.each([
   ],
   ['goes on where kubectl has applied the chart with its hooks', {}, 0, /^Nothing was stopped/],
   ['is waited for where somebody has deleted its Deployment', undefined, 0, /^The operator has stopped/],
-])('the operator %s', async (_what, annotations, times, says) => {
+])('the operator %s', async (_what, annotations, times, description) => {
   const kube = new MemoryKube();
   if (annotations !== undefined) kube.put(Deployment, { metadata: { ...OPERATOR, annotations } });
   const scale = jest.fn<KubeClient['scale']>().mockResolvedValue();
   const client = Object.assign(kube.operator.client, { scale });
-  await expect(scaleDownOperator(client, OPERATOR, new AbortController().signal)).resolves.toMatch(says);
+  await expect(scaleDownOperator(client, OPERATOR, new AbortController().signal)).resolves.toMatch(
+    description,
+  );
   expect(scale).toHaveBeenCalledTimes(times);
 });

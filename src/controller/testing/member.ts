@@ -1,4 +1,4 @@
-import type { Member } from '../model/members.ts';
+import type { Member } from '../../model/members.ts';
 
 /** A member that is well and runs something older than it should. */
 export function member(ordinal: number, more: Partial<Member> = {}): Member {

@@ -8,19 +8,19 @@ import {
   keyOf,
   type Kind,
   type KubeObject,
-  type Manifest,
+  type KubeManifest,
   type Ref,
   type Stored,
 } from '../../kube/object.ts';
 import { reconcileCluster } from '../cluster/reconcile.ts';
 import { OpenBaoClusters } from '../cluster/status.ts';
 import { MaintenanceSchedule } from '../model/maintenance-schedule.ts';
-import { isReady } from '../model/members.ts';
-import { labelsOf, volumeOf } from '../model/names.ts';
+import { isReady } from '../../model/members.ts';
+import { labelsOf, volumeOf } from '../../model/names.ts';
 import type { OpenBaoTarget } from '../model/openbao.ts';
 import type { Operator } from '../model/operator.ts';
-import { OpenBaoRestores } from '../model/restores.ts';
-import { Standstills } from '../model/standstills.ts';
+import { OpenBaoRestores } from '../../model/restores.ts';
+import { ProgressDeadline } from '../model/progress-deadline.ts';
 import { TokenIssuerReader } from '../model/token-issuer.ts';
 import { OpenBaoClient } from '../openbao/client.ts';
 import { MemoryOpenBao } from './memory-openbao.ts';
@@ -74,7 +74,7 @@ export class MemoryKube {
       events: { record: () => undefined },
       connect: (target: OpenBaoTarget) => new OpenBaoClient(this.operator, target, this.openbao.standIn),
       maintenanceSchedule: new MaintenanceSchedule(),
-      standstills: new Standstills(),
+      standstills: new ProgressDeadline(),
       log: pino({ level: 'silent' }),
       tokenIssuer: new TokenIssuerReader(client, () => NOW),
       now: () => NOW,
@@ -98,7 +98,7 @@ export class MemoryKube {
   }
 
   /** Puts an object there. */
-  put<T extends KubeObject>(kind: Kind<T>, object: Manifest<T>): Stored<T> {
+  put<T extends KubeObject>(kind: Kind<T>, object: KubeManifest<T>): Stored<T> {
     const key = keyOf({ namespace: 'team', ...object.metadata });
     const metadata = { namespace: 'team', uid: key, resourceVersion: '1', creationTimestamp: EARLIER };
     const { apiVersion, kind: name } = kind;
@@ -174,9 +174,9 @@ export class MemoryKube {
     const write = (kind: Kind<KubeObject>, ref: Ref, fields: object) => {
       this.#count();
       const before = find(kind, ref) ?? { metadata: ref };
-      return Promise.resolve(this.put(kind, merged(before, fields) as Manifest<KubeObject>));
+      return Promise.resolve(this.put(kind, merged(before, fields) as KubeManifest<KubeObject>));
     };
-    const writeWhole = (kind: Kind<KubeObject>, object: Manifest<KubeObject>) =>
+    const writeWhole = (kind: Kind<KubeObject>, object: KubeManifest<KubeObject>) =>
       write(kind, object.metadata, object);
     return {
       get: (kind: Kind<KubeObject>, ref: Ref) => Promise.resolve(find(kind, ref)),

@@ -1,5 +1,5 @@
-import { OpenBaoNode, type RawAnswer, type StandIn } from '../../openbao/node.ts';
-import type { Answer } from '../../openbao/testing/answering-server.ts';
+import { OpenBaoNode, type RawResponse, type StandIn } from '../../openbao/node.ts';
+import type { CannedResponse } from '../../openbao/testing/replay-server.ts';
 import { ID, recordings, withoutIds, type Recording } from '../../openbao/testing/recordings.ts';
 import type { Peer } from '../model/openbao.ts';
 
@@ -34,7 +34,7 @@ export class MemoryOpenBao {
   /** Whether the login that hangs on the seal key is there, and takes the key that the operator has. */
   hasRecoveryLogin = false;
   /** Answers before all others do, where it gives something. */
-  intercept: (request: MemoryRequest) => Answer | undefined = () => undefined;
+  intercept: (request: MemoryRequest) => CannedResponse | undefined = () => undefined;
   /** All that was asked for but reads, such as `POST sys/storage/raft/promote bao-1`. */
   readonly writes: string[] = [];
   /** Members, by name. */
@@ -75,7 +75,7 @@ export class MemoryOpenBao {
     };
   }
 
-  #answer(request: MemoryRequest): Answer {
+  #answer(request: MemoryRequest): CannedResponse {
     const { server, method, path, body } = request;
     const about = [body.server_id ?? body.role].filter((word) => typeof word === 'string');
     if (method !== 'GET') this.writes.push([method, path, ...about].join(' '));
@@ -99,7 +99,7 @@ export class MemoryOpenBao {
   }
 
   /** Standbys pass to the active server what they do not answer themselves. */
-  #recorded(situation: string, method: string, path: string): Answer {
+  #recorded(situation: string, method: string, path: string): CannedResponse {
     const { answers } = this.#recording;
     const request = `${method} ${withoutIds(path)}`;
     const found = answers[situation]?.[request] ?? (situation === 'standby' && answers.active?.[request]);
@@ -107,7 +107,11 @@ export class MemoryOpenBao {
   }
 
   /** A recorded answer with what is true of this cluster. */
-  #brought(answer: Answer, server: string, { appliedIndex, clusterId }: MemoryServer): Answer {
+  #brought(
+    answer: CannedResponse,
+    server: string,
+    { appliedIndex, clusterId }: MemoryServer,
+  ): CannedResponse {
     const { body } = answer;
     if (typeof body !== 'object' || body === null) return answer;
     const now = {
@@ -120,7 +124,7 @@ export class MemoryOpenBao {
   }
 
   /** What depends on this cluster, or changes it. */
-  #own(request: MemoryRequest): Answer | undefined {
+  #own(request: MemoryRequest): CannedResponse | undefined {
     const { method, path, token = '', body } = request;
     if (path === 'auth/openbao-operator/login') return this.#logIn(String(body.role));
     if (path === 'auth/openbao-operator-recovery/login') return this.#recover();
@@ -128,7 +132,7 @@ export class MemoryOpenBao {
     return this.#raft(request);
   }
 
-  #raft({ method, path, body: { server_id: id } }: MemoryRequest): Answer | undefined {
+  #raft({ method, path, body: { server_id: id } }: MemoryRequest): CannedResponse | undefined {
     switch (`${method} ${path}`) {
       case 'GET sys/storage/raft/configuration':
         return { body: { data: { config: { index: 100, servers: this.peers } } } };
@@ -148,19 +152,19 @@ export class MemoryOpenBao {
     }
   }
 
-  #logIn(role: string): Answer | undefined {
+  #logIn(role: string): CannedResponse | undefined {
     if (this.roles.length === 0) return { status: 403, body: { errors: ['permission denied'] } };
     if (this.roles.includes(role)) return undefined;
     return { status: 400, body: { errors: [`invalid role name "${role}"`] } };
   }
 
-  #recover(): Answer {
+  #recover(): CannedResponse {
     return this.hasRecoveryLogin
       ? { body: { auth: { client_token: 's.recovery' } } }
       : { status: 403, body: { errors: ['permission denied'] } };
   }
 
-  #mark(method: string, place: string, body: unknown): Answer {
+  #mark(method: string, place: string, body: unknown): CannedResponse {
     if (method !== 'GET') {
       this.#marks.set(place, body);
       return DONE;
@@ -179,7 +183,7 @@ export class MemoryOpenBao {
     return Object.fromEntries(this.peers.map(({ node_id: id }) => [id, { healthy: isServing(id) }]));
   }
 
-  #vote(id: unknown, voter: boolean): Answer {
+  #vote(id: unknown, voter: boolean): CannedResponse {
     const peer = this.peers.find(({ node_id: one }) => one === id);
     if (peer?.voter === voter) {
       const words = voter ? 'server is not a non-voter' : 'server is already a non-voter';
@@ -190,7 +194,7 @@ export class MemoryOpenBao {
   }
 
   /** The next leader is the last one that serves and may vote. */
-  #stepDown(): Answer {
+  #stepDown(): CannedResponse {
     const next = this.peers.findLast(
       ({ node_id: id, voter, leader }) => voter && !leader && this.servers.get(id)?.state === 'serving',
     );
@@ -199,14 +203,14 @@ export class MemoryOpenBao {
   }
 }
 
-const DONE: Answer = { status: 204, body: '' };
+const DONE: CannedResponse = { status: 204, body: '' };
 
 /** A server to which no network leads. All else about it is as in use. */
 class MemoryNode extends OpenBaoNode {
   readonly #server: string;
-  readonly #answer: (request: MemoryRequest) => Answer;
+  readonly #answer: (request: MemoryRequest) => CannedResponse;
 
-  constructor(address: string, answer: (request: MemoryRequest) => Answer) {
+  constructor(address: string, answer: (request: MemoryRequest) => CannedResponse) {
     super({ timeout: 5_000 }, address);
     this.#server = new URL(address).hostname.split('.')[0] ?? '';
     this.#answer = answer;
@@ -215,7 +219,7 @@ class MemoryNode extends OpenBaoNode {
   protected override send(
     { method, path, headers }: Parameters<OpenBaoNode['begin']>[0],
     content: Buffer | undefined,
-  ): Promise<RawAnswer> {
+  ): Promise<RawResponse> {
     try {
       const token = headers['x-vault-token'] as string | undefined;
       const body = JSON.parse(content?.toString() ?? '{}') as MemoryRequest['body'];
@@ -224,7 +228,7 @@ class MemoryNode extends OpenBaoNode {
       const text = typeof answer.body === 'string' ? answer.body : JSON.stringify(answer.body ?? '');
       return Promise.resolve({ status: answer.status ?? 200, body: text });
     } catch (error) {
-      return Promise.reject(this.trouble(error));
+      return Promise.reject(this.connectionFailure(error));
     }
   }
 }

@@ -1,9 +1,9 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { AnsweringServer, type Answer } from './answering-server.ts';
+import { ReplayServer, type CannedResponse } from './replay-server.ts';
 
 /** Answers of one server in one state, or to one kind of bad request, by method and path. */
-export type Answers = Readonly<Record<string, Answer>>;
+export type Responses = Readonly<Record<string, CannedResponse>>;
 
 /** What the servers of one version of OpenBao answered; `make answers` records it. */
 export interface Recording {
@@ -12,7 +12,7 @@ export interface Recording {
   /** Where they are from, unless that version was released. */
   readonly source?: string;
   /** By situation, such as `standby`. */
-  readonly answers: Readonly<Record<string, Answers>>;
+  readonly answers: Readonly<Record<string, Responses>>;
 }
 
 /** Where the recordings are, each in a file with the name of its version. */
@@ -38,11 +38,11 @@ export function withoutIds(text: string): string {
  * A server that answers as a recorded one did.
  * @param situations later ones take precedence: `active`, `unknown role` is an active server that is asked for an unknown role
  */
-export function replay({ answers, version }: Recording, ...situations: string[]): Promise<AnsweringServer> {
-  const known: Answers = Object.fromEntries(
+export function replay({ answers, version }: Recording, ...situations: string[]): Promise<ReplayServer> {
+  const known: Responses = Object.fromEntries(
     situations.flatMap((situation) => Object.entries(answers[situation] ?? {})),
   );
-  return AnsweringServer.start((method, path) => {
+  return ReplayServer.start((method, path) => {
     const request = `${method} ${withoutIds(path)}`;
     const missing = `${version} ${situations.join(', ')}: no answer to ${request} is recorded`;
     return known[request] ?? { status: 599, body: { errors: [missing] } };

@@ -1,7 +1,7 @@
-import type { Manifest } from '../manifest.ts';
+import type { BackupManifest } from '../manifest.ts';
 
 /** A manifest as a run writes it; `changes` replace its fields. */
-export function aManifest(changes: Partial<Manifest> = {}): Manifest {
+export function aManifest(changes: Partial<BackupManifest> = {}): BackupManifest {
   return {
     version: 1,
     key: 'security/prod/20261218T030000.000Z-scheduled-56153d23.snap',

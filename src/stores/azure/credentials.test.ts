@@ -46,8 +46,8 @@ describe('accountFor', () => {
     [{ sasToken: accountKey }, 'sasToken: is not a shared access signature'],
     [{ tenantId: 't', clientId: 'c' }, 'credentials: clientSecret is missing'],
     [{ connectionString: 'AccountName=acct' }, 'has neither AccountKey nor SharedAccessSignature'],
-  ])('refuses credentials that cannot be meant: %#', (credentials, says) => {
-    expect(() => account(credentials)).toThrow(says);
+  ])('refuses credentials that cannot be meant: %#', (credentials, description) => {
+    expect(() => account(credentials)).toThrow(description);
   });
 
   test('sends no identity over http', () => {

@@ -2,7 +2,7 @@ import { AnonymousCredential, StorageSharedKeyCredential } from '@azure/storage-
 import { isIP } from 'node:net';
 import type { Target } from '../../api/target.ts';
 import { Failure, messageOf } from '../../base/failure.ts';
-import { inTime, untilAborted } from '../../base/time.ts';
+import { withTimeout, untilAborted } from '../../base/time.ts';
 import { formatDuration } from '../../base/units.ts';
 import type { StoreAccess } from '../store.ts';
 
@@ -207,7 +207,7 @@ function lazyTokenSource(make: () => Promise<TokenSource>, timeout: number, hint
       try {
         // The library ignores the signal while it looks for the metadata server.
         const asked = untilAborted(() => chosen.getToken(scopes, options), abortSignal);
-        return await inTime(asked, timeout, late);
+        return await withTimeout(asked, timeout, late);
       } catch (error) {
         abortSignal.throwIfAborted();
         if (error instanceof Failure) throw error;

@@ -43,10 +43,10 @@ test.each([
     'store-login',
     'the clock of this machine is 1 h 00 min behind',
   ],
-])('%s is explained', (error, code, says) => {
+])('%s is explained', (error, code, description) => {
   const failure = explain(error);
   expect(failure.code).toBe(code);
-  expect(failure.message).toContain(says);
+  expect(failure.message).toContain(description);
 });
 
 test('a refused login says that a signature may have expired', () => {

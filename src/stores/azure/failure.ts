@@ -1,46 +1,46 @@
 import { RestError } from '@azure/storage-blob';
 import { Failure } from '../../base/failure.ts';
-import { MEANINGS, type Answer, type Dialect, type Meaning } from '../common/failure.ts';
+import { MEANINGS, type ErrorResponse, type Dialect, type Meaning } from '../common/failure.ts';
 import { ObjectProtected, UploadLost } from '../failures.ts';
 
 const ARCHIVED: Meaning = {
   code: 'object-archived',
-  says: 'the object is in the archive tier',
+  description: 'the object is in the archive tier',
   hint: 'Rehydrate it first, which takes hours: az storage blob set-tier --tier Hot.',
 };
 const NO_CONTAINER: Meaning = {
   code: 'bucket-missing',
-  says: 'there is no such container',
+  description: 'there is no such container',
   hint: 'Create it, or correct target.bucket or target.azure.container.',
 };
 
 /** How Azure reports errors, and what it calls them. */
 export const AZURE: Dialect = {
-  answerIn,
+  responseIn: answerIn,
   names: {
     AuthenticationFailed: {
       code: 'store-login',
-      says: 'credentials refused',
+      description: 'credentials refused',
       hint: 'Check that the key belongs to target.azure.storageAccount and was not rotated, and that a sasToken has not expired.',
     },
     InvalidAuthenticationInfo: {
       code: 'store-login',
-      says: 'the token was refused: it has expired or is for another service',
+      description: 'the token was refused: it has expired or is for another service',
       hint: 'Check the clock, and the federated credential of the identity.',
     },
     KeyBasedAuthenticationNotPermitted: {
       code: 'store-login',
-      says: 'the storage account does not allow access keys',
+      description: 'the storage account does not allow access keys',
       hint: 'Remove the credentials Secret, and give the ServiceAccount of the backup an identity.',
     },
     AuthorizationPermissionMismatch: {
       code: 'store-forbidden',
-      says: 'the credentials are valid but lack a permission',
+      description: 'the credentials are valid but lack a permission',
       hint: 'Assign the role Storage Blob Data Contributor on the container.',
     },
     AuthorizationFailure: {
       code: 'store-forbidden',
-      says: 'the storage account does not allow requests from this network',
+      description: 'the storage account does not allow requests from this network',
       hint: "Check the account's firewall and private endpoints.",
     },
     ContainerNotFound: NO_CONTAINER,
@@ -58,10 +58,10 @@ export const AZURE: Dialect = {
     Md5Mismatch: MEANINGS.damaged,
     Crc64Mismatch: MEANINGS.damaged,
   },
-  passing: new Set(['Md5Mismatch', 'Crc64Mismatch']),
+  retryableNames: new Set(['Md5Mismatch', 'Crc64Mismatch']),
 };
 
-function answerIn(error: unknown): Answer | undefined {
+function answerIn(error: unknown): ErrorResponse | undefined {
   if (!(error instanceof RestError) || error.statusCode === undefined) return undefined;
   const { statusCode: status, message, response } = error;
   return {
@@ -96,6 +96,6 @@ export function isExisting(error: unknown): boolean {
 }
 
 /** The answer that an error, or the failure made of it, is about. */
-function answerOf(error: unknown): Answer | undefined {
+function answerOf(error: unknown): ErrorResponse | undefined {
   return answerIn(error instanceof Failure ? error.cause : error);
 }

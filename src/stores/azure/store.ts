@@ -14,7 +14,15 @@ import { patientAgent } from '../common/connection.ts';
 import { MEANINGS } from '../common/failure.ts';
 import { Requests } from '../common/requests.ts';
 import { PartUpload } from '../common/upload.ts';
-import type { KeyFilter, ObjectBody, ObjectInfo, ObjectStore, StoreAccess, Swept, Upload } from '../store.ts';
+import type {
+  KeyFilter,
+  ObjectBody,
+  ObjectInfo,
+  ObjectStore,
+  StoreAccess,
+  StaleUploads,
+  Upload,
+} from '../store.ts';
 import { accountFor } from './credentials.ts';
 import { AZURE, isExisting, isRefused, lacksPermission } from './failure.ts';
 import { AzureUpload, crc64, type BlobMarks } from './upload.ts';
@@ -74,8 +82,8 @@ export class AzureStore implements ObjectStore {
   async begin(key: string, signal: AbortSignal): Promise<Upload> {
     refuseInvalidTags(this.#marks);
     if (await this.#exists(key, signal)) {
-      const { code, says } = MEANINGS.objectExists;
-      throw new Failure(code, `${this.#requests.uriOf(key)}: ${says}`);
+      const { code, description } = MEANINGS.objectExists;
+      throw new Failure(code, `${this.#requests.uriOf(key)}: ${description}`);
     }
     const steps = new AzureUpload({
       requests: this.#requests,
@@ -150,12 +158,12 @@ export class AzureStore implements ObjectStore {
    * Deletes blobs that have blocks but were never committed. The list shows them as empty objects, and only a request for
    * one tells that it does not exist. If the service does not allow that, it deletes them a week after their last block.
    */
-  async sweep(
+  async abortStaleUploads(
     prefix: string,
     before: Date,
     signal: AbortSignal,
     only: KeyFilter = () => true,
-  ): Promise<Swept> {
+  ): Promise<StaleUploads> {
     const ended: string[] = [];
     for await (const found of this.#list({ prefix, includeUncommitedBlobs: true }, signal)) {
       const { key, bytes, modified } = found;

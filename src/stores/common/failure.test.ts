@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { clockSkew, connectionFailure, statusMayPass, webPage } from './failure.ts';
+import { clockSkew, connectionFailure, isRetryableStatus, webPage } from './failure.ts';
 
 const at = (text: string): number => Date.parse(text);
 
@@ -47,6 +47,6 @@ describe('connectionFailure', () => {
 });
 
 test('an overloaded store may do better, a refusing one will not', () => {
-  expect([408, 429, 500, 503].every(statusMayPass)).toBe(true);
-  expect([400, 403, 404, 412, 501].some(statusMayPass)).toBe(false);
+  expect([408, 429, 500, 503].every(isRetryableStatus)).toBe(true);
+  expect([400, 403, 404, 412, 501].some(isRetryableStatus)).toBe(false);
 });

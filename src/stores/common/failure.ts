@@ -1,12 +1,12 @@
 import { Failure, messageOf, type FailureCode, type FailureDetails } from '../../base/failure.ts';
 import { formatDuration } from '../../base/units.ts';
-import { connectionTrouble } from './proxy.ts';
+import { connectionProblem } from './proxy.ts';
 
 /** What an answer means. */
 export interface Meaning {
   readonly code: FailureCode;
   /** Follows the name of the bucket or object. */
-  readonly says: string;
+  readonly description: string;
   readonly hint?: string;
 }
 
@@ -17,25 +17,25 @@ type OwnFailure = new (subject: string, details: FailureDetails) => Failure;
 export const MEANINGS = {
   bucketMissing: {
     code: 'bucket-missing',
-    says: 'there is no such bucket',
+    description: 'there is no such bucket',
     hint: 'Create it, or correct target.bucket.',
   },
-  objectMissing: { code: 'object-missing', says: 'there is no such object' },
+  objectMissing: { code: 'object-missing', description: 'there is no such object' },
   objectExists: {
     code: 'object-exists',
-    says: 'an object with this key already exists; it was left unchanged',
+    description: 'an object with this key already exists; it was left unchanged',
   },
-  damaged: { code: 'store-unproven', says: 'the bytes were damaged on the way to the store' },
-  badName: { code: 'config', says: 'target.bucket is not a valid bucket name' },
+  damaged: { code: 'store-unproven', description: 'the bytes were damaged on the way to the store' },
+  badName: { code: 'config', description: 'target.bucket is not a valid bucket name' },
   webPage: {
     code: 'store-failed',
-    says: 'responded with a web page',
+    description: 'responded with a web page',
     hint: 'Check target.endpoint, which must be the API of the store and not its console, and any proxy in between.',
   },
 } as const satisfies Record<string, Meaning>;
 
 /** An answer by which a store refuses a request. */
-export interface Answer {
+export interface ErrorResponse {
   readonly status: number;
   /** The store's own name for the error, such as `NoSuchKey`. */
   readonly name?: string | undefined;
@@ -59,11 +59,11 @@ export interface Subject {
 /** How one provider reports errors. */
 export interface Dialect {
   /** The answer in an error of the provider's client; undefined if the store did not answer. */
-  readonly answerIn: (error: unknown) => Answer | undefined;
+  readonly responseIn: (error: unknown) => ErrorResponse | undefined;
   /** What the provider's names for errors, or its statuses, mean. */
   readonly names: Readonly<Record<string, Meaning | OwnFailure>>;
   /** Names of errors that may pass although their status does not say so. */
-  readonly passing?: ReadonlySet<string>;
+  readonly retryableNames?: ReadonlySet<string>;
   /** Looked at before everything else: meanings that depend on more than the name. */
   readonly special?: (error: unknown, about: Subject) => Meaning | OwnFailure | undefined;
 }
@@ -75,73 +75,84 @@ export function storeFailure(error: unknown, dialect: Dialect, about: Subject, n
   const special = dialect.special?.(error, about);
   const lost = special ? undefined : connectionFailure(error, location);
   if (lost) return lost;
-  const answer = dialect.answerIn(error);
+  const answer = dialect.responseIn(error);
   const meaning =
-    special ?? (answer ? meaningOf(answer, dialect, now) : { code: 'store-failed', says: messageOf(error) });
+    special ??
+    (answer ? meaningOf(answer, dialect, now) : { code: 'store-failed', description: messageOf(error) });
   if (typeof meaning === 'function') return new meaning(subject, { cause: error });
-  const { code, says, hint } = meaning;
-  return new Failure(code, `${subject}: ${says}`, { ...(hint !== undefined && { hint }), cause: error });
+  const { code, description, hint } = meaning;
+  return new Failure(code, `${subject}: ${description}`, {
+    ...(hint !== undefined && { hint }),
+    cause: error,
+  });
 }
 
-function meaningOf(answer: Answer, { names }: Dialect, now: number): Meaning | OwnFailure {
+function meaningOf(answer: ErrorResponse, { names }: Dialect, now: number): Meaning | OwnFailure {
   const { status, name = '', message, body = '' } = answer;
   const page = webPage(body);
-  if (page !== undefined) return { ...MEANINGS.webPage, says: `${MEANINGS.webPage.says}, "${page}"` };
+  if (page !== undefined)
+    return { ...MEANINGS.webPage, description: `${MEANINGS.webPage.description}, "${page}"` };
   const known = (Object.hasOwn(names, name) ? names[name] : undefined) ?? names[status] ?? STATUSES[status];
   if (known !== undefined) return wrongClock(answer, known, now) ?? known;
   const words = [name, message].filter((text) => text !== '').join(': ');
   const code = status === 403 ? 'store-forbidden' : 'store-failed';
-  return { code, says: `responded with status ${status}: ${words}` };
+  return { code, description: `responded with status ${status}: ${words}` };
 }
 
 /** Whether valid credentials were refused only because of this machine's clock. */
-function wrongClock({ date }: Answer, known: Meaning | OwnFailure, now: number): Meaning | undefined {
+function wrongClock({ date }: ErrorResponse, known: Meaning | OwnFailure, now: number): Meaning | undefined {
   if (typeof known === 'function' || known.code !== 'store-login') return undefined;
   const skew = clockSkew(date, now);
   if (skew === undefined) return undefined;
   const hint = 'Synchronize the clock of the node (NTP).';
-  return { code: 'store-login', says: `credentials refused: ${skew}`, hint };
+  return { code: 'store-login', description: `credentials refused: ${skew}`, hint };
 }
 
 /** What a status means, unless the provider has a name for the error. */
 const STATUSES: Readonly<Record<number, Meaning>> = {
-  401: { code: 'store-login', says: 'credentials refused' },
+  401: { code: 'store-login', description: 'credentials refused' },
 };
 
 /** The credentials are valid, but lack a permission. */
 export function accessDenied(permission: string): Required<Meaning> {
   return {
     code: 'store-forbidden',
-    says: `access denied (${permission})`,
+    description: `access denied (${permission})`,
     hint: `Allow ${permission} there.`,
   };
 }
 
 /** Whether it is worth sending a request again after this error. */
-export function mayPass(error: unknown, { answerIn, passing }: Dialect): boolean {
+export function retryable(
+  error: unknown,
+  { responseIn: answerIn, retryableNames: passing }: Dialect,
+): boolean {
   const answer = error instanceof Failure ? undefined : answerIn(error);
   if (answer === undefined) return faultMayPass(error);
-  return statusMayPass(answer.status) || passing?.has(answer.name ?? '') === true;
+  return isRetryableStatus(answer.status) || passing?.has(answer.name ?? '') === true;
 }
 
 /** Whether a store that answers with this HTTP status may do better when asked again. */
-export function statusMayPass(status: number): boolean {
+export function isRetryableStatus(status: number): boolean {
   return status === 408 || status === 429 || (status >= 500 && status !== 501);
 }
 
 /** A failed login with the identity of the pod or the node. */
 export class LoginFailure extends Failure {
   /** Whether it may succeed soon: on a new node, the service that provides identities starts after the first pods. */
-  readonly mayPass: boolean;
+  readonly retryable: boolean;
 
-  constructor(message: string, { mayPass, ...details }: FailureDetails & { readonly mayPass: boolean }) {
+  constructor(
+    message: string,
+    { retryable: mayPass, ...details }: FailureDetails & { readonly retryable: boolean },
+  ) {
     super('store-login', message, details);
-    this.mayPass = mayPass;
+    this.retryable = mayPass;
   }
 }
 
 function faultMayPass(error: unknown): boolean {
-  return error instanceof LoginFailure ? error.mayPass : (connectionTrouble(error)?.mayPass ?? false);
+  return error instanceof LoginFailure ? error.retryable : (connectionProblem(error)?.retryable ?? false);
 }
 
 /**
@@ -149,12 +160,12 @@ function faultMayPass(error: unknown): boolean {
  * @param location where the store is, for people
  */
 export function connectionFailure(error: unknown, location: string): Failure | undefined {
-  const trouble = connectionTrouble(error);
+  const trouble = connectionProblem(error);
   if (trouble === undefined) return undefined;
   const hint = trouble.untrusted
     ? 'Add the CA certificate that signed it to the credentials Secret, as caCert.'
     : trouble.hint;
-  return new Failure('store-unreachable', `${location}: ${trouble.says}`, {
+  return new Failure('store-unreachable', `${location}: ${trouble.description}`, {
     ...(hint !== undefined && { hint }),
     cause: error,
   });

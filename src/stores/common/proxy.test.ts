@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import http from 'node:http';
-import { followProxy, connectionTrouble } from './proxy.ts';
+import { followProxy, connectionProblem } from './proxy.ts';
 
 const PROXY = 'http://backup:secret@proxy.corp:3128';
 
@@ -106,7 +106,7 @@ describe('connectionTrouble', () => {
       false,
     ],
     ['the host name does not resolve', lost('ENOTFOUND', 'getaddrinfo ENOTFOUND s3.test'), false],
-  ])('says: %s', (says, error, mayPass) => {
-    expect(connectionTrouble(error, { HTTPS_PROXY: PROXY })).toMatchObject({ says, mayPass });
+  ])('says: %s', (description, error, mayPass) => {
+    expect(connectionProblem(error, { HTTPS_PROXY: PROXY })).toMatchObject({ description, mayPass });
   });
 });

@@ -1,7 +1,7 @@
 import http from 'node:http';
 import { isIPv4 } from 'node:net';
 import { Failure, messageOf } from '../../base/failure.ts';
-import { networkTrouble, type NetworkTrouble } from '../../base/network.ts';
+import { networkProblem, type NetworkProblem } from '../../base/network.ts';
 import { withPlainScheme } from '../../base/urls.ts';
 
 /** Addresses where a node provides its pods with an identity. A proxy would get that of another machine. */
@@ -91,32 +91,32 @@ function unusable(name: string): Failure {
 }
 
 /** What is wrong with the connection to a store, including proxies; undefined for an error of any other kind. */
-export function connectionTrouble(error: unknown, environment = process.env): NetworkTrouble | undefined {
+export function connectionProblem(error: unknown, environment = process.env): NetworkProblem | undefined {
   const refusal = proxyRefusal(error);
   if (refusal !== undefined) return refusal;
-  const trouble = networkTrouble(error);
+  const trouble = networkProblem(error);
   if (trouble === undefined) return undefined;
   const words = messageOf(error);
   const proxy = VARIABLES.map((variable) => URL.parse(environment[variable] ?? '')).find(
     (url) => url && (words.endsWith(`:${url.port || 80}`) || words.endsWith(` ${url.hostname}`)),
   );
-  return proxy ? { ...trouble, says: `the proxy ${proxy.origin}: ${trouble.says}` } : trouble;
+  return proxy ? { ...trouble, description: `the proxy ${proxy.origin}: ${trouble.description}` } : trouble;
 }
 
 /** How Node says that a proxy refused to connect to the store. The message contains no user or password. */
 const REFUSAL = /tunnel to (\S+) via (\S+?)\/?: HTTP\/\S+ (\d+)\s*(.*)/;
 
-function proxyRefusal(error: unknown): NetworkTrouble | undefined {
+function proxyRefusal(error: unknown): NetworkProblem | undefined {
   if (!Error.isError(error)) return undefined;
   if ((error as NodeJS.ErrnoException).code !== 'ERR_PROXY_TUNNEL') return proxyRefusal(error.cause);
   const [, store = '', proxy = '', status = '', reason = ''] = REFUSAL.exec(error.message) ?? [];
-  if (status === '') return { says: 'the proxy does not answer', mayPass: true };
+  if (status === '') return { description: 'the proxy does not answer', retryable: true };
   return {
-    says: `the proxy ${proxy} answers ${status} ${reason}`.trim(),
+    description: `the proxy ${proxy} answers ${status} ${reason}`.trim(),
     hint:
       status === '407'
         ? 'Put the URL with user and password in the credentials Secret, under the key proxy.'
         : `Allow the proxy to connect to ${store}, or add the host to NO_PROXY.`,
-    mayPass: Number(status) >= 500,
+    retryable: Number(status) >= 500,
   };
 }

@@ -3,11 +3,11 @@ import type { Dialect } from './failure.ts';
 import { Requests } from './requests.ts';
 
 const answers: Dialect = {
-  answerIn: (error) => {
+  responseIn: (error) => {
     const { status, message } = error as { status: number; message: string };
     return { status, message };
   },
-  names: { 404: { code: 'object-missing', says: 'there is no such object' } },
+  names: { 404: { code: 'object-missing', description: 'there is no such object' } },
 };
 const requests = new Requests({ uri: 'x://bucket', location: 'x://bucket at http://x', dialect: answers });
 const purpose = { key: 'one.snap', signal: new AbortController().signal };

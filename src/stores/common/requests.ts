@@ -1,6 +1,6 @@
 import { Failure } from '../../base/failure.ts';
 import { retry, sleep, untilAborted } from '../../base/time.ts';
-import { mayPass, storeFailure, type Dialect } from './failure.ts';
+import { retryable, storeFailure, type Dialect } from './failure.ts';
 
 /** How often a request is tried, and milliseconds before the second try: about 15 s in all. */
 const RETRIES = { attempts: 6, firstDelay: 500 } as const;
@@ -57,8 +57,8 @@ export class Requests {
     try {
       // The SDKs follow the signal only once they have credentials, and fetching those may take long.
       const attempt = (number: number): Promise<T> => untilAborted(() => send(number), signal);
-      const worthwhile = (error: unknown): boolean => mayPass(error, this.#dialect);
-      return await retry(attempt, { ...RETRIES, worthwhile, signal });
+      const worthwhile = (error: unknown): boolean => retryable(error, this.#dialect);
+      return await retry(attempt, { ...RETRIES, shouldRetry: worthwhile, signal });
     } catch (error) {
       signal.throwIfAborted();
       throw this.#explain(error, purpose);
@@ -95,7 +95,7 @@ export class Requests {
         if (offset === bytes) return;
       } catch (error) {
         signal.throwIfAborted();
-        if (!mayPass(error, this.#dialect)) throw this.#explain(error, reading);
+        if (!retryable(error, this.#dialect)) throw this.#explain(error, reading);
         broken = error;
       }
       if (offset > bytes || fruitless + 1 >= RETRIES.attempts) throw this.#explain(broken, reading);

@@ -103,12 +103,12 @@ function describe(
 
 const FULL: Meaning = {
   code: 'store-failed',
-  says: 'the disk is full',
+  description: 'the disk is full',
   hint: 'Free some space, keep fewer backups (spec.backup.retention), or enlarge the volume.',
 };
 const FORBIDDEN: Meaning = {
   code: 'store-forbidden',
-  says: 'permission denied',
+  description: 'permission denied',
   hint: 'Give the folder to the user or group that the process runs as (fsGroup of the pod).',
 };
 
@@ -116,20 +116,20 @@ const FORBIDDEN: Meaning = {
 const MEANING_OF: Readonly<Record<string, Meaning>> = {
   EEXIST: MEANINGS.objectExists,
   ENOENT: MEANINGS.objectMissing,
-  EISDIR: { code: 'object-missing', says: 'is a folder' },
-  ENOTDIR: { code: 'store-failed', says: 'a part of the path is a file, not a folder' },
-  ENAMETOOLONG: { code: 'config', says: 'the name is too long for this file system' },
+  EISDIR: { code: 'object-missing', description: 'is a folder' },
+  ENOTDIR: { code: 'store-failed', description: 'a part of the path is a file, not a folder' },
+  ENAMETOOLONG: { code: 'config', description: 'the name is too long for this file system' },
   ENOSPC: FULL,
-  EDQUOT: { ...FULL, says: 'the disk quota is exceeded' },
+  EDQUOT: { ...FULL, description: 'the disk quota is exceeded' },
   EACCES: FORBIDDEN,
   EPERM: FORBIDDEN,
   EROFS: {
     code: 'store-forbidden',
-    says: 'the file system is read-only',
+    description: 'the file system is read-only',
     hint: 'Mount the volume without readOnly.',
   },
-  ESTALE: { code: 'store-unreachable', says: 'the file server no longer knows this mount' },
-  EIO: { code: 'store-failed', says: 'the disk reports an error' },
+  ESTALE: { code: 'store-unreachable', description: 'the file server no longer knows this mount' },
+  EIO: { code: 'store-failed', description: 'the disk reports an error' },
 };
 
 /** The code of an error of the operating system; undefined for any other error. */
@@ -139,6 +139,6 @@ export function codeOf(error: unknown): string | undefined {
 
 /** An error of the file system as a failure that names the path, the cause and the fix. */
 export function fileFailure(error: unknown, path: string): Failure {
-  const dialect = { answerIn: () => undefined, names: {}, special: () => MEANING_OF[codeOf(error) ?? ''] };
+  const dialect = { responseIn: () => undefined, names: {}, special: () => MEANING_OF[codeOf(error) ?? ''] };
   return storeFailure(error, dialect, { location: path, subject: path });
 }

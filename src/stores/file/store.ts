@@ -5,7 +5,15 @@ import { Failure } from '../../base/failure.ts';
 import { untilAborted } from '../../base/time.ts';
 import { MEANINGS } from '../common/failure.ts';
 import { PartUpload } from '../common/upload.ts';
-import type { KeyFilter, ObjectBody, ObjectInfo, ObjectStore, StoreAccess, Swept, Upload } from '../store.ts';
+import type {
+  KeyFilter,
+  ObjectBody,
+  ObjectInfo,
+  ObjectStore,
+  StoreAccess,
+  StaleUploads,
+  Upload,
+} from '../store.ts';
 import { codeOf, fileFailure, Folder } from './folder.ts';
 import { FileUpload } from './upload.ts';
 
@@ -60,7 +68,7 @@ export class FileStore implements ObjectStore {
   async read(key: string, signal: AbortSignal): Promise<ObjectBody> {
     const path = this.#folder.pathOf(key);
     const found = await this.head(key, signal);
-    if (!found) throw new Failure('object-missing', `${path}: ${MEANINGS.objectMissing.says}`);
+    if (!found) throw new Failure('object-missing', `${path}: ${MEANINGS.objectMissing.description}`);
     return { bytes: found.bytes, chunks: readWhole(path, found.bytes, signal) };
   }
 
@@ -81,12 +89,12 @@ export class FileStore implements ObjectStore {
     });
   }
 
-  async sweep(
+  async abortStaleUploads(
     prefix: string,
     before: Date,
     signal: AbortSignal,
     only: KeyFilter = () => true,
-  ): Promise<Swept> {
+  ): Promise<StaleUploads> {
     const ended: string[] = [];
     for await (const { key, path, partial } of this.#folder.entries(prefix)) {
       signal.throwIfAborted();

@@ -134,7 +134,7 @@ async function exists(path: string): Promise<boolean> {
 }
 
 function alreadyExists(path: string): Failure {
-  return new Failure(MEANINGS.objectExists.code, `${path}: ${MEANINGS.objectExists.says}`);
+  return new Failure(MEANINGS.objectExists.code, `${path}: ${MEANINGS.objectExists.description}`);
 }
 
 /** Gives a file its name, unless that is taken. */

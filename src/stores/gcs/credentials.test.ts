@@ -83,7 +83,7 @@ describe('identityFor', () => {
     [{ type: 'impersonated_service_account' }, 'credentials.json: field source_credentials is missing'],
     [acting({ type: 'authorized_user' }), 'credentials.json: field source_credentials.client_id is missing'],
     [acting(key), 'credentials.json: field service_account_impersonation_url names no service account'],
-  ])('names the field that is wrong: %#', (json, says) => {
-    expect(() => identity(json)).toThrow(says);
+  ])('names the field that is wrong: %#', (json, description) => {
+    expect(() => identity(json)).toThrow(description);
   });
 });

@@ -1,8 +1,8 @@
 import { gcpMetadata, GoogleAuth, JWT, type AuthClient } from 'google-auth-library';
 import { Failure, messageOf } from '../../base/failure.ts';
-import { inTime, untilAborted } from '../../base/time.ts';
+import { withTimeout, untilAborted } from '../../base/time.ts';
 import { formatDuration } from '../../base/units.ts';
-import { connectionFailure, LoginFailure, statusMayPass } from '../common/failure.ts';
+import { connectionFailure, LoginFailure, isRetryableStatus } from '../common/failure.ts';
 import type { StoreAccess } from '../store.ts';
 import { accountIn, impersonate, isGoogle, routeKey, SCOPES } from './accounts.ts';
 
@@ -82,7 +82,7 @@ function bounded(source: Source, timeout: number): Identity {
   return async (signal) => {
     try {
       const asked = untilAborted(async () => source(), signal);
-      return Object.fromEntries(await inTime(asked, timeout, late));
+      return Object.fromEntries(await withTimeout(asked, timeout, late));
     } catch (error) {
       signal.throwIfAborted();
       throw explain(error);
@@ -97,7 +97,7 @@ function explain(error: unknown): Failure {
   return (
     connectionFailure(error, `Google's token service${host ? ` at ${host}` : ''}`) ??
     new LoginFailure(`no Google credentials: ${message}`, {
-      mayPass: mayPass(error),
+      retryable: mayPass(error),
       hint: message.includes('invalid_grant')
         ? 'Check that the key or login in credentials.json was not deleted, disabled or revoked, and that the clock of the node is right.'
         : 'Put credentials.json in the credentials Secret, or bind the ServiceAccount of the pod to a Google service account.',
@@ -108,5 +108,5 @@ function explain(error: unknown): Failure {
 
 function mayPass(error: unknown): boolean {
   const { status } = error as { readonly status?: unknown };
-  return typeof status === 'number' ? statusMayPass(status) : messageOf(error).startsWith(NO_IDENTITY);
+  return typeof status === 'number' ? isRetryableStatus(status) : messageOf(error).startsWith(NO_IDENTITY);
 }

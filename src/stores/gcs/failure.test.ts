@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { mayPass, storeFailure } from '../common/failure.ts';
+import { retryable, storeFailure } from '../common/failure.ts';
 import { GOOGLE_CLOUD, Refusal } from './failure.ts';
 
 const location = 'gs://backups';
@@ -13,7 +13,7 @@ describe('a refusal', () => {
       when: 'the bucket is missing',
       refusal: new Refusal(404, 'The specified bucket does not exist.'),
       code: 'bucket-missing',
-      says: `${subject}: there is no such bucket`,
+      description: `${subject}: there is no such bucket`,
       hint: 'target.bucket',
     },
     {
@@ -23,7 +23,7 @@ describe('a refusal', () => {
         'backup@p.iam.gserviceaccount.com does not have storage.objects.create access to the Google Cloud Storage object.',
       ),
       code: 'store-forbidden',
-      says: `${subject}: access denied (storage.objects.create)`,
+      description: `${subject}: access denied (storage.objects.create)`,
       hint: 'roles/storage.objectCreator',
     },
     {
@@ -33,14 +33,14 @@ describe('a refusal', () => {
         "Object 'backups/ns/cluster/one.snap' is subject to bucket's retention policy or object retention and cannot be deleted or overwritten until 2027-01-01T00:00:00Z",
       ),
       code: 'store-forbidden',
-      says: `${subject} is protected from deletion`,
+      description: `${subject} is protected from deletion`,
       hint: 'policy',
     },
     {
       when: 'the key was deleted',
       refusal: new Refusal(401, 'Invalid Credentials', { date }),
       code: 'store-login',
-      says: `${subject}: credentials refused`,
+      description: `${subject}: credentials refused`,
       hint: 'credentials.json',
     },
     {
@@ -49,34 +49,34 @@ describe('a refusal', () => {
         date: 'Fri, 18 Dec 2026 01:00:00 GMT',
       }),
       code: 'store-login',
-      says: `${subject}: credentials refused: the clock of this machine is 1 h 00 min ahead of the store's`,
+      description: `${subject}: credentials refused: the clock of this machine is 1 h 00 min ahead of the store's`,
       hint: 'NTP',
     },
     {
       when: 'the object exists',
       refusal: new Refusal(412, 'At least one of the pre-conditions you specified did not hold.'),
       code: 'object-exists',
-      says: `${subject}: an object with this key already exists; it was left unchanged`,
+      description: `${subject}: an object with this key already exists; it was left unchanged`,
       hint: '',
     },
     {
       when: 'the bytes were damaged on the way',
       refusal: new Refusal(400, 'Provided CRC32C "AAAAAA==" doesn\'t match calculated CRC32C "4waSgw==".'),
       code: 'store-unproven',
-      says: `${subject}: the bytes were damaged on the way to the store (Provided CRC32C`,
+      description: `${subject}: the bytes were damaged on the way to the store (Provided CRC32C`,
       hint: '',
     },
     {
       when: 'readers pay and no project is named',
       refusal: new Refusal(400, 'Bucket is a requester pays bucket but no user project provided.'),
       code: 'config',
-      says: 'requester pays',
+      description: 'requester pays',
       hint: 'target.gcs.project',
     },
-  ])('says what to do when $when', ({ refusal, code, says, hint }) => {
+  ])('says what to do when $when', ({ refusal, code, description, hint }) => {
     const failure = storeFailure(refusal, GOOGLE_CLOUD, { location, subject }, now);
     expect(failure.code).toBe(code);
-    expect(failure.message).toContain(says);
+    expect(failure.message).toContain(description);
     expect(failure.hint ?? '').toContain(hint);
   });
 });
@@ -115,7 +115,7 @@ test('a missing object is told from a missing bucket', () => {
 
 test('only faults that may pass are worth another try', () => {
   const broken = Object.assign(new Error('read'), { code: 'ECONNRESET' });
-  const isPassing = (error: Error): boolean => mayPass(error, GOOGLE_CLOUD);
+  const isPassing = (error: Error): boolean => retryable(error, GOOGLE_CLOUD);
   expect([new Refusal(503, ''), new Refusal(429, ''), broken].every(isPassing)).toBe(true);
   expect([new Refusal(403, ''), new Refusal(412, ''), new Error('anything')].some(isPassing)).toBe(false);
 });

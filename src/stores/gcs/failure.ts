@@ -72,7 +72,7 @@ const ROLES: Record<string, string> = {
 
 /** How Google reports errors. It has no names for them, only statuses and sentences. */
 export const GOOGLE_CLOUD: Dialect = {
-  answerIn: (error) => {
+  responseIn: (error) => {
     if (!(error instanceof Refusal)) return undefined;
     const { status, message, date, body } = error;
     return { status, message, date, body };
@@ -80,7 +80,7 @@ export const GOOGLE_CLOUD: Dialect = {
   names: {
     401: {
       code: 'store-login',
-      says: 'credentials refused',
+      description: 'credentials refused',
       hint: 'Check that the key in credentials.json was not deleted or disabled.',
     },
     412: MEANINGS.objectExists,
@@ -106,10 +106,10 @@ function sentenceOf(
   }
   const words = withoutNames(message);
   if (/user project|requester pays/i.test(words)) {
-    return { code: 'config', says: message, hint: 'Set target.gcs.project to the project that pays.' };
+    return { code: 'config', description: message, hint: 'Set target.gcs.project to the project that pays.' };
   }
   if (status === 400 && /\b(crc32c|md5|hash)\b/i.test(words)) {
-    return { ...MEANINGS.damaged, says: `${MEANINGS.damaged.says} (${message})` };
+    return { ...MEANINGS.damaged, description: `${MEANINGS.damaged.description} (${message})` };
   }
   return status === 403 ? forbidden(message, words) : undefined;
 }
@@ -120,7 +120,7 @@ const PROTECTION = /\b(?:retention policy|object retention|(?:temporary|event-ba
 function forbidden(message: string, words: string): Meaning | typeof ObjectProtected {
   const permission = PERMISSION.exec(words)?.[1];
   if (permission === undefined) {
-    return PROTECTION.test(words) ? ObjectProtected : { code: 'store-forbidden', says: message };
+    return PROTECTION.test(words) ? ObjectProtected : { code: 'store-forbidden', description: message };
   }
   const role = ROLES[permission];
   const hint = `Grant ${permission} on the bucket${role ? `, for example with ${role}` : ''}.`;

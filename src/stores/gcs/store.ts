@@ -5,7 +5,7 @@ import { Failure } from '../../base/failure.ts';
 import { crc32c, encodeCrc } from '../common/checksum.ts';
 import { MEANINGS } from '../common/failure.ts';
 import { PartUpload } from '../common/upload.ts';
-import type { ObjectBody, ObjectInfo, ObjectStore, StoreAccess, Swept, Upload } from '../store.ts';
+import type { ObjectBody, ObjectInfo, ObjectStore, StoreAccess, StaleUploads, Upload } from '../store.ts';
 import { GcsRequests, GOOGLE, type GcsObject } from './client.ts';
 import { identityFor } from './credentials.ts';
 import { isExisting } from './failure.ts';
@@ -86,8 +86,8 @@ export class GcsStore implements ObjectStore {
   async read(key: string, signal: AbortSignal): Promise<ObjectBody> {
     const object = await this.#describe(key, signal);
     if (!object) {
-      const { code, says } = MEANINGS.objectMissing;
-      throw new Failure(code, `${this.#requests.uriOf(key)}: ${says}`);
+      const { code, description } = MEANINGS.objectMissing;
+      throw new Failure(code, `${this.#requests.uriOf(key)}: ${description}`);
     }
     // The generation pins the content: a part that is requested later is of the same object.
     const { generation } = object;
@@ -130,7 +130,7 @@ export class GcsStore implements ObjectStore {
   }
 
   /** Does nothing: sessions cannot be listed. Google deletes them after a week, and they cost nothing until then. */
-  sweep(): Promise<Swept> {
+  abortStaleUploads(): Promise<StaleUploads> {
     return Promise.resolve({ ended: [], finished: [] });
   }
 
@@ -150,8 +150,8 @@ function endpointOf(target: Target): URL {
   const endpoint = target.endpoint === undefined ? GOOGLE : new URL(target.endpoint);
   // Users copy the endpoint with the API's own path, as other tools expect it.
   if (/^\/(storage\/v1\/?)?$/.test(endpoint.pathname)) return endpoint;
-  const says = `${endpoint.href} has a path that is not part of Google's API`;
-  throw new Failure('config', `target.endpoint: ${says}`, { hint: `Write ${endpoint.origin}.` });
+  const description = `${endpoint.href} has a path that is not part of Google's API`;
+  throw new Failure('config', `target.endpoint: ${description}`, { hint: `Write ${endpoint.origin}.` });
 }
 
 function infoOf({ name, size, timeCreated }: GcsObject): ObjectInfo {

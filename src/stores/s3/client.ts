@@ -116,8 +116,8 @@ export class S3Requests extends Requests {
       if (statusOf(error) === 403) return;
       throw error;
     }
-    const { code, says } = MEANINGS.objectExists;
-    throw new Failure(code, `${this.uriOf(key)}: ${says}`);
+    const { code, description } = MEANINGS.objectExists;
+    throw new Failure(code, `${this.uriOf(key)}: ${description}`);
   }
 
   /**

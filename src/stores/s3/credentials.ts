@@ -2,7 +2,7 @@ import type { S3ClientConfig } from '@aws-sdk/client-s3';
 import { loginKeysIn } from '../../api/credentials.ts';
 import type { Target } from '../../api/target.ts';
 import { Failure, messageOf } from '../../base/failure.ts';
-import { connectionFailure, LoginFailure, statusMayPass } from '../common/failure.ts';
+import { connectionFailure, LoginFailure, isRetryableStatus } from '../common/failure.ts';
 import type { StoreAccess } from '../store.ts';
 import type { AccessKey, CredentialsProvider, Identity } from './ambient.ts';
 import { statusOf } from './failure.ts';
@@ -68,7 +68,7 @@ function explained(identity: Identity): CredentialsProvider {
       throw (
         connectionFailure(error, "AWS's token service") ??
         new LoginFailure(`no AWS credentials: ${messageOf(error)}`, {
-          mayPass: mayPass(error),
+          retryable: mayPass(error),
           hint: hintFor(identity, error),
           cause: error,
         })
@@ -86,7 +86,7 @@ function hintFor({ assumeRole }: Identity, error: unknown): string {
 
 function mayPass(error: unknown): boolean {
   const status = statusOf(error);
-  if (status !== undefined) return statusMayPass(status);
+  if (status !== undefined) return isRetryableStatus(status);
   // The SDK says this both for an agent that is not listening yet and where there is none.
   return messageOf(error).startsWith('Could not load credentials from any providers');
 }

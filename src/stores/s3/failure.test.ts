@@ -41,10 +41,10 @@ test.each([
     'a service control policy denies access (s3:GetObject)',
   ],
   [answer(403, 'QuotaExceeded', 'full'), 'store-forbidden', 'responded with status 403: QuotaExceeded: full'],
-])('%s is explained', (error, code, says) => {
+])('%s is explained', (error, code, description) => {
   const failure = explain(error);
   expect(failure.code).toBe(code);
-  expect(failure.message).toBe(`s3://b/one.snap: ${says}`);
+  expect(failure.message).toBe(`s3://b/one.snap: ${description}`);
 });
 
 test.each([denied('s3:PutObject', 'resource-based policy'), answer(403, 'AccessDenied', 'Access Denied')])(

@@ -1,9 +1,9 @@
 import { Failure, messageOf } from '../../base/failure.ts';
-import { networkTrouble } from '../../base/network.ts';
+import { networkProblem } from '../../base/network.ts';
 import {
   accessDenied,
   MEANINGS,
-  type Answer,
+  type ErrorResponse,
   type Dialect,
   type Meaning,
   type Subject,
@@ -23,12 +23,12 @@ const COMPARE_KEYS =
 
 const EXPIRED: Meaning = {
   code: 'store-login',
-  says: 'the temporary credentials have expired',
+  description: 'the temporary credentials have expired',
   hint: 'Renew accessKeyId, secretAccessKey and sessionToken together.',
 };
 const BAD_TOKEN: Meaning = {
   code: 'store-login',
-  says: 'the sessionToken is not valid',
+  description: 'the sessionToken is not valid',
   hint: 'Temporary credentials are three values that belong together: accessKeyId, secretAccessKey, sessionToken.',
 };
 
@@ -41,12 +41,12 @@ const NAMES: Dialect['names'] = {
   InvalidBucketName: MEANINGS.badName,
   InvalidAccessKeyId: {
     code: 'store-login',
-    says: 'the store does not know this accessKeyId',
+    description: 'the store does not know this accessKeyId',
     hint: COMPARE_KEYS,
   },
   SignatureDoesNotMatch: {
     code: 'store-login',
-    says: 'the secretAccessKey does not belong to the accessKeyId',
+    description: 'the secretAccessKey does not belong to the accessKeyId',
     hint: COMPARE_KEYS,
   },
   ExpiredToken: EXPIRED,
@@ -55,7 +55,7 @@ const NAMES: Dialect['names'] = {
   InvalidTokenId: BAD_TOKEN,
   RequestTimeTooSkewed: {
     code: 'store-login',
-    says: 'the clocks of this machine and of the store differ too much',
+    description: 'the clocks of this machine and of the store differ too much',
     hint: 'Synchronize the clock of the node (NTP).',
   },
   PreconditionFailed: MEANINGS.objectExists,
@@ -65,14 +65,17 @@ const NAMES: Dialect['names'] = {
   NoSuchUpload: UploadLost,
   InvalidObjectState: {
     code: 'object-archived',
-    says: 'the object is in an archive tier',
+    description: 'the object is in an archive tier',
     hint: 'Restore it from there first: aws s3api restore-object.',
   },
   InvalidStorageClass: {
     code: 'config',
-    says: 'the store does not know the storage class in target.storageClass',
+    description: 'the store does not know the storage class in target.storageClass',
   },
-  'KMS.NotFoundException': { code: 'config', says: 'the key in target.kmsKey does not exist in this region' },
+  'KMS.NotFoundException': {
+    code: 'config',
+    description: 'the key in target.kmsKey does not exist in this region',
+  },
   WebPage: MEANINGS.webPage,
   BadDigest: MEANINGS.damaged,
   XAmzContentChecksumMismatch: MEANINGS.damaged,
@@ -94,15 +97,15 @@ const PASSING: ReadonlySet<string> = new Set([
  */
 export function s3Dialect(region: string): Dialect {
   return {
-    answerIn,
+    responseIn: answerIn,
     names: NAMES,
-    passing: PASSING,
+    retryableNames: PASSING,
     special: (error, about) =>
       misnamedBucket(error, about) ?? wrongRegion(error as SdkError, region) ?? refusal(error, about),
   };
 }
 
-function answerIn(error: unknown): Answer | undefined {
+function answerIn(error: unknown): ErrorResponse | undefined {
   const { name, $metadata, $response } = error as SdkError;
   const status = $metadata?.httpStatusCode;
   if (status === undefined) return undefined;
@@ -146,7 +149,7 @@ function wrongRegion({ Region, $response }: SdkError, region: string): Meaning |
   if (right === undefined || right === '' || right === region) return undefined;
   return {
     code: 'config',
-    says: `the bucket is in region ${right}, not in ${region}`,
+    description: `the bucket is in region ${right}, not in ${region}`,
     hint: `Set target.region, or region in the credentials Secret, to ${right}.`,
   };
 }
@@ -174,7 +177,7 @@ function deniedByPolicy(words: string, permission: string): Required<Meaning> | 
   const isBucket = policy === 'a resource-based policy' && permission.startsWith('s3:');
   return {
     code: 'store-forbidden',
-    says: `${isBucket ? 'the bucket policy' : policy} denies access (${permission})`,
+    description: `${isBucket ? 'the bucket policy' : policy} denies access (${permission})`,
     hint: 'Change the policy: granting more permissions does not override its "Effect": "Deny".',
   };
 }
@@ -191,7 +194,7 @@ function misnamedBucket(error: unknown, about: Subject): Meaning | undefined {
   if (name === 'NoSuchKey' && about.permission === 's3:ListBucket') {
     return {
       code: 'config',
-      says: 'the store looked for an object instead of listing the bucket',
+      description: 'the store looked for an object instead of listing the bucket',
       hint: `Remove the bucket from target.endpoint, which seems to contain it (${about.location}).`,
     };
   }
@@ -203,12 +206,12 @@ function misnamedBucket(error: unknown, about: Subject): Meaning | undefined {
 }
 
 function bucketInHost(error: unknown, bucket: string, location: string): Meaning | undefined {
-  const { host, mayPass } = networkTrouble(error) ?? {};
+  const { host, retryable: mayPass } = networkProblem(error) ?? {};
   // AWS has buckets in host names that resolve. A name server that does not answer says nothing about the name.
   if (mayPass || !host?.startsWith(`${bucket}.`) || !location.includes(' at ')) return undefined;
   return {
     code: 'store-unreachable',
-    says: `the host name ${host} does not resolve`,
+    description: `the host name ${host} does not resolve`,
     hint: 'Set usePathStyle: true (--use-path-style). Without it, the bucket is part of the host name.',
   };
 }

@@ -17,7 +17,15 @@ import { buffer } from 'node:stream/consumers';
 import type { Target } from '../../api/target.ts';
 import { Failure } from '../../base/failure.ts';
 import { PartUpload } from '../common/upload.ts';
-import type { KeyFilter, ObjectBody, ObjectInfo, ObjectStore, StoreAccess, Swept, Upload } from '../store.ts';
+import type {
+  KeyFilter,
+  ObjectBody,
+  ObjectInfo,
+  ObjectStore,
+  StoreAccess,
+  StaleUploads,
+  Upload,
+} from '../store.ts';
 import { S3Requests } from './client.ts';
 import type { Encryption } from './encryption.ts';
 import { blameStorageClass, ignoreForbidden, statusOf } from './failure.ts';
@@ -155,12 +163,12 @@ export class S3Store implements ObjectStore {
    * of the finished object when such an upload is aborted. No key is used twice, so an object with the key of an upload is
    * what that upload made.
    */
-  async sweep(
+  async abortStaleUploads(
     prefix: string,
     before: Date,
     signal: AbortSignal,
     only: KeyFilter = () => true,
-  ): Promise<Swept> {
+  ): Promise<StaleUploads> {
     const ended: string[] = [];
     const finished: string[] = [];
     const isWanted = (key: string): boolean => key.startsWith(prefix) && only(key);

@@ -1,5 +1,5 @@
 import { Failure } from '../../base/failure.ts';
-import type { KeyFilter, ObjectBody, ObjectInfo, ObjectStore, Swept, Upload } from '../store.ts';
+import type { KeyFilter, ObjectBody, ObjectInfo, ObjectStore, StaleUploads, Upload } from '../store.ts';
 
 /** Objects in memory, for tests of what is done with a store. The stores themselves are tested with real servers. */
 export class MemoryStore implements ObjectStore {
@@ -47,7 +47,12 @@ export class MemoryStore implements ObjectStore {
     return Promise.resolve();
   }
 
-  sweep(prefix: string, before: Date, _signal: AbortSignal, only: KeyFilter = () => true): Promise<Swept> {
+  abortStaleUploads(
+    prefix: string,
+    before: Date,
+    _signal: AbortSignal,
+    only: KeyFilter = () => true,
+  ): Promise<StaleUploads> {
     const old = [...this.uploads].filter(
       ([key, begun]) => key.startsWith(prefix) && only(key) && begun < before,
     );

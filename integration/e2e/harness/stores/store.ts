@@ -7,7 +7,7 @@ import { AzuriteServer } from '../../../servers/azurite.ts';
 import { FakeGcsServer } from '../../../servers/fake-gcs.ts';
 import { MinioServer } from '../../../servers/minio.ts';
 import type { Reach, StoreServer } from '../../../servers/store-server.ts';
-import { openFor, patient } from '../../../stores/backups.ts';
+import { openFor, neverAborted } from '../../../stores/backups.ts';
 import { NamespaceAccess } from '../access.ts';
 import type { SpecInput } from '../managed.ts';
 import { bucketService, PORTS, SERVICES } from './manifests.ts';
@@ -87,18 +87,18 @@ export class StoreInCluster implements StoreServer {
 
   /** Everything in a bucket, as the store lists it. */
   objects(bucket: string): Promise<ObjectInfo[]> {
-    return this.#inside(bucket, (store) => Array.fromAsync(store.list('', patient)));
+    return this.#inside(bucket, (store) => Array.fromAsync(store.list('', neverAborted)));
   }
 
   /** Changes one byte in the middle of an object. */
   damage(bucket: string, key: string): Promise<void> {
     return this.#inside(bucket, async (store) => {
-      const { chunks } = await store.read(key, patient);
+      const { chunks } = await store.read(key, neverAborted);
       const content = Buffer.concat(await Array.fromAsync(chunks, (chunk) => Buffer.from(chunk)));
       const middle = content.length >> 1;
       content.writeUInt8(content.readUInt8(middle) ^ 1, middle);
-      await store.delete(key, patient);
-      await store.putNew(key, content, patient);
+      await store.delete(key, neverAborted);
+      await store.putNew(key, content, neverAborted);
     });
   }
 

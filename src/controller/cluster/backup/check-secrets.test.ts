@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { backupSchema } from '../../../api/cluster/backup.ts';
-import { credentialsTrouble } from './check-secrets.ts';
+import { credentialsProblem } from './check-secrets.ts';
 
 const azure = { provider: 'azure', azure: { storageAccount: 'account' } };
 const irsa = { roleArn: 'arn:aws:iam::1:role/backup' };
@@ -37,5 +37,5 @@ test.each([
   [azure, ['accountKey', 'connectionString'], 'has both accountKey and connectionString. Keep one of them'],
 ])('a target %j with the keys %j: %s', (target, keys, trouble) => {
   const backup = backupSchema.parse({ jwtAuthRole: 'backup', target: { bucket: 'b', ...target } });
-  expect(credentialsTrouble(backup.target, keys)).toBe(trouble);
+  expect(credentialsProblem(backup.target, keys)).toBe(trouble);
 });

@@ -2,15 +2,15 @@ import type { BackupSpec } from '../../../api/cluster/backup.ts';
 import { loginKeysIn, PROVIDER_KEYS } from '../../../api/credentials.ts';
 import { Secret } from '../../../kube/kinds.ts';
 import { textIn } from '../../../kube/secret-value.ts';
-import { isLoginTried } from '../../model/backup-login.ts';
+import { isLoginTried } from '../../../model/backup/login.ts';
 import type { ClusterContext } from '../../model/context.ts';
 
 type Target = BackupSpec['target'];
 
 /** The Secrets of backups as they are now. */
-export interface SecretsSeen {
+export interface SecretsCheck {
   /** What is wrong with one of them, naming the field that refers to it; undefined when all is well. */
-  readonly trouble: string | undefined;
+  readonly problem: string | undefined;
   /** Changes when the credentials of the store do, or those that a Job tries at OpenBao. */
   readonly version: string;
 }
@@ -19,13 +19,13 @@ export interface SecretsSeen {
 export async function checkSecrets(
   ctx: ClusterContext,
   { target, tokenSecretRef, appRoleSecretRef }: BackupSpec,
-): Promise<SecretsSeen> {
+): Promise<SecretsCheck> {
   const needs =
     (...wanted: readonly string[]) =>
     (keys: readonly string[] | undefined) =>
       lacks(wanted, keys);
   const store = await check(ctx, 'backup.target.credentialsSecretRef', target.credentialsSecretRef, (keys) =>
-    credentialsTrouble(target, keys),
+    credentialsProblem(target, keys),
   );
   const server = [
     await check(ctx, 'backup.tokenSecretRef', tokenSecretRef, needs('token')),
@@ -34,7 +34,7 @@ export async function checkSecrets(
   ];
   const seen = isLoginTried(ctx.spec) ? [store, ...server] : [store];
   return {
-    trouble: [store, ...server].find(({ trouble }) => trouble !== undefined)?.trouble,
+    problem: [store, ...server].find(({ problem: trouble }) => trouble !== undefined)?.problem,
     version: seen
       .map(({ version }) => version)
       .filter(Boolean)
@@ -48,14 +48,14 @@ async function check(
   field: string,
   ref: { readonly name: string } | undefined,
   troubleWith: (keys: readonly string[] | undefined) => string | undefined,
-): Promise<SecretsSeen> {
-  if (ref === undefined) return { trouble: undefined, version: '' };
+): Promise<SecretsCheck> {
+  if (ref === undefined) return { problem: undefined, version: '' };
   const secret = await operator.client.get(Secret, { namespace: names.namespace, name: ref.name }, signal);
-  const trouble = troubleWith(
+  const problem = troubleWith(
     secret && Object.keys(secret.data ?? {}).filter((key) => textIn(secret, key) !== undefined),
   );
   return {
-    trouble: trouble && `spec.${field}: Secret ${ref.name} ${trouble}`,
+    problem: problem && `spec.${field}: Secret ${ref.name} ${problem}`,
     version: secret?.metadata.resourceVersion ?? '',
   };
 }
@@ -65,7 +65,7 @@ async function check(
  * logs in, the identity of the pod does.
  * @param keys of the Secret; undefined when there is none
  */
-export function credentialsTrouble(target: Target, keys: readonly string[] | undefined): string | undefined {
+export function credentialsProblem(target: Target, keys: readonly string[] | undefined): string | undefined {
   const { logins, exclusive = [] } = PROVIDER_KEYS[target.provider];
   const choice = logins.map((login) => login.join(' and ')).join(', or ');
   if (keys === undefined) return lacks([], keys, choice);

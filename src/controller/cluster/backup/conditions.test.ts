@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { backupSchema } from '../../../api/cluster/backup.ts';
-import { placeOf } from '../../model/backup-target.ts';
+import { targetUrl } from '../../../model/backup/target.ts';
 import { healthFinding, readyFinding, retentionFinding } from './conditions.ts';
 
 const backup = backupSchema.parse({
@@ -8,7 +8,7 @@ const backup = backupSchema.parse({
   jwtAuthRole: 'backup',
   target: { bucket: 'b', endpoint: 'https://minio' },
 });
-const target = placeOf(backup.target);
+const target = targetUrl(backup.target);
 const login = { type: 'BackupLogin', status: 'True', reason: 'RoleFits', message: 'can log in' } as const;
 const roleMissing = { ...login, status: 'False', reason: 'RoleMissing', message: 'no such role' } as const;
 const targetFailure = { code: 'bucket-missing', message: 'no such bucket', hint: 'Create it.' };
@@ -36,12 +36,14 @@ describe('backups are ready', () => {
 
   test('blames a closed network where a store cannot be reached, and nowhere else', () => {
     const seen = { secrets: undefined, login, stuck: undefined, storageHint: 'Let them out.' };
-    const says = (code: string): string =>
+    const description = (code: string): string =>
       readyFinding(backup, { target, targetFailure: { ...targetFailure, code } }, seen).message;
-    expect(says('store-unreachable')).toBe(
+    expect(description('store-unreachable')).toBe(
       'spec.backup.target: no such bucket (store-unreachable). Let them out.',
     );
-    expect(says('bucket-missing')).toBe('spec.backup.target: no such bucket (bucket-missing). Create it.');
+    expect(description('bucket-missing')).toBe(
+      'spec.backup.target: no such bucket (bucket-missing). Create it.',
+    );
   });
 
   test('does not care for a role where a token logs in', () => {

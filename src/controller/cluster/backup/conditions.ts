@@ -4,14 +4,14 @@ import { sentence } from '../../../base/failure.ts';
 import { shellWord } from '../../../base/shell.ts';
 import { formatBytes } from '../../../base/units.ts';
 import type { Finding } from '../../../kube/conditions.ts';
-import { acceptCommand, failedRuns, type BackupStatus } from '../../model/backup-history.ts';
-import { unusableBackup } from '../../model/backup-losses.ts';
-import { withCommands } from '../../model/backup-login.ts';
-import { lateFrom, scheduleTrouble } from '../../model/backup-schedule.ts';
-import { placeOf } from '../../model/backup-target.ts';
-import type { Cause } from '../../model/job-failure.ts';
-import type { ClusterNames } from '../../model/names.ts';
-import { missingSealKey, type SealKeys } from '../../model/seal-keys.ts';
+import { acceptCommand, failedRuns, type BackupStatus } from '../../../model/backup/history.ts';
+import { unusableBackup } from '../../../model/backup/losses.ts';
+import { withCommands } from '../../../model/backup/login.ts';
+import { lateFrom, scheduleProblem } from '../../../model/backup/schedule.ts';
+import { targetUrl } from '../../../model/backup/target.ts';
+import type { Cause } from '../../../model/backup/job-failure.ts';
+import type { ClusterNames } from '../../../model/names.ts';
+import { missingSealKey, type SealKeys } from '../../../model/seal-keys.ts';
 
 /** What decides whether a backup could be made now. */
 export interface Readiness {
@@ -41,11 +41,11 @@ export function readyFinding(backup: BackupSpec, status: BackupStatus, seen: Rea
     obstacleOf('NetworkClosed', seen.storageBlocked),
     obstacleOf('TargetNotUsable', targetTrouble(status, seen.storageHint)),
     obstacleOf('PodStuck', seen.stuck),
-    obstacleOf('ScheduleNotValid', scheduleTrouble(backup)),
+    obstacleOf('ScheduleNotValid', scheduleProblem(backup)),
   ].find((found) => found !== undefined);
   if (obstacle !== undefined) return { ...obstacle, type, status: 'False' };
 
-  const place = placeOf(backup.target);
+  const place = targetUrl(backup.target);
   const isUnasked = checksLogin && login === undefined;
   const unasked = isUnasked ? 'OpenBao' : place;
   return isUnasked || status.target !== place
@@ -63,7 +63,7 @@ function obstacleOf(
 function targetTrouble({ targetFailure }: BackupStatus, storageHint: string | undefined): string | undefined {
   if (targetFailure === undefined) return undefined;
   const what = targetFailure.code === 'no-report' ? 'cannot list the backup target' : 'spec.backup.target';
-  return `${what}: ${sentence(explained(targetFailure, storageHint))}`;
+  return `${what}: ${sentence(withStorageHint(targetFailure, storageHint))}`;
 }
 
 /** What decides whether backups are made as they should. */
@@ -86,7 +86,7 @@ export function healthFinding(backup: BackupSpec, status: BackupStatus, seen: He
     obstacleOf('PodStuck', seen.stuck),
     obstacleOf('LastRunFailed', failureMessage(status, seen.storageHint)),
     obstacleOf('Late', lateMessage(backup, status, seen)),
-    obstacleOf('ScheduleNotValid', backup.suspend ? undefined : scheduleTrouble(backup)),
+    obstacleOf('ScheduleNotValid', backup.suspend ? undefined : scheduleProblem(backup)),
     obstacleOf('TooOld', tooOldMessage(backup, status, seen.now)),
   ].find((found) => found !== undefined);
   if (problem !== undefined) return { type, status: 'False', ...problem };
@@ -104,7 +104,7 @@ export function healthFinding(backup: BackupSpec, status: BackupStatus, seen: He
 function failureMessage(status: BackupStatus, storageHint: string | undefined): string | undefined {
   const { lastFailure } = status;
   if (lastFailure === undefined || failedRuns(status).count === 0) return undefined;
-  return `${lastFailure.job}: ${sentence(explained(lastFailure, storageHint))}`;
+  return `${lastFailure.job}: ${sentence(withStorageHint(lastFailure, storageHint))}`;
 }
 
 /** Milliseconds for which a backup counts as recent when no schedule says when the next one is due. */
@@ -209,7 +209,7 @@ export function unwantedFindings(known: readonly Pick<Condition, 'type'>[] = [])
 }
 
 /** The executor cannot know that it was the network of its own cluster that let it reach nothing. */
-export function explained(cause: Cause, storageHint: string | undefined): Cause {
+export function withStorageHint(cause: Cause, storageHint: string | undefined): Cause {
   return cause.code === 'store-unreachable' && storageHint !== undefined
     ? { ...cause, hint: storageHint }
     : cause;

@@ -1,10 +1,10 @@
 import { describe, expect, test } from '@jest/globals';
 import { merge, SMALLEST } from '../../../api/testing/examples.ts';
 import { Job, KubeEvent, Pod, Secret } from '../../../kube/kinds.ts';
-import type { BackupStatus } from '../../model/backup-history.ts';
-import { placeOf, TARGET } from '../../model/backup-target.ts';
+import type { BackupStatus } from '../../../model/backup/history.ts';
+import { targetUrl, TARGET } from '../../../model/backup/target.ts';
 import { contextOf } from '../../model/context.ts';
-import { labelsOf } from '../../model/names.ts';
+import { labelsOf } from '../../../model/names.ts';
 import { digestOf } from '../../model/secrets.ts';
 import { endJob } from '../../testing/end-job.ts';
 import { MemoryKube } from '../../testing/memory-kube.ts';
@@ -83,7 +83,7 @@ class Fixture {
     const time = this.#now.toISOString();
     const metadata = {
       ...{ name, labels: labelsOf('bao', component), creationTimestamp: time },
-      annotations: { [TARGET]: backup ? placeOf(backup.target) : '' },
+      annotations: { [TARGET]: backup ? targetUrl(backup.target) : '' },
       ownerReferences: [{ apiVersion: 'v1', kind: 'OpenBaoCluster', name: 'bao', uid: 'cluster bao' }],
     };
     this.kube.put(Job, { metadata, spec: { template: {} }, status: { startTime: time } });

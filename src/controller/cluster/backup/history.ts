@@ -5,18 +5,18 @@ import {
   afterInventory,
   afterRun,
   hasBackup,
-  newsFor,
+  uncountedOutcomes,
   statusFor,
   withEarlierBackup,
   withoutSettled,
   type BackupStatus,
-} from '../../model/backup-history.ts';
-import { afterListing, vanishedInListing, vanishedInRun } from '../../model/backup-losses.ts';
+} from '../../../model/backup/history.ts';
+import { afterListing, vanishedInListing, vanishedInRun } from '../../../model/backup/losses.ts';
 import { isOverlapped, outcomesOf, type Run } from '../../model/backup-runs.ts';
-import { timesOf } from '../../model/backup-schedule.ts';
-import { placeOf } from '../../model/backup-target.ts';
+import { timesOf } from '../../../model/backup/schedule.ts';
+import { targetUrl } from '../../../model/backup/target.ts';
 import type { ClusterContext } from '../../model/context.ts';
-import type { Outcome } from '../../model/job-outcome.ts';
+import type { Outcome } from '../../../model/backup/job-outcome.ts';
 import { failedAtServer } from './login.ts';
 import { reportVanished } from './losses.ts';
 
@@ -29,17 +29,17 @@ interface Jobs {
 /** The status with all backups and listings that have ended since it was written. Records their events. */
 export function updateHistory(ctx: ClusterContext, backup: BackupSpec, jobs: Jobs): BackupStatus {
   const { status: before = {}, metadata } = ctx.cluster;
-  const target = placeOf(backup.target);
+  const target = targetUrl(backup.target);
   const known = statusFor(before.backup ?? {}, target);
   const [listings, ends] = [outcomesOf(jobs.inventories), outcomesOf(jobs.runs)];
   let status = known;
   // Runs come first: a listing that one of them overlaps is out of date, and any other is newer.
-  for (const outcome of newsFor(known, ends)) {
+  for (const outcome of uncountedOutcomes(known, ends)) {
     const loss = reportVanished(ctx, status, vanishedInRun(status, outcome));
     status = { ...afterRun(status, outcome, target), ...loss };
     reportRun(ctx, outcome, status);
   }
-  for (const outcome of newsFor(known, listings))
+  for (const outcome of uncountedOutcomes(known, listings))
     status = addListing(ctx, status, { ...jobs, outcome, target });
   status = withEarlierBackup(status, before.clusterId);
   status = withoutSettled(status, before.clusterId, metadata.annotations?.[ACCEPTED]);

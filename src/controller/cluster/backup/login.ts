@@ -1,10 +1,10 @@
 import type { BackupSpec } from '../../../api/cluster/backup.ts';
 import { sentence } from '../../../base/failure.ts';
 import type { Finding } from '../../../kube/conditions.ts';
-import { authPathOf, loginCommands, withCommands } from '../../model/backup-login.ts';
+import { authPathOf, loginCommands, withCommands } from '../../../model/backup/login.ts';
 import type { ClusterContext } from '../../model/context.ts';
-import type { Cause } from '../../model/job-failure.ts';
-import type { Outcome } from '../../model/job-outcome.ts';
+import type { Cause } from '../../../model/backup/job-failure.ts';
+import type { Outcome } from '../../../model/backup/job-outcome.ts';
 import { BACKUP_LOGIN } from '../../openbao/backup-role.ts';
 
 /** Codes of failures at the server, before anything is asked of the store. */
@@ -32,13 +32,13 @@ export function loginFinding(ctx: ClusterContext, backup: BackupSpec, outcome: O
 function refusal({ operator, names }: ClusterContext, backup: BackupSpec, failure: Cause): Finding {
   const finding = { type: BACKUP_LOGIN, status: 'False' } as const;
   const commands = loginCommands({ names, backup, audience: operator.settings.audience });
-  const says = sentence({ ...failure, hint: undefined });
+  const description = sentence({ ...failure, hint: undefined });
   if (failure.code === 'login-refused') {
-    const what = `OpenBao refuses the login of backups: ${says}. ${fixFor(backup)}`;
+    const what = `OpenBao refuses the login of backups: ${description}. ${fixFor(backup)}`;
     return { ...finding, reason: 'LoginRefused', message: withCommands(what, commands) };
   }
   if (failure.code === 'server-forbidden') {
-    const what = `backups can log in, but may not read snapshots: ${says}. Give the login this policy`;
+    const what = `backups can log in, but may not read snapshots: ${description}. Give the login this policy`;
     return { ...finding, reason: 'PolicyMissing', message: withCommands(what, commands.slice(0, 1)) };
   }
   const message = `backups do not reach OpenBao: ${sentence(failure)}`.replaceAll(

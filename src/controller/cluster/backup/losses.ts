@@ -1,4 +1,4 @@
-import type { BackupStatus } from '../../model/backup-history.ts';
+import type { BackupStatus } from '../../../model/backup/history.ts';
 import type { ClusterContext } from '../../model/context.ts';
 
 /**

@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals';
 import { SMALLEST } from '../../../api/testing/examples.ts';
 import { CronJob, Job, Pod } from '../../../kube/kinds.ts';
-import type { BackupMade, BackupStatus } from '../../model/backup-history.ts';
+import type { BackupMade, BackupStatus } from '../../../model/backup/history.ts';
 import type { ClusterContext } from '../../model/context.ts';
-import { labelsOf } from '../../model/names.ts';
+import { labelsOf } from '../../../model/names.ts';
 import { digestOf } from '../../model/secrets.ts';
 import { endJob } from '../../testing/end-job.ts';
 import { MemoryKube } from '../../testing/memory-kube.ts';

@@ -2,30 +2,30 @@ import type { BackupSpec } from '../../../api/cluster/backup.ts';
 import { desired, type Desired } from '../../../kube/apply.ts';
 import type { Finding } from '../../../kube/conditions.ts';
 import { CronJob, ServiceAccount, type Job } from '../../../kube/kinds.ts';
-import type { Manifest } from '../../../kube/object.ts';
+import type { KubeManifest } from '../../../kube/object.ts';
 import { backupAccount, backupCronJob } from '../../manifests/backup-cron-job.ts';
 import { executorJob, type ExecutorInput } from '../../manifests/executor-pod.ts';
 import { storageBlocked, storageHint } from '../../manifests/network-policies.ts';
 import { rehearsalAccount, rehearsalCronJob } from '../../manifests/rehearsal-cron-job.ts';
-import { ACCEPTED, newsFor, type BackupStatus } from '../../model/backup-history.ts';
-import { isLoginTried } from '../../model/backup-login.ts';
-import { isListingDue } from '../../model/backup-losses.ts';
+import { ACCEPTED, uncountedOutcomes, type BackupStatus } from '../../../model/backup/history.ts';
+import { isLoginTried } from '../../../model/backup/login.ts';
+import { isListingDue } from '../../../model/backup/losses.ts';
 import {
   isRunning,
-  isUnderWay,
+  isActive,
   jobsOf,
   outcomesOf,
   readStuck,
   runsOf,
   type Run,
 } from '../../model/backup-runs.ts';
-import { placeOf, TARGET } from '../../model/backup-target.ts';
+import { targetUrl, TARGET } from '../../../model/backup/target.ts';
 import type { ClusterContext } from '../../model/context.ts';
-import { labelsOf } from '../../model/names.ts';
-import type { SealKeys } from '../../model/seal-keys.ts';
+import { labelsOf } from '../../../model/names.ts';
+import type { SealKeys } from '../../../model/seal-keys.ts';
 import { BACKUP_LOGIN } from '../../openbao/backup-role.ts';
 import { deleteLostJobs, endSidecars, hasSameDigest, replaceJob, withDigest } from '../write-jobs.ts';
-import { checkSecrets, type SecretsSeen } from './check-secrets.ts';
+import { checkSecrets, type SecretsCheck } from './check-secrets.ts';
 import {
   healthFinding,
   predecessorFinding,
@@ -37,7 +37,7 @@ import { updateHistory } from './history.ts';
 import { failedAtServer, loginFinding } from './login.ts';
 import { attempt, refusedFindings, type Refusal } from './refusals.ts';
 import { reconcileRehearsals, rehearsalInput } from './rehearse.ts';
-import { releaseJobs } from './release.ts';
+import { resumeJobs } from './resume.ts';
 
 /** Milliseconds after which obstacles are checked again: Secrets are not watched, nor is what keeps a pod from being made. */
 const OBSTACLE_POLL_INTERVAL = 15_000;
@@ -92,7 +92,7 @@ export function backupObjects(ctx: ClusterContext, held: boolean, refused: Refus
   });
   return [
     unlessRefused('BackupReady', desired(ServiceAccount, backupAccount(names, spec.backup))),
-    unlessRefused('BackupReady', desired(CronJob, backupCronJob({ ...input, held }))),
+    unlessRefused('BackupReady', desired(CronJob, backupCronJob({ ...input, backupsSuspended: held }))),
     ...(account === undefined ? [] : [unlessRefused('BackupRestorable', desired(ServiceAccount, account))]),
     ...(rehearsal === undefined
       ? []
@@ -168,12 +168,12 @@ async function maintain(
   const runs = runsOf(ctx, 'backup');
   const inventories = runsOf(ctx, 'inventory');
   // Also those of an earlier cluster: one that waits for ever keeps the CronJob from beginning others.
-  if (!around.held) await attempt(refused, () => releaseJobs(ctx, jobsOf(ctx, 'backup')));
+  if (!around.held) await attempt(refused, () => resumeJobs(ctx, jobsOf(ctx, 'backup')));
   await attempt(refused, () => endSidecars(ctx, [...runs, ...inventories]));
   await attempt(refused, () => deleteLostJobs(ctx, [...runs, ...inventories]));
   const { sealKeys } = around;
   const secrets = await checkSecrets(ctx, backup);
-  const stuck = await readStuck(ctx, runs, secrets.trouble);
+  const stuck = await readStuck(ctx, runs, secrets.problem);
   const history = updateHistory(ctx, backup, { runs, inventories });
   const rehearsed = await reconcileRehearsals(ctx, backup, {
     status: history,
@@ -186,7 +186,7 @@ async function maintain(
   const login = await findOut(ctx, backup, { around, status, secrets, runs, inventories }, refused);
   const hint = storageHint(ctx.spec);
   const ready = readyFinding(backup, status, {
-    secrets: secrets.trouble,
+    secrets: secrets.problem,
     isLoginTried: isLoginTried(ctx.spec),
     login,
     stuck: stuck ?? (await readStuck(ctx, inventories)),
@@ -201,7 +201,7 @@ async function maintain(
     now,
   });
   const needsPolling =
-    ready.status === 'False' || rehearsed.isRunning || [...runs, ...inventories].some(isUnderWay);
+    ready.status === 'False' || rehearsed.isRunning || [...runs, ...inventories].some(isActive);
   const logins = login !== undefined && isLoginTried(ctx.spec) ? [login] : [];
   const { names, cluster } = ctx;
   const decisions = [
@@ -220,7 +220,7 @@ async function maintain(
 interface Known {
   readonly around: BackupFacts;
   readonly status: BackupStatus;
-  readonly secrets: SecretsSeen;
+  readonly secrets: SecretsCheck;
   readonly runs: readonly Run[];
   readonly inventories: readonly Run[];
 }
@@ -270,21 +270,21 @@ async function listAgain(
 /** Whether a Job can find out anything now. */
 function mayFindOut({ spec }: ClusterContext, { around, secrets }: Known): boolean {
   const isOpen = !around.held && around.isClosed !== true;
-  return isOpen && secrets.trouble === undefined && storageBlocked(spec) === undefined;
+  return isOpen && secrets.problem === undefined && storageBlocked(spec) === undefined;
 }
 
 /**
  * A Job that lists the backups of a cluster in its target, which also shows whether backups can reach it.
  * @param command `check` also tries the login
  */
-function inventoryJob(input: ExecutorInput, command: 'check' | 'list'): Manifest<Job> {
+function inventoryJob(input: ExecutorInput, command: 'check' | 'list'): KubeManifest<Job> {
   const { names, backup } = input;
   return {
     metadata: {
       name: names.inventory,
       namespace: names.namespace,
       labels: labelsOf(names.cluster, 'inventory'),
-      annotations: { [TARGET]: placeOf(backup.target) },
+      annotations: { [TARGET]: targetUrl(backup.target) },
     },
     spec: {
       ...executorJob(input, command),
@@ -300,7 +300,7 @@ function inventoryJob(input: ExecutorInput, command: 'check' | 'list'): Manifest
  */
 async function ensureInventory(
   ctx: ClusterContext,
-  job: Manifest<Job>,
+  job: KubeManifest<Job>,
   there: Run | undefined,
 ): Promise<void> {
   const { outcome } = there ?? {};
@@ -332,14 +332,14 @@ function triedLogin(
   ctx: ClusterContext,
   backup: BackupSpec,
   { runs, inventories }: Known,
-  job: Manifest<Job>,
+  job: KubeManifest<Job>,
 ): Finding | undefined {
   const { status = {}, metadata } = ctx.cluster;
   const before = status.conditions?.find(({ type }) => type === BACKUP_LOGIN);
   const isCurrent = before?.observedGeneration === metadata.generation;
   const tries = outcomesOf(inventories.filter((run) => hasSameDigest(run.job, job)));
   const told = outcomesOf(runs).filter(({ failure }) => ABOUT_LOGIN.has(failure?.code));
-  const news = newsFor(status.backup ?? {}, [...tries, ...told]);
+  const news = uncountedOutcomes(status.backup ?? {}, [...tries, ...told]);
   const found = [...(isCurrent ? [] : tries), ...news].map((outcome) => loginFinding(ctx, backup, outcome));
   return found.findLast((finding) => finding !== undefined) ?? (isCurrent ? (before as Finding) : undefined);
 }

@@ -2,8 +2,8 @@ import { expect, test } from '@jest/globals';
 import type { Condition } from '../../../api/condition.ts';
 import { merge, SMALLEST } from '../../../api/testing/examples.ts';
 import { CronJob, Job, Pod, Secret } from '../../../kube/kinds.ts';
-import type { RehearsalStatus } from '../../model/rehearsals.ts';
-import { labelsOf } from '../../model/names.ts';
+import type { RehearsalStatus } from '../../../model/backup/rehearsals.ts';
+import { labelsOf } from '../../../model/names.ts';
 import { digestOf } from '../../model/secrets.ts';
 import { endJob } from '../../testing/end-job.ts';
 import { MemoryKube } from '../../testing/memory-kube.ts';
@@ -68,10 +68,10 @@ test('REH-3: a rehearsal turns the condition green, and counts once', async () =
   putJob(kube, 'by-hand', 'rehearsal');
   endJob(kube, 'by-hand', OPENED);
   for (let times = 0; times < 3; times += 1) await kube.reconcile('bao');
-  const says = `${MADE.key} was restored into a throwaway OpenBao in 9.0 s, and a known secret was read`;
-  expect(restorable(kube)).toMatchObject({ status: 'True', reason: 'Opened', message: says });
+  const description = `${MADE.key} was restored into a throwaway OpenBao in 9.0 s, and a known secret was read`;
+  expect(restorable(kube)).toMatchObject({ status: 'True', reason: 'Opened', message: description });
   expect(statusOf(kube)).toMatchObject({ level: 4, recoverySeconds: 9, dataAgeSeconds: 900 });
-  expect(told.filter((note) => note.startsWith('by-hand'))).toEqual([`by-hand: ${says}`]);
+  expect(told.filter((note) => note.startsWith('by-hand'))).toEqual([`by-hand: ${description}`]);
 });
 
 test('REH-1: every second backup starts a rehearsal, which is the only one', async () => {

@@ -5,34 +5,34 @@ import { controllerReference } from '../../../kube/apply.ts';
 import type { Finding } from '../../../kube/conditions.ts';
 import { isRefusal } from '../../../kube/failure.ts';
 import { CronJob, Job } from '../../../kube/kinds.ts';
-import { HELD } from '../../manifests/backup-cron-job.ts';
+import { SUSPENDED_BY_OPERATOR } from '../../manifests/backup-cron-job.ts';
 import type { ExecutorInput } from '../../manifests/executor-pod.ts';
 import type { RehearsalInput } from '../../manifests/rehearsal-cron-job.ts';
-import { hasBackup, newsFor, type BackupStatus } from '../../model/backup-history.ts';
-import { afterFindings, vanishedInListing } from '../../model/backup-losses.ts';
+import { hasBackup, uncountedOutcomes, type BackupStatus } from '../../../model/backup/history.ts';
+import { afterFindings, vanishedInListing } from '../../../model/backup/losses.ts';
 import {
   isOverlapped,
   isRunning,
-  isUnderWay,
+  isActive,
   outcomesOf,
   readStuck,
   runsOf,
   waitsForRoom,
   type Run,
 } from '../../model/backup-runs.ts';
-import { timesOf } from '../../model/backup-schedule.ts';
+import { timesOf } from '../../../model/backup/schedule.ts';
 import type { ClusterContext } from '../../model/context.ts';
-import type { Outcome } from '../../model/job-outcome.ts';
-import { afterRehearsal, restorableFinding, summaryOf } from '../../model/rehearsals.ts';
-import type { SealKeys } from '../../model/seal-keys.ts';
+import type { Outcome } from '../../../model/backup/job-outcome.ts';
+import { afterRehearsal, restorableFinding, summaryOf } from '../../../model/backup/rehearsals.ts';
+import type { SealKeys } from '../../../model/seal-keys.ts';
 import { digestOf } from '../../model/secrets.ts';
-import { imageIn } from '../../model/server-pod.ts';
+import { imageIn } from '../../../model/server-pod.ts';
 import { imageOf, wantedImage } from '../../model/settings.ts';
 import { deleteLostRehearsalPods } from '../lost-rehearsals.ts';
 import { deleteLostJobs, endSidecars } from '../write-jobs.ts';
 import { reportVanished } from './losses.ts';
 import { attempt, type Refusal } from './refusals.ts';
-import { releaseJobs } from './release.ts';
+import { resumeJobs } from './resume.ts';
 
 const RESTORABLE = 'BackupRestorable';
 
@@ -111,7 +111,7 @@ export async function reconcileRehearsals(
     sealKeys: known.sealKeys,
     now,
   });
-  return { status, isRunning: rehearsals.some(isUnderWay), findings: [finding] };
+  return { status, isRunning: rehearsals.some(isActive), findings: [finding] };
 }
 
 /** Milliseconds for which a rehearsal may give way to a backup that cannot start, before that is reported. */
@@ -121,7 +121,7 @@ const GIVE_WAY_GRACE = 2 * 60_000;
 function waitingFor({ runs, stuck }: Known, rehearsals: readonly Run[], now: Date): string | undefined {
   const held = rehearsals.find(({ job, outcome }) => outcome === undefined && job.spec?.suspend === true);
   const isLong = runs.some(
-    (run) => isUnderWay(run) && now.getTime() - Date.parse(run.job.status?.startTime ?? '') > GIVE_WAY_GRACE,
+    (run) => isActive(run) && now.getTime() - Date.parse(run.job.status?.startTime ?? '') > GIVE_WAY_GRACE,
   );
   if (held === undefined || stuck === undefined || !isLong) return undefined;
   return `Job ${held.job.metadata.name} is suspended to make room for a backup. ${stuck}`;
@@ -135,14 +135,14 @@ function statusAfter(
   { status, runs, rehearsals, sealKeys }: Known & { readonly rehearsals: readonly Run[] },
 ): BackupStatus {
   const before = ctx.cluster.status?.backup ?? {};
-  const made = newsFor(before, outcomesOf(runs)).filter(hasBackup).length;
+  const made = uncountedOutcomes(before, outcomesOf(runs)).filter(hasBackup).length;
   const ends = outcomesOf(rehearsals);
   const { backupsSince = 0 } = status.rehearsal ?? {};
   let after: BackupStatus = {
     ...status,
     rehearsal: { ...status.rehearsal, backupsSince: backupsSince + made },
   };
-  for (const outcome of newsFor(before, ends)) {
+  for (const outcome of uncountedOutcomes(before, ends)) {
     const isCurrent = rehearsals.some((run) => run.outcome === outcome && !isOverlapped(run, runs, after));
     const corrected = afterFindings(after, outcome, isCurrent);
     const loss = reportVanished(ctx, after, vanishedInListing(after, corrected));
@@ -176,14 +176,14 @@ async function giveWay(
   rehearsals: readonly Run[],
 ): Promise<void> {
   const { operator, signal } = ctx;
-  if (!backups.some(isUnderWay))
-    await releaseJobs(
+  if (!backups.some(isActive))
+    await resumeJobs(
       ctx,
       rehearsals.map(({ job }) => job),
     );
   if (!backups.some((run) => waitsForRoom(run, operator.now()))) return;
-  for (const { job } of rehearsals.filter(isUnderWay)) {
-    const held = { metadata: { annotations: { [HELD]: 'true' } }, spec: { suspend: true } };
+  for (const { job } of rehearsals.filter(isActive)) {
+    const held = { metadata: { annotations: { [SUSPENDED_BY_OPERATOR]: 'true' } }, spec: { suspend: true } };
     await operator.client.patch(Job, job.metadata, held, signal);
   }
 }

@@ -1,8 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
 import type { Condition } from '../../../api/condition.ts';
 import { CronJob, Job, Secret } from '../../../kube/kinds.ts';
-import type { Answer } from '../../../openbao/testing/answering-server.ts';
-import { partsOf } from '../../model/backup-login.ts';
+import type { CannedResponse } from '../../../openbao/testing/replay-server.ts';
+import { partsOf } from '../../../model/backup/login.ts';
 import { endJob } from '../../testing/end-job.ts';
 import { MemoryKube } from '../../testing/memory-kube.ts';
 import { OpenBaoClusters } from '../status.ts';
@@ -64,7 +64,7 @@ test('the status has what the servers say, and is written only when that changes
 
 /** Lets servers answer to one path in another way than OpenBao with Raft storage does. */
 const answering =
-  (path: string, answer: () => Answer) =>
+  (path: string, answer: () => CannedResponse) =>
   (kube: MemoryKube): void => {
     kube.openbao.intercept = (request) => (request.path === path ? answer() : undefined);
   };
@@ -74,9 +74,9 @@ test.each([
   [{ version: '2.0.1', enterprise: false }, /^hashicorp\/vault:2\.0\.1$/],
   [{ version: '2.0.1' }, /openbao:2\.0\.1$/],
   [{ version: '2.6.2+hsm' }, /openbao:2\.6\.2$/],
-])('backups of servers that say %j are rehearsed with %s', async (says, image) => {
+])('backups of servers that say %j are rehearsed with %s', async (description, image) => {
   const kube = external({ backup: { ...SPEC.backup, rehearsal: {} } });
-  answering('sys/health', () => ({ body: { initialized: true, ...says } }))(kube);
+  answering('sys/health', () => ({ body: { initialized: true, ...description } }))(kube);
   await kube.reconcile('backups');
   await kube.reconcile('backups');
   const pod = kube.get(CronJob, 'backups-rehearsal')?.spec.jobTemplate.spec?.template.spec;
@@ -166,8 +166,8 @@ test('a login that is refused is named with the commands that create it, and tri
   await kube.reconcile('backups');
   endJob(kube, 'backups-inventory', REFUSED);
   await kube.reconcile('backups');
-  const { says, commands } = partsOf(conditionOf(kube, 'BackupReady')?.message ?? '');
-  expect(says).toContain('invalid role name "backup"');
+  const { description, commands } = partsOf(conditionOf(kube, 'BackupReady')?.message ?? '');
+  expect(description).toContain('invalid role name "backup"');
   expect(commands).toEqual([
     expect.stringContaining('bao policy write backup -'),
     'bao write auth/kubernetes/role/backup audience=openbao-internal ' +

@@ -1,16 +1,16 @@
 import type { Condition } from '../../../api/condition.ts';
 import { isTrue, type Finding } from '../../../kube/conditions.ts';
-import { failedRuns } from '../../model/backup-history.ts';
+import { failedRuns } from '../../../model/backup/history.ts';
 import type { ClusterContext } from '../../model/context.ts';
-import { restoresOf } from '../../model/restores.ts';
+import { restoresOf } from '../../../model/restores.ts';
 import { BACKUP_LOGIN } from '../../openbao/backup-role.ts';
 import { backupObjects, reconcileBackups, type BackupResult } from '../backup/reconcile.ts';
 import type { Refusal } from '../backup/refusals.ts';
 import { suspendRehearsals } from '../backup/rehearse.ts';
-import { releaseCronJob } from '../backup/release.ts';
+import { resumeCronJob } from '../backup/resume.ts';
 import { productionFinding } from '../production.ts';
 import { NOT_STALLED, writeStatus } from '../status.ts';
-import { askServers, factsIn, serversFinding } from './servers.ts';
+import { readServerStates, factsIn, serversFinding } from './servers.ts';
 
 /** Milliseconds between two questions to the servers, of which no event tells. */
 const ASK_INTERVAL = 60_000;
@@ -32,9 +32,9 @@ export async function reconcileExternal(ctx: ClusterContext, why?: Finding): Pro
   const held = restoresOf(operator, names).length > 0;
   const refused: Refusal[] = [];
   if (why === undefined) await operator.applier.apply(cluster, backupObjects(ctx, held, refused), signal);
-  else if (!held) await releaseCronJob(ctx);
+  else if (!held) await resumeCronJob(ctx);
   await suspendRehearsals(ctx);
-  const states = await askServers(ctx);
+  const states = await readServerStates(ctx);
   const { status, reason } = serversFinding(states, false);
   // Where only the operator is kept from the servers, pods of backups may reach them.
   const isClosed = status === 'False' && reason !== 'Unreachable';

@@ -2,7 +2,7 @@ import type { ClusterStatus } from '../../../api/cluster/status.ts';
 import type { Failure } from '../../../base/failure.ts';
 import { isAboutCertificate } from '../../../base/network.ts';
 import type { Finding } from '../../../kube/conditions.ts';
-import { askStates } from '../../../openbao/leader.ts';
+import { readStates } from '../../../openbao/leader.ts';
 import type { ServerState } from '../../../openbao/state.ts';
 import type { ClusterContext } from '../../model/context.ts';
 
@@ -14,12 +14,12 @@ const ROUNDS = 10;
 const ROUNDS_DEADLINE = 2_000;
 
 /** Asks servers that others run what they are, for which no login is needed. */
-export async function askServers({ openbao, signal }: ClusterContext): Promise<readonly ServerState[]> {
+export async function readServerStates({ openbao, signal }: ClusterContext): Promise<readonly ServerState[]> {
   const access = { ...(await openbao.access()), timeout: TIMEOUT };
   let states: readonly ServerState[] = [];
   const deadline = performance.now() + ROUNDS_DEADLINE;
   for (let round = 0; round < ROUNDS && performance.now() < deadline; round += 1) {
-    states = await askStates(access, signal);
+    states = await readStates(access, signal);
     signal.throwIfAborted();
     if (states.some(({ role }) => role === 'active') || states.every(({ role }) => role !== 'standby')) break;
   }
@@ -74,8 +74,8 @@ export function serversFinding(states: readonly ServerState[], reachedByBackups:
   };
 }
 
-function describe({ address, says }: ServerState): string {
-  return `${address}: ${says}`;
+function describe({ address, description }: ServerState): string {
+  return `${address}: ${description}`;
 }
 
 interface Diagnosis {

@@ -3,7 +3,7 @@ import semver from 'semver';
 import { clusterSpecSchema, DEFAULT_OPENBAO_VERSION } from '../../../api/cluster/spec.ts';
 import { PersistentVolumeClaim, Pod, StatefulSet } from '../../../kube/kinds.ts';
 import type { ClusterContext } from '../../model/context.ts';
-import { memberNames, namesOf } from '../../model/names.ts';
+import { memberNames, namesOf } from '../../../model/names.ts';
 import { afterEachWrite, MemoryKube } from '../../testing/memory-kube.ts';
 import { OpenBaoClusters } from '../status.ts';
 import { planSecondSet } from './blue-green.ts';

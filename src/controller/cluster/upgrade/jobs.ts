@@ -2,13 +2,13 @@ import type { BackupSpec } from '../../../api/cluster/backup.ts';
 import type { UpgradeSpec } from '../../../api/cluster/upgrade.ts';
 import { sentence } from '../../../base/failure.ts';
 import type { Job } from '../../../kube/kinds.ts';
-import type { Manifest } from '../../../kube/object.ts';
+import type { KubeManifest } from '../../../kube/object.ts';
 import { executorJob, placementOf, podMetadata, UNPRIVILEGED } from '../../manifests/executor-pod.ts';
-import { hasBackup } from '../../model/backup-history.ts';
+import { hasBackup } from '../../../model/backup/history.ts';
 import { runsOf, type Run } from '../../model/backup-runs.ts';
-import { placeOf, TARGET } from '../../model/backup-target.ts';
+import { targetUrl, TARGET } from '../../../model/backup/target.ts';
 import type { ClusterContext } from '../../model/context.ts';
-import type { Outcome } from '../../model/job-outcome.ts';
+import type { Outcome } from '../../../model/backup/job-outcome.ts';
 import {
   API_PORT,
   certificateOf,
@@ -16,7 +16,7 @@ import {
   labelsOf,
   memberNames,
   type ClusterNames,
-} from '../../model/names.ts';
+} from '../../../model/names.ts';
 import { executorInput } from '../backup/reconcile.ts';
 import { endSidecars, hasSameDigest, replaceJob, withDigest } from '../write-jobs.ts';
 
@@ -81,14 +81,14 @@ function snapshotRun({ names }: ClusterContext, runs: readonly Run[]): Run | und
   return runs.find(({ job }) => job.metadata.name === names.preUpgrade);
 }
 
-function snapshotJob(ctx: ClusterContext, backup: BackupSpec, given: string): Manifest<Job> {
+function snapshotJob(ctx: ClusterContext, backup: BackupSpec, given: string): KubeManifest<Job> {
   const { names } = ctx;
   const job = {
     metadata: {
       name: names.preUpgrade,
       namespace: names.namespace,
       labels: labelsOf(names.cluster, 'backup'),
-      annotations: { [TARGET]: placeOf(backup.target) },
+      annotations: { [TARGET]: targetUrl(backup.target) },
     },
     spec: executorJob(executorInput(ctx, backup), 'backup', '--kind=pre-upgrade'),
   };
@@ -124,7 +124,7 @@ export async function runPrePromotionHook(
   return { state: 'failed', why: outcome.failure === undefined ? 'it failed' : sentence(outcome.failure) };
 }
 
-function hookJob({ spec }: ClusterContext, hook: Hook, names: ClusterNames): Manifest<Job> {
+function hookJob({ spec }: ClusterContext, hook: Hook, names: ClusterNames): KubeManifest<Job> {
   const { image, command, args, timeoutSeconds } = hook;
   const [member = ''] = memberNames(names.members, 1);
   const labels = labelsOf(names.cluster, 'verification');

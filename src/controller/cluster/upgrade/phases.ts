@@ -2,7 +2,7 @@ import type { ClusterStatus } from '../../../api/cluster/status.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { Finding } from '../../../kube/conditions.ts';
 import { isSameRelease, versionOf } from '../../model/image-version.ts';
-import type { Member } from '../../model/members.ts';
+import type { Member } from '../../../model/members.ts';
 import { STEP_TIMEOUT } from '../../model/rollout.ts';
 import type { Wait } from '../replace.ts';
 
@@ -36,7 +36,7 @@ interface Row {
   readonly until: 'spec' | 'Kubernetes' | 'OpenBao';
   /** Whether its event is a warning. Every phase that ends only with a change of the spec has one. */
   readonly warns?: true;
-  readonly says: (...facts: string[]) => string;
+  readonly description: (...facts: string[]) => string;
 }
 
 const as = (message: string): string => message;
@@ -47,82 +47,101 @@ const as = (message: string): string => message;
  */
 const PHASES = {
   // Either strategy: what the spec asks for is not possible.
-  sealNeedsPlugin: { reason: 'SealNeedsPlugin', phase: 'Waiting', does: 'replace', until: 'spec', says: as },
+  sealNeedsPlugin: {
+    reason: 'SealNeedsPlugin',
+    phase: 'Waiting',
+    does: 'replace',
+    until: 'spec',
+    description: as,
+  },
   downgrade: {
     ...{ reason: 'Downgrade', phase: 'Waiting', does: 'replace', until: 'spec' },
-    says: (version: string, next: string) =>
+    description: (version: string, next: string) =>
       `spec.version: the data was written by OpenBao ${version}, and ${next} may not be able to read it. Set ${version} or later. ` +
       'To go back, restore the pre-upgrade backup into a new cluster',
   },
   // Blue/green, before new members come.
   noHeartbeats: {
     ...{ reason: 'BlueGreenImpossible', phase: 'Waiting', does: 'replace', until: 'spec' },
-    says: (version: string, next: string, until: string) =>
+    description: (version: string, next: string, until: string) =>
       `spec.upgrade.strategy: new members with OpenBao ${next} would never become voters, because ${version} and ${next} do not ` +
       `receive each other's heartbeats. Set it to RollingUpdate, or spec.version to ${until} or later`,
   },
   noAccess: {
     ...{ reason: 'LoginRefused', phase: 'Waiting', does: 'replace', until: 'Kubernetes' },
-    says: (why: string) => `spec.upgrade.strategy: BlueGreen needs the operator's login to OpenBao: ${why}`,
+    description: (why: string) =>
+      `spec.upgrade.strategy: BlueGreen needs the operator's login to OpenBao: ${why}`,
   },
   foreignVolume: {
     ...{ reason: 'ForeignData', phase: 'Waiting', does: 'replace', until: 'spec' },
-    says: (volume: string) =>
+    description: (volume: string) =>
       `${volume} is a volume of another cluster, and a new member would use it. Delete it if you no longer need its data, or set ` +
       'spec.upgrade.strategy to RollingUpdate',
   },
   // Either strategy, before any member is changed.
   noLeader: {
     ...{ reason: 'NoLeader', phase: 'Waiting', does: 'replace', until: 'Kubernetes', warns: true },
-    says: () =>
+    description: () =>
       'the cluster has no leader, so the pre-upgrade backup cannot be made. Fix that first, or set ' +
       'spec.upgrade.preUpgradeSnapshot to false',
   },
   membersMissing: {
     ...{ reason: 'MembersMissing', phase: 'Waiting', does: 'replace', until: 'Kubernetes' },
-    says: (ready: string, which: string) => `waiting for all members to be ready (${ready})${which}`,
+    description: (ready: string, which: string) => `waiting for all members to be ready (${ready})${which}`,
   },
   otherBackup: {
     ...{ reason: 'BackupRunning', phase: 'Waiting', does: 'pause', until: 'Kubernetes' },
-    says: (backup: string) => `waiting for the backup ${backup} to finish`,
+    description: (backup: string) => `waiting for the backup ${backup} to finish`,
   },
-  snapshotDue: { reason: 'Snapshot', phase: 'Snapshot', does: 'snapshot', until: 'Kubernetes', says: making },
-  snapshotRuns: { reason: 'Snapshot', phase: 'Snapshot', does: 'pause', until: 'Kubernetes', says: making },
+  snapshotDue: {
+    reason: 'Snapshot',
+    phase: 'Snapshot',
+    does: 'snapshot',
+    until: 'Kubernetes',
+    description: making,
+  },
+  snapshotRuns: {
+    reason: 'Snapshot',
+    phase: 'Snapshot',
+    does: 'pause',
+    until: 'Kubernetes',
+    description: making,
+  },
   snapshotFailed: {
     ...{ reason: 'SnapshotFailed', phase: 'Snapshot', does: 'stay', until: 'Kubernetes', warns: true },
-    says: failed,
+    description: failed,
   },
   snapshotRetried: {
     ...{ reason: 'SnapshotFailed', phase: 'Snapshot', does: 'snapshot', until: 'Kubernetes', warns: true },
-    says: failed,
+    description: failed,
   },
   // Blue/green, while there are two sets of members.
-  joining: { reason: 'Joining', phase: 'Members', does: 'join', until: 'OpenBao', says: as },
+  joining: { reason: 'Joining', phase: 'Members', does: 'join', until: 'OpenBao', description: as },
   verifying: {
     ...{ reason: 'Verifying', phase: 'Members', does: 'join', until: 'OpenBao' },
-    says: (job: string) => `the Job ${job} is checking the new members`,
+    description: (job: string) => `the Job ${job} is checking the new members`,
   },
   awaitingPromotion: {
     ...{ reason: 'AwaitingPromotion', phase: 'Members', does: 'join', until: 'Kubernetes' },
-    says: () =>
+    description: () =>
       'the new members are ready. Set spec.upgrade.blueGreen.autoPromote to true to let them take over',
   },
-  takingOver: { reason: 'TakingOver', phase: 'Members', does: 'join', until: 'OpenBao', says: as },
+  takingOver: { reason: 'TakingOver', phase: 'Members', does: 'join', until: 'OpenBao', description: as },
   removingOld: {
     ...{ reason: 'Replacing', phase: 'Members', does: 'stay', until: 'OpenBao' },
-    says: (set: string, step: string) => `removing the members of ${set}: ${step}`,
+    description: (set: string, step: string) => `removing the members of ${set}: ${step}`,
   },
   otherSet: {
     ...{ reason: 'Replacing', phase: 'Members', does: 'stay', until: 'OpenBao' },
-    says: () => 'waiting until the other set of members is removed',
+    description: () => 'waiting until the other set of members is removed',
   },
   // Blue/green, after new members were given up. They are not tried again before the spec changes, or that would never end.
   givenUp: {
     ...{ reason: 'RolledBack', phase: 'RolledBack', does: 'replace', until: 'spec' },
-    says: (why: string) =>
+    description: (why: string) =>
       `upgrade rolled back: ${why}. The previous members are still serving. Fix the cause, then change the spec to retry`,
   },
-  rolledBack: { reason: 'RolledBack', phase: 'RolledBack', does: 'replace', until: 'spec', says: as },
+  rolledBack: { reason: 'RolledBack', phase: 'RolledBack', does: 'replace', until: 'spec', description: as },
 } as const satisfies Readonly<Record<string, Row>>;
 
 function making(): string {
@@ -136,15 +155,18 @@ function failed(why: string): string {
 type Name = keyof typeof PHASES;
 
 /** A phase in which an upgrade is. */
-export interface Phase extends Omit<Row, 'says'> {
+export interface Phase extends Omit<Row, 'description'> {
   readonly name: Name;
   readonly message: string;
 }
 
 /** A phase of an upgrade, with the facts that its message needs. */
-export function phase<N extends Name>(name: N, ...facts: Parameters<(typeof PHASES)[N]['says']>): Phase {
-  const { says, ...row }: Row = PHASES[name];
-  return { ...row, name, message: says(...facts) };
+export function phase<N extends Name>(
+  name: N,
+  ...facts: Parameters<(typeof PHASES)[N]['description']>
+): Phase {
+  const { description, ...row }: Row = PHASES[name];
+  return { ...row, name, message: description(...facts) };
 }
 
 /** Reasons whose events are warnings. */

@@ -4,9 +4,14 @@ import type { StatefulSet } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
 import { readingJob, runsOf, type Run } from '../../model/backup-runs.ts';
 import type { ClusterContext } from '../../model/context.ts';
-import { hearEachOther, HEARTBEATS_DIFFER, isSameRelease, versionOf } from '../../model/image-version.ts';
-import type { Member } from '../../model/members.ts';
-import { imageIn } from '../../model/server-pod.ts';
+import {
+  haveCompatibleHeartbeats,
+  HEARTBEATS_DIFFER,
+  isSameRelease,
+  versionOf,
+} from '../../model/image-version.ts';
+import type { Member } from '../../../model/members.ts';
+import { imageIn } from '../../../model/server-pod.ts';
 import { wantedImage } from '../../model/settings.ts';
 import { foreignVolume, newerWriter } from '../../model/volumes.ts';
 import { OPERATOR_ACCESS } from '../../openbao/maintenance.ts';
@@ -204,7 +209,7 @@ function downgrade(change: Change): Phase | undefined {
 /** Why new members could not take over from those that lead: without heartbeats they never get their votes. */
 export function missingHeartbeats(change: Change): Phase | undefined {
   const { version, next } = versionsOf(change);
-  if (hearEachOther(version, next)) return undefined;
+  if (haveCompatibleHeartbeats(version, next)) return undefined;
   return phase('noHeartbeats', version ?? '', next ?? '', HEARTBEATS_DIFFER.until);
 }
 

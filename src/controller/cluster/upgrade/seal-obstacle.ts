@@ -3,7 +3,7 @@ import type { ClusterSpec } from '../../../api/cluster/spec.ts';
 import { isOlder, minorOf } from '../../../base/version.ts';
 import { MOVED_OUT, sealPluginOf, WITHOUT_SEALS, type Plugin } from '../../manifests/seal-plugin.ts';
 import { versionOf } from '../../model/image-version.ts';
-import type { Member } from '../../model/members.ts';
+import type { Member } from '../../../model/members.ts';
 
 /**
  * Why members of an image could not start with the seal that the spec asks for, and the fix; undefined where they can, or

@@ -2,7 +2,7 @@ import { backupSchema } from '../../../api/cluster/backup.ts';
 import { API_VERSION } from '../../../api/cluster/resource.ts';
 import { clusterSpecSchema } from '../../../api/cluster/spec.ts';
 import { restoreSpecSchema, type RestoreStatus } from '../../../api/restore.ts';
-import { memberAddresses, namesOf } from '../../model/names.ts';
+import { memberAddresses, namesOf } from '../../../model/names.ts';
 import type { Operator } from '../../model/operator.ts';
 import { OpenBaoClient } from '../../openbao/client.ts';
 import { MemoryOpenBao } from '../../testing/memory-openbao.ts';

@@ -1,0 +1,89 @@
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { GenericContainer, type StartedTestContainer } from 'testcontainers';
+import { IMAGES, NATIVE_BASE } from '../../emulators/images.ts';
+import { ensureImages } from '../../scripts/images.ts';
+import { pinnedNode } from '../../scripts/pinned-node.ts';
+import { run } from '../../scripts/run.ts';
+import { EXECUTOR } from '../bundles.ts';
+import { SERVER_IMAGES, type OpenBaoServer, type ServerProgram } from '../servers/openbao.ts';
+import { ownerLabel } from '../servers/orphans.ts';
+
+const REPOSITORY = resolve(import.meta.dirname, '../..');
+
+/** Gives a server a transit engine with the key `seal`, and tells the stanza of a seal that uses it. */
+export async function transitSealAt(keeper: OpenBaoServer): Promise<{ readonly transit: object }> {
+  await keeper.write('sys/mounts/transit', { type: 'transit' });
+  await keeper.write('transit/keys/seal', {});
+  const address = keeper.nodes[0]?.addressForContainers();
+  return { transit: { address, token: await keeper.adminToken(), mount_path: 'transit/', key_name: 'seal' } };
+}
+
+/** Copies a server's program out of its image. Its folder there depends on the version, and newer images do not run as root. */
+async function copyProgram(program: ServerProgram, folder: string): Promise<void> {
+  const options = ['--rm', '--pull=never', '--network=none', '--user=0', `--volume=${folder}:/out`];
+  const copy = `cp "$(command -v ${program})" /out/`;
+  await run('docker', ['run', ...options, '--entrypoint=sh', SERVER_IMAGES[program], '-c', copy]);
+}
+
+/** What a command in a container came to. */
+export interface CommandResult {
+  readonly exitCode: number;
+  readonly output: string;
+}
+
+/**
+ * What the image of the executor is made of, with the executor of this checkout: a place for rehearsals, which need a later `setpriv`
+ * than this machine may have. The server's program is in `/openbao`. Its network is open.
+ */
+export class ExecutorContainer implements AsyncDisposable {
+  readonly #container: StartedTestContainer;
+  readonly #resources: AsyncDisposableStack;
+
+  private constructor(started: StartedTestContainer, resources: AsyncDisposableStack) {
+    this.#container = started;
+    this.#resources = resources;
+  }
+
+  /**
+   * Starts one with `/openbao/bao`.
+   * @param folders of this machine that it sees under their own paths
+   */
+  static start(...folders: readonly string[]): Promise<ExecutorContainer> {
+    return ExecutorContainer.startWith('bao', ...folders);
+  }
+
+  /** As {@link start}, with the program of either server. */
+  static async startWith(program: ServerProgram, ...folders: readonly string[]): Promise<ExecutorContainer> {
+    await ensureImages([NATIVE_BASE]);
+    await using resources = new AsyncDisposableStack();
+    const bin = await mkdtemp(join(tmpdir(), 'openbao-'));
+    resources.defer(() => rm(bin, { recursive: true }));
+    await copyProgram(program, bin);
+    const mounts = [REPOSITORY, ...folders].map((path) => ({ source: path, target: path }));
+    const started = await new GenericContainer(IMAGES[NATIVE_BASE])
+      .withLabels(ownerLabel)
+      .withBindMounts([...mounts, { source: bin, target: '/openbao' }])
+      .withEntrypoint(['sleep', 'infinity'])
+      .start();
+    resources.defer(async () => {
+      await started.stop({ timeout: 0 });
+    });
+    return new ExecutorContainer(started, resources.move());
+  }
+
+  /** Runs the executor. */
+  execute(args: readonly string[], env: Readonly<Record<string, string>>): Promise<CommandResult> {
+    return this.run([pinnedNode(), EXECUTOR, ...args], env);
+  }
+
+  async run(command: string[], env: Readonly<Record<string, string>> = {}): Promise<CommandResult> {
+    const { exitCode, output } = await this.#container.exec(command, { env: { ...env } });
+    return { exitCode, output };
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#resources.disposeAsync();
+  }
+}

@@ -1,0 +1,74 @@
+import { expect, test } from '@jest/globals';
+import { API_VERSION } from '../../../api/cluster/resource.ts';
+import { SMALLEST } from '../../../api/testing/examples.ts';
+import { CronJob, Job, StatefulSet } from '../../../kube/kinds.ts';
+import { SUSPENDED_BY_OPERATOR } from '../../manifests/backup-cron-job.ts';
+import { labelsOf } from '../../../model/names.ts';
+import { OpenBaoRestores } from '../../../model/restores.ts';
+import { MemoryKube } from '../../testing/memory-kube.ts';
+import { OpenBaoClusters } from '../status.ts';
+import { resumeAll } from './resume.ts';
+
+const HERE = new AbortController().signal;
+const REF = { namespace: 'team', name: 'bao' };
+
+/** A cluster whose members were changing when its operator ended: new backups wait, and two have begun to. */
+async function aKubeThatWaits(): Promise<MemoryKube> {
+  const kube = new MemoryKube();
+  kube.putCluster('bao', SMALLEST.spec, { initialized: true });
+  kube.putSealKey('bao');
+  await kube.reconcile('bao');
+  expect(kube.get(StatefulSet, 'bao')).toBeDefined();
+  const labels = labelsOf('bao', 'backup');
+  for (const [name, annotations] of [
+    ['held', { [SUSPENDED_BY_OPERATOR]: 'true' }],
+    ['suspended-by-somebody', {}],
+  ] as const) {
+    kube.put(Job, { metadata: { name, labels, annotations }, spec: { suspend: true, template: {} } });
+  }
+  expect(whoWaits(kube)).toEqual({ new: true, held: true, other: true });
+  return kube;
+}
+
+function whoWaits(kube: MemoryKube) {
+  const isHeld = (name: string) => kube.get(Job, name)?.spec?.suspend;
+  return {
+    new: kube.get(CronJob, 'bao-backup')?.spec.jobTemplate.spec?.suspend,
+    held: isHeld('held'),
+    other: isHeld('suspended-by-somebody'),
+  };
+}
+
+test('backups that are held back begin when the operator ends, and nobody else’s', async () => {
+  const kube = await aKubeThatWaits();
+  await resumeAll(kube.operator, HERE);
+  expect(whoWaits(kube)).toEqual({ new: false, held: false, other: true });
+});
+
+test('whether backups wait is up to the next operator once that leads', async () => {
+  const kube = await aKubeThatWaits();
+  await resumeAll(kube.operator, AbortSignal.abort());
+  expect(whoWaits(kube)).toMatchObject({ new: true, held: true });
+});
+
+test('nothing is written for a cluster that has no data yet', async () => {
+  const kube = await aKubeThatWaits();
+  await kube.operator.client.applyStatus(OpenBaoClusters, REF, { initialized: false });
+  await resumeAll(kube.operator, HERE);
+  expect(whoWaits(kube)).toMatchObject({ new: true, held: true });
+});
+
+test('no backup of data that a restore is to replace is made while the operator is away', async () => {
+  const kube = await aKubeThatWaits();
+  const restore = { apiVersion: API_VERSION, kind: 'OpenBaoRestore', spec: { cluster: 'bao' } } as const;
+  kube.put(OpenBaoRestores, { ...restore, metadata: { name: 'undo', namespace: 'team', uid: 'r' } } as never);
+  await resumeAll(kube.operator, HERE);
+  expect(whoWaits(kube)).toMatchObject({ new: true, held: true });
+});
+
+test('after a kill the next operator lets them begin as soon as the members are through', async () => {
+  const kube = await aKubeThatWaits();
+  for (const ordinal of [0, 1, 2]) kube.putMember('bao', `bao-${ordinal}`, { ready: true });
+  await kube.reconcile('bao');
+  expect(whoWaits(kube)).toEqual({ new: false, held: false, other: true });
+});

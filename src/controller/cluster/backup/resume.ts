@@ -1,0 +1,74 @@
+import { CronJob, Job } from '../../../kube/kinds.ts';
+import type { Stored } from '../../../kube/object.ts';
+import { SUSPENDED_BY_OPERATOR } from '../../manifests/backup-cron-job.ts';
+import { membersFor } from '../../manifests/executor-pod.ts';
+import { contextOf, type ClusterContext } from '../../model/context.ts';
+import { selectorOf } from '../../../model/names.ts';
+import type { Operator } from '../../model/operator.ts';
+import { restoresOf } from '../../../model/restores.ts';
+
+/** Resumes what the operator has suspended. */
+const RELEASE = { metadata: { annotations: { [SUSPENDED_BY_OPERATOR]: null } }, spec: { suspend: false } };
+
+/** Has a CronJob make runs that begin at once, if the operator has had it make suspended ones. All else about it stays as it is. */
+export async function resumeCronJob({ operator, names, signal }: ClusterContext): Promise<void> {
+  const ref = { namespace: names.namespace, name: names.backup };
+  const cron = await operator.client.get(CronJob, ref, signal);
+  if (cron?.spec.jobTemplate.metadata?.annotations?.[SUSPENDED_BY_OPERATOR] === undefined) return;
+  await operator.client.patch(CronJob, ref, { spec: { jobTemplate: RELEASE } }, signal);
+}
+
+/** Resumes Jobs that the operator has suspended; those that a user has suspended stay as they are. */
+export async function resumeJobs(ctx: ClusterContext, jobs: readonly Stored<Job>[]): Promise<void> {
+  const { operator, signal } = ctx;
+  const template = { metadata: { annotations: membersFor(ctx) } };
+  for (const job of jobs) {
+    if (job.spec?.suspend !== true || job.metadata.annotations?.[SUSPENDED_BY_OPERATOR] === undefined)
+      continue;
+    // Kubernetes does not allow changes of the template once a Job has started.
+    const spec = { ...RELEASE.spec, ...(job.status?.startTime === undefined && { template }) };
+    await operator.client.patch(Job, job.metadata, { ...RELEASE, spec }, signal);
+  }
+}
+
+/** Milliseconds that this may take when the operator ends. Kubernetes gives it 30 s for everything. */
+const TIME_LIMIT = 10_000;
+/** Clusters that are released at the same time. */
+const WORKERS = 10;
+
+/**
+ * Resumes all backups that the operator has suspended, before it ends: they would wait for the next operator. Those of a cluster
+ * stay suspended while a restore is not over, since a backup of what it replaces would pass for the newest one, and before there is
+ * any data.
+ * @param lease aborted when another operator leads: whether backups wait is then up to that one
+ */
+export async function resumeAll(operator: Operator, lease: AbortSignal): Promise<void> {
+  const signal = AbortSignal.any([lease, AbortSignal.timeout(TIME_LIMIT)]);
+  const clusters = operator.clusters.list().values();
+  const work = async (): Promise<void> => {
+    for (const cluster of clusters) {
+      if (signal.aborted) return;
+      try {
+        await releaseOne(contextOf(operator, cluster, signal));
+      } catch (error) {
+        const { name, namespace } = cluster.metadata;
+        operator.log.warn(
+          { err: error, cluster: name, namespace },
+          'backups may stay paused until the next operator starts',
+        );
+      }
+    }
+  };
+  await Promise.all(Array.from({ length: WORKERS }, work));
+}
+
+async function releaseOne(ctx: ClusterContext): Promise<void> {
+  const { operator, cluster, names, spec, signal } = ctx;
+  const hasData =
+    spec.backup !== undefined && (spec.external !== undefined || cluster.status?.initialized === true);
+  if (!hasData || restoresOf(operator, names).length > 0) return;
+  await resumeCronJob(ctx);
+  const labels = Object.entries(selectorOf(names.cluster, 'backup')).map((label) => label.join('='));
+  const selection = { namespace: names.namespace, labels: labels.join() };
+  await resumeJobs(ctx, await operator.client.list(Job, selection, signal));
+}

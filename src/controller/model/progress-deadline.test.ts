@@ -1,0 +1,69 @@
+import { expect, test } from '@jest/globals';
+import { Pod, StatefulSet } from '../../kube/kinds.ts';
+import { OpenBaoClusters } from '../cluster/status.ts';
+import { MemoryKube } from '../testing/memory-kube.ts';
+
+const START = new Date('2026-12-18T10:00:00Z').getTime();
+const { signal } = new AbortController();
+
+/** Three members of which the second was replaced for a change of the spec, and does not come up with it. */
+async function stuck(): Promise<MemoryKube> {
+  const kube = new MemoryKube();
+  kube.putCluster('bao', { replicas: 3 }, { initialized: true });
+  kube.putSealKey('bao');
+  await kube.reconcile('bao');
+  await become(kube, 'new');
+  for (const ordinal of [0, 1, 2]) {
+    kube.putVolume('bao', `bao-${ordinal}`);
+    const labels = {
+      'controller-revision-hash': ordinal === 1 ? 'new' : 'old',
+      'openbao-active': String(ordinal === 0),
+    };
+    kube.putMember('bao', `bao-${ordinal}`, { ready: ordinal !== 1, labels });
+  }
+  return kube;
+}
+
+/** Has Kubernetes say which members are as they should be. */
+const become = (kube: MemoryKube, updateRevision: string) =>
+  kube.operator.client.patch(
+    StatefulSet,
+    { namespace: 'team', name: 'bao' },
+    { status: { updateRevision } },
+    signal,
+  );
+
+async function stalledAfter(kube: MemoryKube, minutes: number) {
+  Object.assign(kube.operator, { now: () => new Date(START + minutes * 60_000) });
+  await kube.reconcile('bao');
+  return kube.get(OpenBaoClusters, 'bao')?.status?.conditions?.find(({ type }) => type === 'Stalled');
+}
+
+test('a change that makes no progress is reported after five minutes, with the fix', async () => {
+  const kube = await stuck();
+  expect(await stalledAfter(kube, 0)).toMatchObject({ status: 'False' });
+  expect(await stalledAfter(kube, 4)).toMatchObject({ status: 'False' });
+  const told = {
+    status: 'True',
+    reason: 'MemberStuck',
+    message: expect.stringContaining('bao-1 is not ready'),
+  };
+  expect(await stalledAfter(kube, 6)).toMatchObject(told);
+  expect(kube.get(Pod, 'bao-0')).toBeDefined();
+  // An operator that starts again does not take it back.
+  const { progressDeadline: standstills } = new MemoryKube().operator;
+  Object.assign(kube.operator, { standstills });
+  expect(await stalledAfter(kube, 7)).toMatchObject(told);
+});
+
+test('a change that was taken back replaces the member that did not come up with it, and no other', async () => {
+  const kube = await stuck();
+  await stalledAfter(kube, 6);
+  await become(kube, 'old');
+  await stalledAfter(kube, 7);
+  expect([0, 1, 2].map((ordinal) => kube.get(Pod, `bao-${ordinal}`) !== undefined)).toEqual([
+    true,
+    false,
+    true,
+  ]);
+});

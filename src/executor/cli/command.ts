@@ -1,0 +1,76 @@
+import type { ReportedResult } from '../../api/report.ts';
+import type { SettingName, Settings } from '../../api/settings.ts';
+import { TARGET_SETTINGS } from '../../api/target-settings.ts';
+import type { Failure } from '../../base/failure.ts';
+
+/** A switch or value that belongs to one command alone. */
+export interface CommandOption {
+  /** As commander writes it: `--dry-run` or `--wait <duration>`. */
+  readonly flags: string;
+  readonly description: string;
+}
+
+/** What a command gets to work with. */
+export interface CommandInput {
+  readonly settings: Settings;
+  /** What stands behind the command's name. */
+  readonly argument: string;
+  /** Its own options by their names in camelCase. */
+  readonly options: Readonly<Record<string, string | boolean | undefined>>;
+  readonly env: NodeJS.ProcessEnv;
+  readonly version: string;
+  readonly now: () => Date;
+  /** Shows a line to people during the work. */
+  readonly log: (line: string) => void;
+  /** Shows how many bytes have gone by. */
+  readonly progress: (bytes: number) => void;
+  readonly signal: AbortSignal;
+}
+
+/** What came out of a command. */
+export interface CommandResult {
+  /** The report as data; what matters most comes first, since it may be cut to fit a termination message. */
+  readonly data: ReportedResult;
+  /** The same for people. */
+  readonly text: string;
+  /** Set when the command did its work but something else failed: it decides the exit code. */
+  readonly failure?: Failure;
+}
+
+/** One command of a program. */
+export interface Command {
+  readonly name: string;
+  readonly summary: string;
+  /** What `--help` says below the summary. */
+  readonly details?: string;
+  readonly argument?: { readonly name: string; readonly description: string; readonly default?: string };
+  readonly settings: readonly SettingName[];
+  readonly options?: readonly CommandOption[];
+  readonly run: (input: CommandInput) => Promise<CommandResult>;
+}
+
+/** Settings that name the OpenBao servers and the login. */
+export const SERVER_SETTINGS = [
+  'address',
+  'caFile',
+  'jwtRole',
+  'jwtMount',
+  'jwtFile',
+  'roleIdFile',
+  'secretIdFile',
+  'appRoleMount',
+  'tokenFile',
+] as const satisfies SettingName[];
+
+/** Settings that name the store. */
+export const STORE_SETTINGS = [
+  ...(Object.keys(TARGET_SETTINGS) as (keyof typeof TARGET_SETTINGS)[]),
+  'credentialsDir',
+  'storeTimeout',
+] as const satisfies SettingName[];
+
+/** Settings that name the cluster's place in the store. */
+export const LOCATION_SETTINGS = ['namespace', 'cluster'] as const satisfies SettingName[];
+
+/** Settings of every command. */
+export const OUTPUT_SETTINGS = ['config', 'output', 'reportFile'] as const satisfies SettingName[];

@@ -1,0 +1,135 @@
+import { formatBytes, formatDuration } from '../../../base/units.ts';
+import { DEFAULT_SNAPSHOT_LIMITS, type SnapshotLimits } from '../../../openbao/snapshot.ts';
+import type { ReportedResult } from '../../../api/report.ts';
+import type { Settings } from '../../../api/settings.ts';
+import { clusterAccess, loginCredentials, storeOf } from '../../config/server.ts';
+import { makeBackup, type BackupResult } from '../../operations/backup.ts';
+import { LOCATION_SETTINGS, SERVER_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
+import { explainHold } from '../explain-hold.ts';
+import { runMaintenance, summaryOf, type MaintenanceResult } from '../../maintenance/maintenance.ts';
+import { kindOf, locationOf, policyOf } from '../../config/location.ts';
+
+/** `backup`: takes, proves and stores a snapshot, then applies retention. */
+export const backupCommand: Command = {
+  name: 'backup',
+  summary: 'take a snapshot, verify it, store it, and apply retention',
+  details:
+    'The object becomes visible only after its whole content was verified, and its manifest is written last. ' +
+    'A failed run leaves no object and deletes nothing.',
+  settings: [
+    ...SERVER_SETTINGS,
+    ...STORE_SETTINGS,
+    ...LOCATION_SETTINGS,
+    'origin',
+    'kind',
+    'jobName',
+    'maxCount',
+    'maxAge',
+    'acceptedBackup',
+    'abandonedAfter',
+    'timeBudget',
+    'healthSilence',
+    'stall',
+    'minRate',
+    'metricsFile',
+    'interval',
+  ],
+  run: async ({ settings, env, version, now, log: tell, progress, signal }) => {
+    const cluster = clusterAccess(settings);
+    const place = locationOf(settings);
+    const kind = kindOf(settings);
+    const policy = policyOf(settings);
+    const credentials = () => loginCredentials(settings, env);
+    // One that is missing is to be told before the store is opened.
+    credentials();
+    const store = await storeOf(settings);
+    try {
+      const made = await makeBackup({
+        cluster,
+        credentials,
+        limits: limitsOf(settings),
+        store,
+        place,
+        kind,
+        origin: settings.origin,
+        version,
+        now,
+        log: tell,
+        progress,
+        signal,
+      });
+      const done = await runMaintenance({
+        store,
+        place,
+        policy,
+        made: made.manifest,
+        accepted: settings.acceptedBackup,
+        now: now(),
+        signal,
+      });
+      const notes = [
+        ...(made.warning === undefined ? [] : [made.warning]),
+        ...(store.parallel.because === undefined ? [] : [store.parallel.because]),
+        ...done.notes,
+      ];
+      return {
+        data: dataOf(made, { ...done, notes }),
+        text: textOf(made, { ...done, notes }, settings),
+        ...(done.failure === undefined ? {} : { failure: done.failure }),
+      };
+    } finally {
+      store.close();
+    }
+  },
+};
+
+function limitsOf(settings: Settings): SnapshotLimits {
+  const standard = DEFAULT_SNAPSHOT_LIMITS;
+  return {
+    ...standard,
+    budget: settings.timeBudget ?? standard.budget,
+    healthSilence: settings.healthSilence ?? standard.healthSilence,
+    stall: settings.stall ?? standard.stall,
+    floorRate: settings.minRate ?? standard.floorRate,
+  };
+}
+
+function dataOf({ manifest, stored }: BackupResult, done: MaintenanceResult): ReportedResult {
+  return {
+    backup: {
+      ...summaryOf(manifest),
+      ...(manifest.seal.rootKeyId !== undefined && { rootKeyRead: true }),
+      raftIndex: manifest.raft.index,
+      parts: stored.parts,
+      clusterId: manifest.cluster.id,
+      openbaoVersion: manifest.openbao.version,
+    },
+    held: done.held,
+    inventory: done.inventory,
+    recent: done.recent,
+    retention: { deleted: done.deleted.length, adopted: done.adopted.length, swept: done.swept.length },
+    notes: done.notes,
+  };
+}
+
+function textOf({ manifest, stored }: BackupResult, done: MaintenanceResult, settings: Settings): string {
+  const took = manifest.finished.getTime() - manifest.started.getTime();
+  const rate = formatBytes(manifest.bytes / Math.max(took / 1000, 0.001));
+  const count = (keys: readonly string[], words: string): string[] =>
+    keys.length === 0 ? [] : [`  ${words}: ${keys.length}`, ...keys.map((key) => `    ${key}`)];
+  return [
+    `Backed up and verified: ${manifest.key}`,
+    `  size       ${formatBytes(manifest.bytes)} in ${formatDuration(took)} (${rate}/s), ${stored.parts} part(s)`,
+    `  sha256     ${manifest.sha256}`,
+    `  raft       index ${manifest.raft.index}, term ${manifest.raft.term}`,
+    ...(manifest.source === undefined
+      ? []
+      : [`  read from  ${manifest.source.address} (${manifest.source.role})`]),
+    `  proven by  ${manifest.provenBy}`,
+    ...count(done.deleted, 'old backups deleted'),
+    ...count(done.adopted, 'manifests written for runs that were killed'),
+    ...count(done.swept, 'abandoned uploads ended'),
+    ...done.notes.map((note) => `  note: ${note}`),
+    ...(done.held === undefined ? [] : [explainHold(done.held, settings, done.holdsAll)]),
+  ].join('\n');
+}

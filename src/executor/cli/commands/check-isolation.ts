@@ -1,0 +1,44 @@
+import { asFailure, Failure } from '../../../base/failure.ts';
+import { sleep } from '../../../base/time.ts';
+import { storeOf } from '../../config/server.ts';
+import { STORE_SETTINGS, type Command } from '../command.ts';
+
+/** Milliseconds that a network may need to learn of a new pod. */
+const GRACE = 10_000;
+const POLL = 1_000;
+/** An object that need not exist. */
+const ANY_KEY = 'isolation';
+
+/** `check-isolation`: succeeds where a restored copy of a living cluster can do no harm. */
+export const checkIsolationCommand: Command = {
+  name: 'check-isolation',
+  summary: 'check that this machine or pod is isolated, and cannot reach the store',
+  details:
+    'OpenBaoRestore runs it with the network of a member before it restores into a cluster with network.isolated.',
+  settings: [...STORE_SETTINGS],
+  run: async ({ settings, signal }) => {
+    const deadline = performance.now() + GRACE;
+    for (;;) {
+      const store = await storeOf(settings);
+      const failure = await store
+        .head(ANY_KEY, signal)
+        .then(() => undefined, asFailure)
+        .finally(() => store.close());
+      signal.throwIfAborted();
+      if (failure?.code === 'store-unreachable')
+        return { data: {}, text: `Isolated: ${store.location} cannot be reached` };
+      if (performance.now() > deadline) {
+        throw new Failure(
+          'network-open',
+          `${store.location} can be reached, so the network is not isolated`,
+          {
+            hint:
+              'The network of this Kubernetes cluster may not enforce NetworkPolicies. If the cluster in the backup is no longer in use, ' +
+              'set network.isolated to false and restore again.',
+          },
+        );
+      }
+      await sleep(POLL, signal);
+    }
+  },
+};

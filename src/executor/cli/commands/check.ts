@@ -1,0 +1,76 @@
+import type { Inventory } from '../../../api/report.ts';
+import { clusterAccess, loginCredentials, storeOf, targetOf } from '../../config/server.ts';
+import { checkServer, checkStore } from '../../operations/check.ts';
+import { LOCATION_SETTINGS, SERVER_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
+import { locationOf } from '../../config/location.ts';
+import { smallestPolicy } from '../../operations/iam-policy.ts';
+
+/** `check`: tries, one by one, what backups need of OpenBao and of the store. */
+export const checkCommand: Command = {
+  name: 'check',
+  summary: 'test the login, the snapshot permission and each permission on the store',
+  details:
+    'Writes a small object and removes it again. Prints the smallest policy for this bucket and prefix.',
+  settings: [
+    ...SERVER_SETTINGS,
+    ...STORE_SETTINGS,
+    ...LOCATION_SETTINGS,
+    'origin',
+    'acceptedBackup',
+    'metricsFile',
+  ],
+  run: async ({ settings, env, now, signal }) => {
+    const cluster = clusterAccess(settings);
+    const place = { ...locationOf(settings), origin: settings.origin, accepted: settings.acceptedBackup };
+    const policy = smallestPolicy(targetOf(settings));
+    const { server, ...ofServer } = await checkServer(cluster, () => loginCredentials(settings, env), signal);
+    const { inventory, recent, latest, ...ofStore } = await checkStore(
+      () => storeOf(settings),
+      place,
+      now(),
+      signal,
+    );
+    const findings = [...ofServer.findings, ...ofStore.findings];
+    const lines = findings.flatMap(({ what, ok, optional, description, failure }) => [
+      `${ok ? 'ok    ' : optional ? 'warn  ' : 'FAILED'}  ${what}: ${description}`,
+      ...(failure?.hint === undefined ? [] : [`        ${failure.hint}`]),
+    ]);
+    const worst = findings.find(({ ok, optional }) => !ok && !optional)?.failure;
+    return {
+      data: {
+        server,
+        inventory,
+        recent,
+        findings: findings.map(({ failure, ...finding }) => ({ ...finding, code: failure?.code })),
+        policy,
+      },
+      text: [
+        ...lines,
+        ...describeInventory(inventory, latest),
+        '',
+        'The smallest policy for all of it:',
+        policy,
+      ].join('\n'),
+      ...(worst === undefined ? {} : { failure: worst }),
+    };
+  },
+};
+
+function describeInventory(inventory: Inventory | undefined, latest: string | undefined): string[] {
+  if (inventory === undefined) return [];
+  const { count, unusable, predecessor } = inventory;
+  if (count === 0 && unusable === undefined) return ['', 'The bucket has no backup of this cluster.'];
+  const isAmbiguous = predecessor !== undefined && predecessor.newest !== latest;
+  return [
+    '',
+    ...(isAmbiguous
+      ? [
+          `The bucket has ${count} backup(s), and latest can mean two: ${latest ?? ''} of the newest cluster with this name, or ${predecessor.newest} of an earlier one.`,
+          'Restore one by its key, or keep the new data: set --accepted-backup to the first key.',
+        ]
+      : [
+          `The bucket has ${count} backup(s), ${latest === undefined ? 'but none that latest would take' : `the latest is ${latest}`}.`,
+        ]),
+    ...(unusable === undefined ? [] : [`${unusable} is newer, and cannot be used.`]),
+  ];
+}

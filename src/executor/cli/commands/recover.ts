@@ -1,0 +1,150 @@
+import { describeWriteBack } from '../../../recovery/kv-commands.ts';
+import { namespaceIn, secretPath } from '../../../recovery/kv-path.ts';
+import { chooseVersion, describeSecret, warningsAbout, type SearchResult } from '../../../api/recovered.ts';
+import { Failure, type FailureCode } from '../../../base/failure.ts';
+import { writePrivateFile } from '../../../base/private-file.ts';
+import type { ObjectStore } from '../../../stores/store.ts';
+import { storeOf } from '../../config/server.ts';
+import {
+  backupsToTry,
+  selectorOf,
+  LATEST,
+  LATEST_SETTINGS,
+  type Candidate,
+  type BackupSelector,
+} from '../../repository/select.ts';
+import {
+  LOCATION_SETTINGS,
+  STORE_SETTINGS,
+  type Command,
+  type CommandInput,
+  type CommandResult,
+} from '../command.ts';
+import { SANDBOX_SETTINGS, sandboxSettings } from '../../config/sandbox.ts';
+import { readManifest } from '../../repository/manifest-io.ts';
+import { sandboxOpener, searchSecret } from '../../operations/recover.ts';
+
+/** `recover`: gets one secret out of a backup. */
+export const recoverCommand: Command = {
+  name: 'recover',
+  summary: 'get one secret out of a backup',
+  details:
+    'Opens the latest backup in a copy of OpenBao that has no network, shows the versions of the secret without their values, and ' +
+    'writes one of them to --file. If the secret is not there, older backups are tried. The path is relative to BAO_NAMESPACE.',
+  argument: { name: 'path', description: 'path of the secret, as bao kv get takes it' },
+  settings: [...STORE_SETTINGS, ...LOCATION_SETTINGS, ...LATEST_SETTINGS, ...SANDBOX_SETTINGS],
+  options: [
+    {
+      flags: '--before <time>',
+      description: 'only backups that were finished before it, such as 2026-12-18T09:30:00Z',
+    },
+    { flags: '--backup <key>', description: 'only this backup' },
+    {
+      flags: '--fallback <key>',
+      description: 'a backup to search last, if the others do not have the secret',
+    },
+    { flags: '--secret-version <number>', description: 'version to write; default: the latest' },
+    { flags: '--file <path>', description: 'new file to write the values to, as JSON' },
+    {
+      flags: '--for <key>',
+      description: 'encrypt the secret for the program that gave this key: kubectl openbao recover',
+    },
+    { flags: '--envelope <format>', description: 'with --for: the format of the encrypted secret, jwe' },
+  ],
+  run: (input) => runRecover(input, (path) => searchStore(input, path)),
+};
+
+/**
+ * Reads the command line of `recover`, and presents what `search` finds.
+ * @throws {Failure} `config`, or why the secret was not found
+ */
+export async function runRecover(
+  { argument, options, env }: Pick<CommandInput, 'argument' | 'options' | 'env'>,
+  search: (path: string) => Promise<SearchResult>,
+): Promise<CommandResult> {
+  if (typeof options.for === 'string') {
+    requireJwe(options.envelope);
+    const { encryptorFor } = await import('../../../recovery/envelope.ts');
+    const encrypt = await encryptorFor(options.for);
+    // The plugin has applied its user's namespace. A miss is encrypted too: the plugin decides who may see it.
+    const envelope = await encrypt(await search(secretPath('', argument)));
+    return { data: { envelope }, text: 'Add --output=json to get the secret.' };
+  }
+  const result = await search(secretPath(namespaceIn(env), argument));
+  if ('miss' in result) {
+    const { code, message, hint } = result.miss.failure;
+    throw new Failure(code as FailureCode, message, hint === undefined ? {} : { hint });
+  }
+  const { secret } = result;
+  const { file } = options;
+  const version = chooseVersion(secret, options.secretVersion);
+  const notes = warningsAbout(secret);
+  const data = { recovered: { key: secret.backup }, ...(notes.length > 0 && { notes }) };
+  const shown = describeSecret(secret);
+  if (typeof file !== 'string') return { data, text: `${shown}\n\nTo get the values, add --file=NEW-FILE.` };
+  writePrivateFile(file, version.data);
+  return { data, text: `${shown}\n\n${file}: written.\n${describeWriteBack(secret, file)}` };
+}
+
+/** Plugins that do not name a format can neither read JWE nor escape the path that they write to. */
+function requireJwe(format: unknown): void {
+  if (format === 'jwe') return;
+  const isOlder = format === undefined;
+  throw new Failure(
+    'config',
+    `the kubectl plugin is ${isOlder ? 'older' : 'newer'} than the backup executor of this cluster`,
+    {
+      hint: 'Install the plugin of the same version as the executor.',
+    },
+  );
+}
+
+async function searchStore(input: CommandInput, path: string): Promise<SearchResult> {
+  const { settings, options, env, log: tell } = input;
+  // Report missing settings before the store is opened.
+  sandboxSettings(settings, env);
+  const choice = selectorOf({
+    ...input,
+    argument: typeof options.backup === 'string' ? options.backup : LATEST,
+  });
+  const store = await storeOf(settings);
+  try {
+    return await searchSecret(
+      { backups: backupsToSearch(store, choice, input), withSandbox: sandboxOpener(input, store), log: tell },
+      path,
+    );
+  } finally {
+    store.close();
+  }
+}
+
+/** Backups that are opened before the fallback. */
+const TRIES = 3;
+
+/** The backup that was asked for, those before it if that is the latest, and then `--fallback`. */
+export async function* backupsToSearch(
+  store: ObjectStore,
+  choice: BackupSelector,
+  { options: { fallback }, signal }: Pick<CommandInput, 'options' | 'signal'>,
+): AsyncGenerator<Candidate> {
+  const seen = new Set<string>();
+  let tries = 0;
+  for await (const candidate of backupsToTry(store, choice, signal)) {
+    for (const { key } of [candidate.manifest, ...candidate.skipped]) seen.add(key);
+    yield candidate;
+    tries += 1;
+    if (tries === TRIES) break;
+  }
+  if (typeof fallback !== 'string' || seen.has(fallback)) return;
+  const manifest = await readManifest(store, fallback, signal);
+  if (manifest === undefined) {
+    throw new Failure(
+      'object-missing',
+      `${fallback}: is not a backup in ${store.location}, and the latest ones lack the secret`,
+      {
+        hint: 'Name another backup with --backup or --before.',
+      },
+    );
+  }
+  yield { manifest, skipped: [] };
+}

@@ -1,0 +1,117 @@
+import { tmpdir } from 'node:os';
+import { namespaceIn } from '../../../recovery/kv-path.ts';
+import type { Inventory, ReportedRehearsal } from '../../../api/report.ts';
+import { asFailure } from '../../../base/failure.ts';
+import { formatDuration } from '../../../base/units.ts';
+import { sweepWorkFolders } from '../../../sandbox/work-folder.ts';
+import { clusterPrefix } from '../../../snapshot/keys.ts';
+import type { ObjectStore } from '../../../stores/store.ts';
+import { storeOf } from '../../config/server.ts';
+import { readCatalogue } from '../../repository/catalogue.ts';
+import {
+  backupsToTry,
+  BEFORE,
+  selectorOf,
+  LATEST,
+  LATEST_SETTINGS,
+  type BackupSelector,
+} from '../../repository/select.ts';
+import { LOCATION_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
+import { SANDBOX_SETTINGS, sandboxSettings } from '../../config/sandbox.ts';
+import { summarizeBackups } from '../../maintenance/maintenance.ts';
+import { rehearse } from '../../operations/rehearse.ts';
+
+/** `rehearse`: shows that a backup can be restored, and how long that takes. */
+export const rehearseCommand: Command = {
+  name: 'rehearse',
+  summary: 'restore a backup into a copy of OpenBao that has no network, and check its data',
+  details:
+    'The copy runs on this machine for as long as the command does. It cannot reach anything, so the leases and passwords of the ' +
+    'live cluster stay as they are. If the newest backup is damaged, the command fails, and tries up to two older ones.',
+  argument: { name: 'key', description: `key of the object, or ${LATEST}`, default: LATEST },
+  settings: [
+    ...STORE_SETTINGS,
+    ...LOCATION_SETTINGS,
+    ...LATEST_SETTINGS,
+    ...SANDBOX_SETTINGS,
+    'knownSecret',
+    'metricsFile',
+  ],
+  options: [BEFORE],
+  run: async (input) => {
+    const { settings, env, now, log: tell, progress, signal } = input;
+    // Fail early if a setting is wrong.
+    sandboxSettings(settings, env);
+    // Free the disk space of killed runs before it is measured.
+    await sweepWorkFolders(settings.workDir ?? tmpdir(), now());
+    const choice = { ...selectorOf(input), ignorePredecessor: true };
+    const store = await storeOf(settings);
+    try {
+      const { rehearsal, failure } = await rehearse({
+        store,
+        backups: backupsToTry(store, choice, signal),
+        copy: (manifest) => sandboxSettings(settings, env, manifest),
+        secret: settings.knownSecret,
+        namespace: namespaceIn(env),
+        now,
+        log: tell,
+        progress,
+        signal,
+      }).catch((error: unknown) => {
+        if (asFailure(error).code !== 'object-missing') throw error;
+        return { rehearsal: undefined, failure: asFailure(error) };
+      });
+      const inventory = await readInventory(store, { ...choice, now: now() }, signal);
+      const text = rehearsal === undefined ? 'Nothing was rehearsed.' : describe(rehearsal);
+      return { data: { rehearsal, inventory }, text, ...(failure !== undefined && { failure }) };
+    } finally {
+      store.close();
+    }
+  },
+};
+
+/** What the bucket has, so that the operator can correct its history. A failed listing does not fail the rehearsal. */
+async function readInventory(
+  store: ObjectStore,
+  choice: BackupSelector,
+  signal: AbortSignal,
+): Promise<Inventory | undefined> {
+  if (choice.wanted !== LATEST) return undefined;
+  const { now, origin, accepted } = choice;
+  const catalogue = await readCatalogue(store, clusterPrefix(choice.place()), signal).catch(() => undefined);
+  return (
+    catalogue && summarizeBackups(catalogue.backups, now, { unusable: catalogue.unusable, origin, accepted })
+  );
+}
+
+const LEVELS = [
+  'the backup was not read to its end',
+  'the backup is complete, but OpenBao did not take it',
+  'OpenBao took the backup',
+  'OpenBao opened the backup, and it is the right cluster',
+  'OpenBao opened the backup, and a known secret was read',
+] as const;
+
+function describe(rehearsal: ReportedRehearsal): string {
+  const { key, level, seconds, entries, mounts, canary, why } = rehearsal;
+  return [
+    `Rehearsed: ${key}`,
+    `  level ${level} of 4: ${LEVELS[level]}`,
+    ...(seconds > 0 ? [`  restored in ${formatDuration(seconds * 1_000)}`] : []),
+    ...(entries === undefined ? [] : [`  ${entries} entries in ${mounts ?? 0} secret engines`]),
+    ...(canary === undefined ? [] : [`  the canary is from ${canary}`]),
+    ...(why === undefined ? [] : [`  ${why}`]),
+    ...caveats(rehearsal),
+  ].join('\n');
+}
+
+function caveats({ key, program, rootSealKeyId, notTried = [], damaged = [] }: ReportedRehearsal): string[] {
+  return [
+    ...(program === undefined ? [] : [`  the copy ran ${program}`]),
+    ...(rootSealKeyId === undefined
+      ? []
+      : [`  a restore also needs the earlier seal key ${rootSealKeyId}: keep it`]),
+    ...notTried.map((what) => `  not tried: ${what}`),
+    ...damaged.filter((other) => other !== key).map((newer) => `  ${newer} is newer, and damaged`),
+  ];
+}

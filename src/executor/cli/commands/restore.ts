@@ -1,0 +1,227 @@
+import process from 'node:process';
+import { messageOf } from '../../../base/failure.ts';
+import { confirm, type Question } from '../../../base/prompt.ts';
+import { shellWord } from '../../../base/shell.ts';
+import { parseDuration } from '../../../base/units.ts';
+import { withoutPassword } from '../../../base/urls.ts';
+import { DEFAULT_SNAPSHOT_LIMITS } from '../../../openbao/snapshot.ts';
+import type { RestoredCluster } from '../../../openbao/wait-until-restored.ts';
+import { parseObjectKey, type BackupLocation } from '../../../snapshot/keys.ts';
+import { clusterAccess, loginCredentials } from '../../config/server.ts';
+import { makeBackup } from '../../operations/backup.ts';
+import { BEFORE, LATEST, LATEST_SETTINGS, WITHOUT_MANIFEST } from '../../repository/select.ts';
+import {
+  LOCATION_SETTINGS,
+  SERVER_SETTINGS,
+  STORE_SETTINGS,
+  type Command,
+  type CommandInput,
+  type CommandResult,
+} from '../command.ts';
+import { locationOf } from '../../config/location.ts';
+import { recordRestore } from '../../operations/record-restore.ts';
+import { obtainConsent } from '../../operations/restore-consent.ts';
+import { describePlan, type RestorePlan } from '../../operations/restore-plan.ts';
+import {
+  planRestore,
+  requirePermission,
+  restoreBackup,
+  type RestoreInput,
+} from '../../operations/restore.ts';
+import { rootKeyWarning, rootSealKeyOf } from '../../operations/root-key.ts';
+import { withBackup } from '../with-backup.ts';
+
+const DEFAULT_WAIT = '5m';
+/** Milliseconds for recording a restore. Standbys may be waiting for their restart. */
+const RECORD_TIMEOUT = 20_000;
+
+/** `restore`: replaces the data of an OpenBao cluster by a backup. */
+export const restoreCommand: Command = {
+  name: 'restore',
+  summary: 'replace the data of an OpenBao cluster with a backup',
+  details:
+    'The backup is verified before any of it is sent. On a terminal the command shows what is lost, asks, and backs up the ' +
+    'current data first. Give the addresses of all servers: it waits for each, and names the standbys that you have to restart. ' +
+    'Afterwards tokens and policies are those of the backup.',
+  argument: { name: 'key', description: `key of the object, or ${LATEST}`, default: LATEST },
+  settings: [...SERVER_SETTINGS, ...STORE_SETTINGS, ...LOCATION_SETTINGS, ...LATEST_SETTINGS],
+  options: [
+    BEFORE,
+    {
+      flags: '--dry-run',
+      description: 'verify backup, server and login, show what would be lost, and change nothing',
+    },
+    { flags: '--yes', description: 'do not ask on a terminal' },
+    { flags: '--skip-backup', description: 'on a terminal, do not back up the current data first' },
+    {
+      flags: '--force',
+      description:
+        'skip the checks of seal key and version; needed for a backup of a different cluster with a Shamir seal',
+    },
+    WITHOUT_MANIFEST,
+    {
+      flags: '--wait <duration>',
+      description: `how long to wait for the cluster to recover (default: ${DEFAULT_WAIT})`,
+    },
+  ],
+  run: async (input) => {
+    const { settings, options, env, log: log, progress, signal } = input;
+    const cluster = clusterAccess(settings);
+    const credentials = () => loginCredentials(settings, env);
+    // Fail early if credentials are missing.
+    credentials();
+    const timeout = parseDuration(typeof options.wait === 'string' ? options.wait : DEFAULT_WAIT, '--wait');
+    const force = options.force === true;
+    return await withBackup(input, async (backup, store) => {
+      const work = { cluster, credentials, store, backup, force, timeout, log, progress, signal };
+      const plan = await planRestore(work);
+      if (options.dryRun === true) return dryRun(input, work, plan);
+      if (process.stdin.isTTY) {
+        await requirePermission(work);
+        log(`\n${describePlan(plan, undoOf(input), input.now())}`);
+      }
+      const warning = rootKeyWarning(plan.archive);
+      if (warning !== undefined) log(`warning: ${warning}`);
+      const preRestoreBackup = process.stdin.isTTY ? await askAndBackUp(input, work) : undefined;
+      return resultOf(plan, await restoreAndRecord(input, work, plan), preRestoreBackup);
+    });
+  },
+};
+
+/** Where the cluster's backups go. Without `--cluster`, that is where the restored backup is. */
+function placeFor({ settings }: CommandInput, { backup }: RestoreInput): BackupLocation {
+  return (settings.cluster === undefined ? parseObjectKey(backup.key) : undefined) ?? locationOf(settings);
+}
+
+async function restoreAndRecord(
+  input: CommandInput,
+  work: RestoreInput,
+  plan: RestorePlan,
+): Promise<RestoredCluster> {
+  const time = input.now();
+  const restored = await restoreBackup(work, plan);
+  const { backup, archive, target } = plan;
+  const { clusterId, verified: proven } = restored;
+  const addresses = work.cluster.addresses.map(withoutPassword);
+  const record = { key: backup.key, raftIndex: archive.raft.index, clusterId, addresses, proven };
+  try {
+    const replaced = {
+      place: placeFor(input, work),
+      origin: input.settings.origin,
+      clusterId: target.clusterId ?? '',
+      time,
+    };
+    await recordRestore(
+      work.store,
+      replaced,
+      record,
+      AbortSignal.any([work.signal, AbortSignal.timeout(RECORD_TIMEOUT)]),
+    );
+  } catch (error) {
+    work.log(
+      `warning: the restore was not recorded in the store, so retention may take it for a loss: ${messageOf(error)}`,
+    );
+  }
+  return restored;
+}
+
+function undoOf({ options }: CommandInput): string {
+  if (options.skipBackup === true) return 'not possible: --skip-backup is given';
+  return process.stdin.isTTY
+    ? 'the current data is backed up first, if login and store allow it'
+    : 'not possible: without a terminal the current data is not backed up first';
+}
+
+async function dryRun(input: CommandInput, work: RestoreInput, plan: RestorePlan): Promise<CommandResult> {
+  await requirePermission(work);
+  const { backup, archive, target } = plan;
+  const warning = rootKeyWarning(archive);
+  const verified = { key: backup.key, sealKeyId: archive.sealKeyId, rootSealKeyId: rootSealKeyOf(archive) };
+  return {
+    data: { dryRun: true, verified, target },
+    text: [
+      describePlan(plan, undoOf(input), input.now()),
+      ...(warning === undefined ? [] : [`warning: ${warning}`]),
+      '',
+      'Dry run: nothing was restored. OpenBao checks the seal key only when it gets the backup.',
+    ].join('\n'),
+  };
+}
+
+function askAndBackUp(input: CommandInput, work: RestoreInput): Promise<string | undefined> {
+  const { settings, options, version, now, log: log, signal } = input;
+  const ask = (question: Question): Promise<void> => confirm(question, process, signal);
+  // No retention follows: it might delete the backup that is to be restored.
+  const backUp = async (): Promise<string> => {
+    const where = { place: placeFor(input, work), origin: settings.origin };
+    const made = await makeBackup({
+      ...work,
+      ...where,
+      kind: 'pre-restore',
+      limits: DEFAULT_SNAPSHOT_LIMITS,
+      version,
+      now,
+    });
+    return made.manifest.key;
+  };
+  return obtainConsent({
+    ask: options.yes === true ? undefined : ask,
+    backUp: options.skipBackup === true ? undefined : backUp,
+    log: log,
+    signal,
+  });
+}
+
+function resultOf(
+  { backup: { key }, archive }: RestorePlan,
+  cluster: RestoredCluster,
+  preRestoreBackup: string | undefined,
+): CommandResult {
+  const { clusterId, servers, verified: proven, standbysToRestart } = cluster;
+  const rootSealKeyId = rootSealKeyOf(archive);
+  const restored = {
+    key,
+    raftIndex: archive.raft.index,
+    clusterId,
+    servers,
+    proven,
+    standbysToRestart,
+    rootSealKeyId,
+    preRestoreBackup,
+  };
+  return {
+    data: { restored },
+    text: [
+      `Restored: ${key}`,
+      ...describeServers(cluster),
+      ...(proven
+        ? []
+        : ['  note: could not confirm that the cluster has the data of the backup; read a secret to check']),
+      ...(rootSealKeyId === undefined
+        ? []
+        : [`  note: every server needs seal key ${JSON.stringify(rootSealKeyId)} at its next start`]),
+      ...(preRestoreBackup === undefined
+        ? []
+        : [`  to undo: backup-executor restore ${shellWord(preRestoreBackup)}`]),
+    ].join('\n'),
+  };
+}
+
+function describeServers({
+  clusterId,
+  servers,
+  standbysToRestart,
+  hasStandbyReads,
+}: RestoredCluster): string[] {
+  const unsealed = `  cluster ${clusterId}, ${servers} server(s) unsealed`;
+  const others = hasStandbyReads
+    ? ['  If the cluster has standbys that --address does not name, restart them.']
+    : [];
+  if (standbysToRestart.length === 0) return [`${unsealed} and up to date`, ...others];
+  return [
+    unsealed,
+    '  Restart these standbys now, one at a time. Until then they apply the policies and mounts from before the restore:',
+    ...standbysToRestart.map((address) => `    ${address}`),
+    ...others,
+  ];
+}

@@ -1,0 +1,32 @@
+import { formatBytes } from '../../../base/units.ts';
+import { requireDescribed } from '../../../snapshot/manifest.ts';
+import { BEFORE, LATEST, LATEST_SETTINGS, WITHOUT_MANIFEST } from '../../repository/select.ts';
+import { LOCATION_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
+import { verifyObject } from '../../operations/upload-snapshot.ts';
+import { rootKeyWarning, rootSealKeyOf } from '../../operations/root-key.ts';
+import { withBackup } from '../with-backup.ts';
+
+/** `verify`: reads a stored backup to its end and verifies it again. */
+export const verifyCommand: Command = {
+  name: 'verify',
+  summary: 'read a stored backup completely and verify it again',
+  argument: { name: 'key', description: `key of the object, or ${LATEST}`, default: LATEST },
+  settings: [...STORE_SETTINGS, ...LOCATION_SETTINGS, ...LATEST_SETTINGS],
+  options: [BEFORE, WITHOUT_MANIFEST],
+  run: (input) =>
+    withBackup(input, async ({ key, manifest }, store) => {
+      const archive = await verifyObject(store, key, input);
+      if (manifest !== undefined) requireDescribed(manifest, archive);
+      const { bytes, sha256, raft, sealKeyId } = archive;
+      const warning = rootKeyWarning(archive);
+      const rootSealKeyId = rootSealKeyOf(archive);
+      return {
+        data: { verified: { key, bytes, sha256, raftIndex: raft.index, sealKeyId, rootSealKeyId } },
+        text: [
+          `Verified: ${key}`,
+          `  ${formatBytes(bytes)}, sha256 ${sha256}, raft index ${raft.index}`,
+          ...(warning === undefined ? [] : [`  note: ${warning}`]),
+        ].join('\n'),
+      };
+    }),
+};

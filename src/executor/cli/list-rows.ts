@@ -1,0 +1,81 @@
+import { formatBytes } from '../../base/units.ts';
+import { parseObjectKey } from '../../snapshot/keys.ts';
+import {
+  isFuture,
+  latestBackup,
+  type Catalogue,
+  type ListedBackup,
+  type Unusable,
+} from '../repository/catalogue.ts';
+import { predecessorBackups, type Successor } from '../repository/predecessor.ts';
+import { findUnusable, futureBackups, mayBeRunning } from '../repository/unusable.ts';
+
+const MARKS: Readonly<Record<Unusable['reason'], string>> = {
+  archived: 'archived',
+  damaged: 'unusable: damaged',
+  unreadable: 'unusable: manifest not readable',
+  'no-manifest': 'unusable: no manifest',
+  'no-snapshot': 'unusable: no snapshot',
+  future: 'dated in the future',
+};
+
+/** One line for everything that is named like a backup, oldest first. */
+export function listRows(catalogue: Catalogue, viewer: Successor): string[] {
+  const { now } = viewer;
+  const marksOf = marker(catalogue, viewer);
+  const usable = catalogue.backups.map((backup) => ({
+    ...backup,
+    size: formatBytes(backup.bytes),
+    index: `index ${backup.raft.index}`,
+    marks: marksOf(backup),
+  }));
+  const unusable = catalogue.unusable.map((each) => {
+    const { time = each.stored, kind = '' } = parseObjectKey(each.key) ?? {};
+    const marks = [mayBeRunning(each, now) ? 'no manifest yet' : MARKS[each.reason]];
+    return { key: each.key, finished: time, kind, size: '-', index: '-', marks };
+  });
+  return [...usable, ...unusable]
+    .sort((a, b) => (a.key < b.key ? -1 : 1))
+    .map(({ key, finished, kind, size, index, marks }) =>
+      [
+        finished.toISOString().slice(0, 19).replace('T', ' '),
+        kind.padEnd(11),
+        size.padStart(9),
+        index.padEnd(14),
+        key,
+        ...marks.map((mark) => `(${mark})`),
+      ].join('  '),
+    );
+}
+
+function marker(catalogue: Catalogue, viewer: Successor): (backup: ListedBackup) => string[] {
+  const latest = latestBackup(catalogue.backups, viewer.now, viewer);
+  const latestMark = findUnusable(catalogue, viewer) === undefined ? 'latest' : 'latest usable';
+  const earlier = new Set(predecessorBackups(catalogue.backups, viewer));
+  return (backup) => [
+    ...(backup === latest ? [latestMark] : []),
+    ...(backup.archived === true ? [MARKS.archived] : []),
+    ...(earlier.has(backup) ? ['earlier cluster'] : []),
+    ...(isFuture(backup.finished, viewer.now) ? [MARKS.future] : []),
+  ];
+}
+
+/** What the marks of {@link listRows} mean in each case. */
+export function listNotes(catalogue: Catalogue, viewer: Successor): string[] {
+  const { backups, orphans, withoutObject, invalid: strange } = catalogue;
+  const earlier = predecessorBackups(backups, viewer).length;
+  return [
+    ...orphans.map(({ key }) => `${key} has no manifest yet; the next backup run verifies it and writes one`),
+    ...withoutObject.map(
+      ({ key }) => `${key} has no snapshot: it was deleted, or has not been copied here yet`,
+    ),
+    ...strange,
+    ...futureBackups(backups, viewer.now).map(({ failure }) => failure.message),
+    ...(earlier === 0
+      ? []
+      : [
+          `${earlier} backup(s) are of an earlier cluster with this name, so latest is ambiguous. Restore one by its key, ` +
+            'or keep the new data: set --accepted-backup to the key of its latest backup',
+        ]),
+  ];
+}

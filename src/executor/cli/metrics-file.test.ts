@@ -1,0 +1,96 @@
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, test } from '@jest/globals';
+import type { ReportedResult } from '../../api/report.ts';
+import { Failure, type FailureCode } from '../../base/failure.ts';
+import { saveMetrics } from './metrics-file.ts';
+
+let folder = '';
+beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), 'metrics-'))));
+afterEach(() => rmSync(folder, { recursive: true }));
+
+/** Ends a run, and tells what the file says then, without the labels that all lines have. */
+async function after(command: string, at: string, end: FailureCode | ReportedResult): Promise<string[]> {
+  const path = join(folder, 'openbao.prom');
+  const failure = typeof end === 'string' ? new Failure(end, 'it failed') : undefined;
+  const data = typeof end === 'string' ? undefined : end;
+  await saveMetrics(path, { cluster: 'bao' }, { command, data, failure, now: new Date(at) });
+  expect(readdirSync(folder)).toEqual(['openbao.prom']);
+  return readFileSync(path, 'utf8')
+    .split('\n')
+    .filter((line) => line.startsWith('openbao_'))
+    .map((line) => line.replace('namespace="default",name="bao"', '').replace('{,', '{'));
+}
+
+const day = (date: string): number => Date.parse(date) / 1_000;
+const backup = {
+  key: 'k',
+  kind: 'manual',
+  bytes: 5_000,
+  sha256: '',
+  started: '2026-12-02T03:00:00Z',
+  finished: '2026-12-02T03:00:10Z',
+  leaderSeconds: 2.5,
+  provenBy: '',
+};
+
+test('a failed run keeps what is known of the last backup', async () => {
+  await after('backup', '2026-12-02T03:00:11Z', { backup, inventory: { count: 7, bytes: 35_000 } });
+  await after('backup', '2026-12-03T03:00:00Z', 'store-unreachable');
+  expect(await after('backup', '2026-12-04T03:00:00Z', 'store-unreachable')).toEqual([
+    'openbao_cluster_condition{type="BackupReady",status="False",reason="TargetNotUsable"} 1',
+    'openbao_cluster_condition{type="RetentionHeld",status="False",reason="NotHeld"} 1',
+    'openbao_cluster_condition{type="BackupHealthy",status="False",reason="LastRunFailed"} 1',
+    `openbao_cluster_created_timestamp_seconds{} ${day('2026-12-02T03:00:11Z')}`,
+    `openbao_backup_last_run_timestamp_seconds{} ${day('2026-12-04T03:00:00Z')}`,
+    `openbao_backup_last_success_timestamp_seconds{} ${day('2026-12-02T03:00:10Z')}`,
+    'openbao_backup_consecutive_failures{cause="store-unreachable"} 2',
+    'openbao_backup_size_bytes{} 5000',
+    'openbao_backup_duration_seconds{} 10',
+    'openbao_backup_leader_hold_seconds{} 2.5',
+    'openbao_backup_stored_copies{} 7',
+    'openbao_backup_stored_bytes{} 35000',
+    `openbao_backup_expected_timestamp_seconds{} ${day('2026-12-05T04:00:00Z')}`,
+  ]);
+});
+
+test('retention that is held is told until a run deletes again', async () => {
+  const inventory = { count: 7, bytes: 35_000 };
+  const held = { reason: 'EntriesLost', message: '', key: 'k' };
+  const isHeld = 'openbao_cluster_condition{type="RetentionHeld",status="True",reason="EntriesLost"} 1';
+  expect(await after('backup', '2026-12-02T03:00:11Z', { backup, inventory, held })).toContain(isHeld);
+  expect(await after('backup', '2026-12-03T03:00:00Z', 'store-unreachable')).toContain(isHeld);
+  expect(await after('backup', '2026-12-04T03:00:00Z', { backup, inventory })).not.toContain(isHeld);
+});
+
+test('a check before the first run shows that there is no backup yet', async () => {
+  expect(await after('check', '2026-12-01T00:00:00Z', {})).toEqual([
+    'openbao_cluster_condition{type="BackupReady",status="True",reason="Ready"} 1',
+    'openbao_cluster_condition{type="BackupHealthy",status="Unknown",reason="NoBackupYet"} 1',
+    `openbao_cluster_created_timestamp_seconds{} ${day('2026-12-01')}`,
+  ]);
+});
+
+test('a rehearsal sets BackupRestorable, and nothing that is about backup runs', async () => {
+  const before = await after('backup', '2026-12-02T03:00:11Z', { backup });
+  const added = async (end: FailureCode | ReportedResult): Promise<string[]> => {
+    const lines = await after('rehearse', '2026-12-02T04:00:00Z', end);
+    expect(lines).toEqual(expect.arrayContaining(before));
+    return lines.filter((line) => !before.includes(line));
+  };
+  const failed = [
+    'openbao_cluster_condition{type="BackupRestorable",status="False",reason="RehearsalFailed"} 1',
+  ];
+  expect(await added('object-missing')).toEqual(failed);
+  const finished = '2026-12-02T04:00:00Z';
+  const rehearsal = { key: 'k', made: backup.started, finished, level: 4, seconds: 9 } as const;
+  expect(await added({ rehearsal: { ...rehearsal, made: '2026-12-01T03:00:00Z' } })).toEqual(failed);
+  expect(await added({ rehearsal })).toEqual([
+    'openbao_cluster_condition{type="BackupRestorable",status="True",reason="Opened"} 1',
+    `openbao_cluster_rehearsal_last_success_timestamp_seconds{} ${day(finished)}`,
+    'openbao_cluster_rehearsal_duration_seconds{} 9',
+    'openbao_cluster_rehearsal_data_age_seconds{} 3600',
+    'openbao_cluster_rehearsal_level{} 4',
+  ]);
+});

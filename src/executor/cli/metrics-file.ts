@@ -1,0 +1,179 @@
+import { randomUUID } from 'node:crypto';
+import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { Gauge, Registry } from 'prom-client';
+import { CLUSTER_METRICS, FILE_METRICS, type MetricText } from '../../api/metrics.ts';
+import type { ReportedResult } from '../../api/report.ts';
+import { SETTINGS, type Settings } from '../../api/settings.ts';
+import { FAILURES, type Failure } from '../../base/failure.ts';
+import { parseDuration } from '../../base/units.ts';
+
+const METRICS = { ...CLUSTER_METRICS, ...FILE_METRICS };
+type MetricName = keyof typeof METRICS;
+type Labels = Readonly<Record<string, string>>;
+/** What the file says of the cluster: one line for each metric, but for conditions by their type. */
+type Lines = Map<string, { readonly name: MetricName; readonly labels: Labels; readonly value: number }>;
+
+/** A run that has ended. */
+export interface EndedRun {
+  /** `check` finds out whether backups could be made; only `backup` makes one; `rehearse` restores one. */
+  readonly command: string;
+  readonly data: ReportedResult | undefined;
+  readonly failure: Failure | undefined;
+  readonly now: Date;
+}
+
+/** Milliseconds after the time of the next run after which that is late. */
+const GRACE = 60 * 60_000;
+
+/**
+ * Writes the metrics of a run for the textfile collector of the node exporter. What the run does not know, such as the last
+ * success after a failure, stays as it was.
+ */
+export async function saveMetrics(path: string, settings: Settings, run: EndedRun): Promise<void> {
+  const cluster = { namespace: settings.namespace ?? 'default', name: settings.cluster ?? '' };
+  const lines = readLines(path, cluster);
+  const set: Setter = (name, value, labels = {}) => {
+    if (value !== undefined) lines.set(labels.type ?? name, { name, labels, value });
+  };
+  if (run.command === 'rehearse') describeRehearsal(set, run, lines);
+  else describeBackups(set, run, settings, lines);
+  const { count, bytes } = run.data?.inventory ?? {};
+  set('openbao_backup_stored_copies', count);
+  set('openbao_backup_stored_bytes', bytes);
+  // A backup and a rehearsal may end at the same time.
+  const temporary = `${path}.${randomUUID()}.tmp`;
+  writeFileSync(temporary, await textOf(lines, cluster));
+  renameSync(temporary, path);
+}
+
+/** Sets a metric; one without a value stays as it was. */
+type Setter = (name: MetricName, value: number | undefined, labels?: Labels) => void;
+
+const secondsOf = (time: Date | string): number => new Date(time).getTime() / 1_000;
+
+function describeBackups(set: Setter, run: EndedRun, settings: Settings, lines: Lines): void {
+  const created = lines.get('openbao_cluster_created_timestamp_seconds')?.value ?? secondsOf(run.now);
+  set('openbao_cluster_created_timestamp_seconds', created);
+  set('openbao_cluster_condition', 1, readiness(run));
+  if (run.command === 'backup') describeRun(set, run, settings, lines);
+  set('openbao_cluster_condition', 1, health(lines));
+}
+
+/** The level from which on the copy of a rehearsal was unsealed. */
+const OPENED = 3;
+
+/** The condition BackupRestorable and the figures of a rehearsal, as the operator has them. */
+function describeRehearsal(set: Setter, { data, failure }: EndedRun, lines: Lines): void {
+  const restorable = (status: string, reason: string): void =>
+    set('openbao_cluster_condition', 1, { type: 'BackupRestorable', status, reason });
+  const rehearsal = data?.rehearsal;
+  if (failure?.code === 'interrupted') return;
+  if (failure !== undefined || rehearsal === undefined) {
+    restorable('False', rehearsal?.damaged === undefined ? 'RehearsalFailed' : 'BackupDamaged');
+    return;
+  }
+  const { made, finished, seconds, level } = rehearsal;
+  // Rehearsing an older backup must not end an alert about the latest one.
+  if (secondsOf(made) < lastBackupStart(lines) - 1) return;
+  if (level < OPENED) restorable('Unknown', 'NotOpened');
+  else restorable('True', 'Opened');
+  set('openbao_cluster_rehearsal_last_success_timestamp_seconds', secondsOf(finished));
+  set('openbao_cluster_rehearsal_duration_seconds', seconds);
+  set('openbao_cluster_rehearsal_data_age_seconds', Math.round(secondsOf(finished) - secondsOf(made)));
+  set('openbao_cluster_rehearsal_level', level);
+}
+
+function lastBackupStart(lines: Lines): number {
+  const valueOf = (name: MetricName): number => lines.get(name)?.value ?? 0;
+  return (
+    valueOf('openbao_backup_last_success_timestamp_seconds') - valueOf('openbao_backup_duration_seconds')
+  );
+}
+
+function describeRun(set: Setter, { now, data, failure }: EndedRun, settings: Settings, lines: Lines): void {
+  const { interval = parseDuration(SETTINGS.interval.default, '--interval') } = settings;
+  const failures = lines.get('openbao_backup_consecutive_failures')?.value ?? 0;
+  set('openbao_backup_last_run_timestamp_seconds', secondsOf(now));
+  set('openbao_backup_expected_timestamp_seconds', secondsOf(now) + (interval + GRACE) / 1_000);
+  // A run that only could not delete old backups has made one.
+  const cause = failure?.code ?? '';
+  set('openbao_backup_consecutive_failures', data?.backup ? 0 : failures + 1, { cause });
+  if (data !== undefined) describeData(set, data);
+}
+
+function describeData(set: Setter, { backup, inventory, held }: ReportedResult): void {
+  if (backup !== undefined) describeBackup(set, backup);
+  // Without an inventory, retention has not seen the other backups.
+  if (inventory !== undefined) set('openbao_cluster_condition', 1, hold(held));
+}
+
+function describeBackup(set: Setter, backup: NonNullable<ReportedResult['backup']>): void {
+  const { started, finished, bytes, leaderSeconds } = backup;
+  set('openbao_backup_last_success_timestamp_seconds', secondsOf(finished));
+  set('openbao_backup_size_bytes', bytes);
+  set('openbao_backup_duration_seconds', secondsOf(finished) - secondsOf(started));
+  set('openbao_backup_leader_hold_seconds', leaderSeconds);
+}
+
+/** The condition BackupReady, as the operator has it. */
+function readiness({ failure }: EndedRun): Labels {
+  const type = 'BackupReady';
+  if (failure === undefined) return { type, status: 'True', reason: 'Ready' };
+  const { exit } = FAILURES[failure.code];
+  // Codes of the store. A backup that exists shows that the target can be used.
+  const isOfStore = exit >= FAILURES['store-unreachable'].exit && exit < FAILURES['retention-failed'].exit;
+  if (isOfStore) return { type, status: 'False', reason: 'TargetNotUsable' };
+  return { type, status: 'Unknown', reason: 'NotAsked' };
+}
+
+/** The condition RetentionHeld. */
+function hold(held: ReportedResult['held']): Labels {
+  const type = 'RetentionHeld';
+  if (held === undefined) return { type, status: 'False', reason: 'NotHeld' };
+  return { type, status: 'True', reason: held.reason };
+}
+
+/** The condition BackupHealthy. */
+function health(lines: Lines): Labels {
+  const type = 'BackupHealthy';
+  if ((lines.get('openbao_backup_consecutive_failures')?.value ?? 0) > 0) {
+    return { type, status: 'False', reason: 'LastRunFailed' };
+  }
+  return lines.has('openbao_backup_last_success_timestamp_seconds')
+    ? { type, status: 'True', reason: 'Proven' }
+    : { type, status: 'Unknown', reason: 'NoBackupYet' };
+}
+
+/** What the file said before; nothing when there is none, or it is about another cluster. */
+function readLines(path: string, cluster: Labels): Lines {
+  const lines: Lines = new Map();
+  const text = existsSync(path) ? readFileSync(path, 'utf8') : '';
+  for (const [, name = '', given = '', value = ''] of text.matchAll(/^(\w+)\{(.*)\} (\S+)$/gm)) {
+    const {
+      namespace,
+      name: of,
+      ...labels
+    } = Object.fromEntries(
+      Array.from(given.matchAll(/(\w+)="([^"]*)"/g), ([, label = '', content = '']) => [label, content]),
+    ) as Record<string, string>;
+    if (!(name in METRICS) || namespace !== cluster.namespace || of !== cluster.name) continue;
+    lines.set(labels.type ?? name, { name: name as MetricName, labels, value: Number(value) });
+  }
+  return lines;
+}
+
+function textOf(lines: Lines, cluster: Labels): Promise<string> {
+  const registry = new Registry();
+  for (const [name, { help, labels = [] }] of Object.entries<MetricText>(METRICS)) {
+    const samples = [...lines.values()].filter((line) => line.name === name);
+    if (samples.length === 0) continue;
+    const gauge = new Gauge({
+      name,
+      help,
+      labelNames: ['namespace', 'name', ...labels],
+      registers: [registry],
+    });
+    for (const { labels: more, value } of samples) gauge.set({ ...cluster, ...more }, value);
+  }
+  return registry.metrics();
+}

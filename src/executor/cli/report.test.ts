@@ -1,0 +1,114 @@
+import { describe, expect, test } from '@jest/globals';
+import { readReport, type ReportedResult } from '../../api/report.ts';
+import { Failure } from '../../base/failure.ts';
+import { fitReport, MAX_REPORT, reportOf } from './report.ts';
+
+describe('fitReport', () => {
+  test('leaves a short report as it is, with the failure before the rest', () => {
+    const failure = new Failure('no-leader', 'nobody leads', { hint: 'Wait.' });
+    const text = fitReport(reportOf('backup', { data: { notes: ['a'] }, text: '' }, failure));
+    expect(text).toBe(
+      '{"version":1,"command":"backup","ok":false,"failure":{"code":"no-leader","exitCode":12,' +
+        '"message":"nobody leads","hint":"Wait."},"notes":["a"]}',
+    );
+  });
+
+  test('leaves out what comes last, and says so, until a termination message holds it', () => {
+    const data = {
+      verified: { key: 'k' },
+      notes: Array.from({ length: 500 }, (_none, index) => `note ${index}`),
+    };
+    const text = fitReport(reportOf('backup', { data, text: '' }, undefined));
+    expect(Buffer.byteLength(text)).toBeLessThanOrEqual(MAX_REPORT);
+    expect(JSON.parse(text)).toEqual({
+      version: 1,
+      command: 'backup',
+      ok: true,
+      verified: { key: 'k' },
+      cut: true,
+    });
+  });
+
+  test('cuts the words of a failure that would fill it alone', () => {
+    const failure = new Failure('store-failed', 'ä'.repeat(9_000));
+    const text = fitReport(reportOf('backup', { data: { notes: ['a'] }, text: '' }, failure));
+    expect(Buffer.byteLength(text)).toBeLessThanOrEqual(MAX_REPORT);
+    expect(JSON.parse(text)).toMatchObject({ ok: false, failure: { code: 'store-failed' } });
+  });
+});
+
+describe('a report that is too long', () => {
+  /** The reports of a backup and of a rehearsal, with everything that a condition depends on. */
+  function reports(name: string, text: string): ReportedResult[] {
+    const key = `clusters/${name}/${name}/20261218T030000.123Z-scheduled-1a2b3c4d.snap`;
+    const time = '2026-12-18T03:00:00.123Z';
+    const older = {
+      key,
+      kind: 'scheduled',
+      bytes: 123_456_789,
+      sha256: 'a'.repeat(64),
+      started: time,
+      finished: time,
+      provenBy: 'crc32 of the whole object, checked by the store',
+    };
+    const source = { role: 'standby', address: `https://${name}-1.${name}-internal.${name}.svc:8200` };
+    const made = {
+      ...older,
+      source,
+      origin: 'o'.repeat(36),
+      sealKeyId: '1215f4fd',
+      rootSealKeyId: '3d137fef',
+    };
+    const predecessor = { count: 8, newest: key, finished: time };
+    const inventory = { count: 30, bytes: 1e10, newest: key, oldest: key, unusable: key, predecessor };
+    const held = { reason: 'EntriesLost', message: text, key, lastGood: key };
+    const rehearsal = { key, made: time, finished: time, level: 4, seconds: 9, why: text } as const;
+    return [
+      { backup: made, held, inventory, recent: [made, older, older, older, older], notes: [text] },
+      {
+        rehearsal: { ...rehearsal, damaged: Array<string>(50).fill(key), notTried: [text, text] },
+        inventory,
+      },
+    ];
+  }
+  const factsOf = ({ backup, inventory, held, rehearsal }: ReportedResult): unknown[] => [
+    backup,
+    inventory,
+    held?.lastGood,
+    rehearsal?.damaged?.[0],
+  ];
+  const fit = (data: ReportedResult, failure?: Failure): string =>
+    fitReport(reportOf('backup', { data, text: '' }, failure));
+
+  test('loses older entries of recent, and nothing else', () => {
+    const data: ReportedResult = { ...reports('production', 'a note')[0], held: undefined };
+    const { recent = [], ...rest } = readReport(fit(data)) ?? {};
+    expect({ held: undefined, ...rest, recent: data.recent }).toMatchObject(data);
+    expect(recent).toEqual(data.recent?.slice(0, recent.length));
+    expect(recent.length).toBeGreaterThan(1);
+    expect(recent.length).toBeLessThan(5);
+  });
+
+  test.each(['a', 'ä', '鍵', '🔑', '\u0001', '"'])(
+    'keeps what conditions depend on beside long texts of %j',
+    (letter) => {
+      const text = letter.repeat(3_000);
+      for (const data of [1, 18, 45].flatMap((length) => reports('n'.repeat(length), text))) {
+        const json = fit(data, new Failure('retention-failed', text, { hint: text }));
+        expect(Buffer.byteLength(json)).toBeLessThanOrEqual(2_400);
+        const report = readReport(json) ?? {};
+        expect(report.failure).toMatchObject({ code: 'retention-failed', exitCode: 30 });
+        expect(report.failure?.message.replaceAll(letter, '')).toBe('…');
+        expect(factsOf(report)).toEqual(factsOf(data));
+      }
+    },
+  );
+
+  test('fits with keys of any length', () => {
+    for (const data of reports('n'.repeat(500), 'text')) {
+      const json = fit(data, new Failure('store-failed', 'no'));
+      expect(Buffer.byteLength(json)).toBeLessThanOrEqual(2_400);
+      expect(readReport(json)?.failure?.code).toBe('store-failed');
+    }
+  });
+});

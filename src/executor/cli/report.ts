@@ -1,0 +1,120 @@
+import type { ExecutorReport } from '../../api/report.ts';
+import type { Failure } from '../../base/failure.ts';
+import type { CommandResult } from './command.ts';
+
+/**
+ * Largest report for a termination message, in bytes. The kubelet divides 12,288 bytes among the containers of a pod, and
+ * cuts the head off a longer message. This fits a pod with five, such as one with a service mesh.
+ */
+export const MAX_REPORT = 2_400;
+
+/** Puts the report of a run together. */
+export function reportOf(
+  command: string,
+  result: CommandResult | undefined,
+  failure: Failure | undefined,
+): ExecutorReport {
+  return {
+    version: 1,
+    command,
+    ok: failure === undefined,
+    ...(failure === undefined
+      ? {}
+      : {
+          failure: {
+            code: failure.code,
+            exitCode: failure.exitCode,
+            message: failure.message,
+            ...(failure.hint === undefined ? {} : { hint: failure.hint }),
+          },
+        }),
+    ...result?.data,
+  };
+}
+
+/** Fields that the operator reads, the most important first. All others are for people, and are in the log too. */
+const ESSENTIAL = ['backup', 'restored', 'verified', 'rehearsal', 'held', 'server', 'inventory', 'recent'];
+
+/** Bytes for a message, from the usual limit down to the smallest. A hint gets half, but no less than the smallest. */
+const TEXT_LIMITS = [1_000, 600, 400, 200, 80] as const;
+
+/**
+ * The report as one line of JSON of at most {@link MAX_REPORT} bytes. What matters least goes first: fields for people, then
+ * the older entries of `recent`, then the ends of messages. `cut` is set if more than text is missing.
+ */
+export function fitReport(report: ExecutorReport): string {
+  const whole = withTextLimit(report, TEXT_LIMITS[0]);
+  if (fits(whole)) return JSON.stringify(whole);
+  const { version, command, ok, failure, ...fields } = whole;
+  const entries = Object.entries(fields);
+  const essential = Object.fromEntries(entries.filter(([name]) => ESSENTIAL.includes(name)));
+  const head = { version, command, ok, failure, cut: true };
+  let fitted = shrink({ ...head, ...essential }) ?? { version, command, ok, cut: true };
+  for (const [name, value] of entries.filter(([name]) => !ESSENTIAL.includes(name))) {
+    if (fits({ ...fitted, [name]: value })) fitted = { ...fitted, [name]: value };
+  }
+  return JSON.stringify(fitted);
+}
+
+const sizeOf = (value: unknown): number => Buffer.byteLength(JSON.stringify(value));
+const fits = (report: ExecutorReport): boolean => sizeOf(report) <= MAX_REPORT;
+
+/** The fullest version of a report that fits. */
+function shrink(report: ExecutorReport): ExecutorReport | undefined {
+  const { recent } = report;
+  const fewer =
+    recent?.map((_backup, dropped) => ({ ...report, recent: recent.slice(0, recent.length - dropped) })) ??
+    [];
+  const least = fewer.at(-1) ?? report;
+  const shorter = TEXT_LIMITS.map((limit) => withTextLimit(least, limit));
+  // Only keys of several hundred bytes get this far.
+  const shortest = shorter.at(-1) ?? least;
+  const without = ESSENTIAL.map((_name, index) => ({
+    ...shortest,
+    ...Object.fromEntries(ESSENTIAL.slice(-index - 1).map((name) => [name, undefined])),
+  }));
+  return [...fewer, ...shorter, ...without].find(fits);
+}
+
+function withTextLimit(report: ExecutorReport, limit: number): ExecutorReport {
+  const { failure, held, rehearsal } = report;
+  const half = Math.max(limit / 2, 80);
+  const shortened = (text: string | undefined): string | undefined => text && truncate(text, half);
+  return {
+    ...report,
+    ...(failure && {
+      failure: { ...failure, message: truncate(failure.message, limit), hint: shortened(failure.hint) },
+    }),
+    ...(held && { held: { ...held, message: truncate(held.message, limit) } }),
+    ...(rehearsal && {
+      rehearsal: {
+        ...rehearsal,
+        why: shortened(rehearsal.why),
+        damaged: firstOf(rehearsal.damaged, half),
+        notTried: firstOf(
+          rehearsal.notTried?.map((text) => truncate(text, half)),
+          limit,
+        ),
+      },
+    }),
+  };
+}
+
+/** As many items as fit into `limit` bytes, and at least one: that there is any decides a condition. */
+function firstOf(items: readonly string[] | undefined, limit: number): readonly string[] | undefined {
+  let bytes = 0;
+  return items?.filter((item, index) => (bytes += sizeOf(item)) <= limit || index === 0);
+}
+
+/** Cuts text between characters so that it takes at most `limit` bytes in JSON. */
+function truncate(text: string, limit: number): string {
+  if (sizeOf(text) <= limit) return text;
+  let kept = '';
+  let bytes = sizeOf('…');
+  for (const character of text) {
+    bytes += sizeOf(character) - sizeOf('');
+    if (bytes > limit) break;
+    kept += character;
+  }
+  return `${kept}…`;
+}

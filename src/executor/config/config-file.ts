@@ -1,0 +1,108 @@
+import { isMap, isScalar, isSeq, parseDocument, type Node, type Scalar } from 'yaml';
+import { SETTINGS, type Setting, type SettingName } from '../../api/settings.ts';
+import { formatPairs, list, pairs } from '../../api/setting-parsers.ts';
+import { Failure } from '../../base/failure.ts';
+import { readNamedFile } from './named-file.ts';
+
+/** The text of a setting in a configuration file, and what messages call it. */
+export interface ConfiguredSetting {
+  readonly text: string;
+  readonly name: string;
+}
+
+/** Settings by their key: the flag without its dashes. */
+const BY_KEY = new Map(
+  (Object.entries(SETTINGS) as [SettingName, Setting<unknown>][])
+    .filter(([name]) => name !== 'config')
+    .map(([name, setting]) => [setting.flag, { name, setting }]),
+);
+
+/**
+ * The settings in a configuration file, which is YAML or JSON. A key without a value counts as not there.
+ * @throws {Failure} `config`, naming the file, the key and the fix
+ */
+export function readConfigFile(path: string): Partial<Record<SettingName, ConfiguredSetting>> {
+  const document = parseDocument(plainSpaces(readNamedFile(path, '--config', 'document')));
+  const [error] = document.errors;
+  if (error !== undefined) {
+    const [description = ''] = error.message.split(/:?\n/);
+    throw new Failure('config', `--config: ${path} is not valid YAML: ${description}`, {
+      hint: 'Write one setting a line, such as "bucket: openbao-backups", and put a text with ": " or " #" in quotes.',
+    });
+  }
+  const { contents } = document;
+  if (!isMap(contents)) {
+    throw new Failure('config', `--config: ${path} has no settings`, {
+      hint: 'Write one setting a line, such as "bucket: openbao-backups".',
+    });
+  }
+  const settings: Partial<Record<SettingName, ConfiguredSetting>> = {};
+  for (const { key, value } of contents.items) {
+    const given = String(key);
+    const known = BY_KEY.get(given);
+    if (known === undefined) throw unknownKey(path, given);
+    const name = `${path}: ${given}`;
+    const text = textOf(value, known.setting, name);
+    if (text !== undefined) settings[known.name] = { text, name };
+  }
+  return settings;
+}
+
+/** Web pages and old editors put other spaces and line breaks where YAML knows only the plain ones. */
+function plainSpaces(text: string): string {
+  return text.replace(/\r\n?/g, '\n').replace(/[\u00A0\u2007\u202F]/g, ' ');
+}
+
+/** The text that the flag would be given. */
+function textOf(node: Node | null, { parse, value }: Setting<unknown>, name: string): string | undefined {
+  if (node === null) return undefined;
+  if (isScalar(node)) return scalarText(node);
+  if (isSeq(node) && parse === list) return list(String(node.toJSON())).join();
+  if (isMap(node) && parse === pairs) return formatPairs(node.toJSON() as Record<string, string>);
+  const what = isMap(node) ? 'has keys of its own' : 'is a list';
+  throw new Failure('config', `${name}: ${what}, but takes a single value${value ? ` (${value})` : ''}`, {
+    hint: `Write it like "${name.split(': ').at(-1) ?? ''}: …", on one line.`,
+  });
+}
+
+function scalarText({ value, source }: Scalar): string | undefined {
+  if (value === null || value === '') return undefined;
+  // As it was written: 007 is the name of a cluster, and not the number 7. A switch may be written True.
+  return typeof value === 'boolean' ? String(value) : source;
+}
+
+function unknownKey(path: string, key: string): Failure {
+  const nearest = nearestTo(key);
+  const isSecret = /token|secret|password|access.?key|role.?id/i.test(key);
+  const hint = isSecret
+    ? 'Secrets do not belong in this file: put them into files of their own (token-file, credentials-dir), or into variables.'
+    : nearest === undefined
+      ? 'Keys are the flags without their dashes: backup-executor backup --help lists them.'
+      : `Write ${nearest}.`;
+  return new Failure('config', `--config: ${path} has the unknown key "${key}"`, { hint });
+}
+
+/** How alike two texts have to be, from 0 to 1, for one to be taken for a slip of the other. */
+const ALIKE = 0.5;
+
+/** The key that somebody may have meant who wrote another one, or the name of its variable. */
+function nearestTo(given: string): string | undefined {
+  const scores = [...BY_KEY].map(([key, { setting }]) => ({
+    key,
+    score: Math.max(likeness(given, key), likeness(given, setting.env)),
+  }));
+  const [best] = scores.sort((a, b) => b.score - a.score);
+  return best !== undefined && best.score >= ALIKE ? best.key : undefined;
+}
+
+/** The part of all pairs of neighbouring letters that two texts have in common. */
+function likeness(one: string, other: string): number {
+  const pairsOf = (text: string): Set<string> => {
+    const letters = text.toLowerCase().replace(/[^a-z]/g, '');
+    return new Set(
+      Array.from({ length: Math.max(0, letters.length - 1) }, (_, at) => letters.slice(at, at + 2)),
+    );
+  };
+  const [a, b] = [pairsOf(one), pairsOf(other)];
+  return (2 * a.intersection(b).size) / Math.max(1, a.size + b.size);
+}

@@ -1,0 +1,20 @@
+import { readFileSync } from 'node:fs';
+import { Failure } from '../../base/failure.ts';
+import { readText, type TextForm } from '../../base/given-text.ts';
+
+/**
+ * The text of a file that a setting names, as {@link readText} gives it.
+ * @throws {Failure} `config` when it cannot be read, is empty, or holds what cannot belong there
+ */
+export function readNamedFile(path: string, name: string, form: TextForm): string {
+  let bytes: Buffer;
+  try {
+    bytes = readFileSync(path);
+  } catch (error) {
+    const { code = 'error' } = error as NodeJS.ErrnoException;
+    throw new Failure('config', `${name}: cannot read ${path} (${code})`, { cause: error });
+  }
+  const text = readText(bytes, `${name}: ${path}`, form);
+  if (text === '') throw new Failure('config', `${name}: ${path} is empty`);
+  return text;
+}

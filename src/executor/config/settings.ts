@@ -1,0 +1,71 @@
+import { SETTINGS, type Setting, type SettingName, type Settings } from '../../api/settings.ts';
+import { asFailure, Failure } from '../../base/failure.ts';
+import { readConfigFile, type ConfiguredSetting } from './config-file.ts';
+
+/** Texts as they were given on the command line: `--part-size 16MiB` is `{ partSize: '16MiB' }`, a switch is `true`. */
+export type GivenFlags = Readonly<Record<string, string | true | undefined>>;
+
+/** Settings as they were given, and what is wrong with the first that has no good value. */
+export interface GivenSettings {
+  /** All that can be read. */
+  readonly settings: Settings;
+  /** `config`, naming the flag, the variable, or the key of the configuration file. */
+  readonly failure?: Failure;
+}
+
+/** Settings from the command line, else from the environment, else from the configuration file. An empty variable counts as not set. */
+export function readSettings(flags: GivenFlags, env: NodeJS.ProcessEnv): GivenSettings {
+  const settings: Partial<Record<SettingName, unknown>> = {};
+  const failures: Failure[] = [];
+  /** Keeps what is wrong with one setting, so that the others can still be read. */
+  const attempt = <T>(read: () => T): T | undefined => {
+    try {
+      return read();
+    } catch (error) {
+      failures.push(asFailure(error));
+      return undefined;
+    }
+  };
+  const file = flags.config ?? env[SETTINGS.config.env];
+  const configured =
+    typeof file === 'string' && file !== '' ? attempt(() => readConfigFile(file)) : undefined;
+  for (const [name, setting] of Object.entries(SETTINGS) as [SettingName, Setting<unknown>][]) {
+    const given = givenText(setting, flags[name], env) ?? configured?.[name];
+    const value = given && attempt(() => setting.parse(given.text, given.name));
+    if (value !== undefined) settings[name] = value;
+  }
+  const [failure] = failures;
+  return { settings: settings as Settings, ...(failure !== undefined && { failure }) };
+}
+
+/** The text of a setting on the command line or in the environment, and what the user calls it there. */
+function givenText(
+  { flag, env: variable }: Setting<unknown>,
+  onCommandLine: GivenFlags[string],
+  env: NodeJS.ProcessEnv,
+): ConfiguredSetting | undefined {
+  if (onCommandLine !== undefined) {
+    return { text: onCommandLine === true ? 'true' : onCommandLine, name: `--${flag}` };
+  }
+  const text = env[variable];
+  return text ? { text, name: variable } : undefined;
+}
+
+/**
+ * The value of a setting that the command cannot do without.
+ * @throws {Failure} `config`, naming the flag, the variable and the field of an OpenBaoCluster
+ */
+export function requireSetting<K extends SettingName>(settings: Settings, name: K): NonNullable<Settings[K]> {
+  const value = settings[name];
+  if (value === undefined) throw missingSetting(name);
+  return value;
+}
+
+/** The failure that says how a missing setting is given. */
+export function missingSetting(name: SettingName): Failure {
+  const { flag, env, field, description }: Setting<unknown> = SETTINGS[name];
+  const inCluster = field === undefined ? '' : `, or ${field} in an OpenBaoCluster`;
+  return new Failure('config', `--${flag} is missing (${description})`, {
+    hint: `Set --${flag} or ${env}${inCluster}.`,
+  });
+}

@@ -1,0 +1,143 @@
+import { createHash } from 'node:crypto';
+import { PARTS, type Compared, type Part } from '../../api/difference.ts';
+import { apiPath, engineOf, type KvPath } from '../../recovery/kv-path.ts';
+import { Failure, type FailureCode } from '../../base/failure.ts';
+import {
+  isKv,
+  listKeys,
+  namespaceState,
+  readMetadata,
+  readMounts,
+  requestSandbox,
+  wasDeleted,
+  type UnsealedSandbox,
+} from './kv-reader.ts';
+
+/** The names in a copy, each with a short text that changes with what it stands for. */
+export interface Contents extends Readonly<Record<Part, Map<string, string>>> {
+  /** Namespaces that cannot be read, with the reason. */
+  readonly skipped: Map<string, string>;
+  /** Secrets and folders that OpenBao lists but does not return. */
+  readonly unreadable: Set<string>;
+}
+
+/** Every namespace has these secrets engines. */
+const BUILT_IN_ENGINES: ReadonlySet<string> = new Set(['sys/', 'identity/', 'cubbyhole/']);
+
+/** Names all that a copy has, in all its namespaces. Values are read only to see whether they have changed. */
+export async function contentsOf(copy: UnsealedSandbox): Promise<Contents> {
+  const parts = Object.fromEntries(PARTS.map((part) => [part, new Map()])) as Record<
+    Part,
+    Map<string, string>
+  >;
+  const found = { ...parts, skipped: new Map<string, string>(), unreadable: new Set<string>() };
+  await addNamespace(copy, '', found);
+  return found;
+}
+
+async function addNamespace(copy: UnsealedSandbox, namespace: string, found: Contents): Promise<void> {
+  // The UUID shows a mount that was disabled and enabled again, which has lost its data.
+  for (const [path, { type, uuid }] of await readMounts(copy, namespace, 'auth')) {
+    if (path !== 'token/') found['auth methods'].set(namespace + path, `${type} ${uuid}`);
+  }
+  for (const name of await listKeys(copy, `${namespace}sys/policies/acl`)) {
+    if (name !== 'root')
+      found.policies.set(namespace + name, await digestAt(copy, `${namespace}sys/policies/acl/${name}`));
+  }
+  await addEngines(copy, namespace, found);
+  for (const name of await listKeys(copy, `${namespace}sys/namespaces`)) {
+    found.namespaces.set(namespace + name, '');
+    const state = await namespaceState(copy, namespace, name.slice(0, -1));
+    if (state === 'open') await addNamespace(copy, namespace + name, found);
+    else found.skipped.set(namespace + name, state);
+  }
+}
+
+async function addEngines(copy: UnsealedSandbox, namespace: string, found: Contents): Promise<void> {
+  for (const [mount, entry] of await readMounts(copy, namespace, 'mounts')) {
+    if (BUILT_IN_ENGINES.has(mount)) continue;
+    const engine = engineOf(entry);
+    found['secrets engines'].set(namespace + mount, `${entry.type} ${engine} ${entry.uuid}`);
+    if (isKv(entry)) await addSecrets(copy, { namespace, mount, engine, name: '' }, found);
+  }
+}
+
+async function addSecrets(copy: UnsealedSandbox, folder: KvPath, found: Contents): Promise<void> {
+  for (const key of await listKeys(copy, apiPath(folder, 'metadata'))) {
+    const entry = { ...folder, name: folder.name + key };
+    const path = entry.namespace + entry.mount + entry.name;
+    try {
+      if (key.endsWith('/')) await addSecrets(copy, entry, found);
+      else await addSecret(copy, entry, path, found);
+    } catch (error) {
+      if (!(error instanceof Failure && OF_ONE_ENTRY.has(error.code))) throw error;
+      // The message is dropped: it can contain the secret's value.
+      found.unreadable.add(path);
+    }
+  }
+}
+
+/** A refused read, a redirect for a name with an empty segment, and a name with the segment `.` or `..`. */
+const OF_ONE_ENTRY: ReadonlySet<FailureCode> = new Set([
+  'server-failed',
+  'server-sealed',
+  'no-leader',
+  'config',
+]);
+
+async function addSecret(copy: UnsealedSandbox, entry: KvPath, path: string, found: Contents): Promise<void> {
+  const state = await (entry.engine === 2
+    ? latestVersion(copy, entry)
+    : digestAt(copy, apiPath(entry, 'data')));
+  if (state !== undefined) found.secrets.set(path, state);
+}
+
+/** The version that readers get; undefined if it was deleted. */
+async function latestVersion(copy: UnsealedSandbox, secret: KvPath): Promise<string | undefined> {
+  const metadata = await readMetadata(copy, secret);
+  const latest = metadata?.versions[metadata.current_version];
+  if (latest === undefined || latest.destroyed || wasDeleted(copy, latest.deletion_time)) return undefined;
+  // A secret that was deleted with all its versions begins at 1 again.
+  return `${metadata?.current_version} ${latest.created_time}`;
+}
+
+async function digestAt(copy: UnsealedSandbox, path: string): Promise<string> {
+  const response = (await requestSandbox(copy, 'GET', path, { exact: true })) as
+    { readonly data?: unknown } | undefined;
+  return createHash('sha256')
+    .update(JSON.stringify(response?.data ?? ''))
+    .digest('hex');
+}
+
+/** What was added, removed and changed from one backup to a later one. What cannot be read in one of them is left out of both. */
+export function compareContents(
+  older: Contents,
+  newer: Contents,
+): Pick<Compared, 'parts' | 'skipped' | 'unreadable'> {
+  const skipped = [...new Map([...older.skipped, ...newer.skipped])].map(([namespace, reason]) => ({
+    namespace,
+    reason,
+  }));
+  const isCompared = (name: string): boolean =>
+    !skipped.some(({ namespace }) => name !== namespace && name.startsWith(namespace));
+  const unreadable = [...older.unreadable.union(newer.unreadable)].toSorted();
+  const isReadable = (name: string): boolean =>
+    !unreadable.some((path) => name === path || (path.endsWith('/') && name.startsWith(path)));
+  const parts = PARTS.map((part) => {
+    const [before, after] = [older[part], newer[part]];
+    const names = [...new Set([...before.keys(), ...after.keys()])]
+      .filter((name) => isCompared(name) && (part !== 'secrets' || isReadable(name)))
+      .toSorted();
+    return [
+      part,
+      {
+        added: names.filter((name) => !before.has(name)),
+        removed: names.filter((name) => !after.has(name)),
+        changed: names.filter(
+          (name) => before.has(name) && after.has(name) && before.get(name) !== after.get(name),
+        ),
+      },
+    ];
+  });
+  return { parts: Object.fromEntries(parts) as Compared['parts'], skipped, unreadable };
+}

@@ -1,0 +1,213 @@
+import { unescape } from 'node:querystring';
+import * as z from 'zod';
+import { CANARY_PATH, readCanary } from '../../api/canary.ts';
+import { DEVICE_SEAL } from '../../api/cluster/rehearsal.ts';
+import type { ReportedRehearsal } from '../../api/report.ts';
+import { asFailure, Failure } from '../../base/failure.ts';
+import { hideSecretValue } from '../../openbao/refusal.ts';
+import type { Sandbox } from '../../sandbox/sandbox.ts';
+import {
+  enginesMissing,
+  programName,
+  readMountedEngines,
+  type SandboxAccess,
+  type MountedEngines,
+} from '../../sandbox/engines.ts';
+import { takeSnapshot } from '../../sandbox/requests.ts';
+import type { BackupManifest } from '../../snapshot/manifest.ts';
+import type { StateSummary } from '../../snapshot/state.ts';
+import { verifyStream } from '../operations/upload-snapshot.ts';
+
+/** What a copy is checked for. */
+export interface Examination {
+  readonly manifest: BackupManifest;
+  /** Product and version of the copy. */
+  readonly program: string;
+  /** API path of a secret that has to be there. */
+  readonly secret: string | undefined;
+  /** The user's namespace, in which `secret` is looked for too. */
+  readonly namespace: string;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Compares a copy with its backup, and reports what it could not try. The copy cannot be read afterwards.
+ * @throws {Failure} `rehearsal-failed`
+ */
+export async function examineSandbox(
+  copy: Sandbox,
+  examination: Examination,
+): Promise<Partial<ReportedRehearsal>> {
+  const { manifest, secret } = examination;
+  const unread = secret === undefined ? '' : `; ${secret} was not looked for`;
+  const { notTried: gaps = [], ...found } =
+    copy.open === undefined
+      ? { why: whySealed(manifest) + unread, notTried: [] }
+      : await examineOpen(copy, copy.open, examination);
+  const devices = await copy.auditDevices();
+  const notTried = [
+    ...(devices === undefined ? ['audit devices'] : named('audit devices', devices)),
+    ...named('external plugins', copy.plugins),
+    ...gaps,
+  ];
+  return { ...found, ...(notTried.length > 0 && { notTried }) };
+}
+
+async function examineOpen(
+  { node, archive }: Sandbox,
+  { token, clusterId }: NonNullable<Sandbox['open']>,
+  examination: Examination,
+): Promise<Partial<ReportedRehearsal>> {
+  const { manifest, secret, namespace, signal } = examination;
+  if (clusterId !== manifest.cluster.id) {
+    throw new Failure(
+      'rehearsal-failed',
+      `the copy has the data of cluster ${clusterId}, but the backup is of ${manifest.cluster.id}`,
+    );
+  }
+  const access = { node, token, signal };
+  const mounted = await readMountedEngines(access);
+  const notTried = [
+    ...named('sealed or locked namespaces', mounted.closedNamespaces),
+    ...checkEngines(archive, mounted, examination),
+  ];
+  requireSecretsKept(archive, await verifyStream(await takeSnapshot(node, token, signal)), mounted);
+  const canary = await findCanary(access);
+  if (secret !== undefined) await requireSecret(access, { secret, namespace }, mounted.closedNamespaces);
+  const found = { ...archive.contents, notTried };
+  if (canary === undefined && secret === undefined)
+    return {
+      ...found,
+      level: 3,
+      why: 'no known secret to read: name one with --secret, or in spec.backup.rehearsal.secretPath',
+    };
+  return { ...found, level: 4, ...(canary !== undefined && { canary: canary.toISOString() }) };
+}
+
+/**
+ * Looks for each engine of a backup among the mounts of the copy. If the program that made the backup does not see one
+ * either, its entries are left over from an interrupted unmount.
+ * @returns lines for `notTried`
+ * @throws {Failure} `rehearsal-failed` if another program does not see one
+ */
+export function checkEngines(
+  { engines = [] }: StateSummary,
+  { types, closedNamespaces }: MountedEngines,
+  { manifest, program }: Pick<Examination, 'manifest' | 'program'>,
+): string[] {
+  const readable = new Set(engines.filter(({ id }) => types.has(id)).map(({ namespace }) => namespace)).add(
+    undefined,
+  );
+  const missing = engines.filter(
+    ({ id, namespace }) => !types.has(id) && (closedNamespaces.length === 0 || readable.has(namespace)),
+  );
+  const maker = programName(manifest.product, manifest.openbao.version);
+  // Adopted backups do not record the version.
+  const isMaker = `${program} `.startsWith(`${maker} `);
+  if (missing.length > 0 && !isMaker && !isLaterVersion(program, maker))
+    throw enginesMissing(program, missing.length, engines.length);
+  return [
+    ...named(
+      'data of engines that are not mounted',
+      missing.map(({ id }) => id),
+    ),
+    ...(isMaker || isLaterVersion(program, maker)
+      ? []
+      : [`${maker}, which made the backup: the copy ran ${program}`]),
+  ];
+}
+
+function isLaterVersion(program: string, maker: string): boolean {
+  return (
+    program.split(' ')[0] === maker.split(' ')[0] && program.localeCompare(maker, 'en', { numeric: true }) > 0
+  );
+}
+
+/** Share of a KV engine's entries that has to be there. Other engines delete what has expired when they start. */
+const KEPT = 0.9;
+
+function requireSecretsKept(backup: StateSummary, copy: StateSummary, { types }: MountedEngines): void {
+  if (copy.engines === undefined) return;
+  const kept = new Map(copy.engines.map(({ id, entries }) => [id, entries]));
+  for (const { id, entries } of backup.engines ?? []) {
+    const now = kept.get(id) ?? 0;
+    if (types.get(id) === 'kv' && now < entries * KEPT)
+      throw new Failure(
+        'rehearsal-failed',
+        `KV engine ${id} had ${entries} entries, and the copy has ${now}`,
+      );
+  }
+}
+
+/**
+ * Looks for the known secret: as it is written and percent-decoded, from the root namespace and from the user's.
+ * @throws {Failure} `rehearsal-failed` if it is missing, or the error of a read
+ */
+export async function requireSecret(
+  { node, token, signal }: SandboxAccess,
+  { secret, namespace }: { readonly secret: string; readonly namespace: string },
+  closedNamespaces: readonly string[],
+): Promise<void> {
+  // Earlier releases sent the path as part of a URL, so a version and escapes worked.
+  const [, given = secret, version] = /^(.*)\?version=(\d+)$/.exec(secret) ?? [];
+  const query = version === undefined ? undefined : { version };
+  const name = given.replace(/^\/+/, '');
+  const paths = [...new Set([name, unescape(name)].flatMap((path) => [path, namespace + path]))];
+  const failures: Failure[] = [];
+  for (const path of paths) {
+    try {
+      if ((await node.request('GET', path, { query, token, signal }).catch(hideSecretValue)) !== undefined)
+        return;
+    } catch (error) {
+      signal.throwIfAborted();
+      failures.push(asFailure(error));
+    }
+  }
+  const closed = closedNamespaces.find((prefix) => paths.some((path) => path.startsWith(prefix)));
+  throw secretFailure(secret, closed, failures[0]);
+}
+
+function secretFailure(secret: string, closed: string | undefined, failure: Failure | undefined): Failure {
+  if (closed !== undefined) {
+    const message = `${secret} cannot be read: the namespace ${closed} is sealed or locked in the backup`;
+    return new Failure(failure?.code ?? 'rehearsal-failed', message, {
+      hint: 'Name a secret outside that namespace: the copy does not have its keys.',
+    });
+  }
+  return (
+    failure ??
+    new Failure('rehearsal-failed', `has no secret ${secret}`, {
+      hint: 'Correct the path, or restore an older backup if the secret was lost. In a KV engine of version 2 it has /data/ in it.',
+    })
+  );
+}
+
+const loginSchema = z.object({ data: z.object({ issuer: z.string() }) });
+
+/** The canary in a copy. Clusters that this operator does not run have none. */
+async function findCanary({ node, token, signal }: SandboxAccess): Promise<Date | undefined> {
+  const login = await node.request('GET', CANARY_PATH, { token, signal }).catch(() => undefined);
+  signal.throwIfAborted();
+  return readCanary(loginSchema.safeParse(login).data?.data.issuer);
+}
+
+function whySealed({ seal: { type } }: BackupManifest): string {
+  if (type === 'shamir')
+    return 'the cluster has a Shamir seal: only people with its unseal keys can open the copy';
+  return type === DEVICE_SEAL
+    ? `the ${type} seal needs a device and its library: run backup-executor rehearse --seal-file on a machine that has both`
+    : `the ${type} seal of the cluster is not configured for rehearsals`;
+}
+
+/** Names in one line of `notTried`, and characters of each: the report has to fit a termination message. */
+const MAX_NAMES = 3;
+const MAX_NAME_LENGTH = 60;
+
+function named(what: string, names: readonly string[]): string[] {
+  if (names.length === 0) return [];
+  const shown = names
+    .slice(0, MAX_NAMES)
+    .map((name) => name.replace(/\p{Cc}/gu, '?').slice(0, MAX_NAME_LENGTH));
+  const more = names.length > MAX_NAMES ? ` and ${names.length - MAX_NAMES} more` : '';
+  return [`${what}: ${shown.join(', ')}${more}`];
+}

@@ -1,0 +1,168 @@
+import * as z from 'zod';
+import { apiPath, type KvPath } from '../../recovery/kv-path.ts';
+import { valuesSchema, type RecoveredSecret, type RecoveredVersion } from '../../api/recovered.ts';
+import { Failure } from '../../base/failure.ts';
+import type { OpenBaoNode, RequestOptions } from '../../openbao/node.ts';
+import { hideSecretValue } from '../../openbao/refusal.ts';
+
+/** A copy of a cluster that can be read. */
+export interface UnsealedSandbox {
+  readonly node: Pick<OpenBaoNode, 'request'>;
+  readonly token: string;
+  /** When its backup was finished. */
+  readonly time: Date;
+  readonly signal: AbortSignal;
+}
+
+/** The copy is our own process, and KV version 1 cannot list in pages. This fits a folder of six million UUIDs. */
+const MAX_BYTES = 256 * 2 ** 20;
+
+/** Sends a request to a copy. */
+export function requestSandbox(
+  { node, token, signal }: UnsealedSandbox,
+  method: string,
+  path: string,
+  options: RequestOptions = {},
+): Promise<unknown> {
+  return node.request(method, path, { token, signal, maxBytes: MAX_BYTES, ...options });
+}
+
+const mountSchema = z.object({
+  type: z.string(),
+  uuid: z.string().optional(),
+  options: z.record(z.string(), z.string()).nullish(),
+});
+const mountsSchema = z.object({ data: z.record(z.string(), mountSchema) });
+
+/** A secrets engine or an auth method. */
+export type Mount = z.output<typeof mountSchema>;
+
+/** The secrets engines or the auth methods of a namespace, by their paths. */
+export async function readMounts(
+  copy: UnsealedSandbox,
+  namespace: string,
+  table: 'mounts' | 'auth',
+): Promise<[string, Mount][]> {
+  return Object.entries(
+    mountsSchema.parse(await requestSandbox(copy, 'GET', `${namespace}sys/${table}`)).data,
+  );
+}
+
+/** Whether a secrets engine has secrets that can be read again. */
+export function isKv({ type }: Mount): boolean {
+  return type === 'kv' || type === 'generic';
+}
+
+const namespaceSchema = z.object({ data: z.object({ locked: z.boolean().default(false) }) });
+
+/** Whether the child `name` (without a slash) of a namespace can be read. */
+export async function namespaceState(
+  copy: UnsealedSandbox,
+  parent: string,
+  name: string,
+): Promise<'open' | 'locked' | 'sealed' | 'missing'> {
+  if (!(await listKeys(copy, `${parent}sys/namespaces`)).includes(`${name}/`)) return 'missing';
+  try {
+    const response = await requestSandbox(copy, 'GET', `${parent}sys/namespaces/${name}`);
+    if (namespaceSchema.safeParse(response).data?.data.locked === true) return 'locked';
+    await readMounts(copy, `${parent}${name}/`, 'mounts');
+    return 'open';
+  } catch (error) {
+    if (error instanceof Failure && error.code === 'server-sealed') return 'sealed';
+    throw error;
+  }
+}
+
+const listSchema = z.object({ data: z.object({ keys: z.array(z.string()) }) });
+
+/** Names below an API path; those that end in a slash are folders. */
+export async function listKeys(copy: UnsealedSandbox, path: string): Promise<readonly string[]> {
+  return listSchema.safeParse(await requestSandbox(copy, 'LIST', path)).data?.data.keys ?? [];
+}
+
+const metadataSchema = z.object({
+  data: z.looseObject({
+    current_version: z.int(),
+    versions: z.record(
+      z.string(),
+      z.object({
+        created_time: z.string(),
+        deletion_time: z.string().default(''),
+        destroyed: z.boolean().default(false),
+      }),
+    ),
+  }),
+});
+
+/** The metadata of a secret in KV version 2; undefined if there is no such secret. */
+export async function readMetadata(
+  copy: UnsealedSandbox,
+  secret: KvPath,
+): Promise<z.output<typeof metadataSchema>['data'] | undefined> {
+  const response = await requestSandbox(copy, 'GET', apiPath(secret, 'metadata'));
+  return response === undefined ? undefined : metadataSchema.parse(response).data;
+}
+
+/** Whether a version was deleted at the time of the backup. With `delete_version_after`, its deletion time can be later. */
+export function wasDeleted({ time }: UnsealedSandbox, deletionTime: string): boolean {
+  return deletionTime !== '' && Date.parse(deletionTime) <= time.getTime();
+}
+
+/** The settings of a secret's metadata, with their defaults. */
+const DEFAULTS = {
+  max_versions: 0,
+  cas_required: false,
+  metadata_cas_required: false,
+  delete_version_after: '0s',
+  custom_metadata: null,
+};
+
+const plainSchema = z.object({ data: valuesSchema });
+const versionedSchema = z.object({ data: plainSchema });
+const requiresCasSchema = z.object({ data: z.object({ cas_required: z.literal(true) }) });
+
+/** All versions of a secret that still have their data, and its settings. Undeletes versions in the copy to read them. */
+export async function readSecret(
+  copy: UnsealedSandbox,
+  secret: KvPath,
+): Promise<Pick<RecoveredSecret, 'versions' | 'metadata' | 'mountRequiresCas' | 'destroyedVersion'>> {
+  if (secret.engine === 1) {
+    const { data } = plainSchema.safeParse(
+      await requestSandbox(copy, 'GET', apiPath(secret, 'data'), { exact: true }).catch(hideSecretValue),
+    );
+    return { metadata: {}, versions: data === undefined ? [] : [{ deleted: false, data: data.data }] };
+  }
+  const stored = await readMetadata(copy, secret);
+  if (stored === undefined) return { metadata: {}, versions: [] };
+  const settings = Object.entries(DEFAULTS).filter(
+    ([name, standard]) => (stored[name] ?? standard) !== standard,
+  );
+  const config = await requestSandbox(copy, 'GET', `${secret.namespace}${secret.mount}config`);
+  const latest = stored.current_version;
+  return {
+    versions: await readVersions(copy, secret, stored.versions),
+    metadata: Object.fromEntries(settings.map(([name]) => [name, stored[name]])),
+    ...(requiresCasSchema.safeParse(config).success && { mountRequiresCas: true }),
+    ...(stored.versions[latest]?.destroyed && { destroyedVersion: latest }),
+  };
+}
+
+async function readVersions(
+  copy: UnsealedSandbox,
+  secret: KvPath,
+  stored: z.output<typeof metadataSchema>['data']['versions'],
+): Promise<RecoveredVersion[]> {
+  const versions: RecoveredVersion[] = [];
+  for (const [number, { created_time: time, deletion_time: end, destroyed }] of Object.entries(stored)) {
+    if (destroyed) continue;
+    const version = Number(number);
+    // The copy runs on today's clock, so it also hides versions that expired after the backup.
+    if (end !== '')
+      await requestSandbox(copy, 'POST', apiPath(secret, 'undelete'), { body: { versions: [version] } });
+    const options = { exact: true, query: { version: number } };
+    const response = await requestSandbox(copy, 'GET', apiPath(secret, 'data'), options);
+    const data = versionedSchema.safeParse(response).data?.data.data;
+    if (data !== undefined) versions.unshift({ version, time, deleted: wasDeleted(copy, end), data });
+  }
+  return versions;
+}

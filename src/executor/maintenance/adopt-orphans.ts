@@ -1,0 +1,72 @@
+import { Failure, messageOf } from '../../base/failure.ts';
+import { parseObjectKey } from '../../snapshot/keys.ts';
+import { describeArchive, type BackupManifest } from '../../snapshot/manifest.ts';
+import type { ObjectInfo, ObjectStore } from '../../stores/store.ts';
+import type { Catalogue } from '../repository/catalogue.ts';
+import { verifyObject } from '../operations/upload-snapshot.ts';
+import { writeManifest } from '../repository/manifest-io.ts';
+import { isFaultOfObject } from '../repository/object-faults.ts';
+
+/** What became of the snapshots without a manifest. */
+export interface Adoption {
+  readonly adopted: readonly BackupManifest[];
+  /** Why others were left alone. */
+  readonly notes: readonly string[];
+}
+
+/**
+ * Proves snapshots without a manifest and writes the manifests that their runs could not write any more.
+ * One that cannot be read, is not whole, or is of another cluster with this name, is left alone.
+ * @param made a backup of the cluster they have to belong to
+ */
+export async function adoptOrphans(
+  store: ObjectStore,
+  { orphans, backups }: Pick<Catalogue, 'orphans' | 'backups'>,
+  made: BackupManifest,
+  signal: AbortSignal,
+): Promise<Adoption> {
+  const adopted: BackupManifest[] = [];
+  const notes: string[] = [];
+  for (const orphan of orphans) {
+    try {
+      // After a disaster it may be the last snapshot of the lost cluster, which is not to pass for one of its successor.
+      const before = backups.findLast(
+        ({ key, cluster }) => key < orphan.key && cluster.id === made.cluster.id,
+      );
+      const manifest = { ...(await describe(store, orphan, made, signal)), origin: before?.origin };
+      await writeManifest(store, manifest);
+      adopted.push(manifest);
+    } catch (error) {
+      if (!(await isFaultOfObject(error, { store, key: orphan.key, signal }))) throw error;
+      notes.push(`${orphan.key} has no manifest and was not changed: ${messageOf(error)}`);
+    }
+  }
+  return { adopted, notes };
+}
+
+async function describe(
+  store: ObjectStore,
+  orphan: ObjectInfo,
+  made: BackupManifest,
+  signal: AbortSignal,
+): Promise<BackupManifest> {
+  const parts = parseObjectKey(orphan.key);
+  if (parts === undefined || !made.cluster.id.startsWith(parts.clusterId)) {
+    throw new Failure('not-a-backup', 'its key names another cluster id');
+  }
+  const archive = await verifyObject(store, orphan.key, { signal });
+  return {
+    version: 1,
+    key: orphan.key,
+    kind: parts.kind,
+    ...describeArchive(archive, made.seal.type),
+    cluster: made.cluster,
+    // The version of its day is not known any more.
+    openbao: {},
+    product: made.product,
+    started: parts.time,
+    finished: orphan.modified,
+    executor: made.executor,
+    provenBy: 'reading the stored object',
+  };
+}

@@ -1,0 +1,250 @@
+import { describe, expect, jest, test } from '@jest/globals';
+import { Failure } from '../../base/failure.ts';
+import { manifestKey } from '../../snapshot/keys.ts';
+import type { BackupManifest } from '../../snapshot/manifest.ts';
+import { pack, snapshotFiles } from '../../snapshot/testing/generate.ts';
+import { ObjectProtected } from '../../stores/failures.ts';
+import type { MemoryStore } from '../../stores/testing/memory-store.ts';
+import { runMaintenance, newestOf, type MaintenanceResult, type MaintenanceInput } from './maintenance.ts';
+import { readManifest } from '../repository/manifest-io.ts';
+import { ago, backup, NOW, LOCATION, storeWith } from '../testing/backups.ts';
+
+const HOUR = 3_600_000;
+const DAY = 24 * HOUR;
+
+/** Keeps house after `made`. */
+function keep(
+  store: MemoryStore,
+  made: BackupManifest,
+  changes: Partial<MaintenanceInput> = {},
+): Promise<MaintenanceResult> {
+  const { signal } = new AbortController();
+  const work = { store, place: LOCATION, made, policy: { abandonedAfter: DAY }, now: NOW, signal };
+  return runMaintenance({ ...work, ...changes });
+}
+
+/** Keeps one backup. */
+const ONE = { maxCount: 1, abandonedAfter: DAY };
+
+/** Lets one object fail to be read, and something happen at that moment. */
+function failToRead(store: MemoryStore, key: string, failure: Failure, then?: () => unknown): void {
+  const read = store.read.bind(store);
+  jest.spyOn(store, 'read').mockImplementation((each) => {
+    if (each !== key) return read(each);
+    then?.();
+    return Promise.reject(failure);
+  });
+}
+
+test('a clock that is ahead makes no backup too old, and no upload abandoned', async () => {
+  const [old, young, made] = [backup(3 * DAY), backup(HOUR), backup(0)];
+  const store = storeWith(old, young, made);
+  store.uploads.set(backup(1).key, ago(1));
+  const policy = { maxAge: DAY, abandonedAfter: DAY };
+  const done = await keep(store, made, { policy, now: ago(-365 * DAY) });
+  expect(done).toMatchObject({ deleted: [old.key], swept: [] });
+});
+
+test('only uploads of our own backups are aborted, however old those of others are', async () => {
+  const [made, { key }] = [backup(0), backup(9 * DAY)];
+  const store = storeWith(made);
+  const beside = (name: string): string => key.replace(/[^/]+$/, name);
+  const ours = [key, manifestKey(key), beside('check-0a1b2c3d-upload')];
+  const foreign = ['my notes.tar', 'sub/$&', 'check-list.txt'].map(beside);
+  for (const each of [...ours, ...foreign]) store.uploads.set(each, ago(9 * DAY));
+  expect((await keep(store, made)).swept).toEqual(ours);
+});
+
+test('of a manifest without its object nothing else is deleted, and only when no copy can be under way', async () => {
+  const [gone, coming, made] = [backup(3 * DAY), backup(2 * DAY), backup(0)];
+  const store = storeWith(gone, made);
+  await store.delete(gone.key);
+  store.set(manifestKey(coming.key), Buffer.from(JSON.stringify(coming)), ago(HOUR));
+  const deletion = jest.spyOn(store, 'delete');
+  expect((await keep(store, made)).deleted).toEqual([manifestKey(gone.key)]);
+  expect(deletion.mock.calls.map(([key]) => key)).toEqual([manifestKey(gone.key)]);
+});
+
+test.each(['store-forbidden', 'store-failed', 'store-unreachable'] as const)(
+  'a backup whose manifest cannot be read (%s) is left alone, and keeps nobody from the others',
+  async (code) => {
+    const [locked, old, made] = [backup(3 * DAY), backup(2 * DAY), backup(0)];
+    const store = storeWith(locked, old, made);
+    const key = manifestKey(locked.key);
+    failToRead(store, key, new Failure(code, `${key} is locked`));
+    expect(await keep(store, made, { policy: ONE })).toMatchObject({
+      deleted: [old.key],
+      notes: [`${manifestKey(locked.key)} is locked`],
+    });
+  },
+);
+
+test('a manifest that is listed and not found is told, and keeps no other backup from being deleted', async () => {
+  const [lost, old, made] = [backup(3 * DAY), backup(2 * DAY), backup(0)];
+  const store = storeWith(lost, old, made);
+  failToRead(store, manifestKey(lost.key), new Failure('object-missing', 'no such key'));
+  expect(await keep(store, made, { policy: ONE })).toMatchObject({
+    deleted: [old.key],
+    notes: [`${manifestKey(lost.key)}: is listed, but the store cannot find it`],
+    inventory: { count: 1 },
+  });
+});
+
+test.each(['object-missing', 'store-failed', 'store-unreachable'] as const)(
+  'a snapshot without a manifest that cannot be read (%s) keeps no backup from being deleted',
+  async (code) => {
+    const [orphan, old, made] = [backup(3 * DAY), backup(2 * DAY), backup(0)];
+    const store = storeWith(old, made);
+    store.set(orphan.key, Buffer.from('lost'), orphan.finished);
+    failToRead(store, orphan.key, new Failure(code, 'no data'));
+    const done = await keep(store, made, { policy: ONE });
+    expect(done).toMatchObject({ deleted: [old.key], notes: [expect.stringContaining('no data')] });
+    expect(done.failure).toBeUndefined();
+  },
+);
+
+test('a store that is down is no fault of the object that was read last', async () => {
+  const [orphan, old, made] = [backup(3 * DAY), backup(2 * DAY), backup(0)];
+  const store = storeWith(old, made);
+  store.set(orphan.key, Buffer.from('snap'), orphan.finished);
+  const down = new Failure('store-unreachable', 'connection refused');
+  failToRead(store, orphan.key, down, () =>
+    jest.spyOn(store, 'list').mockImplementation(() => {
+      throw down;
+    }),
+  );
+  expect(await keep(store, made, { policy: ONE })).toMatchObject({
+    deleted: [],
+    failure: { code: 'retention-failed', message: 'retention: connection refused' },
+  });
+});
+
+describe('what changed in the store since the plan was made', () => {
+  test('no backup is deleted when the newer one is gone', async () => {
+    const [orphan, old, made] = [backup(3 * DAY), backup(2 * DAY), backup(0)];
+    const store = storeWith(old, made);
+    store.set(orphan.key, Buffer.from('snap'), orphan.finished);
+    failToRead(store, orphan.key, new Failure('not-a-backup', 'broken'), () => store.delete(made.key));
+    const { deleted, failure } = await keep(store, made, { policy: ONE });
+    expect(deleted).toEqual([]);
+    expect(failure?.message).toContain(`${old.key} was kept: ${made.key}, which is newer, is gone`);
+    expect(await store.head(old.key)).toBeDefined();
+  });
+
+  test('a manifest stays when its object has come', async () => {
+    const [orphan, copied, made] = [backup(3 * DAY), backup(2 * DAY), backup(0)];
+    const store = storeWith(copied, made);
+    await store.delete(copied.key);
+    store.set(orphan.key, Buffer.from('snap'), orphan.finished);
+    failToRead(store, orphan.key, new Failure('not-a-backup', 'broken'), () =>
+      store.set(copied.key, Buffer.from('snap')),
+    );
+    expect(await keep(store, made)).toMatchObject({ deleted: [] });
+    expect(await store.head(manifestKey(copied.key))).toBeDefined();
+  });
+});
+
+test('an upload that is still listed for a finished backup is left alone, and told', async () => {
+  const [old, made] = [backup(2 * DAY), backup(0)];
+  const store = storeWith(old, made);
+  for (const { key, finished } of [old, made]) store.uploads.set(key, finished);
+  store.uploads.set(backup(3 * DAY).key, ago(3 * DAY));
+  expect(await keep(store, made)).toMatchObject({
+    swept: [backup(3 * DAY).key],
+    notes: [expect.stringMatching(`^${old.key}: the store still lists the upload`)],
+  });
+});
+
+test('a backup that somebody holds on purpose keeps no other from being deleted', async () => {
+  const [held, old, made] = [backup(3 * DAY), backup(2 * DAY), backup(0)];
+  const store = storeWith(held, old, made);
+  const remove = store.delete.bind(store);
+  jest
+    .spyOn(store, 'delete')
+    .mockImplementation((key) =>
+      key === held.key ? Promise.reject(new Failure('store-forbidden', `${key} is held`)) : remove(key),
+    );
+  const done = await keep(store, made, { policy: { maxCount: 1, abandonedAfter: DAY } });
+  expect(done).toMatchObject({ deleted: [old.key], notes: [expect.stringContaining('is held')] });
+  expect(done.failure).toBeUndefined();
+});
+
+test.each<[string, MaintenanceInput['policy'], boolean]>([
+  ['fails where a limit is set: the bucket grows for ever', ONE, true],
+  ['is fine where none is set', { abandonedAfter: DAY }, false],
+])('retention that may delete nothing %s', async (_how, policy, fails) => {
+  const [gone, old, made] = [backup(3 * DAY), backup(2 * DAY), backup(0)];
+  const store = storeWith(gone, old, made);
+  await store.delete(gone.key);
+  const hint = 'Allow s3:DeleteObject there.';
+  jest.spyOn(store, 'delete').mockRejectedValue(new Failure('store-forbidden', 'access denied', { hint }));
+  const { failure, notes } = await keep(store, made, { policy });
+  const message = 'retention: 2 of 2 old backups could not be deleted: access denied';
+  if (fails) expect(failure).toMatchObject({ code: 'retention-failed', message, hint });
+  else
+    expect({ failure, notes }).toEqual({
+      failure: undefined,
+      notes: [expect.stringContaining('not permitted')],
+    });
+});
+
+test('backups that the store protects for a time are no fault of retention', async () => {
+  const [old, made] = [backup(2 * DAY), backup(0)];
+  const store = storeWith(old, made);
+  jest.spyOn(store, 'delete').mockRejectedValue(new ObjectProtected(old.key));
+  const { deleted, failure, notes } = await keep(store, made, { policy: ONE });
+  expect([deleted, failure]).toEqual([[], undefined]);
+  expect(notes).toEqual([expect.stringContaining('is protected from deletion')]);
+});
+
+test('of the newest backups the first is one of the cluster that asks, and says so', () => {
+  const [own, other] = [
+    { ...backup(DAY), origin: 'us' },
+    { ...backup(0), origin: 'them' },
+  ];
+  const [first, second] = newestOf([own, other], NOW, 'us');
+  expect(first).toMatchObject({ key: own.key, origin: 'us', sealKeyId: own.seal.keyId });
+  expect(second).toMatchObject({ key: other.key, origin: undefined, sealKeyId: undefined });
+  expect(newestOf([own, other], NOW, 'new')[0]?.key).toBe(other.key);
+});
+
+test('the last snapshot of a lost cluster is adopted as its own, and not as one of the cluster that was rebuilt', async () => {
+  const last = { ...backup(2 * HOUR), origin: 'lost' };
+  const made = { ...backup(0), origin: 'rebuilt', leaderSeconds: 3 };
+  const store = storeWith(last, made);
+  const orphan = backup(HOUR).key;
+  store.set(orphan, Buffer.concat([...pack(snapshotFiles({ stateBytes: 9 }), 1)]), ago(HOUR));
+  expect((await keep(store, made)).adopted).toEqual([orphan]);
+  const adopted = await readManifest(store, orphan, new AbortController().signal);
+  expect(adopted).toMatchObject({ origin: 'lost', started: ago(HOUR), seal: { keyId: 'k1' } });
+  expect(adopted).not.toHaveProperty('leaderSeconds');
+});
+
+test('manifests that claim to be from the future push no backup out', async () => {
+  const made = backup(0);
+  const forged = [1, 2].map((days) => ({ ...backup(-days * DAY), raft: { index: 10 ** 12, term: 99 } }));
+  const store = storeWith(made, ...forged);
+  expect(await keep(store, made, { policy: { maxCount: 1, abandonedAfter: DAY } })).toMatchObject({
+    deleted: [],
+  });
+});
+
+test('while the newest backup seems to have lost data, nothing is deleted until a person accepts it', async () => {
+  const days = [3, 2, 1, 0].map((age) => ({ ...backup(age * DAY), raft: { index: 100 - age, term: 3 } }));
+  const [first, second, third, made] = days.map((each, day) => ({
+    ...each,
+    contents: { entries: day < 2 ? 900 : 40, mounts: 1 },
+  })) as [BackupManifest, BackupManifest, BackupManifest, BackupManifest];
+  const store = storeWith(first, second, third, made);
+  await store.delete(first.key);
+  const held = {
+    reason: 'EntriesLost',
+    message: `${third.key}: has 40 entries, but the older ${second.key} has 900`,
+    key: made.key,
+    lastGood: second.key,
+  };
+  expect(await keep(store, made, { policy: ONE })).toMatchObject({ deleted: [], held });
+  const accepted = await keep(store, made, { policy: ONE, accepted: made.key });
+  const deleted = [manifestKey(first.key), second.key, third.key];
+  expect(accepted).toMatchObject({ deleted, held: undefined, inventory: { deleted: 2 } });
+});

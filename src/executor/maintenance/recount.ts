@@ -1,0 +1,72 @@
+import {
+  describeArchive,
+  manifestSchema,
+  requireDescribed,
+  type BackupManifest,
+} from '../../snapshot/manifest.ts';
+import { isLegacy, type KnownBackup } from '../../snapshot/restores.ts';
+import type { ObjectStore } from '../../stores/store.ts';
+import { verifyObject } from '../operations/upload-snapshot.ts';
+import { isFaultOfObject } from '../repository/object-faults.ts';
+import { readSidecar, sidecarKey } from '../repository/sidecars.ts';
+
+/** Snapshots that one run reads to count them. Later runs go on with the rest. */
+const MAX_READS = 10;
+
+/** Counts backups of earlier releases again: their manifests list no engines, and include cubbyholes. */
+export class Recounter {
+  /** The counts that were read from snapshots and are not stored yet, by key. */
+  readonly fresh = new Map<string, BackupManifest['contents']>();
+  readonly #known = new Map<string, BackupManifest['contents']>();
+  readonly #store: ObjectStore;
+  readonly #signal: AbortSignal;
+  #reads = 0;
+
+  constructor(store: ObjectStore, signal: AbortSignal) {
+    this.#store = store;
+    this.#signal = signal;
+  }
+
+  /** Reads the counts that earlier runs have stored. */
+  async load(backups: readonly BackupManifest[], sidecars: ReadonlySet<string>): Promise<void> {
+    for (const { key } of backups) {
+      const sidecar = { key, kind: 'counts' } as const;
+      if (!sidecars.has(sidecarKey(sidecar))) continue;
+      const contents = await readSidecar(this.#store, sidecar, manifestSchema.shape.contents, this.#signal);
+      if (contents !== undefined) this.#known.set(key, contents);
+    }
+  }
+
+  /** The backups with the best counts that are known. */
+  apply(backups: readonly KnownBackup[]): KnownBackup[] {
+    return backups.map((backup) => {
+      const contents = this.#known.get(backup.key);
+      return contents ? { ...backup, contents, legacyContents: backup.contents } : backup;
+    });
+  }
+
+  /** Counts those of the backups that need it. Returns whether any count has changed. */
+  async count(backups: readonly KnownBackup[]): Promise<boolean> {
+    const before = this.fresh.size;
+    for (const backup of backups.filter((each) => isLegacy(each) && each.contents !== undefined)) {
+      if (this.#known.has(backup.key) || this.#reads >= MAX_READS) continue;
+      this.#reads += 1;
+      const contents = await this.#read(backup);
+      this.#known.set(backup.key, contents);
+      if (contents !== undefined) this.fresh.set(backup.key, contents);
+    }
+    return this.fresh.size > before;
+  }
+
+  async #read(manifest: BackupManifest): Promise<BackupManifest['contents']> {
+    const [store, signal, { key }] = [this.#store, this.#signal, manifest];
+    try {
+      const archive = await verifyObject(store, key, { signal });
+      requireDescribed(manifest, archive);
+      return describeArchive(archive, manifest.seal.type).contents;
+    } catch (error) {
+      if (await isFaultOfObject(error, { store, key, signal })) return undefined;
+      throw error;
+    }
+  }
+}

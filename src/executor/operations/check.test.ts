@@ -1,0 +1,89 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, test } from '@jest/globals';
+import { recordings, replay } from '../../openbao/testing/recordings.ts';
+import { objectKey, type BackupKind } from '../../snapshot/keys.ts';
+import { aManifest } from '../../snapshot/testing/manifest.ts';
+import { checkCommand } from '../cli/commands/check.ts';
+import type { CommandResult } from '../cli/command.ts';
+
+const [[, recording] = ['', undefined]] = recordings();
+
+/** Runs `check` against a server in a recorded situation, and an empty folder. */
+async function check(situation: string, bucket: string): Promise<CommandResult> {
+  if (recording === undefined) throw new Error('no answers of OpenBao are recorded');
+  await using server = await replay(recording, situation);
+  return await checkCommand.run({
+    settings: { address: [server.address], provider: 'file', bucket, cluster: 'bao' },
+    env: { BAO_TOKEN: 's.token' },
+    argument: '',
+    options: {},
+    version: '1',
+    now: () => new Date(),
+    log: () => undefined,
+    progress: () => undefined,
+    signal: AbortSignal.timeout(60_000),
+  });
+}
+
+test.each([
+  ['sealed', 'server-sealed', { storage: 'raft' }],
+  ['without Raft', 'config', { storage: 'inmem' }],
+])('a server that is %s is described, and so are the backups', async (situation, code, found) => {
+  const folder = mkdtempSync(join(tmpdir(), 'check-'));
+  try {
+    const { data, failure } = await check(situation, folder);
+    expect(failure?.code).toBe(code);
+    expect(data).toMatchObject({
+      server: { product: 'openbao', version: recording?.version, sealType: 'static', ...found },
+      inventory: { count: 0 },
+      recent: [],
+    });
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+});
+
+test('the latest backup is never a pre-restore one, and a predecessor is named', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'check-'));
+  const add = (day: number, kind: BackupKind, id: string): string => {
+    const time = new Date(Date.UTC(2020, 0, day));
+    const key = objectKey({
+      pathPrefix: '',
+      namespace: 'default',
+      cluster: 'bao',
+      time,
+      kind,
+      clusterId: id,
+    });
+    const manifest = aManifest({
+      key,
+      kind,
+      bytes: 4,
+      started: time,
+      finished: time,
+      cluster: { id, name: '' },
+    });
+    writeFileSync(join(folder, key), 'snap');
+    writeFileSync(join(folder, `${key}.json`), JSON.stringify(manifest));
+    return key;
+  };
+  try {
+    mkdirSync(join(folder, 'default/bao'), { recursive: true });
+    const first = add(1, 'manual', 'aaaaaaaa');
+    add(2, 'pre-restore', 'bbbbbbbb');
+    expect((await check('sealed', folder)).text).toContain(`the latest is ${first}`);
+    const empty = add(3, 'manual', 'cccccccc');
+    expect((await check('sealed', folder)).text).toMatch(new RegExp(`two: ${empty} .* ${first}`));
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+});
+
+test('a store that cannot be opened hides nothing of the server', async () => {
+  const { data, failure } = await check('sealed', '/nowhere');
+  expect(failure?.code).toBe('server-sealed');
+  expect(data.server).toBeDefined();
+  expect(data.inventory).toBeUndefined();
+});

@@ -1,0 +1,122 @@
+import type { Target } from '../../api/target.ts';
+
+/** Rights that a backup makes use of, from the one it cannot do without to the ones that add to it. */
+export const PERMISSIONS = ['write', 'abort', 'read', 'list', 'delete'] as const;
+/** One of {@link PERMISSIONS}. */
+export type Permission = (typeof PERMISSIONS)[number];
+
+/** The consequence of a missing optional permission; required ones have none. */
+export const CONSEQUENCES: Record<Permission, string> = {
+  write: 'there are no backups',
+  abort: 'parts of broken uploads stay until a lifecycle rule removes them',
+  read: 'no restore, no verify, and no retention',
+  list: 'no list, no retention, and no inventory in the status',
+  delete: 'no retention: old backups stay until a lifecycle rule removes them',
+};
+
+/**
+ * The smallest policy with all {@link PERMISSIONS} for one target, in the form of its provider.
+ * Nothing is needed for provider file but rights on the folder.
+ */
+export function smallestPolicy(target: Target): string {
+  const { bucket, pathPrefix } = target;
+  const below = pathPrefix === '' ? '' : `${pathPrefix}/`;
+  switch (target.provider) {
+    case 's3':
+      return JSON.stringify(s3Policy(target, below), undefined, 2);
+    case 'gcs':
+      return [
+        `A custom role with storage.objects.{create,get,list,delete}, bound on the bucket ${bucket}:`,
+        '  gcloud iam roles create openbaoBackup --project PROJECT \\',
+        '    --permissions storage.objects.create,storage.objects.get,storage.objects.list,storage.objects.delete',
+        `  gcloud storage buckets add-iam-policy-binding gs://${bucket} \\`,
+        '    --member serviceAccount:NAME@PROJECT.iam.gserviceaccount.com \\',
+        '    --role projects/PROJECT/roles/openbaoBackup',
+        ...googleExtras(target),
+      ].join('\n');
+    case 'azure': {
+      // Only this one may write index tags.
+      const role = target.tags === undefined ? 'Storage Blob Data Contributor' : 'Storage Blob Data Owner';
+      return [
+        `The role "${role}" on the container, and on nothing above it:`,
+        `  az role assignment create --assignee PRINCIPAL --role "${role}" \\`,
+        '    --scope /subscriptions/SUBSCRIPTION/resourceGroups/GROUP/providers/Microsoft.Storage/' +
+          `storageAccounts/${target.azure.storageAccount ?? ''}/blobServices/default/containers/` +
+          (target.azure.container ?? bucket),
+      ].join('\n');
+    }
+    case 'file':
+      return `Read, write and search permission on ${bucket} for the user of the process.`;
+  }
+}
+
+/** What a key and a service account to act as need besides. */
+function googleExtras({ kmsKey, gcs }: Target): string[] {
+  const account = gcs.impersonateServiceAccount;
+  return [
+    ...(kmsKey === undefined
+      ? []
+      : [
+          'The right of the store itself to use the key:',
+          `  gcloud storage service-agent --authorize-cmek ${kmsKey}`,
+        ]),
+    ...(account === undefined
+      ? []
+      : [
+          `The right to act as ${account}, for the identity that logs in:`,
+          `  gcloud iam service-accounts add-iam-policy-binding ${account} \\`,
+          '    --member MEMBER --role roles/iam.serviceAccountTokenCreator',
+        ]),
+  ];
+}
+
+/** Other stores have regions in China too, and name all buckets as AWS does elsewhere. */
+function isAws({ endpoint }: Target): boolean {
+  return endpoint === undefined || /\.amazonaws\.com(\.cn)?$/.test(new URL(endpoint).hostname);
+}
+
+/** The partition of AWS that a region is in; each has names of its own for what policies are about. */
+function partitionOf(target: Target): string {
+  if (!isAws(target)) return 'aws';
+  if (target.region.startsWith('cn-')) return 'aws-cn';
+  return target.region.startsWith('us-gov-') ? 'aws-us-gov' : 'aws';
+}
+
+function s3Policy(target: Target, below: string): object {
+  const arn = `arn:${partitionOf(target)}:s3:::${target.bucket}`;
+  const writing = ['s3:PutObject', ...(target.tags === undefined ? [] : ['s3:PutObjectTagging'])];
+  // Some stores, such as SeaweedFS, date an upload only by its parts.
+  if (!isAws(target)) writing.push('s3:ListMultipartUploadParts');
+  return {
+    Version: '2012-10-17',
+    Statement: [
+      {
+        Effect: 'Allow',
+        Action: [...writing, 's3:AbortMultipartUpload', 's3:GetObject', 's3:DeleteObject'],
+        Resource: `${arn}/${below}*`,
+      },
+      {
+        Effect: 'Allow',
+        Action: 's3:ListBucket',
+        Resource: arn,
+        ...(below === '' ? {} : { Condition: { StringLike: { 's3:prefix': `${below}*` } } }),
+      },
+      { Effect: 'Allow', Action: 's3:ListBucketMultipartUploads', Resource: arn },
+      ...(target.kmsKey === undefined || !isAws(target) ? [] : [keyStatement(target, target.kmsKey)]),
+    ],
+  };
+}
+
+/** A key may be given by its ID, its alias, or the ARN of either; policies know ARNs of keys, and aliases as a condition. */
+function keyStatement(target: Target, key: string): object {
+  const [, alias] = /(?:^|:)(alias\/.+)$/.exec(key) ?? [];
+  const any = `arn:${partitionOf(target)}:kms:${target.region}:*:key/`;
+  return {
+    Effect: 'Allow',
+    Action: ['kms:GenerateDataKey', 'kms:Decrypt'],
+    Resource: alias !== undefined ? `${any}*` : key.startsWith('arn:') ? key : `${any}${key}`,
+    ...(alias !== undefined && {
+      Condition: { 'ForAnyValue:StringEquals': { 'kms:ResourceAliases': alias } },
+    }),
+  };
+}

@@ -1,0 +1,45 @@
+import { expect, test } from '@jest/globals';
+import { asFailure, Failure, type FailureCode } from '../../base/failure.ts';
+import type { Question } from '../../base/prompt.ts';
+import { obtainConsent } from './restore-consent.ts';
+
+/** The steps that happen, and the result. Without `typed`, it is as with `--yes`. */
+async function stepsOf(typed: string[] | undefined, backupFails?: FailureCode): Promise<string[]> {
+  const steps: string[] = [];
+  const ask = ({ expected: answer, otherwise }: Question): Promise<void> => {
+    steps.push('ask');
+    return typed?.shift() === answer
+      ? Promise.resolve()
+      : Promise.reject(new Failure('interrupted', otherwise));
+  };
+  const result = await obtainConsent({
+    ask: typed && ask,
+    backUp: () => {
+      steps.push('back up');
+      return backupFails ? Promise.reject(new Failure(backupFails, 'no')) : Promise.resolve('key');
+    },
+    log: (line) => {
+      if (line.includes('cannot be undone')) steps.push('warn');
+    },
+    signal: new AbortController().signal,
+  }).catch((error: unknown) => asFailure(error).code);
+  return [...steps, result ?? 'no backup'];
+}
+
+test('the current data is backed up after the user agrees, and only then', async () => {
+  expect(await stepsOf(['restore'])).toEqual(['ask', 'back up', 'key']);
+  expect(await stepsOf(['y'])).toEqual(['ask', 'interrupted']);
+});
+
+test('if that backup fails, the user has to agree again', async () => {
+  const steps = ['ask', 'back up', 'warn', 'ask'];
+  expect(await stepsOf(['restore', 'no undo'], 'store-failed')).toEqual([...steps, 'no backup']);
+  expect(await stepsOf(['restore', 'restore'], 'server-forbidden')).toEqual([...steps, 'interrupted']);
+});
+
+test('--yes goes on without a backup that is not allowed, but not without one that failed', async () => {
+  expect(await stepsOf(undefined, 'server-forbidden')).toEqual(['back up', 'warn', 'no backup']);
+  expect(await stepsOf(undefined, 'store-forbidden')).toEqual(['back up', 'warn', 'no backup']);
+  expect(await stepsOf(undefined, 'store-failed')).toEqual(['back up', 'store-failed']);
+  expect(await stepsOf(undefined, 'config')).toEqual(['back up', 'config']);
+});

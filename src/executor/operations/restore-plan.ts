@@ -1,0 +1,45 @@
+import { formatBytes, formatDuration } from '../../base/units.ts';
+import type { VerifiedArchive } from '../../snapshot/archive.ts';
+import type { SelectedBackup } from '../repository/select.ts';
+
+/** The active server of the cluster whose data is replaced. */
+export interface RestoreTarget {
+  readonly address: string;
+  readonly version: string;
+  readonly clusterId: string | undefined;
+}
+
+/** A restore that is ready to be sent: the backup is verified, and the server may take it. */
+export interface RestorePlan {
+  readonly target: RestoreTarget;
+  readonly backup: SelectedBackup;
+  readonly archive: VerifiedArchive;
+  /** Milliseconds that reading the backup took. */
+  readonly readingTook: number;
+}
+
+/**
+ * What a restore would do, to read before agreeing.
+ * @param undo how to get the current data back
+ */
+export function describePlan({ target, backup, archive }: RestorePlan, undo: string, now: Date): string {
+  const { key, manifest } = backup;
+  const size = `${formatBytes(archive.bytes)}, verified`;
+  const age = manifest && formatDuration(Math.max(0, now.getTime() - manifest.started.getTime()));
+  return [
+    'This replaces ALL data of the cluster: secrets, policies, auth methods, tokens.',
+    '',
+    `Server  ${target.address} (version ${target.version}, cluster ${target.clusterId ?? 'unknown'})`,
+    `Backup  ${key}`,
+    `        ${manifest === undefined ? 'without a manifest' : `made ${age} ago, ${manifest.kind}`}, ${size}`,
+    `Lost    ${lossOf(target, backup)}`,
+    `Undo    ${undo}`,
+  ].join('\n');
+}
+
+function lossOf({ clusterId }: RestoreTarget, { manifest }: SelectedBackup): string {
+  if (manifest === undefined) return 'everything that is not in the backup';
+  return manifest.cluster.id === clusterId
+    ? `everything written since ${manifest.started.toISOString()}`
+    : `everything that this cluster has: the backup is of a different one (${manifest.cluster.id})`;
+}

@@ -1,0 +1,19 @@
+import type { VerifiedArchive } from '../../snapshot/archive.ts';
+
+type SealKeys = Pick<VerifiedArchive, 'sealKeyId' | 'rootKeyId'>;
+
+/** The seal key that encrypts the root key of a snapshot, if it is not the one that signed the checksums. */
+export function rootSealKeyOf({ sealKeyId, rootKeyId }: SealKeys): string | undefined {
+  return rootKeyId === sealKeyId ? undefined : rootKeyId;
+}
+
+/** The warning for such a snapshot. OpenBao checks only the key of the checksums, and cannot be asked which keys it has. */
+export function rootKeyWarning(archive: SealKeys): string | undefined {
+  const id = rootSealKeyOf(archive);
+  if (id === undefined) return undefined;
+  return (
+    `the root key of this backup is encrypted with seal key ${JSON.stringify(id)}, its checksums with ` +
+    `${JSON.stringify(archive.sealKeyId ?? '')}. Every server needs both (static seal: previous_key). ` +
+    'Without the first, OpenBao accepts the backup and stays sealed at its next start.'
+  );
+}

@@ -1,0 +1,251 @@
+import { describe, expect, jest, test } from '@jest/globals';
+import { asFailure, Failure, sentence, type FailureCode } from '../../base/failure.ts';
+import { clusterPrefix, manifestKey, objectKey } from '../../snapshot/keys.ts';
+import type { BackupManifest } from '../../snapshot/manifest.ts';
+import type { MemoryStore } from '../../stores/testing/memory-store.ts';
+import { readCatalogue } from './catalogue.ts';
+import { backupsToTry, selectBackup, LATEST, type BackupSelector } from './select.ts';
+import { findPredecessor } from './predecessor.ts';
+import { recordRestore } from '../operations/record-restore.ts';
+import { ago, backup, NOW, LOCATION, storeWith } from '../testing/backups.ts';
+import { findUnusable } from './unusable.ts';
+
+test('the latest backup is one of the cluster that asks, if it has made any', async () => {
+  const [own, other] = [
+    { ...backup(2), origin: 'own' },
+    { ...backup(1), origin: 'other' },
+  ];
+  const latestFor = async (origin?: string) => {
+    const choice = { wanted: LATEST, place: () => LOCATION, origin, now: NOW, withoutManifest: false };
+    return (await selectBackup(storeWith(own, other), choice, new AbortController().signal)).key;
+  };
+  expect(await latestFor('own')).toBe(own.key);
+  expect(await latestFor('one that was rebuilt')).toBe(other.key);
+  expect(await latestFor()).toBe(other.key);
+});
+
+test.each(['store-forbidden', 'store-failed'] as const)(
+  'an old backup is not restored in silence because the newest one cannot be read (%s)',
+  async (code) => {
+    const [old, newest] = [backup(2), backup(1)];
+    const store = storeWith(old, newest);
+    const read = store.read.bind(store);
+    jest.spyOn(store, 'read').mockImplementation((key) => {
+      const isLocked = key === manifestKey(newest.key);
+      return isLocked ? Promise.reject(new Failure(code, 'no')) : read(key);
+    });
+    const choice = { wanted: LATEST, place: () => LOCATION, now: NOW, withoutManifest: false };
+    const { signal } = new AbortController();
+    await expect(selectBackup(store, choice, signal)).rejects.toMatchObject({
+      code: 'store-forbidden',
+      message: expect.stringContaining(`${newest.key} is newer than ${old.key}`),
+    });
+    const before = newest.started;
+    expect(await selectBackup(store, { ...choice, before }, signal)).toMatchObject({ key: old.key });
+  },
+);
+
+const HOUR = 3_600_000;
+const signal = new AbortController().signal;
+const choice: BackupSelector = { wanted: LATEST, place: () => LOCATION, now: NOW, withoutManifest: false };
+
+/** The key that is chosen, or the failure as people read it. */
+function outcome(store: MemoryStore, changes: Partial<BackupSelector> = {}): Promise<string> {
+  return selectBackup(store, { ...choice, ...changes }, signal).then(
+    ({ key }) => key,
+    (error: unknown) => sentence(asFailure(error)),
+  );
+}
+
+function archive(store: MemoryStore, key: string): void {
+  const read = store.read.bind(store);
+  store.read = (name) =>
+    name.startsWith(key)
+      ? Promise.reject(new Failure('object-archived', `${name}: is archived`))
+      : read(name);
+}
+
+const DAMAGES: [string, FailureCode, (store: MemoryStore, manifest: BackupManifest) => unknown][] = [
+  ['is cut', 'not-a-backup', (store, { key }) => store.set(key, Buffer.from('sn'))],
+  [
+    'has junk as its manifest',
+    'not-a-backup',
+    (store, { key }) => store.set(manifestKey(key), Buffer.from('{')),
+  ],
+  [
+    'is of a newer format',
+    'not-a-backup',
+    (store, each) => store.set(manifestKey(each.key), Buffer.from(JSON.stringify({ ...each, version: 2 }))),
+  ],
+  ['has lost its manifest', 'not-a-backup', (store, { key }) => store.delete(manifestKey(key))],
+  ['has lost its snapshot', 'object-missing', (store, { key }) => store.delete(key)],
+  ['is archived', 'object-archived', (store, { key }) => archive(store, key)],
+];
+
+describe.each(DAMAGES)('a backup that %s', (_what, code, damage) => {
+  const [oldest, old, newest] = [backup(3 * HOUR), backup(2 * HOUR), backup(HOUR)];
+  const damaged = async (...broken: BackupManifest[]): Promise<MemoryStore> => {
+    const store = storeWith(oldest, old, newest);
+    for (const each of broken) await damage(store, each);
+    return store;
+  };
+
+  test('makes latest an error that names the next older one, and is in the inventory', async () => {
+    const store = await damaged(newest);
+    const failure = await outcome(store);
+    expect(failure).toContain(`${newest.key} is newer than ${old.key}, and cannot be used`);
+    expect(failure).toContain(`(${code})`);
+    expect(failure).toContain(`The next older backup is ${old.key}`);
+    expect(await outcome(store, { before: newest.started })).toBe(old.key);
+    expect(findUnusable(await readCatalogue(store, clusterPrefix(LOCATION), signal), choice)).toBe(
+      newest.key,
+    );
+  });
+
+  test('does not matter when it is older than the latest', async () => {
+    const store = await damaged(old);
+    expect(await outcome(store)).toBe(newest.key);
+    expect(findUnusable(await readCatalogue(store, clusterPrefix(LOCATION), signal), choice)).toBeUndefined();
+  });
+
+  test('is named once to a command that goes on to older backups', async () => {
+    const steps = async (broken: BackupManifest): Promise<string[][]> =>
+      (await Array.fromAsync(backupsToTry(await damaged(broken), choice, signal))).map(
+        ({ manifest, skipped }) => [...skipped, manifest].map(({ key }) => key),
+      );
+    expect(await steps(newest)).toEqual([[newest.key, old.key], [oldest.key]]);
+    expect(await steps(old)).toEqual([[newest.key], [old.key, oldest.key]]);
+  });
+});
+
+test('a young snapshot without a manifest is a warning, unless it is the copy of an old one', async () => {
+  const [old, copied, young] = [backup(48 * HOUR), backup(24 * HOUR), backup(60_000)];
+  const store = storeWith(old);
+  store.set(young.key, Buffer.from('snap'), ago(1_000));
+  const warn = jest.fn();
+  expect(await outcome(store, { warn })).toBe(old.key);
+  expect(warn.mock.calls).toEqual([
+    [expect.stringContaining(`${young.key} is newer and has no manifest yet`)],
+  ]);
+  store.set(copied.key, Buffer.from('snap'), ago(1_000));
+  expect(await outcome(store)).toContain(`${copied.key} is newer than ${old.key}`);
+});
+
+test('archived backups are known by their keys, and asking for one says that it is archived', async () => {
+  const [old, newest] = [backup(2 * HOUR), backup(HOUR)];
+  const store = storeWith(old, newest);
+  archive(store, old.key);
+  expect(await outcome(store, { before: newest.started })).toContain('(object-archived)');
+  expect((await readCatalogue(store, clusterPrefix(LOCATION), signal)).archived).toMatchObject([
+    { key: old.key },
+  ]);
+});
+
+describe('a backup from the future', () => {
+  const future = { ...backup(-5 * 8_760 * HOUR), raft: { index: 999_999, term: 3 } };
+  const real = backup(HOUR);
+  const storedAt = (time: Date): MemoryStore => {
+    const store = storeWith(real, future);
+    store.set(future.key, Buffer.from('snap'), time);
+    return store;
+  };
+
+  test('is named and passed over if the store received a real one later', async () => {
+    const warn = jest.fn();
+    expect(await outcome(storedAt(ago(2 * HOUR)), { warn })).toBe(real.key);
+    expect(warn.mock.calls).toEqual([[expect.stringMatching(`${future.key}: .* in the future`)]]);
+  });
+
+  test('is an error if it may have the newest data: the clock of this machine may be the wrong one', async () => {
+    expect(await outcome(storedAt(NOW))).toMatch(/is newer than .* in the future .*Check the clocks/);
+  });
+});
+
+test('a backup that was stored last and has the highest index is not passed over because its clock was behind', async () => {
+  const [first, behind] = [backup(2 * HOUR), { ...backup(9 * HOUR), raft: { index: 50, term: 3 } }];
+  const store = storeWith(first, behind);
+  expect(await outcome(store)).toBe(first.key);
+  store.set(behind.key, Buffer.from('snap'), ago(HOUR));
+  expect(await outcome(store)).toMatch(new RegExp(`two backups: ${first.key} .* ${behind.key}`));
+});
+
+describe('a cluster that was created again', () => {
+  const made = (
+    hours: number,
+    origin: string,
+    id: string,
+    kind: BackupManifest['kind'] = 'scheduled',
+  ): BackupManifest => {
+    const each = backup(hours * HOUR);
+    const cluster = { id: id.repeat(12), name: '' };
+    const key = objectKey({ ...LOCATION, time: each.started, kind, clusterId: cluster.id });
+    return { ...each, key, kind, origin, cluster };
+  };
+  const [older, lost, empty] = [made(9, 'old', 'a'), made(8, 'old', 'a'), made(3, 'new', 'b')];
+  const all = [older, lost, empty];
+
+  test.each(['new', 'a third one', undefined])(
+    'makes latest show both candidates (origin %s)',
+    async (origin) => {
+      expect(await outcome(storeWith(...all), { origin })).toMatch(
+        new RegExp(`two backups: ${empty.key} .* ${lost.key} .*\\(config\\)`),
+      );
+    },
+  );
+
+  test('gets the old data without a question until it has a backup, and with a time before that', async () => {
+    const saved = made(3, 'new', 'b', 'pre-restore');
+    expect(await outcome(storeWith(older, lost, saved), { origin: 'new' })).toBe(lost.key);
+    expect(await outcome(storeWith(...all), { origin: 'new', before: ago(4 * HOUR) })).toBe(lost.key);
+  });
+
+  test('rehearses only its own backups, with a warning', async () => {
+    const warn = jest.fn();
+    const tried = backupsToTry(storeWith(...all), { ...choice, ignorePredecessor: true, warn }, signal);
+    expect(await Array.fromAsync(tried)).toMatchObject([{ manifest: { key: empty.key } }]);
+    expect(warn.mock.calls).toEqual([[expect.stringContaining(lost.key)]]);
+  });
+
+  test('has a predecessor until it has been restored', async () => {
+    const successor = { now: NOW, origin: 'new' };
+    const finished = lost.finished.toISOString();
+    expect(findPredecessor(all, successor)).toEqual({ count: 2, newest: lost.key, finished });
+    expect(findPredecessor(all, { ...successor, clusterId: lost.cluster.id })).toBeUndefined();
+    const restored = made(2, 'new', 'a');
+    expect(findPredecessor([...all, restored], successor)).toBeUndefined();
+    expect(await outcome(storeWith(...all, restored), { origin: 'new' })).toBe(restored.key);
+    // After the next disaster, the empty backups of the second cluster raise no question.
+    const again = [...all, restored, made(1, 'third', 'a')];
+    expect(findPredecessor(again, { now: NOW, origin: 'third' })).toBeUndefined();
+  });
+
+  test('has none once its data is accepted, but a leftover or foreign setting accepts nothing', async () => {
+    const after = (accepted: string) => findPredecessor(all, { now: NOW, origin: 'new', accepted })?.count;
+    expect([empty.key, lost.key].map(after)).toEqual([undefined, undefined]);
+    const wrong = [older.key, empty.key.replace('prod', 'test'), made(-99, 'new', 'b').key, 'yes'];
+    expect(wrong.map(after)).toEqual([2, 2, 2, 2]);
+    expect(await outcome(storeWith(...all), { accepted: empty.key })).toBe(empty.key);
+  });
+
+  test('without origins is known by its cluster ID, until a restore has replaced its data', async () => {
+    const [first, second] = [
+      { ...lost, origin: undefined },
+      { ...empty, origin: undefined },
+    ];
+    const store = storeWith(first, second);
+    expect(await outcome(store)).toMatch(new RegExp(`two backups: ${empty.key} .* ${lost.key}`));
+    expect(await outcome(store, { accepted: empty.key })).toBe(empty.key);
+
+    const restored = { ...made(2, '', 'a'), origin: undefined };
+    expect(await outcome(storeWith(first, second, restored))).toBe(restored.key);
+    const pruned = storeWith(second, restored);
+    const replaced = { place: LOCATION, origin: undefined, clusterId: empty.cluster.id, time: NOW };
+    const record = { key: lost.key, raftIndex: 1, clusterId: lost.cluster.id, addresses: [], proven: true };
+    await recordRestore(pruned, replaced, record, signal);
+    expect(await outcome(pruned)).toBe(restored.key);
+  });
+
+  test('is no predecessor of the cluster before it', async () => {
+    expect(await outcome(storeWith(...all), { origin: 'old' })).toBe(lost.key);
+  });
+});

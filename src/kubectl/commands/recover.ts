@@ -1,0 +1,196 @@
+import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import { createOneTimeKey } from '../../recovery/envelope.ts';
+import { apiPath, folderPath, secretPath } from '../../recovery/kv-path.ts';
+import {
+  chooseVersion,
+  describeKeys,
+  describeSecret,
+  type Miss,
+  type RecoveredSecret,
+  type RecoveredVersion,
+} from '../../api/recovered.ts';
+import { Failure } from '../../base/failure.ts';
+import { parseTime } from '../../base/parse-time.ts';
+import { writePrivateFile } from '../../base/private-file.ts';
+import { confirm } from '../../base/prompt.ts';
+import type { Stored } from '../../kube/object.ts';
+import type { Access } from '../connection/access.ts';
+import { execInSandboxPod, type Progress } from '../jobs/exec-executor.ts';
+import { liveLocation, readCurrent, writeBack, writeMetadata, type CurrentSecret } from '../live/kv.ts';
+import { withLiveServer, type LiveServer } from '../live/session.ts';
+import { readPermissions, type Permissions } from '../live/permissions.ts';
+import { failureFrom } from '../jobs/wait-for-job.ts';
+
+/** What is to be brought back, and where to. */
+export interface RecoverOptions {
+  readonly before?: string;
+  readonly backup?: string;
+  readonly secretVersion?: string;
+  readonly file?: string;
+  readonly yes?: boolean;
+}
+
+/** What came out of `recover`, for programs: no values. */
+export interface Recovered extends Omit<
+  RecoveredSecret,
+  'versions' | 'metadata' | 'mountId' | 'mountRequiresCas' | 'name'
+> {
+  readonly versions: readonly (Omit<RecoveredVersion, 'data'> & { readonly keys: readonly string[] })[];
+  /** Whether a version was written to the running OpenBao or to a file. */
+  readonly written: boolean;
+}
+
+/** The terminal that `recover` works with. */
+export interface Terminal extends Progress {
+  readonly process: Pick<NodeJS.Process, 'env' | 'stdin' | 'stderr'>;
+}
+
+/** The backups of a cluster. */
+export interface BackupSource {
+  /** Runs the executor and returns its report. */
+  readonly runExecutor: (args: readonly [string, ...string[]]) => Promise<Readonly<Record<string, unknown>>>;
+  /** While retention is held: key of the last backup that has the lost data. */
+  readonly lastGood?: string | undefined;
+}
+
+/** Brings one secret back from a backup, with the user's own token. The token goes to the live server only. */
+export function recover(
+  access: Access,
+  cluster: Stored<OpenBaoCluster>,
+  options: RecoverOptions & { readonly path: string },
+  terminal: Terminal,
+): Promise<Recovered> {
+  const { process, signal } = terminal;
+  const source: BackupSource = {
+    runExecutor: (args) => execInSandboxPod(access, cluster, args, terminal),
+    lastGood: cluster.status?.backup?.retentionHeld?.lastGood,
+  };
+  return withLiveServer(access, cluster, { env: process.env, signal }, (live) =>
+    recoverInto(live, source, options, terminal),
+  );
+}
+
+/**
+ * The work of {@link recover}. Nothing of the backup is shown before the live server has said that the token may read it.
+ * @throws {Failure} `server-forbidden` if it may not, whether or not the backup has the secret
+ */
+export async function recoverInto(
+  live: LiveServer,
+  source: BackupSource,
+  options: RecoverOptions & { readonly path: string },
+  terminal: Terminal,
+): Promise<Recovered> {
+  const path = secretPath(live.namespace, options.path);
+  const flags = searchFlags(options, source);
+  const permissions = await readPermissions(live);
+  const key = await createOneTimeKey();
+  // Older executors refuse --envelope at once. They do not escape paths, so they could return another secret.
+  const report = await source.runExecutor([
+    'recover',
+    `--for=${key.publicKey}`,
+    '--envelope=jwe',
+    ...flags,
+    '--',
+    path,
+  ]);
+  const result = await key.decrypt(report.envelope);
+  if ('miss' in result) throw await failureFor(await withLivePaths(live, result.miss), path, permissions);
+  const { secret } = result;
+  await permissions.requireRead(apiPath(await liveLocation(live, secret), 'data'), path);
+  terminal.log(`\n${describeSecret(secret)}`);
+  const version = chooseVersion(secret, options.secretVersion);
+  const written = await bringBack({ live, permissions }, secret, version, { ...options, ...terminal });
+  const { namespace, mount, engine, backup, made, damaged, destroyedVersion } = secret;
+  const versions = secret.versions.map(({ data, ...one }) => ({ ...one, keys: Object.keys(data) }));
+  return { path, namespace, mount, engine, backup, made, damaged, destroyedVersion, versions, written };
+}
+
+function searchFlags({ before, backup }: RecoverOptions, { lastGood }: BackupSource): string[] {
+  // Refuse a bad time before a pod is started.
+  const flags = [
+    ...(before === undefined ? [] : [`--before=${parseTime(before, '--before').toISOString()}`]),
+    ...(backup === undefined ? [] : [`--backup=${backup}`]),
+  ];
+  return flags.length === 0 && lastGood !== undefined ? [`--fallback=${lastGood}`] : flags;
+}
+
+/** A miss with the API paths that the live server has for it. */
+async function withLivePaths(live: LiveServer, miss: Miss): Promise<Miss> {
+  if (miss.location === undefined) return miss;
+  const location = await liveLocation(live, miss.location);
+  const listPath = miss.listPath && folderPath(location);
+  return { ...miss, readPath: apiPath(location, 'data'), listPath };
+}
+
+/** As much of a miss as the token may know. */
+async function failureFor(
+  { failure, readPath, listPath }: Miss,
+  path: string,
+  permissions: Permissions,
+): Promise<Failure> {
+  if (listPath !== undefined && (await permissions.allow('list', listPath))) return failureFrom(failure);
+  if (readPath !== undefined) await permissions.requireRead(readPath, path);
+  if (listPath === undefined) return failureFrom(failure);
+  return new Failure('config', `${path}: is not a secret in the backups that were searched`, {
+    hint: 'Give the full path of one secret, or look into older backups with --before.',
+  });
+}
+
+interface Session {
+  readonly live: LiveServer;
+  readonly permissions: Permissions;
+}
+
+async function bringBack(
+  session: Session,
+  secret: RecoveredSecret,
+  version: RecoveredVersion,
+  { file, yes, process, log: tell, signal }: RecoverOptions & Terminal,
+): Promise<boolean> {
+  const { live } = session;
+  const name = version.version === undefined ? 'the value in the backup' : `version ${version.version}`;
+  const settings = Object.keys(secret.metadata).join(', ');
+  if (file !== undefined) {
+    writePrivateFile(file, version.data);
+    tell(`\n${file}: has ${name}${settings && `, but not its metadata (${settings})`}`);
+    return true;
+  }
+  const current = await readCurrent(live, secret);
+  tell(`\nOpenBao: ${live.node.address}\n${describeCurrent(current)}`);
+  if (yes !== true) {
+    if (!process.stdin.isTTY) {
+      tell(`Nothing was written. To bring ${name} back, add --yes; to get its values, --file.`);
+      return false;
+    }
+    const asks = `Type yes to make ${name} the latest one there`;
+    await confirm({ prompt: asks, expected: 'yes', otherwise: 'nothing was written' }, process, signal);
+  }
+  if (current.version === 0 && settings !== '')
+    tell(`Its metadata (${settings}) ${await bringMetadataBack(session, secret)}`);
+  const made = await writeBack(live, secret, version, current);
+  tell(`${secret.path}: ${name} is back${made === undefined ? '' : ` as version ${made}`}`);
+  return true;
+}
+
+/** @returns what became of the metadata, as the end of a sentence */
+async function bringMetadataBack({ live, permissions }: Session, secret: RecoveredSecret): Promise<string> {
+  const dataPath = apiPath(secret, 'data');
+  // Do not leave metadata behind for a secret that cannot be written.
+  if (!(await permissions.allow('create', dataPath)))
+    return `is not restored: your token may not create ${dataPath}.`;
+  return {
+    written: 'is back.',
+    exists: 'is not restored: the running OpenBao has other metadata, which stays.',
+    forbidden: `is not restored: your token needs read and create on ${apiPath(secret, 'metadata')}.`,
+  }[await writeMetadata(live, secret)];
+}
+
+function describeCurrent({ version, data }: CurrentSecret): string {
+  if (data !== undefined) {
+    const number = version === undefined ? '' : ` version ${version}`;
+    return `The running OpenBao has${number}: ${describeKeys(data)}`;
+  }
+  return version === undefined || version === 0
+    ? 'The running OpenBao does not have this secret.'
+    : `In the running OpenBao it was deleted after version ${version}.`;
+}

@@ -1,0 +1,47 @@
+import { expect, test } from '@jest/globals';
+import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import type { Stored } from '../../kube/object.ts';
+import type { Reader } from '../connection/access.ts';
+import { collectReport } from './report.ts';
+
+const metadata = (name: string, labels = {}): object => ({
+  ...{ name, namespace: 'prod', labels, creationTimestamp: '2026-12-18T09:00:00Z' },
+});
+const event = (name: string): object => ({
+  metadata: metadata(`${name}.1`),
+  involvedObject: { kind: 'Pod', name },
+  message: `about ${name}`,
+});
+const OBJECTS: Record<string, object[]> = {
+  PersistentVolumeClaim: [{ metadata: metadata('data-bao-0', { 'app.kubernetes.io/instance': 'bao' }) }],
+  Event: ['bao', 'bao-0', 'data-bao-0', 'shop-0'].map(event),
+};
+
+/** The report on the cluster `bao`. */
+function reportOn(spec: object): Promise<Record<string, string>> {
+  const client = {
+    list: ({ kind }: { readonly kind: string }) => Promise.resolve(OBJECTS[kind] ?? []),
+    read: () => Promise.resolve({}),
+  } as unknown as Reader;
+  return collectReport({
+    access: { client, namespace: 'prod', flags: [], typed: [] },
+    cluster: { metadata: metadata('bao'), spec } as Stored<OpenBaoCluster>,
+    operatorNamespace: 'openbao-system',
+    version: '1.0.0',
+    now: new Date('2026-12-18T09:30:00Z'),
+    kubectl: () => Promise.resolve(''),
+  });
+}
+
+test('has the events of its cluster, and not those of other programs in the namespace', async () => {
+  const files = await reportOn({});
+  const events = files['events.txt'] ?? '';
+  expect(events.match(/about \S+/g)).toEqual(['about bao', 'about bao-0', 'about data-bao-0']);
+});
+
+test('has no logs of servers that others run, whose pods are not known', async () => {
+  expect(await reportOn({})).toHaveProperty(['members.log']);
+  const files = await reportOn({ external: { addresses: ['http://openbao-internal:8200'] } });
+  expect(files).not.toHaveProperty(['members.log']);
+  expect(files).toHaveProperty(['backups.log']);
+});

@@ -1,0 +1,100 @@
+import { expect, test } from '@jest/globals';
+import type { BackupMade } from '../../model/backup/history.ts';
+import { chooseBackup } from '../state/choose-backup.ts';
+import { describeRestore, requireLogin } from './restore.ts';
+
+const made = (day: number): BackupMade => ({
+  key: `prod/bao/${day}.snap`,
+  kind: 'scheduled',
+  time: `2026-12-${day}T03:00:10Z`,
+  bytes: 1_000,
+});
+const [newest, older] = [made(18), made(17)];
+const status = { backup: { lastSuccess: newest, recent: [newest, older] } };
+
+test.each([
+  ['the latest one, by its key', {}, { source: { key: newest.key }, known: newest }],
+  ['one that is named', { backup: older.key }, { source: { key: older.key }, known: older }],
+  ['one of which only the bucket knows', { backup: 'x' }, { source: { key: 'x' }, known: undefined }],
+  [
+    'the latest one before a time, by its key',
+    { before: '2026-12-18T01:00:00+01:00' },
+    { source: { key: older.key }, known: older },
+  ],
+  [
+    'one from before all that the status knows',
+    { before: '2026-12-01' },
+    { source: { before: '2026-12-01T00:00:00.000Z' }, known: undefined },
+  ],
+])('takes %s', (_what, wish, choice) => {
+  expect(chooseBackup({ status }, wish)).toEqual(choice);
+});
+
+test('never takes what was saved before a restore, unless it is named', () => {
+  const replaced: BackupMade = { ...made(19), kind: 'pre-restore' };
+  const after = { backup: { lastSuccess: replaced, recent: [replaced, newest, older] } };
+  expect(chooseBackup({ status: after }, {})).toEqual({ source: {}, known: undefined });
+  expect(chooseBackup({ status: after }, { before: '2026-12-20' }).known).toBe(newest);
+  expect(chooseBackup({ status: after }, { backup: replaced.key }).known).toBe(replaced);
+});
+
+test('refuses a key together with a time, which would count for nothing', () => {
+  expect(() => chooseBackup({ status }, { backup: older.key, before: '2026-12-18' })).toThrow('--before');
+});
+
+test('leaves the choice to the operator where the status knows no backup', () => {
+  expect(chooseBackup({ status: {} }, {})).toEqual({ source: {}, known: undefined });
+});
+
+test('refuses what is no time', () => {
+  expect(() => chooseBackup({ status }, { before: 'friday' })).toThrow('--before: "friday" is not a time');
+});
+
+test('needs a token for external servers only', () => {
+  const external = { spec: { external: { addresses: ['https://bao:8200'] } } };
+  expect(() => {
+    requireLogin(external, {});
+  }).toThrow('--token-secret: is needed');
+  requireLogin(external, { tokenSecret: 'login' });
+  requireLogin({ spec: {} }, {});
+});
+
+const predecessor = { count: 8, backup: 'prod/bao/old.snap', time: '2026-12-10T03:00:00Z' };
+const retentionHeld = { reason: 'EntriesLost', message: 'secret/ is gone', backup: newest.key };
+const lastFailure = { time: newest.time, job: 'job', code: 'code', message: '', damaged: [newest.key] };
+const withStatus = (more: object): { status: typeof status } => ({
+  status: { backup: { ...status.backup, ...more } },
+});
+
+test.each([
+  ['a predecessor', { predecessor }, /old.snap\n.*2026-12-10.*\n.*8 backups of the earlier/, 'created again'],
+  [
+    'held retention',
+    { retentionHeld: { ...retentionHeld, lastGood: 'prod/bao/a b.snap' } },
+    /--backup='prod\/bao\/a b.snap'\n.*has the lost data/,
+    'may lack data',
+  ],
+  ['held retention without a last good backup', { retentionHeld }, /--backup=\S+17.snap/, 'may lack data'],
+  ['a damaged backup', { rehearsal: { lastFailure } }, /18.snap\n.*\n.*damaged\n.*17.snap/, 'damaged'],
+])('with %s, lists the candidates and lets the user choose', (_what, more, candidates, warning) => {
+  const cluster = { metadata: { name: 'bao', namespace: 'prod' }, ...withStatus(more) };
+  expect(() => chooseBackup(cluster, {})).toThrow(
+    expect.objectContaining({ code: 'config', hint: expect.stringMatching(candidates) }),
+  );
+  expect(chooseBackup(cluster, { before: '2026-12-18' }).source).toEqual({ key: older.key });
+  const named = chooseBackup(cluster, { backup: newest.key });
+  expect(describeRestore(cluster as never, named, new Date())).toMatch(
+    new RegExp(`^Warning .*${warning}`, 'm'),
+  );
+});
+
+test('a time does not select a damaged backup', () => {
+  const cluster = withStatus({ rehearsal: { lastFailure } });
+  expect(() => chooseBackup(cluster, { before: '2026-12-19' })).toThrow(`found ${newest.key} damaged`);
+});
+
+test("takes the predecessor's latest backup while the cluster has none of its own", () => {
+  expect(chooseBackup({ status: { backup: { predecessor } } }, {}).source).toEqual({
+    key: predecessor.backup,
+  });
+});

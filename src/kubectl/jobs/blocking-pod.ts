@@ -1,0 +1,58 @@
+import { hasEnded, lossOf } from '../../model/backup/job-failure.ts';
+import { Job, Pod } from '../../kube/kinds.ts';
+import type { Stored } from '../../kube/object.ts';
+import { kubectlCommand, type Access, type Reader } from '../connection/access.ts';
+
+const COMPONENT = 'app.kubernetes.io/component';
+const INSTANCE = 'app.kubernetes.io/instance';
+/** The component of Jobs that the plugin creates for itself. */
+export const AD_HOC = 'by-hand';
+
+/** Why a pod waits for another one. */
+export interface Blocker {
+  /** Names the other pod or its Job, and the command that removes it. */
+  readonly message: string;
+  /** Whether it will end soon without help. */
+  readonly endsByItself: boolean;
+}
+
+/** Finds the pod that keeps `waiting` from being scheduled: only one pod of a cluster opens a backup at a time. */
+export async function findBlocker(
+  access: Pick<Access<Reader>, 'client' | 'typed'>,
+  waiting: Stored<Pod>,
+  now: Date,
+): Promise<Blocker | undefined> {
+  const { namespace, labels = {} } = waiting.metadata;
+  if (labels[COMPONENT] !== 'rehearsal' || waiting.spec?.nodeName !== undefined) return undefined;
+  const selector = `${INSTANCE}=${labels[INSTANCE] ?? ''},${COMPONENT}=rehearsal`;
+  const pods = await access.client.list(Pod, { namespace, labels: selector });
+  const other = pods.find(
+    (pod) => pod.metadata.uid !== waiting.metadata.uid && pod.spec?.nodeName !== undefined && !hasEnded(pod),
+  );
+  return other && describeBlocker(access, other, now);
+}
+
+async function describeBlocker(
+  access: Pick<Access<Reader>, 'client' | 'typed'>,
+  pod: Stored<Pod>,
+  now: Date,
+): Promise<Blocker> {
+  const { namespace, name, labels = {}, deletionTimestamp } = pod.metadata;
+  const blocker = (cause: string, command: string, endsByItself = false): Blocker => ({
+    message: `only one pod opens a backup at a time, and ${cause}: ${kubectlCommand(access, command)}`,
+    endsByItself,
+  });
+  const loss = lossOf(pod, now);
+  if (loss !== undefined) {
+    const cause = `the pod ${name} cannot end: ${loss.message ?? ''}. If that node is down, remove the pod`;
+    return blocker(cause, `delete pod ${name} --force`);
+  }
+  if (deletionTimestamp !== undefined) return { message: `the pod ${name} is ending`, endsByItself: true };
+  const jobName = labels['batch.kubernetes.io/job-name'];
+  const job = jobName === undefined ? undefined : await access.client.get(Job, { namespace, name: jobName });
+  if (job === undefined) return blocker(`the pod ${name} is running. To remove it`, `delete pod ${name}`);
+  const remove = `delete job ${job.metadata.name}`;
+  return job.metadata.labels?.[COMPONENT] === AD_HOC
+    ? blocker(`the Job ${jobName} of another recover or compare is running. If nobody uses it`, remove)
+    : blocker(`the rehearsal ${jobName} is running. To go first`, remove, true);
+}

@@ -1,0 +1,81 @@
+import { spawn } from 'node:child_process';
+import { createInterface } from 'node:readline';
+import { specOf, type OpenBaoCluster } from '../../api/cluster/resource.ts';
+import { Failure, messageOf } from '../../base/failure.ts';
+import { API_PORT, caSecretOf, namesOf } from '../../model/names.ts';
+import { isRefusal } from '../../kube/failure.ts';
+import { Secret } from '../../kube/kinds.ts';
+import type { Stored } from '../../kube/object.ts';
+import { textIn } from '../../kube/secret-value.ts';
+import type { Access } from '../connection/access.ts';
+import { showPrompts } from '../connection/kubectl.ts';
+
+/** An address at which OpenBao can be reached until `close` is called. */
+export interface Endpoint {
+  readonly address: string;
+  readonly ca: string | undefined;
+  readonly close: () => void;
+}
+
+/**
+ * Forwards a local port to the Service of a cluster.
+ * @throws {Failure} `config` if that fails, or others run the servers
+ */
+export async function forwardTo(
+  access: Access,
+  cluster: Stored<OpenBaoCluster>,
+  signal: AbortSignal,
+): Promise<Endpoint> {
+  const spec = specOf(cluster, cluster.status?.version);
+  const { name } = cluster.metadata;
+  if (spec.external !== undefined) {
+    throw new Failure('config', `BAO_ADDR is not set, and others run the servers of ${name}`, {
+      hint: 'Set BAO_ADDR to an address at which you reach them, such as that of a port-forward.',
+    });
+  }
+  const ca = await readAuthority(access, cluster, caSecretOf(namesOf(cluster), spec) ?? '');
+  const args = ['port-forward', ...access.flags, `service/${name}`, `:${API_PORT}`];
+  const child = spawn('kubectl', args, { stdio: ['inherit', 'pipe', 'pipe'], signal });
+  const hidePrompts = showPrompts(child.stderr);
+  const errors: string[] = [];
+  createInterface(child.stderr).on('line', (line) => errors.push(line));
+  const port = await new Promise<string | undefined>((resolve) => {
+    createInterface(child.stdout).on('line', (line) => resolve(/127\.0\.0\.1:(\d+) ->/.exec(line)?.[1]));
+    child.once('close', () => resolve(undefined));
+    child.once('error', (error) => {
+      errors.push(messageOf(error));
+      resolve(undefined);
+    });
+  });
+  hidePrompts();
+  // A credential plugin may outlive kubectl and hold the pipe.
+  if (port === undefined) child.stderr.destroy();
+  signal.throwIfAborted();
+  const close = (): void => void child.kill();
+  if (port !== undefined) return { address: `https://localhost:${port}`, ca, close };
+  close();
+  throw new Failure('config', `kubectl port-forward service/${name}: ${errors.join('; ') || 'no response'}`, {
+    hint: 'Set BAO_ADDR to an address at which you reach OpenBao.',
+  });
+}
+
+async function readAuthority(
+  { client }: Access,
+  { metadata: { namespace } }: Stored<OpenBaoCluster>,
+  name: string,
+): Promise<string | undefined> {
+  try {
+    const secret = await client.get(Secret, { namespace, name });
+    return secret && textIn(secret, 'ca.crt');
+  } catch (error) {
+    if (!isRefusal(error, 'Forbidden')) throw error;
+    throw new Failure(
+      'kubernetes-refused',
+      `Secret ${name}: you may not read the CA certificate of OpenBao`,
+      {
+        hint: 'Set BAO_ADDR and BAO_CACERT, as you do for bao.',
+        cause: error,
+      },
+    );
+  }
+}

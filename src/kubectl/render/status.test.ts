@@ -1,0 +1,341 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from '@jest/globals';
+import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import { KubeFailure } from '../../kube/failure.ts';
+import type { Pod } from '../../kube/kinds.ts';
+import type { Stored } from '../../kube/object.ts';
+import type { Reader } from '../connection/access.ts';
+import { overviewOf, type Overview } from '../diagnosis/overview.ts';
+import { readClusterStates, type ClusterState } from '../state/cluster-state.ts';
+import { describeCluster, describeClusters } from './status.ts';
+import { WIDTH } from './text.ts';
+
+/** Clusters of a real operator, as they were at a time. */
+interface Recorded {
+  readonly now: string;
+  readonly cluster: Stored<OpenBaoCluster>;
+  readonly pods: readonly Stored<Pod>[];
+}
+
+const SCENES = JSON.parse(
+  readFileSync(join(import.meta.dirname, '../testing/scenes.json'), 'utf8'),
+) as Record<string, Recorded>;
+
+function sceneOf(name: string, more: Partial<ClusterState> = {}): ClusterState {
+  const { now, ...recorded } = SCENES[name] as Recorded;
+  return { ...recorded, restores: [], unseen: [], typed: [], now: new Date(now), ...more };
+}
+
+function shown(name: string, more?: Partial<ClusterState>): string {
+  const scene = sceneOf(name, more);
+  return describeCluster(overviewOf(scene), scene.now);
+}
+
+test('a healthy cluster', () => {
+  expect(shown('prod')).toMatch(
+    new RegExp(
+      [
+        '^prod in the namespace prod: healthy',
+        '',
+        'Members   3 of 3 ready, OpenBao 2.4.0, leader prod-0',
+        'Seal      static, unsealed',
+        'Backups   latest \\d+ min ago: verified, manual, 26.2 kB',
+        '          prod/prod/\\S+.snap',
+        '          next in \\d h \\(2026-12-21 03:00 UTC\\)',
+        '          1 stored \\(26.2 kB\\) in s3://openbao-backups at https://stores.svc$',
+      ].join('\n'),
+    ),
+  );
+});
+
+describe.each([
+  [
+    'stuck',
+    'stuck-0: not ready, ImagePullBackOff',
+    'stuck-0: ImagePullBackOff',
+    'kubectl describe pod stuck-0',
+  ],
+  [
+    'secretless',
+    'Backups   no verified backup yet',
+    'the Secret bucket does not exist',
+    'kubectl create secret generic bucket --from-literal=accessKeyId=… \\',
+  ],
+  [
+    'sealed',
+    'Seal      static; sealed: sealed-0',
+    'sealed-0: sealed.',
+    'kubectl get secret sealed-unseal-key && kubectl delete pod sealed-0',
+  ],
+  ['late', 'one is due since 9 h', 'a backup was due at', 'kubectl openbao backup late --wait'],
+  [
+    'upgrade',
+    'to 2.4.2: 0 of 3 members run it',
+    'upgrade-1 does not get ready',
+    'kubectl describe pod upgrade-1',
+  ],
+])('%s', (name, state, trouble, command) => {
+  test('is shown with what is wrong, and the command for it', () => {
+    const text = shown(name);
+    expect(text).toContain(`${name} in the namespace prod: needs attention`);
+    expect(text).toContain(state);
+    const [, first = ''] = text.split('What needs attention');
+    expect(first.replace(/\s+/g, ' ')).toContain(trouble);
+    expect(first).toContain(`\n     ${command}\n`.trimEnd());
+  });
+
+  test('names each trouble once, in lines that fit a terminal', () => {
+    const { attention } = overviewOf(sceneOf(name));
+    expect(attention).toHaveLength(name === 'upgrade' ? 2 : 1);
+    const isText = (line: string): boolean => !line.trim().includes(' ') || line.length <= WIDTH;
+    expect(shown(name).split('\n').every(isText)).toBe(true);
+  });
+});
+
+test('a first backup is not asked for while there is no leader', () => {
+  const { cluster, ...scene } = sceneOf('stuck');
+  const condition = { type: 'BackupHealthy', status: 'Unknown', reason: 'NoBackupYet', message: 'no backup' };
+  const lastTransitionTime = '2026-12-18T09:00:00Z';
+  const conditions = [...(cluster.status?.conditions ?? []), { ...condition, lastTransitionTime }];
+  const spec = { ...(cluster.spec as object), backup: { schedule: '0 3 * * *' } };
+  const asked = { ...cluster, spec, status: { ...cluster.status, conditions } } as typeof cluster;
+  const { attention } = overviewOf({ ...scene, cluster: asked });
+  expect(attention.map(({ says }) => says.split(':')[0])).toEqual(['stuck-0']);
+});
+
+/** The healthy cluster with rehearsals, other conditions, and the result of its last rehearsal. */
+function withConditions(
+  conditions: readonly object[],
+  rehearsal?: object,
+  more: object = {},
+): Partial<ClusterState> {
+  const { cluster } = sceneOf('prod');
+  const { backup, ...spec } = cluster.spec as { readonly backup: object };
+  const status = {
+    ...cluster.status,
+    conditions: conditions.map((one) => ({ lastTransitionTime: '2026-12-18T09:00:00Z', ...one })),
+    backup: { ...cluster.status?.backup, rehearsal, ...more },
+  };
+  return {
+    cluster: {
+      ...cluster,
+      spec: { ...spec, backup: { ...backup, rehearsal: {} } },
+      status,
+    } as typeof cluster,
+  };
+}
+
+test('a first backup is not asked for while Kubernetes creates no member', () => {
+  const scene = withConditions([
+    { type: 'Ready', status: 'False', reason: 'MembersMissing', message: 'exceeded quota' },
+    { type: 'BackupHealthy', status: 'Unknown', reason: 'NoBackupYet', message: 'no backup' },
+  ]);
+  expect(overviewOf(sceneOf('prod', { ...scene, pods: [] })).attention).toMatchObject([
+    { says: 'exceeded quota' },
+  ]);
+});
+
+const UNHEALTHY = { type: 'BackupHealthy', status: 'False', message: 'why' };
+const UNRESTORABLE = { type: 'BackupRestorable', status: 'False', message: 'why' };
+
+test.each([
+  ['RehearsalFailed', UNRESTORABLE, /^kubectl create job --from=cronjob\/prod-rehearsal /],
+  ['BackupDamaged', UNRESTORABLE, /^kubectl openbao backup prod --wait\n.*prod-rehearsal/],
+  ['PodStuck', UNRESTORABLE, /^kubectl describe jobs,pods .*component=rehearsal$/],
+  [
+    'SealKeyMissing',
+    UNRESTORABLE,
+    /exec prod-\d -- cat \/openbao\/unseal\/key > .*\n.*create secret generic prod-unseal-key/,
+  ],
+  ['BackupMissing', UNHEALTHY, /^kubectl openbao backup prod --wait/],
+  ['TooOld', UNHEALTHY, /^kubectl openbao backup prod --wait/],
+  ['Expired', { ...UNHEALTHY, type: 'CertificatesValid' }, /^kubectl describe openbaocluster prod$/],
+])('REH-4: a cluster is not healthy with the reason %s', (reason, condition, command) => {
+  const { state, attention } = overviewOf(sceneOf('prod', withConditions([{ ...condition, reason }])));
+  expect(state).toBe('needs attention');
+  expect(attention.flatMap(({ commands }) => commands).join('\n')).toMatch(command);
+});
+
+const commandsIn = (name: string, more: Partial<ClusterState>): string[] =>
+  overviewOf(sceneOf(name, more)).attention.flatMap(({ commands }) => commands);
+
+test('held retention offers recover and restore before accepting the loss', () => {
+  const held = { type: 'RetentionHeld', status: 'True', reason: 'EntriesLost', message: 'lost' };
+  const retentionHeld = { reason: 'EntriesLost', message: 'lost', backup: 'a b/new', lastGood: 'a b/good' };
+  expect(commandsIn('prod', withConditions([held], undefined, { retentionHeld }))).toEqual([
+    "kubectl openbao recover PATH prod --backup='a b/good'",
+    "kubectl openbao restore prod --backup='a b/good'",
+    "kubectl annotate --overwrite openbaocluster prod 'openbao.org/accepted-backup=a b/new'",
+  ]);
+});
+
+test('the backups of a predecessor need a decision', () => {
+  const found = { type: 'PredecessorBackups', status: 'True', reason: 'Undecided', message: 'found' };
+  expect(commandsIn('prod', withConditions([found], undefined, { predecessor: { backup: 'old' } }))).toEqual([
+    'kubectl openbao restore prod --backup=old',
+    'kubectl annotate --overwrite openbaocluster prod openbao.org/accepted-backup=old',
+  ]);
+});
+
+test('the lines of a message that quotes a server are no commands', () => {
+  const ready = { type: 'Ready', status: 'False', reason: 'NoLeader', message: 'x\necho \u001b[2J' };
+  expect(commandsIn('prod', withConditions([ready]))).toEqual(['kubectl describe openbaocluster prod']);
+  expect(shown('prod', withConditions([ready]))).not.toContain('\u001b');
+});
+
+test('a deleted seal key is noticed before the operator reports it', async () => {
+  const { cluster, pods, now } = sceneOf('prod');
+  const list = ({ kind }: { readonly kind: string }) => Promise.resolve(kind === 'Pod' ? pods : []);
+  const stateWith = async (get: () => Promise<undefined>): Promise<string | undefined> => {
+    const access = { client: { list, get } as unknown as Reader, typed: [] };
+    return (await readClusterStates(access, [cluster], { namespace: 'prod', now })).map(overviewOf)[0]?.state;
+  };
+  expect(await stateWith(() => Promise.resolve(undefined))).toBe('needs attention');
+  const forbidden = KubeFailure.refused('get', { code: 403, reason: 'Forbidden' });
+  expect(await stateWith(() => Promise.reject(forbidden))).toBe('healthy');
+});
+
+test('nothing is restarted or deleted without the seal key, or without a quorum', () => {
+  const { cluster } = sceneOf('sealed');
+  const lost = { type: 'Stalled', status: 'True', reason: 'QuorumLost', message: 'sealed-1 has the data' };
+  const noQuorum = { ...cluster, status: { ...cluster.status, conditions: [lost] } } as typeof cluster;
+  for (const more of [{ cluster: noQuorum }, { sealKeys: { state: 'missing' } }] as const) {
+    expect(commandsIn('sealed', more)).not.toHaveLength(0);
+    expect(commandsIn('sealed', more).join()).not.toContain('delete');
+  }
+});
+
+test.each([
+  [['prod-2'], 'replace its volume'],
+  [['prod-1', 'prod-2'], 'Keep its volume'],
+])('with a corrupt database in %j the advice is: %s', (corrupt, advice) => {
+  const lastState = { terminated: { message: 'Error: failed to open bolt file: invalid database' } };
+  const containerStatuses = [
+    { name: 'openbao', state: { waiting: { reason: 'CrashLoopBackOff' } }, lastState },
+  ];
+  const pods = sceneOf('prod').pods.map((pod) =>
+    corrupt.includes(pod.metadata.name) ? { ...pod, status: { containerStatuses } } : pod,
+  ) as ClusterState['pods'];
+  expect(overviewOf(sceneOf('prod', { pods })).attention[0]?.says).toContain(advice);
+});
+
+test('the expiry of certificates and what a rehearsal did not try are shown', () => {
+  const { cluster } = sceneOf(
+    'prod',
+    withConditions([], { time: '2026-12-20T18:00:00Z', notTried: ['plugins'] }),
+  );
+  const status = { ...cluster.status, certificateExpiry: '2027-01-20T00:00:00Z' };
+  expect(shown('prod', { cluster: { ...cluster, status } })).toMatch(
+    /expire in 30 d \(2027-01-20\)[^]*not tried: plugins/,
+  );
+});
+
+test('the last rehearsal is shown, and a failure since then', () => {
+  expect(shown('prod', withConditions([]))).toContain('Rehearsal no restore has been rehearsed yet');
+  const time = sceneOf('prod').now.toISOString();
+  const rehearsal = {
+    time,
+    level: 4,
+    message: 'was restored',
+    lastFailure: { time, code: 'rehearsal-failed' },
+  };
+  expect(shown('prod', withConditions([], rehearsal))).toMatch(
+    /\nRehearsal last run failed .* ago \(rehearsal-failed\)\n +level 4 of 4, .* ago: was restored$/,
+  );
+});
+
+test('commands lead to the cluster that was asked for', () => {
+  const typed = ['--context=east', '--namespace=prod'];
+  expect(shown('stuck', { typed })).toContain('kubectl describe pod stuck-0 --context=east --namespace=prod');
+});
+
+test('several clusters are a table, which says how to see more', () => {
+  const overviews = Object.keys(SCENES).map((name): Overview => overviewOf(sceneOf(name)));
+  const text = describeClusters(overviews, sceneOf('prod').now);
+  expect(text).toMatch(/^NAMESPACE +NAME +READY +VERSION +BACKUP +STATE\n/);
+  expect(text).toMatch(/prod +prod +3\/3 +2\.4\.0 +\d+ min +healthy\n/);
+  expect(text).toContain('What to do: kubectl openbao status stuck --namespace=prod');
+});
+
+test('commands lead to the namespace of each cluster where those of all are shown', async () => {
+  const { cluster, pods } = sceneOf('stuck');
+  const list = (kind: { readonly kind: string }): Promise<unknown> =>
+    Promise.resolve(kind.kind === 'Pod' ? pods : []);
+  const access = {
+    client: { list, get: () => Promise.resolve({ data: { key: 'a2V5' } }) } as unknown as Reader,
+    typed: ['--context=east', '--namespace=other'],
+  };
+  const scenes = await readClusterStates(access, [cluster], {
+    namespace: undefined,
+    now: sceneOf('stuck').now,
+  });
+  const [command] = scenes.flatMap((scene) =>
+    overviewOf(scene).attention.flatMap(({ commands }) => commands),
+  );
+  expect(command).toBe('kubectl describe pod stuck-0 --context=east --namespace=prod');
+  const overviews = ['prod', 'stuck'].map((name) => overviewOf(sceneOf(name)));
+  expect(describeClusters(overviews, sceneOf('prod').now, access.typed)).toContain(
+    'What to do: kubectl openbao status stuck --context=east --namespace=prod',
+  );
+});
+
+test.each([
+  [
+    'lacks the key secretAccessKey (it has accessKeyId). It needs accessKeyId and secretAccessKey',
+    `kubectl patch secret bucket --patch '{"stringData":{"secretAccessKey":"…"}}'`,
+  ],
+  ['has both accountKey and connectionString. Keep one of them', 'kubectl edit secret bucket'],
+])('a Secret that exists is not created again: it %s', (trouble, command) => {
+  const scene = sceneOf('secretless');
+  const { status } = scene.cluster;
+  const conditions = status?.conditions?.map((condition) =>
+    condition.reason === 'SecretNotUsable'
+      ? { ...condition, message: `spec.backup.target.credentialsSecretRef: Secret bucket ${trouble}` }
+      : condition,
+  );
+  const cluster = { ...scene.cluster, status: { ...status, conditions } } as Stored<OpenBaoCluster>;
+  const { attention } = overviewOf({ ...scene, cluster });
+  expect(attention.flatMap(({ commands }) => commands)).toContain(command);
+});
+
+test('what may not be listed is told, and not taken for missing', () => {
+  const blind = shown('prod', { pods: [], unseen: ['pods'] });
+  expect(blind).toContain('you may not list pods');
+  expect(blind).not.toMatch(/0 of 3|no leader|no member/);
+  expect(shown('prod', { unseen: ['openbaorestores'] })).toContain('you may not list openbaorestores');
+});
+
+test('servers that others run are shown with what they say, and with the commands for a login that is refused', () => {
+  const { cluster } = sceneOf('prod');
+  const commands = [
+    "echo 'path' | bao policy write backup -",
+    'bao write auth/kubernetes/role/backup audience=a',
+  ];
+  const message = ['OpenBao refuses the login of backups. Create it:', ...commands].join('\n');
+  const lastTransitionTime = '2026-12-18T09:00:00Z';
+  const external = {
+    ...cluster,
+    spec: { ...(cluster.spec as object), external: { addresses: ['http://openbao-internal:8200'] } },
+    status: {
+      ...{ members: '3/3', version: '2.6.2', leader: 'http://openbao-internal:8200 (10.0.0.7)' },
+      observedGeneration: 1,
+      conditions: [
+        { type: 'Ready', status: 'True', reason: 'Serving', message: '', lastTransitionTime },
+        { type: 'BackupReady', status: 'False', reason: 'LoginRefused', message, lastTransitionTime },
+      ],
+    },
+  } as Stored<OpenBaoCluster>;
+  const text = shown('prod', { cluster: external });
+  expect(text.replace(/\s+/g, ' ')).toContain(
+    'Servers 3/3 unsealed, version 2.6.2, leader http://openbao-internal:8200 (10.0.0.7) run by others at http://openbao-internal:8200',
+  );
+  for (const command of commands) expect(text).toContain(`\n     ${command}`);
+  expect(text).not.toContain('Seal');
+});
+
+test('with another key in the Secret, all keys of a member are saved, and no Secret is created', () => {
+  const commands = commandsIn('prod', { sealKeys: { state: 'present', ids: ['0ther000'] } }).join('\n');
+  expect(commands).toContain('tar -chf - -C /openbao/unseal . > rescued-seal-keys.tar');
+  expect(commands).not.toContain('create secret');
+});

@@ -1,0 +1,188 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from '@jest/globals';
+import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import type { Stored } from '../../kube/object.ts';
+import type { Access, Reader } from '../connection/access.ts';
+import { describeCard, stepsOf } from '../render/card.ts';
+import { readCard, type Card } from './card.ts';
+import { WIDTH } from '../render/text.ts';
+
+const SCENES = JSON.parse(
+  readFileSync(join(import.meta.dirname, '../testing/scenes.json'), 'utf8'),
+) as Record<string, { readonly cluster: Stored<OpenBaoCluster>; readonly pods: readonly unknown[] }>;
+const { cluster: recorded, pods } = SCENES.prod as (typeof SCENES)[string];
+/** The ID of the key in SECRETS. */
+const KEY_ID = '4bb06f8e';
+const cluster = structuredClone(recorded);
+Object.assign(cluster.status?.backup?.lastSuccess ?? {}, { sealKeyId: KEY_ID });
+const NOW = new Date('2026-12-21T09:00:00Z');
+/** Lines that a sheet of paper has. */
+const PAGE = 66;
+
+const SECRETS: Record<string, Record<string, string>> = {
+  'prod-unseal-key': { key: Buffer.alloc(32, 7).toString('base64') },
+  s3: {
+    accessKeyId: btoa('planted-id'),
+    secretAccessKey: btoa('planted-secret'),
+    caCert: btoa('planted-ca'),
+  },
+};
+
+/** What the API server of this cluster says. */
+function accessTo(secrets: typeof SECRETS = SECRETS): Access<Reader> {
+  const containers = [{ name: 'backup', image: 'ghcr.io/example/backup-executor:0.2.0' }];
+  const cronJob = { spec: { jobTemplate: { spec: { template: { spec: { containers } } } } } };
+  const client = {
+    get: ({ kind }: { kind: string }, { name }: { name: string }) =>
+      Promise.resolve(kind === 'CronJob' ? cronJob : secrets[name] && { data: secrets[name] }),
+    list: ({ kind }: { kind: string }) => Promise.resolve(kind === 'Pod' ? pods : []),
+  };
+  return { client: client as unknown as Reader, namespace: 'prod', flags: [], typed: [] };
+}
+
+/** The same cluster, changed. */
+function changed(spec: object, backup: object = {}): Stored<OpenBaoCluster> {
+  const { status = {} } = cluster;
+  return {
+    ...cluster,
+    spec: { ...(cluster.spec as object), ...spec },
+    status: { ...status, backup: { ...status.backup, ...backup } },
+  };
+}
+
+/** The card of a cluster as text, and its commands alone. */
+async function cardOf(
+  one: Stored<OpenBaoCluster>,
+  secrets?: typeof SECRETS,
+): Promise<{ readonly card: Card; readonly text: string; readonly commands: string }> {
+  const card = await readCard(accessTo(secrets), one);
+  const commands = stepsOf(card).flatMap((step) => step.commands);
+  return { card, text: describeCard(card, NOW), commands: commands.join('\n') };
+}
+
+function expectOnePage(text: string): void {
+  const lines = text.split('\n');
+  expect(lines.length).toBeLessThanOrEqual(PAGE);
+  expect(lines.filter((line) => line.length > WIDTH)).toEqual([]);
+}
+
+test('a card is one page, and has no secret', async () => {
+  const { card, text } = await cardOf(cluster);
+  expectOnePage(text);
+  for (const secret of Object.values(SECRETS).flatMap((data) => Object.values(data))) {
+    expect(JSON.stringify(card) + text).not.toContain(secret);
+    expect(JSON.stringify(card) + text).not.toContain(atob(secret));
+  }
+});
+
+test('the settings are those that reading the bucket takes, and the key is named by its SHA-256', async () => {
+  const { card, text } = await cardOf(cluster);
+  expect(card.settings).toEqual({
+    endpoint: 'https://stores.svc',
+    bucket: 'openbao-backups',
+    namespace: 'prod',
+    cluster: 'prod',
+  });
+  expect(card.seal).toMatchObject({ type: 'static', keyId: KEY_ID, secret: 'prod-unseal-key' });
+  expect(text).toContain('4bb06f8e4e3a7715d201d573d0aa423762e55dabd61a2c02278fa56cc6d294e0');
+  expect(text).toContain('WARNING: this store seems to run in the same Kubernetes cluster');
+  const outside = {
+    backup: { target: { bucket: 'b', endpoint: 'https://s3.example.com' }, jwtAuthRole: 'b' },
+  };
+  expect((await cardOf(changed(outside))).text).not.toContain('WARNING');
+});
+
+test('without the right to read Secrets the usual keys are named', async () => {
+  const { card, text } = await cardOf(cluster, {});
+  expect(card.credentials).toEqual({ secret: 's3', keys: ['accessKeyId', 'secretAccessKey'] });
+  expect(text).toContain(`key ID ${KEY_ID}`);
+});
+
+test('the configuration of another seal is on the card, without a token that stands in it', async () => {
+  const config = { address: 'https://kms.example.com:8200', key_name: 'unseal', token: 's.planted-token' };
+  const unseal = { type: 'transit', config, credentialsSecretRef: { name: 'kms-login' } };
+  const { card, commands, text } = await cardOf(changed({ unseal }));
+  expect(card.seal.configuration).toEqual({
+    seal: [{ transit: { ...config, token: '[redacted]' } }],
+  });
+  expect(commands).toContain('--env-file seal.env');
+  expect(text).toContain('Keep the Secret kms-login');
+  const json = /^\{ "storage"[^]*? \}$/m.exec(commands)?.[0] ?? '';
+  expect(JSON.parse(json)).toMatchObject({ seal: [{ transit: { key_name: 'unseal' } }] });
+});
+
+test('servers that others run with unseal keys get them back', async () => {
+  const { lastSuccess } = cluster.status?.backup ?? {};
+  const external = { external: { addresses: ['http://openbao-internal:8200'] } };
+  const shamir = changed(external, { lastSuccess: { ...lastSuccess, sealKeyId: undefined } });
+  const { card, commands, text } = await cardOf(shamir);
+  expect(card.seal.type).toBe('shamir');
+  expect(commands).toContain('--force');
+  expect(commands).toContain('docker exec -it bao bao operator unseal');
+  expect(commands).not.toContain('seal.key');
+  expectOnePage(text);
+  const { text: other } = await cardOf(changed(external));
+  expect(other).toContain('stanza "seal"');
+});
+
+test('there is no card without a backup, and what was saved before a restore is none', async () => {
+  const { lastSuccess } = cluster.status?.backup ?? {};
+  const saved = { ...lastSuccess, kind: 'pre-restore' };
+  await expect(cardOf(changed({}, { lastSuccess: saved, recent: [saved] }))).rejects.toMatchObject({
+    code: 'config',
+    hint: 'Back up first: kubectl openbao backup prod --wait',
+  });
+});
+
+test('after a change of the key, both keys are on the card and in the configuration', async () => {
+  const lastSuccess = { ...cluster.status?.backup?.lastSuccess, rootSealKeyId: '3d137fef' };
+  const unseal = { config: { previous_key_id: '3d137fef', previous_key: 'planted-key' } };
+  // The second is the status of an executor that does not read the root key.
+  for (const one of [changed({}, { lastSuccess }), changed({ unseal })]) {
+    const { card, text, commands } = await cardOf(one);
+    expect(text).toContain('Keep the earlier key 3d137fef too');
+    expect(card.seal.configuration).toMatchObject({
+      seal: [
+        {
+          static: {
+            current_key_id: KEY_ID,
+            previous_key_id: '3d137fef',
+            previous_key: 'file://previous.key',
+          },
+        },
+      ],
+    });
+    expect(commands).toContain('> previous.key');
+    expect(text).not.toContain('planted-key');
+  }
+});
+
+test('warns if the Secret is gone or has another key than the backup needs', async () => {
+  for (const { card, text } of [await cardOf(recorded), await cardOf(cluster, {})]) {
+    expect(text.replace(/\s+/g, ' ')).toContain('the Secret prod-unseal-key does not have this key');
+    expect(card.seal.sha256).toBeUndefined();
+  }
+});
+
+test('shows no option of a seal that is not known to be harmless', async () => {
+  const config = { lib: '/lib/p11.so', token_label: 'bao', pin: 'planted-pin' };
+  const { card } = await cardOf(changed({ unseal: { type: 'pkcs11', config } }));
+  expect(card.seal.configuration).toMatchObject({ seal: [{ pkcs11: { ...config, pin: '[redacted]' } }] });
+});
+
+test('quotes the images in its commands', async () => {
+  const { card } = await cardOf(cluster);
+  const steps = stepsOf({ ...card, images: { openbao: 'a:1;echo', executor: '$(echo)' } });
+  const commands = steps.flatMap((step) => step.commands).join('\n');
+  expect(commands).toContain("'a:1;echo'");
+  expect(commands).toContain("'$(echo)'");
+});
+
+test('keeps the backup that was accepted, which decides what latest means', async () => {
+  const metadata = {
+    ...cluster.metadata,
+    annotations: { 'openbao.org/accepted-backup': 'prod/prod/a.snap' },
+  };
+  expect((await cardOf({ ...cluster, metadata })).commands).toContain('accepted-backup: prod/prod/a.snap');
+});

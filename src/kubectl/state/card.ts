@@ -1,0 +1,252 @@
+import { createHash } from 'node:crypto';
+import type { BackupSpec } from '../../api/cluster/backup.ts';
+import { specOf, type OpenBaoCluster } from '../../api/cluster/resource.ts';
+import type { ClusterSpec } from '../../api/cluster/spec.ts';
+import type { ClusterStatus } from '../../api/cluster/status.ts';
+import { PROVIDER_KEYS } from '../../api/credentials.ts';
+import { SETTINGS } from '../../api/settings.ts';
+import { settingsFrom, TARGET_SETTINGS } from '../../api/target-settings.ts';
+import type { Target } from '../../api/target.ts';
+import { Failure } from '../../base/failure.ts';
+import { parseJson } from '../../base/json.ts';
+import { pluginSettings } from '../../controller/manifests/seal-plugin.ts';
+import { ACCEPTED, type BackupMade } from '../../model/backup/history.ts';
+import { targetUrl } from '../../model/backup/target.ts';
+import { EXECUTOR } from '../../model/backup/job-failure.ts';
+import { namesOf } from '../../model/names.ts';
+import type { RehearsalStatus } from '../../model/backup/rehearsals.ts';
+import { digestOf, keyIn } from '../../controller/model/secrets.ts';
+import { imageIn } from '../../model/server-pod.ts';
+import { isRefusal } from '../../kube/failure.ts';
+import { Secret } from '../../kube/kinds.ts';
+import type { Stored } from '../../kube/object.ts';
+import { kubectlCommand, type Access, type Reader } from '../connection/access.ts';
+import { Redactor, redactSealOptions } from '../redaction/redact.ts';
+import { findBackupCronJob } from '../jobs/wait-for-job.ts';
+import { readClusterState } from './cluster-state.ts';
+
+/** What is needed on the day when Kubernetes is gone, without any secret. */
+export interface Card {
+  readonly namespace: string;
+  readonly cluster: string;
+  /** OpenBao's own ID of the cluster. */
+  readonly clusterId: string | undefined;
+  /** The bucket with prefix and endpoint, in words. */
+  readonly target: string;
+  /** What `backup-executor` needs to find the backups, as in its configuration file. */
+  readonly settings: Readonly<Record<string, string>>;
+  /** The Secret with the credentials of the bucket, and its keys as far as they are known. */
+  readonly credentials: { readonly secret: string | undefined; readonly keys: readonly string[] };
+  /** The latest verified backup. */
+  readonly backup: Pick<BackupMade, 'key' | 'time' | 'bytes' | 'sha256'>;
+  readonly seal: CardSeal;
+  readonly images: { readonly openbao: string; readonly executor: string };
+  /** The last successful rehearsal of a restore. */
+  readonly rehearsal: RehearsalStatus | undefined;
+}
+
+/** The seal that the backup needs, and where its key is. */
+export interface CardSeal {
+  /** `static`, `transit`, …; of servers that others run only `shamir` is known. */
+  readonly type: string | undefined;
+  readonly keyId: string | undefined;
+  /** An earlier key that the backup needs too, since it encrypts the root key. */
+  readonly previousKeyId?: string | undefined;
+  /** SHA-256 of the static key `keyId`; undefined for other seals, and where its Secret cannot be read or has another key. */
+  readonly sha256?: string | undefined;
+  /** Set if the Secret does not have the static key `keyId`. */
+  readonly keyMissing?: true;
+  /** The Secret with the static key, or with the variables that OpenBao reaches the seal with. */
+  readonly secret?: string | undefined;
+  /** What the configuration of a server needs for it. */
+  readonly configuration: Readonly<Record<string, unknown>>;
+}
+
+/**
+ * Reads what a recovery card says.
+ * @throws {Failure} `config` where there is no backup to recover from
+ */
+export async function readCard(access: Access<Reader>, cluster: Stored<OpenBaoCluster>): Promise<Card> {
+  const executor = await executorImage(access, cluster);
+  const { namespace, name } = cluster.metadata;
+  const { version, clusterId, backup: history = {} } = cluster.status ?? {};
+  const spec = specOf(cluster, version);
+  const backup = latestIn(history, access, name);
+  const { key, time, bytes, sha256 } = backup;
+  const target = (spec.backup as BackupSpec).target;
+  const openbao = await openbaoImage(access, cluster, spec);
+  const { rehearsal } = history;
+  return {
+    namespace,
+    cluster: name,
+    clusterId,
+    target: targetUrl(target),
+    settings: { ...settingsFor(target), namespace, cluster: name, ...acceptedIn(cluster) },
+    credentials: await credentialsOf(access, namespace, target),
+    backup: { key, time, bytes, sha256 },
+    seal: await sealOf(access, { cluster, spec, openbao, backup }),
+    images: { openbao, executor },
+    rehearsal: rehearsal?.time === undefined ? undefined : rehearsal,
+  };
+}
+
+/** Without it, `latest` would ask again about the backups of a predecessor. */
+function acceptedIn({ metadata }: Stored<OpenBaoCluster>): Record<string, string> {
+  const accepted = metadata.annotations?.[ACCEPTED];
+  return accepted === undefined ? {} : { [SETTINGS.acceptedBackup.flag]: accepted };
+}
+
+/** The backup that `latest` means: what was saved before a restore is the data that was replaced. */
+function latestIn(
+  { lastSuccess, recent = [] }: NonNullable<ClusterStatus['backup']>,
+  access: Access<Reader>,
+  cluster: string,
+): BackupMade {
+  const latest = [lastSuccess, ...recent].find((made) => made !== undefined && made.kind !== 'pre-restore');
+  if (latest !== undefined) return latest;
+  throw new Failure(
+    'config',
+    `the cluster ${cluster} has no verified backup yet, so a card has nothing to lead to`,
+    {
+      hint: `Back up first: ${kubectlCommand(access, `openbao backup ${cluster} --wait`)}`,
+    },
+  );
+}
+
+/**
+ * The image that makes the backups.
+ * @throws {Failure} `config` for a cluster without `spec.backup`
+ */
+async function executorImage(access: Access<Reader>, cluster: Stored<OpenBaoCluster>): Promise<string> {
+  const { jobTemplate } = (await findBackupCronJob(access, cluster)).spec;
+  const { containers = [] } = jobTemplate.spec?.template.spec ?? {};
+  return containers.find(({ name }) => name === EXECUTOR)?.image ?? '';
+}
+
+/** The image that the members run, or of the version that servers of others have. */
+async function openbaoImage(
+  access: Access<Reader>,
+  cluster: Stored<OpenBaoCluster>,
+  { image, version }: ClusterSpec,
+): Promise<string> {
+  const { pods } = await readClusterState(access, cluster, new Date());
+  const running = pods
+    .filter(({ metadata }) => metadata.labels?.['app.kubernetes.io/instance'] === cluster.metadata.name)
+    .map(imageIn);
+  return running.find(Boolean) ?? image ?? `openbao/openbao:${cluster.status?.version ?? version}`;
+}
+
+/** Settings that only matter for new backups, or for pods in this Kubernetes cluster. */
+const ONLY_HERE: ReadonlySet<string> = new Set<keyof typeof TARGET_SETTINGS>([
+  'roleArn',
+  'serverSideEncryption',
+  'kmsKey',
+  'storageClass',
+  'tags',
+  'checksum',
+  'azureEncryptionScope',
+  'partSize',
+  'concurrency',
+]);
+
+/** The settings that reading a target takes, without those that have their default. */
+function settingsFor(target: Target): Record<string, string> {
+  const settings = Object.entries(settingsFrom(target)).flatMap(([name, value]) => {
+    const { flag, ...setting } = TARGET_SETTINGS[name as keyof typeof TARGET_SETTINGS];
+    const isDefault =
+      value === undefined || value === '' || ('default' in setting && setting.default === value);
+    return isDefault || ONLY_HERE.has(name) ? [] : [[flag, value] as const];
+  });
+  return Object.fromEntries(settings);
+}
+
+/** A Secret: null if it does not exist, undefined if we may not read it. Its values never leave this file. */
+async function readSecret(
+  { client }: Pick<Access<Reader>, 'client'>,
+  namespace: string,
+  name: string,
+): Promise<Stored<Secret> | null | undefined> {
+  try {
+    return (await client.get(Secret, { namespace, name })) ?? null;
+  } catch (error) {
+    if (isRefusal(error, 'Forbidden')) return undefined;
+    throw error;
+  }
+}
+
+async function credentialsOf(
+  access: Access<Reader>,
+  namespace: string,
+  {
+    provider,
+    credentialsSecretRef,
+  }: Target & { readonly credentialsSecretRef?: { readonly name: string } | undefined },
+): Promise<Card['credentials']> {
+  if (provider === 'file') return { secret: undefined, keys: [] };
+  const secret = credentialsSecretRef?.name;
+  const found = secret === undefined ? undefined : await readSecret(access, namespace, secret);
+  const [usual = []] = PROVIDER_KEYS[provider].logins;
+  return { secret, keys: Object.keys(found?.data ?? Object.fromEntries(usual.map((key) => [key, '']))) };
+}
+
+interface Sealed {
+  readonly cluster: Stored<OpenBaoCluster>;
+  readonly spec: ClusterSpec;
+  /** Image of the members. */
+  readonly openbao: string;
+  readonly backup: BackupMade;
+}
+
+async function sealOf(access: Access<Reader>, sealed: Sealed): Promise<CardSeal> {
+  const { spec, openbao, backup } = sealed;
+  const ids = { keyId: backup.sealKeyId, previousKeyId: backup.rootSealKeyId };
+  // Shamir is the only seal without a key of its own.
+  if (spec.external !== undefined)
+    return { type: ids.keyId === undefined ? 'shamir' : undefined, ...ids, configuration: {} };
+  const { type, config = {}, credentialsSecretRef } = spec.unseal;
+  if (type === 'static') return staticSealOf(access, sealed);
+  const seal = [{ [type]: redactSealOptions(config) }];
+  const configuration = { ...pluginSettings(spec, openbao, 'plugins'), seal };
+  const shown = parseJson(new Redactor().json(configuration)) as typeof configuration;
+  return { type, ...ids, secret: credentialsSecretRef?.name, configuration: shown };
+}
+
+async function staticSealOf(access: Access<Reader>, { cluster, spec, backup }: Sealed): Promise<CardSeal> {
+  const { namespace, unsealKey: secret } = namesOf(cluster);
+  const found = await readSecret(access, namespace, secret);
+  const key = keyWithId(found, spec, backup.sealKeyId);
+  const keyId = backup.sealKeyId ?? (key && digestOf(key));
+  const previousKeyId = previousKeyOf(spec, backup);
+  const previous = previousKeyId !== undefined && {
+    previous_key_id: previousKeyId,
+    previous_key: 'file://previous.key',
+  };
+  const seal = [{ static: { current_key_id: keyId, current_key: 'file://seal.key', ...previous } }];
+  return {
+    ...{ type: 'static', keyId, previousKeyId, secret, configuration: { seal } },
+    sha256: key && createHash('sha256').update(key).digest('hex'),
+    ...(found !== undefined && key === undefined && { keyMissing: true }),
+  };
+}
+
+/** The key in the Secret, if the members use it under that ID. */
+function keyWithId(
+  secret: Stored<Secret> | null | undefined,
+  spec: ClusterSpec,
+  id: string | undefined,
+): Buffer | undefined {
+  const key = secret ? keyIn(secret) : undefined;
+  const { current_key: other, current_key_id: given } = spec.unseal.config ?? {};
+  if (key === undefined || other !== undefined) return undefined;
+  return id === undefined || id === (given ?? digestOf(key)) ? key : undefined;
+}
+
+/** Older executors do not report the key of the root key, so a configured previous key may be needed. */
+function previousKeyOf(
+  { unseal }: ClusterSpec,
+  { sealKeyId, rootSealKeyId, rootKeyRead }: BackupMade,
+): string | undefined {
+  const configured = unseal.config?.previous_key_id;
+  if (rootSealKeyId !== undefined || rootKeyRead === true) return rootSealKeyId;
+  return typeof configured === 'string' && configured !== sealKeyId ? configured : undefined;
+}

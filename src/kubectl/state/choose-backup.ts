@@ -1,0 +1,127 @@
+import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import { Failure } from '../../base/failure.ts';
+import { parseTime } from '../../base/parse-time.ts';
+import { shellWord } from '../../base/shell.ts';
+import type { BackupMade } from '../../model/backup/history.ts';
+
+type BackupStatus = NonNullable<NonNullable<OpenBaoCluster['status']>['backup']>;
+
+/** Which backup is asked for. */
+export interface BackupSelector {
+  readonly backup?: string | undefined;
+  readonly before?: string | undefined;
+}
+
+/** `spec.source` of an OpenBaoRestore, and what is known of the backup that it means. */
+export interface SelectedBackup {
+  readonly source: { readonly key?: string; readonly before?: string };
+  readonly known: BackupMade | undefined;
+}
+
+/**
+ * The backup to restore. One that the status knows is named by its key, so a backup made while the user reads the question does not
+ * replace it. As for the operator, a backup made before a restore is never the latest: it has the data that was replaced.
+ * @throws {Failure} `config` for an invalid time, for a time with a key, and with the candidates where the latest backup is in doubt
+ */
+export function chooseBackup(
+  cluster: Pick<OpenBaoCluster, 'status'>,
+  selector: BackupSelector,
+): SelectedBackup {
+  const status = cluster.status?.backup ?? {};
+  const { backup, before } = selector;
+  if (backup === undefined) return before === undefined ? latest(status) : latestBefore(before, status);
+  if (before === undefined) return byKey(backup, status);
+  throw new Failure('config', '--before: has no effect with --backup, which names one backup', {
+    hint: 'Remove one of them.',
+  });
+}
+
+function byKey(key: string, { recent = [] }: BackupStatus): SelectedBackup {
+  return { source: { key }, known: recent.find((made) => made.key === key) };
+}
+
+function latest(status: BackupStatus): SelectedBackup {
+  const { lastSuccess, predecessor, retentionHeld } = status;
+  if (retentionHeld !== undefined) {
+    throw ambiguous(`the latest backup may have lost data: ${retentionHeld.message}`, status);
+  }
+  if (predecessor !== undefined) {
+    // Until the new cluster has a backup of its own, there is only one candidate.
+    if (lastSuccess === undefined || lastSuccess.key === predecessor.backup) {
+      return byKey(requireUndamaged(predecessor.backup, status), status);
+    }
+    throw ambiguous('the bucket also has backups of an earlier cluster with this name', status);
+  }
+  if (lastSuccess !== undefined && lastSuccess.kind !== 'pre-restore') {
+    return { source: { key: requireUndamaged(lastSuccess.key, status) }, known: lastSuccess };
+  }
+  const [newest] = regular(status);
+  if (newest !== undefined) requireUndamaged(newest.key, status);
+  return { source: {}, known: undefined };
+}
+
+function latestBefore(before: string, status: BackupStatus): SelectedBackup {
+  const time = parseTime(before, '--before').getTime();
+  const known = regular(status).find((made) => Date.parse(made.time) < time);
+  // Older ones are in the bucket, where the operator finds them.
+  return known === undefined
+    ? { source: { before: new Date(time).toISOString() }, known }
+    : { source: { key: requireUndamaged(known.key, status) }, known };
+}
+
+function regular({ recent = [] }: BackupStatus): BackupMade[] {
+  return recent.filter(({ kind }) => kind !== 'pre-restore');
+}
+
+function isDamaged(key: string, { rehearsal }: BackupStatus): boolean {
+  return rehearsal?.lastFailure?.damaged?.includes(key) === true;
+}
+
+function requireUndamaged(key: string, status: BackupStatus): string {
+  if (isDamaged(key, status)) throw ambiguous(`a rehearsal found ${key} damaged`, status);
+  return key;
+}
+
+/** A refusal that lists the backups to choose from. */
+function ambiguous(reason: string, status: BackupStatus): Failure {
+  const { lastSuccess, predecessor, retentionHeld } = status;
+  const keys = [
+    retentionHeld?.lastGood,
+    predecessor?.backup,
+    retentionHeld?.backup,
+    lastSuccess?.key,
+    ...regular(status).map(({ key }) => key),
+  ].filter((key) => key !== undefined);
+  const candidates = [...new Set(keys)].flatMap((key) => [
+    `  --backup=${shellWord(key)}`,
+    ...factsAbout(key, status).map((fact) => `      ${fact}`),
+  ]);
+  return new Failure('config', `nothing was restored, because ${reason}`, {
+    hint: ['Choose a backup, or give the time of the loss with --before:', ...candidates].join('\n'),
+  });
+}
+
+function factsAbout(key: string, status: BackupStatus): string[] {
+  const { predecessor, retentionHeld } = status;
+  const isOfPredecessor = key === predecessor?.backup;
+  const time = isOfPredecessor ? predecessor.time : byKey(key, status).known?.time;
+  return [
+    ...(time === undefined ? [] : [`made at ${time}`]),
+    ...(key === retentionHeld?.lastGood ? ['the last backup that has the lost data'] : []),
+    ...(isOfPredecessor ? [`the latest of ${predecessor.count} backups of the earlier cluster`] : []),
+    ...warningsAbout(key, status),
+  ];
+}
+
+/** What speaks against restoring a backup, as far as the status knows. */
+export function warningsAbout(key: string, status: BackupStatus = {}): string[] {
+  const { predecessor, retentionHeld } = status;
+  const made = Date.parse(byKey(key, status).known?.time ?? '');
+  const isOfSuccessor =
+    predecessor !== undefined && key !== predecessor.backup && made > Date.parse(predecessor.time);
+  return [
+    ...(isDamaged(key, status) ? ['a rehearsal found it damaged'] : []),
+    ...(key === retentionHeld?.backup ? ['it may lack data that earlier backups have'] : []),
+    ...(isOfSuccessor ? ['it was made after the cluster was created again'] : []),
+  ];
+}

@@ -1,0 +1,74 @@
+import { isExternal, type OpenBaoCluster } from '../../api/cluster/resource.ts';
+import type { Component } from '../../model/names.ts';
+import type { Access } from '../connection/access.ts';
+
+/** The log that each component belongs to. A new component does not compile until it is listed. */
+const SOURCE_OF: Readonly<Record<Component, 'members' | 'backups'>> = {
+  server: 'members',
+  backup: 'backups',
+  inventory: 'backups',
+  restore: 'backups',
+  verification: 'backups',
+  rehearsal: 'backups',
+  isolation: 'backups',
+};
+
+function selectorFor(source: 'members' | 'backups'): string {
+  const components = Object.entries(SOURCE_OF).flatMap(([name, its]) => (its === source ? [name] : []));
+  return `app.kubernetes.io/component in (${components.join(', ')})`;
+}
+
+/** Whose logs can be shown, with the labels of their pods. */
+export const LOG_SOURCES = {
+  members: selectorFor('members'),
+  backups: selectorFor('backups'),
+  operator: 'app.kubernetes.io/name=openbao-operator',
+} as const;
+/** One of {@link LOG_SOURCES}. */
+export type LogSource = keyof typeof LOG_SOURCES;
+
+/** The logs that a cluster has: the operator does not know the pods of servers that others run. */
+export function sourcesOf(cluster: Pick<OpenBaoCluster, 'spec'> | undefined): LogSource[] {
+  const all = Object.keys(LOG_SOURCES) as LogSource[];
+  return cluster !== undefined && isExternal(cluster) ? all.filter((source) => source !== 'members') : all;
+}
+
+/** Which lines of a log. */
+export interface LogSelection {
+  /** Lines of each container. */
+  readonly tail: string;
+  readonly since?: string | undefined;
+  readonly follow?: boolean | undefined;
+  readonly timestamps?: boolean | undefined;
+  readonly operatorNamespace: string;
+}
+
+/** Containers that are followed at most: members, sidecars and Jobs of one cluster stay below it. */
+const MOST = 50;
+
+/** The command of kubectl that prints these logs, each line with its pod before it. */
+export function logCommand(
+  { flags }: Pick<Access, 'flags'>,
+  cluster: string,
+  source: LogSource,
+  selection: LogSelection,
+): string[] {
+  const { tail, since, follow = false, timestamps = false, operatorNamespace } = selection;
+  const isOperator = source === 'operator';
+  const labels = [...(isOperator ? [] : [`app.kubernetes.io/instance=${cluster}`]), LOG_SOURCES[source]];
+  return [
+    'logs',
+    ...flags,
+    // Of a flag that is there twice kubectl takes the last one.
+    ...(isOperator ? [`--namespace=${operatorNamespace}`] : []),
+    `--selector=${labels.join()}`,
+    '--all-containers',
+    '--prefix',
+    '--ignore-errors',
+    `--max-log-requests=${MOST}`,
+    `--tail=${tail}`,
+    ...(since === undefined ? [] : [`--since=${since}`]),
+    ...(follow ? ['--follow'] : []),
+    ...(timestamps ? ['--timestamps'] : []),
+  ];
+}

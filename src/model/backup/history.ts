@@ -1,0 +1,222 @@
+import type { ClusterStatus } from '../../api/cluster/status.ts';
+import type { ReportedBackup, ReportedResult } from '../../api/report.ts';
+import { shellWord } from '../../base/shell.ts';
+import { parseObjectKey } from '../../snapshot/keys.ts';
+import { omittedBackups } from './cut-report.ts';
+import type { Cause } from './job-failure.ts';
+import type { Outcome } from './job-outcome.ts';
+
+/** `status.backup` of a cluster. */
+export type BackupStatus = NonNullable<ClusterStatus['backup']>;
+/** A backup in a status. */
+export type BackupMade = NonNullable<BackupStatus['lastSuccess']>;
+
+/** Backups that the status lists. */
+const RECENT = 5;
+
+/** What of a status still holds when backups go to `target`: what it says of another bucket does not. */
+export function statusFor(before: BackupStatus, target: string): BackupStatus {
+  if (before.target === undefined || before.target === target) return before;
+  const { lastAttemptTime, lastFailure, consecutiveFailures, nextRun, dueSince, countedJobs } = before;
+  return { lastAttemptTime, lastFailure, consecutiveFailures, nextRun, dueSince, countedJobs };
+}
+
+/** Those that the status does not contain yet, in the order in which they ended. It names all that are still there. */
+export function uncountedOutcomes(before: BackupStatus, outcomes: readonly Outcome[]): Outcome[] {
+  return outcomes
+    .filter(({ uid }) => before.countedJobs?.includes(uid) !== true)
+    .toSorted((a, b) => a.ended.getTime() - b.ended.getTime());
+}
+
+/** Annotation of an OpenBaoCluster: key of the backup that may differ from those before it. */
+export const ACCEPTED = 'openbao.org/accepted-backup';
+
+/** Arguments of kubectl that accept a backup. */
+export function acceptCommand(cluster: string, key: string, ...flags: readonly string[]): string {
+  return [
+    'annotate',
+    '--overwrite',
+    ...flags,
+    'openbaocluster',
+    cluster,
+    shellWord(`${ACCEPTED}=${key}`),
+  ].join(' ');
+}
+
+/** Why a run has deleted no old backup although `retention` says so. */
+function heldIn({ held }: ReportedResult): BackupStatus['retentionHeld'] {
+  return held && { reason: held.reason, message: held.message, backup: held.key, lastGood: held.lastGood };
+}
+
+/** What a backup run has found that needs a decision. It replaces what was known. */
+function warningsIn(report: ReportedResult): BackupStatus {
+  const { unusable } = report.inventory ?? {};
+  return {
+    retentionHeld: heldIn(report),
+    unusable: unusable === undefined ? undefined : { reason: 'BackupDamaged', backup: unusable },
+    // A run that could not list knows nothing about a predecessor.
+    ...(report.inventory && { predecessor: predecessorIn(report) }),
+  };
+}
+
+function predecessorIn({ inventory }: ReportedResult): BackupStatus['predecessor'] {
+  const { predecessor: found } = inventory ?? {};
+  return found && { count: found.count, backup: found.newest, time: found.finished };
+}
+
+/**
+ * The status after one more run.
+ * @param target where backups go now; a run that was begun before that was changed only counts
+ */
+export function afterRun(before: BackupStatus, outcome: Outcome, target: string): BackupStatus {
+  const { report, ended, job, failure } = outcome;
+  const { consecutiveFailures = 0 } = before;
+  return {
+    ...before,
+    // Its pod was gone before its report was read: the target has to be listed.
+    ...(outcome.succeeded && report === undefined && { target: undefined }),
+    ...(report?.backup &&
+      outcome.target === target && {
+        ...found(before, outcome),
+        lastSuccess: madeOf(report.backup),
+        ...warningsIn(report),
+      }),
+    ...(failure && { lastFailure: { time: ended.toISOString(), job, ...wordsOf(failure) } }),
+    consecutiveFailures: hasBackup(outcome) ? 0 : consecutiveFailures + 1,
+    lastAttemptTime: ended.toISOString(),
+  };
+}
+
+/**
+ * The status after the target was listed, as for {@link afterRun}. A run that ended meanwhile has reported more.
+ * @param origin of backups that this cluster made: its uid. Those of an earlier one of its name prove nothing about it
+ */
+export function afterInventory(
+  before: BackupStatus,
+  outcome: Outcome,
+  target: string,
+  origin: string,
+): BackupStatus {
+  const { report, failure } = outcome;
+  const isKnown = before.target === target && before.targetFailure === undefined;
+  if (isKnown || outcome.target !== target) return before;
+  // Credentials that may only write make good backups; how many there are then stays unknown.
+  if (failure !== undefined && failure.code !== 'store-forbidden') {
+    return { ...before, target, targetFailure: wordsOf(failure) };
+  }
+  const status = {
+    ...before,
+    // Without a count the bucket is not listed again.
+    ...(failure && { count: undefined, bytes: undefined }),
+    ...found(before, outcome),
+    ...(report && listedIn(before, report, origin)),
+    listedTime: outcome.ended.toISOString(),
+  };
+  return withoutBackups(status, before.damaged ?? []);
+}
+
+function listedIn(before: BackupStatus, report: ReportedResult, origin: string): BackupStatus {
+  const own = report.recent?.find((backup) => backup.origin === origin);
+  const predecessor = predecessorIn(report);
+  // The run that made it has reported more about it.
+  const isNew = own !== undefined && own.key !== before.lastSuccess?.key;
+  return { ...(isNew && { lastSuccess: madeOf(own) }), ...(predecessor && { predecessor }) };
+}
+
+/** The status without some backups. If `lastSuccess` is one, the backup of the same OpenBao before it takes its place. */
+export function withoutBackups(status: BackupStatus, keys: readonly string[]): BackupStatus {
+  if (keys.length === 0) return status;
+  const recent = status.recent?.filter(({ key }) => !keys.includes(key));
+  const latest = status.lastSuccess?.key;
+  if (latest === undefined || !keys.includes(latest)) return { ...status, recent };
+  const { clusterId } = parseObjectKey(latest) ?? {};
+  return { ...status, recent, lastSuccess: recent?.find(({ key }) => isOfCluster(key, clusterId)) };
+}
+
+/** Whether a key names a backup of an OpenBao, by the start of its cluster ID. */
+function isOfCluster(key: string, clusterId: string | undefined): boolean {
+  return clusterId !== undefined && parseObjectKey(key)?.clusterId === clusterId.slice(0, 8);
+}
+
+/**
+ * The status without a predecessor that a person has settled: the next backup run would report the same.
+ * @param clusterId OpenBao's own ID of the cluster, which a restore takes from the backup
+ * @param accepted key in the annotation {@link ACCEPTED}
+ */
+export function withoutSettled(
+  status: BackupStatus,
+  clusterId: string | undefined,
+  accepted: string | undefined,
+): BackupStatus {
+  const { predecessor, lastSuccess, count } = status;
+  if (predecessor === undefined) return status;
+  const isAccepted = accepted !== undefined && [predecessor.backup, lastSuccess?.key].includes(accepted);
+  const isSettled = isAccepted || count === 0 || isOfCluster(predecessor.backup, clusterId);
+  return isSettled ? { ...status, predecessor: undefined } : status;
+}
+
+/**
+ * The status where the newest backup counts although another OpenBaoCluster of this name has made it: one that is applied again keeps
+ * its data, and a restore brings data back.
+ * @param clusterId OpenBao's own id of the cluster, which goes with the data
+ */
+export function withEarlierBackup(status: BackupStatus, clusterId: string | undefined): BackupStatus {
+  const [newest] = status.recent ?? [];
+  if (status.lastSuccess !== undefined || newest === undefined || clusterId === undefined) return status;
+  return isOfCluster(newest.key, clusterId) ? { ...status, lastSuccess: newest } : status;
+}
+
+/** What a run saw of the target. */
+function found(before: BackupStatus, { report, target, ended }: Outcome): BackupStatus {
+  const made = report?.backup && madeOf(report.backup);
+  // The run reports more about its own backup than about the listed ones.
+  const listed = report?.recent
+    ?.map((each) => (each.key === made?.key ? made : madeOf(each)))
+    .concat(omittedBackups(report, before.recent));
+  const recent = listed ?? [...(made ? [made] : []), ...(before.recent ?? [])];
+  return {
+    ...(report?.inventory && {
+      count: report.inventory.count,
+      bytes: report.inventory.bytes,
+      listedTime: ended.toISOString(),
+    }),
+    recent: recent.filter(({ key }) => before.damaged?.includes(key) !== true).slice(0, RECENT),
+    target,
+    targetFailure: undefined,
+  };
+}
+
+/**
+ * Runs in a row that failed, with the cause of the last one. One that made its backup and could not delete old ones
+ * counts as well, though it breaks the row of those that made none.
+ */
+export function failedRuns(status: BackupStatus): { readonly count: number; readonly cause: string } {
+  const { lastFailure, lastAttemptTime, consecutiveFailures = 0 } = status;
+  return lastFailure === undefined || lastFailure.time !== lastAttemptTime
+    ? { count: 0, cause: '' }
+    : { count: Math.max(1, consecutiveFailures), cause: lastFailure.code };
+}
+
+/** Whether a run made a backup: one whose retention failed has done so all the same. */
+export function hasBackup({ succeeded, report }: Outcome): boolean {
+  return succeeded || report?.backup !== undefined;
+}
+
+function madeOf(backup: ReportedBackup & Pick<BackupMade, 'rootKeyRead'>): BackupMade {
+  const { key, kind, bytes, sha256, started, finished, leaderSeconds, source, sealKeyId, provenBy } = backup;
+  const seconds = (new Date(finished).getTime() - new Date(started).getTime()) / 1_000;
+  const held = leaderSeconds !== undefined && { leaderSeconds };
+  const from = source && { source: { role: source.role, address: source.address } };
+  const { rootSealKeyId, rootKeyRead } = backup;
+  const sealed = {
+    ...(sealKeyId !== undefined && { sealKeyId }),
+    ...(rootSealKeyId !== undefined && { rootSealKeyId }),
+    ...(rootKeyRead === true && { rootKeyRead }),
+  };
+  return { key, kind, time: finished, bytes, sha256, seconds, ...held, ...from, ...sealed, provenBy };
+}
+
+/** Field by field: the API server refuses a status with one more than the schema has. */
+function wordsOf({ code, message, hint }: Cause): Cause {
+  return { code, message, ...(hint !== undefined && { hint }) };
+}

@@ -1,0 +1,117 @@
+import { readReport, type ReportedResult } from '../../api/report.ts';
+import { parseJson } from '../../base/json.ts';
+import { isTrue } from '../../kube/conditions.ts';
+import type { Job, Pod } from '../../kube/kinds.ts';
+import type { Stored } from '../../kube/object.ts';
+import { TARGET } from './target.ts';
+import {
+  hasEnded,
+  lossOf,
+  reportedCause,
+  terminatedOf,
+  unreportedCause,
+  type Cause,
+  type JobCondition,
+  type Remains,
+  type Terminated,
+} from './job-failure.ts';
+
+/** How a Job ended. */
+export interface Outcome {
+  readonly uid: string;
+  readonly job: string;
+  readonly ended: Date;
+  readonly succeeded: boolean;
+  /** Where it put backups, or looked for them; undefined where that was not recorded. */
+  readonly target: string | undefined;
+  /** What the executor reported; undefined when it could not. */
+  readonly report: ReportedResult | undefined;
+  /** What failed, by the report of the executor or else by Kubernetes. */
+  readonly failure: Cause | undefined;
+}
+
+/** Annotation of a Job with the end of its program, where the pod had to go before Kubernetes could see that the run was over. */
+const ENDED = 'openbao.org/ended';
+
+/** The mark that keeps the outcome of a Job when its pod goes. */
+export function markOfEnd(terminated: Terminated): Record<string, string> {
+  return { [ENDED]: JSON.stringify(terminated) };
+}
+
+/**
+ * How a Job ended, or undefined while it runs. What counts is the end of its program: a sidecar may run for ever, or end
+ * badly. One whose pod is lost has failed: Kubernetes itself waits for the pod as long as it knows the node.
+ */
+export function outcomeOf(job: Stored<Job>, pods: readonly Stored<Pod>[], now: Date): Outcome | undefined {
+  const pod = podOf(job, pods);
+  const { uid, name, creationTimestamp, annotations } = job.metadata;
+  const terminated = (parsed(annotations?.[ENDED]) as Terminated | undefined) ?? terminatedOf(pod);
+  const end = endOf(job, { pod, terminated }, now);
+  if (end === undefined) return undefined;
+  const succeeded = end.type === 'Complete';
+  const report = readReport(terminated?.message);
+  return {
+    uid,
+    job: name,
+    succeeded,
+    report,
+    ended: new Date(end.lastTransitionTime ?? creationTimestamp),
+    target: annotations?.[TARGET],
+    failure: failureOf(end, { pod, terminated }, report?.failure),
+  };
+}
+
+function failureOf(end: JobCondition, remains: Remains, reported: Cause | undefined): Cause | undefined {
+  if (reported !== undefined) return reportedCause(reported, remains.pod);
+  return end.type === 'Complete' ? undefined : unreportedCause(end, remains);
+}
+
+function endOf(job: Stored<Job>, { pod, terminated }: Remains, now: Date): JobCondition | undefined {
+  const end = job.status?.conditions?.find(
+    ({ type, status: is }) => (type === 'Complete' || type === 'Failed') && is === 'True',
+  );
+  if (terminated !== undefined && !beginsAgain(job, terminated, pod)) {
+    const type = terminated.exitCode === 0 ? 'Complete' : 'Failed';
+    return {
+      ...end,
+      type,
+      status: 'True',
+      lastTransitionTime: terminated.finishedAt ?? end?.lastTransitionTime,
+    };
+  }
+  // Jobs and pods are watched apart: the report may still be on its way.
+  return pod === undefined || hasEnded(pod) ? end : lossOf(pod, now);
+}
+
+/** Whether a run was ended by a drained node or by suspending its Job. The Job starts another pod, unless it says that it has failed. */
+function beginsAgain(job: Stored<Job>, { exitCode }: Terminated, pod: Stored<Pod> | undefined): boolean {
+  if (exitCode === 0 || pod === undefined) return false;
+  const isDeleted = pod.metadata.deletionTimestamp !== undefined;
+  return isTrue(pod.status?.conditions, 'DisruptionTarget') || (isDeleted && wasSuspended(job));
+}
+
+/** The condition stays, as `False`, when a Job is resumed, and the deleted pod may still be there then. */
+function wasSuspended({ metadata, spec, status }: Stored<Job>): boolean {
+  if (metadata.annotations?.[ENDED] !== undefined) return false;
+  return spec?.suspend === true || status?.conditions?.some(({ type }) => type === 'Suspended') === true;
+}
+
+/** The pod of a Job, the last one if a drained node had it begin again. One of an earlier Job of this name may linger. */
+export function podOf(job: Stored<Job>, pods: readonly Stored<Pod>[]): Stored<Pod> | undefined {
+  const { uid } = job.metadata;
+  return pods
+    .filter(({ metadata }) => metadata.labels?.['batch.kubernetes.io/controller-uid'] === uid)
+    .toSorted((a, b) => a.metadata.creationTimestamp.localeCompare(b.metadata.creationTimestamp))
+    .at(-1);
+}
+
+/** Whether the program of a pod may be at work, now or later. */
+export function mayRun(pod: Stored<Pod>, now: Date): boolean {
+  return !hasEnded(pod) && terminatedOf(pod) === undefined && lossOf(pod, now) === undefined;
+}
+
+/** The object in a text, if there is one. */
+function parsed(text = ''): object | undefined {
+  const value = parseJson(text);
+  return typeof value === 'object' && value !== null ? value : undefined;
+}

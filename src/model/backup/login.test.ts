@@ -1,0 +1,36 @@
+import { execFileSync } from 'node:child_process';
+import { expect, test } from '@jest/globals';
+import { loginCommands, partsOf, withCommands } from './login.ts';
+
+const names = { namespace: 'team', backupAccount: 'bao-backup' };
+
+/** The arguments that `bao` gets from a shell. */
+function argumentsOf(command: string): string[] {
+  return execFileSync('sh', ['-c', `bao() { printf '%s\\n' "$@"; }; ${command}`])
+    .toString()
+    .trimEnd()
+    .split('\n');
+}
+
+test.each(['backup token_policies=admin #', 'a;echo b', '$(echo a)', "it's"])(
+  'the role %s stays one argument',
+  (jwtAuthRole) => {
+    const [, command = ''] = loginCommands({
+      names,
+      backup: { authPath: 'k;s', jwtAuthRole },
+      audience: 'a',
+    });
+    expect(argumentsOf(command)).toEqual([
+      ...['write', `auth/k;s/role/${jwtAuthRole}`, 'audience=a', 'bound_service_account_names=bao-backup'],
+      ...['bound_service_account_namespaces=team', 'token_policies=backup'],
+    ]);
+  },
+);
+
+test('a line break in a role or in the words of a server adds no command', () => {
+  const commands = loginCommands({ names, backup: { jwtAuthRole: 'a\necho b' }, audience: 'a' });
+  expect(partsOf(withCommands('refused: x\necho c', commands))).toEqual({
+    description: 'refused: x echo c:',
+    commands,
+  });
+});

@@ -1,0 +1,101 @@
+import type { BackupSpec } from '../../api/cluster/backup.ts';
+import type { ClusterSpec } from '../../api/cluster/spec.ts';
+import { trimSlashes } from '../../base/paths.ts';
+import { shellWord } from '../../base/shell.ts';
+import type { ClusterNames } from '../names.ts';
+
+type Login = Pick<BackupSpec, 'authPath' | 'jwtAuthRole' | 'tokenSecretRef' | 'appRoleSecretRef'>;
+
+/** Where the auth method is mounted that backups log in with. */
+export function authPathOf({ authPath, appRoleSecretRef }: Login): string {
+  return trimSlashes(authPath ?? (appRoleSecretRef === undefined ? 'jwt' : 'approle'));
+}
+
+/**
+ * Whether a Job has to try the login of backups. In a cluster of its own the operator can read the role at `auth/jwt`, and no other
+ * auth method.
+ */
+export function isLoginTried({ external, backup }: Pick<ClusterSpec, 'external' | 'backup'>): boolean {
+  if (backup === undefined) return false;
+  return external !== undefined || (backup.tokenSecretRef === undefined && authPathOf(backup) !== 'jwt');
+}
+
+/** What the commands for a login depend on. */
+export interface LoginInput {
+  readonly names: Pick<ClusterNames, 'namespace' | 'backupAccount'>;
+  readonly backup: Login;
+  /** Audience of the tokens that backups log in with. */
+  readonly audience: string;
+}
+
+/** All that backups have to be allowed. */
+export const SNAPSHOT_POLICY = 'path "sys/storage/raft/snapshot" { capabilities = ["read"] }';
+
+/** A ServiceAccount as its tokens name it. */
+export function subjectOf({
+  namespace,
+  account,
+}: {
+  readonly namespace: string;
+  readonly account: string;
+}): string {
+  return `system:serviceaccount:${namespace}:${account}`;
+}
+
+/** Command that creates the policy of backups, for any shell. */
+const WRITE_POLICY = `echo '${SNAPSHOT_POLICY}' | bao policy write backup -`;
+
+/** Commands that create what backups log in with, and its policy, to be run once by an administrator of OpenBao. */
+export function loginCommands({ names, backup, audience }: LoginInput): string[] {
+  const path = authPathOf(backup);
+  if (backup.tokenSecretRef !== undefined)
+    return [WRITE_POLICY, 'bao token create -orphan -period=768h -policy=backup -field=token'];
+  if (backup.appRoleSecretRef !== undefined) {
+    const role = `auth/${path}/role/backup`;
+    return [
+      WRITE_POLICY,
+      bao('write', role, 'token_policies=backup'),
+      bao('read', '-field=role_id', `${role}/role-id`),
+      bao('write', '-force', '-field=secret_id', `${role}/secret-id`),
+    ];
+  }
+  const { namespace, backupAccount: account } = names;
+  const role = `auth/${path}/role/${backup.jwtAuthRole ?? 'backup'}`;
+  // A path does not tell the type of its method, but people name one after the other.
+  const binding = /jwt|oidc/i.test(path)
+    ? [
+        'role_type=jwt',
+        'user_claim=sub',
+        `bound_audiences=${audience}`,
+        `bound_subject=${subjectOf({ namespace, account })}`,
+      ]
+    : [
+        `audience=${audience}`,
+        `bound_service_account_names=${account}`,
+        `bound_service_account_namespaces=${namespace}`,
+      ];
+  return [WRITE_POLICY, bao('write', role, ...binding, 'token_policies=backup')];
+}
+
+/** A command on one line. Tenants choose path and role, and an administrator pastes it. */
+function bao(...args: readonly string[]): string {
+  return ['bao', ...args.map((argument) => shellWord(argument.replace(/\p{Cc}/gu, '?')))].join(' ');
+}
+
+/** A message that ends with commands, each on a line of its own. */
+export function withCommands(message: string, commands: readonly string[]): string {
+  // The message may quote a server, whose lines must not pass for commands.
+  return [`${message.replace(/\s*\p{Cc}+\s*/gu, ' ')}:`, ...commands].join('\n');
+}
+
+/** The two parts of a message that {@link withCommands} has made; others have no commands. */
+export function partsOf(message: string): {
+  readonly description: string;
+  readonly commands: readonly string[];
+} {
+  const [first = '', ...lines] = message.split('\n');
+  // Lists of servers are indented.
+  if (lines.length === 0 || lines.some((line) => line.startsWith(' ')))
+    return { description: message, commands: [] };
+  return { description: first, commands: lines };
+}

@@ -1,0 +1,197 @@
+import { isTrue } from '../kube/conditions.ts';
+import type { Pod } from '../kube/kinds.ts';
+import type { Stored } from '../kube/object.ts';
+import { memberNames, type ClusterNames } from './names.ts';
+import { GROUP, imageIn, PATHS, SERVER, USER } from './server-pod.ts';
+
+type ContainerStatus = NonNullable<NonNullable<Pod['status']>['containerStatuses']>[number];
+
+/** One member as its pod shows it. OpenBao itself puts the labels on its pod. */
+export interface Member {
+  readonly pod: string;
+  readonly uid: string;
+  readonly ready: boolean;
+  /** Whether OpenBao itself is ready. Another container of its pod may not be. */
+  readonly serves: boolean;
+  readonly active: boolean;
+  /** Whether it has run for a while, and still says that it holds no data. */
+  readonly empty: boolean;
+  /** Whether it has not served for a while, since it does not run or is sealed: nothing is lost with its pod. */
+  readonly idle: boolean;
+  /** Whether it has not run for longer than any restart takes, or its node does not respond. */
+  readonly down: boolean;
+  /** Whether it has run for long enough to have found a leader. */
+  readonly settled: boolean;
+  /** Index of its last applied Raft entry. Read only after a loss of the quorum. */
+  readonly raftIndex?: number | undefined;
+  /** Undefined until OpenBao has labelled the pod. */
+  readonly sealed: boolean | undefined;
+  readonly version: string | undefined;
+  /** The one that the operator gave it. */
+  readonly image: string;
+  /** Since when it is ready, or is not. */
+  readonly since: Date;
+  /** Whether it runs what the StatefulSet says now, on a volume that stays. */
+  readonly current: boolean;
+  readonly leaving: boolean;
+  /** Whether its volume is being deleted: it goes when the pod does. */
+  readonly volumeLeaving: boolean;
+  /** What keeps it from starting, in Kubernetes' words: an image that cannot be pulled, no node that fits. */
+  readonly trouble: string | undefined;
+}
+
+/** The members of a StatefulSet that have a pod, by ordinal. */
+export function observeMembers(
+  { cluster, members }: ClusterNames,
+  pods: readonly Stored<Pod>[],
+  moment: Moment,
+): Member[] {
+  const known = new Map(
+    pods
+      .filter(({ metadata }) => metadata.labels?.['app.kubernetes.io/instance'] === cluster)
+      .map((pod) => [pod.metadata.name, pod]),
+  );
+  return memberNames(members)
+    .map((name) => known.get(name))
+    .filter((pod) => pod !== undefined)
+    .map((pod) => observe(pod, moment));
+}
+
+/** What is known besides the pods. */
+interface Moment {
+  /** Of the StatefulSet, as its pods carry it. */
+  readonly updateRevision: string | undefined;
+  readonly now: Date;
+  /** Members whose volumes are being deleted. */
+  readonly losing?: ReadonlySet<string>;
+}
+
+function observe(pod: Stored<Pod>, { updateRevision, now, losing }: Moment): Member {
+  const { name, uid, deletionTimestamp, labels = {} } = pod.metadata;
+  const readiness = readinessOf(pod);
+  const says = saysOf(labels, readiness.ready);
+  const volumeLeaving = losing?.has(name) === true;
+  return {
+    pod: name,
+    uid,
+    ...readiness,
+    serves: readiness.ready || serverOf(pod)?.ready === true,
+    ...says,
+    idle: isIdle(pod, { ...readiness, ...says }, now),
+    down: isDown(pod, now),
+    settled: runningFor(pod, now) > START,
+    // At its start every member says so.
+    empty: labels['openbao-initialized'] === 'false' && runningFor(pod, now) > START,
+    image: imageIn(pod) ?? '',
+    current:
+      !volumeLeaving &&
+      (updateRevision === undefined || labels['controller-revision-hash'] === updateRevision),
+    leaving: deletionTimestamp !== undefined,
+    volumeLeaving,
+    trouble: startProblemOf(pod),
+  };
+}
+
+function isIdle(
+  pod: Stored<Pod>,
+  { ready, since, sealed }: Pick<Member, 'ready' | 'since' | 'sealed'>,
+  now: Date,
+) {
+  const runs = serverOf(pod)?.state?.running !== undefined;
+  return !ready && now.getTime() - since.getTime() > START && (!runs || sealed === true);
+}
+
+function isDown(pod: Stored<Pod>, now: Date): boolean {
+  const { ready, since } = readinessOf(pod);
+  const isSealed = runningFor(pod, now) > 0 && pod.metadata.labels?.['openbao-sealed'] === 'true';
+  return !ready && !isSealed && !failsBySidecar(pod) && now.getTime() - since.getTime() > RESTART;
+}
+
+/** Whether OpenBao is ready and another container is not. On a lost node all containers keep their last status. */
+function failsBySidecar(pod: Stored<Pod>): boolean {
+  const { containerStatuses = [] } = pod.status ?? {};
+  return serverOf(pod)?.ready === true && containerStatuses.some(({ ready }) => !ready);
+}
+
+/** Whether a member has data, and has stayed sealed since it started a while ago. */
+export function hasNeverUnsealed(pod: Stored<Pod>, now: Date): boolean {
+  const { labels = {} } = pod.metadata;
+  const { ready, since } = readinessOf(pod);
+  const running = runningFor(pod, now);
+  const isSealed = labels['openbao-initialized'] === 'true' && labels['openbao-sealed'] === 'true';
+  return isSealed && !ready && running > START && now.getTime() - since.getTime() >= running;
+}
+
+function readinessOf({ metadata, status }: Stored<Pod>): Pick<Member, 'ready' | 'since'> {
+  const readiness = status?.conditions?.find(({ type }) => type === 'Ready');
+  const since = new Date(readiness?.lastTransitionTime ?? metadata.creationTimestamp);
+  return { ready: isReady({ status }), since };
+}
+
+/** Whether Kubernetes holds a pod for ready. */
+export function isReady({ status }: Pick<Pod, 'status'>): boolean {
+  return isTrue(status?.conditions, 'Ready');
+}
+
+/** What OpenBao says in the labels of its pod. */
+function saysOf(
+  labels: Readonly<Record<string, string>>,
+  ready: boolean,
+): Pick<Member, 'active' | 'sealed' | 'version'> {
+  const sealed = labels['openbao-sealed'];
+  return {
+    // The labels of a killed member are those of before: only a ready one is believed.
+    active: ready && labels['openbao-active'] === 'true',
+    sealed: sealed === undefined ? undefined : sealed === 'true',
+    version: labels['openbao-version'],
+  };
+}
+
+/** Milliseconds that a member may take until it knows its data. */
+const START = 60_000;
+/** Milliseconds that a restart may take, with the pull of an image. */
+const RESTART = 5 * START;
+
+function runningFor(pod: Stored<Pod>, now: Date): number {
+  const since = serverOf(pod)?.state?.running?.startedAt;
+  return since === undefined ? 0 : now.getTime() - new Date(since).getTime();
+}
+
+/** How OpenBao itself is: a service mesh may have put a container of its own before it. */
+export function serverOf({ status }: Stored<Pod>): ContainerStatus | undefined {
+  return status?.containerStatuses?.find(({ name }) => name === SERVER);
+}
+
+/** What keeps a pod from starting, in Kubernetes' words. */
+export function startProblemOf({ status }: Stored<Pod>): string | undefined {
+  const unscheduled = status?.conditions?.find(
+    ({ type, status: is }) => type === 'PodScheduled' && is === 'False',
+  );
+  const { initContainerStatuses = [], containerStatuses = [] } = status ?? {};
+  const waiting = [...initContainerStatuses, ...containerStatuses].map(whyWaiting);
+  return unscheduled?.message ?? waiting.find((why) => why !== undefined);
+}
+
+/** Reasons for which a container waits that pass by themselves. */
+const PASSING: ReadonlySet<string | undefined> = new Set(['ContainerCreating', 'PodInitializing']);
+
+function whyWaiting({ state, lastState }: ContainerStatus): string | undefined {
+  const waiting = state?.waiting;
+  if (waiting === undefined || PASSING.has(waiting.reason)) return undefined;
+  const words = sayingsOf(lastState?.terminated?.message) ?? waiting.message;
+  return [waiting.reason, words].filter(Boolean).join(': ');
+}
+
+/** The error that a program printed before it ended, or else its last line. */
+function sayingsOf(output = ''): string | undefined {
+  const lines = output.split('\n').filter((line) => line.trim() !== '');
+  const error = lines.find(
+    (line) => !/\[(TRACE|DEBUG|INFO|WARN)\]/.test(line) && /error|fail|invalid/i.test(line),
+  );
+  const words = (error ?? lines.at(-1))?.trim().slice(0, 500);
+  // Kubernetes gives a volume to the group of its pod, but not one of type hostPath, nor some of NFS.
+  const isForeign = words?.includes(PATHS.data) === true && words.includes('permission denied');
+  return isForeign ? `${words}. ${OWNER}` : words;
+}
+
+const OWNER = `The volume belongs to another user. Run chown -R ${USER}:${GROUP} on it, on its server or node`;

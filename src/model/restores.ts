@@ -1,0 +1,52 @@
+import { API_VERSION } from '../api/cluster/resource.ts';
+import type { OpenBaoRestore, RestoreStatus } from '../api/restore.ts';
+import type { Kind, Stored } from '../kube/object.ts';
+import type { ClusterNames } from './names.ts';
+import type { Operator } from '../controller/model/operator.ts';
+
+/** How OpenBaoRestores are found in the API. */
+export const OpenBaoRestores: Kind<OpenBaoRestore> = {
+  apiVersion: API_VERSION,
+  kind: 'OpenBaoRestore',
+  plural: 'openbaorestores',
+  namespaced: true,
+};
+
+/** How far a restore is. */
+export type Phase = NonNullable<RestoreStatus['phase']>;
+
+/** Phases in which nothing else may happen to the cluster. */
+const AT_WORK: ReadonlySet<Phase> = new Set(['Preparing', 'Restoring', 'Settling']);
+/** Phases that a restore does not leave any more. */
+export const ENDS: ReadonlySet<Phase> = new Set(['Completed', 'Failed', 'Unknown']);
+
+/** Whether a restore has ended, well or not. */
+export function hasEnded({ status }: Pick<OpenBaoRestore, 'status'>): boolean {
+  return status?.phase !== undefined && ENDS.has(status.phase);
+}
+
+/** Whether the data may have been replaced already. */
+export function hasBegun({ status }: Pick<OpenBaoRestore, 'status'>): boolean {
+  return status?.phase === 'Restoring' || status?.phase === 'Settling';
+}
+
+/** Restores of a cluster that have not ended, the oldest first. */
+export function restoresOf(
+  { restores }: Pick<Operator, 'restores'>,
+  { namespace, cluster }: Pick<ClusterNames, 'namespace' | 'cluster'>,
+): Stored<OpenBaoRestore>[] {
+  const age = ({ metadata }: Stored<OpenBaoRestore>): string =>
+    `${metadata.creationTimestamp} ${metadata.name}`;
+  return restores
+    .list(namespace)
+    .filter((restore) => restore.spec?.cluster === cluster && !hasEnded(restore))
+    .sort((a, b) => (age(a) < age(b) ? -1 : 1));
+}
+
+/** Whether the data of a cluster is being replaced, or about to be: its members and backups have to stay as they are. */
+export function isBeingRestored(
+  operator: Pick<Operator, 'restores'>,
+  names: Pick<ClusterNames, 'namespace' | 'cluster'>,
+): boolean {
+  return restoresOf(operator, names).some(({ status }) => AT_WORK.has(status?.phase ?? 'Pending'));
+}

@@ -1,0 +1,61 @@
+import type { Pod, StatefulSet } from '../kube/kinds.ts';
+import type { Stored } from '../kube/object.ts';
+
+/**
+ * Annotation of a StatefulSet of members. While there are two, the members of the one with the higher number serve, and the
+ * others come or go.
+ */
+export const TURN = 'openbao.org/turn';
+/**
+ * Annotation of members' pods, and of their StatefulSet: the image that the operator gives them. An admission policy may write
+ * another name of it into the container, such as its digest.
+ */
+export const IMAGE = 'openbao.org/image';
+
+/** The image that a member was given, or that those get which a StatefulSet makes now. */
+export function imageIn(object: Stored<Pod | StatefulSet> | undefined): string | undefined {
+  return object?.metadata.annotations?.[IMAGE];
+}
+
+/** Annotation of members' pods. It changes when members have to start again, to read their configuration or certificate. */
+export const RESTART_ON = 'openbao.org/restart-on';
+
+/** What {@link RESTART_ON} was when a StatefulSet was written. */
+export function restartOnIn(set: Stored<StatefulSet> | undefined): string | undefined {
+  return set?.spec?.template.metadata?.annotations?.[RESTART_ON];
+}
+
+/** Annotation of a StatefulSet of members: digest of the certificate that they are to have, and since when. */
+export const CERTIFICATE = 'openbao.org/certificate';
+
+/** What {@link CERTIFICATE} was when a StatefulSet was written. */
+export function certificateIn(set: Stored<StatefulSet> | undefined): readonly string[] | undefined {
+  return set?.metadata.annotations?.[CERTIFICATE]?.split(' ');
+}
+
+/** The container of OpenBao in the pod of a member. */
+export const SERVER = 'openbao';
+/** Who members run as. Their volumes have to belong to one of both. */
+export const [USER, GROUP] = [100, 1000];
+
+/** Since when members are to have a certificate, by its digest and what their StatefulSet says of the last one. */
+export function certificateSince(set: Stored<StatefulSet> | undefined, digest: string, now: Date): string {
+  const [last, since] = certificateIn(set) ?? [];
+  return last === digest && since !== undefined ? since : now.toISOString();
+}
+
+/** Folders in a member's container. */
+export const PATHS = {
+  config: '/openbao/config',
+  /** Only in members that the first releases of the operator have started. */
+  bootstrap: '/openbao/bootstrap',
+  data: '/openbao/data',
+  /** On the volume, so that a member starts without the registry that its plugins are from. */
+  plugins: '/openbao/data/plugins',
+  /** Credentials for that registry. */
+  registry: '/openbao/registry',
+  tls: '/openbao/tls',
+  unseal: '/openbao/unseal',
+} as const;
+/** File name of the static key in its Secret and its volume. */
+export const UNSEAL_KEY_FILE = 'key';

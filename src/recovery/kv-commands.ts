@@ -1,0 +1,59 @@
+import { shellWord } from '../base/shell.ts';
+import type { KvPath } from './kv-path.ts';
+import type { RecoveredSecret } from '../api/recovered.ts';
+
+/** A `bao` command for people to copy. Its `-namespace` overrides BAO_NAMESPACE, so it is right with and without that. */
+export function baoCommand(command: string, namespace: string, args: readonly string[]): string {
+  const flags = namespace === '' ? [] : [`-namespace=${namespace.slice(0, -1)}`];
+  return ['bao', command, ...[...flags, ...args].map(shellWord)].join(' ');
+}
+
+function pathArguments({ mount, name }: KvPath): string[] {
+  return [...(mount.startsWith('-') ? ['--'] : []), mount + name];
+}
+
+/** How to write a file with the values of a secret back, as lines for people. */
+export function describeWriteBack(
+  secret: KvPath & Pick<RecoveredSecret, 'metadata' | 'mountRequiresCas'>,
+  file: string,
+): string {
+  if (secret.name.endsWith(' ')) {
+    return 'The name ends with a space, which bao would remove: write the secret back through the HTTP API.';
+  }
+  const cas = secret.metadata.cas_required === true || secret.mountRequiresCas === true;
+  const put = (source: string): string =>
+    baoCommand('kv put', secret.namespace, [...(cas ? ['-cas=0'] : []), ...pathArguments(secret), source]);
+  // bao takes an argument with = for a key and a value.
+  const command = file.includes('=') ? `${put('-')} < ${shellWord(file)}` : put(`@${file}`);
+  const flags = metadataFlags(secret.metadata);
+  const metadata = baoCommand('kv metadata put', secret.namespace, [...flags, ...pathArguments(secret)]);
+  return [
+    ...(flags.length === 0 ? [] : [`If its metadata is gone too, first run: ${metadata}`]),
+    ...customMetadata(secret.metadata)
+      .filter(([key]) => key.includes('='))
+      .map(
+        ([key]) =>
+          `bao cannot write the custom metadata ${JSON.stringify(key)}, whose key contains =: use the HTTP API, or kubectl openbao recover.`,
+      ),
+    `To bring the secret back: ${command}`,
+    ...(cas ? ['If the secret still has versions, give the latest as -cas.'] : []),
+  ].join('\n');
+}
+
+/** The settings that `bao kv metadata put` has flags for. */
+const SETTINGS = ['max_versions', 'cas_required', 'delete_version_after'];
+
+function customMetadata(metadata: RecoveredSecret['metadata']): [string, string][] {
+  return Object.entries((metadata.custom_metadata ?? {}) as Record<string, string>);
+}
+
+function metadataFlags(metadata: RecoveredSecret['metadata']): string[] {
+  // bao ends the key at the first =.
+  const custom = customMetadata(metadata).filter(([key]) => !key.includes('='));
+  return [
+    ...SETTINGS.filter((name) => name in metadata).map(
+      (name) => `-${name.replaceAll('_', '-')}=${String(metadata[name])}`,
+    ),
+    ...custom.map(([key, value]) => `-custom-metadata=${key}=${value}`),
+  ];
+}

@@ -1,0 +1,172 @@
+import { join } from 'node:path';
+import { asFailure, Failure } from '../base/failure.ts';
+import type { OpenBaoNode } from '../openbao/node.ts';
+import type { VerifiedArchive } from '../snapshot/archive.ts';
+import { readAuditDevices, usedAuditTables } from './audit-devices.ts';
+import { requireAnyEngine } from './engines.ts';
+import { migrateSeal, type MigratedSeal } from './migrate-seal.ts';
+import { confineNetwork } from './no-network.ts';
+import { initialize, initializeWithSeal, makeRootToken, sendSnapshot } from './requests.ts';
+import { rewriteBackup, type BackupSetup } from './rewrite-backup.ts';
+import { sealStanzas, unsetVariableHint, type Seal } from './seal-configuration.ts';
+import { startServer, waitUntilActive, waitUntilSealed, type Server } from './server.ts';
+import { createWorkFolder, sweepWorkFolders } from './work-folder.ts';
+
+/** What a copy is made of. */
+export interface SandboxInput {
+  /** OpenBao's, or Vault's, program. */
+  readonly program: string;
+  /** Product and version that made the backup, for error messages. */
+  readonly maker?: string | undefined;
+  /** An existing folder with room for the data five times. */
+  readonly folder: string;
+  /** Seal of the cluster that was backed up; undefined if it is a Shamir seal, or is not known. */
+  readonly seal: Seal | undefined;
+  /** What the seal reads from the environment. */
+  readonly env: Readonly<Record<string, string>>;
+  /** The bytes of the backup. For a seal that needs a network, its beginning is read twice. */
+  readonly chunks: () => Promise<AsyncIterable<Buffer>>;
+  /** Called when the backup is proven, and when OpenBao has taken it. */
+  readonly onStage: (stage: 'proven' | 'taken') => void;
+  readonly signal: AbortSignal;
+}
+
+/** An OpenBao that has taken a backup. It has no network, and disappears when it is closed. */
+export interface Sandbox {
+  readonly archive: VerifiedArchive;
+  readonly node: OpenBaoNode;
+  /** How to read all of it; undefined while it is sealed, since that needs people with their unseal keys. */
+  readonly open?: { readonly token: string; readonly clusterId: string } | undefined;
+  /** Names of the backup's external plugins, which the copy does not run. */
+  readonly plugins: readonly string[];
+  /**
+   * Describes the backup's audit devices, which the copy does not use. Call it last: the copy cannot be read afterwards.
+   * @returns undefined if there are some, and they cannot be read
+   */
+  readonly auditDevices: () => Promise<readonly string[] | undefined>;
+  readonly close: () => Promise<void>;
+}
+
+/** A backup that a server has taken. */
+interface Sent {
+  readonly archive: VerifiedArchive;
+  readonly setup: BackupSetup;
+  /** Entries that were added to it. */
+  readonly added: Buffer;
+}
+
+interface Loaded extends Sent {
+  readonly open?: { readonly token: string; readonly clusterId: string; readonly key: string };
+}
+
+/**
+ * Starts a copy of a cluster from a backup.
+ *
+ * It runs without a network. A copy would otherwise revoke leases that its old data calls expired, and rotate passwords, although the
+ * living cluster uses them. So only a static seal unseals the copy itself: every other one is asked before the copy starts.
+ * @throws {Failure} `snapshot-unproven` for a damaged backup, `restore-refused` if OpenBao does not take it, `rehearsal-failed` if
+ *   it does not open with it
+ */
+export async function openSandbox(input: SandboxInput): Promise<Sandbox> {
+  try {
+    return await startSandbox(input);
+  } catch (error) {
+    const hint = unsetVariableHint(input.seal, input.env);
+    if (hint === undefined || asFailure(error).code !== 'rehearsal-failed') throw error;
+    throw new Failure('rehearsal-failed', asFailure(error).message, { cause: error, hint });
+  }
+}
+
+async function startSandbox(input: SandboxInput): Promise<Sandbox> {
+  const { seal, signal } = input;
+  await sweepWorkFolders(input.folder, new Date());
+  await using resources = new AsyncDisposableStack();
+  const { path: folder } = resources.use(await createWorkFolder(input.folder));
+  const confine = await confineNetwork(folder, signal);
+  const isStatic = seal?.type === 'static';
+  const migrated =
+    seal === undefined || isStatic
+      ? undefined
+      : await migrateSeal({ ...input, seal, folder: join(folder, 'seal') }).catch(asFailure);
+  signal.throwIfAborted();
+  const serverInput = {
+    ...input,
+    stanzas: isStatic ? sealStanzas({ ...seal, plugins: [] }) : {},
+    folder,
+    confine,
+  };
+  const server = resources.use(await startServer(serverInput));
+  const { node } = server;
+  const loading = isStatic ? loadWithStaticSeal(server, input) : loadWithShamir(server, migrated, input);
+  const { archive, setup, added, open } = await loading;
+  if (open !== undefined) await requireAnyEngine({ node, token: open.token, signal }, archive);
+  const auditDevices = async (): Promise<string[] | undefined> => {
+    if (usedAuditTables(setup.coreEntries).length === 0) return [];
+    const entries = Buffer.concat([setup.coreEntries, added]);
+    const devices = await (open &&
+      readAuditDevices({ ...open, server, input: serverInput }, entries).catch(() => undefined));
+    signal.throwIfAborted();
+    return devices;
+  };
+  const left = resources.move();
+  return { archive, node, open, plugins: setup.plugins, auditDevices, close: () => left.disposeAsync() };
+}
+
+/** The recovery key of the empty server goes into the data, where it makes a root token. */
+async function loadWithStaticSeal(server: Server, input: SandboxInput): Promise<Loaded> {
+  const { node } = server;
+  const { signal } = input;
+  const { token, key, clusterId: own, recovery } = await initializeWithSeal(server, signal);
+  const sent = await sendBackup(node, token, recovery, input);
+  const clusterId = await waitUntilActive(server, own, signal, {
+    keyHint: keyHint(sent.archive),
+    maker: input.maker,
+  });
+  return { ...sent, open: { clusterId, key, token: await makeRootToken(node, key, signal) } };
+}
+
+/** Names the static key that a backup needs. After a change of keys, that can still be the earlier one. */
+function keyHint({ sealKeyId, rootKeyId = sealKeyId }: VerifiedArchive): string | undefined {
+  if (rootKeyId === undefined) return undefined;
+  return rootKeyId === sealKeyId
+    ? `The backup needs seal key ${rootKeyId}.`
+    : `Its root key is still encrypted with the earlier seal key ${rootKeyId}: give that as previous_key_id and previous_key of the seal.`;
+}
+
+/** @param migrated undefined leaves the copy sealed; a failure is thrown once it is known that the backup itself is not damaged */
+async function loadWithShamir(
+  server: Server,
+  migrated: MigratedSeal | Failure | undefined,
+  input: SandboxInput,
+): Promise<Loaded> {
+  const { node } = server;
+  const { signal } = input;
+  const { token } = await initialize(node, 'shamir', signal);
+  const own = await waitUntilActive(server, undefined, signal);
+  const added = migrated === undefined || migrated instanceof Failure ? Buffer.alloc(0) : migrated.entries;
+  const sent = await sendBackup(node, token, added, input);
+  if (migrated === undefined) return sent;
+  if (migrated instanceof Failure) throw migrated;
+  const { unsealKey: key } = migrated;
+  await waitUntilSealed(server, signal);
+  await node.request('PUT', 'sys/unseal', { body: { key }, signal });
+  const clusterId = await waitUntilActive(server, own, signal, { maker: input.maker });
+  return { ...sent, open: { clusterId, key, token: await makeRootToken(node, key, signal) } };
+}
+
+async function sendBackup(
+  node: OpenBaoNode,
+  token: string,
+  added: Buffer,
+  { chunks, onStage: reached, signal }: SandboxInput,
+): Promise<Sent> {
+  let sent: Sent | undefined;
+  const tar = rewriteBackup(await chunks(), added, (archive, setup) => {
+    sent = { archive, setup, added };
+    reached('proven');
+  });
+  await sendSnapshot(node, token, tar, signal);
+  if (sent === undefined) throw new Failure('internal', 'the copy took a backup that was not proven');
+  reached('taken');
+  return sent;
+}

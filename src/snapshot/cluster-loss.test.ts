@@ -1,0 +1,102 @@
+import { expect, test } from '@jest/globals';
+import { inOrder, sinceAccepted } from './history.ts';
+import type { BackupManifest } from './manifest.ts';
+import { findClusterLoss, type SuspectedDataLoss } from './cluster-loss.ts';
+import { aManifest } from './testing/manifest.ts';
+
+const DAY = 24 * 3_600_000;
+
+/** The backup of a day: `A 700` is of cluster A at Raft index 700; what follows changes it. */
+function backup(day: number, text: string): BackupManifest {
+  const [id = '', index, ...more] = text.split(' ');
+  const started = new Date(Date.UTC(2026, 0, 1) + day * DAY);
+  const entries = more.find((word) => /^\d+$/.test(word)) ?? '100';
+  return aManifest({
+    key: `ns/bao/${String(day).padStart(3, '0')}`,
+    cluster: { id, name: '' },
+    raft: { index: Number(index), term: 3 },
+    contents: more.includes('old') ? undefined : { entries: Number(entries), mounts: 1 },
+    kind: more.includes('pre-restore') ? 'pre-restore' : 'scheduled',
+    started,
+    finished: new Date(started.getTime() + 60_000),
+  });
+}
+
+/** What is found in the backups of successive days, with the day of the key. */
+function found(days: readonly string[], accepted?: string): string | undefined {
+  const history = days.map((text, day) => backup(day, text));
+  const rewind = findClusterLoss(sinceAccepted(history, accepted));
+  return rewind && `${rewind.reason} ${history.at(-1)?.key}`;
+}
+
+const NEWEST: Readonly<Record<string, SuspectedDataLoss['reason']>> = {
+  'a cluster that was wiped and filled again': 'OtherCluster',
+  'an old backup that was restored into new servers': 'LogWentBack',
+  'a secret engine that was deleted': 'EntriesLost',
+};
+const SINCE = {
+  OtherCluster: ['B 40', 'B 60'],
+  LogWentBack: ['A 310', 'A 320'],
+  EntriesLost: ['A 720 49', 'A 730 60'],
+} as const;
+
+test.each(Object.entries(NEWEST))('%s is found until a person accepts it: %s', (_what, reason) => {
+  const days = ['A 500', 'A 700', ...SINCE[reason]];
+  expect(found(days)).toBe(`${reason} ns/bao/003`);
+  expect(found([...days, days.at(-1) ?? ''])).toBe(`${reason} ns/bao/004`);
+  expect(found(days, 'ns/bao/003')).toBeUndefined();
+  expect(found([...days, days.at(-1) ?? ''], 'ns/bao/003')).toBeUndefined();
+  // The accepted backup may have been deleted since.
+  expect(found([...days, 'C 10'], 'ns/bao/0021')).toBe('OtherCluster ns/bao/004');
+});
+
+test('a message names the first such backup and the last good one, so that it stays the same', () => {
+  const days = ['A 500', 'A 700', 'A 310', 'A 320'].map((text, day) => backup(day, text));
+  const message = 'ns/bao/002: has Raft index 310, but the older ns/bao/001 has 700';
+  expect(findClusterLoss(days)).toMatchObject({ message, lastGood: 'ns/bao/001' });
+  expect(findClusterLoss(days.slice(0, 3))?.message).toBe(message);
+});
+
+test.each([
+  ['a log that has grown past its old end has not brought the data back', ['A 700', 'A 310', 'A 710']],
+  ['nor has one with half of the entries', ['A 700', 'A 710 40', 'A 720 60']],
+  ['nor have new entries', ['A 700', 'A 710 40', 'A 720 95']],
+  ['a cluster that comes back from an older backup', ['A 500', 'A 700', 'B 40', 'A 510']],
+])('%s', (_what, days) => {
+  expect(found(days)).toBeDefined();
+});
+
+test.each([
+  ['backups of one cluster', ['A 5', 'A 5', 'A 9 60', 'A 10 90']],
+  ['a restore into the same cluster, whose log goes on', ['A 700', 'A 701 60']],
+  ['a deliberate restore of a backup with less data', ['A 700', 'A 705 pre-restore', 'A 706 20', 'A 707 20']],
+  ['a deliberate restore of another cluster', ['B 40', 'B 41 pre-restore', 'A 300', 'A 310']],
+  ['new servers with the latest backup', ['A 700', 'B 40 pre-restore', 'A 701', 'A 702']],
+  ['the latest backup, restored after an older one', ['A 700', 'A 310', 'A 320 pre-restore', 'A 701']],
+  ['entries that a restore has brought back', ['A 700', 'A 710 40 pre-restore', 'A 720 95']],
+  ['what earlier releases have seen', ['A 700 old', 'B 40 old', 'B 50', 'B 60']],
+  ['an earlier release before this one', ['A 700 old', 'A 710 3']],
+])('nothing is found in %s', (_what, days) => {
+  expect(found(days)).toBeUndefined();
+});
+
+test.each(['ns/bao/999', 'ns/other/003', 'zzz'])('%s accepts nothing: it is none of these backups', (key) => {
+  expect(found(['A 700', 'B 40'], key)).toBe('OtherCluster ns/bao/001');
+});
+
+test('a clock that was wrong for a time is no rewind: the store knows the order', () => {
+  // The second of four backups, by their names, was made last but one, by a clock that was days behind.
+  const backups = ['A 100', 'A 130', 'A 110', 'A 120', 'A 140'].map((text, day) => backup(day, text));
+  const taken = [1, 4, 2, 3, 5].map((day, at) => [backups[at]?.key ?? '', new Date(day * DAY)] as const);
+  expect(findClusterLoss(inOrder(backups, new Map(taken)))).toBeUndefined();
+  expect(findClusterLoss(inOrder(backups))?.reason).toBe('LogWentBack');
+});
+
+test('a key from before the bucket was copied to another prefix still accepts', () => {
+  expect(found(['A 700', 'B 40'], 'old/prefix/ns/bao/001')).toBeUndefined();
+});
+
+test('two runs at the same time have no order', () => {
+  const [first, second] = [backup(1, 'A 101'), backup(2, 'A 100')];
+  expect(findClusterLoss([first, { ...second, started: first.started }])).toBeUndefined();
+});

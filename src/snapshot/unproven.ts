@@ -1,6 +1,0 @@
-import { Failure } from '../base/failure.ts';
-
-/** The failure for something that is not a complete snapshot. `says` follows the words "the snapshot". */
-export function unproven(says: string, hint?: string): Failure {
-  return new Failure('snapshot-unproven', `the snapshot ${says}`, hint === undefined ? {} : { hint });
-}
