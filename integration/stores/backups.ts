@@ -6,6 +6,9 @@ import type { ObjectStore, StoredObject } from '../../src/stores/store.ts';
 /** A signal that nobody aborts. */
 export const neverAborted = new AbortController().signal;
 
+/** A key filter that accepts all keys. */
+export const anyKey = (): boolean => true;
+
 /** Opens a store as the executor does, with what a user gives. */
 export function openFor(
   target: TargetInput,

@@ -13,7 +13,7 @@ import { startSeaweedFs } from '../servers/seaweedfs.ts';
 import { shared } from '../servers/shared.ts';
 import type { StoreServer } from '../servers/store-server.ts';
 import { until } from '../servers/until.ts';
-import { openFor, neverAborted, upload, without } from './backups.ts';
+import { anyKey, openFor, neverAborted, upload, without } from './backups.ts';
 import { freshEnvironment } from './environment.ts';
 import { watched } from './watched.ts';
 
@@ -179,7 +179,10 @@ describe.each(KINDS)('ObjectStore: $name', ({ start, stranger, sweeps, createsBu
     const others = await store.begin('others/busy.snap', neverAborted);
     for (const begun of [left, others]) await begun.write(CONTENT);
     const [past, future] = [-1, 1].map((hours) => new Date(Date.now() + hours * 3_600_000)) as [Date, Date];
-    expect(await store.abortStaleUploads('ours/', past, neverAborted)).toEqual({ ended: [], finished: [] });
+    expect(await store.abortStaleUploads('ours/', past, neverAborted, anyKey)).toEqual({
+      ended: [],
+      finished: [],
+    });
     // Azure knows of an upload, and SeaweedFS of its age, only when its first part has arrived.
     const swept = async (): Promise<readonly string[] | false> => {
       const { ended } = await store.abortStaleUploads('ours/', future, neverAborted, (key) =>

@@ -14,7 +14,7 @@ import type { SeenRequest } from '../faults/proxy.ts';
 import { LocalServer } from '../servers/local-server.ts';
 import { KMS_KEY, MinioServer } from '../servers/minio.ts';
 import { shared } from '../servers/shared.ts';
-import { openFor, neverAborted, upload } from './backups.ts';
+import { anyKey, openFor, neverAborted, upload } from './backups.ts';
 import { freshEnvironment } from './environment.ts';
 import { watched } from './watched.ts';
 
@@ -146,7 +146,7 @@ test('who agrees to pay says so with every request', async () => {
     Array.fromAsync((await store.read('ns/one.snap', neverAborted)).chunks),
   ).resolves.toBeDefined();
   await expect(Array.fromAsync(store.list('ns/', neverAborted))).resolves.toHaveLength(2);
-  await store.abortStaleUploads('ns/', new Date(), neverAborted);
+  await store.abortStaleUploads('ns/', new Date(), neverAborted, anyKey);
   await store.delete('ns/one.snap', neverAborted);
   expect(behind.proxy.requests.every(({ status }) => status !== 403)).toBe(true);
 });

@@ -9,7 +9,7 @@ import '../servers/loopback-names.ts';
 import { MinioServer } from '../servers/minio.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
-import { openFor, neverAborted, upload } from './backups.ts';
+import { anyKey, openFor, neverAborted, upload } from './backups.ts';
 import { freshEnvironment } from './environment.ts';
 import { watched, type Watched } from './watched.ts';
 
@@ -39,7 +39,7 @@ describe('Ceph: an upload that is still there after its object was made', () => 
     const left = '<Key>ns/one.snap</Key><UploadId>left</UploadId><Initiated>2026-01-01T00:00:00Z</Initiated>';
     const list = `<ListMultipartUploadsResult><Upload>${left}</Upload></ListMultipartUploadsResult>`;
     proxy.inject({ when: isListOfUploads, respondWith: { status: 200, body: list } });
-    expect(await store.abortStaleUploads('ns/', new Date(), neverAborted)).toEqual({
+    expect(await store.abortStaleUploads('ns/', new Date(), neverAborted, anyKey)).toEqual({
       ended: [],
       finished: ['ns/one.snap'],
     });
@@ -85,7 +85,9 @@ test('an upload that is listed and gone keeps no other from being swept', async 
   const isAbort = ({ method }: SeenRequest): boolean => method === 'DELETE';
   const body = '<Error><Code>NoSuchUpload</Code></Error>';
   behind.proxy.inject({ when: isAbort, respondWith: { status: 404, body }, times: 1 });
-  expect(await store.abortStaleUploads('ns/', new Date(Date.now() + 3_600_000), neverAborted)).toMatchObject({
+  expect(
+    await store.abortStaleUploads('ns/', new Date(Date.now() + 3_600_000), neverAborted, anyKey),
+  ).toMatchObject({
     ended: [],
   });
   await left.abort();
@@ -175,7 +177,7 @@ describe('an incomplete list', () => {
     const body = '<ListMultipartUploadsResult><IsTruncated>true</IsTruncated></ListMultipartUploadsResult>';
     behind.proxy.inject({ respondWith: { status: 200, body } });
     const store = await openFor(behind.target, server().credentials);
-    await expect(store.abortStaleUploads('', new Date(), neverAborted)).rejects.toMatchObject({
+    await expect(store.abortStaleUploads('', new Date(), neverAborted, anyKey)).rejects.toMatchObject({
       code: 'store-failed',
     });
   });

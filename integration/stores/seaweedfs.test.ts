@@ -5,7 +5,7 @@ import type { SeenRequest } from '../faults/proxy.ts';
 import { startSeaweedFs } from '../servers/seaweedfs.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
-import { openFor, neverAborted } from './backups.ts';
+import { anyKey, openFor, neverAborted } from './backups.ts';
 import { freshEnvironment } from './environment.ts';
 import { watched } from './watched.ts';
 
@@ -28,8 +28,8 @@ test('a sweep leaves the running copy of an old backup, and an upload that has n
   const { Uploads = [] } = await server().client.send(new ListMultipartUploadsCommand({ Bucket }));
   expect(Uploads.map(({ Initiated }) => Initiated)).toEqual([undefined, undefined]);
 
-  expect(await store.abortStaleUploads('ns/', inHours(-1), neverAborted)).toEqual(NOTHING);
-  expect(await store.abortStaleUploads('ns/new/', inHours(1), neverAborted)).toEqual(NOTHING);
+  expect(await store.abortStaleUploads('ns/', inHours(-1), neverAborted, anyKey)).toEqual(NOTHING);
+  expect(await store.abortStaleUploads('ns/new/', inHours(1), neverAborted, anyKey)).toEqual(NOTHING);
   await empty.write(Buffer.from('late'));
   expect(await empty.commit()).toMatchObject({ bytes: 4 });
   expect(await copy.commit()).toMatchObject({ bytes: 2 * PART });
@@ -48,13 +48,13 @@ test('a sweep aborts no upload whose age it cannot read, and names the missing p
     });
 
   refuse(404, 'NoSuchUpload');
-  expect(await store.abortStaleUploads('ns/', inHours(1), neverAborted)).toEqual(NOTHING);
+  expect(await store.abortStaleUploads('ns/', inHours(1), neverAborted, anyKey)).toEqual(NOTHING);
   refuse(403, 'AccessDenied');
-  await expect(store.abortStaleUploads('ns/', inHours(1), neverAborted)).rejects.toThrow(
+  await expect(store.abortStaleUploads('ns/', inHours(1), neverAborted, anyKey)).rejects.toThrow(
     's3:ListMultipartUploadParts',
   );
   await until('the upload is swept', async () => {
-    const { ended } = await store.abortStaleUploads('ns/', inHours(1), neverAborted);
+    const { ended } = await store.abortStaleUploads('ns/', inHours(1), neverAborted, anyKey);
     return ended.includes('ns/left.snap');
   });
   await left.abort();

@@ -203,7 +203,7 @@ const FIXES: readonly [RegExp, string][] = [
   ],
   [
     /i\/o timeout/i,
-    'The upload took longer than the listener allows: 30 s unless it is set. Copy the backup nearer first, or set http_read_timeout = "10m" in ' +
+    'The upload took longer than the listener allows: 30 s unless it is set. Copy the backup nearer first, or set http_read_timeout = "60m" in ' +
       'the listener of each server, restart the servers and unseal them.',
   ],
   [

@@ -16,7 +16,7 @@ import type { Failure } from '../base/failure.ts';
  * retry and explain errors; `failure.ts` says what the provider's errors mean; `upload.ts` has the steps of an upload, for
  * the `PartUpload` of `common/`; `credentials.ts` finds the login. `open.ts` lists the options that it supports.
  */
-export interface ObjectStore {
+export interface ObjectStore extends AsyncDisposable {
   readonly provider: Provider;
   /** For people: `s3://bucket at https://…`. */
   readonly location: string;
@@ -47,16 +47,16 @@ export interface ObjectStore {
   /**
    * Aborts uploads below `prefix` that began before `before` and were never committed, as far as the store lists them. An
    * upload whose key exists as an object is left unchanged.
-   * @param only limits it to the keys that this accepts
+   * @param only accepts the keys that the caller owns: a prefix can be shared with other programs
    */
   abortStaleUploads(
     prefix: string,
     before: Date,
     signal: AbortSignal,
-    only?: KeyFilter,
+    only: KeyFilter,
   ): Promise<StaleUploads>;
 
-  /** Closes idle connections. */
+  /** Closes all connections. Disposing of the store does the same. */
   close(): void;
 }
 

@@ -162,7 +162,7 @@ export class AzureStore implements ObjectStore {
     prefix: string,
     before: Date,
     signal: AbortSignal,
-    only: KeyFilter = () => true,
+    only: KeyFilter,
   ): Promise<StaleUploads> {
     const ended: string[] = [];
     for await (const found of this.#list({ prefix, includeUncommitedBlobs: true }, signal)) {
@@ -179,6 +179,11 @@ export class AzureStore implements ObjectStore {
 
   close(): void {
     this.#agent.destroy();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    this.close();
+    return Promise.resolve();
   }
 
   async *#list(options: ContainerListBlobsOptions, signal: AbortSignal): AsyncGenerator<ObjectInfo> {

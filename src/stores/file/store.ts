@@ -93,7 +93,7 @@ export class FileStore implements ObjectStore {
     prefix: string,
     before: Date,
     signal: AbortSignal,
-    only: KeyFilter = () => true,
+    only: KeyFilter,
   ): Promise<StaleUploads> {
     const ended: string[] = [];
     for await (const { key, path, partial } of this.#folder.entries(prefix)) {
@@ -109,6 +109,11 @@ export class FileStore implements ObjectStore {
   /** Nothing is kept open. */
   close(): void {
     return;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    this.close();
+    return Promise.resolve();
   }
 }
 

@@ -138,6 +138,11 @@ export class GcsStore implements ObjectStore {
     this.#requests.close();
   }
 
+  [Symbol.asyncDispose](): Promise<void> {
+    this.close();
+    return Promise.resolve();
+  }
+
   async #describe(key: string, signal: AbortSignal): Promise<GcsObject | undefined> {
     const file = this.#requests.bucket(signal).file(key);
     const purpose = { permission: 'storage.objects.get', key, signal };

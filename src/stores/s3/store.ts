@@ -167,7 +167,7 @@ export class S3Store implements ObjectStore {
     prefix: string,
     before: Date,
     signal: AbortSignal,
-    only: KeyFilter = () => true,
+    only: KeyFilter,
   ): Promise<StaleUploads> {
     const ended: string[] = [];
     const finished: string[] = [];
@@ -186,6 +186,11 @@ export class S3Store implements ObjectStore {
 
   close(): void {
     this.#requests.client.destroy();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    this.close();
+    return Promise.resolve();
   }
 
   /**

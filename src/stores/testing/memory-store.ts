@@ -51,7 +51,7 @@ export class MemoryStore implements ObjectStore {
     prefix: string,
     before: Date,
     _signal: AbortSignal,
-    only: KeyFilter = () => true,
+    only: KeyFilter,
   ): Promise<StaleUploads> {
     const old = [...this.uploads].filter(
       ([key, begun]) => key.startsWith(prefix) && only(key) && begun < before,
@@ -65,5 +65,10 @@ export class MemoryStore implements ObjectStore {
 
   close(): void {
     return;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    this.close();
+    return Promise.resolve();
   }
 }
