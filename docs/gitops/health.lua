@@ -1,4 +1,4 @@
--- Tells Argo CD the health of an OpenBaoCluster, OpenBaoRestore or OpenBaoTenant.
+-- Argo CD health check for an OpenBaoCluster, OpenBaoRestore or OpenBaoTenant.
 local status = obj.status or {}
 if status.observedGeneration ~= obj.metadata.generation then
   return { status = "Progressing", message = "waiting for the operator" }
@@ -7,19 +7,19 @@ local conditions = {}
 for _, condition in ipairs(status.conditions or {}) do
   conditions[condition.type] = condition
 end
-local function holds(type)
+local function isTrue(type)
   return conditions[type] ~= nil and conditions[type].status == "True"
 end
 
-if holds("Stalled") then
+if isTrue("Stalled") then
   return { status = "Degraded", message = conditions.Stalled.message }
 elseif obj.spec and obj.spec.paused then
   return { status = "Suspended", message = "spec.paused is true" }
 end
 -- Restores have Complete, the others Ready. Members also serve during an upgrade: it ends when all are replaced.
-local goal = holds("Reconciling") and "Reconciling" or conditions.Complete and "Complete" or "Ready"
+local goal = isTrue("Reconciling") and "Reconciling" or conditions.Complete and "Complete" or "Ready"
 local health = { status = "Progressing", message = (conditions[goal] or {}).message or "" }
-if goal ~= "Reconciling" and holds(goal) then
+if goal ~= "Reconciling" and isTrue(goal) then
   health.status = "Healthy"
 end
 return health

@@ -39,7 +39,7 @@ kind: Secret
 metadata:
   name: backup-token
 stringData:
-  # Log in, put here what `bao token create -orphan -policy=backup -period=168h` gives, and apply this Secret again.
+  # Log in, paste the token from `bao token create -orphan -policy=backup -period=168h` here, and apply this Secret again.
   token: …
 ---
 apiVersion: v1

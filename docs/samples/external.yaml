@@ -1,5 +1,5 @@
-# Backups of an OpenBao that already runs: here that of its official Helm chart, with release and namespace `openbao`.
-# Once, the message of the condition BackupReady has the commands that create the policy and the role.
+# Backups of an existing OpenBao: here one installed by the official Helm chart, with release and namespace `openbao`.
+# Until the policy and the role exist, the message of the condition BackupReady has the commands that create them.
 apiVersion: openbao.org/v1alpha1
 kind: OpenBaoCluster
 metadata:
