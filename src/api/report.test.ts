@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { readReport } from './report.ts';
+import { isTruncatedReport, readReport } from './report.ts';
 
 const DIGEST = 'ab'.repeat(32);
 
@@ -9,7 +9,7 @@ const BACKUP =
   `"sha256":"${DIGEST}","started":"2026-12-18T03:00:00.000Z","finished":"2026-12-18T03:00:02.500Z",` +
   '"leaderSeconds":0.4,"provenBy":"crc32 of the whole object, checked by the store"';
 
-/** As version 0.1.0 of the executor wrote them. Jobs, and the images that users chose, may still have such ones. */
+/** Written by version 0.1.0 of the executor, which users may still have pinned. */
 const STORED = {
   backup:
     `{"version":1,"command":"backup","ok":true,"backup":{${BACKUP},"raftIndex":812,"parts":1,` +
@@ -37,7 +37,7 @@ test('reports of the first release are read', () => {
   expect(readReport(STORED.restored)?.restored).toEqual({ key: 'a.snap', proven: true });
 });
 
-test('a part that cannot be read takes nothing else with it', () => {
+test('an invalid part does not invalidate the rest', () => {
   const report = readReport(STORED.backup.replace('"count":1', '"count":"many"'));
   expect(report?.inventory).toBeUndefined();
   expect(report?.backup?.bytes).toBe(20_481);
@@ -45,4 +45,19 @@ test('a part that cannot be read takes nothing else with it', () => {
 
 test.each(['', 'no such file\n', '"text"', '[]'])('%j is no report', (text) => {
   expect(readReport(text)).toBeUndefined();
+  expect(isTruncatedReport(text)).toBe(false);
+});
+
+test.each(Object.entries(STORED))(
+  'a %s report that the kubelet has cut is noticed at any length',
+  (_name, text) => {
+    const tails = Array.from({ length: text.length - 1 }, (_, at) => text.slice(at + 1));
+    expect(tails.filter((tail) => !isTruncatedReport(tail) || readReport(tail) !== undefined)).toEqual([]);
+    expect(isTruncatedReport(text.slice(0, 50))).toBe(true);
+    expect(isTruncatedReport(text)).toBe(false);
+  },
+);
+
+test('a log that ends with a line of JSON is no cut report', () => {
+  expect(isTruncatedReport('starting\n{"level":"error"}\n')).toBe(false);
 });

@@ -31,7 +31,7 @@ const backupSchema = z.object({
   provenBy: z.string(),
 });
 
-/** What only the run itself knows of its backup. */
+/** What only the run that made a backup knows about it. */
 const madeSchema = backupSchema.extend({
   /** Set if the key of the root key was read: only then does a missing `rootSealKeyId` mean `sealKeyId`. */
   rootKeyRead: z.boolean().optional(),
@@ -72,7 +72,7 @@ const heldSchema = z.object({
 const serverSchema = z.object({
   product: productSchema,
   version: z.string(),
-  /** OpenBao's own ID of the cluster; a sealed server does not tell it. */
+  /** OpenBao's own ID of the cluster; a sealed server does not report it. */
   clusterId: z.string().optional(),
   /** Where the data is, such as `raft`: only that has snapshots. */
   storage: z.string().optional(),
@@ -80,32 +80,51 @@ const serverSchema = z.object({
   sealType: z.string(),
 });
 
-/** How far a rehearsal came: 1 the archive is proven, 2 a server took it, 3 it opened as the right cluster, 4 a known secret was read. */
+/** How far a rehearsal came: 1 the archive is verified, 2 a server accepted it, 3 it opened as the right cluster, 4 a known secret was read. */
 const levelSchema = z.union([z.literal(0), z.literal(1), z.literal(2), z.literal(3), z.literal(4)]);
 
 const rehearsalSchema = z.object({
-  /** The backup that was restored into a copy. */
+  /** The backup that was restored into a sandbox. */
   key: z.string(),
-  /** When it was begun. */
+  /** When that backup started. */
   made: z.iso.datetime(),
   finished: z.iso.datetime(),
   level: levelSchema,
-  /** From the first byte of the store to the open copy. */
+  /** From the first byte of the store to the unsealed sandbox. */
   seconds: z.number().min(0),
   entries: count.optional(),
   mounts: count.optional(),
   /** When the canary in the backup was written. */
   canary: z.iso.datetime().optional(),
-  /** What kept it from a higher level. */
+  /** `ShamirSeal`, `DeviceSeal`, `NoSealFile` or `NoKnownSecret`: why it passed below level 4. Older executors have only `why`. */
+  reason: z.string().optional(),
+  /** What kept it from a higher level, for people. */
   why: z.string().optional(),
   /** Newer backups that could not be used. */
   damaged: z.array(z.string()).readonly().optional(),
-  /** What a real restore needs and the copy did not try, such as audit devices. */
+  /** What a real restore needs and the sandbox did not try, such as audit devices. */
   notTried: z.array(z.string()).readonly().optional(),
-  /** Product and version of the copy, such as `OpenBao 2.6.2`. */
+  /** Product and version of the sandbox, such as `OpenBao 2.6.2`. */
   program: z.string().optional(),
   /** ID of an earlier seal key that encrypts the backup's root key. A restore needs it too. */
   rootSealKeyId: z.string().optional(),
+});
+
+const findingSchema = z.object({
+  /** `server` or `store`. Missing from older executors, like `check`. */
+  side: z.string().optional(),
+  /** Of the server: `leader`, `login`, `snapshot`. Of the store: `settings`, `write`, `abort`, `read`, `list`, `delete`. */
+  check: z.string().optional(),
+  /** Title for people. */
+  what: z.string(),
+  ok: z.boolean(),
+  /** Whether backups can be made without it. */
+  optional: z.boolean(),
+  /** Description for people. */
+  says: z.string(),
+  /** Code and fix of its failure. */
+  code: z.string().optional(),
+  hint: z.string().optional(),
 });
 
 /**
@@ -114,6 +133,12 @@ const rehearsalSchema = z.object({
  */
 const resultSchema = z.looseObject({
   failure: failureSchema.optional().catch(undefined),
+  /** Set if fields or entries of lists were left out to fit a termination message. The log has them. */
+  cut: z.boolean().optional().catch(undefined),
+  /** For a failed `check`: `server` or `store`, whichever caused `failure`. Missing from older executors. */
+  failedAt: z.string().optional().catch(undefined),
+  /** What `check` has tested. */
+  findings: z.array(findingSchema).readonly().optional().catch(undefined),
   /** The backup that was made. */
   backup: madeSchema.optional().catch(undefined),
   /** The server that `check` found: the leader, or else the first that responded. */
@@ -144,9 +169,11 @@ export type ReportedHold = Readonly<z.output<typeof heldSchema>>;
 export type ReportedServer = Readonly<z.output<typeof serverSchema>>;
 /** A rehearsal in a report. */
 export type ReportedRehearsal = Readonly<z.output<typeof rehearsalSchema>>;
+/** One result of `check`. */
+export type ReportedFinding = Readonly<z.output<typeof findingSchema>>;
 /** What a bucket has of one cluster, in numbers. */
 export type Inventory = Readonly<z.output<typeof inventorySchema>>;
-/** What a run did, as both the executor and the operator know it. */
+/** What a run did, as the executor writes it and the operator reads it. */
 export type ReportedResult = Readonly<z.output<typeof resultSchema>>;
 
 /** The whole report of a run, as `--output json` prints it. */
@@ -159,4 +186,13 @@ export interface ExecutorReport extends ReportedResult {
 /** The report in a termination message; undefined if the text is something else, such as the last lines of a log. */
 export function readReport(text = ''): ReportedResult | undefined {
   return resultSchema.safeParse(parseJson(text)).data;
+}
+
+/**
+ * Whether a termination message is a piece of a report, as opposed to a whole one or the last lines of a log. The kubelet drops
+ * the start of a message that exceeds its container's share of 12 KiB.
+ */
+export function isTruncatedReport(text = ''): boolean {
+  if (text.includes('\n') || readReport(text) !== undefined) return false;
+  return text.startsWith('{"version":1,') || text.endsWith('}');
 }

@@ -5,15 +5,15 @@ import { fitReport, MAX_REPORT, reportOf } from './report.ts';
 
 describe('fitReport', () => {
   test('leaves a short report as it is, with the failure before the rest', () => {
-    const failure = new Failure('no-leader', 'nobody leads', { hint: 'Wait.' });
+    const failure = new Failure('no-leader', 'no leader', { hint: 'Wait.' });
     const text = fitReport(reportOf('backup', { data: { notes: ['a'] }, text: '' }, failure));
     expect(text).toBe(
       '{"version":1,"command":"backup","ok":false,"failure":{"code":"no-leader","exitCode":12,' +
-        '"message":"nobody leads","hint":"Wait."},"notes":["a"]}',
+        '"message":"no leader","hint":"Wait."},"notes":["a"]}',
     );
   });
 
-  test('leaves out what comes last, and says so, until a termination message holds it', () => {
+  test('drops fields for people until it fits a termination message, and sets cut', () => {
     const data = {
       verified: { key: 'k' },
       notes: Array.from({ length: 500 }, (_none, index) => `note ${index}`),
@@ -29,7 +29,7 @@ describe('fitReport', () => {
     });
   });
 
-  test('cuts the words of a failure that would fill it alone', () => {
+  test('truncates the message of a failure that would fill it alone', () => {
     const failure = new Failure('store-failed', 'ä'.repeat(9_000));
     const text = fitReport(reportOf('backup', { data: { notes: ['a'] }, text: '' }, failure));
     expect(Buffer.byteLength(text)).toBeLessThanOrEqual(MAX_REPORT);
@@ -103,6 +103,16 @@ describe('a report that is too long', () => {
       }
     },
   );
+
+  test('fits a pod with six containers in the worst case, with names of up to 30 characters', () => {
+    const text = '🔑'.repeat(3_000);
+    for (const data of reports('n'.repeat(30), text)) {
+      const json = fit(data, new Failure('retention-failed', text, { hint: text }));
+      expect(Buffer.byteLength(json)).toBeLessThanOrEqual(12_288 / 6);
+      const report = readReport(json) ?? {};
+      expect([report.cut, ...factsOf(report)]).toEqual([true, ...factsOf(data)]);
+    }
+  });
 
   test('fits with keys of any length', () => {
     for (const data of reports('n'.repeat(500), 'text')) {

@@ -4,11 +4,14 @@ import type { CommandResult } from './command.ts';
 
 /**
  * Largest report for a termination message, in bytes. The kubelet divides 12,288 bytes among the containers of a pod, and
- * cuts the head off a longer message. This fits a pod with five, such as one with a service mesh.
+ * drops the start of a longer message. This fits a pod with six.
  */
-export const MAX_REPORT = 2_400;
+export const MAX_REPORT = 2_048;
 
-/** Puts the report of a run together. */
+/** The limit if long keys alone exceed {@link MAX_REPORT}. This still fits a pod with five containers. */
+const MAX_REPORT_WITH_LONG_KEYS = 2_400;
+
+/** Builds the report of a run. */
 export function reportOf(
   command: string,
   result: CommandResult | undefined,
@@ -33,14 +36,24 @@ export function reportOf(
 }
 
 /** Fields that the operator reads, the most important first. All others are for people, and are in the log too. */
-const ESSENTIAL = ['backup', 'restored', 'verified', 'rehearsal', 'held', 'server', 'inventory', 'recent'];
+const ESSENTIAL = [
+  'failedAt',
+  'backup',
+  'restored',
+  'verified',
+  'rehearsal',
+  'held',
+  'server',
+  'inventory',
+  'recent',
+];
 
 /** Bytes for a message, from the usual limit down to the smallest. A hint gets half, but no less than the smallest. */
 const TEXT_LIMITS = [1_000, 600, 400, 200, 80] as const;
 
 /**
- * The report as one line of JSON of at most {@link MAX_REPORT} bytes. What matters least goes first: fields for people, then
- * the older entries of `recent`, then the ends of messages. `cut` is set if more than text is missing.
+ * The report as one line of JSON for a termination message. What matters least is dropped first: fields for people, then the
+ * older entries of `recent`, then the ends of messages. `cut` is set if more than text is missing.
  */
 export function fitReport(report: ExecutorReport): string {
   const whole = withTextLimit(report, TEXT_LIMITS[0]);
@@ -67,13 +80,17 @@ function shrink(report: ExecutorReport): ExecutorReport | undefined {
     [];
   const least = fewer.at(-1) ?? report;
   const shorter = TEXT_LIMITS.map((limit) => withTextLimit(least, limit));
-  // Only keys of several hundred bytes get this far.
   const shortest = shorter.at(-1) ?? least;
-  const without = ESSENTIAL.map((_name, index) => ({
+  const without = ESSENTIAL.map((_name, index): ExecutorReport => ({
     ...shortest,
     ...Object.fromEntries(ESSENTIAL.slice(-index - 1).map((name) => [name, undefined])),
   }));
-  return [...fewer, ...shorter, ...without].find(fits);
+  // After a backup, the first entry of `recent` only repeats it.
+  const withoutRecent = report.backup === undefined ? [] : without.slice(0, 1);
+  return (
+    [...fewer, ...shorter, ...withoutRecent].find(fits) ??
+    [...withoutRecent, shortest, ...without].find((each) => sizeOf(each) <= MAX_REPORT_WITH_LONG_KEYS)
+  );
 }
 
 function withTextLimit(report: ExecutorReport, limit: number): ExecutorReport {
@@ -100,7 +117,7 @@ function withTextLimit(report: ExecutorReport, limit: number): ExecutorReport {
   };
 }
 
-/** As many items as fit into `limit` bytes, and at least one: that there is any decides a condition. */
+/** As many items as fit into `limit` bytes, and at least one: a condition depends on whether there is any. */
 function firstOf(items: readonly string[] | undefined, limit: number): readonly string[] | undefined {
   let bytes = 0;
   return items?.filter((item, index) => (bytes += sizeOf(item)) <= limit || index === 0);

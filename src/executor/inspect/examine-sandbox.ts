@@ -39,10 +39,9 @@ export async function examineSandbox(
   examination: Examination,
 ): Promise<Partial<ReportedRehearsal>> {
   const { manifest, secret } = examination;
-  const unread = secret === undefined ? '' : `; ${secret} was not looked for`;
   const { notTried: gaps = [], ...found } =
     copy.open === undefined
-      ? { why: whySealed(manifest) + unread, notTried: [] }
+      ? { ...whySealed(manifest, secret), notTried: [] }
       : await examineOpen(copy, copy.open, examination);
   const devices = await copy.auditDevices();
   const notTried = [
@@ -79,6 +78,7 @@ async function examineOpen(
     return {
       ...found,
       level: 3,
+      reason: 'NoKnownSecret',
       why: 'no known secret to read: name one with --secret, or in spec.backup.rehearsal.secretPath',
     };
   return { ...found, level: 4, ...(canary !== undefined && { canary: canary.toISOString() }) };
@@ -191,12 +191,17 @@ async function findCanary({ node, token, signal }: SandboxAccess): Promise<Date 
   return readCanary(loginSchema.safeParse(login).data?.data.issuer);
 }
 
-function whySealed({ seal: { type } }: BackupManifest): string {
-  if (type === 'shamir')
-    return 'the cluster has a Shamir seal: only people with its unseal keys can open the copy';
-  return type === DEVICE_SEAL
-    ? `the ${type} seal needs a device and its library: run backup-executor rehearse --seal-file on a machine that has both`
-    : `the ${type} seal of the cluster is not configured for rehearsals`;
+function whySealed(
+  { seal: { type } }: BackupManifest,
+  secret: string | undefined,
+): Pick<ReportedRehearsal, 'reason' | 'why'> {
+  const reason = type === 'shamir' ? 'ShamirSeal' : type === DEVICE_SEAL ? 'DeviceSeal' : 'NoSealFile';
+  const why = {
+    ShamirSeal: 'the cluster has a Shamir seal: only people with its unseal keys can open the sandbox',
+    DeviceSeal: `the ${type} seal needs a device and its library: run backup-executor rehearse --seal-file on a machine that has both`,
+    NoSealFile: `the ${type} seal of the cluster is not configured for rehearsals`,
+  }[reason];
+  return { reason, why: secret === undefined ? why : `${why}; ${secret} was not looked for` };
 }
 
 /** Names in one line of `notTried`, and characters of each: the report has to fit a termination message. */

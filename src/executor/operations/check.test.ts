@@ -12,7 +12,7 @@ const [[, recording] = ['', undefined]] = recordings();
 
 /** Runs `check` against a server in a recorded situation, and an empty folder. */
 async function check(situation: string, bucket: string): Promise<CommandResult> {
-  if (recording === undefined) throw new Error('no answers of OpenBao are recorded');
+  if (recording === undefined) throw new Error('no responses of OpenBao are recorded');
   await using server = await replay(recording, situation);
   return await checkCommand.run({
     settings: { address: [server.address], provider: 'file', bucket, cluster: 'bao' },
@@ -39,7 +39,20 @@ test.each([
       server: { product: 'openbao', version: recording?.version, sealType: 'static', ...found },
       inventory: { count: 0 },
       recent: [],
+      failedAt: 'server',
     });
+    // `what` and `says` are released output.
+    expect(data.findings?.slice(0, 2)).toMatchObject([
+      {
+        side: 'server',
+        check: 'leader',
+        what: 'OpenBao: active server',
+        ok: false,
+        code,
+        says: failure?.message,
+      },
+      { side: 'store', check: 'write', what: 'store: write', ok: true, optional: false },
+    ]);
   } finally {
     rmSync(folder, { recursive: true });
   }

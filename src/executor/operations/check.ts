@@ -10,31 +10,32 @@ import { latestBackup, readCatalogue } from '../repository/catalogue.ts';
 import { newestOf, summarizeBackups, type InventoryOptions } from '../maintenance/maintenance.ts';
 import { CONSEQUENCES, type Permission } from './iam-policy.ts';
 
-/** How one thing was found. */
-export interface Finding {
-  readonly what: string;
+/** The result of one check. */
+export interface Finding extends Check {
   readonly ok: boolean;
-  /** Whether backups can be made without it. */
-  readonly optional: boolean;
   /** What was seen, or what is lost without it. */
   readonly description: string;
   readonly failure?: Failure;
 }
 
-/** Tries one thing; a failure is the finding. */
-async function find(what: string, optional: boolean, look: () => Promise<string>): Promise<Finding> {
+interface Check {
+  readonly side: 'server' | 'store';
+  readonly check: 'leader' | 'login' | 'snapshot' | 'settings' | Permission;
+  /** Whether backups can be made without it. */
+  readonly optional: boolean;
+}
+
+const serverCheck = (check: Check['check']): Check => ({ side: 'server', check, optional: false });
+
+/** Runs one check; its failure becomes the finding. */
+async function find(check: Check, test: () => Promise<string>): Promise<Finding> {
   try {
-    return { what, ok: true, optional, description: await look() };
+    return { ...check, ok: true, description: await test() };
   } catch (error) {
     const failure = asFailure(error);
-    // A wrong setting sends everything to the wrong place: no backup made there would ever be found.
-    return {
-      what,
-      ok: false,
-      optional: optional && failure.code !== 'config',
-      description: failure.message,
-      failure,
-    };
+    // With a wrong setting, backups would go where they are never found.
+    const optional = check.optional && failure.code !== 'config';
+    return { ...check, ok: false, optional, description: failure.message, failure };
   }
 }
 
@@ -55,7 +56,7 @@ export async function checkServer(
 ): Promise<ServerCheck> {
   let leader: OpenBaoNode | undefined;
   const findings = [
-    await find('OpenBao: active server', false, async () => {
+    await find(serverCheck('leader'), async () => {
       leader = await findLeader(cluster, { signal });
       return leader.address;
     }),
@@ -67,14 +68,14 @@ export async function checkServer(
   try {
     server = await describe(active, signal);
     findings.push(
-      await find('OpenBao: login', false, async () => {
+      await find(serverCheck('login'), async () => {
         session = await login(active, credentials(), signal);
         return session.warning === undefined ? 'works' : `works, but ${session.warning}`;
       }),
     );
     if (session === undefined) return { findings, server };
     const { token } = session;
-    findings.push(await find('OpenBao: snapshot', false, () => mayRead(active, token, signal)));
+    findings.push(await find(serverCheck('snapshot'), () => mayRead(active, token, signal)));
   } finally {
     await session?.end();
     active.close();
@@ -135,14 +136,14 @@ export async function checkStore(
   signal: AbortSignal,
 ): Promise<StoreCheck> {
   let store: ObjectStore | undefined;
-  const opened = await find('store: settings', false, async () => {
+  const opened = await find({ side: 'store', check: 'settings', optional: false }, async () => {
     store = await open();
     return store.location;
   });
   if (store === undefined) return { findings: [opened] };
   try {
     const findings = await tryRights(store, place, signal);
-    const mayLook = findings.some(({ what, ok }) => what === 'store: list' && ok);
+    const mayLook = findings.some(({ check, ok }) => check === 'list' && ok);
     return { findings, ...(mayLook && (await lookAtBackups(store, place, now, signal))) };
   } finally {
     store.close();
@@ -175,7 +176,7 @@ async function tryRights(store: ObjectStore, place: BackupLocation, signal: Abor
   const key = `${checkPrefix(prefix)}${randomBytes(4).toString('hex')}`;
   const body = Buffer.from('written by the command check; may be deleted\n');
   const right = (name: Permission, look: () => Promise<string>): Promise<Finding> =>
-    find(`store: ${name}`, name !== 'write', look).then((finding) =>
+    find({ side: 'store', check: name, optional: name !== 'write' }, look).then((finding) =>
       finding.ok
         ? finding
         : { ...finding, description: `${finding.description}; without it: ${CONSEQUENCES[name]}` },

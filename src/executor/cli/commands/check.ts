@@ -1,6 +1,6 @@
-import type { Inventory } from '../../../api/report.ts';
+import type { Inventory, ReportedFinding } from '../../../api/report.ts';
 import { clusterAccess, loginCredentials, storeOf, targetOf } from '../../config/server.ts';
-import { checkServer, checkStore } from '../../operations/check.ts';
+import { checkServer, checkStore, type Finding } from '../../operations/check.ts';
 import { LOCATION_SETTINGS, SERVER_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
 import { locationOf } from '../../config/location.ts';
 import { smallestPolicy } from '../../operations/iam-policy.ts';
@@ -31,17 +31,19 @@ export const checkCommand: Command = {
       signal,
     );
     const findings = [...ofServer.findings, ...ofStore.findings];
-    const lines = findings.flatMap(({ what, ok, optional, description, failure }) => [
-      `${ok ? 'ok    ' : optional ? 'warn  ' : 'FAILED'}  ${what}: ${description}`,
-      ...(failure?.hint === undefined ? [] : [`        ${failure.hint}`]),
+    const reported = findings.map(reportFinding);
+    const lines = reported.flatMap(({ what, ok, optional, says, hint }) => [
+      `${ok ? 'ok    ' : optional ? 'warn  ' : 'FAILED'}  ${what}: ${says}`,
+      ...(hint === undefined ? [] : [`        ${hint}`]),
     ]);
-    const worst = findings.find(({ ok, optional }) => !ok && !optional)?.failure;
+    const { failure: worst, side: failedAt } = findings.find(({ ok, optional }) => !ok && !optional) ?? {};
     return {
       data: {
+        failedAt,
         server,
         inventory,
         recent,
-        findings: findings.map(({ failure, ...finding }) => ({ ...finding, code: failure?.code })),
+        findings: reported,
         policy,
       },
       text: [
@@ -55,6 +57,11 @@ export const checkCommand: Command = {
     };
   },
 };
+
+function reportFinding({ side, check, ok, optional, description, failure }: Finding): ReportedFinding {
+  const what = `${side === 'server' ? 'OpenBao' : 'store'}: ${check === 'leader' ? 'active server' : check}`;
+  return { side, check, what, ok, optional, says: description, code: failure?.code, hint: failure?.hint };
+}
 
 function describeInventory(inventory: Inventory | undefined, latest: string | undefined): string[] {
   if (inventory === undefined) return [];
