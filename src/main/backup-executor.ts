@@ -56,7 +56,7 @@ function add(program: Program, command: Command): void {
   if (command.argument !== undefined) {
     sub.argument(`[${command.argument.name}]`, command.argument.description, command.argument.default);
   }
-  for (const { flags, description: says } of command.options ?? []) sub.option(flags, says);
+  for (const { flags, description } of command.options ?? []) sub.option(flags, description);
   for (const name of names) sub.addOption(optionFor(name));
   sub.action(async () => {
     const options: Record<string, string | boolean | undefined> = sub.opts();

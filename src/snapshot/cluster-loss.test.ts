@@ -25,8 +25,8 @@ function backup(day: number, text: string): BackupManifest {
 /** What is found in the backups of successive days, with the day of the key. */
 function found(days: readonly string[], accepted?: string): string | undefined {
   const history = days.map((text, day) => backup(day, text));
-  const rewind = findClusterLoss(sinceAccepted(history, accepted));
-  return rewind && `${rewind.reason} ${history.at(-1)?.key}`;
+  const loss = findClusterLoss(sinceAccepted(history, accepted));
+  return loss && `${loss.reason} ${history.at(-1)?.key}`;
 }
 
 const NEWEST: Readonly<Record<string, SuspectedDataLoss['reason']>> = {
@@ -68,7 +68,7 @@ test.each([
 
 test.each([
   ['backups of one cluster', ['A 5', 'A 5', 'A 9 60', 'A 10 90']],
-  ['a restore into the same cluster, whose log goes on', ['A 700', 'A 701 60']],
+  ['a restore into the same cluster, whose log continues', ['A 700', 'A 701 60']],
   ['a deliberate restore of a backup with less data', ['A 700', 'A 705 pre-restore', 'A 706 20', 'A 707 20']],
   ['a deliberate restore of another cluster', ['B 40', 'B 41 pre-restore', 'A 300', 'A 310']],
   ['new servers with the latest backup', ['A 700', 'B 40 pre-restore', 'A 701', 'A 702']],
@@ -84,7 +84,7 @@ test.each(['ns/bao/999', 'ns/other/003', 'zzz'])('%s accepts nothing: it is none
   expect(found(['A 700', 'B 40'], key)).toBe('OtherCluster ns/bao/001');
 });
 
-test('a clock that was wrong for a time is no rewind: the store knows the order', () => {
+test('a clock that was wrong for a time is no loss: the times of the store give the order', () => {
   // The second of four backups, by their names, was made last but one, by a clock that was days behind.
   const backups = ['A 100', 'A 130', 'A 110', 'A 120', 'A 140'].map((text, day) => backup(day, text));
   const taken = [1, 4, 2, 3, 5].map((day, at) => [backups[at]?.key ?? '', new Date(day * DAY)] as const);

@@ -45,6 +45,8 @@ interface Drop {
 /** Follows one count of one engine through a history. */
 class Trend {
   drops: Drop[] = [];
+  /** The drops whose low samples continue up to the last one. */
+  #ongoing: Drop[] = [];
   #peak: Sample;
   #last: Sample;
 
@@ -63,19 +65,24 @@ class Trend {
     this.#followDrops(sample, restore);
     // What a restore replaced on purpose is in the backup that was made before it.
     const isDrop = !isRestored && sample.count < this.#peak.count * LOST;
-    if (isDrop) this.drops.push(this.#dropTo(sample));
+    if (isDrop) {
+      const drop = this.#dropTo(sample);
+      this.drops.push(drop);
+      this.#ongoing.push(drop);
+    }
     if (isRestored || isDrop || sample.count >= this.#peak.count) this.#peak = sample;
     this.#last = sample;
   }
 
   #followDrops(sample: Sample, restore: Restore | undefined): void {
-    this.drops = this.drops.filter(
-      ({ good, last }) => !restore?.(last.backup) || sample.count < good.count * REGAINED,
-    );
-    for (const drop of this.drops) {
-      if (restore) drop.restores.push(sample.backup.key);
-      if (drop.low === this.#last && sample.count < drop.good.count * LOST) drop.low = sample;
+    if (restore !== undefined) {
+      this.drops = this.drops.filter(
+        ({ good, last }) => !restore(last.backup) || sample.count < good.count * REGAINED,
+      );
+      for (const drop of this.drops) drop.restores.push(sample.backup.key);
     }
+    this.#ongoing = this.#ongoing.filter(({ good }) => sample.count < good.count * LOST);
+    for (const drop of this.#ongoing) drop.low = sample;
   }
 
   #dropTo(sample: Sample): Drop {

@@ -1,3 +1,4 @@
+import { backupName, isAccepted } from './acceptance.ts';
 import { parseObjectKey } from './keys.ts';
 import type { BackupManifest } from './manifest.ts';
 
@@ -17,7 +18,7 @@ export function inOrder(manifests: readonly BackupManifest[], modified?: StoredT
   );
   const history: BackupManifest[] = [];
   for (const next of dated) {
-    // Backups of other clusters say nothing about the order.
+    // Backups of other clusters do not affect the order.
     const earlier = history.findLastIndex(
       (each) => each.cluster.id === next.cluster.id && !isLater(each, next),
     );
@@ -36,11 +37,8 @@ export function byDate(manifests: readonly BackupManifest[], modified?: StoredTi
   return manifests.toSorted((a, b) => timeOf(a) - timeOf(b) || (a.key < b.key ? -1 : 1));
 }
 
-/** A key without its path prefix, which differs in a copied bucket. */
-const nameOf = (key: string): string => key.split('/').slice(-3).join('/');
-
-/** Milliseconds by which the store's clock may be ahead of the executor's. */
-const SKEW = 10 * 60_000;
+/** Milliseconds by which correctly set clocks may differ. */
+export const SKEW = 10 * 60_000;
 
 /** The part of a history from the accepted backup on. That backup may have been deleted since. */
 export function sinceAccepted(
@@ -48,7 +46,7 @@ export function sinceAccepted(
   accepted = '',
   modified?: StoredTimes,
 ): readonly BackupManifest[] {
-  const at = history.findIndex(({ key }) => nameOf(key) === nameOf(accepted));
+  const at = history.findIndex(({ key }) => backupName(key) === backupName(accepted));
   if (at >= 0) return history.slice(at);
   const newest = history.at(-1)?.key ?? '';
   // A clock that was behind gives a later backup an earlier key.
@@ -56,16 +54,4 @@ export function sinceAccepted(
   const isCovered = ({ key, finished }: BackupManifest): boolean =>
     isAccepted(key, { accepted, newest }) && (modified?.get(key) ?? finished).getTime() <= limit;
   return history.slice(history.findIndex((each) => !isCovered(each)));
-}
-
-/**
- * Whether a backup is dated before the accepted one. A key of another cluster or from the future accepts nothing: a typo must not
- * disable the comparison for good.
- */
-export function isAccepted(
-  key: string,
-  { accepted = '', newest }: { readonly accepted?: string | undefined; readonly newest: string },
-): boolean {
-  const [name, limit, last] = [nameOf(key), nameOf(accepted), nameOf(newest)];
-  return limit.startsWith(last.slice(0, last.lastIndexOf('/') + 1)) && name < limit && limit <= last;
 }

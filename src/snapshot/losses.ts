@@ -1,6 +1,7 @@
 import { findDisputedRewinds, findUnrecordedRestores } from './possible-losses.ts';
 import { findEngineLosses } from './engine-loss.ts';
-import { isAccepted, sinceAccepted, type StoredTimes } from './history.ts';
+import { isAccepted } from './acceptance.ts';
+import { sinceAccepted, type StoredTimes } from './history.ts';
 import type { BackupManifest } from './manifest.ts';
 import { withoutOtherServers } from './restores.ts';
 import { findClusterLoss, type SuspectedDataLoss } from './cluster-loss.ts';
@@ -11,7 +12,7 @@ export interface Hold extends SuspectedDataLoss {
   readonly key: string;
 }
 
-/** What the backups of a cluster seem to have lost, and nobody has accepted. */
+/** What the backups of a cluster seem to have lost, unless it was accepted. */
 export interface Losses {
   readonly held?: Hold | undefined;
   /** Whether the cluster as a whole is affected. Then nothing is deleted. */
@@ -38,34 +39,34 @@ export interface LossOptions {
  * @param ordered the backups of one origin, oldest first
  */
 export function findLosses(ordered: readonly BackupManifest[], options: LossOptions): Losses {
-  const { verified, accepted, failedChecks: doubted } = options;
+  const { verified, accepted, failedChecks } = options;
   const { key } = verified;
   const history = ordered.slice(0, ordered.indexOf(verified) + 1);
   const open = sinceAccepted(history, accepted, options.modified);
-  const lists = doubted.size === 0 ? [open] : [open.filter((each) => !doubted.has(each.key)), open];
+  const lists = failedChecks.size === 0 ? [open] : [open.filter((each) => !failedChecks.has(each.key)), open];
   const views = lists.map(withoutOtherServers);
-  const rewind = views.map(findClusterLoss).find((found) => found !== undefined);
+  const total = views.map(findClusterLoss).find((found) => found !== undefined);
   const own = views.map((view) => view.filter(({ cluster }) => cluster.id === verified.cluster.id));
   const engines = own.flatMap(findEngineLosses);
-  const doubts = [...findDisputedRewinds(ordered, options), ...own.flatMap(findUnrecordedRestores)];
+  const possible = [...findDisputedRewinds(ordered, options), ...own.flatMap(findUnrecordedRestores)];
   const marked = options.marked.filter((each) => !isAccepted(each, { accepted, newest: key }));
   const [partial] = [
     ...engines.map(({ message, lastGood }) => ({ message, lastGood: lastGood.key })),
     ...marked.map((lastGood) => ({ message: `${key}: lacks data of the archived ${lastGood}`, lastGood })),
   ];
-  const [doubt] = doubts.map(({ reason, message, lastGood }) => ({ reason, message, lastGood }));
-  const found = rewind ?? doubt ?? (partial && { reason: 'EntriesLost' as const, ...partial });
+  const [possibleLoss] = possible.map(({ reason, message, lastGood }) => ({ reason, message, lastGood }));
+  const found = total ?? possibleLoss ?? (partial && { reason: 'EntriesLost' as const, ...partial });
   return {
     held: found && { ...found, key },
-    isTotal: rewind !== undefined,
+    isTotal: total !== undefined,
     withData: new Set([
-      ...(rewind ? [rewind.lastGood] : []),
+      ...(total ? [total.lastGood] : []),
       ...engines.flatMap(({ withData }) => withData),
-      ...doubts.map(({ lastGood }) => lastGood),
+      ...possible.map(({ lastGood }) => lastGood),
       ...marked,
     ]),
     evidence: new Set([
-      ...[...engines, ...doubts].flatMap(({ evidence }) => evidence),
+      ...[...engines, ...possible].flatMap(({ evidence }) => evidence),
       ...misdatedAcceptance(history, open),
     ]),
   };

@@ -13,7 +13,7 @@ export interface PossibleLoss extends SuspectedDataLoss {
  * @param history oldest first
  */
 export function findUnrecordedRestores(history: readonly KnownBackup[]): PossibleLoss[] {
-  return doubtsIn(history, ({ previous }) => previous.kind === 'pre-restore');
+  return lossesIn(history, ({ previous }) => previous.kind === 'pre-restore');
 }
 
 /**
@@ -33,18 +33,18 @@ export function findDisputedRewinds(
   const dated = byDate(ordered, modified);
   const open = sinceAccepted(dated.slice(0, dated.indexOf(verified) + 1), accepted, modified);
   const places = new Map(ordered.map((backup, at) => [backup, at]));
-  return doubtsIn(
+  return lossesIn(
     withoutOtherServers(open),
     ({ previous, next }) =>
       previous.finished <= next.started && (places.get(previous) ?? 0) > (places.get(next) ?? 0),
   );
 }
 
-function doubtsIn(history: readonly KnownBackup[], isDoubtful: (step: Step) => boolean): PossibleLoss[] {
+function lossesIn(history: readonly KnownBackup[], isSuspect: (step: Step) => boolean): PossibleLoss[] {
   const steps = history.slice(1).map((next, at) => ({ previous: history[at] ?? next, next }));
   return steps.flatMap((step, at) => {
     const { previous, next } = step;
-    if (next.contents === undefined || wasReplaced(previous) || !isDoubtful(step)) return [];
+    if (next.contents === undefined || wasReplaced(previous) || !isSuspect(step)) return [];
     const found = differenceOf(previous, next);
     // The backups of another cluster are never deleted.
     if (found === undefined || found.reason === 'OtherCluster') return [];

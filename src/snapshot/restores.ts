@@ -37,7 +37,7 @@ export function comparableContents(next: KnownBackup, older: KnownBackup): Backu
   return older.contents?.engines === undefined ? (next.legacyContents ?? next.contents) : next.contents;
 }
 
-/** Whether the data of a backup was replaced on purpose. Earlier releases leave no record, so their word is taken. */
+/** Whether the data of a backup was replaced on purpose. Earlier releases leave no record, so the kind alone counts. */
 export function wasReplaced(backup: KnownBackup): boolean {
   return backup.kind === 'pre-restore' && (backup.replacedBy !== undefined || isLegacy(backup));
 }
@@ -45,7 +45,7 @@ export function wasReplaced(backup: KnownBackup): boolean {
 /** Two backups that follow each other. */
 export type Step = Readonly<Record<'previous' | 'next', KnownBackup>>;
 
-/** Whether `good` or an older backup was provably restored between two backups, into the servers that made the second. */
+/** Whether `good` or an older backup is known to have been restored between two backups, into the servers that made the second. */
 export function restoresDataOf(good: BackupManifest, { previous, next }: Step): boolean {
   const { replacedBy: record, kind } = previous;
   if (kind !== 'pre-restore' || !record?.proven || record.clusterId !== good.cluster.id) return false;
@@ -75,7 +75,7 @@ export function withoutOtherServers(history: readonly KnownBackup[]): KnownBacku
   return own;
 }
 
-/** Whether the cluster went on from one backup to the next, and the backup between them does not fit. */
+/** Whether the cluster continued from one backup to the next, and the backup between them does not fit. */
 function interrupts({ cluster, raft }: BackupManifest, { previous, next }: Step): boolean {
   if (previous.cluster.id !== next.cluster.id) return false;
   if (cluster.id !== previous.cluster.id) return true;

@@ -126,7 +126,7 @@ class World {
     });
   }
 
-  /** Copies the bucket in a random order, so that the store's times say nothing. */
+  /** Copies the bucket in a random order, so that the store's times are meaningless. */
   copy(): void {
     this.backups = this.backups.map((each) => ({
       ...each,
@@ -163,7 +163,7 @@ class World {
 }
 
 test(
-  'data that nobody accepted losing is always in a kept backup',
+  'data whose loss was not accepted is always in a kept backup',
   async () => {
     await forAll(12, (random) => {
       const world = new World(random);

@@ -66,13 +66,13 @@ test('backups before upgrades and restores have their own counts, and one of eac
 });
 
 describe('when the clock or the log runs backwards', () => {
-  test('backups made by a clock that is behind do not go before older ones', () => {
+  test('backups made by a clock that is behind are not deleted before older ones', () => {
     const fromTheFuture = [backup(10, -30), backup(20, -31), backup(30, -32)];
     const since = [backup(40, 2), backup(50, 1), backup(60, 0)];
     expect(deleted([...fromTheFuture, ...since], { maxCount: 2 })).toEqual(['10@-30', '40@2']);
   });
 
-  test('backups made after the restore of an old snapshot do not go before those of the lost history', () => {
+  test('backups made after the restore of an old snapshot are not deleted before those of the lost history', () => {
     const lost = [backup(500, 6), backup(600, 5), backup(700, 4)];
     const since = [backup(310, 2), backup(320, 1), backup(330, 0)];
     expect(deleted([...lost, ...since], { maxCount: 2 })).toEqual(['310@2', '500@6']);
@@ -83,13 +83,13 @@ describe('when the clock or the log runs backwards', () => {
     expect(deleted([backup(10, 1), backup(10, 2), backup(10, 3)], { maxCount: 1 })).toEqual(['10@2', '10@3']);
   });
 
-  test('of two that cannot be told apart one stays', () => {
+  test('of two identical ones, one stays', () => {
     const twins = ['a', 'b'].map((key) => backup(10, 1, { key }));
     expect(deleted(twins, { maxCount: 1 })).toEqual(['a']);
   });
 });
 
-test('a rebuilt cluster leaves the backups of its predecessor alone, and says so', () => {
+test('a rebuilt cluster leaves the backups of its predecessor alone, and gives that reason', () => {
   const old = [1, 2, 3].map((age) =>
     backup(900, age, { cluster: { ...CLUSTER, id: 'old' }, key: `old-${age}` }),
   );
@@ -97,19 +97,20 @@ test('a rebuilt cluster leaves the backups of its predecessor alone, and says so
   expect(plan.delete).toEqual([]);
   expect(plan.keep).toContainEqual({
     key: 'old-1',
+    reasons: ['OtherCluster'],
     because:
       'belongs to another cluster that had this name (old). Delete it manually if it is no longer needed',
   });
 });
 
-test('a cluster that was restored elsewhere rotates out none of the backups of the one that lives on', () => {
-  const living = [backup(40, 2, { origin: 'a' }), backup(30, 3, { origin: 'a' })];
+test('a cluster that was restored elsewhere rotates out none of the backups of the live one', () => {
+  const live = [backup(40, 2, { origin: 'a' }), backup(30, 3, { origin: 'a' })];
   const rehearsed = [backup(41, 1, { origin: 'b' }), backup(42, 0, { origin: 'b' })];
-  const plan = planOf({ manifests: [...living, ...rehearsed] }, { maxCount: 1, maxAge: 1 });
+  const plan = planOf({ manifests: [...live, ...rehearsed] }, { maxCount: 1, maxAge: 1 });
   expect(plan.delete.map(({ key }) => key)).toEqual(['41@1']);
   const because =
     'belongs to another OpenBaoCluster, which may still exist. Delete it manually if it is no longer needed';
-  expect(plan.keep).toContainEqual({ key: '30@3', because });
+  expect(plan.keep).toContainEqual({ key: '30@3', because, reasons: ['OtherOrigin'] });
 });
 
 test('only backups that are older than the verified one are deleted or counted', () => {
@@ -125,9 +126,9 @@ test('each decision has its reason', () => {
   const withoutObject = [2, 0].map((age) => ({ key: `json@${age}`, modified: backup(1, age).finished }));
   expect(planOf({ manifests, withoutObject }, { maxCount: 3, maxAge: 7 * DAY })).toEqual({
     keep: [
-      { key: '40@1', because: 'is within the limits' },
-      { key: '50@0', because: 'no other backup is newer' },
-      { key: 'json@0', because: 'its snapshot may still be on its way' },
+      { key: '40@1', because: 'is within the limits', reasons: ['WithinLimits'] },
+      { key: '50@0', because: 'no other backup is newer', reasons: ['Newest', 'Verified'] },
+      { key: 'json@0', because: 'its snapshot may still be on its way', reasons: ['SnapshotPending'] },
     ],
     delete: [
       { key: '20@10', because: '3 backups are newer, and the limit is 3', newer: '50@0' },

@@ -62,14 +62,14 @@ function marker(catalogue: Catalogue, viewer: Successor): (backup: ListedBackup)
 
 /** What the marks of {@link listRows} mean in each case. */
 export function listNotes(catalogue: Catalogue, viewer: Successor): string[] {
-  const { backups, orphans, withoutObject, invalid: strange } = catalogue;
+  const { backups, orphans, withoutObject, invalid } = catalogue;
   const earlier = predecessorBackups(backups, viewer).length;
   return [
     ...orphans.map(({ key }) => `${key} has no manifest yet; the next backup run verifies it and writes one`),
     ...withoutObject.map(
       ({ key }) => `${key} has no snapshot: it was deleted, or has not been copied here yet`,
     ),
-    ...strange,
+    ...invalid,
     ...futureBackups(backups, viewer.now).map(({ failure }) => failure.message),
     ...(earlier === 0
       ? []

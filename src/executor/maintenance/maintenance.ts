@@ -2,7 +2,8 @@ import type { Inventory, ReportedBackup } from '../../api/report.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
 import { clusterPrefix, isOwnKey, parseObjectKey, type BackupLocation } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
-import { hasLimit, type RetentionPlan, type RetentionPolicy } from '../../snapshot/retention.ts';
+import { type RetentionPlan, type RetentionPolicy } from '../../snapshot/retention.ts';
+import { hasLimit } from '../../snapshot/retention-limits.ts';
 import type { ObjectStore } from '../../stores/store.ts';
 import { adoptOrphans } from './adopt-orphans.ts';
 import { endOfAges, newestBackup, readCatalogue, type Catalogue } from '../repository/catalogue.ts';
@@ -38,7 +39,7 @@ export interface MaintenanceResult extends Pick<RetentionPlan, 'holdsAll'> {
   readonly inventory?: Inventory;
   /** The newest backups; absent like the inventory. */
   readonly recent?: readonly ReportedBackup[];
-  /** What was not permitted, and what looks strange. None of it is a failure. */
+  /** What was not permitted, and what looks invalid. None of it is a failure. */
   readonly notes: readonly string[];
   /** What failed. The backup itself is not touched by it. */
   readonly failure?: Failure;

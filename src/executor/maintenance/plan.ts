@@ -1,12 +1,8 @@
 import type { Failure } from '../../base/failure.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
 import { isLegacy } from '../../snapshot/restores.ts';
-import {
-  hasLimit,
-  planRetention,
-  type RetentionPlan,
-  type RetentionPolicy,
-} from '../../snapshot/retention.ts';
+import { planRetention, type RetentionPlan, type RetentionPolicy } from '../../snapshot/retention.ts';
+import { hasLimit } from '../../snapshot/retention-limits.ts';
 import type { ObjectStore } from '../../stores/store.ts';
 import { endOfAges, latestBackup, newestBackup, type Catalogue } from '../repository/catalogue.ts';
 import { recheck } from './recheck.ts';
@@ -56,20 +52,20 @@ export async function planFor(planning: Planning): Promise<CheckedPlan> {
     hasLimit(policy) && sidecars.has(sidecarKey({ key, kind: 'keep' }));
   const archived = catalogue.archived.map(({ key }) => ({ key, isMarked: isMarked(key) }));
   const checks = new Checks(planning);
-  const { doubted } = checks;
+  const { failedChecks } = checks;
   const recounter = new Recounter(store, signal);
   await recounter.load(catalogue.backups, sidecars);
   for (;;) {
     const manifests = recounter.apply(catalogue.backups);
-    const verified = made ?? newestOfOrigin(manifests, planning, doubted);
-    const stored = { verified, manifests, doubted, archived, withoutObject, accepted, modified };
+    const verified = made ?? newestOfOrigin(manifests, planning, failedChecks);
+    const stored = { verified, manifests, failedChecks, archived, withoutObject, accepted, modified };
     const plan = planRetention(stored, policy, endOfAges(catalogue, now));
     if (verified !== undefined && hasLimit(policy)) {
-      const older = olderThan(verified, manifests).filter(({ key }) => !doubted.has(key));
+      const older = olderThan(verified, manifests).filter(({ key }) => !failedChecks.has(key));
       if (await recounter.count(toRecount(plan, verified, older))) continue;
       if (!(await checks.pass(plan, verified, older))) continue;
     }
-    const notes = [...doubted].map(([key, because]) => `${key}: ${because}`);
+    const notes = [...failedChecks].map(([key, because]) => `${key}: does not count as a backup: ${because}`);
     const released = releasedBy(plan, planning, isMarked);
     return { plan, verified: verified?.key, sidecars, recounted: recounter.fresh, released, notes };
   }
@@ -78,7 +74,7 @@ export async function planFor(planning: Planning): Promise<CheckedPlan> {
 /** Checks the backups that a plan depends on, each only once. */
 class Checks {
   /** The backups that failed, with the cause. */
-  readonly doubted = new Map<string, string>();
+  readonly failedChecks = new Map<string, string>();
   readonly #passed: Set<string>;
   readonly #planning: Planning;
 
@@ -94,11 +90,11 @@ class Checks {
     older: readonly BackupManifest[],
   ): Promise<boolean> {
     if (plan.delete.every(({ newer }) => newer === undefined)) return true;
-    const before = this.doubted.size;
+    const before = this.failedChecks.size;
     await this.#check(verified, 'full');
     for (const each of lastCopies(plan, older)) await this.#check(each, 'full', { mayBeArchived: true });
     for (const each of reliedOn(plan, older)) await this.#check(each, 'start', { mayBeArchived: true });
-    return this.doubted.size === before;
+    return this.failedChecks.size === before;
   }
 
   async #check(
@@ -108,12 +104,12 @@ class Checks {
   ): Promise<void> {
     const { key } = manifest;
     const { store, signal } = this.#planning;
-    if (this.doubted.has(key) || this.#passed.has(`full ${key}`) || this.#passed.has(`${depth} ${key}`))
+    if (this.failedChecks.has(key) || this.#passed.has(`full ${key}`) || this.#passed.has(`${depth} ${key}`))
       return;
     const failure = await recheck(store, manifest, { depth, signal });
     if (failure === undefined) this.#passed.add(`${depth} ${key}`);
     else if (!mayBeArchived || failure.code !== 'object-archived')
-      this.doubted.set(key, whyDoubted(key, failure));
+      this.failedChecks.set(key, whyDoubted(key, failure));
   }
 }
 
@@ -131,13 +127,13 @@ function releasedBy(
 }
 
 function whyDoubted(key: string, { message }: Failure): string {
-  return `does not count as a backup: ${message.replace(`${key}: `, '')}`;
+  return message.replace(`${key}: `, '');
 }
 
 function newestOfOrigin(
   backups: readonly BackupManifest[],
   { origin, now }: Planning,
-  doubted: ReadonlyMap<string, string>,
+  failedChecks: ReadonlyMap<string, string>,
 ): BackupManifest | undefined {
   // A pre-restore backup may be of other servers.
   const newestOf = (list: readonly BackupManifest[]): BackupManifest | undefined =>
@@ -148,7 +144,7 @@ function newestOfOrigin(
   const own = named.filter(
     (backup) => backup.origin === first?.origin && backup.cluster.id === first?.cluster.id,
   );
-  return newestOf(own.filter(({ key }) => !doubted.has(key)));
+  return newestOf(own.filter(({ key }) => !failedChecks.has(key)));
 }
 
 /** The older backups of the same cluster and origin, oldest first. */

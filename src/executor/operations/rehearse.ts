@@ -80,7 +80,7 @@ function withFallback(failure: Failure, { key, level }: ReportedRehearsal): Fail
 type Level = ReportedRehearsal['level'];
 
 async function tryBackup(work: RehearsalInput, manifest: BackupManifest): Promise<RehearsalResult> {
-  const { store, secret, namespace, log: tell, progress, signal } = work;
+  const { store, secret, namespace, log, progress, signal } = work;
   const { key } = manifest;
   let level: Level = 0;
   let seconds = 0;
@@ -89,7 +89,7 @@ async function tryBackup(work: RehearsalInput, manifest: BackupManifest): Promis
   let copy: Sandbox | undefined;
   const began = performance.now();
   try {
-    tell(`restoring ${key} into a copy without a network`);
+    log(`restoring ${key} into a copy without a network`);
     copy = await openSandbox({
       ...work.copy(manifest),
       chunks: async () => counted((await store.read(key, signal)).chunks, progress),

@@ -41,11 +41,11 @@ export interface RestoreInput {
  * @throws {Failure} `object-…`, `not-a-backup`, `snapshot-unproven`, `restore-refused`
  */
 export async function planRestore(work: RestoreInput): Promise<RestorePlan> {
-  const { store, backup, signal, log: tell } = work;
+  const { store, backup, signal, log } = work;
   // Verifying a large backup takes minutes, so check the server first.
   const { leader, target } = await findTarget(work);
   leader.close();
-  tell(`verifying ${backup.key}`);
+  log(`verifying ${backup.key}`);
   const began = performance.now();
   const archive = await verifyObject(store, backup.key, { progress: work.progress, signal });
   const readingTook = performance.now() - began;
@@ -77,14 +77,14 @@ export async function requirePermission(work: RestoreInput): Promise<void> {
  *   applied it; `restore-unsettled` when the cluster is not healthy afterwards
  */
 export function restoreBackup(work: RestoreInput, plan: RestorePlan): Promise<RestoredCluster> {
-  const { signal, log: tell } = work;
+  const { signal, log } = work;
   return retry(() => replaceData(work, plan), {
     attempts: 2,
     firstDelay: 1_000,
     // Its data is as before: this is the same restore, not another one.
     shouldRetry: (error) => {
       const isDropped = error instanceof Failure && error.code === 'restore-dropped';
-      if (isDropped) tell(`${error.message}; sending it once more`);
+      if (isDropped) log(`${error.message}; sending it once more`);
       return isDropped;
     },
     signal,
@@ -92,7 +92,7 @@ export function restoreBackup(work: RestoreInput, plan: RestorePlan): Promise<Re
 }
 
 async function replaceData(work: RestoreInput, plan: RestorePlan): Promise<RestoredCluster> {
-  const { store, backup, signal, log: tell } = work;
+  const { store, backup, signal, log } = work;
   const { archive, readingTook } = plan;
   const { leader, target } = await findTarget(work);
   let posted: PostedSnapshot;
@@ -101,7 +101,7 @@ async function replaceData(work: RestoreInput, plan: RestorePlan): Promise<Resto
     const session = await login(leader, work.credentials(), signal);
     try {
       await warnOfTimeout(leader, session.token, { bytes: archive.bytes, readingTook }, work);
-      tell(`sending ${formatBytes(archive.bytes)} to ${leader.address}`);
+      log(`sending ${formatBytes(archive.bytes)} to ${leader.address}`);
       const { chunks } = await store.read(backup.key, signal);
       const snapshot = { bytes: archive.bytes, chunks: provenBytes(chunks, archive.sha256, backup.key) };
       const sealType = backup.manifest?.seal.type;
@@ -114,8 +114,8 @@ async function replaceData(work: RestoreInput, plan: RestorePlan): Promise<Resto
   } finally {
     leader.close();
   }
-  tell('waiting for every server to be unsealed and to have the data');
-  return waitUntilRestored(work.cluster, posted, { timeout: work.timeout, progress: tell, signal });
+  log('waiting for every server to be unsealed and to have the data');
+  return waitUntilRestored(work.cluster, posted, { timeout: work.timeout, progress: log, signal });
 }
 
 /** Minutes may have passed since the server was shown to the user. */

@@ -2,7 +2,7 @@ import { asFailure, Failure, type FailureCode } from '../../base/failure.ts';
 import { manifestKey, parseObjectKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
 import { restoreRecordSchema, type KnownBackup } from '../../snapshot/restores.ts';
-import { surpasses } from '../../snapshot/retention.ts';
+import { countSurpassing } from '../../snapshot/surpass.ts';
 import type { ObjectInfo, ObjectStore } from '../../stores/store.ts';
 import { missingManifest, readManifest } from './manifest-io.ts';
 import { isFaultOfObject } from './object-faults.ts';
@@ -119,8 +119,8 @@ function withoutSnapshot(manifest: ObjectInfo): Unusable {
  * The time up to which ages are counted: now, but not later than the last change in the store. Otherwise a clock that is
  * ahead would make all backups too old at once.
  */
-export function endOfAges({ lastModified: touched }: Catalogue, now: Date): Date {
-  return touched < now ? touched : now;
+export function endOfAges({ lastModified }: Catalogue, now: Date): Date {
+  return lastModified < now ? lastModified : now;
 }
 
 const REASONS: Partial<Record<FailureCode, Unusable['reason']>> = {
@@ -214,9 +214,9 @@ export function latestBackup(
 export function newestBackup(backups: readonly ListedBackup[], now: Date): ListedBackup | undefined {
   const past = backups.filter(({ finished }) => !isFuture(finished, now));
   const id = lastOf(past)?.cluster.id;
-  // Newest first, so that the search for a surpassing backup ends early.
-  const own = past.filter(({ cluster }) => cluster.id === id).reverse();
-  return lastOf(own.filter((each) => !own.some((other) => surpasses(other, each))).reverse());
+  const own = past.filter(({ cluster }) => cluster.id === id);
+  const surpassing = countSurpassing(own);
+  return lastOf(own.filter((each) => surpassing.get(each) === 0));
 }
 
 /** The one that was finished last. */

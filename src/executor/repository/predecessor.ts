@@ -1,6 +1,5 @@
-import { posix } from 'node:path';
 import type { Inventory } from '../../api/report.ts';
-import { parseObjectKey } from '../../snapshot/keys.ts';
+import { isPredecessorAccepted } from '../../snapshot/acceptance.ts';
 import { isFuture, latestBackup, newestBackup, type ListedBackup } from './catalogue.ts';
 
 /** The cluster whose predecessor is searched. */
@@ -41,37 +40,32 @@ export function predecessorBackups(backups: readonly ListedBackup[], successor: 
   const others = backups.filter((backup) => !isOwn(backup));
   if (ids.size === 0 || others.some((other) => other.origin !== undefined && ids.has(other.cluster.id)))
     return [];
+  const replaced = replacedClusters(backups);
   const foreign = others.filter(
-    (other) => other.kind !== 'pre-restore' && !ids.has(other.cluster.id) && !isReplaced(other, backups),
+    ({ kind, cluster, origin: other }) =>
+      kind !== 'pre-restore' && !ids.has(cluster.id) && (other !== undefined || !replaced.has(cluster.id)),
   );
   // A cluster that began later is no predecessor.
   const first = own.reduce((time, { started }) => Math.min(time, started.getTime()), Infinity);
   const origins = new Set(foreign.filter(({ started }) => started.getTime() < first).map(ownerOf));
   const earlier = foreign.filter((backup) => origins.has(ownerOf(backup)));
   const newest = newestBackup(earlier, now);
-  return newest === undefined || isAccepted(successor, newest, ids) ? [] : earlier;
+  const current = { accepted: successor.accepted, newest: lastKey(backups, now), clusterIds: [...ids] };
+  return newest === undefined || isPredecessorAccepted(newest.key, current) ? [] : earlier;
 }
 
 /** Without an origin, only the cluster ID shows which backups belong together. */
 const ownerOf = ({ origin, cluster }: ListedBackup): string => origin ?? cluster.id;
 
-/** Whether a person has since restored another cluster's data into the servers of a backup without an origin. */
-function isReplaced(backup: ListedBackup, backups: readonly ListedBackup[]): boolean {
-  const { id } = backup.cluster;
-  if (backup.origin !== undefined) return false;
-  const last = backups.findLast(({ origin, cluster }) => origin === undefined && cluster.id === id);
-  return (last?.replacedBy?.clusterId ?? id) !== id;
+/** IDs of the clusters without an origin whose data was since replaced by a restore of another cluster's. */
+function replacedClusters(backups: readonly ListedBackup[]): Set<string> {
+  const unnamed = backups.filter(({ origin }) => origin === undefined);
+  const last = new Map(unnamed.map((backup) => [backup.cluster.id, backup]));
+  return new Set(last.keys().filter((id) => (last.get(id)?.replacedBy?.clusterId ?? id) !== id));
 }
 
-/** A setting that is left over from the predecessor's time, or that names another place, accepts nothing. */
-function isAccepted(
-  { accepted = '', now }: Successor,
-  newest: ListedBackup,
-  ownIds: ReadonlySet<string>,
-): boolean {
-  const [given, place] = [parseObjectKey(accepted), parseObjectKey(newest.key)];
-  if (given === undefined || isFuture(given.time, now)) return false;
-  if (given.namespace !== place?.namespace || given.cluster !== place.cluster) return false;
-  const isOwn = [...ownIds].some((id) => id.startsWith(given.clusterId));
-  return isOwn || posix.basename(accepted) >= posix.basename(newest.key);
+/** Key of the last backup that is not dated in the future. */
+function lastKey(backups: readonly ListedBackup[], now: Date): string | undefined {
+  const keys = backups.filter(({ started }) => !isFuture(started, now)).map(({ key }) => key);
+  return keys.sort().at(-1);
 }

@@ -60,7 +60,7 @@ export const WITHOUT_MANIFEST: CommandOption = {
 export const LATEST_SETTINGS = ['origin', 'acceptedBackup'] as const satisfies SettingName[];
 
 /** What a command line asks for. */
-export function selectorOf({ argument, options, settings, now, log: tell }: CommandInput): BackupSelector {
+export function selectorOf({ argument, options, settings, now, log }: CommandInput): BackupSelector {
   const before = typeof options.before === 'string' ? parseTime(options.before, '--before') : undefined;
   if (before !== undefined && argument !== LATEST) {
     throw new Failure('config', '--before works only with latest, but a key is given', {
@@ -75,7 +75,7 @@ export function selectorOf({ argument, options, settings, now, log: tell }: Comm
     before,
     now: now(),
     withoutManifest: options.withoutManifest === true,
-    warn: (warning) => tell(`warning: ${warning}`),
+    warn: (warning) => log(`warning: ${warning}`),
   };
 }
 

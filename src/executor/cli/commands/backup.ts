@@ -34,7 +34,7 @@ export const backupCommand: Command = {
     'metricsFile',
     'interval',
   ],
-  run: async ({ settings, env, version, now, log: tell, progress, signal }) => {
+  run: async ({ settings, env, version, now, log, progress, signal }) => {
     const cluster = clusterAccess(settings);
     const place = locationOf(settings);
     const kind = kindOf(settings);
@@ -54,7 +54,7 @@ export const backupCommand: Command = {
         origin: settings.origin,
         version,
         now,
-        log: tell,
+        log,
         progress,
         signal,
       });

@@ -19,7 +19,7 @@ export const compareCommand: Command = {
   argument: { name: 'keys...', description: `keys of two objects; one may be ${LATEST}` },
   settings: [...STORE_SETTINGS, ...LOCATION_SETTINGS, ...LATEST_SETTINGS, ...SANDBOX_SETTINGS],
   run: async (input) => {
-    const { settings, env, log: tell } = input;
+    const { settings, env, log } = input;
     const keys = input.argument.split('\n');
     if (keys.length !== 2) {
       throw new Failure(
@@ -42,7 +42,7 @@ export const compareCommand: Command = {
       ];
       const contents = [];
       for (const manifest of [older, newer]) {
-        tell(`looking into ${manifest.key}`);
+        log(`looking into ${manifest.key}`);
         contents.push(await sandboxOpener(input, store)(manifest, contentsOf));
       }
       const [before, after] = contents as [(typeof contents)[number], (typeof contents)[number]];

@@ -100,7 +100,7 @@ function requireJwe(format: unknown): void {
 }
 
 async function searchStore(input: CommandInput, path: string): Promise<SearchResult> {
-  const { settings, options, env, log: tell } = input;
+  const { settings, options, env, log } = input;
   // Report missing settings before the store is opened.
   sandboxSettings(settings, env);
   const choice = selectorOf({
@@ -110,7 +110,7 @@ async function searchStore(input: CommandInput, path: string): Promise<SearchRes
   const store = await storeOf(settings);
   try {
     return await searchSecret(
-      { backups: backupsToSearch(store, choice, input), withSandbox: sandboxOpener(input, store), log: tell },
+      { backups: backupsToSearch(store, choice, input), withSandbox: sandboxOpener(input, store), log },
       path,
     );
   } finally {

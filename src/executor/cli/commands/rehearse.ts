@@ -39,7 +39,7 @@ export const rehearseCommand: Command = {
   ],
   options: [BEFORE],
   run: async (input) => {
-    const { settings, env, now, log: tell, progress, signal } = input;
+    const { settings, env, now, log, progress, signal } = input;
     // Fail early if a setting is wrong.
     sandboxSettings(settings, env);
     // Free the disk space of killed runs before it is measured.
@@ -54,7 +54,7 @@ export const rehearseCommand: Command = {
         secret: settings.knownSecret,
         namespace: namespaceIn(env),
         now,
-        log: tell,
+        log,
         progress,
         signal,
       }).catch((error: unknown) => {

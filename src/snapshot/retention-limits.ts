@@ -1,0 +1,93 @@
+import { formatDuration } from '../base/units.ts';
+import type { BackupKind } from './keys.ts';
+import { isLegacy, type KnownBackup } from './restores.ts';
+import type { Assessment } from './retention-reasons.ts';
+import { countLeading, countSurpassing, surpasses } from './surpass.ts';
+
+/** Without `maxCount` and `maxAge` all backups are kept; 0 means the same as absent. */
+export interface Limits {
+  /** How many scheduled and manual backups to keep. */
+  readonly maxCount?: number;
+  /** Milliseconds after which a backup is deleted. */
+  readonly maxAge?: number;
+}
+
+/** A backup that the limits apply to. An archived one has no manifest. */
+export interface Candidate {
+  readonly key: string;
+  readonly kind: BackupKind;
+  readonly started: Date;
+  readonly manifest?: KnownBackup;
+}
+
+/** How many pre-upgrade backups are kept, and how many pre-restore ones. */
+const KEPT_BEFORE_CHANGES = 3;
+
+/** Whether backups are deleted at all. */
+export function hasLimit({ maxCount = 0, maxAge = 0 }: Limits): boolean {
+  return maxCount > 0 || maxAge > 0;
+}
+
+/** Applies the limits to each kind by itself: many upgrades must not displace scheduled backups, nor the reverse. */
+export function applyLimits(candidates: readonly Candidate[], limits: Limits, now: Date): Assessment[] {
+  if (!hasLimit(limits)) return candidates.map(({ key }) => ({ key, reasons: ['NoLimit'] }));
+  const groups = Map.groupBy(candidates, ({ kind }) => (kind === 'manual' ? 'scheduled' : kind));
+  return [...groups.values()].flatMap((group) => assessGroup(group, limits, now));
+}
+
+function assessGroup(group: readonly Candidate[], limits: Limits, now: Date): Assessment[] {
+  const counts = countDisplacing(group);
+  const newest = group.filter((each) => counts.get(each) === 0);
+  return group.map((candidate) => {
+    const { key } = candidate;
+    const count = counts.get(candidate) ?? 0;
+    const exceeds = exceededLimit(candidate, count, limits, now);
+    if (count === 0) return { key, reasons: ['Newest'] };
+    if (exceeds === undefined) return { key, reasons: ['WithinLimits'] };
+    const newer = newest.find((each) => displaces(each, candidate))?.key;
+    return newer === undefined ? { key, reasons: ['Newest'] } : { key, reasons: [], exceeds, newer };
+  });
+}
+
+/** @param count how many backups displace it */
+function exceededLimit(
+  { kind, started }: Candidate,
+  count: number,
+  { maxCount = 0, maxAge = 0 }: Limits,
+  now: Date,
+): string | undefined {
+  const limit = kind.startsWith('pre-') ? KEPT_BEFORE_CHANGES : maxCount || Infinity;
+  if (count >= limit) return `${count} backups are newer, and the limit is ${limit}`;
+  const isOld = maxAge > 0 && now.getTime() - started.getTime() > maxAge;
+  return isOld ? `is older than ${formatDuration(maxAge)}` : undefined;
+}
+
+/** Archived backups are judged by the time in their keys. They cannot be checked, so they displace no readable one. */
+function displaces(one: Candidate, other: Candidate): boolean {
+  if (certaintyOf(one) < certaintyOf(other)) return false;
+  if (other.manifest === undefined) return one.started > other.started;
+  return one.manifest !== undefined && surpasses(one.manifest, other.manifest);
+}
+
+/** For each candidate, how many of the others {@link displaces} it. */
+function countDisplacing(group: readonly Candidate[]): Map<Candidate, number> {
+  const counts = new Map<Candidate, number>();
+  for (const [certainty, candidates] of Map.groupBy(group, certaintyOf)) {
+    const rivals = group.filter((each) => certaintyOf(each) >= certainty);
+    const surpassing = countSurpassing(rivals.flatMap(({ manifest }) => manifest ?? []));
+    const starts = rivals.map(({ started }) => started.getTime()).sort((a, b) => b - a);
+    for (const candidate of candidates) {
+      const { manifest, started } = candidate;
+      const count = manifest && surpassing.get(manifest);
+      counts.set(candidate, count ?? countLeading(starts, (start) => start > started.getTime()));
+    }
+  }
+  return counts;
+}
+
+/** How certain it is that a restore followed a pre-restore backup. Failed attempts must not displace the undo of a real one. */
+function certaintyOf({ kind, manifest }: Candidate): number {
+  if (kind !== 'pre-restore') return 0;
+  if (manifest?.replacedBy !== undefined) return 2;
+  return manifest === undefined || isLegacy(manifest) ? 1 : 0;
+}
