@@ -31,7 +31,8 @@ export function appImages(tag: string): AppImages {
 }
 
 /** What goes into them. */
-const SOURCES = '{Dockerfile,LICENSE,package.json,package-lock.json,scripts/bundle.ts,src/**/*.ts}';
+const SOURCES =
+  '{Dockerfile,LICENSE,package.json,package-lock.json,scripts/bundle.ts,scripts/bundle/*.ts,src/**/*.ts}';
 const SOURCE_LABEL = 'openbao-operator.source';
 
 /** Builds both, unless they are there and made of this very source. Those of a release are pulled, unless they are there. */

@@ -1,29 +1,24 @@
-/** Bundles each program of src/main into one file in dist/, with the Node that runs it: `node scripts/bundle.ts`. */
-import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+/** Bundles each program of src/main into dist/, with the Node that runs it: `node scripts/bundle.ts`. */
+import { cp, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { basename, join, relative } from 'node:path';
 import { rootCertificates } from 'node:tls';
-import { build, type Metafile, type Plugin } from 'esbuild';
-import { script } from './script.ts';
+import { transform } from '@swc/core';
+import { build, type BuildOptions, type Metafile } from 'esbuild';
 import { pinnedNode } from './pinned-node.ts';
+import { run } from './run.ts';
+import { script } from './script.ts';
 
 const ROOT = join(import.meta.dirname, '..');
 
-/**
- * Takes these two modules of Node as they are. An `import` of them reads each of their properties to name its exports,
- * and some load a lot when they are read: `http.WebSocket` a second HTTP client, `process.stdin` a stream. That was a
- * quarter of the time until the first request.
- */
-const LEAN_IMPORTS: Plugin = {
-  name: 'lean-imports',
-  setup: (bundler) => {
-    bundler.onResolve({ filter: /^(node:)?(http|process)$/ }, ({ path, kind }) =>
-      kind === 'import-statement' ? { path: path.replace('node:', ''), namespace: 'lean' } : undefined,
-    );
-    bundler.onLoad({ filter: /./, namespace: 'lean' }, ({ path }) => ({
-      contents: `module.exports = process.getBuiltinModule('${path}');`,
-    }));
-  },
-};
+/** Options for all code in a bundle. */
+const FOR_NODE = {
+  absWorkingDir: ROOT,
+  bundle: true,
+  platform: 'node',
+  target: 'node24',
+  format: 'esm',
+  logLevel: 'warning',
+} as const satisfies BuildOptions;
 
 /** A package of npm, or a part of it, that is in a bundle. */
 export interface BundledPackage {
@@ -48,33 +43,57 @@ export async function bundlePrograms(outdir: string): Promise<Metafile> {
   const programs = (await readdir(join(ROOT, 'src/main'))).filter(
     (name) => name.endsWith('.ts') && !name.endsWith('.test.ts'),
   );
-  // Chunks of before would stay beside the new ones, and get into an image.
-  await rm(outdir, { recursive: true, force: true });
-  const { metafile } = await build({
-    absWorkingDir: ROOT,
+  const chunks = join(outdir, 'chunks');
+  const { metafile, outputFiles } = await build({
+    ...FOR_NODE,
     entryPoints: programs.map((name) => `src/main/${name}`),
-    outdir,
-    outExtension: { '.js': '.mjs' },
-    bundle: true,
+    outdir: chunks,
     // One chunk for each SDK: a run loads only that of its store.
     splitting: true,
-    chunkNames: 'chunks/[name]-[hash]',
-    platform: 'node',
-    target: 'node24',
-    format: 'esm',
+    // V8 compares only the length of a source with its bytecode, so the name has to identify the content.
+    entryNames: '[name]-[hash]',
+    chunkNames: '[name]-[hash]',
     // Packages that come as ES modules too lose what is not used: of the SDK for S3 that is half.
     mainFields: ['module', 'main'],
-    plugins: [LEAN_IMPORTS],
     minifySyntax: true,
     legalComments: 'linked',
-    logLevel: 'warning',
     metafile: true,
-    // Packages written for CommonJS call require for Node's own modules.
-    banner: {
-      js: "import { createRequire as requireFrom } from 'node:module'; const require = requireFrom(import.meta.url);",
-    },
+    write: false,
   });
+  // Old chunks would stay beside the new ones, and get into an image.
+  await rm(outdir, { recursive: true, force: true });
+  await mkdir(chunks, { recursive: true });
+  await Promise.all(
+    outputFiles.map(async ({ path, text }) => {
+      const { entryPoint = '' } = metafile.outputs[relative(ROOT, path)] ?? {};
+      const isProgram = entryPoint.startsWith('src/main/');
+      await writeFile(path, path.endsWith('.js') ? await asFunction(text, isProgram) : text);
+      if (isProgram) await writeLauncher(join(outdir, `${basename(entryPoint, '.ts')}.mjs`), basename(path));
+    }),
+  );
+  await run(pinnedNode(), [join(import.meta.dirname, 'bundle/code-cache.ts'), chunks]);
   return metafile;
+}
+
+/**
+ * Turns an ES module into the function that `bundle/loader.ts` calls: Node takes cached bytecode only for scripts.
+ * esbuild cannot do that, since it splits only ES modules.
+ */
+async function asFunction(source: string, isProgram: boolean): Promise<string> {
+  const { code } = await transform(source, {
+    swcrc: false,
+    // Node's own modules are loaded on first use.
+    module: { type: 'commonjs', lazy: true },
+    // One character beyond Latin-1 would double the memory of the source.
+    jsc: { target: 'esnext', output: { charset: 'ascii' } },
+  });
+  return `(${isProgram ? 'async ' : ''}function (exports, require, __filename) {${code}\n})`;
+}
+
+async function writeLauncher(outfile: string, main: string): Promise<void> {
+  const contents = `import { runProgram } from './scripts/bundle/loader.ts';
+    await runProgram(import.meta.dirname + '/chunks', ${JSON.stringify(main)});`;
+  await build({ ...FOR_NODE, stdin: { contents, resolveDir: ROOT }, outfile });
 }
 
 /** Writes Node's public CAs as `ca-certificates.crt`. OpenBao needs them in rehearsals, and Debian's slim image has none. */
