@@ -1,20 +1,21 @@
 import { asFailure, Failure } from '../../base/failure.ts';
 import type { SnapshotSource, SourcedSnapshot } from '../../openbao/snapshot-source.ts';
-import { ArchiveVerifier, type VerifiedArchive } from '../../snapshot/archive.ts';
-import type { ObjectStore, StoredObject, Upload } from '../../stores/store.ts';
+import type { VerifiedArchive } from '../../snapshot/archive.ts';
+import { verifyStream } from '../../snapshot/verify-stream.ts';
+import type { ObjectStore, StoredObject } from '../../stores/store.ts';
 
-/** From where to where a snapshot is copied. */
+/** Source and destination of a snapshot. */
 export interface SnapshotUpload {
-  /** Begins to read the snapshot. */
+  /** Starts reading the snapshot. */
   readonly open: (signal: AbortSignal) => Promise<SourcedSnapshot>;
-  readonly store: ObjectStore;
+  readonly store: Pick<ObjectStore, 'begin'>;
   readonly key: string;
   /** Called with the number of bytes read so far. */
   readonly progress: (bytes: number) => void;
   readonly signal: AbortSignal;
 }
 
-/** A snapshot that is proven, and stored as proven. */
+/** A snapshot that is verified and stored. */
 export interface UploadedSnapshot {
   readonly archive: VerifiedArchive;
   readonly stored: StoredObject;
@@ -24,19 +25,19 @@ export interface UploadedSnapshot {
 }
 
 /**
- * Streams a snapshot from OpenBao to the store. The object is committed only after its content was proven;
- * whatever fails before leaves none.
+ * Streams a snapshot from OpenBao to the store. The object is committed only after its content was verified:
+ * an earlier failure leaves no object.
  *
  * The upload is begun first: an unreachable store must not be noticed only while a snapshot blocks a leader change.
  */
-export async function uploadSnapshot(copying: SnapshotUpload): Promise<UploadedSnapshot> {
+export async function uploadSnapshot(input: SnapshotUpload): Promise<UploadedSnapshot> {
   const broken = new AbortController();
-  const signal = AbortSignal.any([copying.signal, broken.signal]);
-  const upload = await copying.store.begin(copying.key, signal);
+  const signal = AbortSignal.any([input.signal, broken.signal]);
+  const upload = await input.store.begin(input.key, signal);
   try {
-    const snapshot = await copying.open(signal);
+    const snapshot = await input.open(signal);
     snapshot.broken.addEventListener('abort', () => broken.abort(snapshot.broken.reason), { once: true });
-    const archive = await verifyStream(snapshot.chunks, copying.progress, upload);
+    const archive = await verifyStream(snapshot.chunks, input.progress, upload);
     snapshot.requireRecent(archive.raft);
     return {
       archive,
@@ -46,41 +47,23 @@ export async function uploadSnapshot(copying: SnapshotUpload): Promise<UploadedS
     };
   } catch (error) {
     const left = await upload.abort();
-    throw left === undefined ? error : remains(asFailure(error), left);
+    throw left === undefined ? error : withLeftoverHint(asFailure(error), left);
   }
 }
 
-/** The failure of a run whose upload could not be cleared away either. */
-function remains({ code, message, hint = '' }: Failure, left: Failure): Failure {
+/** The failure of a run whose upload could not be removed either. */
+function withLeftoverHint({ code, message, hint = '' }: Failure, left: Failure): Failure {
   const after = `Parts of the upload may be left in the store (${left.message}); a later run or a lifecycle rule removes them.`;
   return new Failure(code, message, { hint: `${hint} ${after}`.trim(), cause: left });
 }
 
-/** Reads an object to its end and proves it again. */
+export { verifyStream };
+
+/** Reads an object to its end and verifies it. */
 export async function verifyObject(
   store: ObjectStore,
   key: string,
   options: { readonly progress?: (bytes: number) => void; readonly signal: AbortSignal },
 ): Promise<VerifiedArchive> {
   return verifyStream((await store.read(key, options.signal)).chunks, options.progress);
-}
-
-/** Proves an archive while it passes, and hands it on to `upload` where there is one. */
-export async function verifyStream(
-  chunks: AsyncIterable<Buffer>,
-  progress?: (bytes: number) => void,
-  upload?: Upload,
-): Promise<VerifiedArchive> {
-  const proof = new ArchiveVerifier();
-  let bytes = 0;
-  try {
-    for await (const chunk of chunks) {
-      await Promise.all([proof.write(chunk), upload?.write(chunk)]);
-      bytes += chunk.length;
-      progress?.(bytes);
-    }
-    return await proof.end();
-  } finally {
-    proof.destroy();
-  }
 }
