@@ -77,7 +77,7 @@ export const restoreSpecSchema = withRules(
 /** `spec` of an OpenBaoRestore with all defaults filled in. */
 export type RestoreSpec = z.output<typeof restoreSpecSchema>;
 
-/** How far a restore is. The last three are its ends. */
+/** Phases of a restore. The last three are final. */
 export const RESTORE_PHASES = [
   'Pending',
   'Preparing',
@@ -101,7 +101,16 @@ export const restoreStatusSchema = z.object({
     ),
   phaseTime: time.optional().describe('When the current phase began.'),
   message: z.string().optional().describe('Current step, or the result and what to do next.'),
+  waitingForUser: z
+    .boolean()
+    .optional()
+    .describe('True while the restore waits for you to run the command in the message.'),
+  failureCode: z
+    .string()
+    .optional()
+    .describe('Failure code of a restore that is Failed, if the cause has one.'),
   key: z.string().optional().describe('Object key of the backup that is restored.'),
+  sealKeyId: z.string().optional().describe('ID of the seal key that this backup needs, if it is known.'),
   snapshot: z
     .string()
     .optional()
@@ -111,13 +120,13 @@ export const restoreStatusSchema = z.object({
   completionTime: time.optional().describe('When the restore ended, successfully or not.'),
 });
 
-/** What the operator has seen of a restore. */
+/** `status` of an OpenBaoRestore, as a type. */
 export type RestoreStatus = z.output<typeof restoreStatusSchema>;
 
 /** An OpenBaoRestore as the API server stores it. */
 export interface OpenBaoRestore extends Pick<OpenBaoCluster, 'apiVersion' | 'metadata'> {
   readonly kind: 'OpenBaoRestore';
-  /** As it was written, perhaps under an older CRD: see {@link restoreSpecOf}. */
+  /** As stored, possibly under an older CRD: see {@link restoreSpecOf}. */
   readonly spec?: {
     readonly cluster?: string;
     readonly source?: { readonly key?: string; readonly before?: string };
@@ -127,7 +136,7 @@ export interface OpenBaoRestore extends Pick<OpenBaoCluster, 'apiVersion' | 'met
 
 /**
  * The spec of a stored restore with all defaults.
- * @throws {Failure} `config` for an object that an older CRD let in and this version cannot take
+ * @throws {Failure} `config` for an object that an older CRD accepted and this version rejects
  */
 export function restoreSpecOf(restore: Pick<OpenBaoRestore, 'spec'>): RestoreSpec {
   return parseSpec(restoreSpecSchema, restore.spec);

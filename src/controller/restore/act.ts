@@ -9,7 +9,8 @@ import { endSidecars } from '../cluster/write-jobs.ts';
 import { requireOwned, type RestoreContext } from './context.ts';
 import { checkJob, isolationJob, loginOf, restoreJob, snapshotJob } from './jobs.ts';
 import { BEGUN } from './observe.ts';
-import type { Act, Observed } from './phases.ts';
+import type { Observed } from './observed.ts';
+import type { Act } from './phases.ts';
 import { serversOf } from './servers.ts';
 import { ensureToken, tokenRef } from './token.ts';
 

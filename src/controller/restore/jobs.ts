@@ -8,7 +8,7 @@ import { executorJob, type ExecutorInput } from '../manifests/executor-pod.ts';
 import { targetUrl, TARGET } from '../../model/backup/target.ts';
 import { labelsOf } from '../../model/names.ts';
 import type { RestoreContext } from './context.ts';
-import type { Purpose } from './phases.ts';
+import type { Purpose } from './observed.ts';
 import { serversOf } from './servers.ts';
 import { tokenRef } from './token.ts';
 

@@ -9,7 +9,7 @@ import { observeMembers, type Member } from '../../model/members.ts';
 import { PATHS } from '../../model/server-pod.ts';
 import { readSealKeyIds } from '../model/secrets.ts';
 import { phaseStart, timeInPhase, type RestoreContext } from './context.ts';
-import type { Observed } from './phases.ts';
+import type { Observed } from './observed.ts';
 
 /** What a restore does in another way for members, which the operator runs, than for servers that others run. */
 export interface Servers {

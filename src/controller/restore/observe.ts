@@ -8,7 +8,8 @@ import { startProblemOf } from '../../model/members.ts';
 import { restoresOf } from '../../model/restores.ts';
 import { requireOwned, timeInPhase, type RestoreContext } from './context.ts';
 import { jobName } from './jobs.ts';
-import { isOver, phaseOf, type ObservedJob, type Purpose, type Observed } from './phases.ts';
+import type { ObservedJob, Purpose, Observed } from './observed.ts';
+import { isOver, phaseOf } from './phases.ts';
 import { serversOf } from './servers.ts';
 import { readToken } from './token.ts';
 

@@ -3,7 +3,9 @@ import type { RestoreStatus } from '../../api/restore.ts';
 import { Failure } from '../../base/failure.ts';
 import type { Member } from '../../model/members.ts';
 import { needsRestart } from './members.ts';
-import { decide, type ObservedJob, type Observed } from './phases.ts';
+import type { ObservedJob, Observed } from './observed.ts';
+import { decide } from './phases.ts';
+import { statusAfter } from './reconcile.ts';
 import { aContext } from './testing/context.ts';
 
 const MINUTE = 60_000;
@@ -175,4 +177,18 @@ test('force does not skip the check of the root key, which OpenBao would not not
   const seen = { wanted, due: 'check', job: ended({ verified: TWO_KEYS }) } as const;
   expect(next('Preparing', { ...seen, sealKeyIds: ['k1'] })).toMatch(/^Failed: the root key .* k0/);
   expect(next('Preparing', { ...seen, sealKeyIds: ['k2'] })).toBe('Preparing: a.snap is verified');
+});
+
+test('the status has fields for the failure code, and for a task of the user', () => {
+  const progressIn = (phase: RestoreStatus['phase'], seen: Partial<Observed>) =>
+    decide({ restore: aContext({ status: { phase } }).restore, elapsed: 0, ...seen }).progress;
+  expect(progressIn('Preparing', { due: 'check', job: ended({}, 'object-missing') })).toMatchObject({
+    failureCode: 'object-missing',
+  });
+  const waiting = progressIn('Settling', { job: REPLACED, userTask: 'unseal it' });
+  const { restore } = aContext({ status: { phase: 'Settling' } });
+  const status = statusAfter(restore, waiting, new Date());
+  expect(status.waitingForUser).toBe(true);
+  const later = progressIn('Settling', { job: REPLACED });
+  expect(statusAfter({ ...restore, status }, later, new Date()).waitingForUser).toBeUndefined();
 });

@@ -9,7 +9,8 @@ import { ENDS, hasBegun, hasEnded, OpenBaoRestores } from '../../model/restores.
 import { endSidecarsOf, hasFinalizer, perform, removeFinalizer } from './act.ts';
 import { restoreContextOf, timeInPhase, type RestoreContext } from './context.ts';
 import { factsOf, observe } from './observe.ts';
-import { decide, phaseOf, type RestoreProgress, type Observed } from './phases.ts';
+import type { Observed } from './observed.ts';
+import { decide, phaseOf, type RestoreProgress } from './phases.ts';
 import { serversOf } from './servers.ts';
 import { deleteToken } from './token.ts';
 
@@ -94,7 +95,7 @@ export function statusAfter(
   progress: RestoreProgress,
   now: Date,
 ): RestoreStatus {
-  const news = { ...progress, requeueAfter: undefined };
+  const news = { waitingForUser: undefined, ...progress, requeueAfter: undefined };
   const before = restore.status ?? {};
   const { generation } = restore.metadata;
   const isNew = before.phase !== news.phase;

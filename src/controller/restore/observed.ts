@@ -1,0 +1,58 @@
+import type { OpenBaoRestore, RestoreSpec, RestoreStatus } from '../../api/restore.ts';
+import type { Failure } from '../../base/failure.ts';
+import type { Job } from '../../kube/kinds.ts';
+import type { Stored } from '../../kube/object.ts';
+import type { Outcome } from '../../model/backup/job-outcome.ts';
+import type { Member } from '../../model/members.ts';
+
+/** What a Job of a restore is for; also the suffix of its name. */
+export type Purpose = 'check' | 'isolation' | 'snapshot' | 'restore';
+
+/** The current state of a Job of a restore. */
+export interface ObservedJob {
+  readonly name: string;
+  /** Undefined before it is created, and after it is deleted. */
+  readonly job?: Stored<Job> | undefined;
+  /** Undefined while it runs. */
+  readonly outcome?: Outcome | undefined;
+  /** Why its pod cannot start. */
+  readonly problem?: string | undefined;
+  /** Whether one of its pods may still be running. */
+  readonly isActive: boolean;
+}
+
+/** The input for choosing the next step of a restore. Each phase needs only part of it. */
+export interface Observed {
+  readonly restore: Stored<OpenBaoRestore>;
+  /** Milliseconds since the current phase began. */
+  readonly elapsed: number;
+  /** Why the cluster is unavailable. */
+  readonly absence?: string | undefined;
+  readonly cluster?: string;
+  readonly wanted?: RestoreSpec;
+  /** What has to finish first. */
+  readonly obstacle?: string | undefined;
+  /** What went wrong in this step. */
+  readonly failure?: Failure | undefined;
+  /** The Job that is due. */
+  readonly due?: Purpose;
+  readonly job?: ObservedJob;
+  /** IDs of the cluster's seal keys; undefined for an external seal. */
+  readonly sealKeyIds?: readonly string[] | undefined;
+  /** The Job that will replace the data, once it is created. */
+  readonly created?: RestoreStatus['job'];
+  /** Whether the marker in the old data is gone. */
+  readonly isVerified?: boolean;
+  /** The next member to restart. */
+  readonly restart?: Member | undefined;
+  /** Why that member cannot restart. */
+  readonly kept?: string | undefined;
+  /** Whether the cause is a missing or wrong seal key. */
+  readonly lacksSealKey?: boolean;
+  /** A member that has restarted and is not ready yet. */
+  readonly starting?: string | undefined;
+  /** What the user has to do before all servers serve the restored data, with the command. */
+  readonly userTask?: string | undefined;
+  /** Whether the operator can log in to the restored data; true if it needs no login. */
+  readonly hasAccess?: boolean;
+}
