@@ -14,12 +14,14 @@ const ROOMS = {
   stores: ['base', 'api'],
   openbao: ['base', 'api'],
   sandbox: ['base', 'api', 'snapshot', 'openbao'],
-  executor: ['base', 'api', 'snapshot', 'stores', 'openbao', 'sandbox'],
+  recovery: ['base', 'api'],
+  executor: ['base', 'api', 'recovery', 'snapshot', 'stores', 'openbao', 'sandbox'],
   telemetry: ['base'],
   kube: ['base', 'api', 'telemetry'],
-  controller: ['base', 'api', 'snapshot', 'openbao', 'kube', 'telemetry'],
+  model: ['base', 'api', 'snapshot', 'kube'],
+  controller: ['base', 'api', 'snapshot', 'openbao', 'kube', 'model', 'telemetry'],
   provisioner: ['base', 'api', 'kube', 'telemetry'],
-  kubectl: ['base', 'api', 'openbao', 'kube', 'telemetry', 'controller'],
+  kubectl: ['base', 'api', 'recovery', 'snapshot', 'openbao', 'kube', 'model', 'telemetry'],
 };
 
 /** The rooms of src/controller, of which each may import those before it. Tests may import all. */

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { Failure } from '../base/failure.ts';
 import type { Logger } from '../telemetry/log.ts';
 import type { Metrics } from '../telemetry/metrics.ts';
@@ -37,16 +38,21 @@ export interface ControllerOptions {
 /** Milliseconds after which a reconcile is aborted: it would hold its key, and a worker, for ever. */
 const LIMIT = 600_000;
 
+/** The part of an object that a reconcile depends on. An update that leaves it equal is ignored. */
+export type Relevant<T extends KubeObject> = (object: Stored<T>) => unknown;
+
 /** Changes of objects that `keysOf` maps to keys. If a change leads to other keys than before, both are reconciled. */
 export function watches<T extends KubeObject>(
   informer: Informer<T>,
   keysOf: (object: Stored<T>) => readonly Key[],
+  relevant?: Relevant<T>,
 ): Source {
   return {
     synced: informer.synced,
     feed(add) {
       for (const object of informer.list()) keysOf(object).forEach(add);
       return informer.onChange((now, before) => {
+        if (relevant && now && before && isDeepStrictEqual(relevant(now), relevant(before))) return;
         for (const object of [before, now]) if (object !== undefined) keysOf(object).forEach(add);
       });
     },
@@ -54,17 +60,22 @@ export function watches<T extends KubeObject>(
 }
 
 /** Changes of the reconciled objects themselves. */
-export function reconciles<T extends KubeObject>(informer: Informer<T>): Source {
-  return watches(informer, ({ metadata }) => [keyOf(metadata)]);
+export function reconciles<T extends KubeObject>(informer: Informer<T>, relevant?: Relevant<T>): Source {
+  return watches(informer, ({ metadata }) => [keyOf(metadata)], relevant);
 }
 
 /** Changes of objects that an object of kind `owner` controls reconcile that owner. */
-export function owns<T extends KubeObject>(informer: Informer<T>, owner: Kind<KubeObject>): Source {
-  return watches(informer, ({ metadata }) => {
+export function owns<T extends KubeObject>(
+  informer: Informer<T>,
+  owner: Kind<KubeObject>,
+  relevant?: Relevant<T>,
+): Source {
+  const ownerOf = ({ metadata }: Stored<T>): Key[] => {
     const controller = metadata.ownerReferences?.find((reference) => reference.controller);
     if (controller?.kind !== owner.kind || controller.apiVersion !== owner.apiVersion) return [];
     return [keyOf({ namespace: owner.namespaced ? metadata.namespace : undefined, name: controller.name })];
-  });
+  };
+  return watches(informer, ownerOf, relevant);
 }
 
 /** Reconciles the keys from its sources until `signal` is aborted, then waits for running reconciles to end. */

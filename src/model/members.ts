@@ -37,7 +37,9 @@ export interface Member {
   /** Whether its volume is being deleted: it goes when the pod does. */
   readonly volumeLeaving: boolean;
   /** What keeps it from starting, in Kubernetes' words: an image that cannot be pulled, no node that fits. */
-  readonly trouble: string | undefined;
+  readonly problem: string | undefined;
+  /** Kubernetes' reason for {@link problem}, such as `CrashLoopBackOff` or `Unschedulable`. */
+  readonly waitingReason?: string | undefined;
 }
 
 /** The members of a StatefulSet that have a pod, by ordinal. */
@@ -88,7 +90,8 @@ function observe(pod: Stored<Pod>, { updateRevision, now, losing }: Moment): Mem
       (updateRevision === undefined || labels['controller-revision-hash'] === updateRevision),
     leaving: deletionTimestamp !== undefined,
     volumeLeaving,
-    trouble: startProblemOf(pod),
+    problem: startProblemOf(pod),
+    waitingReason: startObstacleOf(pod)?.reason,
   };
 }
 
@@ -162,24 +165,32 @@ export function serverOf({ status }: Stored<Pod>): ContainerStatus | undefined {
   return status?.containerStatuses?.find(({ name }) => name === SERVER);
 }
 
-/** What keeps a pod from starting, in Kubernetes' words. */
-export function startProblemOf({ status }: Stored<Pod>): string | undefined {
-  const unscheduled = status?.conditions?.find(
-    ({ type, status: is }) => type === 'PodScheduled' && is === 'False',
-  );
-  const { initContainerStatuses = [], containerStatuses = [] } = status ?? {};
-  const waiting = [...initContainerStatuses, ...containerStatuses].map(whyWaiting);
-  return unscheduled?.message ?? waiting.find((why) => why !== undefined);
+/** Why a pod cannot start, in Kubernetes' words. */
+export function startProblemOf(pod: Stored<Pod>): string | undefined {
+  return startObstacleOf(pod)?.message;
+}
+
+interface StartObstacle {
+  readonly reason: string | undefined;
+  readonly message: string;
+}
+
+function startObstacleOf({ status }: Stored<Pod>): StartObstacle | undefined {
+  const { conditions = [], initContainerStatuses = [], containerStatuses = [] } = status ?? {};
+  const { reason, message } =
+    conditions.find(({ type, status: is }) => type === 'PodScheduled' && is === 'False') ?? {};
+  if (message !== undefined) return { reason, message };
+  return [...initContainerStatuses, ...containerStatuses].map(whyWaiting).find((why) => why !== undefined);
 }
 
 /** Reasons for which a container waits that pass by themselves. */
 const PASSING: ReadonlySet<string | undefined> = new Set(['ContainerCreating', 'PodInitializing']);
 
-function whyWaiting({ state, lastState }: ContainerStatus): string | undefined {
+function whyWaiting({ state, lastState }: ContainerStatus): StartObstacle | undefined {
   const waiting = state?.waiting;
   if (waiting === undefined || PASSING.has(waiting.reason)) return undefined;
   const words = sayingsOf(lastState?.terminated?.message) ?? waiting.message;
-  return [waiting.reason, words].filter(Boolean).join(': ');
+  return { reason: waiting.reason, message: [waiting.reason, words].filter(Boolean).join(': ') };
 }
 
 /** The error that a program printed before it ended, or else its last line. */

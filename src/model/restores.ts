@@ -2,7 +2,6 @@ import { API_VERSION } from '../api/cluster/resource.ts';
 import type { OpenBaoRestore, RestoreStatus } from '../api/restore.ts';
 import type { Kind, Stored } from '../kube/object.ts';
 import type { ClusterNames } from './names.ts';
-import type { Operator } from '../controller/model/operator.ts';
 
 /** How OpenBaoRestores are found in the API. */
 export const OpenBaoRestores: Kind<OpenBaoRestore> = {
@@ -30,9 +29,14 @@ export function hasBegun({ status }: Pick<OpenBaoRestore, 'status'>): boolean {
   return status?.phase === 'Restoring' || status?.phase === 'Settling';
 }
 
+/** Lists the OpenBaoRestores of a namespace. */
+interface RestoreSource {
+  readonly restores: { list(namespace: string): Stored<OpenBaoRestore>[] };
+}
+
 /** Restores of a cluster that have not ended, the oldest first. */
 export function restoresOf(
-  { restores }: Pick<Operator, 'restores'>,
+  { restores }: RestoreSource,
   { namespace, cluster }: Pick<ClusterNames, 'namespace' | 'cluster'>,
 ): Stored<OpenBaoRestore>[] {
   const age = ({ metadata }: Stored<OpenBaoRestore>): string =>
@@ -45,7 +49,7 @@ export function restoresOf(
 
 /** Whether the data of a cluster is being replaced, or about to be: its members and backups have to stay as they are. */
 export function isBeingRestored(
-  operator: Pick<Operator, 'restores'>,
+  operator: RestoreSource,
   names: Pick<ClusterNames, 'namespace' | 'cluster'>,
 ): boolean {
   return restoresOf(operator, names).some(({ status }) => AT_WORK.has(status?.phase ?? 'Pending'));

@@ -1,7 +1,31 @@
+import { createHash } from 'node:crypto';
 import type { ClusterSpec } from '../api/cluster/spec.ts';
+import type { Secret } from '../kube/kinds.ts';
+import type { Stored } from '../kube/object.ts';
+import { textIn } from '../kube/secret-value.ts';
 import type { BackupMade } from './backup/history.ts';
-import type { ClusterContext } from '../controller/model/context.ts';
-import { digestOf, readSealKey, sealKeyIds } from '../controller/model/secrets.ts';
+import { UNSEAL_KEY_FILE } from './server-pod.ts';
+
+/** A short digest of a text. That of a static seal key is its ID. */
+export function digestOf(text: string | Buffer): string {
+  return createHash('sha256').update(text).digest('hex').slice(0, 8);
+}
+
+/** The static seal key in its Secret; undefined if it is missing or empty. */
+export function keyIn(secret: Stored<Secret>): Buffer | undefined {
+  if (textIn(secret, UNSEAL_KEY_FILE) === undefined) return undefined;
+  return Buffer.from(secret.data?.[UNSEAL_KEY_FILE] ?? '', 'base64');
+}
+
+/**
+ * IDs of the static keys that servers are configured with: the current one, then the previous one.
+ * @param fromSecret ID of the key in the Secret
+ */
+export function sealKeyIds({ unseal }: ClusterSpec, fromSecret: string | undefined): string[] {
+  // The user's options win, as in the configuration of the servers.
+  const { current_key_id: current = fromSecret, previous_key_id: previous } = unseal.config ?? {};
+  return [current, previous].filter((id) => typeof id === 'string');
+}
 
 /** The seal keys that a restore would have. */
 export type SealKeys =
@@ -18,12 +42,6 @@ export type SealKeys =
 export function sealKeysOf(spec: ClusterSpec, fromSecret: string | undefined): SealKeys {
   if (spec.external !== undefined || spec.unseal.type !== 'static') return { state: 'elsewhere' };
   return fromSecret ? { state: 'present', ids: sealKeyIds(spec, fromSecret) } : { state: 'missing' };
-}
-
-/** Reads the seal keys of a cluster whose Secrets were not read in this reconcile. */
-export async function readSealKeys(ctx: ClusterContext): Promise<SealKeys> {
-  const key = ctx.spec.external === undefined ? await readSealKey(ctx) : undefined;
-  return sealKeysOf(ctx.spec, key && digestOf(key));
 }
 
 const RESTART_NONE = 'Restart no member: running members may have the only copy';

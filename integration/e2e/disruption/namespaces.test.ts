@@ -1,5 +1,5 @@
 import { afterAll, expect, test } from '@jest/globals';
-import { OpenBaoClusters } from '../../../src/controller/cluster/status.ts';
+import { OpenBaoClusters } from '../../../src/model/clusters.ts';
 import { shared } from '../../servers/shared.ts';
 import { applyCluster, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';

@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals';
 import { sleep } from '../../../src/base/time.ts';
 import { formatBytes } from '../../../src/base/units.ts';
-import { OpenBaoClusters } from '../../../src/controller/cluster/status.ts';
 import { ConfigMap, CronJob, Role, Service, ServiceAccount, StatefulSet } from '../../../src/kube/kinds.ts';
 import type { Kind, KubeObject } from '../../../src/kube/object.ts';
+import { OpenBaoClusters } from '../../../src/model/clusters.ts';
 import { send } from '../../servers/http.ts';
 import { shared } from '../../servers/shared.ts';
 import { applyCluster, untilCondition } from '../harness/managed.ts';

@@ -4,7 +4,7 @@ import type { OpenBaoCluster } from '../../../src/api/cluster/resource.ts';
 import type { clusterSpecSchema } from '../../../src/api/cluster/spec.ts';
 import type { ClusterStatus } from '../../../src/api/cluster/status.ts';
 import type { Condition } from '../../../src/api/condition.ts';
-import { OpenBaoClusters } from '../../../src/controller/cluster/status.ts';
+import { OpenBaoClusters } from '../../../src/model/clusters.ts';
 import { API_PORT, memberNames, namesOf, type ClusterNames } from '../../../src/model/names.ts';
 import { readTokenIssuer } from '../../../src/controller/model/token-issuer.ts';
 import { Secret } from '../../../src/kube/kinds.ts';

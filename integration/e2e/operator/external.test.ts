@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { partsOf } from '../../../src/model/backup/login.ts';
-import { OpenBaoClusters } from '../../../src/controller/cluster/status.ts';
 import { Pod, StatefulSet } from '../../../src/kube/kinds.ts';
+import { OpenBaoClusters } from '../../../src/model/clusters.ts';
 import { shared } from '../../servers/shared.ts';
 import { endOf, restoreJob } from '../harness/job.ts';
 import { applyCluster, untilCondition, type SpecInput } from '../harness/managed.ts';

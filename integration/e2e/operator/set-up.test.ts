@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { SelfInitRequest } from '../../../src/api/cluster/self-init.ts';
-import { OpenBaoClusters } from '../../../src/controller/cluster/status.ts';
 import { PersistentVolumeClaim, Pod, ResourceQuota, StatefulSet } from '../../../src/kube/kinds.ts';
+import { OpenBaoClusters } from '../../../src/model/clusters.ts';
 import { shared } from '../../servers/shared.ts';
 import { until } from '../../servers/until.ts';
 import { CPU_SHARE } from '../harness/cpu-share.ts';

@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
 import { Secret } from '../../kube/kinds.ts';
+import { OpenBaoClusters } from '../../model/clusters.ts';
 import { issueCertificate, makeAuthority } from '../manifests/certificates.ts';
 import { MemoryKube } from '../testing/memory-kube.ts';
-import { OpenBaoClusters } from './status.ts';
 
 const daysFromNow = (days: number): Date => new Date(Date.parse('2026-12-18T10:00:00Z') + days * 86_400_000);
 

@@ -1,11 +1,11 @@
 import { X509Certificate } from 'node:crypto';
 import type { Finding } from '../../kube/conditions.ts';
-import { Secret } from '../../kube/kinds.ts';
 import { textIn } from '../../kube/secret-value.ts';
+import { digestOf } from '../../model/seal-keys.ts';
 import { reloadsCertificate } from '../manifests/configuration.ts';
-import type { ClusterContext } from '../model/context.ts';
+import type { ReadContext } from '../model/context.ts';
 import { certificateOf } from '../../model/names.ts';
-import { digestOf, type ClusterSecrets } from '../model/secrets.ts';
+import type { ClusterSecrets } from '../model/secrets.ts';
 import { certificateIn, imageIn } from '../../model/server-pod.ts';
 
 const type = 'CertificatesValid';
@@ -33,17 +33,15 @@ interface Deadline {
 }
 
 /** {@link certificateExpiry} of a cluster whose Secrets were not read yet. */
-export async function readCertificateExpiry(ctx: ClusterContext): Promise<CertificateExpiry> {
-  const { operator, names, spec, signal } = ctx;
-  const name = certificateOf(names, spec);
-  const secret = await operator.client.get(Secret, { namespace: names.namespace, name }, signal);
+export async function readCertificateExpiry(ctx: ReadContext): Promise<CertificateExpiry> {
+  const secret = await ctx.secrets.get(certificateOf(ctx.names, ctx.spec));
   const [certificate = '', ca = ''] = ['tls.crt', 'ca.crt'].map((key) => secret && textIn(secret, key));
   return certificateExpiry(ctx, { certificate, ca });
 }
 
 /** When the server certificate, its chain and its CA expire. Probes do not verify them, so `Ready` does not show it. */
 export function certificateExpiry(
-  ctx: ClusterContext,
+  ctx: ReadContext,
   { certificate: pem, ca: caPem }: Pick<ClusterSecrets, 'certificate' | 'ca'>,
 ): CertificateExpiry {
   const { operator, names, spec } = ctx;
@@ -92,11 +90,11 @@ function deadlineOf(
   return { ...words, expires: validToDate, warning: Math.min(lifetime * WARN_BELOW, days * DAY) };
 }
 
-function resumeAdvice({ spec }: ClusterContext): string {
+function resumeAdvice({ spec }: ReadContext): string {
   return spec.paused ? 'Set spec.paused to false' : 'Fix the cause in the condition Stalled';
 }
 
-function fixesFor(ctx: ClusterContext): { readonly server: string; readonly ca: string } {
+function fixesFor(ctx: ReadContext): { readonly server: string; readonly ca: string } {
   const { spec } = ctx;
   if (spec.tls.mode === 'External') {
     const fix = 'Renew it: with spec.tls.mode External the operator does not';
@@ -109,7 +107,7 @@ function fixesFor(ctx: ClusterContext): { readonly server: string; readonly ca: 
 }
 
 /** The previous certificate, if a paused or stalled cluster has not restarted its members for the renewed one. */
-function stillServed(ctx: ClusterContext, pem: string, [leaf]: readonly Deadline[]): Deadline[] {
+function stillServed(ctx: ReadContext, pem: string, [leaf]: readonly Deadline[]): Deadline[] {
   const { operator, cluster, names } = ctx;
   const set = operator.statefulSets.get(`${names.namespace}/${names.members}`);
   const [applied] = certificateIn(set) ?? [];

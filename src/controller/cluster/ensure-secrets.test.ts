@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
 import { Secret } from '../../kube/kinds.ts';
 import type { KubeManifest } from '../../kube/object.ts';
+import { OpenBaoClusters } from '../../model/clusters.ts';
 import { MemoryKube } from '../testing/memory-kube.ts';
-import { OpenBaoClusters } from './status.ts';
 
 const KEPT = ['bao-unseal-key', 'bao-ca'];
 

@@ -5,6 +5,7 @@ import { isRefusal } from '../../kube/failure.ts';
 import { Secret } from '../../kube/kinds.ts';
 import type { KubeManifest, Ref, Stored } from '../../kube/object.ts';
 import { textIn } from '../../kube/secret-value.ts';
+import { digestOf, keyIn } from '../../model/seal-keys.ts';
 import { certificateHosts } from '../manifests/access.ts';
 import {
   coveredHosts,
@@ -16,7 +17,7 @@ import {
 import { readsFolders } from '../manifests/stateful-set.ts';
 import type { ClusterContext } from '../model/context.ts';
 import { certificateOf, KEPT, labelsOf, MANAGED_BY, selectorOf } from '../../model/names.ts';
-import { digestOf, keyIn, type ClusterSecrets } from '../model/secrets.ts';
+import type { ClusterSecrets } from '../model/secrets.ts';
 import { UNSEAL_KEY_FILE } from '../../model/server-pod.ts';
 import { hasData, lostKeyFailure, requireSealKey } from './seal-key.ts';
 
@@ -64,7 +65,7 @@ async function ensureUnsealKey(
  */
 async function adoptSecret(ctx: ClusterContext, ref: Ref): Promise<Stored<Secret> | undefined> {
   const { client } = ctx.operator;
-  const secret = await client.get(Secret, ref, ctx.signal);
+  const secret = await ctx.secrets.get(ref.name);
   if (secret === undefined) return undefined;
   const { labels, annotations, ownerReferences: owners = [] } = secret.metadata;
   const wanted = ownershipOf(ctx);
@@ -76,7 +77,7 @@ async function adoptSecret(ctx: ClusterContext, ref: Ref): Promise<Stored<Secret
   const isElsewhere = owners.some(({ kind }) => kind !== ctx.cluster.kind);
   if (!isMade || isElsewhere || matches({ labels, annotations, ownerReferences: owners }, wanted))
     return secret;
-  return client.patch(Secret, ref, { metadata: wanted }, ctx.signal);
+  return ctx.secrets.learn(await client.patch(Secret, ref, { metadata: wanted }, ctx.signal));
 }
 
 /** Creates such a Secret, or takes the one that came to be in the meantime. */
@@ -84,9 +85,11 @@ async function createSecret(ctx: ClusterContext, secret: KubeManifest<Secret>): 
   const { client } = ctx.operator;
   try {
     const metadata = { ...secret.metadata, ...ownershipOf(ctx) };
-    return await client.create(Secret, { ...secret, metadata }, ctx.signal);
+    return ctx.secrets.learn(await client.create(Secret, { ...secret, metadata }, ctx.signal));
   } catch (error) {
-    const there = isRefusal(error, 'AlreadyExists') ? await adoptSecret(ctx, secret.metadata) : undefined;
+    if (!isRefusal(error, 'AlreadyExists')) throw error;
+    await ctx.secrets.reload(secret.metadata.name);
+    const there = await adoptSecret(ctx, secret.metadata);
     if (there === undefined) throw error;
     return there;
   }
@@ -108,7 +111,7 @@ async function ensureCertificate(ctx: ClusterContext): Promise<{ certificate: st
   const authority = await ensureAuthority(ctx);
   const hosts = certificateHosts(names, ctx.spec);
   const ref = { namespace: names.namespace, name: names.certificate };
-  const there = await client.get(Secret, ref, signal);
+  const there = await ctx.secrets.get(ref.name);
   if (there !== undefined) {
     const pair = pairIn(there) ?? { certificate: '', key: '' };
     // To take names out restarts the members. Those that an older operator has started keep them until they restart in any case.
@@ -129,7 +132,7 @@ async function ensureCertificate(ctx: ClusterContext): Promise<{ certificate: st
     type: 'kubernetes.io/tls',
     data: encode({ 'tls.crt': pair.certificate, 'tls.key': pair.key, 'ca.crt': authority.certificate }),
   };
-  await client.apply(Secret, secret, signal);
+  ctx.secrets.learn(await client.apply(Secret, secret, signal));
   return { certificate: pair.certificate, ca: authority.certificate };
 }
 
@@ -164,13 +167,12 @@ export function pairIn(secret: Stored<Secret>): KeyPair | undefined {
 }
 
 async function readExternal({
-  operator,
+  secrets,
   names,
   spec,
-  signal,
 }: ClusterContext): Promise<{ certificate: string; ca: string }> {
   const name = certificateOf(names, spec);
-  const secret = await operator.client.get(Secret, { namespace: names.namespace, name }, signal);
+  const secret = await secrets.get(name);
   const hint = 'It needs tls.crt, tls.key and ca.crt.';
   if (secret === undefined) {
     throw new Failure('config', `spec.tls.secretRef: Secret ${name} does not exist`, { hint });

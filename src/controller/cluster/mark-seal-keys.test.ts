@@ -1,11 +1,11 @@
 import { describe, expect, test } from '@jest/globals';
 import { ConfigMap, PersistentVolumeClaim, Pod } from '../../kube/kinds.ts';
+import { OpenBaoClusters } from '../../model/clusters.ts';
+import { digestOf } from '../../model/seal-keys.ts';
 import { contextOf } from '../model/context.ts';
-import { digestOf } from '../model/secrets.ts';
 import { MemoryKube } from '../testing/memory-kube.ts';
 import { markBeforeRestore } from './mark-seal-keys.ts';
 import { deleteMember } from './replace.ts';
-import { OpenBaoClusters } from './status.ts';
 
 const [OLD, NEW] = ['old', 'new'].map(digestOf) as [string, string];
 const BOTH = { previous_key_id: OLD, previous_key: 'b2xk' };

@@ -1,8 +1,9 @@
 import { PersistentVolumeClaim } from '../../kube/kinds.ts';
+import { sealKeyIds } from '../../model/seal-keys.ts';
 import type { ClusterContext } from '../model/context.ts';
 import type { Member } from '../../model/members.ts';
 import { annotationsOf, dataVolumes, readMarks, type SealMarks } from '../model/seal-marks.ts';
-import { sealKeyIds, type ClusterSecrets } from '../model/secrets.ts';
+import type { ClusterSecrets } from '../model/secrets.ts';
 import { RESTART_ON, restartOnIn } from '../../model/server-pod.ts';
 import { readConfiguredKeys } from './seal-key.ts';
 

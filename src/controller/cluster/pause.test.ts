@@ -2,10 +2,10 @@ import { expect, test } from '@jest/globals';
 import { API_VERSION } from '../../api/cluster/resource.ts';
 import { merge, SMALLEST } from '../../api/testing/examples.ts';
 import { CronJob, Job } from '../../kube/kinds.ts';
+import { OpenBaoClusters } from '../../model/clusters.ts';
 import { labelsOf } from '../../model/names.ts';
 import { OpenBaoRestores } from '../../model/restores.ts';
 import { MemoryKube } from '../testing/memory-kube.ts';
-import { OpenBaoClusters } from './status.ts';
 
 const running = {
   initialized: true,

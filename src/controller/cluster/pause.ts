@@ -9,7 +9,7 @@ import { RESYNC_INTERVAL } from '../model/maintenance-schedule.ts';
 import { observeMembers, type Member } from '../../model/members.ts';
 import type { Operator } from '../model/operator.ts';
 import { restoresOf } from '../../model/restores.ts';
-import { readSealKeys } from '../../model/seal-keys.ts';
+import { readSealKeys } from '../model/secrets.ts';
 import { membersLosingVolume } from '../model/volumes.ts';
 import { BACKUP_LOGIN } from '../openbao/backup-role.ts';
 import { suspendRehearsals } from './backup/rehearse.ts';

@@ -1,9 +1,10 @@
 import { expect, test } from '@jest/globals';
 import { specOf } from '../../api/cluster/resource.ts';
+import { OpenBaoClusters } from '../../model/clusters.ts';
 import type { Member } from '../../model/members.ts';
 import { member } from '../testing/member.ts';
 import { MemoryKube } from '../testing/memory-kube.ts';
-import { clusterFindings, OpenBaoClusters } from './status.ts';
+import { clusterFindings } from './status.ts';
 
 const EMPTY = { ready: false, empty: true, idle: true, sealed: true };
 const DOWN = { ready: false, idle: true, down: true };
@@ -25,7 +26,7 @@ test('two empty members of three are a lost quorum, with the survivor and no adv
 });
 
 test('members that are down may still have their data, so they come first', () => {
-  const { stalled } = findingsOf([{}, EMPTY, { ...DOWN, trouble: 'no node' }]);
+  const { stalled } = findingsOf([{}, EMPTY, { ...DOWN, problem: 'no node' }]);
   expect(stalled?.message).toMatch(/bao-2 is down \(no node\)\..*Bring the other members back, or else/);
 });
 

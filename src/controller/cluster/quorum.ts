@@ -1,5 +1,5 @@
 import type { Finding } from '../../kube/conditions.ts';
-import type { ClusterContext } from '../model/context.ts';
+import type { ReadContext } from '../model/context.ts';
 import type { Member } from '../../model/members.ts';
 import { addressOf } from '../../model/names.ts';
 
@@ -19,7 +19,7 @@ function findLostQuorum(members: readonly Member[]): LostQuorum | undefined {
 
 /** Adds the Raft index to the members of a cluster that has lost its quorum and has several survivors. */
 export async function withRaftIndexes(
-  { names, openbao }: ClusterContext,
+  { names, openbao }: ReadContext,
   members: readonly Member[],
 ): Promise<readonly Member[]> {
   if ((findLostQuorum(members)?.survivors.length ?? 0) < 2) return members;
@@ -36,7 +36,7 @@ export function quorumFinding(members: readonly Member[]): Finding | undefined {
   if (quorum === undefined) return undefined;
   const { lost, survivors } = quorum;
   const causes = lost.map(
-    ({ pod, empty, trouble }) => `${pod} ${empty ? 'is empty' : `is down${trouble ? ` (${trouble})` : ''}`}`,
+    ({ pod, empty, problem }) => `${pod} ${empty ? 'is empty' : `is down${problem ? ` (${problem})` : ''}`}`,
   );
   const first = lost.every(({ empty }) => empty)
     ? 'Recover'

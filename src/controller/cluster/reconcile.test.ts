@@ -2,9 +2,9 @@ import { expect, test } from '@jest/globals';
 import type { Condition } from '../../api/condition.ts';
 import { merge, SMALLEST } from '../../api/testing/examples.ts';
 import { CronJob, PersistentVolumeClaim, Role, Secret, StatefulSet } from '../../kube/kinds.ts';
+import { OpenBaoClusters } from '../../model/clusters.ts';
 import { imageIn } from '../../model/server-pod.ts';
 import { afterEachWrite, MemoryKube } from '../testing/memory-kube.ts';
-import { OpenBaoClusters } from './status.ts';
 
 /** The mark of a volume with the data of a cluster that was set up to its end. */
 const SET_UP = { 'openbao.org/set-up': 'true' };

@@ -3,13 +3,13 @@ import semver from 'semver';
 import { DEFAULT_OPENBAO_VERSION } from '../../api/cluster/spec.ts';
 import { Failure } from '../../base/failure.ts';
 import { PersistentVolumeClaim, Pod, StatefulSet } from '../../kube/kinds.ts';
+import { OpenBaoClusters } from '../../model/clusters.ts';
 import type { ServerState } from '../../openbao/state.ts';
 import { memberNames, namesOf } from '../../model/names.ts';
 import type { Peer } from '../model/openbao.ts';
 import { member } from '../testing/member.ts';
 import { MemoryKube } from '../testing/memory-kube.ts';
 import { canLose, chooseMember, nextToReplace, whatIsMissing } from './replace.ts';
-import { OpenBaoClusters } from './status.ts';
 import { deleteVolumes } from './volumes.ts';
 
 const NOW = new Date(3_600_000);
@@ -148,7 +148,7 @@ test.each<[string, object, RegExp]>([
   ['its node is lost', { leaving: true, ready: false }, /bao-1 is still terminating.*bao-1 --force/],
   [
     'it does not come up',
-    { ready: false, trouble: 'ImagePullBackOff' },
+    { ready: false, problem: 'ImagePullBackOff' },
     /bao-1.*ImagePullBackOff.*undo the last/,
   ],
 ])('the status says what to do where a member is missing since %s', (_why, change, words) => {

@@ -232,7 +232,7 @@ export function whatIsMissing(
   }
   const unready = members.find(({ ready }) => !ready);
   if (unready !== undefined) {
-    const why = unready.trouble ?? 'see its log';
+    const why = unready.problem ?? 'see its log';
     return {
       reason: `${unready.pod} is not ready: ${why}`,
       fix: 'Fix that, or undo the last change of the spec',

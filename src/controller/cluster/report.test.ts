@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
 import { KubeFailure } from '../../kube/failure.ts';
 import { KubeEvent, StatefulSet } from '../../kube/kinds.ts';
+import { OpenBaoClusters } from '../../model/clusters.ts';
 import { MemoryKube } from '../testing/memory-kube.ts';
-import { OpenBaoClusters } from './status.ts';
 
 const REFUSAL = 'pods "bao-0" is forbidden: failed quota: team: must specify limits.cpu for: openbao';
 

@@ -1,11 +1,11 @@
 import { expect, test } from '@jest/globals';
 import { ConfigMap, PersistentVolumeClaim, Pod, Secret, StatefulSet } from '../../kube/kinds.ts';
+import { OpenBaoClusters } from '../../model/clusters.ts';
+import { digestOf } from '../../model/seal-keys.ts';
 import { contextOf } from '../model/context.ts';
-import { digestOf } from '../model/secrets.ts';
 import { MemoryKube } from '../testing/memory-kube.ts';
 import { markBeforeRestore } from './mark-seal-keys.ts';
 import { requireSealKey } from './seal-key.ts';
-import { OpenBaoClusters } from './status.ts';
 
 const [RIGHT, WRONG] = ['right', 'wrong'].map(digestOf) as [string, string];
 const SET = { namespace: 'team', name: 'bao' };

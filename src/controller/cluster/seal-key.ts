@@ -2,16 +2,16 @@ import * as z from 'zod';
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import { Failure } from '../../base/failure.ts';
 import { parseJson } from '../../base/json.ts';
-import { ConfigMap, Secret, type Pod } from '../../kube/kinds.ts';
+import { ConfigMap, type Pod, type Secret } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { textIn } from '../../kube/secret-value.ts';
+import { digestOf, keyIn, sealKeyIds } from '../../model/seal-keys.ts';
 import { CONFIGURATION_FILE } from '../manifests/configuration.ts';
-import type { ClusterContext } from '../model/context.ts';
+import type { ReadContext } from '../model/context.ts';
 import { hasNeverUnsealed, isReady } from '../../model/members.ts';
 import { memberNames, volumeOf } from '../../model/names.ts';
 import { isObserved } from '../model/rollout.ts';
 import { dataVolumes, readMarks, rootKeyEvidence } from '../model/seal-marks.ts';
-import { digestOf, keyIn, sealKeyIds } from '../model/secrets.ts';
 import { PATHS, RESTART_ON, restartOnIn } from '../../model/server-pod.ts';
 
 const GUIDE = 'The manual shows how under "The Secret holds another seal key"';
@@ -23,7 +23,7 @@ const GUIDE = 'The manual shows how under "The Secret holds another seal key"';
  * @throws {Failure} `config` if members would lack one of them. Running members may have the only copy of it
  */
 export async function requireSealKey(
-  ctx: ClusterContext,
+  ctx: ReadContext,
   secret: Stored<Secret>,
   id: string,
 ): Promise<readonly string[]> {
@@ -39,23 +39,22 @@ export async function requireSealKey(
  * Runs {@link requireSealKey} on the Secret as it is now. Call it right before a member restarts: Secrets are not watched.
  * @throws {Failure} `config` if the member could not unseal
  */
-export async function requireSealKeyNow(ctx: ClusterContext): Promise<void> {
-  const { operator, names, spec, signal } = ctx;
+export async function requireSealKeyNow(ctx: ReadContext): Promise<void> {
+  const { secrets, names, spec } = ctx;
   if (spec.unseal.type !== 'static') return;
-  const ref = { namespace: names.namespace, name: names.unsealKey };
-  const secret = await operator.client.get(Secret, ref, signal);
+  const secret = await secrets.reload(names.unsealKey);
   const key = secret && keyIn(secret);
   if (secret === undefined || key === undefined) throw lostKeyFailure(ctx);
   if (hasData(ctx)) await requireSealKey(ctx, secret, digestOf(key));
 }
 
 /** Whether a cluster was initialized, by its status or its volumes. */
-export function hasData(ctx: ClusterContext): boolean {
+export function hasData(ctx: ReadContext): boolean {
   return ctx.cluster.status?.initialized === true || dataVolumes(ctx).length > 0;
 }
 
 /** The error for a cluster that has data and no seal key. */
-export function lostKeyFailure({ names }: ClusterContext): Failure {
+export function lostKeyFailure({ names }: ReadContext): Failure {
   return new Failure(
     'config',
     `Secret ${names.unsealKey} with the seal key is missing, and members cannot unseal without it`,
@@ -85,7 +84,7 @@ function hasPreviousKey({ unseal, env = [] }: ClusterSpec, secret: Stored<Secret
 }
 
 function missingKeyFailure(
-  { names }: ClusterContext,
+  { names }: ReadContext,
   ids: readonly string[],
   needed: readonly string[],
 ): Failure {
@@ -101,7 +100,7 @@ function missingKeyFailure(
 }
 
 /** The keys that the last backup shows, or else those that the volumes name. */
-async function knownKeys(ctx: ClusterContext): Promise<readonly string[]> {
+async function knownKeys(ctx: ReadContext): Promise<readonly string[]> {
   const marks = readMarks(ctx);
   const evidence = rootKeyEvidence(ctx.cluster, marks);
   // The volume of a member that is down may still have the root key under the previous key.
@@ -111,7 +110,7 @@ async function knownKeys(ctx: ClusterContext): Promise<readonly string[]> {
   return [...new Set([...(await readConfiguredKeys(ctx)).slice(1), ...marks.keys])];
 }
 
-function doAllVolumesServe(ctx: ClusterContext): boolean {
+function doAllVolumesServe(ctx: ReadContext): boolean {
   const serving = podsOf(ctx)
     .filter(isReady)
     .map(({ metadata }) => volumeOf(metadata.name));
@@ -119,7 +118,7 @@ function doAllVolumesServe(ctx: ClusterContext): boolean {
 }
 
 /** Whether a mark of release 0.1.0 is wrong: a member was started with that key, and stays sealed. */
-async function isMarkRefuted(ctx: ClusterContext): Promise<boolean> {
+async function isMarkRefuted(ctx: ReadContext): Promise<boolean> {
   const marks = readMarks(ctx);
   const isUnverified = marks.since === undefined && rootKeyEvidence(ctx.cluster, marks) === undefined;
   const pods = podsOf(ctx);
@@ -128,7 +127,7 @@ async function isMarkRefuted(ctx: ClusterContext): Promise<boolean> {
   return !pods.some(isReady) || ctx.openbao.knowsSealKey();
 }
 
-function podsOf({ operator, names }: ClusterContext): Stored<Pod>[] {
+function podsOf({ operator, names }: ReadContext): Stored<Pod>[] {
   return memberNames(names.members)
     .map((member) => operator.pods.get(`${names.namespace}/${member}`))
     .filter((pod) => pod !== undefined);
@@ -139,7 +138,7 @@ function podsOf({ operator, names }: ClusterContext): Stored<Pod>[] {
  * that has two may have unsealed with either.
  * @throws {Failure} `config` if members serve with an unknown key
  */
-async function keysOfMembers(ctx: ClusterContext, secret: Stored<Secret>, id: string): Promise<string[]> {
+async function keysOfMembers(ctx: ReadContext, secret: Stored<Secret>, id: string): Promise<string[]> {
   const serving = podsOf(ctx).filter(isReady);
   if (serving.length === 0) return [];
   const [current = id] = sealKeyIds(ctx.spec, id);
@@ -159,7 +158,7 @@ async function keysOfMembers(ctx: ClusterContext, secret: Stored<Secret>, id: st
 
 /** Whether a member started with the configuration that is in the ConfigMap now. */
 function isConfigured(
-  { sets: { active } }: ClusterContext,
+  { sets: { active } }: ReadContext,
   { metadata: { labels = {}, annotations = {} } }: Stored<Pod>,
 ): boolean {
   const [revision, restartOn] = [active?.status?.updateRevision, restartOnIn(active)];
@@ -185,7 +184,7 @@ const staticSealSchema = z.object({ current_key_id: z.string(), previous_key_id:
 const configurationSchema = z.object({ seal: z.tuple([z.object({ static: staticSealSchema })]) });
 
 /** IDs of the static keys in the members' ConfigMap: the current one, then the previous one. */
-export async function readConfiguredKeys({ operator, names, signal }: ClusterContext): Promise<string[]> {
+export async function readConfiguredKeys({ operator, names, signal }: ReadContext): Promise<string[]> {
   const ref = { namespace: names.namespace, name: names.config };
   const configuration = await operator.client.get(ConfigMap, ref, signal);
   const { data } = configurationSchema.safeParse(parseJson(configuration?.data?.[CONFIGURATION_FILE] ?? ''));

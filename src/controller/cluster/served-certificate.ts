@@ -2,10 +2,9 @@ import { X509Certificate } from 'node:crypto';
 import { addAbortSignal } from 'node:stream';
 import tls from 'node:tls';
 import { Failure } from '../../base/failure.ts';
-import { Secret } from '../../kube/kinds.ts';
 import { isPair } from '../manifests/certificates.ts';
 import { reloadsCertificate } from '../manifests/configuration.ts';
-import type { ClusterContext } from '../model/context.ts';
+import type { ReadContext } from '../model/context.ts';
 import type { Member } from '../../model/members.ts';
 import { API_PORT, certificateOf, hostOf } from '../../model/names.ts';
 import { certificateIn } from '../../model/server-pod.ts';
@@ -21,7 +20,7 @@ const ON_ITS_WAY = 5 * 60_000;
  * @throws {Failure} `config` for a certificate that they could not start with either
  */
 export async function checkCertificates(
-  ctx: ClusterContext,
+  ctx: ReadContext,
   members: readonly Member[],
   { certificate, certificateDigest }: { readonly certificate: string; readonly certificateDigest: string },
   send = fingerprintOf,
@@ -57,9 +56,9 @@ function fingerprintIn(certificate: string): string | undefined {
 }
 
 /** OpenBao keeps its last certificate when the new one cannot be used. It could not start with that. */
-async function refuseBroken({ operator, names, spec, signal }: ClusterContext): Promise<void> {
+async function refuseBroken({ secrets, names, spec }: ReadContext): Promise<void> {
   const name = certificateOf(names, spec);
-  const secret = await operator.client.get(Secret, { namespace: names.namespace, name }, signal);
+  const secret = await secrets.get(name);
   const pair = secret && pairIn(secret);
   if (pair !== undefined && isPair(pair)) return;
   throw new Failure('config', `Secret ${name}: tls.key does not belong to tls.crt`, {

@@ -1,8 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
 import { PersistentVolumeClaim, Pod, Secret, StatefulSet } from '../../kube/kinds.ts';
+import { OpenBaoClusters } from '../../model/clusters.ts';
 import { afterEachWrite, MemoryKube } from '../testing/memory-kube.ts';
 import { hasRestarted } from './set-up.ts';
-import { OpenBaoClusters } from './status.ts';
 
 const SET_UP = { 'openbao.org/set-up': 'true' };
 

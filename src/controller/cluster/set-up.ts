@@ -3,13 +3,13 @@ import { asFailure } from '../../base/failure.ts';
 import type { Finding } from '../../kube/conditions.ts';
 import { PersistentVolumeClaim, Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
-import type { ClusterContext } from '../model/context.ts';
+import { OpenBaoClusters } from '../../model/clusters.ts';
+import type { ClusterContext, ReadContext } from '../model/context.ts';
 import { isReady, serverOf } from '../../model/members.ts';
 import { memberNames, volumeOf } from '../../model/names.ts';
 import { isSetUp, volumesOf } from '../model/volumes.ts';
 import { accessFinding } from '../openbao/maintenance.ts';
 import { markVolumes } from './volumes.ts';
-import { OpenBaoClusters } from './status.ts';
 
 /** Milliseconds after which a set-up that failed is tried again although the cluster was not changed. */
 const RETRY_INTERVAL = 5 * 60_000;
@@ -34,7 +34,7 @@ const UNDER_WAY: SetUp = { done: false, findings: [], needsPolling: false };
  * Finds out how far the set-up of OpenBao is. It is done when OpenBao lets the operator in, whose role is made last. One that
  * failed half-way comes up all the same after a restart, with some of its requests undone, so it has to start over.
  */
-export async function observeSetUp(ctx: ClusterContext): Promise<SetUp> {
+export async function observeSetUp(ctx: ReadContext): Promise<SetUp> {
   const { operator, cluster, names } = ctx;
   if (cluster.status?.initialized === true) return DONE;
   // The cluster was deleted and made again, and its volumes were kept. The first one may have been lost since.
@@ -42,7 +42,7 @@ export async function observeSetUp(ctx: ClusterContext): Promise<SetUp> {
   return observeFirstMember(ctx);
 }
 
-async function observeFirstMember(ctx: ClusterContext): Promise<SetUp> {
+async function observeFirstMember(ctx: ReadContext): Promise<SetUp> {
   const { operator, cluster, names } = ctx;
   const [member = ''] = memberNames(names.members, 1);
   const volume = operator.claims.get(`${names.namespace}/${volumeOf(member)}`);
@@ -62,7 +62,7 @@ interface First {
   readonly volume: Stored<PersistentVolumeClaim>;
 }
 
-async function observeLogin(ctx: ClusterContext, first: First): Promise<SetUp> {
+async function observeLogin(ctx: ReadContext, first: First): Promise<SetUp> {
   let known: boolean;
   try {
     known = await ctx.openbao.knowsOperator();
@@ -85,11 +85,7 @@ function lastFailure({ status }: ClusterContext['cluster']): Condition | undefin
   return status?.conditions?.find(({ type, reason }) => type === 'Stalled' && reason === 'SetUpFailed');
 }
 
-function failedSetUp(
-  { cluster, operator }: ClusterContext,
-  first: First,
-  failure: string | undefined,
-): SetUp {
+function failedSetUp({ cluster, operator }: ReadContext, first: First, failure: string | undefined): SetUp {
   const message = `OpenBao initialization failed: ${failure ?? 'it was interrupted'}`;
   const { name, creationTimestamp } = first.volume.metadata;
   if (creationTimestamp < cluster.metadata.creationTimestamp)

@@ -74,7 +74,7 @@ test.each([
   );
 });
 
-test('a member that is sealed for a moment at its start is no trouble', () => {
+test('a member that is sealed for a moment at its start is no problem', () => {
   const members = [member(0, { ready: false, sealed: true, idle: false })];
   const [ready] = clusterFindings(members, specOf({ spec: { replicas: 1 } }), true);
   expect(ready?.message).toBe('0 of 1 members are ready');
@@ -87,7 +87,7 @@ test('a member whose volume belongs to another user says to whom it has to belon
   const status = { containerStatuses: [{ name: 'openbao', state: { waiting }, lastState }] };
   const pod = { ...blank, status } as unknown as Stored<Pod>;
   const [found] = observeMembers(names, [pod], { updateRevision: undefined, now: new Date() });
-  expect(found?.trouble).toMatch(/^CrashLoopBackOff: .*permission denied\. .*chown -R 100:1000/);
+  expect(found?.problem).toMatch(/^CrashLoopBackOff: .*permission denied\. .*chown -R 100:1000/);
 });
 
 test.each([

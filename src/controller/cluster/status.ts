@@ -1,22 +1,14 @@
 import { isDeepStrictEqual } from 'node:util';
-import { API_VERSION, type OpenBaoCluster } from '../../api/cluster/resource.ts';
+import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import type { ClusterStatus } from '../../api/cluster/status.ts';
 import { sentence, type Failure } from '../../base/failure.ts';
 import { mergeConditions, type Finding } from '../../kube/conditions.ts';
-import type { Kind } from '../../kube/object.ts';
+import { OpenBaoClusters } from '../../model/clusters.ts';
 import type { ClusterContext } from '../model/context.ts';
 import type { Member } from '../../model/members.ts';
 import type { CertificateExpiry } from './certificate-expiry.ts';
 import { quorumFinding } from './quorum.ts';
-
-/** How OpenBaoClusters are found in the API. */
-export const OpenBaoClusters: Kind<OpenBaoCluster> = {
-  apiVersion: API_VERSION,
-  kind: 'OpenBaoCluster',
-  plural: 'openbaoclusters',
-  namespaced: true,
-};
 
 /** What a reconcile has observed, as far as it came. */
 export interface Observed {
@@ -130,8 +122,8 @@ export function clusterFindings(
   // Those that are too many are members until they are gone.
   const state = `${ready} of ${Math.max(members.length, spec.replicas)} members are ready`;
   const loss = isSetUp ? findLoss(members) : undefined;
-  const trouble = loss?.reason === 'QuorumLost' ? loss.message : troubleIn(members, spec);
-  const message = [state, [trouble, podless, idle].find(Boolean)].filter(Boolean).join('; ');
+  const problem = loss?.reason === 'QuorumLost' ? loss.message : troubleIn(members, spec);
+  const message = [state, [problem, podless, idle].find(Boolean)].filter(Boolean).join('; ');
   const finding = (
     type: string,
     is: boolean,
@@ -169,9 +161,9 @@ function sealTrouble(members: readonly Member[], { unseal }: ClusterSpec): strin
 }
 
 function troubleIn(members: readonly Member[], spec: ClusterSpec): string | undefined {
-  const troubles = members.map(({ pod, trouble }) => trouble && `${pod}: ${trouble}`);
+  const troubles = members.map(({ pod, problem }) => problem && `${pod}: ${problem}`);
   return (
-    troubles.find((trouble) => trouble !== undefined) ?? sealTrouble(members, spec) ?? joinTrouble(members)
+    troubles.find((problem) => problem !== undefined) ?? sealTrouble(members, spec) ?? joinTrouble(members)
   );
 }
 

@@ -1,10 +1,10 @@
 import { expect, test } from '@jest/globals';
 import { KubeFailure } from '../../kube/failure.ts';
 import { PersistentVolumeClaim } from '../../kube/kinds.ts';
+import { OpenBaoClusters } from '../../model/clusters.ts';
 import { contextOf, type ClusterContext } from '../model/context.ts';
 import { labelsOf } from '../../model/names.ts';
 import { MemoryKube } from '../testing/memory-kube.ts';
-import { OpenBaoClusters } from './status.ts';
 import { growVolumes, markVolumes } from './volumes.ts';
 
 /** What the status says of a cluster with a volume that was asked to have one size, and has another. */

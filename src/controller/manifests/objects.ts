@@ -9,10 +9,11 @@ import {
   StatefulSet,
 } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
+import { digestOf } from '../../model/seal-keys.ts';
 import { sizeOf, type ClusterContext } from '../model/context.ts';
 import { labelsOf, memberNames, type ClusterNames } from '../../model/names.ts';
 import { isBeingRestored } from '../../model/restores.ts';
-import { digestOf, type ClusterSecrets } from '../model/secrets.ts';
+import type { ClusterSecrets } from '../model/secrets.ts';
 import { certificateSince, imageIn, restartOnIn } from '../../model/server-pod.ts';
 import { clientServices, disruptionBudget, internalService, memberAccount } from './access.ts';
 import { CONFIGURATION_FILE, reloadsCertificate, serverConfiguration } from './configuration.ts';

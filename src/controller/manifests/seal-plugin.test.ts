@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { ConfigMap, Secret, StatefulSet } from '../../kube/kinds.ts';
-import { OpenBaoClusters } from '../cluster/status.ts';
+import { OpenBaoClusters } from '../../model/clusters.ts';
 import { MemoryKube } from '../testing/memory-kube.ts';
 import { CONFIGURATION_FILE } from './configuration.ts';
 

@@ -3,7 +3,7 @@ import { isTrue } from '../../kube/conditions.ts';
 import type { Job, Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import type { BackupStatus } from '../../model/backup/history.ts';
-import type { ClusterContext } from './context.ts';
+import type { ReadContext } from './context.ts';
 import { outcomeOf, podOf, type Outcome } from '../../model/backup/job-outcome.ts';
 import { startProblemOf } from '../../model/members.ts';
 import { selectorOf, type Component } from '../../model/names.ts';
@@ -23,7 +23,7 @@ export interface Run {
 }
 
 /** The Jobs of one part of a cluster, and of earlier ones that had its name. */
-export function jobsOf({ operator, names }: ClusterContext, component: Component): Stored<Job>[] {
+export function jobsOf({ operator, names }: ReadContext, component: Component): Stored<Job>[] {
   const labels = Object.entries(selectorOf(names.cluster, component));
   return operator.jobs
     .list(names.namespace)
@@ -31,11 +31,11 @@ export function jobsOf({ operator, names }: ClusterContext, component: Component
 }
 
 /** The runs of one part of a cluster. Those of an earlier cluster of its name do not count. */
-export function runsOf(ctx: ClusterContext, component: Component): Run[] {
+export function runsOf(ctx: ReadContext, component: Component): Run[] {
   return allRunsOf(ctx, component).filter(({ job }) => isMadeFor(ctx.cluster, job));
 }
 
-function allRunsOf(ctx: ClusterContext, component: Component): Run[] {
+function allRunsOf(ctx: ReadContext, component: Component): Run[] {
   const { operator, names } = ctx;
   const pods = operator.pods.list(names.namespace);
   const now = operator.now();
@@ -64,10 +64,7 @@ function isSuspended(spec: Job['spec'], { conditions }: NonNullable<Job['status'
  * Whether a Job was made for a cluster as it exists now. Jobs of the CronJob, scheduled and manual ones, and those of restores have
  * other owners: the variable that their backups carry identifies them. A new cluster may take the CronJob over from an earlier one.
  */
-function isMadeFor(
-  { metadata: { uid } }: ClusterContext['cluster'],
-  { metadata, spec }: Stored<Job>,
-): boolean {
+function isMadeFor({ metadata: { uid } }: ReadContext['cluster'], { metadata, spec }: Stored<Job>): boolean {
   const variables = spec?.template.spec?.containers.flatMap(({ env = [] }) => env) ?? [];
   return (
     metadata.ownerReferences?.some((owner) => owner.uid === uid) === true ||
@@ -90,7 +87,7 @@ export function outcomesOf(runs: readonly Run[]): Outcome[] {
  * @param otherwise the likely cause where the pod names none: Kubernetes reports a missing Secret only in events
  */
 export async function readStuck(
-  ctx: ClusterContext,
+  ctx: ReadContext,
   runs: readonly Run[],
   otherwise?: string,
 ): Promise<string | undefined> {
@@ -157,7 +154,7 @@ export function isReading(run: Run, now: Date): boolean {
  * members.
  * @param own name of a Job that does not count
  */
-export function readingJob(ctx: ClusterContext, own?: string): string | undefined {
+export function readingJob(ctx: ReadContext, own?: string): string | undefined {
   const now = ctx.operator.now();
   return allRunsOf(ctx, 'backup')
     .filter((run) => isReading(run, now))

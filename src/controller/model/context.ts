@@ -4,36 +4,54 @@ import type { Stored } from '../../kube/object.ts';
 import { versionOf } from './image-version.ts';
 import { findMemberSets, type MemberSets } from './member-sets.ts';
 import { memberAddresses, namesOf, type ClusterNames } from '../../model/names.ts';
-import type { OpenBao } from './openbao.ts';
-import type { Operator } from './operator.ts';
+import type { OpenBao, OpenBaoReader } from './openbao.ts';
+import type { Operator, ReadOperator } from './operator.ts';
 import { imageIn } from '../../model/server-pod.ts';
+import { SecretCache } from './secret-cache.ts';
 import { withPullSecrets } from './settings.ts';
 
 /**
- * What a reconcile of a cluster works with: what is wanted, and what it takes to get there. With `spec.external` there are no
- * members, whatever `names` and `spec.replicas` say.
+ * The context of steps that observe, plan or report: it cannot write to Kubernetes or OpenBao. With `spec.external` there are no
+ * members, regardless of `names` and `spec.replicas`.
  */
-export interface ClusterContext {
-  readonly operator: Operator;
+export interface ReadContext {
+  readonly operator: ReadOperator;
   readonly cluster: Stored<OpenBaoCluster>;
-  /** Those of the members that serve. */
+  /** Names of the active set of members. */
   readonly names: ClusterNames;
   readonly sets: MemberSets;
   readonly spec: ClusterSpec;
-  readonly openbao: OpenBao;
+  readonly secrets: Pick<SecretCache, 'get' | 'reload'>;
+  readonly openbao: OpenBaoReader;
   readonly signal: AbortSignal;
+}
+
+/** The context of steps that act. */
+export interface ClusterContext extends ReadContext {
+  readonly operator: Operator;
+  readonly secrets: SecretCache;
+  readonly openbao: OpenBao;
+}
+
+interface ContextOptions {
+  /** Whether to keep the current number of members, regardless of the spec. */
+  readonly keepsSize?: boolean;
+  /** Secrets that this reconcile has already read. */
+  readonly secrets?: SecretCache;
 }
 
 /**
  * The context for a reconcile of a cluster.
- * @param keepsSize whether there are to be as many members as there are now, whatever the spec says
  * @throws {Failure} `config` for a spec that an older CRD let in and this version cannot take
  */
 export function contextOf(
   operator: Operator,
   cluster: Stored<OpenBaoCluster>,
   signal: AbortSignal,
-  { keepsSize = false }: { readonly keepsSize?: boolean } = {},
+  {
+    keepsSize = false,
+    secrets = new SecretCache(operator.client, cluster.metadata.namespace, signal),
+  }: ContextOptions = {},
 ): ClusterContext {
   const sets = findMemberSets(operator, cluster);
   // The API server gives a version to every cluster with a spec. One without any keeps what it runs when the default changes.
@@ -43,8 +61,8 @@ export function contextOf(
   const spec = { ...wanted, replicas: size as typeof wanted.replicas };
   const names = namesOf(cluster, sets.name);
   const addresses = allAddresses({ cluster, names, sets, spec });
-  const openbao = operator.connect({ cluster, names, spec, addresses, signal });
-  return { operator, cluster, names, sets, spec, openbao, signal };
+  const openbao = operator.connect({ cluster, names, spec, addresses, secrets, signal });
+  return { operator, cluster, names, sets, spec, secrets, openbao, signal };
 }
 
 /** Where the servers of a cluster are reached, members included that come or go. */

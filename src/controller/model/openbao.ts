@@ -6,6 +6,7 @@ import type { ClusterAccess } from '../../openbao/node.ts';
 import type { ServerState } from '../../openbao/state.ts';
 import type { RestoreMarker } from '../../openbao/restore-marker.ts';
 import type { ClusterNames } from '../../model/names.ts';
+import type { SecretCache } from './secret-cache.ts';
 
 /** Sends a request to the active member with the operator's rights; undefined for an empty answer. */
 export type Send = (
@@ -78,12 +79,19 @@ export interface OpenBao {
   wait(milliseconds: number): Promise<void>;
 }
 
-/** Which OpenBao is meant. */
+/** The part of {@link OpenBao} that changes nothing. */
+export type OpenBaoReader = Pick<
+  OpenBao,
+  'readStates' | 'findLagging' | 'readReplication' | 'knowsOperator' | 'knowsSealKey' | 'access'
+>;
+
+/** Identifies the OpenBao of a cluster. */
 export interface OpenBaoTarget {
   readonly cluster: Stored<OpenBaoCluster>;
   readonly names: ClusterNames;
   readonly spec: ClusterSpec;
   /** URLs of all members. */
   readonly addresses: readonly string[];
+  readonly secrets: SecretCache;
   readonly signal: AbortSignal;
 }

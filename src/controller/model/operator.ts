@@ -2,6 +2,7 @@ import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { OpenBaoRestore } from '../../api/restore.ts';
 import type { Applier } from '../../kube/apply.ts';
 import type { KubeClient } from '../../kube/client.ts';
+import type { KubeObject } from '../../kube/object.ts';
 import type { WatchedNamespaces } from '../../kube/watched-namespaces.ts';
 import type { EventRecorder } from '../../kube/events.ts';
 import type { Informer } from '../../kube/informer.ts';
@@ -12,6 +13,19 @@ import type { OpenBao, OpenBaoTarget } from './openbao.ts';
 import type { OperatorSettings } from './settings.ts';
 import type { ProgressDeadline } from './progress-deadline.ts';
 import type { TokenIssuerReader } from './token-issuer.ts';
+
+/** The objects that an informer knows. */
+type Cache<T extends KubeObject> = Pick<Informer<T>, 'get' | 'list'>;
+
+/** The part of the operator that cannot write: no applier, no events, and a client that only reads. */
+export interface ReadOperator extends Pick<Operator, 'settings' | 'log' | 'now'> {
+  readonly client: Pick<KubeClient, 'get' | 'list'>;
+  readonly restores: Cache<OpenBaoRestore>;
+  readonly statefulSets: Cache<StatefulSet>;
+  readonly pods: Cache<Pod>;
+  readonly claims: Cache<PersistentVolumeClaim>;
+  readonly jobs: Cache<Job>;
+}
 
 /** Everything a reconcile works with. */
 export interface Operator {

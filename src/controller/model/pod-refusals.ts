@@ -1,7 +1,7 @@
 import { KubeFailure } from '../../kube/failure.ts';
 import { KubeEvent } from '../../kube/kinds.ts';
 import type { KubeObject, Stored } from '../../kube/object.ts';
-import type { ClusterContext } from './context.ts';
+import type { ReadContext } from './context.ts';
 
 /** Longest pause between two attempts of Kubernetes to create a pod, in milliseconds. */
 const LONGEST_PAUSE = 20 * 60_000;
@@ -14,7 +14,7 @@ const PREAMBLE = /^(create Pod \S+ in StatefulSet \S+ failed error|Error creatin
  * @param unreadable returned if events cannot be listed: the chart may be older than the operator
  */
 export async function readPodRefusal(
-  { operator, signal }: Pick<ClusterContext, 'operator' | 'signal'>,
+  { operator, signal }: Pick<ReadContext, 'operator' | 'signal'>,
   kind: 'StatefulSet' | 'Job',
   { metadata: { name, namespace, uid } }: Stored<KubeObject>,
   unreadable?: string,

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { Pod, StatefulSet } from '../../kube/kinds.ts';
-import { OpenBaoClusters } from '../cluster/status.ts';
+import { OpenBaoClusters } from '../../model/clusters.ts';
 import { MemoryKube } from '../testing/memory-kube.ts';
 
 const START = new Date('2026-12-18T10:00:00Z').getTime();

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { parseJson } from '../../base/json.ts';
 import type { PersistentVolumeClaim } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
-import type { ClusterContext } from './context.ts';
+import type { ReadContext } from './context.ts';
 import { memberSets } from '../../model/names.ts';
 import { isSetUp, volumesOf } from './volumes.ts';
 
@@ -25,14 +25,14 @@ export interface SealMarks {
 export function dataVolumes({
   operator,
   names: { namespace, cluster },
-}: Pick<ClusterContext, 'operator' | 'names'>): Stored<PersistentVolumeClaim>[] {
+}: Pick<ReadContext, 'operator' | 'names'>): Stored<PersistentVolumeClaim>[] {
   return memberSets(cluster)
     .flatMap((members) => volumesOf(operator, { namespace, cluster, members }))
     .filter(isSetUp);
 }
 
 /** The marks of all volumes together. */
-export function readMarks(ctx: Pick<ClusterContext, 'operator' | 'names'>): SealMarks {
+export function readMarks(ctx: Pick<ReadContext, 'operator' | 'names'>): SealMarks {
   const all = dataVolumes(ctx).map(({ metadata }) => metadata.annotations ?? {});
   const others = all.flatMap((one) =>
     z
@@ -68,7 +68,7 @@ export interface RootKeyEvidence {
 
 /** Evidence from the last backup; undefined if it is older than the marks, or its executor did not read the root key. */
 export function rootKeyEvidence(
-  { metadata, status }: ClusterContext['cluster'],
+  { metadata, status }: ReadContext['cluster'],
   { since = metadata.creationTimestamp }: SealMarks,
 ): RootKeyEvidence | undefined {
   const backup = status?.backup?.lastSuccess;

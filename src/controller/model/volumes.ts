@@ -2,7 +2,7 @@ import { isOlder } from '../../base/version.ts';
 import type { PersistentVolumeClaim } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { memberNames, volumeOf, type ClusterNames } from '../../model/names.ts';
-import type { Operator } from './operator.ts';
+import type { ReadOperator } from './operator.ts';
 
 /** Marks the volume of a member whose cluster was set up to its end. */
 export const SET_UP = 'openbao.org/set-up';
@@ -14,7 +14,7 @@ export type SetNames = Pick<ClusterNames, 'namespace' | 'cluster' | 'members'>;
 
 /** The volumes of a set of members, as far as they are there to stay. */
 export function volumesOf(
-  operator: Pick<Operator, 'claims'>,
+  operator: Pick<ReadOperator, 'claims'>,
   names: SetNames,
 ): Stored<PersistentVolumeClaim>[] {
   return claimsOf(operator, names).filter((claim) => isOf(names, claim));
@@ -22,7 +22,7 @@ export function volumesOf(
 
 /** Those of {@link volumesOf} that some of the members have. */
 export function volumesOfMembers(
-  operator: Pick<Operator, 'claims'>,
+  operator: Pick<ReadOperator, 'claims'>,
   names: SetNames,
   members: readonly string[],
 ): Stored<PersistentVolumeClaim>[] {
@@ -31,11 +31,11 @@ export function volumesOfMembers(
 }
 
 /** A volume that the members of a set would take though another cluster made it: `a-green` may be a cluster, or a set of `a`. */
-export function foreignVolume(operator: Pick<Operator, 'claims'>, names: SetNames): string | undefined {
+export function foreignVolume(operator: Pick<ReadOperator, 'claims'>, names: SetNames): string | undefined {
   return claimsOf(operator, names).find((claim) => !isOf(names, claim))?.metadata.name;
 }
 
-function claimsOf({ claims }: Pick<Operator, 'claims'>, { namespace, members }: SetNames) {
+function claimsOf({ claims }: Pick<ReadOperator, 'claims'>, { namespace, members }: SetNames) {
   return memberNames(members)
     .map((member) => claims.get(`${namespace}/${volumeOf(member)}`))
     .filter((claim) => claim !== undefined)
@@ -53,7 +53,7 @@ export function isSetUp({ metadata }: Stored<PersistentVolumeClaim>): boolean {
 
 /** Members of a set whose volumes are being deleted. Kubernetes keeps each until its pod is gone. */
 export function membersLosingVolume(
-  { claims }: Pick<Operator, 'claims'>,
+  { claims }: Pick<ReadOperator, 'claims'>,
   { namespace, members }: SetNames,
 ): ReadonlySet<string> {
   const isLosing = (member: string): boolean =>
@@ -62,14 +62,14 @@ export function membersLosingVolume(
 }
 
 /** How many members a set had when its cluster was deleted, by the volumes that were kept. */
-export function keptMembers(operator: Pick<Operator, 'claims'>, names: SetNames): number {
+export function keptMembers(operator: Pick<ReadOperator, 'claims'>, names: SetNames): number {
   const last = volumesOf(operator, names).findLast(isSetUp)?.metadata.name;
   return memberNames(names.members).findIndex((member) => volumeOf(member) === last) + 1;
 }
 
 /** A version that has written the data of a set of members and is newer than `version`, if there is one. */
 export function newerWriter(
-  operator: Pick<Operator, 'claims'>,
+  operator: Pick<ReadOperator, 'claims'>,
   names: SetNames,
   version: string | undefined,
 ): string | undefined {

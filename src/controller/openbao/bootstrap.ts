@@ -4,11 +4,12 @@ import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import { Failure } from '../../base/failure.ts';
 import type { Secret } from '../../kube/kinds.ts';
 import type { KubeManifest } from '../../kube/object.ts';
+import { digestOf } from '../../model/seal-keys.ts';
 import { CONFIGURATION_FILE, initializeStanza, serverConfiguration } from '../manifests/configuration.ts';
 import { subjectOf } from '../../model/backup/login.ts';
 import type { ClusterContext } from '../model/context.ts';
 import { labelsOf } from '../../model/names.ts';
-import { digestOf, readSealKey } from '../model/secrets.ts';
+import { readSealKey } from '../model/secrets.ts';
 import { wantedImage } from '../model/settings.ts';
 import {
   closingRequests,

@@ -140,7 +140,7 @@ describe.each(recordings())('the OpenBao in memory, by answers of %s', (_version
   /** The same cluster with the answers of that version. */
   function recorded(): { memory: MemoryOpenBao; openbao: OpenBao } {
     const kube = new MemoryKube();
-    const { operator, cluster, names, spec, signal } = contextOf(
+    const { operator, cluster, names, spec, secrets, signal } = contextOf(
       kube.operator,
       kube.putCluster('bao', {}),
       new AbortController().signal,
@@ -148,7 +148,7 @@ describe.each(recordings())('the OpenBao in memory, by answers of %s', (_version
     const memory = new MemoryOpenBao(recording);
     memory.serve('bao-0', 'bao-1', 'bao-2');
     const addresses = ['bao-0', 'bao-1', 'bao-2'].map((member) => `https://${member}.x:8200`);
-    const target = { cluster, names, spec, addresses, signal };
+    const target = { cluster, names, spec, addresses, secrets, signal };
     return { memory, openbao: new OpenBaoClient(operator, target, memory.standIn) };
   }
 

@@ -153,7 +153,7 @@ export class OpenBaoClient implements OpenBao {
     const { audience } = operator.settings;
     const plan = {
       operator: identityOf({ operator, names }, issuer),
-      sealKey: await readSealKey({ operator, ...this.#target }),
+      sealKey: await readSealKey(this.#target),
       backups:
         role === undefined
           ? undefined
@@ -174,7 +174,7 @@ export class OpenBaoClient implements OpenBao {
 
   async access(): Promise<ClusterAccess> {
     const { addresses, names, spec } = this.#target;
-    const ca = await readCa({ operator: this.#operator, ...this.#target });
+    const ca = await readCa(this.#target);
     return {
       addresses,
       timeout: REQUEST_TIMEOUT,
@@ -252,7 +252,7 @@ export class OpenBaoClient implements OpenBao {
 
   async #logInBySealKey(leader: OpenBaoNode): Promise<Session> {
     const operator = this.#operator;
-    const sealKey = await readSealKey({ operator, ...this.#target });
+    const sealKey = await readSealKey(this.#target);
     if (sealKey === undefined)
       throw new Failure('login-refused', 'the seal key is not stored in this Kubernetes cluster');
     const jwt = recoveryToken(recoveryKey(sealKey), operator.now());

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { Failure } from '../../base/failure.ts';
 import type { Finding } from '../../kube/conditions.ts';
 import type { ServerState } from '../../openbao/state.ts';
-import type { ClusterContext } from '../model/context.ts';
+import type { ReadContext } from '../model/context.ts';
 import type { Member } from '../../model/members.ts';
 import { memberNames, volumeOf, type ClusterNames } from '../../model/names.ts';
 import type { Peer, Send } from '../model/openbao.ts';
@@ -191,7 +191,7 @@ const WORDS: Readonly<Record<RaftStep['action'], string>> = {
  * Says so when members lead clusters of their own, as those do that were set up apart from each other. Clients would read
  * now from one and now from the other.
  */
-export async function findSplitBrain(ctx: ClusterContext, members: readonly Member[]): Promise<Finding[]> {
+export async function findSplitBrain(ctx: ReadContext, members: readonly Member[]): Promise<Finding[]> {
   if (members.filter(({ active }) => active).length < 2) return [];
   return splitFindings(await ctx.openbao.readStates());
 }

@@ -3,7 +3,7 @@ import { Failure } from '../../base/failure.ts';
 import { controllerReference } from '../../kube/apply.ts';
 import type { Job } from '../../kube/kinds.ts';
 import type { KubeManifest } from '../../kube/object.ts';
-import { executorInput } from '../cluster/backup/reconcile.ts';
+import { executorInput } from '../cluster/backup/objects.ts';
 import { executorJob, type ExecutorInput } from '../manifests/executor-pod.ts';
 import { targetUrl, TARGET } from '../../model/backup/target.ts';
 import { labelsOf } from '../../model/names.ts';

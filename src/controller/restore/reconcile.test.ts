@@ -3,10 +3,10 @@ import { API_VERSION } from '../../api/cluster/resource.ts';
 import type { OpenBaoRestore, RestoreStatus } from '../../api/restore.ts';
 import { CronJob, Job, Pod, Secret, StatefulSet } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
-import { OpenBaoClusters } from '../cluster/status.ts';
+import { OpenBaoClusters } from '../../model/clusters.ts';
+import { digestOf } from '../../model/seal-keys.ts';
 import type { Operator } from '../model/operator.ts';
 import { OpenBaoRestores } from '../../model/restores.ts';
-import { digestOf } from '../model/secrets.ts';
 import { MemoryKube } from '../testing/memory-kube.ts';
 import { reconcileRestore } from './reconcile.ts';
 

@@ -3,7 +3,7 @@ import { Failure } from '../../base/failure.ts';
 import { KubeClient } from '../../kube/client.ts';
 import { connect } from '../../kube/connection.ts';
 import { keyOf, type Stored } from '../../kube/object.ts';
-import { OpenBaoClusters } from '../cluster/status.ts';
+import { OpenBaoClusters } from '../../model/clusters.ts';
 import { watchedNamespaces } from '../model/settings.ts';
 
 /**

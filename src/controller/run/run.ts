@@ -22,12 +22,12 @@ import {
 } from '../../kube/kinds.ts';
 import { whileLeading } from '../../kube/leader-election.ts';
 import { keyOf, type Kind, type KubeObject } from '../../kube/object.ts';
+import { OpenBaoClusters } from '../../model/clusters.ts';
 import type { Logger } from '../../telemetry/log.ts';
 import { createMetrics } from '../../telemetry/metrics.ts';
 import { serveTelemetry, telemetryPort } from '../../telemetry/server.ts';
 import { resumeAll } from '../cluster/backup/resume.ts';
 import { reconcileCluster } from '../cluster/reconcile.ts';
-import { OpenBaoClusters } from '../cluster/status.ts';
 import { MaintenanceSchedule } from '../model/maintenance-schedule.ts';
 import type { Operator } from '../model/operator.ts';
 import { OpenBaoRestores, restoresOf } from '../../model/restores.ts';

@@ -20,7 +20,7 @@ export function member(ordinal: number, more: Partial<Member> = {}): Member {
     current: false,
     leaving: false,
     volumeLeaving: false,
-    trouble: undefined,
+    problem: undefined,
     ...more,
   };
 }

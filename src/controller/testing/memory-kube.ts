@@ -12,8 +12,8 @@ import {
   type Ref,
   type Stored,
 } from '../../kube/object.ts';
+import { OpenBaoClusters } from '../../model/clusters.ts';
 import { reconcileCluster } from '../cluster/reconcile.ts';
-import { OpenBaoClusters } from '../cluster/status.ts';
 import { MaintenanceSchedule } from '../model/maintenance-schedule.ts';
 import { isReady } from '../../model/members.ts';
 import { labelsOf, volumeOf } from '../../model/names.ts';
@@ -74,7 +74,7 @@ export class MemoryKube {
       events: { record: () => undefined },
       connect: (target: OpenBaoTarget) => new OpenBaoClient(this.operator, target, this.openbao.standIn),
       maintenanceSchedule: new MaintenanceSchedule(),
-      standstills: new ProgressDeadline(),
+      progressDeadline: new ProgressDeadline(),
       log: pino({ level: 'silent' }),
       tokenIssuer: new TokenIssuerReader(client, () => NOW),
       now: () => NOW,

@@ -4,7 +4,7 @@ import { Failure } from '../../base/failure.ts';
 import type { Question } from '../../base/prompt.ts';
 import { sleep } from '../../base/time.ts';
 import { formatBytes } from '../../base/units.ts';
-import { OpenBaoClusters } from '../../controller/cluster/status.ts';
+import { OpenBaoClusters } from '../../model/clusters.ts';
 import { hasEnded, OpenBaoRestores } from '../../model/restores.ts';
 import type { Stored } from '../../kube/object.ts';
 import type { Access } from '../connection/access.ts';

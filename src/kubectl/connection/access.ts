@@ -1,10 +1,10 @@
 import type { CoreV1Event } from '@kubernetes/client-node';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { Failure } from '../../base/failure.ts';
-import { OpenBaoClusters } from '../../controller/cluster/status.ts';
 import { KubeClient } from '../../kube/client.ts';
 import { isRefusal } from '../../kube/failure.ts';
 import type { Kind, KubeObject, Stored, Wire } from '../../kube/object.ts';
+import { OpenBaoClusters } from '../../model/clusters.ts';
 import { asArguments, asShellWords, flagValue, type GlobalFlags } from './global-flags.ts';
 import { ProxyConnection } from './proxy-connection.ts';
 import { readKubeconfig, selectTarget, type Target } from './target.ts';

@@ -123,12 +123,12 @@ function adviceOn(condition: Condition | undefined, bad: Condition['status'], su
 
 function adviceOnMembers(members: readonly Member[], subject: Subject, now: Date): Advice[] {
   const unwell = members.filter(
-    ({ ready, leaving, since, trouble }) =>
+    ({ ready, leaving, since, problem: trouble }) =>
       !ready && !leaving && (trouble !== undefined || now.getTime() - since.getTime() > PATIENCE),
   );
   // An empty member reports itself as sealed too, but a restart does not help it.
   const sealed = unwell.filter(
-    ({ sealed: isSealed, empty, trouble }) => isSealed === true && !empty && trouble === undefined,
+    ({ sealed: isSealed, empty, problem: trouble }) => isSealed === true && !empty && trouble === undefined,
   );
   return [
     ...(sealed.length === 0 ? [] : [adviceOnSealed(sealed.map(({ pod }) => pod).join(' '), subject)]),
@@ -139,7 +139,7 @@ function adviceOnMembers(members: readonly Member[], subject: Subject, now: Date
 }
 
 function adviceOnMember(
-  { pod, trouble = 'is not ready' }: Member,
+  { pod, problem: trouble = 'is not ready' }: Member,
   members: readonly Member[],
   { kubectl }: Subject,
 ): Advice {

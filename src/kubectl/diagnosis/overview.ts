@@ -43,7 +43,9 @@ export interface Overview {
 export type State = 'healthy' | 'not ready yet' | 'needs attention';
 
 /** What is shown of a member. */
-export type ShownMember = Pick<Member, 'pod' | 'ready' | 'active' | 'sealed' | 'version' | 'trouble'>;
+export type ShownMember = Pick<Member, 'pod' | 'ready' | 'active' | 'sealed' | 'version'> & {
+  readonly trouble: Member['problem'];
+};
 
 type BackupStatus = NonNullable<ClusterStatus['backup']>;
 
@@ -108,7 +110,7 @@ function serversOf(
   return { leader, wanted: 0, members: [], seal: 'external', servers };
 }
 
-function shownMember({ pod, ready, active, sealed, version, trouble }: Member): ShownMember {
+function shownMember({ pod, ready, active, sealed, version, problem: trouble }: Member): ShownMember {
   return { pod, ready, active, sealed, version, trouble };
 }
 

@@ -15,7 +15,7 @@ import { targetUrl } from '../../model/backup/target.ts';
 import { EXECUTOR } from '../../model/backup/job-failure.ts';
 import { namesOf } from '../../model/names.ts';
 import type { RehearsalStatus } from '../../model/backup/rehearsals.ts';
-import { digestOf, keyIn } from '../../controller/model/secrets.ts';
+import { digestOf, keyIn } from '../../model/seal-keys.ts';
 import { imageIn } from '../../model/server-pod.ts';
 import { isRefusal } from '../../kube/failure.ts';
 import { Secret } from '../../kube/kinds.ts';

@@ -35,7 +35,7 @@ test.each([
   [azure, ['tenantId', 'clientId', 'clientSecret'], undefined],
   [azure, ['accountKey', 'clientId'], undefined],
   [azure, ['accountKey', 'connectionString'], 'has both accountKey and connectionString. Keep one of them'],
-])('a target %j with the keys %j: %s', (target, keys, trouble) => {
+])('a target %j with the keys %j: %s', (target, keys, problem) => {
   const backup = backupSchema.parse({ jwtAuthRole: 'backup', target: { bucket: 'b', ...target } });
-  expect(credentialsProblem(backup.target, keys)).toBe(trouble);
+  expect(credentialsProblem(backup.target, keys)).toBe(problem);
 });

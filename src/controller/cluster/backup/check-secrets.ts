@@ -1,9 +1,8 @@
 import type { BackupSpec } from '../../../api/cluster/backup.ts';
 import { loginKeysIn, PROVIDER_KEYS } from '../../../api/credentials.ts';
-import { Secret } from '../../../kube/kinds.ts';
 import { textIn } from '../../../kube/secret-value.ts';
 import { isLoginTried } from '../../../model/backup/login.ts';
-import type { ClusterContext } from '../../model/context.ts';
+import type { ReadContext } from '../../model/context.ts';
 
 type Target = BackupSpec['target'];
 
@@ -17,7 +16,7 @@ export interface SecretsCheck {
 
 /** Checks that the Secrets that backups refer to exist and have the keys that are needed. They are never watched. */
 export async function checkSecrets(
-  ctx: ClusterContext,
+  ctx: ReadContext,
   { target, tokenSecretRef, appRoleSecretRef }: BackupSpec,
 ): Promise<SecretsCheck> {
   const needs =
@@ -34,7 +33,7 @@ export async function checkSecrets(
   ];
   const seen = isLoginTried(ctx.spec) ? [store, ...server] : [store];
   return {
-    problem: [store, ...server].find(({ problem: trouble }) => trouble !== undefined)?.problem,
+    problem: [store, ...server].find(({ problem: problem }) => problem !== undefined)?.problem,
     version: seen
       .map(({ version }) => version)
       .filter(Boolean)
@@ -44,13 +43,13 @@ export async function checkSecrets(
 
 /** Checks one of them. */
 async function check(
-  { operator, names, signal }: ClusterContext,
+  { secrets }: ReadContext,
   field: string,
   ref: { readonly name: string } | undefined,
   troubleWith: (keys: readonly string[] | undefined) => string | undefined,
 ): Promise<SecretsCheck> {
   if (ref === undefined) return { problem: undefined, version: '' };
-  const secret = await operator.client.get(Secret, { namespace: names.namespace, name: ref.name }, signal);
+  const secret = await secrets.get(ref.name);
   const problem = troubleWith(
     secret && Object.keys(secret.data ?? {}).filter((key) => textIn(secret, key) !== undefined),
   );

@@ -3,12 +3,12 @@ import { merge, SMALLEST } from '../../../api/testing/examples.ts';
 import { Job, KubeEvent, Pod, Secret } from '../../../kube/kinds.ts';
 import type { BackupStatus } from '../../../model/backup/history.ts';
 import { targetUrl, TARGET } from '../../../model/backup/target.ts';
+import { OpenBaoClusters } from '../../../model/clusters.ts';
+import { digestOf } from '../../../model/seal-keys.ts';
 import { contextOf } from '../../model/context.ts';
 import { labelsOf } from '../../../model/names.ts';
-import { digestOf } from '../../model/secrets.ts';
 import { endJob } from '../../testing/end-job.ts';
 import { MemoryKube } from '../../testing/memory-kube.ts';
-import { OpenBaoClusters } from '../status.ts';
 
 const KEY = digestOf(Buffer.from('key'));
 

@@ -2,12 +2,12 @@ import { expect, test } from '@jest/globals';
 import { SMALLEST } from '../../../api/testing/examples.ts';
 import { CronJob, Job, Pod } from '../../../kube/kinds.ts';
 import type { BackupMade, BackupStatus } from '../../../model/backup/history.ts';
+import { OpenBaoClusters } from '../../../model/clusters.ts';
+import { digestOf } from '../../../model/seal-keys.ts';
 import type { ClusterContext } from '../../model/context.ts';
 import { labelsOf } from '../../../model/names.ts';
-import { digestOf } from '../../model/secrets.ts';
 import { endJob } from '../../testing/end-job.ts';
 import { MemoryKube } from '../../testing/memory-kube.ts';
-import { OpenBaoClusters } from '../status.ts';
 import { maintainBackups } from './reconcile.ts';
 
 test('without spec.backup none is due, also when backups are wanted again', async () => {

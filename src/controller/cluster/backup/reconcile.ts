@@ -35,6 +35,7 @@ import {
 } from './conditions.ts';
 import { updateHistory } from './history.ts';
 import { failedAtServer, loginFinding } from './login.ts';
+import { executorInput } from './objects.ts';
 import { attempt, refusedFindings, type Refusal } from './refusals.ts';
 import { reconcileRehearsals, rehearsalInput } from './rehearse.ts';
 import { resumeJobs } from './resume.ts';
@@ -50,23 +51,6 @@ const LOGIN_RETRY_INTERVAL = 30_000;
 
 /** Seconds for which a Job that has listed the target stays. One that failed is then made again, and never sooner. */
 const INVENTORY_TTL = 300;
-
-/** What pods of the executor are made of for a cluster. */
-export function executorInput(
-  { operator, cluster, names, spec }: ClusterContext,
-  backup: BackupSpec,
-): ExecutorInput {
-  const { audience, executorImage } = operator.settings;
-  return {
-    names,
-    spec,
-    backup,
-    image: backup.executorImage ?? executorImage,
-    audience,
-    origin: cluster.metadata.uid,
-    accepted: cluster.metadata.annotations?.[ACCEPTED],
-  };
-}
 
 /**
  * The objects that make backups; none for a cluster without `spec.backup`. One that Kubernetes rejects stops nothing else, and is

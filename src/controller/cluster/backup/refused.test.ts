@@ -4,9 +4,9 @@ import { merge, SMALLEST } from '../../../api/testing/examples.ts';
 import { KubeFailure } from '../../../kube/failure.ts';
 import { CronJob, Job, Pod, Secret, StatefulSet } from '../../../kube/kinds.ts';
 import type { Kind, KubeObject } from '../../../kube/object.ts';
+import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { OpenBaoRestores } from '../../../model/restores.ts';
 import { MemoryKube } from '../../testing/memory-kube.ts';
-import { OpenBaoClusters } from '../status.ts';
 
 const { signal } = new AbortController();
 

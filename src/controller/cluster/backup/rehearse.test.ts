@@ -3,11 +3,11 @@ import type { Condition } from '../../../api/condition.ts';
 import { merge, SMALLEST } from '../../../api/testing/examples.ts';
 import { CronJob, Job, Pod, Secret } from '../../../kube/kinds.ts';
 import type { RehearsalStatus } from '../../../model/backup/rehearsals.ts';
+import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { labelsOf } from '../../../model/names.ts';
-import { digestOf } from '../../model/secrets.ts';
+import { digestOf } from '../../../model/seal-keys.ts';
 import { endJob } from '../../testing/end-job.ts';
 import { MemoryKube } from '../../testing/memory-kube.ts';
-import { OpenBaoClusters } from '../status.ts';
 
 const KEY = digestOf(Buffer.from('key'));
 const MADE = {

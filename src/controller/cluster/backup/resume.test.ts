@@ -2,11 +2,11 @@ import { expect, test } from '@jest/globals';
 import { API_VERSION } from '../../../api/cluster/resource.ts';
 import { SMALLEST } from '../../../api/testing/examples.ts';
 import { CronJob, Job, StatefulSet } from '../../../kube/kinds.ts';
+import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { SUSPENDED_BY_OPERATOR } from '../../manifests/backup-cron-job.ts';
 import { labelsOf } from '../../../model/names.ts';
 import { OpenBaoRestores } from '../../../model/restores.ts';
 import { MemoryKube } from '../../testing/memory-kube.ts';
-import { OpenBaoClusters } from '../status.ts';
 import { resumeAll } from './resume.ts';
 
 const HERE = new AbortController().signal;

@@ -1,11 +1,11 @@
 import { describe, expect, test } from '@jest/globals';
 import type { Condition } from '../../../api/condition.ts';
 import { CronJob, Job, Secret } from '../../../kube/kinds.ts';
+import { OpenBaoClusters } from '../../../model/clusters.ts';
 import type { CannedResponse } from '../../../openbao/testing/replay-server.ts';
 import { partsOf } from '../../../model/backup/login.ts';
 import { endJob } from '../../testing/end-job.ts';
 import { MemoryKube } from '../../testing/memory-kube.ts';
-import { OpenBaoClusters } from '../status.ts';
 
 const addressOf = (server: string): string => `https://${server}.openbao-internal:8200`;
 

@@ -4,7 +4,7 @@ import { isAboutCertificate } from '../../../base/network.ts';
 import type { Finding } from '../../../kube/conditions.ts';
 import { readStates } from '../../../openbao/leader.ts';
 import type { ServerState } from '../../../openbao/state.ts';
-import type { ClusterContext } from '../../model/context.ts';
+import type { ReadContext } from '../../model/context.ts';
 
 /** Milliseconds for each question. Other clusters wait for their turn meanwhile. */
 const TIMEOUT = 5_000;
@@ -14,7 +14,7 @@ const ROUNDS = 10;
 const ROUNDS_DEADLINE = 2_000;
 
 /** Asks servers that others run what they are, for which no login is needed. */
-export async function readServerStates({ openbao, signal }: ClusterContext): Promise<readonly ServerState[]> {
+export async function readServerStates({ openbao, signal }: ReadContext): Promise<readonly ServerState[]> {
   const access = { ...(await openbao.access()), timeout: TIMEOUT };
   let states: readonly ServerState[] = [];
   const deadline = performance.now() + ROUNDS_DEADLINE;

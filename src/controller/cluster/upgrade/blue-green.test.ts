@@ -2,10 +2,10 @@ import { describe, expect, test } from '@jest/globals';
 import semver from 'semver';
 import { clusterSpecSchema, DEFAULT_OPENBAO_VERSION } from '../../../api/cluster/spec.ts';
 import { PersistentVolumeClaim, Pod, StatefulSet } from '../../../kube/kinds.ts';
+import { OpenBaoClusters } from '../../../model/clusters.ts';
 import type { ClusterContext } from '../../model/context.ts';
 import { memberNames, namesOf } from '../../../model/names.ts';
 import { afterEachWrite, MemoryKube } from '../../testing/memory-kube.ts';
-import { OpenBaoClusters } from '../status.ts';
 import { planSecondSet } from './blue-green.ts';
 
 const metadata = { name: 'bao', namespace: 'team', uid: '', generation: 1 };

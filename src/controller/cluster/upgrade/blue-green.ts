@@ -176,8 +176,8 @@ async function replaceFailedMember(
 
 /** Members that are not ready in time are given up. */
 function late({ operator, spec, sets }: ClusterContext, members: readonly Member[], state: string): Phase {
-  const broken = members.find(({ trouble }) => trouble !== undefined);
-  const message = broken === undefined ? state : `${state}; ${broken.pod}: ${broken.trouble ?? ''}`;
+  const broken = members.find(({ problem }) => problem !== undefined);
+  const message = broken === undefined ? state : `${state}; ${broken.pod}: ${broken.problem ?? ''}`;
   const { deadline } = spec.upgrade.blueGreen;
   const unready = members.filter(({ ready }) => !ready).map(({ since }) => since.getTime());
   // Where Kubernetes makes no pods at all, the time counts from the first try.

@@ -17,7 +17,7 @@ import {
   memberNames,
   type ClusterNames,
 } from '../../../model/names.ts';
-import { executorInput } from '../backup/reconcile.ts';
+import { executorInput } from '../backup/objects.ts';
 import { endSidecars, hasSameDigest, replaceJob, withDigest } from '../write-jobs.ts';
 
 /** How far the pre-upgrade backup is, without which no upgrade begins. */

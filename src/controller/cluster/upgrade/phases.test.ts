@@ -44,9 +44,9 @@ test('members that are restarted for something else are no upgrade', () => {
 });
 
 describe('a new member that does not get ready', () => {
-  const members = (since: Date, trouble?: string) => [
+  const members = (since: Date, problem?: string) => [
     member(0, { active: true }),
-    renewed(1, { ready: false, since, trouble }),
+    renewed(1, { ready: false, since, problem }),
     member(2),
   ];
 
@@ -57,10 +57,10 @@ describe('a new member that does not get ready', () => {
   test.each([
     'ImagePullBackOff: no such tag',
     'RunContainerError: exec: "bao": executable file not found in $PATH',
-  ])('is told at once when Kubernetes knows why, with the way back: %s', (trouble) => {
-    const { findings } = tell(members(minutesAgo(1), trouble));
+  ])('is told at once when Kubernetes knows why, with the way back: %s', (problem) => {
+    const { findings } = tell(members(minutesAgo(1), problem));
     expect(findings).toMatchObject([{ reason: 'MemberStuck' }]);
-    expect(findings[0]?.message).toContain(`bao-1 is not becoming ready: ${trouble}`);
+    expect(findings[0]?.message).toContain(`bao-1 is not becoming ready: ${problem}`);
     expect(findings[0]?.message).toMatch(/set spec.version back to 2\.4\.0/);
   });
 

@@ -249,14 +249,14 @@ function replacing(facts: UpgradeFacts, renewed: number): Finding[] {
   const isLate = ({ image, ready, since }: Member): boolean =>
     isSameRelease(image, wanted) && !ready && now.getTime() - since.getTime() > STEP_TIMEOUT;
   const late = members.find(isLate);
-  const stuck = late ?? members.find(({ ready, trouble }) => !ready && trouble !== undefined);
+  const stuck = late ?? members.find(({ ready, problem }) => !ready && problem !== undefined);
   if (stuck === undefined) {
     const [stalled] = standstill(facts, state);
     if (stalled !== undefined) return [{ ...stalled, type: UPGRADED, status: 'False' }, stalled];
     const message = wait === undefined ? state : `${state}; ${wait.reason}`;
     return [{ type: UPGRADED, status: 'False', reason: 'Replacing', message }];
   }
-  const why = `${stuck.pod} is not becoming ready: ${stuck.trouble ?? 'see its log'}`;
+  const why = `${stuck.pod} is not becoming ready: ${stuck.problem ?? 'see its log'}`;
   const message = `${why}. The upgrade is on hold (${state}). Fix the problem${rollback(facts)}`;
   const finding: Finding = { type: UPGRADED, status: 'False', reason: 'MemberStuck', message };
   return late === undefined ? [finding] : [finding, { ...finding, type: 'Stalled', status: 'True' }];

@@ -12,7 +12,7 @@ import { missingHeartbeats, obstacleTo, planUpgrade, type Situation } from './pl
 
 const [OLD, NEW, NEWEST] = ['2.4.0', '2.4.1', '2.4.2'].map((version) => `openbao/openbao:${version}`);
 const leader = member(0, { active: true });
-const broken = member(1, { image: NEW ?? '', ready: false, trouble: 'ImagePullBackOff' });
+const broken = member(1, { image: NEW ?? '', ready: false, problem: 'ImagePullBackOff' });
 
 /** Three members that run 2.4.0 and are to run 2.4.1. */
 const judge = (more: Partial<Situation> = {}) =>
@@ -62,7 +62,7 @@ describe('UPG-1: where a snapshot is wanted, no member is replaced', () => {
 
 describe('a cluster that is not well', () => {
   test('is not upgraded, but may be repaired', () => {
-    const members = [leader, member(1), member(2, { ready: false, trouble: 'no node fits' })];
+    const members = [leader, member(1), member(2, { ready: false, problem: 'no node fits' })];
     const found = judge({ members });
     expect(found).toMatchObject({ reason: 'MembersMissing', does: 'replace' });
     expect(found?.message).toContain('bao-2: no node fits');

@@ -227,7 +227,7 @@ function unwell({ given, members, replicas }: Situation): Phase | undefined {
   const well = members.filter(({ ready, leaving }) => ready && !leaving).length;
   if (well >= replicas || isHalfDone) return undefined;
   const broken = members.find(({ ready }) => !ready);
-  const which = broken === undefined ? '' : `; ${broken.pod}: ${broken.trouble ?? 'is not ready'}`;
+  const which = broken === undefined ? '' : `; ${broken.pod}: ${broken.problem ?? 'is not ready'}`;
   return phase('membersMissing', `${well} of ${replicas}`, which);
 }
 

@@ -4,6 +4,7 @@ import { clusterSpecSchema } from '../../../api/cluster/spec.ts';
 import { restoreSpecSchema, type RestoreStatus } from '../../../api/restore.ts';
 import { memberAddresses, namesOf } from '../../../model/names.ts';
 import type { Operator } from '../../model/operator.ts';
+import { SecretCache } from '../../model/secret-cache.ts';
 import { OpenBaoClient } from '../../openbao/client.ts';
 import { MemoryOpenBao } from '../../testing/memory-openbao.ts';
 import type { RestoreContext } from '../context.ts';
@@ -45,12 +46,14 @@ export function aContext({ wanted, spec = { backup: BACKUP }, status, ...around 
   const settings = { audience: 'openbao-internal', executorImage: 'executor' };
   const operator = { settings, ...around.operator } as unknown as Operator;
   const names = namesOf({ metadata: METADATA });
+  const { signal } = new AbortController();
   const target = {
     cluster: { apiVersion: API_VERSION, kind: 'OpenBaoCluster', metadata: METADATA },
     names,
     spec: clusterSpecSchema.parse(spec),
     addresses: memberAddresses(names, 3),
-    signal: new AbortController().signal,
+    secrets: new SecretCache(operator.client, names.namespace, signal),
+    signal,
   } as const;
   return {
     ...target,
