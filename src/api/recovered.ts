@@ -1,5 +1,4 @@
 import * as z from 'zod';
-import { Failure } from '../base/failure.ts';
 
 /** Values from `parseExactJson`. Checked without a copy, since `z.record` drops the key `__proto__`. */
 export const valuesSchema = z.custom<Readonly<Record<string, unknown>>>(
@@ -66,58 +65,7 @@ export type SecretLocation = Readonly<z.output<typeof locationSchema>>;
 export type RecoveredSecret = Readonly<z.output<typeof secretSchema>>;
 /** One version of it. */
 export type RecoveredVersion = Readonly<z.output<typeof versionSchema>>;
-/** Why a search found no secret, and who may know that. */
+/** Why a search found no secret, and which permission is needed to see that. */
 export type Miss = Readonly<z.output<typeof missSchema>>;
 /** See {@link searchResultSchema}. */
 export type SearchResult = Readonly<z.output<typeof searchResultSchema>>;
-
-/**
- * The version with a number, or the latest.
- * @throws {Failure} `config` if there is none
- */
-export function chooseVersion(
-  { path, versions }: RecoveredSecret,
-  number: string | boolean | undefined,
-): RecoveredVersion {
-  const found =
-    number === undefined ? versions[0] : versions.find(({ version }) => String(version) === number);
-  if (found !== undefined) return found;
-  const known = versions.map(({ version }) => version ?? 'one without a number').join(', ');
-  throw new Failure('config', `--secret-version: ${path} has no version ${String(number)} in this backup`, {
-    hint: `It has ${known}.`,
-  });
-}
-
-/** Which versions there are, and what they have: never their values. */
-export function describeSecret(secret: RecoveredSecret): string {
-  const { path, backup, made, versions } = secret;
-  const rows = versions.map(({ version, time = '', deleted, data }) => {
-    const written = time === '' ? '' : `, written ${time.slice(0, 16).replace('T', ' ')} UTC`;
-    const name = version === undefined ? 'its only version' : `version ${version}`;
-    return `  ${name}${written}${deleted ? ', deleted' : ''}: ${describeKeys(data)}`;
-  });
-  return [
-    `${path} in ${backup}, made ${made}`,
-    ...rows,
-    ...warningsAbout(secret).map((warning) => `  ${warning}`),
-  ].join('\n');
-}
-
-/** Why the newest version that was found may not be the last one that was written. */
-export function warningsAbout({ damaged, destroyedVersion }: RecoveredSecret): string[] {
-  return [
-    ...(destroyedVersion === undefined
-      ? []
-      : [
-          `its latest version, ${destroyedVersion}, was destroyed: only an older backup can have it (--before)`,
-        ]),
-    ...damaged.map((key) => `${key} is newer, but damaged or unreadable: it may have had a later value`),
-  ];
-}
-
-/** The keys of a secret's values, for a terminal. */
-export function describeKeys(data: RecoveredVersion['data']): string {
-  return Object.keys(data)
-    .map((key) => key.replace(/\p{Cc}/gu, encodeURIComponent))
-    .join(', ');
-}

@@ -1,7 +1,7 @@
 import process from 'node:process';
 import tab from '@bomb.sh/tab/commander';
 import { Argument, Command, CommanderError, Option } from 'commander';
-import { describeCompared } from '../api/difference.ts';
+import { describeCompared } from '../recovery/describe-compared.ts';
 import { asFailure, Failure, FAILURES, sentence } from '../base/failure.ts';
 import { confirm } from '../base/prompt.ts';
 import {

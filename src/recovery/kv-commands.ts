@@ -2,7 +2,7 @@ import { shellWord } from '../base/shell.ts';
 import type { KvPath } from './kv-path.ts';
 import type { RecoveredSecret } from '../api/recovered.ts';
 
-/** A `bao` command for people to copy. Its `-namespace` overrides BAO_NAMESPACE, so it is right with and without that. */
+/** A `bao` command to copy and paste. Its `-namespace` overrides BAO_NAMESPACE, so it is right with and without that. */
 export function baoCommand(command: string, namespace: string, args: readonly string[]): string {
   const flags = namespace === '' ? [] : [`-namespace=${namespace.slice(0, -1)}`];
   return ['bao', command, ...[...flags, ...args].map(shellWord)].join(' ');
@@ -12,7 +12,7 @@ function pathArguments({ mount, name }: KvPath): string[] {
   return [...(mount.startsWith('-') ? ['--'] : []), mount + name];
 }
 
-/** How to write a file with the values of a secret back, as lines for people. */
+/** Instructions for writing a secret back from a file. */
 export function describeWriteBack(
   secret: KvPath & Pick<RecoveredSecret, 'metadata' | 'mountRequiresCas'>,
   file: string,

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { describeCompared } from '../../api/difference.ts';
+import { describeCompared } from '../../recovery/describe-compared.ts';
 import { Failure } from '../../base/failure.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
 import { LATEST } from '../repository/select.ts';

@@ -1,14 +1,8 @@
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { createOneTimeKey } from '../../recovery/envelope.ts';
 import { apiPath, folderPath, secretPath } from '../../recovery/kv-path.ts';
-import {
-  chooseVersion,
-  describeKeys,
-  describeSecret,
-  type Miss,
-  type RecoveredSecret,
-  type RecoveredVersion,
-} from '../../api/recovered.ts';
+import { type Miss, type RecoveredSecret, type RecoveredVersion } from '../../api/recovered.ts';
+import { chooseVersion, describeKeys, describeSecret } from '../../recovery/versions.ts';
 import { Failure } from '../../base/failure.ts';
 import { parseTime } from '../../base/parse-time.ts';
 import { writePrivateFile } from '../../base/private-file.ts';

@@ -1,4 +1,4 @@
-import { describeCompared } from '../../../api/difference.ts';
+import { describeCompared } from '../../../recovery/describe-compared.ts';
 import { Failure } from '../../../base/failure.ts';
 import type { BackupManifest } from '../../../snapshot/manifest.ts';
 import type { ObjectStore } from '../../../stores/store.ts';

@@ -1,6 +1,7 @@
 import { describeWriteBack } from '../../../recovery/kv-commands.ts';
 import { namespaceIn, secretPath } from '../../../recovery/kv-path.ts';
-import { chooseVersion, describeSecret, warningsAbout, type SearchResult } from '../../../api/recovered.ts';
+import { chooseVersion, describeSecret, warningsAbout } from '../../../recovery/versions.ts';
+import type { SearchResult } from '../../../api/recovered.ts';
 import { Failure, type FailureCode } from '../../../base/failure.ts';
 import { writePrivateFile } from '../../../base/private-file.ts';
 import type { ObjectStore } from '../../../stores/store.ts';

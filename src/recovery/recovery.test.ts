@@ -1,8 +1,9 @@
 import { expect, test } from '@jest/globals';
-import { createOneTimeKey, encryptorFor } from '../recovery/envelope.ts';
-import { describeWriteBack } from '../recovery/kv-commands.ts';
-import { apiPath, namespaceIn, secretPath } from '../recovery/kv-path.ts';
-import { chooseVersion, describeSecret, type RecoveredSecret } from './recovered.ts';
+import type { RecoveredSecret } from '../api/recovered.ts';
+import { createOneTimeKey, encryptorFor } from './envelope.ts';
+import { describeWriteBack } from './kv-commands.ts';
+import { apiPath, namespaceIn, secretPath } from './kv-path.ts';
+import { chooseVersion, describeSecret } from './versions.ts';
 
 const SECRET: RecoveredSecret = {
   path: 'secret/app/db',
@@ -70,7 +71,7 @@ test('printed commands are quoted, and name namespace and metadata', () => {
   expect(describeWriteBack({ ...SECRET, name: 'a ' }, 'f')).not.toContain('bao kv put');
 });
 
-test('the latest version is meant unless another one is named, and no value is shown', () => {
+test('takes the latest version by default, and shows no values', () => {
   expect(chooseVersion(SECRET, undefined).version).toBe(2);
   expect(chooseVersion(SECRET, '1').data).toEqual({ password: 'older', user: 'app' });
   expect(() => chooseVersion(SECRET, '3')).toThrow('has no version 3');
