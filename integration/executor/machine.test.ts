@@ -154,7 +154,7 @@ test('three servers with a Shamir seal are restored into new ones, whose listene
 
   expect(await restore()).toMatchObject({
     exitCode: 41,
-    stderr: expect.stringContaining('set http_read_timeout = "10m" in the listener of each server'),
+    stderr: expect.stringContaining('set http_read_timeout = "60m" in the listener of each server'),
   });
   for (const node of target.nodes) await node.configureListener({ http_read_timeout: '10m' });
   await target.unsealAll();
