@@ -18,8 +18,8 @@ describe('readCertificates', () => {
     ['without line breaks', one.replaceAll('\n', ''), [one]],
     ['that is indented and in quotes', `"${one.replaceAll('\n', '\n    ')}"`, [one]],
     ['joined to another without a line break', `${one.trim()}${other}`, [one, other]],
-    ['beside a damaged one', `${one.replace(lines[3] ?? '', '')}${other}`, [other]],
-    ['beside one that is cut off', `${lines.slice(0, 5).join('\n')}\n${other}`, [other]],
+    ['next to a damaged one', `${one.replace(lines[3] ?? '', '')}${other}`, [other]],
+    ['next to a truncated one', `${lines.slice(0, 5).join('\n')}\n${other}`, [other]],
   ])('reads a certificate %s', (_how, text, certificates) => {
     expect(subjects(readCertificates(text, 'caCert'))).toEqual(subjects(certificates));
   });
@@ -36,7 +36,7 @@ describe('readCertificates', () => {
       '-----BEGIN PRIVATE KEY-----\nMIIB\n-----END PRIVATE KEY-----',
       /no complete certificate, but a private key/,
     ],
-  ])('names what is wrong with %j', (text, says) => {
-    expect(() => readCertificates(text, 'caCert')).toThrow(says);
+  ])('names what is wrong with %j', (text, message) => {
+    expect(() => readCertificates(text, 'caCert')).toThrow(message);
   });
 });

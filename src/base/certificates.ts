@@ -4,10 +4,10 @@ import { Failure, messageOf } from './failure.ts';
 const FRAMED = /-----BEGIN ((?:TRUSTED |X509 )?CERTIFICATE)-----([^-]*)-----END \1-----/g;
 
 /**
- * The certificates in a text, each as PEM that OpenSSL takes, whatever became of its line breaks. One that cannot be read
- * does not spoil the others: bundles of whole companies have such.
- * @param name what the user calls the text, for messages
- * @throws {Failure} `config` when there is none that can be read
+ * Extracts the certificates from a text as normalized PEM, even if its line breaks were mangled. Unreadable ones are skipped, since
+ * corporate bundles often contain some.
+ * @param name field or flag, for messages
+ * @throws {Failure} `config` if no certificate is readable
  */
 export function readCertificates(text: string, name: string): string[] {
   // A line break that was written as `\n` in a template.
@@ -20,11 +20,11 @@ export function readCertificates(text: string, name: string): string[] {
       hint: 'Provide the CA in PEM form, from -----BEGIN CERTIFICATE----- to -----END CERTIFICATE-----.',
     });
   }
-  const troubles = framed.map(troubleWith);
-  const good = framed.filter((_pem, index) => troubles[index] === undefined);
+  const problems = framed.map(problemOf);
+  const good = framed.filter((_pem, index) => problems[index] === undefined);
   if (good.length > 0) return good;
   const which = framed.length === 1 ? 'its certificate is' : `all ${framed.length} certificates are`;
-  throw new Failure('config', `${name}: ${which} damaged (${troubles[0] ?? ''})`, {
+  throw new Failure('config', `${name}: ${which} damaged (${problems[0] ?? ''})`, {
     hint: 'Copy the whole CA again: a line may be missing, or a placeholder may have been left in.',
   });
 }
@@ -34,7 +34,7 @@ function toPem(label: string, body: string): string {
   return [`-----BEGIN ${label}-----`, ...lines, `-----END ${label}-----`, ''].join('\n');
 }
 
-function troubleWith(pem: string): string | undefined {
+function problemOf(pem: string): string | undefined {
   try {
     new X509Certificate(pem);
     return undefined;

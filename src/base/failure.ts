@@ -51,7 +51,7 @@ export const FAILURES = {
   },
   'rehearsal-failed': {
     exit: 44,
-    means: 'the backup is complete, but a copy of OpenBao did not open with it',
+    means: 'the backup is complete, but the sandbox could not open it',
   },
   'network-open': {
     exit: 45,
@@ -63,10 +63,10 @@ export const FAILURES = {
   'lease-lost': { exit: 52, means: 'another replica took over the lease, or it could not be renewed' },
 } as const satisfies Record<string, { exit: number; means: string }>;
 
-/** The name of a cause, as it stands in reports, status and metrics. */
+/** A failure code, as used in reports, status and metrics. */
 export type FailureCode = keyof typeof FAILURES;
 
-/** What may be said beside the message of a {@link Failure}. */
+/** Optional details of a {@link Failure}. */
 export interface FailureDetails {
   /** The fix, as a sentence. */
   readonly hint?: string;
@@ -96,15 +96,12 @@ export class Failure extends Error {
   }
 }
 
-/** `error` as a {@link Failure}: itself if it is one, else one of `code` that keeps its words and has it as cause. */
+/** `error` itself if it is a {@link Failure}; otherwise a new one with `code`, the same message, and `error` as its cause. */
 export function asFailure(error: unknown, code: FailureCode = 'internal'): Failure {
   return error instanceof Failure ? error : new Failure(code, messageOf(error), { cause: error });
 }
 
-/**
- * The words of an error. Errors of the network often have an empty message of their own and the words in
- * their causes or parts, so those are looked through as well.
- */
+/** The message of an error, including its causes and aggregated errors: network errors often have an empty message of their own. */
 export function messageOf(error: unknown): string {
   if (!Error.isError(error)) return String(error);
   if (error.message !== '') return error.message;
@@ -113,7 +110,7 @@ export function messageOf(error: unknown): string {
   return (error as NodeJS.ErrnoException).code ?? error.name;
 }
 
-/** A failure as people read it in a status: what is wrong, its code, which the manual explains, and the fix where there is one. */
+/** Formats a failure for a status: message, code, and the hint if there is one. */
 export function sentence({
   code,
   message,

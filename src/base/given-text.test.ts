@@ -12,12 +12,12 @@ describe('readText', () => {
     ['with a byte-order mark', Buffer.from(`\uFEFF${TOKEN}\n`)],
     ['in UTF-16, as PowerShell writes it', utf16(`\uFEFF${TOKEN}\r\n`)],
     ['in UTF-16 without a mark', utf16(TOKEN)],
-    ['in UTF-16 of the other order', utf16(`\uFEFF${TOKEN}`).swap16()],
+    ['in big-endian UTF-16', utf16(`\uFEFF${TOKEN}`).swap16()],
   ])('reads a text %s', (_how, bytes) => {
     expect(readText(bytes, 'token', 'line')).toBe(TOKEN);
   });
 
-  test('leaves the spaces before a password, and nothing else around it', () => {
+  test('keeps the leading spaces of a password, and trims everything else', () => {
     expect(readText(Buffer.from('\r\n  minio123 \n'), 'secretAccessKey', 'password')).toBe('  minio123');
   });
 
@@ -33,8 +33,8 @@ describe('readText', () => {
     [base64('{"type":"service_account"}'), 'fields', /is base64 of what belongs there/],
     [base64('-----BEGIN CERTIFICATE-----\n'), 'pem', /is base64 of what belongs there/],
     [`'{"type":"service_account"}'`, 'fields', /is in quotes/],
-  ])('names what cannot belong to it: %j as %s', (text, form, says) => {
-    expect(() => readText(Buffer.from(text), 'token', form)).toThrow(says);
+  ])('rejects %j as %s', (text, form, message) => {
+    expect(() => readText(Buffer.from(text), 'token', form)).toThrow(message);
   });
 
   test.each<[string, TextForm]>([
@@ -46,7 +46,7 @@ describe('readText', () => {
     ['AccountName=backups;\nAccountKey=eA==;', 'fields'],
     ['-----BEGIN PRIVATE KEY-----\nMIIB\n-----END PRIVATE KEY-----', 'pem'],
     ['', 'line'],
-  ])('takes what may be meant: %j as %s', (text, form) => {
+  ])('accepts %j as %s', (text, form) => {
     expect(readText(Buffer.from(text), 'x', form)).toBe(text);
   });
 });

@@ -1,31 +1,31 @@
 import { Failure } from './failure.ts';
 
 /**
- * What a text is, which decides what cannot belong to it:
- * - `line`: one line that a machine made, such as a token. Quotes are never part of it.
- * - `name`: one line that people may have chosen, such as the accessKeyId of their own store. Quotes may be part of it.
- * - `password`: the same, with any letters, and perhaps spaces before them.
+ * The kind of a text, which decides how it is validated:
+ * - `line`: one generated line, such as a token. Quotes are never part of it.
+ * - `name`: one line that a user may have chosen, such as the accessKeyId of a self-hosted store. It may contain quotes.
+ * - `password`: like `name`, but may contain any letters and leading spaces.
  * - `fields`: names and values, such as credentials.json or a connection string. Lines may break between them.
  * - `pem`: certificates, with any text around them.
- * - `document`: lines whose spaces at the beginning matter, such as YAML.
+ * - `document`: text whose indentation matters, such as YAML.
  * - `any`: anything, so it is only decoded.
  */
 export type TextForm = 'line' | 'name' | 'password' | 'fields' | 'pem' | 'document' | 'any';
 
 /**
- * The text that people saved to a file or a Secret, without what editors and shells put around it: a byte-order mark,
- * UTF-16, and white space at both ends.
- * @param name what the user calls it, for messages
- * @throws {Failure} `config` for what cannot belong to a text of this form: quotes around it, invisible characters, and
- *   base64 around what Kubernetes has decoded already. An empty text is none.
+ * Decodes a text from a file or a Secret, and removes what editors and shells add: a byte-order mark, UTF-16 encoding, and surrounding
+ * whitespace.
+ * @param name field or flag, for messages
+ * @throws {Failure} `config` for surrounding quotes, invisible characters, or a value that was base64-encoded twice. An empty text is
+ * accepted.
  */
 export function readText(bytes: Uint8Array, name: string, form: TextForm): string {
   const decoded = decode(bytes).trimEnd();
   const keepsSpaces = form === 'password' || form === 'document';
   const text = keepsSpaces ? decoded.replace(/^[\r\n]+/, '') : decoded.trimStart();
-  const trouble = TROUBLES[form].map((find) => find(text, form)).find((found) => found !== undefined);
-  if (trouble === undefined) return text;
-  throw new Failure('config', `${name}: ${trouble.message}`, { hint: trouble.hint });
+  const problem = FINDERS[form].map((find) => find(text, form)).find((found) => found !== undefined);
+  if (problem === undefined) return text;
+  throw new Failure('config', `${name}: ${problem.message}`, { hint: problem.hint });
 }
 
 /** PowerShell and Notepad write UTF-16. Without its mark, every other byte of a plain text is zero. */
@@ -38,20 +38,20 @@ function decode(bytes: Uint8Array): string {
 
 const as = (encoding: string, bytes: Uint8Array): string => new TextDecoder(encoding).decode(bytes);
 
-interface Trouble {
+interface Problem {
   readonly message: string;
   readonly hint: string;
 }
 
-/** Finds one kind of trouble in a text. */
-type Finder = (text: string, form: TextForm) => Trouble | undefined;
+/** Detects one kind of problem in a text. */
+type Finder = (text: string, form: TextForm) => Problem | undefined;
 
 const inQuotes: Finder = (text) =>
   /^(["'`]).*\1$/s.test(text)
     ? { message: 'is in quotes, which count as part of it', hint: 'Save it without them.' }
     : undefined;
 
-/** Control characters, and those that only tell how others are shown, such as a zero-width space. */
+/** Control and format characters, such as a zero-width space. */
 const unseen: Finder = (text) => {
   // Joiners (U+200C, U+200D) are part of Persian words, and of emojis.
   const [sign] = /[\u2028\u2029\uFFFD]|(?![\u200C\u200D])[\p{Cc}\p{Cf}]/u.exec(text) ?? [];
@@ -65,13 +65,13 @@ const unseen: Finder = (text) => {
   };
 };
 
-/** What samples have in place of a value. A password may have three dots in it, which some keyboards join. */
+/** The placeholder of our samples. A password may contain an ellipsis, which some keyboards make of three dots. */
 const placeholder: Finder = (text, form) =>
   (form === 'password' ? text === '…' : text.includes('…'))
     ? { message: 'is the placeholder of a sample', hint: 'Put your own value there.' }
     : undefined;
 
-/** Such texts travel in headers of HTTP. */
+/** These values are sent in HTTP headers, so they must be ASCII. */
 const foreign: Finder = (text) => {
   const [sign] = /[^\x20-\x7E]/u.exec(text) ?? [];
   if (sign === undefined) return undefined;
@@ -81,7 +81,7 @@ const foreign: Finder = (text) => {
   };
 };
 
-/** How a text begins that was taken out of base64; where that is not known, nothing tells it from a good one. */
+/** How decoded values begin. Without a known prefix, double encoding cannot be detected. */
 const BEGINNINGS: Partial<Record<TextForm, RegExp>> = {
   // A token of OpenBao, a JWT, and the key of an Azure account, which is base64 itself.
   line: /^([sbr]\.[\w.-]{20,}|eyJ[\w.-]+|[A-Za-z0-9+/]{86}==)\s*$/,
@@ -98,7 +98,7 @@ const encodedTwice: Finder = (text, form) => {
   };
 };
 
-const TROUBLES: Record<TextForm, readonly Finder[]> = {
+const FINDERS: Record<TextForm, readonly Finder[]> = {
   line: [inQuotes, unseen, placeholder, foreign, encodedTwice],
   name: [unseen, placeholder, foreign],
   password: [unseen, placeholder],

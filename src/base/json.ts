@@ -1,4 +1,4 @@
-/** The value of a JSON text; undefined for any other text, so that a schema says what is missing. */
+/** Parses JSON; undefined for invalid input, so that schema validation reports the error. */
 export function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);

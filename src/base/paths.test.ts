@@ -9,7 +9,7 @@ test.each([
   expect(trimSlashes(path)).toBe(trimmed);
 });
 
-test('slashes in the middle cost no time, however many they are', () => {
+test('many slashes in the middle do not slow it down', () => {
   const path = `a${'/'.repeat(1_000_000)}b`;
   expect(trimSlashes(path)).toBe(path);
 });

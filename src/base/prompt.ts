@@ -1,21 +1,21 @@
 import { createInterface } from 'node:readline/promises';
 import { Failure } from './failure.ts';
 
-/** What people are asked before something is replaced. */
+/** A confirmation prompt before something is replaced. */
 export interface Question {
   readonly prompt: string;
-  /** The only answer that agrees. */
+  /** The only input that confirms. */
   readonly expected: string;
-  /** What holds after any other. */
+  /** The message for any other input. */
   readonly otherwise: string;
 }
 
 /**
  * Asks for confirmation on the terminal.
- * @throws {Failure} `config` where there is no terminal, `interrupted` for any other answer
+ * @throws {Failure} `config` without a terminal, `interrupted` if the user does not confirm
  */
 export async function confirm(
-  { prompt: asks, expected: answer, otherwise }: Question,
+  { prompt, expected, otherwise }: Question,
   { stdin, stderr }: Pick<NodeJS.Process, 'stdin' | 'stderr'>,
   signal: AbortSignal,
 ): Promise<void> {
@@ -27,9 +27,9 @@ export async function confirm(
   const lines = createInterface({ input: stdin, output: stderr });
   try {
     // Ctrl-C and Ctrl-D reject the question.
-    const given = await lines.question(`\n${asks}: `, { signal }).catch(() => '');
+    const given = await lines.question(`\n${prompt}: `, { signal }).catch(() => '');
     signal.throwIfAborted();
-    if (given.trim() !== answer) throw new Failure('interrupted', otherwise);
+    if (given.trim() !== expected) throw new Failure('interrupted', otherwise);
   } finally {
     lines.close();
   }

@@ -10,10 +10,7 @@ export async function sleep(milliseconds: number, signal?: AbortSignal): Promise
   }
 }
 
-/**
- * The outcome of `work`, or the rejection `late()` when it takes longer than `milliseconds`.
- * The work itself continues: give it a signal of its own where it has to end.
- */
+/** The result of `work`, or the rejection `late()` after `milliseconds`. The work itself continues unless it has its own signal. */
 export async function withTimeout<T>(work: Promise<T>, milliseconds: number, late: () => Error): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const tooLate = new Promise<never>((_resolve, reject) => {
@@ -47,16 +44,16 @@ export async function untilAborted<T>(work: () => Promise<T>, signal: AbortSigna
 
 /** How {@link retry} tries again. */
 export interface RetryOptions {
-  /** How often to try in all, the first time included. */
+  /** Total number of attempts, including the first. */
   readonly attempts: number;
   /** Milliseconds before the second try; doubled before each further one, with up to a quarter of jitter. */
   readonly firstDelay: number;
-  /** Whether it is worth trying again after this error. */
+  /** Whether this error is transient. */
   readonly shouldRetry: (error: unknown) => boolean;
   readonly signal?: AbortSignal;
 }
 
-/** Does `work` until it succeeds, fails in a way that will not pass, or has been tried often enough. */
+/** Runs `work` until it succeeds, fails permanently, or has used all attempts. */
 export async function retry<T>(work: (attempt: number) => Promise<T>, options: RetryOptions): Promise<T> {
   for (let attempt = 1; ; attempt += 1) {
     options.signal?.throwIfAborted();

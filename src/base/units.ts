@@ -76,7 +76,7 @@ export function parseDuration(text: string, field: string): number {
   return parts.reduce((sum, part) => sum + Number(part[1]) * (MILLISECONDS[part[2] ?? ''] ?? 0), 0);
 }
 
-/** Bytes for people, in decimal units as stores and networks count them: `12.3 MB`. */
+/** Formats bytes in decimal units, as stores and networks count them: `12.3 MB`. */
 export function formatBytes(bytes: number): string {
   const units = ['B', 'kB', 'MB', 'GB', 'TB'];
   let rest = bytes;
@@ -88,7 +88,7 @@ export function formatBytes(bytes: number): string {
   return `${unit === 0 ? rest : rest.toFixed(1)} ${units[unit] ?? ''}`;
 }
 
-/** Milliseconds for people: `850 ms`, `12.3 s`, `4 min 05 s`, `3 h 20 min`. */
+/** Formats milliseconds: `850 ms`, `12.3 s`, `4 min 05 s`, `3 h 20 min`. */
 export function formatDuration(milliseconds: number): string {
   if (milliseconds < 1_000) return `${Math.round(milliseconds)} ms`;
   if (milliseconds < 60_000) return `${(milliseconds / 1_000).toFixed(1)} s`;

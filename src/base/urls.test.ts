@@ -8,8 +8,8 @@ test.each([
   ['s3://backups', 'is not a URL that begins with https:// or http://'],
   ['http://minio:99999', 'has the port 99999, and the last one is 65535'],
   ['http://mi nio:9000', 'is not a valid URL'],
-])('%s: %s', (text, trouble) => {
-  expect(urlProblem(text)).toBe(trouble);
+])('%s: %s', (text, problem) => {
+  expect(urlProblem(text)).toBe(problem);
 });
 
 test.each([

@@ -1,4 +1,4 @@
-/** What is wrong with the URL of a server, to follow its name; undefined when it can be used. */
+/** Why a server URL is invalid, as a phrase that follows the field name; undefined if it is valid. */
 export function urlProblem(text: string): string | undefined {
   if (!/^https?:\/\/[^/\s]/i.test(text)) return 'is not a URL that begins with https:// or http://';
   if (URL.canParse(text)) return undefined;
@@ -6,12 +6,12 @@ export function urlProblem(text: string): string | undefined {
   return Number(port) > 65_535 ? `has the port ${port}, and the last one is 65535` : 'is not a valid URL';
 }
 
-/** A text that may hold a URL, without the name and password that can stand before its host. */
+/** Removes the user name and password from a URL in a text. */
 export function withoutPassword(text: string): string {
   return text.replace(/(\/\/).*@/, '$1');
 }
 
-/** The URL of a server with its scheme in small letters, by which programs tell https from http. */
+/** Lowercases the scheme of a URL, since clients compare it case-sensitively. */
 export function withPlainScheme(url: string): string {
   return url.replace(/^https?/i, (scheme) => scheme.toLowerCase());
 }

@@ -1,6 +1,6 @@
 import semver from 'semver';
 
-/** Whether one version is older than another. What follows the three numbers, such as `-ubi`, says nothing about that. */
+/** Whether one version is older than another. A suffix such as `-ubi` is ignored. */
 export function isOlder(version: string | undefined, than: string | undefined): boolean {
   const [one, other] = [semver.parse(version), semver.parse(than)];
   return one !== null && other !== null && one.compareMain(other) < 0;

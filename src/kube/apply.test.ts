@@ -9,7 +9,7 @@ const service = {
   spec: { clusterIP: '10.0.0.1', ports: [{ name: 'api', port: 8200, protocol: 'TCP' }] },
 };
 
-test('defaults and fields of others do not matter, nor does what is empty', () => {
+test('ignores defaults, foreign fields and empty values', () => {
   const wanted = {
     metadata: { labels: { app: 'bao' }, annotations: {} },
     spec: { ports: [{ name: 'api', port: 8200 }] },
@@ -21,8 +21,8 @@ test('defaults and fields of others do not matter, nor does what is empty', () =
 test.each([
   ['another value', { metadata: { labels: { app: 'other' } } }],
   ['a field that is missing', { spec: { selector: { app: 'bao' } } }],
-  ['an item more', { spec: { ports: [{ port: 8200 }, { port: 8201 }] } }],
-  ['an item less', { spec: { ports: [] } }],
+  ['an extra item', { spec: { ports: [{ port: 8200 }, { port: 8201 }] } }],
+  ['a missing item', { spec: { ports: [] } }],
   ['a list that is missing', { spec: { externalIPs: ['10.0.0.2'] } }],
 ])('%s does', (_what, wanted) => {
   expect(matches(service, wanted)).toBe(false);
@@ -48,7 +48,7 @@ const owner = stored(Shelf, { metadata: { name: 'mine', uid: '1' } });
 const account = (name: string) => desired(ServiceAccount, { metadata: { name } });
 const { signal } = new AbortController();
 
-test('an object of somebody else is not taken over', async () => {
+test('a foreign object is not taken over', async () => {
   const { objects, applier } = shelf('admin');
   await expect(applier.apply(owner, [account('new'), account('admin')], signal)).rejects.toMatchObject({
     code: 'config',
@@ -58,7 +58,7 @@ test('an object of somebody else is not taken over', async () => {
   expect([...objects.values()].map(({ metadata }) => metadata)).toEqual([{ name: 'admin' }]);
 });
 
-test('one of ours is, though no informer has told of it yet', async () => {
+test('our own object is updated even before an informer has seen it', async () => {
   const { applier } = shelf();
   expect(await applier.apply(owner, [account('new')], signal)).toEqual(['applied ServiceAccount new']);
   expect(await applier.apply(owner, [account('new')], signal)).toEqual([]);
@@ -66,7 +66,7 @@ test('one of ours is, though no informer has told of it yet', async () => {
   expect(await applier.apply(owner, [labelled], signal)).toEqual(['applied ServiceAccount new']);
 });
 
-test('what one owner has is not given to another, but to the same one when it is created again', async () => {
+test('an object is not given to another owner, but to its recreated owner', async () => {
   const { applier } = shelf();
   await applier.apply(owner, [account('main')], signal);
   const other = stored(Shelf, { metadata: { name: 'other', uid: '2' } });
@@ -79,12 +79,12 @@ test('what one owner has is not given to another, but to the same one when it is
   expect(await applier.apply(again, [account('main')], signal)).toEqual(['applied ServiceAccount main']);
 });
 
-test('an object that may be missing stops no other when it cannot be applied', async () => {
+test('an optional object that cannot be applied does not block the others', async () => {
   const { objects, applier } = shelf('admin');
-  const told: string[] = [];
-  const admin = { ...account('admin'), refused: ({ message }: Error) => told.push(message) };
+  const reported: string[] = [];
+  const admin = { ...account('admin'), refused: ({ message }: Error) => reported.push(message) };
   await applier.apply(owner, [admin, account('new')], signal);
-  expect(told).toEqual(['ServiceAccount admin already exists, and was not created by the operator']);
+  expect(reported).toEqual(['ServiceAccount admin already exists, and was not created by the operator']);
   expect([...objects.keys()]).toEqual(['admin', 'new']);
   expect(objects.get('admin')?.metadata.annotations).toBeUndefined();
 });

@@ -14,15 +14,15 @@ import {
   keyOf,
 } from './object.ts';
 
-/** An object that should be there. */
+/** A desired object. */
 export interface Desired<T extends KubeObject = KubeObject> {
   readonly kind: Kind<T>;
   readonly object: KubeManifest<T>;
-  /** Called with the reason if this object is refused; the others are applied all the same. Without it, the first refusal ends the work. */
+  /** Called if this object is rejected, and the others are still applied. Without it, the first rejection throws. */
   readonly refused?: (failure: Failure) => void;
 }
 
-/** An object that should be there, with the type of its kind. */
+/** Pairs a desired object with its kind. */
 export function desired<T extends KubeObject>(kind: Kind<T>, object: KubeManifest<T>): Desired {
   return { kind, object };
 }
@@ -33,13 +33,13 @@ export interface ApplierOptions {
   readonly name: string;
   /** Annotation that marks them: `openbao.org/applied`. */
   readonly annotation: string;
-  /** What is known of the kinds that are applied. Objects of kinds without one are read each time, and never removed. */
+  /** Caches of the applied kinds. Objects of a kind without an informer are read each time, and never deleted. */
   readonly informers: readonly Informer<KubeObject>[];
 }
 
 /**
- * Keeps a set of objects of an owner as desired. Each is marked with a hash of what was applied: so one that is as it
- * should be costs no request, and one that is no longer desired is known to be ours.
+ * Keeps an owner's objects in their desired state. Each is annotated with a hash of what was applied, so an up-to-date object costs no
+ * request, and an obsolete one is recognized as ours.
  */
 export class Applier {
   readonly #options: ApplierOptions;
@@ -49,10 +49,10 @@ export class Applier {
   }
 
   /**
-   * Applies what is not as desired, then deletes what this applier once made for `owner` and is desired no more.
-   * `owner` becomes the controlling owner of all objects that name no owners themselves.
+   * Applies objects that differ, then deletes those that this applier created for `owner` and that are no longer desired. `owner` becomes
+   * the controller of all objects without owner references.
    * @returns what was changed, as in `applied Service bao/main`
-   * @throws {Failure} `config` if there is an object of that name which no applier has made, or which another owner has
+   * @throws {Failure} `config` if an object of that name was not created by an applier, or has another owner
    */
   async apply(
     owner: Stored<KubeObject>,
@@ -73,7 +73,7 @@ export class Applier {
         if (there === undefined || !matches(there, marked)) due.push({ ...one, object: marked });
       });
     }
-    // Not before all of them are known to be ours: half of what belongs together might do harm.
+    // Check ownership of all objects first: applying only some of them might do harm.
     for (const one of due) {
       const { kind, object } = one;
       await unlessRefused(one, signal, async () => {
@@ -106,7 +106,7 @@ export class Applier {
     const there = known ?? (await client.get(kind, object.metadata, signal));
     if (there === undefined) return undefined;
     refuseOwnerBut(owner, there);
-    // One of which no informer knows may have been made a moment ago.
+    // The informer may not have seen a new object yet.
     if (known !== undefined || there.metadata.annotations?.[annotation] !== undefined) return there;
     const instead = `Delete it if nothing needs it, or use another name for the ${owner.kind}.`;
     throw nameTaken(kind, object.metadata, instead);
@@ -122,7 +122,7 @@ export class Applier {
     return { ...object, metadata: { ...owned, annotations } };
   }
 
-  /** All that this applier made for `owner`, as far as informers know it. */
+  /** The cached objects that this applier created for `owner`. */
   #made({
     metadata: { uid, namespace },
   }: Stored<KubeObject>): { kind: Kind<KubeObject>; object: Stored<KubeObject> }[] {
@@ -155,7 +155,7 @@ async function unlessRefused(
   }
 }
 
-/** Names are compared, not uids: an owner that is created again gets back what it had. */
+/** Compares names, not UIDs, so that a recreated owner gets its objects back. */
 function refuseOwnerBut({ kind, metadata: { name } }: Stored<KubeObject>, there: Stored<KubeObject>): void {
   const other = there.metadata.ownerReferences?.find(({ controller }) => controller);
   if (other === undefined || (other.kind === kind && other.name === name)) return;
@@ -181,8 +181,8 @@ export function controllerReference({
 }
 
 /**
- * Whether `actual` says all that `wanted` says. What it says beyond that are defaults, or is none of our business. Lists
- * must have the same length; something empty is the same as nothing, since the API server leaves it out.
+ * Whether `actual` contains everything in `wanted`. Extra fields are ignored. Lists must have the same length, and an empty value equals a
+ * missing one, since the API server omits it.
  */
 export function matches(actual: unknown, wanted: unknown): boolean {
   if (typeof wanted !== 'object' || wanted === null) return wanted === undefined || actual === wanted;

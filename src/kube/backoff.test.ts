@@ -4,7 +4,7 @@ import { retryDelay } from './transport.ts';
 
 type Fault = Parameters<typeof retryDelay>[1];
 
-test('pauses double up to the longest, and lose up to half of it at random', () => {
+test('delays double up to the maximum, with up to 50% jitter', () => {
   const backoff = { first: 100, longest: 1_000 };
   expect([1, 2, 3, 4, 5, 2_000].map((failures) => backoffDelay(failures, backoff, () => 0))).toEqual([
     100, 200, 400, 800, 1_000, 1_000,
@@ -15,24 +15,24 @@ test('pauses double up to the longest, and lose up to half of it at random', () 
 describe('a request that failed', () => {
   const refused = (status: number): Fault => ({ status, mayPass: status >= 429, retryAfter: undefined });
 
-  test('is sent again later if that may help, four times in all', () => {
+  test('is retried after a transient error, four attempts in total', () => {
     expect(retryDelay({ verb: 'get' }, refused(503), 1)).toBeGreaterThan(0);
     expect(retryDelay({ verb: 'get' }, refused(503), 4)).toBeUndefined();
     expect(retryDelay({ verb: 'get' }, refused(403), 1)).toBeUndefined();
   });
 
-  test('for its token is sent again once, at once, since tokens are rotated', () => {
+  test('with 401 is retried once, immediately, since tokens are rotated', () => {
     expect(retryDelay({ verb: 'get' }, refused(401), 1)).toBe(0);
     expect(retryDelay({ verb: 'get' }, refused(401), 2)).toBeUndefined();
   });
 
-  test('waits as long as the server says, up to half a minute', () => {
+  test('waits for Retry-After, up to 30 seconds', () => {
     const busy = { ...refused(429), retryAfter: 7_000 };
     expect(retryDelay({ verb: 'create' }, busy, 1)).toBe(7_000);
     expect(retryDelay({ verb: 'create' }, { ...busy, retryAfter: 900_000 }, 1)).toBe(30_000);
   });
 
-  test('and may have been done is not repeated if twice is not the same as once', () => {
+  test('is not retried if it may have been applied and is not idempotent', () => {
     expect(retryDelay({ verb: 'create' }, refused(503), 1)).toBeUndefined();
     expect(retryDelay({ verb: 'apply' }, refused(503), 1)).toBeGreaterThan(0);
   });

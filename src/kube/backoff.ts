@@ -6,8 +6,7 @@ export interface Backoff {
 }
 
 /**
- * Milliseconds to wait after the `failures`-th failure in a row. Up to half of it is taken off at random, so that
- * those who failed together do not come back together.
+ * Milliseconds to wait after `failures` consecutive failures. Up to half is subtracted at random, so that clients do not retry in step.
  * @param random from 0 to below 1, as `Math.random`
  */
 export function backoffDelay(failures: number, { first, longest }: Backoff, random = Math.random): number {

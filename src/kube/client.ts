@@ -16,7 +16,7 @@ import { type WatchEvent, eventIn } from './watch.ts';
 
 /** Which objects of a kind. */
 export interface Selection {
-  /** Left out: those of all namespaces. */
+  /** Default: all namespaces. */
   readonly namespace?: string | undefined;
   /** As for `kubectl -l`: `app=x,tier!=y`. */
   readonly labels?: string | undefined;
@@ -24,17 +24,17 @@ export interface Selection {
   readonly fields?: string | undefined;
 }
 
-/** All objects of a selection as they were at one moment. */
+/** A consistent list of objects. */
 export interface Snapshot<T extends KubeObject> {
   readonly items: Stored<T>[];
-  /** That moment, from which a watch continues. */
+  /** The version from which a watch continues. */
   readonly resourceVersion: string;
 }
 
 export interface DeleteOptions {
-  /** Only if it is still this one. */
+  /** Precondition: delete only the object with this UID. */
   readonly uid?: string;
-  /** What becomes of the objects it owns; Background where left out. */
+  /** Propagation policy for owned objects. Default: Background. */
   readonly dependents?: 'Background' | 'Foreground' | 'Orphan';
   readonly gracePeriodSeconds?: number;
 }
@@ -42,40 +42,40 @@ export interface DeleteOptions {
 /** Part of an object that a merge patch changes; null removes a field. */
 export type MergePatch = Readonly<Record<string, unknown>>;
 
-/** What we may do with one kind. The API server answers, and stores nothing. */
+/** A SelfSubjectAccessReview: checks one permission, and stores nothing. */
 const AccessReview: Kind<KubeObject> = {
   apiVersion: 'authorization.k8s.io/v1',
   kind: 'SelfSubjectAccessReview',
   plural: 'selfsubjectaccessreviews',
   namespaced: false,
 };
-/** All that we may do in a namespace. */
+/** A SelfSubjectRulesReview: lists our permissions in a namespace. */
 const RulesReview: Kind<KubeObject> = {
   ...AccessReview,
   kind: 'SelfSubjectRulesReview',
   plural: 'selfsubjectrulesreviews',
 };
 
-/** Objects in one answer of a list. */
+/** Page size of lists. */
 const PAGE = 500;
 /** The shortest time that a watch lasts; the longest is twice that. Each end costs two requests, and each namespace has 12 watches. */
 const WATCH_SECONDS = 7_200;
 
 /**
- * Objects of the Kubernetes API. Every call is bounded in time, tries passing faults again, and fails with a
- * `KubeFailure` that has the reason given by Kubernetes, or with the reason of its signal.
+ * Client of the Kubernetes API. Every call has a timeout, retries transient errors, and fails with a `KubeFailure` or the reason of its
+ * signal.
  */
 export class KubeClient {
   readonly #transport: Transport;
   readonly #manager: string;
 
-  /** @param options its `agent` is also the field manager under which all is written */
+  /** @param options its `agent` is also the field manager of all writes */
   constructor(connection: Connection, options: TransportOptions) {
     this.#transport = new Transport(connection, options);
     this.#manager = options.agent;
   }
 
-  /** Undefined when there is none. */
+  /** Undefined if the object does not exist. */
   async get<T extends KubeObject>(
     kind: Kind<T>,
     ref: Ref,
@@ -89,7 +89,7 @@ export class KubeClient {
     }
   }
 
-  /** All objects of a selection, however many there are. */
+  /** All objects of a selection, across pages. */
   async list<T extends KubeObject>(
     kind: Kind<T>,
     selection?: Selection,
@@ -99,7 +99,7 @@ export class KubeClient {
     return items;
   }
 
-  /** The same, with the moment at which it was so. */
+  /** Like {@link list}, with the resourceVersion of the list. */
   async snapshot<T extends KubeObject>(
     kind: Kind<T>,
     selection: Selection = {},
@@ -118,8 +118,8 @@ export class KubeClient {
   }
 
   /**
-   * What changes from a {@link Snapshot} on; resolves once the server answers. The server ends it after two to four hours.
-   * Fails with reason Expired or Gone when the server has forgotten that moment: then a new snapshot is due.
+   * Watches changes since a {@link Snapshot}, and resolves once the server responds. The server ends the watch after two to four hours. It
+   * fails with reason Expired or Gone if the version is too old: list again then.
    */
   async watch<T extends KubeObject>(
     kind: Kind<T>,
@@ -137,7 +137,7 @@ export class KubeClient {
     return this.#transport.lines(request, signal, (line) => eventIn(kind, line));
   }
 
-  /** Fails with reason AlreadyExists when there is one. */
+  /** Fails with reason AlreadyExists if the object exists. */
   async create<T extends KubeObject>(
     kind: Kind<T>,
     object: KubeManifest<T>,
@@ -155,7 +155,7 @@ export class KubeClient {
     return this.#write('apply', kind, object, { signal });
   }
 
-  /** The same for the status of an object, all of it that is ours. Fails when the object is gone. */
+  /** Applies the status. Pass all fields that we own. Fails if the object is gone. */
   async applyStatus<T extends KubeObject & { readonly status?: unknown }>(
     kind: Kind<T>,
     { namespace, name }: Ref,
@@ -166,7 +166,7 @@ export class KubeClient {
     return this.#write('apply', kind, object, { signal, subresource: 'status' });
   }
 
-  /** Makes these the finalizers that are ours; those of others stay. Fails with Conflict when the object is gone. */
+  /** Sets our finalizers, and keeps those of others. Fails with Conflict if the object is gone. */
   async applyFinalizers<T extends KubeObject>(
     kind: Kind<T>,
     { metadata: { namespace, name, uid } }: Stored<T>,
@@ -176,7 +176,7 @@ export class KubeClient {
     return this.#write('apply', kind, { metadata: { namespace, name, uid, finalizers } }, { signal });
   }
 
-  /** Puts `object` in place of the one that is there; with a `resourceVersion` only if that is still so (else Conflict). */
+  /** Replaces an object. With a `resourceVersion`, fails with Conflict if it has changed since. */
   async replace<T extends KubeObject>(
     kind: Kind<T>,
     object: KubeManifest<T>,
@@ -185,7 +185,7 @@ export class KubeClient {
     return this.#write('replace', kind, object, { signal });
   }
 
-  /** Changes single fields of an object that is there. */
+  /** Patches fields of an existing object. */
   async patch<T extends KubeObject>(
     kind: Kind<T>,
     ref: Ref,
@@ -203,7 +203,7 @@ export class KubeClient {
     await this.#transport.json(request, signal);
   }
 
-  /** Resolves once the server has taken it; with finalizers it goes later. False when there was none. */
+  /** Resolves once the server accepts the deletion, which finalizers may delay. False if the object did not exist. */
   async delete(
     kind: Kind<KubeObject>,
     ref: Ref,
@@ -222,8 +222,8 @@ export class KubeClient {
   }
 
   /**
-   * A new token of a ServiceAccount, for `audience` and for the API server: who gets it can ask there whose it is.
-   * @param seconds that it lives; at least 600
+   * A new ServiceAccount token for `audience` and for the API server, so that the recipient can use it for a TokenReview.
+   * @param seconds lifetime, at least 600
    */
   async createToken(
     account: Ref,
@@ -257,15 +257,15 @@ export class KubeClient {
     for (const kind of kinds) {
       const attributes = { verb, group: groupOf(kind), resource: kind.plural };
       if (status.resourceRules.some((rule) => allows(rule, attributes))) continue;
-      // Only RBAC lists its rules. Other authorizers answer single questions.
+      // Only RBAC lists its rules. Other authorizers need one access review per permission.
       const spec = { resourceAttributes: { ...attributes, namespace } };
-      const answer = (await review(AccessReview, spec)) as { status: { allowed: boolean } };
-      if (!answer.status.allowed) return false;
+      const response = (await review(AccessReview, spec)) as { status: { allowed: boolean } };
+      if (!response.status.allowed) return false;
     }
     return true;
   }
 
-  /** What the API server says at a path that is no object, such as `/version` or `/openid/v1/jwks`. */
+  /** Reads a non-resource path, such as `/version` or `/openid/v1/jwks`. */
   async read(path: string, signal?: AbortSignal): Promise<unknown> {
     return this.#transport.json({ verb: 'get', about: path, path }, signal);
   }
@@ -300,7 +300,7 @@ interface RawList {
   readonly items: readonly unknown[];
 }
 
-/** A rule of a role, as far as it is about objects. */
+/** The resource part of an RBAC rule. */
 interface Rule {
   readonly verbs: readonly string[];
   readonly apiGroups?: readonly string[];

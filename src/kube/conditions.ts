@@ -15,8 +15,8 @@ export function isTrue(
 }
 
 /**
- * The conditions after a look. `lastTransitionTime` moves only when a status does; findings replace those of before with
- * the same type, and the rest stays. Of several findings of one type the last one counts.
+ * Merges findings into conditions. A finding replaces the condition of its type, and other conditions stay. Of several findings of one type
+ * the last one wins. `lastTransitionTime` changes only with the status.
  */
 export function mergeConditions(
   before: readonly Condition[],
@@ -26,7 +26,7 @@ export function mergeConditions(
   const known = new Map(before.map((condition) => [condition.type, condition]));
   const merged = new Map(known);
   for (const finding of findings) {
-    // Not with an earlier finding: the time would be new at each look, and each look would bring about the next.
+    // Compare with the stored condition, not an earlier finding: a new time would trigger another reconcile each time.
     const old = known.get(finding.type);
     merged.set(finding.type, {
       ...finding,

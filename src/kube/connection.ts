@@ -5,13 +5,13 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import type { HttpRequest, HttpResponse } from './http.ts';
 
-/** What a request needs to be let in: options of node:https, headers as plain names and values. */
+/** Credentials of a request: node:https options with plain headers. */
 export type Credentials = Omit<RequestOptions, 'headers'> & { readonly headers?: OutgoingHttpHeaders };
 
 /** How the API server is reached. */
 export interface Connection {
   readonly server: URL;
-  /** Authorization and TLS for the next request. Asked each time, since tokens, keys and authorities are rotated. */
+  /** Authorization and TLS options. Called for each request, since tokens, keys and CAs are rotated. */
   credentials(): Promise<Credentials>;
   /** Sends a request by other means than a direct connection. A `Failure` that it throws is not retried. */
   send?(request: HttpRequest): Promise<HttpResponse>;
@@ -33,8 +33,8 @@ export async function connect(env: NodeJS.ProcessEnv): Promise<Connection> {
 }
 
 /**
- * With the token and authority that the kubelet keeps fresh in `folder`. Both are read for each request: it costs
- * microseconds, and nothing can be out of date. (A `KubeConfig` would do the same for 20 MB more of resident memory.)
+ * Connects with the token and CA that the kubelet keeps up to date in `folder`. Both are read for each request, which takes microseconds. A
+ * `KubeConfig` would do the same for 20 MB more memory.
  */
 export function inCluster(host: string, port: string, folder = SERVICE_ACCOUNT): Connection {
   return {

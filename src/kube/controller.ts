@@ -6,16 +6,16 @@ import type { Informer } from './informer.ts';
 import { keyOf, type Key, type Kind, type KubeObject, type Stored } from './object.ts';
 import { WorkQueue } from './queue.ts';
 
-/** What a reconcile asks for when it went well. */
+/** The result of a successful reconcile. */
 export interface Result {
-  /** Milliseconds after which to look again although nothing changed. */
+  /** Milliseconds after which to reconcile again even without a change. */
   readonly requeueAfter?: number;
 }
 
-/** Whose changes make a controller work, and on which keys: see {@link reconciles}, {@link owns} and {@link watches}. */
+/** Maps object changes to keys to reconcile: see {@link reconciles}, {@link owns} and {@link watches}. */
 export interface Source {
   readonly synced: Promise<void>;
-  /** Calls `add` for the keys of all objects that there are, and then of each that changes. Gives back how to end that. */
+  /** Calls `add` with the keys of all existing objects, and then on each change. Returns a function that unsubscribes. */
   readonly feed: (add: (key: Key) => void) => () => void;
 }
 
@@ -26,17 +26,16 @@ export interface ControllerOptions {
   /** Keys reconciled at the same time. One key is never reconciled twice at once. */
   readonly workers: number;
   /**
-   * Makes the world as the object of `key` says, or cleans up when there is none. It is called more often than needed.
-   * Its signal is aborted when it is time to stop, after {@link LIMIT}, and when it has ended.
-   * A rejection is logged, and the key is retried with backoff; other keys are not affected.
+   * Reconciles the object of `key`, or cleans up if it is gone. Must be idempotent. Its signal is aborted on shutdown, after {@link
+   * RECONCILE_TIMEOUT}, and when it ends. A rejection is logged, and the key is retried with backoff.
    */
   readonly reconcile: (key: Key, signal: AbortSignal) => Promise<Result | undefined>;
   readonly log: Logger;
   readonly metrics: Metrics;
 }
 
-/** Milliseconds after which a reconcile is aborted: it would hold its key, and a worker, for ever. */
-const LIMIT = 600_000;
+/** Milliseconds after which a reconcile is aborted, so that it cannot block its key and a worker forever. */
+const RECONCILE_TIMEOUT = 600_000;
 
 /** The part of an object that a reconcile depends on. An update that leaves it equal is ignored. */
 export type Relevant<T extends KubeObject> = (object: Stored<T>) => unknown;
@@ -115,9 +114,12 @@ async function reconcileOne(
   const timer = setTimeout(
     () =>
       limit.abort(
-        new Failure('internal', `${name} ${key}: the reconcile took longer than ${LIMIT / 60_000} minutes`),
+        new Failure(
+          'internal',
+          `${name} ${key}: the reconcile took longer than ${RECONCILE_TIMEOUT / 60_000} minutes`,
+        ),
       ),
-    LIMIT,
+    RECONCILE_TIMEOUT,
   );
   try {
     const outcome = await reconcile(key, AbortSignal.any([signal, limit.signal]));
@@ -132,7 +134,7 @@ async function reconcileOne(
     throw error;
   } finally {
     clearTimeout(timer);
-    // Ends what the run left behind, and frees those who still listen to its signal.
+    // Cancel leftover work, and release the listeners of the signal.
     limit.abort();
     measured();
   }

@@ -9,11 +9,11 @@ import type { KubeObject, KubeManifest, Ref, Stored } from './object.ts';
 export interface EventDetails {
   /** Warning for what needs attention. */
   readonly type: 'Normal' | 'Warning';
-  /** Why, as one word for machines: `BackupFailed`. */
+  /** Machine-readable reason: `BackupFailed`. */
   readonly reason: string;
   /** What was being done, as one word: `Backup`. */
   readonly action: string;
-  /** A sentence for people; a long one is cut. */
+  /** Human-readable message; truncated if too long. */
   readonly note: string;
 }
 
@@ -21,7 +21,7 @@ export interface EventRecorderOptions {
   readonly client: KubeClient;
   /** The controller that reports it: `openbao.org/operator`. */
   readonly controller: string;
-  /** Which of them: the name of the pod. */
+  /** The reporting instance: the pod name. */
   readonly instance: string;
   readonly log: Logger;
 }
@@ -32,7 +32,7 @@ interface Series {
   readonly ref: Ref;
   readonly begun: number;
   count: number;
-  told: number;
+  lastWritten: number;
   /** The last write, which never rejects. */
   written: Promise<void>;
 }
@@ -41,12 +41,12 @@ interface Series {
 const WINDOW = 600_000;
 /** Milliseconds between two writes of a count. */
 const PAUSE = 30_000;
-/** Bytes of a note that the API server surely takes: its limit is 1,024, and a character that is cut becomes longer. */
-const LONGEST_NOTE = 1_020;
+/** Maximum bytes of a note. The API server allows 1,024, and a split character can grow by a few bytes. */
+const MAX_NOTE_BYTES = 1_020;
 /** Different events of one object within {@link WINDOW}; more are dropped. */
-const MOST = 25;
+const MAX_EVENTS_PER_OBJECT = 25;
 
-/** Writes events. What happens again is counted up in one event, and nothing here ever fails or holds up its caller. */
+/** Writes events, and aggregates repeated ones. It never fails or blocks its caller. */
 export class EventRecorder {
   readonly #options: EventRecorderOptions;
   readonly #series = new Map<string, Series>();
@@ -63,12 +63,14 @@ export class EventRecorder {
     const key = JSON.stringify([about, details]);
     const known = this.#series.get(key);
     if (known !== undefined) this.#repeat(known, now);
-    else if ([...this.#series.values()].filter((series) => series.about === about).length < MOST) {
-      // Events of objects that are in no namespace belong to this one.
+    else if (
+      [...this.#series.values()].filter((series) => series.about === about).length < MAX_EVENTS_PER_OBJECT
+    ) {
+      // Events of cluster-scoped objects go into this namespace.
       const { name, namespace = 'default' } = object.metadata;
       const ref = { namespace, name: `${name.slice(0, 200)}.${randomUUID()}` };
       const written = this.#write(this.#options.client.create(KubeEvent, this.#event(ref, object, details)));
-      this.#series.set(key, { about, ref, begun: now, count: 1, told: now, written });
+      this.#series.set(key, { about, ref, begun: now, count: 1, lastWritten: now, written });
     }
   }
 
@@ -90,15 +92,15 @@ export class EventRecorder {
       reportingController: this.#options.controller,
       reportingInstance: this.#options.instance,
       ...what,
-      note: Buffer.from(what.note).subarray(0, LONGEST_NOTE).toString(),
+      note: Buffer.from(what.note).subarray(0, MAX_NOTE_BYTES).toString(),
     };
   }
 
-  /** Counts an event up, and writes the count unless that was done a moment ago. */
+  /** Increments the count of an event, and writes it unless it was written recently. */
   #repeat(series: Series, now: number): void {
     series.count += 1;
-    if (now - series.told < PAUSE) return;
-    series.told = now;
+    if (now - series.lastWritten < PAUSE) return;
+    series.lastWritten = now;
     const patch = { series: { count: series.count, lastObservedTime: microTime(new Date()) } };
     const { client } = this.#options;
     series.written = series.written.then(() => this.#write(client.patch(KubeEvent, series.ref, patch)));

@@ -1,7 +1,7 @@
 import { Failure, messageOf } from '../base/failure.ts';
 import { networkProblem } from '../base/network.ts';
 
-/** Why the API server refused a request, in its own words (`reason` of its `Status`), or `Unreachable`. */
+/** The `reason` of the API server's `Status`, or `Unreachable`. */
 export type Reason =
   | 'AlreadyExists'
   | 'BadRequest'
@@ -16,7 +16,7 @@ export type Reason =
   | 'Unreachable'
   | (string & {});
 
-/** What the API server says instead of an object. */
+/** The API server's error response. */
 export interface Status {
   readonly code?: number;
   readonly reason?: string;
@@ -24,14 +24,14 @@ export interface Status {
   readonly details?: { readonly retryAfterSeconds?: number };
 }
 
-/** A request that the API server refused, or that got no answer. */
+/** A request that the API server refused or did not respond to. */
 export class KubeFailure extends Failure {
   readonly reason: Reason;
-  /** HTTP status; 0 when there was no answer. */
+  /** HTTP status; 0 without a response. */
   readonly status: number;
   /** Whether the same request may succeed a little later. */
   readonly mayPass: boolean;
-  /** Milliseconds after which the server wants to be asked again. It then has not done what was asked. */
+  /** Retry-After in milliseconds. If set, the server has not applied the request. */
   readonly retryAfter: number | undefined;
 
   private constructor(message: string, is: Pick<KubeFailure, 'reason' | 'status' | 'mayPass'> & Extra) {
@@ -42,26 +42,26 @@ export class KubeFailure extends Failure {
     this.retryAfter = is.retryAfter;
   }
 
-  /** @param doing what was asked, as in `get Secret bao/keys` */
+  /** @param doing the request, as in `get Secret bao/keys` */
   static refused(doing: string, status: Status, code = status.code ?? 500): KubeFailure {
     const seconds = status.details?.retryAfterSeconds;
     return new KubeFailure(`${doing}: ${status.message ?? reasonOf(status, code)}`, {
       reason: reasonOf(status, code),
       status: code,
-      mayPass: !isNonsense(status) && (code === 429 || code >= 500),
+      mayPass: !isInvalidPatch(status) && (code === 429 || code >= 500),
       retryAfter: seconds === undefined ? undefined : seconds * 1_000,
     });
   }
 
-  /** @param error why there was no answer, or only a part of one */
+  /** @param error why the response was missing or incomplete */
   static unreachable(doing: string, server: URL, error: unknown): KubeFailure {
-    const trouble = networkProblem(error);
-    return new KubeFailure(`${doing}: ${server.origin}: ${trouble?.description ?? messageOf(error)}`, {
+    const problem = networkProblem(error);
+    return new KubeFailure(`${doing}: ${server.origin}: ${problem?.description ?? messageOf(error)}`, {
       reason: 'Unreachable',
       status: 0,
-      mayPass: trouble?.retryable ?? true,
+      mayPass: problem?.retryable ?? true,
       retryAfter: undefined,
-      details: trouble?.hint === undefined ? { cause: error } : { cause: error, hint: trouble.hint },
+      details: problem?.hint === undefined ? { cause: error } : { cause: error, hint: problem.hint },
     });
   }
 }
@@ -71,7 +71,7 @@ interface Extra {
   readonly details?: { readonly cause: unknown; readonly hint?: string };
 }
 
-/** For answers that are no `Status`: of a proxy in between, or a 401. */
+/** Reasons for responses without a `Status`, such as those of a proxy, or a 401. */
 const REASONS: Record<number, Reason> = {
   401: 'Unauthorized',
   403: 'Forbidden',
@@ -82,11 +82,11 @@ const REASONS: Record<number, Reason> = {
 };
 
 function reasonOf(status: Status, code: number): Reason {
-  return isNonsense(status) ? 'Invalid' : (status.reason ?? REASONS[code] ?? `HTTP ${code}`);
+  return isInvalidPatch(status) ? 'Invalid' : (status.reason ?? REASONS[code] ?? `HTTP ${code}`);
 }
 
-/** What server-side apply cannot make sense of comes as an error of the server, without a reason. */
-function isNonsense({ message = '' }: Status): boolean {
+/** Server-side apply reports an invalid object as a server error without a reason. */
+function isInvalidPatch({ message = '' }: Status): boolean {
   return message.includes('typed patch object');
 }
 

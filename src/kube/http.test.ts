@@ -43,27 +43,27 @@ async function listen(
     });
 }
 
-test('requests share connections, as many as the server takes for each', async () => {
+test('requests share connections up to the stream limit of the server', async () => {
   let connections = 0;
   const server = createSecureServer({ ...certificate, settings: { maxConcurrentStreams: 10 } });
   server.on('secureConnection', () => (connections += 1));
-  // Answers begin and do not end, as those of watches.
+  // Responses stay open, like those of watches.
   server.on('stream', (stream, headers) => {
     stream.on('error', () => undefined);
     stream.respond({ ':status': 200 });
     stream.write(`${String(headers[':path'])} ${String(headers.authorization)}`);
   });
   const send = await listen(server);
-  const answers = await Promise.all(Array.from({ length: 25 }, (_none, index) => send(`/${index}`)));
-  expect(answers.map(({ status }) => status)).toEqual(answers.map(() => 200));
+  const responses = await Promise.all(Array.from({ length: 25 }, (_none, index) => send(`/${index}`)));
+  expect(responses.map(({ status }) => status)).toEqual(responses.map(() => 200));
   expect(connections).toBe(3);
-  for await (const said of answers[7]?.body ?? []) {
-    expect(said).toBe('/7 Bearer x');
+  for await (const chunk of responses[7]?.body ?? []) {
+    expect(chunk).toBe('/7 Bearer x');
     break;
   }
 });
 
-test('a server or a proxy that knows only HTTP/1.1 is spoken to in HTTP/1.1', async () => {
+test('falls back to HTTP/1.1 for a server or proxy without HTTP/2', async () => {
   const send = await listen(
     createServer(certificate, ({ httpVersion, url }, response) => {
       response.writeHead(404).end(`${httpVersion} ${url ?? ''}`);
@@ -73,7 +73,7 @@ test('a server or a proxy that knows only HTTP/1.1 is spoken to in HTTP/1.1', as
   expect([status, await text(body)]).toEqual([404, '1.1 /a?b=c']);
 });
 
-test('a request ends with its signal, and one that gets no answer with its time', async () => {
+test('a request ends on abort, and times out without a response', async () => {
   const server = createSecureServer(certificate);
   server.on('stream', (stream) => stream.on('error', () => undefined));
   const send = await listen(server);
@@ -116,7 +116,7 @@ function freezable(): { server: Http2SecureServer; freeze: () => void } {
   return { server, freeze: () => links.splice(0).forEach((socket) => socket.unpipe()) };
 }
 
-test('a connection with only watches is pinged again and again, so its death is noticed', async () => {
+test('a connection with only watches is pinged regularly, so a dead one is detected', async () => {
   const { server, freeze } = freezable();
   let pings = 0;
   server.on('session', (session) => session.on('ping', () => (pings += 1) === 3 && freeze()));

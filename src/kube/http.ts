@@ -21,22 +21,22 @@ export interface HttpRequest {
   readonly method: string;
   readonly headers: OutgoingHttpHeaders;
   readonly body: Buffer | undefined;
-  /** What TLS needs, and an `agent` if a proxy is to be passed. */
+  /** TLS options, and an `agent` for a proxy. */
   readonly tls: TlsOptions;
   /** Milliseconds without a byte after which the request fails. */
   readonly timeout: number;
   readonly signal: AbortSignal | undefined;
 }
 
-/** An answer whose body is still to be read, or to be destroyed. */
+/** A response whose body must be read or destroyed. */
 export interface HttpResponse {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
-  /** Gives text. */
+  /** Yields strings. */
   readonly body: Readable;
 }
 
-/** Milliseconds for which a connection is kept for the next request: less than servers keep it, or they would race us. */
+/** Milliseconds to keep an idle connection: less than servers do, to avoid racing with their close. */
 const IDLE_TIMEOUT = 30_000;
 /** Milliseconds that a new connection may take. */
 const CONNECT_TIMEOUT = 10_000;
@@ -53,8 +53,8 @@ export interface PingTimes {
 const PING: PingTimes = { interval: 30_000, timeout: 10_000 };
 
 /**
- * Sends requests over connections that are kept. Where the server speaks HTTP/2, many requests share one: an operator has a dozen
- * watches in each namespace, and with HTTP/1.1 each of them needs a connection of its own.
+ * Sends requests over persistent connections. With HTTP/2 many requests share one: the operator has a dozen watches per namespace, and
+ * HTTP/1.1 needs a connection for each.
  */
 export class HttpClient {
   readonly #http1 = {
@@ -67,7 +67,7 @@ export class HttpClient {
     this.#http2 = new Http2Pool(ping);
   }
 
-  /** Resolves when the answer begins. */
+  /** Resolves when the response headers arrive. */
   async send(request: HttpRequest): Promise<HttpResponse> {
     const shared = await this.#sharedConnection(request);
     return shared === undefined ? this.#sendAlone(request) : shared.send(request);
@@ -79,10 +79,10 @@ export class HttpClient {
     this.#http2.close();
   }
 
-  /** Undefined where HTTP/1.1 is the only way: without TLS, through a proxy, and when the server speaks nothing else. */
+  /** Undefined if HTTP/1.1 must be used: without TLS, through a proxy, or if the server lacks HTTP/2. */
   async #sharedConnection({ url, tls, signal }: HttpRequest): Promise<Http2Connection | undefined> {
     if (url.protocol === 'http:' || tls.agent !== undefined || tls.auth !== undefined) return undefined;
-    // The same name that Node gives to its own pools: requests with other authorities or keys share nothing.
+    // Node's own pool key, so that requests with other CAs or client keys share no connection.
     const name = this.#http1['https:'].agent.getName({ ...tls, host: url.hostname, port: url.port });
     return this.#http2.connectionFor({ name, url, tls }, signal);
   }
@@ -92,10 +92,10 @@ export class HttpClient {
     const options = { agent, ...tls, ...rest, timeout, ...(signal && { signal }) };
     return new Promise((resolve, reject) => {
       let current: { destroy(error: Error): unknown };
-      const sent = send(url, options, (answer) => {
-        current = answer;
-        const { statusCode: status = 0, headers } = answer;
-        resolve({ status, headers, body: answer.setEncoding('utf8') });
+      const sent = send(url, options, (response) => {
+        current = response;
+        const { statusCode: status = 0, headers } = response;
+        resolve({ status, headers, body: response.setEncoding('utf8') });
       });
       current = sent;
       sent.on('error', reject);
@@ -105,7 +105,7 @@ export class HttpClient {
   }
 }
 
-/** Where a connection leads, and what lets us in. */
+/** A server and the TLS options for it. */
 interface Destination {
   /** Unique to the server and all that TLS needs. */
   readonly name: string;
@@ -113,13 +113,13 @@ interface Destination {
   readonly tls: TlsOptions;
 }
 
-/** Connections that speak HTTP/2, as many as the server's limit of requests for each makes necessary. */
+/** A pool of HTTP/2 connections, which grows when they reach the server's stream limit. */
 class Http2Pool {
   readonly #connections = new Map<string, Http2Connection[]>();
-  /** By destination: those who need a new connection at the same time wait for the same one. */
+  /** Pending connections by destination, so that concurrent requests wait for the same one. */
   readonly #opening = new Map<string, Promise<void>>();
   /** Destinations that speak HTTP/1.1 only, such as a proxy that ends TLS. */
-  readonly #outdated = new Set<string>();
+  readonly #http1Only = new Set<string>();
   readonly #ping: PingTimes;
 
   constructor(ping: PingTimes) {
@@ -129,7 +129,7 @@ class Http2Pool {
   /** A connection that has reserved room for one request; undefined if the server cannot speak HTTP/2. */
   async connectionFor(to: Destination, signal?: AbortSignal): Promise<Http2Connection | undefined> {
     for (;;) {
-      if (this.#outdated.has(to.name)) return undefined;
+      if (this.#http1Only.has(to.name)) return undefined;
       const free = this.#connections.get(to.name)?.find((connection) => connection.reserve());
       if (free !== undefined) return free;
       await untilAborted(() => this.#openOnce(to), signal);
@@ -151,19 +151,19 @@ class Http2Pool {
     const socket = await openSocket(to);
     if (socket.alpnProtocol !== 'h2') {
       socket.destroy();
-      this.#outdated.add(to.name);
+      this.#http1Only.add(to.name);
       return;
     }
     const session = connectHttp2(to.url, { createConnection: () => socket });
     // Connections to one server tend to die together: otherwise each request would try the next dead one.
     const connection = new Http2Connection(session, this.#ping, () => {
-      for (const each of this.#connections.get(to.name) ?? []) each.doubt();
+      for (const each of this.#connections.get(to.name) ?? []) each.markSuspect();
     });
     const connections = this.#connections.get(to.name) ?? [];
     this.#connections.set(to.name, connections);
     session.once('close', () => {
       connections.splice(connections.indexOf(connection), 1);
-      // Authorities are replaced now and then, and their names are long.
+      // Drop empty entries: CAs are rotated, and the keys are long.
       if (connections.length === 0) this.#connections.delete(to.name);
     });
     try {
@@ -185,14 +185,14 @@ class Http2Connection {
   #requests = 0;
   #isPinging = false;
   /** Until the server responds to a ping, new requests take another connection. */
-  #doubted = false;
+  #suspect = false;
 
   /** @param onSilence is called when a request or a ping gets no response */
   constructor(session: ClientHttp2Session, ping: PingTimes, onSilence: () => void) {
     this.#session = session;
     this.#pingTimeout = ping.timeout;
     this.#onSilence = onSilence;
-    // Each request learns of it from its own stream.
+    // Each request gets the error from its own stream.
     session.on('error', () => undefined);
     session.setTimeout(IDLE_TIMEOUT, () => {
       if (this.#requests === 0) session.close();
@@ -203,26 +203,26 @@ class Http2Connection {
     session.once('close', () => clearInterval(pings));
   }
 
-  /** Keeps room for a request, which has to be sent then. False if there is none. */
+  /** Reserves a stream for a request, which must then be sent. False if none is free. */
   reserve(): boolean {
     const { closed, destroyed, remoteSettings } = this.#session;
     const limit = remoteSettings.maxConcurrentStreams ?? Infinity;
-    if (closed || destroyed || this.#doubted || this.#requests >= limit) return false;
+    if (closed || destroyed || this.#suspect || this.#requests >= limit) return false;
     this.#count(1);
     return true;
   }
 
-  /** Resolves when the answer begins. */
+  /** Resolves when the response headers arrive. */
   async send({ url, method, headers, body, timeout, signal }: HttpRequest): Promise<HttpResponse> {
     const stream = this.#request(
       { ...headers, ':method': method, ':path': url.pathname + url.search },
       { endStream: body === undefined, ...(signal && { signal }) },
     );
     return new Promise((resolve, reject) => {
-      let answered = false;
+      let responded = false;
       stream.setEncoding('utf8');
       stream.once('response', ({ ':status': status = 0, ...rest }) => {
-        answered = true;
+        responded = true;
         resolve({ status, headers: rest, body: stream });
       });
       stream.on('error', reject);
@@ -232,9 +232,9 @@ class Http2Connection {
       });
       stream.once('close', () => {
         this.#count(-1);
-        // The server may be gone without a word: others would wait for it as long as this request did.
-        if (!answered) this.#onSilence();
-        reject(new Error('the connection was closed before the answer'));
+        // The connection may be dead: check it, or other requests would time out too.
+        if (!responded) this.#onSilence();
+        reject(new Error('the connection was closed before the response'));
       });
       if (body !== undefined) stream.end(body);
     });
@@ -262,8 +262,8 @@ class Http2Connection {
   }
 
   /** Takes no new requests until the server has responded to a ping. */
-  doubt(): void {
-    this.#doubted = true;
+  markSuspect(): void {
+    this.#suspect = true;
     this.#ping();
   }
 
@@ -280,7 +280,7 @@ class Http2Connection {
     session.ping(() => {
       clearTimeout(timer);
       this.#isPinging = false;
-      this.#doubted = false;
+      this.#suspect = false;
     });
   }
 }

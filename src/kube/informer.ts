@@ -10,7 +10,7 @@ import { LONGEST_RETRY_AFTER } from './transport.ts';
 import type { WatchEvent } from './watch.ts';
 
 export interface InformerOptions {
-  /** Left out: all of them. None: those that {@link Informer.watchNamespace} names. */
+  /** Default: all namespaces. Empty: only those added by {@link Informer.watchNamespace}. */
   readonly namespaces?: readonly string[] | undefined;
   /** As for `kubectl -l`. */
   readonly labels?: string;
@@ -27,7 +27,7 @@ interface Time {
 
 const MACHINE_TIME: Time = { now: () => performance.now(), sleep };
 
-/** How far the informer is with one selection. */
+/** The list and watch state of one selection. */
 interface Progress {
   /** The version up to which all changes are known; undefined when a list is due. */
   resourceVersion: string | undefined;
@@ -37,31 +37,31 @@ interface Progress {
   failures: number;
 }
 
-/** Called for each change: `now` is undefined when the object is gone, `before` when it is new. Must return quickly. */
+/** Called for each change: `now` is undefined if the object was deleted, `before` if it is new. Must return quickly. */
 export type OnChange<T extends KubeObject> = (
   now: Stored<T> | undefined,
   before: Stored<T> | undefined,
 ) => void;
 
 const PAUSE = { first: 500, longest: 10_000 };
-/** A watch that ends sooner than this, in milliseconds, counts as failed, or the server would be asked without a pause. */
+/** A watch that ends within this many milliseconds counts as failed, to avoid a busy loop. */
 const STEADY = 10_000;
 
 /**
- * All objects of a kind, kept up to date until stopped, whatever happens to the API server. What a watch might
- * have missed is found when it ends, after two to four hours, or when the API server was away or silent: all objects are listed again then.
+ * A cache of all objects of a kind, kept up to date until stopped, across API server failures. It lists again when a watch ends (after two
+ * to four hours) or the server was unreachable or silent, which catches missed events.
  */
 export class Informer<T extends KubeObject> {
   readonly kind: Kind<T>;
-  /** Resolves once all objects are here, or {@link run} has ended before that. */
+  /** Resolves after the first list, or when {@link run} ends. */
   readonly synced: Promise<void>;
   readonly #client: KubeClient;
   readonly #options: InformerOptions;
   readonly #objects = new Map<Key, Stored<T>>();
   readonly #handlers = new Set<OnChange<T>>();
   readonly #markSynced: () => void;
-  /** By namespace; `logged` is the last message that was worth a warning. */
-  readonly #troubles = new Map<string | undefined, { message: string; logged: string | undefined }>();
+  /** Errors by namespace; `logged` is the last message that was logged. */
+  readonly #errors = new Map<string | undefined, { message: string; logged: string | undefined }>();
 
   constructor(client: KubeClient, kind: Kind<T>, options: InformerOptions) {
     this.#client = client;
@@ -73,12 +73,12 @@ export class Informer<T extends KubeObject> {
     if (options.namespaces?.length === 0) this.#markSynced();
   }
 
-  /** What keeps it from being up to date, such as a right that is missing; undefined when all is well. */
+  /** Why the cache is not up to date, such as a missing permission; undefined if it is. */
   get lastError(): string | undefined {
-    return this.#troubles.values().next().value?.message;
+    return this.#errors.values().next().value?.message;
   }
 
-  /** The object as last seen. It belongs to all: never change it. */
+  /** The cached object. It is shared: do not modify it. */
   get(key: Key): Stored<T> | undefined {
     return this.#objects.get(key);
   }
@@ -90,8 +90,8 @@ export class Informer<T extends KubeObject> {
   }
 
   /**
-   * Takes note of an object as the server gave it back after a write, so that the next look does not see what was before:
-   * the watch reports it only later. An object that is unknown, or gone by now, stays so.
+   * Caches the object that a write returned, so that the next reconcile does not see stale data before the watch reports it. Objects that
+   * are not cached are ignored.
    */
   learn(object: Stored<T>): void {
     const known = this.#objects.get(keyOf(object.metadata));
@@ -123,14 +123,14 @@ export class Informer<T extends KubeObject> {
   }
 
   /**
-   * Lists and watches one more namespace until `signal` is aborted, and forgets its objects then, which is no change.
-   * Resolves once they are here, or it has ended before that.
+   * Lists and watches one more namespace until `signal` is aborted, and then drops its objects without notifying handlers. Resolves after
+   * the first list, or when it is aborted.
    */
   watchNamespace(namespace: string, signal: AbortSignal): Promise<void> {
     return new Promise((listed) => {
       const forget = (): void => {
         for (const { metadata } of this.list(namespace)) this.#objects.delete(keyOf(metadata));
-        this.#troubles.delete(namespace);
+        this.#errors.delete(namespace);
         listed();
       };
       this.#follow({ namespace, labels: this.#options.labels }, signal, listed).catch(forget);
@@ -158,7 +158,7 @@ export class Informer<T extends KubeObject> {
         if (!mayResume(error, progress, time.now())) progress.resourceVersion = undefined;
         retryAfter = retryAfterOf(error);
         if (!isRefusal(error, 'Expired', 'Gone')) this.#report(selection.namespace, error);
-        // Usual after the server was away. That it forgets what it has just listed is not, and has to wait.
+        // Normal after a server outage. If a fresh list expires at once, back off.
         else if (resumes) continue;
       }
       progress.failures = wasSteady(progress, time.now()) ? 0 : progress.failures + 1;
@@ -175,7 +175,7 @@ export class Informer<T extends KubeObject> {
     progress.resourceVersion = undefined;
   }
 
-  /** Replaces what is known by a new list, and returns its resourceVersion. */
+  /** Replaces the cache with a new list, and returns its resourceVersion. */
   async #list(selection: Selection, signal: AbortSignal): Promise<string> {
     const { items, resourceVersion } = await this.#client.snapshot(this.kind, selection, signal);
     const gone = new Map(this.list(selection.namespace).map((object) => [keyOf(object.metadata), object]));
@@ -202,17 +202,17 @@ export class Informer<T extends KubeObject> {
     const isSameVersion = before?.metadata.resourceVersion === object.metadata.resourceVersion;
     if (isSameVersion && isDeepStrictEqual(before, object)) return;
     this.#objects.set(key, object);
-    this.#tell(object, before);
+    this.#notify(object, before);
   }
 
   #drop(object: Stored<T>): void {
     const key = keyOf(object.metadata);
     const before = this.#objects.get(key);
     this.#objects.delete(key);
-    this.#tell(undefined, before ?? object);
+    this.#notify(undefined, before ?? object);
   }
 
-  #tell(now: Stored<T> | undefined, before: Stored<T> | undefined): void {
+  #notify(now: Stored<T> | undefined, before: Stored<T> | undefined): void {
     for (const handler of this.#handlers) {
       try {
         handler(now, before);
@@ -222,20 +222,20 @@ export class Informer<T extends KubeObject> {
     }
   }
 
-  /** Logs an error that lasts, once, and its end. A watch that breaks off and resumes immediately is not worth a line. */
+  /** Logs a persistent error once, and its end. A watch that breaks and resumes immediately is not logged. */
   #report(namespace: string | undefined, error: unknown): void {
     const { log } = this.#options;
     const about = { kind: this.kind.kind, namespace };
-    const before = this.#troubles.get(namespace);
+    const before = this.#errors.get(namespace);
     if (error === undefined) {
-      this.#troubles.delete(namespace);
+      this.#errors.delete(namespace);
       if (before?.logged !== undefined) log.info(about, 'watching again');
       return;
     }
     const message = messageOf(error);
-    const isNews = before !== undefined && before.logged !== message;
-    this.#troubles.set(namespace, { message, logged: isNews ? message : before?.logged });
-    log[isNews ? 'warn' : 'debug']({ ...about, err: error }, 'cannot watch; retrying');
+    const isNew = before !== undefined && before.logged !== message;
+    this.#errors.set(namespace, { message, logged: isNew ? message : before?.logged });
+    log[isNew ? 'warn' : 'debug']({ ...about, err: error }, 'cannot watch; retrying');
   }
 }
 

@@ -3,7 +3,7 @@ import { KubeConfig } from '@kubernetes/client-node';
 import { Failure, messageOf } from '../base/failure.ts';
 import type { Connection, Credentials } from './connection.ts';
 
-/** With the current context of a kubeconfig file, whatever way of login it names. */
+/** Connects with the current context of a kubeconfig file, with any kind of authentication. */
 export function fromKubeconfig(file: string): Connection {
   const config = new KubeConfig();
   try {
@@ -20,7 +20,7 @@ export function fromKubeconfig(file: string): Connection {
     async credentials() {
       const options: RequestOptions = {};
       await config.applyToHTTPSOptions(options);
-      // Its agent is only of use to get through a proxy: it keeps no connections.
+      // Its agent is needed only for a proxy: it does not reuse connections.
       if (cluster.proxyUrl === undefined) delete options.agent;
       return options as Credentials;
     },

@@ -23,13 +23,13 @@ const DURATION = 15_000;
 const DEADLINE = 10_000;
 /** Milliseconds between two tries to take or renew it. */
 const PERIOD = 2_000;
-/** Milliseconds that one try may take. */
-const PATIENCE = 5_000;
+/** Timeout of one attempt, in milliseconds. */
+const ATTEMPT_TIMEOUT = 5_000;
 
 /**
- * Does `work` while this process holds the lease, and only then. The signal of `work` is aborted when `signal` is, or
- * when the lease is lost; its second signal only then. The lease is kept until `work` has ended, and then given back, so that a
- * successor need not wait. Resolves without having done anything when `signal` is aborted before there was a turn.
+ * Runs `work` only while this process holds the lease. The first signal of `work` is aborted with `signal` or when the lease is lost; the
+ * second only when it is lost. The lease is released after `work` ends, so that a successor need not wait. If `signal` is aborted before
+ * the lease is acquired, `work` does not run.
  * @throws {Failure} `lease-lost`: the process should end, and be started again
  */
 export async function whileLeading(
@@ -54,16 +54,16 @@ export async function whileLeading(
     done.abort();
     await keeping;
     metrics.leader.set(0);
-    if (!lost.signal.aborted) await holder.giveBack();
+    if (!lost.signal.aborted) await holder.release();
   }
   lost.signal.throwIfAborted();
 }
 
-/** One process and the lease that it wants, or has. */
+/** Acquires, renews and releases the lease for one process. */
 class LeaseHolder {
   readonly #options: LeaderElectionOptions;
   #seen: Sighting | undefined;
-  /** As we wrote it last. */
+  /** The lease as last written. */
   #lease: Stored<Lease> | undefined;
 
   constructor(options: LeaderElectionOptions) {
@@ -73,7 +73,7 @@ class LeaseHolder {
   /** Takes the lease if it is free. Errors are logged. */
   async take(): Promise<boolean> {
     const { client, lease: ref, identity, log } = this.#options;
-    const signal = AbortSignal.timeout(PATIENCE);
+    const signal = AbortSignal.timeout(ATTEMPT_TIMEOUT);
     const held = (spec: LeaseSpec): LeaseSpec => heldBy(identity, spec, new Date(), DURATION);
     try {
       const lease = await client.get(Lease, ref, signal);
@@ -104,7 +104,7 @@ class LeaseHolder {
       const begun = performance.now();
       const left = DEADLINE - (begun - renewed);
       try {
-        const signal = AbortSignal.timeout(Math.max(0, Math.min(PATIENCE, Math.ceil(left))));
+        const signal = AbortSignal.timeout(Math.max(0, Math.min(ATTEMPT_TIMEOUT, Math.ceil(left))));
         await this.#write((spec) => heldBy(identity, spec, new Date(), DURATION), signal);
         renewed = begun;
       } catch (error) {
@@ -117,15 +117,15 @@ class LeaseHolder {
   }
 
   /** Lets others take the lease at once. If that fails they have to wait until it runs out. */
-  async giveBack(): Promise<void> {
+  async release(): Promise<void> {
     try {
-      await this.#write((spec) => released(spec, new Date()), AbortSignal.timeout(PATIENCE));
+      await this.#write((spec) => released(spec, new Date()), AbortSignal.timeout(ATTEMPT_TIMEOUT));
     } catch (error) {
       this.#options.log.warn({ err: error }, 'cannot release the lease');
     }
   }
 
-  /** Changes the lease as long as it is ours, also when it is not as we know it: our last write may have had no answer. */
+  /** Updates the lease while we hold it, even if our cached version is stale: the response to our last write may have been lost. */
   async #write(change: (spec: LeaseSpec) => LeaseSpec, signal: AbortSignal): Promise<void> {
     const { client, lease: ref, identity } = this.#options;
     const put = async (lease: Stored<Lease>): Promise<void> => {

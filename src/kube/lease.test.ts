@@ -3,7 +3,7 @@ import { released, heldBy, mayTake, sight } from './lease.ts';
 
 const at = new Date('2026-01-02T03:04:05.678Z');
 
-test('a lease runs out by when we saw it change last, whatever time it says itself', () => {
+test('a lease expires by our own clock, regardless of its renewTime', () => {
   const ancient = heldBy('other', {}, new Date(0), 15_000);
   const first = sight(ancient, undefined, 1_000);
   expect(mayTake(first, 'me', 1_000, 15_000)).toBe(false);
@@ -14,7 +14,7 @@ test('a lease runs out by when we saw it change last, whatever time it says itse
   expect(mayTake(renewed, 'me', 30_999, 15_000)).toBe(false);
 });
 
-test('one that is ours or was given back is free at once', () => {
+test('our own lease and a released one can be taken at once', () => {
   const mine = heldBy('me', {}, at, 15_000);
   expect(mayTake(sight(mine, undefined, 0), 'me', 0, 15_000)).toBe(true);
   expect(mayTake(sight(released(mine, at), undefined, 0), 'other', 0, 15_000)).toBe(true);

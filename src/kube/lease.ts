@@ -1,34 +1,34 @@
 import type { Lease } from './kinds.ts';
 
-/** What a lease says: who holds it, since when, and when that was last renewed. */
+/** The holder of a lease, and when it was acquired and renewed. */
 export type LeaseSpec = NonNullable<Lease['spec']>;
 
-/** A lease and when we first saw it like this, on our own clock: clocks of other machines prove nothing. */
+/** A lease and when we first saw it in this state. Uses our own clock, since those of other machines may differ. */
 export interface Sighting {
   readonly spec: LeaseSpec;
   readonly since: number;
 }
 
-/** `now` as a sighting: an older one is kept as long as nothing in the lease changed. */
+/** Records an observation of the lease, and keeps the earlier one while the lease is unchanged. */
 export function sight(spec: LeaseSpec, before: Sighting | undefined, now: number): Sighting {
   const same = before !== undefined && JSON.stringify(before.spec) === JSON.stringify(spec);
   return same ? before : { spec, since: now };
 }
 
-/** Whether `me` may write itself into a lease: it has no holder, is already ours, or was not renewed for `duration` ms. */
+/** Whether `me` may take a lease: it has no holder, is already ours, or was not renewed for `duration` ms. */
 export function mayTake({ spec, since }: Sighting, me: string, now: number, duration: number): boolean {
   return !spec.holderIdentity || spec.holderIdentity === me || now - since >= duration;
 }
 
 /** The lease with `me` as its holder, renewed at `at`. */
 export function heldBy(me: string, spec: LeaseSpec, at: Date, duration: number): LeaseSpec {
-  const goesOn = spec.holderIdentity === me;
+  const isRenewal = spec.holderIdentity === me;
   return {
     holderIdentity: me,
     leaseDurationSeconds: duration / 1_000,
-    acquireTime: goesOn ? spec.acquireTime : microTime(at),
+    acquireTime: isRenewal ? spec.acquireTime : microTime(at),
     renewTime: microTime(at),
-    leaseTransitions: (spec.leaseTransitions ?? 0) + (goesOn ? 0 : 1),
+    leaseTransitions: (spec.leaseTransitions ?? 0) + (isRenewal ? 0 : 1),
   };
 }
 
@@ -37,7 +37,7 @@ export function released(spec: LeaseSpec, at: Date): LeaseSpec {
   return { leaseTransitions: spec.leaseTransitions, leaseDurationSeconds: 1, renewTime: microTime(at) };
 }
 
-/** A time as leases and events want it: with six decimals, or the API server refuses it. */
+/** Formats a MicroTime: the API server requires six decimals in leases and events. */
 export function microTime(at: Date): string {
   return at.toISOString().replace('Z', '000Z');
 }

@@ -1,9 +1,8 @@
 import type { V1ObjectMeta } from '@kubernetes/client-node';
 
 /**
- * `T` of @kubernetes/client-node as it really comes and goes: JSON. Times are strings, and nothing may be changed in
- * place, since what a cache gives out belongs to all. Optional fields may be given as undefined; they are not sent.
- * Fields that are words of JavaScript have their real names: `from`, which is `_from` there.
+ * The JSON form of a type of @kubernetes/client-node. Times are strings, and everything is read-only, since cached objects are shared.
+ * Optional fields may be undefined, and are then not sent. Reserved words have their real names: `from` instead of `_from`.
  */
 export type Wire<T> = T extends Date
   ? string
@@ -26,7 +25,7 @@ export interface KubeObject {
 /** An object to be created or applied: it has at least a name. `apiVersion` and `kind` are filled in from its {@link Kind}. */
 export type KubeManifest<T extends KubeObject> = T & { readonly metadata: { readonly name: string } };
 
-/** An object as the API server gave it out. Only one that was asked for by name has its `managedFields`: they are large. */
+/** An object as the API server returned it. `managedFields` are large, and kept only for objects read by name. */
 export type Stored<T extends KubeObject> = T & {
   readonly apiVersion: string;
   readonly kind: string;
@@ -39,24 +38,24 @@ export type Stored<T extends KubeObject> = T & {
   };
 };
 
-/** A kind of the API, said once: where its objects are found, and their type. */
+/** A kind of the API: the path of its objects, and their type. */
 export interface Kind<out T extends KubeObject> {
   /** `v1` or `group/version`. */
   readonly apiVersion: string;
   readonly kind: string;
   readonly plural: string;
   readonly namespaced: boolean;
-  /** Never there: it only ties `T` to the description. */
+  /** Never set: it only carries the type `T`. */
   readonly type?: T;
 }
 
-/** Which object of a kind. `namespace` is left out for kinds of the whole cluster. */
+/** Identifies an object. Cluster-scoped kinds have no `namespace`. */
 export interface Ref {
   readonly namespace?: string | undefined;
   readonly name: string;
 }
 
-/** A {@link Ref} as text: `namespace/name`, or `name` for kinds of the whole cluster. */
+/** A {@link Ref} as text: `namespace/name`, or `name` for cluster-scoped kinds. */
 export type Key = string;
 
 /** The key of an object. */
@@ -64,7 +63,7 @@ export function keyOf({ namespace, name }: Ref): Key {
   return namespace === undefined ? name : `${namespace}/${name}`;
 }
 
-/** The object that a key means. */
+/** Parses a key. */
 export function refOf(key: Key): Ref {
   const slash = key.indexOf('/');
   return slash === -1 ? { name: key } : { namespace: key.slice(0, slash), name: key.slice(slash + 1) };

@@ -2,8 +2,8 @@ import { expect, test } from '@jest/globals';
 import type { Clock } from './clock.ts';
 import { WorkQueue } from './queue.ts';
 
-/** A clock that stands still until it is moved. */
-class HandClock implements Clock {
+/** A clock that only the test advances. */
+class ManualClock implements Clock {
   #now = 0;
   #timers: { at: number; then: () => void }[] = [];
   now(): number {
@@ -26,14 +26,14 @@ class HandClock implements Clock {
 /** Lets all promises settle that can. */
 const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-/** A queue whose runs end when the test says so. */
+/** A queue whose runs the test completes. */
 function queueOf(workers: number): {
   queue: WorkQueue;
-  clock: HandClock;
+  clock: ManualClock;
   runs: string[];
   end: (key: string, outcome?: number | Error) => Promise<void>;
 } {
-  const clock = new HandClock();
+  const clock = new ManualClock();
   const runs: string[] = [];
   const open = new Map<string, PromiseWithResolvers<number | undefined>>();
   const queue = new WorkQueue({
@@ -60,7 +60,7 @@ function queueOf(workers: number): {
   return { queue, clock, runs, end };
 }
 
-test('a key that is added while it is worked on comes once more, afterwards', async () => {
+test('a key that is added during its run is run once more afterwards', async () => {
   const { queue, runs, end } = queueOf(2);
   for (let i = 0; i < 3; i += 1) queue.add('a');
   expect(runs).toEqual(['a']);
@@ -70,7 +70,7 @@ test('a key that is added while it is worked on comes once more, afterwards', as
   expect(runs).toEqual(['a', 'a']);
 });
 
-test('other keys go on beside one that takes long, as many as there are workers', async () => {
+test('a slow key does not block others while workers are free', async () => {
   const { queue, runs, end } = queueOf(2);
   for (const key of ['a', 'b', 'c', 'd']) queue.add(key);
   expect([runs, queue.depth]).toEqual([['a', 'b'], 2]);
@@ -79,7 +79,7 @@ test('other keys go on beside one that takes long, as many as there are workers'
   expect(runs).toEqual(['a', 'b', 'c', 'd']);
 });
 
-test('of several times the earliest holds, and a run calls off what was planned', async () => {
+test('the earliest of several delays wins, and a run cancels the pending one', async () => {
   const { queue, clock, runs, end } = queueOf(1);
   queue.add('a', 5_000);
   queue.add('a', 1_000);
@@ -93,7 +93,7 @@ test('of several times the earliest holds, and a run calls off what was planned'
   expect(runs).toEqual(['a', 'a']);
 });
 
-test('failures wait longer each time up to a limit, and a success forgets them', async () => {
+test('failures back off up to a limit, and a success resets the backoff', async () => {
   const { queue, clock, runs, end } = queueOf(1);
   queue.add('a');
   for (const pause of [1_000, 2_000, 3_000, 3_000]) {
@@ -111,7 +111,7 @@ test('failures wait longer each time up to a limit, and a success forgets them',
   expect(runs).toHaveLength(7);
 });
 
-test('stopping waits for what is under way and begins nothing more', async () => {
+test('stopping waits for running work and starts no more', async () => {
   const { queue, clock, runs, end } = queueOf(1);
   queue.add('a');
   queue.add('b');

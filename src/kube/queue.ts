@@ -15,13 +15,13 @@ export interface QueueOptions {
 const BACKOFF = { first: 1_000, longest: 300_000 };
 
 /**
- * Keys that have something to be done. However often a key is added, it waits once, and it is never worked on twice at
- * the same time: added while it is, it comes again afterwards.
+ * A deduplicating work queue. A key is queued at most once and never runs concurrently. If it is added while it runs, it runs again
+ * afterwards.
  */
 export class WorkQueue {
   readonly #options: Required<QueueOptions>;
   readonly #due = new Set<Key>();
-  readonly #later = new Map<Key, { readonly at: number; readonly callOff: () => void }>();
+  readonly #later = new Map<Key, { readonly at: number; readonly cancel: () => void }>();
   readonly #running = new Map<Key, Promise<void>>();
   readonly #failures = new Map<Key, number>();
   #open = false;
@@ -35,28 +35,28 @@ export class WorkQueue {
     return this.#due.size;
   }
 
-  /** Has `key` done now, or after some milliseconds. Of several times the earliest holds. */
+  /** Queues `key`, now or after some milliseconds. The earliest of several times wins. */
   add(key: Key, after = 0): void {
     const at = this.#options.clock.now() + after;
     const planned = this.#later.get(key);
     if (this.#due.has(key) || (planned !== undefined && planned.at <= at)) return;
-    planned?.callOff();
+    planned?.cancel();
     if (after > 0) {
-      const callOff = this.#options.clock.after(after, () => this.#makeDue(key));
-      this.#later.set(key, { at, callOff });
+      const cancel = this.#options.clock.after(after, () => this.#makeDue(key));
+      this.#later.set(key, { at, cancel });
     } else this.#makeDue(key);
   }
 
-  /** Begins to work. What was added before has waited. */
+  /** Starts processing, including keys that were added earlier. */
   start(): void {
     this.#open = true;
     this.#next();
   }
 
-  /** Begins nothing more, and resolves when all that is under way has ended. */
+  /** Starts no more work, and resolves when running work has ended. */
   async stop(): Promise<void> {
     this.#open = false;
-    for (const { callOff } of this.#later.values()) callOff();
+    for (const { cancel } of this.#later.values()) cancel();
     this.#later.clear();
     await Promise.all(this.#running.values());
   }
@@ -77,8 +77,8 @@ export class WorkQueue {
   }
 
   async #run(key: Key): Promise<void> {
-    // What was planned is done by this run, which says itself when to come again.
-    this.#later.get(key)?.callOff();
+    // Cancel the pending timer: this run schedules the next one itself.
+    this.#later.get(key)?.cancel();
     this.#later.delete(key);
     const again = await this.#options.work(key).then(
       (after) => {

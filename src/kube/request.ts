@@ -1,7 +1,7 @@
 import { Failure } from '../base/failure.ts';
 import { type Kind, type KubeObject, type Ref, keyOf } from './object.ts';
 
-/** How each verb is sent. `once`: doing it a second time is not the same, so it is only repeated when it was not done. */
+/** How each verb is sent. `once`: not idempotent, so it is retried only if it was certainly not applied. */
 const VERBS = {
   get: { method: 'GET' },
   list: { method: 'GET' },
@@ -15,7 +15,7 @@ const VERBS = {
 
 export type Verb = keyof typeof VERBS;
 
-/** What is asked of the API server. */
+/** A request to the API server. */
 export interface ApiRequest {
   readonly verb: Verb;
   /** For messages: `Secret bao/keys`. */

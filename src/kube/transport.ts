@@ -17,17 +17,17 @@ export interface TransportOptions {
   readonly metrics?: Metrics | undefined;
 }
 
-/** How often a request is sent in all, as long as its faults may pass. */
+/** Total attempts for a request with transient errors. */
 const ATTEMPTS = 4;
 const PAUSE = { first: 250, longest: 5_000 };
 /** The longest that a server may make us wait between two attempts, in milliseconds. */
 export const LONGEST_RETRY_AFTER = 30_000;
-/** Milliseconds without a byte after which an answer is given up. */
+/** Milliseconds without data after which a response times out. */
 const SILENCE = 30_000;
 /** The same for a watch, where servers send a bookmark each minute. */
 const WATCH_SILENCE = 150_000;
 
-/** Sends requests to the API server, and makes failures of what goes wrong. */
+/** Sends requests to the API server, and converts errors to failures. */
 export class Transport {
   readonly #connection: Connection;
   readonly #options: TransportOptions;
@@ -38,12 +38,12 @@ export class Transport {
     this.#options = options;
   }
 
-  /** The answer as JSON. Passing faults are tried again, within bounds. */
+  /** The response as JSON. Transient errors are retried. */
   async json(request: ApiRequest, signal?: AbortSignal): Promise<unknown> {
     for (let attempt = 1; ; attempt += 1) {
       try {
-        const answer = await this.#open(request, signal, SILENCE);
-        return JSON.parse(await text(answer));
+        const response = await this.#open(request, signal, SILENCE);
+        return JSON.parse(await text(response));
       } catch (error) {
         const failure = this.#failure(request, error, signal);
         const pause = retryDelay(request, failure, attempt);
@@ -54,19 +54,19 @@ export class Transport {
   }
 
   /**
-   * An answer without an end: resolves when it begins, then yields what `read` makes of each line. It has to be
-   * read until it ends, or broken off. Faults are not tried again.
+   * A streaming response: resolves when it begins, then yields each line as parsed by `read`. It must be read to its end or aborted. Errors
+   * are not retried.
    */
   async lines<T>(
     request: ApiRequest,
     signal: AbortSignal,
     read: (line: string) => T,
   ): Promise<AsyncGenerator<T, void>> {
-    const answer = await this.#open(request, signal, WATCH_SILENCE);
+    const response = await this.#open(request, signal, WATCH_SILENCE);
     const failure = (error: unknown): Error => this.#failure(request, error, signal);
     return (async function* () {
       try {
-        for await (const line of linesIn(answer)) yield read(line);
+        for await (const line of linesIn(response)) yield read(line);
       } catch (error) {
         throw failure(error);
       }
@@ -78,17 +78,17 @@ export class Transport {
     this.#http.close();
   }
 
-  /** The answer as it comes, in UTF-8, if it is not a refusal. */
+  /** The response stream in UTF-8. Throws for an error status. */
   async #open(request: ApiRequest, signal: AbortSignal | undefined, silence: number): Promise<Readable> {
-    const answer = await this.#send(request, signal, silence).catch((error: unknown) => {
+    const response = await this.#send(request, signal, silence).catch((error: unknown) => {
       this.#count(request, 0);
       throw this.#failure(request, error, signal);
     });
-    const { status, headers, body } = answer;
+    const { status, headers, body } = response;
     this.#count(request, status);
     if (status < 300) return body;
-    const said = statusIn(await text(body), headers['retry-after']);
-    throw KubeFailure.refused(`${request.verb} ${request.about}`, said, status);
+    const refusal = statusIn(await text(body), headers['retry-after']);
+    throw KubeFailure.refused(`${request.verb} ${request.about}`, refusal, status);
   }
 
   async #send(request: ApiRequest, signal: AbortSignal | undefined, timeout: number): Promise<HttpResponse> {
@@ -97,7 +97,7 @@ export class Transport {
     const body = request.body === undefined ? undefined : Buffer.from(JSON.stringify(request.body));
     const headers: OutgoingHttpHeaders = {
       ...authorization,
-      // The keys of token issuers have a type of their own.
+      // The JWKS endpoint has its own content type.
       accept: 'application/json, */*;q=0.1',
       'user-agent': this.#options.agent,
     };
@@ -127,7 +127,7 @@ export class Transport {
   }
 }
 
-/** The `Status` in the body of a refusal; a proxy in between may have answered in its own way. */
+/** The `Status` in an error response. A proxy may send another body. */
 function statusIn(body: string, retryAfter: string | undefined): Status {
   const details = retryAfter === undefined ? {} : { details: { retryAfterSeconds: Number(retryAfter) || 1 } };
   try {

@@ -7,19 +7,16 @@ import type { KubeObject } from './object.ts';
 /** What {@link WatchedNamespaces} needs. */
 export interface WatchedNamespacesOptions {
   readonly client: KubeClient;
-  /** What is to be known of each namespace; made with no namespaces of their own. */
+  /** Informers to run in each namespace; created with an empty list of namespaces. */
   readonly informers: readonly Informer<KubeObject>[];
-  /** Ends all of it. */
+  /** Stops all watches. */
   readonly signal: AbortSignal;
 }
 
 /** Milliseconds that the first list of a namespace may take. */
-const PATIENCE = 60_000;
+const FIRST_LIST_TIMEOUT = 60_000;
 
-/**
- * The namespaces that a controller works in: where it is needed, and has its rights. It watches nothing elsewhere, so it
- * needs no right that holds for the whole cluster.
- */
+/** The namespaces in which the controller has work and permissions. It watches no others, so it needs no cluster-wide permissions. */
 export class WatchedNamespaces {
   readonly #options: WatchedNamespacesOptions;
   readonly #watched = new Map<string, { readonly known: Promise<unknown>; readonly end: AbortController }>();
@@ -30,31 +27,31 @@ export class WatchedNamespaces {
 
   /**
    * Resolves when all objects of a namespace are known.
-   * @returns false when we have no rights there
+   * @returns false if we have no permissions there
    */
   async watch(namespace: string, signal: AbortSignal): Promise<boolean> {
     const { informers } = this.#options;
     if (!this.#watched.has(namespace) && !(await this.hasAccess(namespace, signal))) return false;
-    // Another reconcile may have come first while the server was asked.
+    // Another reconcile may have started the watch during the access check.
     const { known } = this.#watched.get(namespace) ?? this.#begin(namespace);
-    await withTimeout(known, PATIENCE, () => {
-      const trouble = informers.find((informer) => informer.lastError !== undefined)?.lastError;
+    await withTimeout(known, FIRST_LIST_TIMEOUT, () => {
+      const problem = informers.find((informer) => informer.lastError !== undefined)?.lastError;
       return new Failure(
         'kubernetes-unreachable',
-        `namespace ${namespace}: cannot list its objects: ${trouble ?? 'no answer'}`,
+        `namespace ${namespace}: cannot list its objects: ${problem ?? 'no response'}`,
       );
     });
     return true;
   }
 
-  /** Whether we have our rights in a namespace now. They may be taken away after it was entered. */
+  /** Whether we currently have our permissions in a namespace. They can be revoked while it is watched. */
   async hasAccess(namespace: string, signal: AbortSignal): Promise<boolean> {
     const { client, informers } = this.#options;
     const kinds = informers.map(({ kind }) => kind);
     return client.isAllowed('watch', kinds, namespace, signal);
   }
 
-  /** Forgets all objects of a namespace, and follows them no more. */
+  /** Stops watching a namespace, and drops its objects. */
   unwatch(namespace: string): void {
     this.#watched.get(namespace)?.end.abort();
     this.#watched.delete(namespace);

@@ -13,11 +13,11 @@ const level = LOG_LEVELS.find((name) => name === process.env.LOG_LEVEL) satisfie
 const log = createLogger(level ?? 'info');
 const stop = new AbortController();
 for (const name of ['SIGTERM', 'SIGINT'] as const) {
-  process.on(name, () => stop.abort(new Failure('interrupted', `told to stop by ${name}`)));
+  process.on(name, () => stop.abort(new Failure('interrupted', `stopped by ${name}`)));
 }
 
 const program = new Command('openbao-operator')
-  .description('Runs OpenBao clusters on Kubernetes, with proven backups.')
+  .description('Runs OpenBao clusters on Kubernetes, with verified backups.')
   .version(packageJson.version);
 program
   .command('controller')
@@ -29,11 +29,11 @@ program
   .action(() => runProvisioner(process.env, log, stop.signal));
 program
   .command('check')
-  .description('say whether every OpenBaoCluster serves, and fail if one does not')
+  .description('check that every OpenBaoCluster is serving, and fail if one is not')
   .action(() => checkClusters(process.env, (line) => process.stdout.write(`${line}\n`), stop.signal));
 program
   .command('stop')
-  .description('stop the operator, and wait until it has released all backups that wait')
+  .description('stop the operator, and wait until it has resumed all suspended backups')
   .action(() => stopOperator(process.env, (line) => process.stdout.write(`${line}\n`), stop.signal));
 
 try {

@@ -15,12 +15,12 @@ function tenantIn(namespace: string, pods: string): Stored<OpenBaoTenant> {
   return stored(OpenBaoTenants, { apiVersion: API_VERSION, metadata, spec: { quota: { pods } } });
 }
 
-/** Settles the quotas of these tenants, and gives what came of it. */
+/** Applies the quotas of these tenants, and returns the result. */
 async function limit(
   ...tenants: Stored<OpenBaoTenant>[]
 ): Promise<{ readonly limits: Record<string, string | undefined>; readonly refused: readonly string[] }> {
   const limits: Record<string, string | undefined> = {};
-  // One of before had a limit more.
+  // The existing quota has an extra limit.
   const hard = { pods: '2', services: '1' };
   const labels = { 'app.kubernetes.io/managed-by': 'openbao-provisioner' };
   const metadata = { namespace: 'team-a', name: 'openbao-team-a', labels };
@@ -49,7 +49,7 @@ test('the owners of a namespace cannot replace a quota of the operator by one of
   expect(refused).toEqual([]);
 });
 
-test('a quota that is refused stands in the way of no other', async () => {
+test('a rejected quota does not block the others', async () => {
   for (const [broken, well] of [
     ['team-a', 'openbao-system'],
     ['openbao-system', 'team-a'],

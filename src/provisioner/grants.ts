@@ -12,7 +12,7 @@ const OURS = { 'app.kubernetes.io/managed-by': 'openbao-provisioner' } as const;
 /** Selects it, as for `kubectl -l`. */
 const OURS_SELECTOR = Object.entries(OURS).join().replace(',', '=');
 
-/** Whose rights are given, and which. */
+/** The account that gets permissions, and the role that has them. */
 export interface Grantee {
   /** ClusterRole with all that the controller needs in a namespace. */
   readonly role: string;
@@ -22,13 +22,13 @@ export interface Grantee {
   readonly home: string;
 }
 
-/** Informers of all that {@link Grants} has given, which have to be run. */
+/** Informers for the objects that {@link Grants} creates. The caller runs them. */
 export function watchGrants(client: KubeClient, log: Logger): Informer<KubeObject>[] {
   const kinds: readonly Kind<KubeObject>[] = [RoleBinding, ResourceQuota];
   return kinds.map((kind) => new Informer(client, kind, { log, labels: OURS_SELECTOR }));
 }
 
-/** Gives the controller its rights in the namespaces that it serves, and takes them away again. */
+/** Grants and revokes the controller's permissions in the namespaces that it manages. */
 export class Grants {
   readonly #client: KubeClient;
   readonly #grantee: Grantee;
@@ -38,7 +38,7 @@ export class Grants {
     this.#grantee = grantee;
   }
 
-  /** Lets the controller work in a namespace, or not. */
+  /** Creates or deletes the controller's RoleBinding in a namespace. */
   async settleRights(namespace: string, isServed: boolean, signal: AbortSignal): Promise<void> {
     const { role, account, home } = this.#grantee;
     const there = await this.#client.get(RoleBinding, { namespace, name: role }, signal);
@@ -54,7 +54,7 @@ export class Grants {
         namespace,
         name: role,
         labels: OURS,
-        // It goes with the role, when the chart is uninstalled.
+        // Owned by the role, so it is deleted when the chart is uninstalled.
         ownerReferences: [{ apiVersion, kind, name: role, uid: owner?.metadata.uid ?? '' }],
       },
       roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind, name: role },
@@ -64,8 +64,7 @@ export class Grants {
   }
 
   /**
-   * Sets the quotas of tenants in their namespace, each beside those of the others, and takes away what was set for those
-   * that are gone.
+   * Applies one ResourceQuota per tenant in the namespace, and deletes those of removed tenants.
    * @returns why the quota of a tenant was refused
    */
   async limit(
@@ -79,7 +78,7 @@ export class Grants {
       const quota = this.#quotaOf(namespace, tenant);
       if (quota === undefined) continue;
       wanted.add(quota.metadata.name);
-      // Also when all of it is there already: a limit that is no longer asked for has to go.
+      // Apply even if all limits match: a removed limit must be deleted.
       const refusal = await refusalOf(this.#client.apply(ResourceQuota, quota, signal));
       if (refusal !== undefined) refused.set(tenant, refusal);
     }
@@ -91,7 +90,7 @@ export class Grants {
     return refused;
   }
 
-  /** First those that the owners of a namespace cannot change: whatever comes of the others, these are set. */
+  /** Sorts the operator's tenants first, so that their quotas are set even if others fail. */
   #inOrder(tenants: readonly Stored<OpenBaoTenant>[]): Stored<OpenBaoTenant>[] {
     const isOurs = ({ metadata }: OpenBaoTenant): boolean => metadata.namespace === this.#grantee.home;
     return [...tenants.filter(isOurs), ...tenants.filter((tenant) => !isOurs(tenant))];

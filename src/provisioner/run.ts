@@ -17,14 +17,13 @@ import { isAllowed, OpenBaoClusters, OpenBaoTenants, statusOf, targetOf } from '
 const WORKERS = 2;
 /** Milliseconds after which a namespace is reconciled although nothing changed: its RoleBinding may have been edited. */
 const PERIOD = 5 * 60_000;
-/** The same for one that is not there, or not ready. */
-const SOON = 30_000;
+/** The same for a namespace that is missing or not ready. */
+const RETRY_INTERVAL = 30_000;
 
 /**
- * Runs the provisioner until `signal` is aborted. It gives the controller its rights in the namespaces of OpenBaoTenants,
- * and unless OPERATOR_TENANTS is Required also where there is an OpenBaoCluster; and it writes the status of each tenant.
- *
- * It takes no lease: two of them would write the same.
+ * Runs the provisioner until `signal` is aborted. It grants the controller its permissions in the namespaces of OpenBaoTenants and, unless
+ * OPERATOR_TENANTS is Required, of OpenBaoClusters. It also writes the status of each tenant. It needs no lease, since replicas write the
+ * same objects.
  */
 export async function runProvisioner(
   env: NodeJS.ProcessEnv,
@@ -56,18 +55,21 @@ export async function runProvisioner(
     const asking = tenants.list().filter((tenant) => targetOf(tenant) === namespace && !isGoing(tenant));
     const allowed = asking.filter((tenant) => isAllowed(tenant, home));
     const isServed = allowed.length > 0 || clusters.list(namespace).length > 0;
-    const trouble = await refusalOf(grants.settleRights(namespace, isServed, stopped));
+    const problem = await refusalOf(grants.settleRights(namespace, isServed, stopped));
     const refused = await grants.limit(namespace, allowed, stopped);
     for (const tenant of asking) {
-      const stands = isAllowed(tenant, home) ? (trouble ?? refused.get(tenant)) : undefined;
-      const status = statusOf(tenant, { home, audience, now: new Date() }, stands);
+      const refusal = isAllowed(tenant, home) ? (problem ?? refused.get(tenant)) : undefined;
+      const status = statusOf(tenant, { home, audience, now: new Date() }, refusal);
       if (!matches(tenant.status, status)) {
         await client.applyStatus(OpenBaoTenants, tenant.metadata, status, stopped);
       }
     }
-    return { requeueAfter: trouble === undefined && refused.size === 0 ? PERIOD : SOON };
+    return { requeueAfter: problem === undefined && refused.size === 0 ? PERIOD : RETRY_INTERVAL };
   };
-  const sources = [watches(tenants, (tenant) => [targetOf(tenant)]), ...[clusters, ...given].map(comings)];
+  const sources = [
+    watches(tenants, (tenant) => [targetOf(tenant)]),
+    ...[clusters, ...given].map(createdOrDeleted),
+  ];
   const options = { name: 'tenant', workers: WORKERS, sources, reconcile, log, metrics };
   try {
     await Promise.all([...informers.map((informer) => informer.run(signal)), runController(options, signal)]);
@@ -77,8 +79,8 @@ export async function runProvisioner(
   }
 }
 
-/** The namespaces in which objects come or go. Their changes are of no interest: clusters and quotas have many. */
-function comings(informer: Informer<KubeObject>): Source {
+/** The namespaces in which objects are created or deleted. Updates are ignored: clusters and quotas have many. */
+function createdOrDeleted(informer: Informer<KubeObject>): Source {
   const namespaceOf = ({ metadata }: KubeObject): string => metadata?.namespace ?? '';
   return {
     synced: informer.synced,

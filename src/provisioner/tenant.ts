@@ -11,7 +11,7 @@ export const OpenBaoTenants: Kind<OpenBaoTenant> = {
   namespaced: true,
 };
 
-/** OpenBaoClusters, of which nothing matters here but where they are. */
+/** OpenBaoClusters, of which only the namespace matters here. */
 export const OpenBaoClusters: Kind<KubeObject> = {
   apiVersion: API_VERSION,
   kind: 'OpenBaoCluster',
@@ -19,9 +19,9 @@ export const OpenBaoClusters: Kind<KubeObject> = {
   namespaced: true,
 };
 
-/** What the provisioner knows when it looks at a tenant. */
-export interface Surroundings {
-  /** Namespace of the operator: what stands there was written by those who run it. */
+/** The provisioner's settings for reconciling a tenant. */
+export interface TenantContext {
+  /** The operator's namespace. Tenants in it were created by its administrators. */
   readonly home: string;
   /** Audience of the tokens that backups log in with. */
   readonly audience: string;
@@ -45,7 +45,7 @@ export function isAllowed(tenant: OpenBaoTenant, home: string): boolean {
  */
 export function statusOf(
   tenant: Stored<OpenBaoTenant>,
-  { home, audience, now }: Surroundings,
+  { home, audience, now }: TenantContext,
   problem?: string,
 ): TenantStatus {
   const { generation } = tenant.metadata;

@@ -14,7 +14,7 @@ test('a line has its time, level and the fields of its logger', () => {
   expect(Date.parse(String(line.time))).not.toBeNaN();
 });
 
-test('secrets are left out however deep they sit, their names are not', () => {
+test('secrets are redacted at any depth, but not the names of Secrets', () => {
   const line = logged((log) =>
     log.info(
       { request: [{ headers: { Authorization: 'Bearer x' }, clientToken: 'x' }], secretName: 'keys' },
@@ -27,7 +27,7 @@ test('secrets are left out however deep they sit, their names are not', () => {
   });
 });
 
-test('a failure is told by its code and hint, a defect by its stack', () => {
+test('a failure is logged with its code and hint, a bug with its stack', () => {
   const failure = new Failure('config', 'replicas: must be odd', { hint: 'Write 3.' });
   expect(logged((log) => log.error({ err: failure }, '')).err).toEqual({
     code: 'config',

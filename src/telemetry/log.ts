@@ -1,7 +1,7 @@
 import pino from 'pino';
 import { Failure, messageOf } from '../base/failure.ts';
 
-/** Writes what happens, one JSON object a line. `log.child({ … })` gives one that adds these fields to all it says. */
+/** Writes one JSON object per line. `log.child({ … })` adds fields to every line. */
 export type Logger = pino.Logger;
 
 /** From most to least quiet. */
@@ -12,7 +12,7 @@ export type LogLevel = (typeof LOG_LEVELS)[number];
 export const SECRET_FIELD =
   /^(authorization|cookie|data|stringData)$|(token|password|passphrase|credentials?|secret(access)?key)$/i;
 
-/** `value` without what its field names call a secret. Only plain objects and arrays are looked through. */
+/** Redacts fields whose names suggest a secret. Only plain objects and arrays are traversed. */
 function redact(value: unknown, depth = 0): unknown {
   if (Array.isArray(value)) return value.map((item) => redact(item, depth + 1));
   if (typeof value !== 'object' || value === null || Object.getPrototypeOf(value) !== Object.prototype) {
@@ -27,7 +27,7 @@ function redact(value: unknown, depth = 0): unknown {
   );
 }
 
-/** What is worth knowing of an error: a stack only for a defect. */
+/** Serializes an error, with a stack only for a bug. */
 function describe(error: unknown): object {
   if (error instanceof Failure && error.code !== 'internal') {
     return { code: error.code, message: error.message, hint: error.hint };

@@ -11,7 +11,7 @@ export interface Metrics {
   readonly leader: Gauge;
 }
 
-/** Metrics that stand at zero. */
+/** Creates the metrics in a new registry. */
 export function createMetrics(): Metrics {
   const registry = new Registry();
   const registers = [registry];
@@ -51,7 +51,7 @@ export function createMetrics(): Metrics {
   };
 }
 
-/** Memory and CPU under the names that every dashboard knows; read when asked, so that an idle process stays idle. */
+/** Memory and CPU under their standard names. Collected on scrape, so that an idle process stays idle. */
 function processMetrics(registers: Registry[]): void {
   new Gauge({
     name: 'process_resident_memory_bytes',

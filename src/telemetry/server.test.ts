@@ -5,7 +5,7 @@ import { serveTelemetry, telemetryPort, type TelemetryServer } from './server.ts
 let server: TelemetryServer | undefined;
 afterEach(() => server?.close());
 
-test('readiness says what is missing until nothing is', async () => {
+test('readiness reports what is missing until it is ready', async () => {
   let missing: string | undefined = 'the first list of pods';
   server = await serveTelemetry({ port: 0, metrics: createMetrics(), missing: () => missing });
   const ready = `http://127.0.0.1:${server.port}/readyz`;

@@ -18,8 +18,8 @@ export interface TelemetryServer {
 }
 
 /**
- * The port that TELEMETRY_PORT names, or 8080. A Service called `telemetry` sets that variable too, to an address such as
- * `tcp://10.96.0.7:8080`, in each container of its namespace: that says nothing about this process.
+ * The port in TELEMETRY_PORT, or 8080. A value such as `tcp://10.96.0.7:8080` is ignored: Kubernetes sets it in every container of a
+ * namespace that has a Service called `telemetry`.
  * @throws {Failure} `config` if it is anything else
  */
 export function telemetryPort({ TELEMETRY_PORT: given = '' }: NodeJS.ProcessEnv): number {
@@ -32,12 +32,12 @@ export function telemetryPort({ TELEMETRY_PORT: given = '' }: NodeJS.ProcessEnv)
 }
 
 /**
- * Serves `/healthz` (200 as long as the process turns), `/readyz` (503 with what is missing) and `/metrics`.
- * It must not keep a process alive that has nothing else to do.
+ * Serves `/healthz` (200 while the event loop runs), `/readyz` (503 with what is missing) and `/metrics`. It does not keep the process
+ * alive.
  */
 export async function serveTelemetry(options: TelemetryOptions): Promise<TelemetryServer> {
   const server = createServer((request, response) => {
-    answer(request.url?.split('?')[0] ?? '', response, options).catch((error: unknown) => {
+    respond(request.url?.split('?')[0] ?? '', response, options).catch((error: unknown) => {
       response.writeHead(500).end(`${messageOf(error)}\n`);
     });
   });
@@ -52,7 +52,7 @@ export async function serveTelemetry(options: TelemetryOptions): Promise<Telemet
   };
 }
 
-async function answer(
+async function respond(
   path: string,
   response: ServerResponse,
   { metrics, missing }: TelemetryOptions,
