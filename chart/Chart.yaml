@@ -1,6 +1,6 @@
 apiVersion: v2
 name: openbao-operator
-description: OpenBao on Kubernetes with proven backups and rehearsed restores
+description: OpenBao on Kubernetes with verified backups and rehearsed restores
 type: application
 version: 0.2.0
 appVersion: 0.2.0

@@ -3,10 +3,10 @@ import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 
-/** What there may be in the cache. Nothing else is removed from it: somebody may have named a folder that holds more. */
+/** The entries of the cache. Nothing else is deleted, since the configured folder may contain other files. */
 const PARTS = ['bin', 'clusters', 'crane', 'engine', 'prometheus'];
 
-/** The folder for what outlives a checkout, such as the private engine with its images: a second clone finds it there. */
+/** The cache folder, shared by all clones. It contains, for example, the private engine and its images. */
 export function cacheFolder(env: NodeJS.ProcessEnv = process.env): string {
   if (env.OPENBAO_OPERATOR_CACHE) return env.OPENBAO_OPERATOR_CACHE;
   const caches = env.XDG_CACHE_HOME ? env.XDG_CACHE_HOME : join(homedir(), '.cache');

@@ -1,6 +1,6 @@
 /**
- * Removes the clusters and what tests have left on the engine, ends our private one, and removes `dist`: `node scripts/clean.ts`.
- * With `--cache` what is kept for later runs and other clones goes as well.
+ * Removes the test clusters, leftover containers and `dist`, and stops the private engine: `node scripts/clean.ts`. `--cache` also clears
+ * the shared cache.
  */
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -1,12 +1,9 @@
 /**
- * Holds every promise of docs/promises.yaml to its tests: `node scripts/conformance.ts`.
- *
- * It runs all tests, and fails if one fails or a promise is not kept. With `--results FILE` it judges what
- * scripts/run-tests.ts has left there, and fails only on promises that are broken. The table is printed, and written
- * for programs as promises.json and promises.xml (JUnit) into `--output`.
- *
- * `--chart` and `--version` test a release in place of this checkout, as far as tests in a cluster go. If the chart is that of a
- * candidate of `make release`, the JSON is also written beside it, as the verdict that publishing requires.
+ * Checks every promise of docs/promises.yaml against its tests: `node scripts/conformance.ts`. It runs all tests, and fails if one fails or
+ * a promise is not kept. With `--results FILE` it reads the results of scripts/run-tests.ts instead, and fails only on broken promises. It
+ * prints a table, and writes promises.json and promises.xml (JUnit) into `--output`. `--chart` and `--version` run the cluster tests
+ * against a release instead of this checkout. For a candidate of `make release`, the JSON is also written next to the chart, as the verdict
+ * that publishing requires.
  */
 import { mkdir, mkdtempDisposable, readFile, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -1,6 +1,6 @@
 /**
- * Selects the chart's default OpenBao wherever it can be had: `node --import ./scripts/default-openbao.ts SCRIPT`.
- * It sets the variables that `emulators/images.ts` reads when it is loaded, and so must not import that.
+ * Selects the chart's default OpenBao if it is available: `node --import ./scripts/default-openbao.ts SCRIPT`. It sets variables that
+ * `emulators/images.ts` reads on load, so it must not import that module.
  */
 import { CURRENT_OPENBAO, OPENBAO_VARIABLES } from '../emulators/openbao.ts';
 import { findEngine } from './engine.ts';

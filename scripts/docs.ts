@@ -1,7 +1,6 @@
 /**
- * Writes the files that are made from the code, reference pages and the chart's CRDs, README and annotations, and the default
- * version of OpenBao into the chart's values and the guide of upgrades: `node scripts/docs.ts`.
- * With `--check` it writes nothing and fails if a file is not what the code says.
+ * Generates the reference pages and the chart's CRDs, README and annotations, and writes the default OpenBao version into the chart's
+ * values and the upgrade guide: `node scripts/docs.ts`. With `--check` it writes nothing, and fails if a file is out of date.
  */
 import { readFile, writeFile } from 'node:fs/promises';
 import { format, resolveConfig } from 'prettier';
@@ -32,9 +31,8 @@ function exitCodes(): string {
     MADE,
     'Every run of `backup-executor` ends with one of these codes. Those from 50 on are used by the operator. The report (`--output json`, ' +
       '`--report-file`) has the name as `failure.code`, the exit code, a message and usually a fix.',
-    '| exit | code | what it means |\n| --- | --- | --- |\n| 0 | | it did all it was asked to |\n' +
-      rows.join('\n'),
-    'A `backup` that ends with 30 has made its backup. After every other code but 0 there is no new one, and nothing was deleted.',
+    '| exit | code | meaning |\n| --- | --- | --- |\n| 0 | | success |\n' + rows.join('\n'),
+    'A `backup` that exits with 30 has made its backup. With any other code except 0 there is no new backup, and nothing was deleted.',
   ].join('\n\n');
 }
 
@@ -55,7 +53,7 @@ function settings(): string {
     MADE,
     'A flag takes precedence over its variable, and that over the [configuration file](../backup-executor.md#back-up), whose keys are the ' +
       'flags without their dashes. `backup-executor COMMAND --help` shows the flags of one command.',
-    '| flag | variable | field of an OpenBaoCluster | what it is | default |\n| --- | --- | --- | --- | --- |\n' +
+    '| flag | variable | field of an OpenBaoCluster | description | default |\n| --- | --- | --- | --- | --- |\n' +
       rows.map((row) => row.trim()).join('\n'),
   ].join('\n\n');
 }
@@ -67,7 +65,7 @@ const VALUES_FILE = (await readFile('chart/values.yaml', 'utf8')).replace(
 );
 const VALUES = readValues(VALUES_FILE);
 
-/** The templates' helpers, which have it as well: `helm upgrade --reuse-values` brings no values that are new. */
+/** The template helpers, which contain it too: `helm upgrade --reuse-values` does not add new values. */
 const HELPERS = (await readFile('chart/templates/_helpers.tpl', 'utf8')).replace(
   /(?<=default ")[^"]*(?=" \.Values\.openbao\.defaultVersion)/,
   DEFAULT_OPENBAO_VERSION,
@@ -75,8 +73,8 @@ const HELPERS = (await readFile('chart/templates/_helpers.tpl', 'utf8')).replace
 
 const VALUES_TABLE = [
   '<!-- Made by scripts/docs.ts from chart/values.yaml: change it there. -->',
-  'Helm refuses a value that is not listed here, but below `global`.',
-  ['| value | what it is | default |', '| --- | --- | --- |', ...valueRows(VALUES)].join('\n'),
+  'Helm refuses a value that is not listed here, except below `global`.',
+  ['| value | description | default |', '| --- | --- | --- |', ...valueRows(VALUES)].join('\n'),
 ].join('\n\n');
 
 /** What `helm show readme` and Artifact Hub show. It has no relative links: they would lead out of the package. */
@@ -102,8 +100,8 @@ function api(): string {
   return [
     '# Kinds',
     MADE,
-    'All are of `openbao.org/v1alpha1`. `kubectl explain openbaocluster.spec` shows the same. A Secret is always one of the namespace of ' +
-      'the resource that names it. The lists below the tables are what the API server holds to.',
+    'All are of `openbao.org/v1alpha1`. `kubectl explain openbaocluster.spec` shows the same. A Secret is always in the namespace of ' +
+      'the resource that refers to it. The lists below the tables are the rules that the API server enforces.',
     ...KINDS.flatMap(kindReference),
   ].join('\n\n');
 }
@@ -114,7 +112,7 @@ const UPGRADES = (await readFile('docs/upgrades.md', 'utf8')).replaceAll(
   laterVersion(1, DEFAULT_OPENBAO_VERSION),
 );
 
-/** What prettier formats as the rest of the project. */
+/** Generated files that are formatted with Prettier. */
 const FORMATTED = {
   'docs/reference/api.md': api(),
   'docs/reference/conditions.md': conditionsPage(MADE),
@@ -149,7 +147,7 @@ for (const [path, text] of await files()) {
   if ((await readFile(path, 'utf8').catch(() => '')) === text) continue;
   if (!check) await writeFile(path, text);
   else {
-    process.stderr.write(`${path} is not what the code says: run "make docs"\n`);
+    process.stderr.write(`${path} is out of date: run "make docs"\n`);
     process.exitCode = 1;
   }
 }

@@ -1,7 +1,7 @@
 import { run } from './run.ts';
 
 /**
- * Whether a Docker engine answers.
+ * Whether a Docker engine responds.
  * @param dockerHost its address; without it, the one that Docker's client would talk to
  */
 export async function isReachable(dockerHost?: string): Promise<boolean> {

@@ -8,7 +8,7 @@ import { step } from './progress.ts';
 import { run } from './run.ts';
 import { script } from './script.ts';
 
-/** An engine that answers. */
+/** A running engine. */
 export interface Engine {
   readonly dockerHost: string;
   /** Whether it was started just now. */
@@ -76,7 +76,7 @@ async function main(): Promise<void> {
     return;
   }
   const { dockerHost } = await ensureEngine();
-  process.stderr.write('A Docker engine answers. To use it by hand:\n');
+  process.stderr.write('A Docker engine is running. To use it manually:\n');
   process.stdout.write(`export DOCKER_HOST=${dockerHost}\n`);
 }
 

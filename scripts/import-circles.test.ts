@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { importsIn, pathBetween } from './import-circles.ts';
 
-test('the shortest way along imports is found, and no way where there is none', () => {
+test('finds the shortest import path, or none', () => {
   const imports = new Map(Object.entries({ a: ['b'], b: ['c', 'd'], c: ['e'], d: ['a'], e: ['d'] }));
   expect(pathBetween('b', 'a', imports)).toEqual(['b', 'd', 'a']);
   expect(pathBetween('a', 'b', new Map([['a', ['c']]]))).toBeUndefined();

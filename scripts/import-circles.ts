@@ -14,7 +14,7 @@ export function importsIn(folder: string): Imports {
   return new Map(globSync('**/*.ts', { cwd: folder }).map((file) => [file, importsOf(file)]));
 }
 
-/** The shortest way along imports from one file to another, both included; undefined if there is none. */
+/** The shortest import path from one file to another, both included; undefined if there is none. */
 export function pathBetween(from: string, to: string, imports: Imports): string[] | undefined {
   const before = new Map<string, string | undefined>([[from, undefined]]);
   for (const file of before.keys()) {

@@ -16,7 +16,7 @@ afterEach(() => {
   jest.useRealTimers();
 });
 
-test('a log gets the start, signs of life with what the work is at, and the end', async () => {
+test('a log gets the start, periodic status lines, and the end', async () => {
   const work = async (at: (text: string) => void): Promise<string> => {
     at('package 1');
     at('package 2');

@@ -7,14 +7,14 @@ export interface Screen {
   write(text: string): unknown;
 }
 
-/** How often the line on a terminal is drawn again, and how often a log gets a sign of life. */
+/** Redraw interval on a terminal, and the interval of status lines in a log. */
 const EVERY = { terminal: 200, log: 30_000 };
 
 /**
- * Does one step of long work, and shows its title, how long it has taken and what it is at.
- * A terminal has one line for it that moves; a log has one at the start, one at the end, and a few in between.
+ * Runs one long step, and shows its title, elapsed time and status. A terminal gets one line that is redrawn; a log gets lines at the
+ * start, at the end, and periodically in between.
  *
- * @param work is given a function that takes what it is at, as often as it likes
+ * @param work gets a function that sets the current status
  */
 export async function step<T>(
   title: string,

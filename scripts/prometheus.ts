@@ -14,7 +14,7 @@ export interface Prometheus {
 /**
  * Finds Prometheus on the PATH, or takes it out of the package of Debian or Ubuntu. Installing that would start a service
  * on this machine, and need root.
- * @throws {Error} that says what is missing
+ * @throws {Error} naming what is missing
  */
 export async function ensurePrometheus(): Promise<Prometheus> {
   if (await isInstalled()) return { prometheus: 'prometheus', promtool: 'promtool' };

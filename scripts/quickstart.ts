@@ -15,7 +15,7 @@ import { formatDuration } from '../src/base/units.ts';
 import { ensureImages } from './images.ts';
 
 const began = performance.now();
-const say = (text: string): void => {
+const print = (text: string): void => {
   process.stdout.write(`\n[${formatDuration(performance.now() - began).padStart(7)}] ${text}\n`);
 };
 
@@ -36,7 +36,7 @@ async function main(): Promise<void> {
   await using cleanUp = new AsyncDisposableStack();
   cleanUp.defer(() => rm(folder, { recursive: true }));
 
-  say('Starting OpenBao (Raft, TLS) and MinIO');
+  print('Starting OpenBao (Raft, TLS) and MinIO');
   const [openbao, minio] = await Promise.all([OpenBaoServer.start({ tls: true }), MinioServer.start()]);
   cleanUp.use(openbao);
   cleanUp.use(minio);
@@ -54,21 +54,21 @@ async function main(): Promise<void> {
     BAO_TOKEN: await of.adminToken(),
   });
 
-  say('Writing a secret: greeting = "as it was"');
+  print('Writing a secret: greeting = "as it was"');
   await openbao.setSecret('greeting', 'as it was');
-  say('Backing up');
+  print('Backing up');
   await executor(['backup'], { ...store, ...(await server(openbao)) });
-  say('Changing the secret: greeting = "lost"');
+  print('Changing the secret: greeting = "lost"');
   await openbao.setSecret('greeting', 'lost');
 
-  say('Starting a second, fresh OpenBao with the same seal key');
+  print('Starting a second, fresh OpenBao with the same seal key');
   await using fresh = await OpenBaoServer.start({ tls: true, sealKey: openbao.sealKey });
-  say('Restoring the backup into it');
+  print('Restoring the backup into it');
   await executor(['restore', 'latest'], { ...store, ...(await server(fresh)) });
   const value = await fresh.secret('greeting');
-  say(`The fresh server says: greeting = "${value ?? ''}"`);
+  print(`Read from the fresh server: greeting = "${value ?? ''}"`);
   if (value !== 'as it was') throw new Error('the secret is not what it was when the backup was made');
-  say('Done. Everything that was started is being removed.');
+  print('Done. Everything that was started is being removed.');
 }
 
 await main();

@@ -1,6 +1,6 @@
 /**
- * Records what the servers of an OpenBao answer: `make answers OPENBAO_IMAGE=openbao/openbao:2.6.2`.
- * Unit tests replay it to the readers of `src`, so they cover versions that they do not run.
+ * Records the responses of an OpenBao version: `make answers OPENBAO_IMAGE=openbao/openbao:2.6.2`. Unit tests replay them to the parsers in
+ * `src`, to cover versions that they do not run.
  */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -16,9 +16,9 @@ async function main(): Promise<void> {
   const { source } = parseArgs({ options: { source: { type: 'string' } } }).values;
   await ensureImages(['openbao']);
   const begun = new Date();
-  const answers = stable(await recordSituations(), begun);
-  const { version } = answers.active?.['GET sys/health']?.body as { version: string };
-  const recording: Recording = { version, ...(source && { source }), answers };
+  const responses = stable(await recordSituations(), begun);
+  const { version } = responses.active?.['GET sys/health']?.body as { version: string };
+  const recording: Recording = { version, ...(source && { source }), answers: responses };
   const file = join(RECORDINGS, `${version}.json`);
   await mkdir(RECORDINGS, { recursive: true });
   await writeFile(

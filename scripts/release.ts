@@ -34,7 +34,7 @@ const SUMS = 'SHA256SUMS';
 const { name, version, optionalDependencies } = packageJson;
 
 /**
- * Builds a candidate of this checkout, in place of what a folder holds.
+ * Builds a candidate of this checkout, replacing the contents of a folder.
  * @param images the names that its images get on the engine
  */
 export async function buildCandidate(
@@ -88,7 +88,7 @@ export async function publish(folder: string, registry: string, checkout: Checko
   return [...Object.values(images), pushed];
 }
 
-/** The chart is pushed last: where it is, the whole release is, and people may have installed it. */
+/** The chart is pushed last, so if it exists, the release is complete and may already be installed. */
 async function requireNewRelease(registry: string): Promise<void> {
   const chart = `${registry}/charts/openbao-operator:${version}`;
   const digest = await run(await ensureTool('crane'), ['digest', chart]).catch((cause: unknown) => {
@@ -129,7 +129,7 @@ async function sign(folder: string, pushed: readonly string[]): Promise<void> {
   }
 }
 
-/** Builds a candidate that is what its commit says. */
+/** Builds a candidate that matches its commit. */
 async function buildFromCommit(folder: string, checkout: Checkout): Promise<void> {
   const hasPassed = await requireVerdict(folder, { ...checkout, clean: true }).then(
     () => true,

@@ -11,7 +11,7 @@ test('the standard output comes back, and every line is shown as it comes', asyn
   expect(seen.sort()).toEqual(['aside', 'one', 'two']);
 });
 
-test('a program that fails says its command, its status and the end of its output', async () => {
+test('a failing program is reported with its command, its status and the end of its output', async () => {
   const failing = run('sh', ['-c', 'seq 100; echo the cause >&2; exit 3']);
   await expect(failing).rejects.toThrow(ProgramFailure);
   await expect(failing).rejects.toThrow(/`sh -c .*` ended with 3\n(?!1\n).*the cause/s);

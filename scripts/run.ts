@@ -10,7 +10,7 @@ const ENDING = ['SIGINT', 'SIGTERM'] as const;
 /** How {@link run} runs a program. */
 export interface RunOptions {
   readonly cwd?: string;
-  /** Variables beside those of this process. */
+  /** Variables in addition to those of this process. */
   readonly env?: Readonly<Record<string, string>>;
   /** Is given each line of output, of either kind, as it comes. */
   readonly onLine?: (line: string) => void;
@@ -18,7 +18,7 @@ export interface RunOptions {
   readonly signal?: AbortSignal;
 }
 
-/** A program that could not be started, or did not end well. */
+/** A program that could not be started, or failed. */
 export class ProgramFailure extends Error {
   override readonly name = 'ProgramFailure';
   /** The end of what it wrote, of either kind. */
@@ -71,7 +71,7 @@ export async function run(
   }
 }
 
-/** Whether a program is installed, and ends well with these arguments. */
+/** Whether a program is installed, and succeeds with these arguments. */
 export async function succeeds(program: string, ...args: readonly string[]): Promise<boolean> {
   try {
     await run(program, args);

@@ -1,9 +1,6 @@
 import { messageOf } from '../src/base/failure.ts';
 
-/**
- * Runs what a script is for. A failure is shown by the messages of the error and its causes, without their stacks:
- * they are written for whoever called the script.
- */
+/** Runs a script's main function. On failure it prints the messages of the error and its causes, without stacks. */
 export async function script(work: () => Promise<void>): Promise<void> {
   try {
     await work();

@@ -59,7 +59,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The latest backup of {{ $labels.namespace }}/{{ $labels.name }} may not be restorable ({{ $labels.reason }})
-          description: A rehearsal failed or is missing, or the seal key is. `kubectl describe openbaocluster` shows the cause and the fix.
+          description: A rehearsal failed or is overdue, or the seal key is missing. `kubectl describe openbaocluster` shows the cause and the fix.
           runbook_url: docs/runbooks/backup-not-restorable.md
       - alert: OpenBaoBackupUnusable
         expr: |-
@@ -101,14 +101,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The bucket of {{ $labels.namespace }}/{{ $labels.name }} has backups of an earlier cluster with other data
-          description: The cluster may have been recreated empty. Restore a backup, or accept the present data.
+          description: The cluster may have been recreated empty. Restore a backup, or accept the current data.
           runbook_url: docs/runbooks/backup-predecessor.md
       - alert: OpenBaoRetentionHeld
         expr: max by (namespace, name, reason) (openbao_cluster_condition{type="RetentionHeld", status="True"})
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: The latest backup of {{ $labels.namespace }}/{{ $labels.name }} has other data than the one before it ({{ $labels.reason }})
+          summary: The latest backup of {{ $labels.namespace }}/{{ $labels.name }} lacks data of an older one ({{ $labels.reason }})
           description: The last good backup is kept until you accept the latest one. `kubectl describe openbaocluster` shows what differs.
           runbook_url: docs/runbooks/retention-held.md
   - name: openbao-clusters

@@ -13,7 +13,7 @@
 {{- end -}}
 
 {{/*
-Labels of the chart's objects. Of two with one name, the chart's own counts: other tools refuse YAML in which a name stands twice.
+Labels of the chart's objects. On a conflict the chart's own label wins: other tools reject YAML with duplicate keys.
 */}}
 {{- define "openbao-operator.labels" -}}
 {{- $chart := printf "%s-%s" .Chart.Name .Chart.Version | include "openbao-operator.labelValue" -}}
@@ -33,12 +33,12 @@ app.kubernetes.io/name: {{ include "openbao-operator.name" . | quote }}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end -}}
 
-{{/* A version as the value of a label, in which a + may not stand. */}}
+{{/* A version as a label value, which must not contain +. */}}
 {{- define "openbao-operator.labelValue" -}}
 {{- regexReplaceAll "[^0-9A-Za-z]+$" (regexReplaceAll "[^0-9A-Za-z_.-]" . "_" | trunc 63) "" -}}
 {{- end -}}
 
-{{/* A value as text: `--set` makes a boolean or a number of what looks like one, which Kubernetes refuses in labels and the like. */}}
+{{/* A value as a string: `--set` turns some values into booleans or numbers, which Kubernetes rejects in labels and annotations. */}}
 {{- define "openbao-operator.text" -}}
 {{- if kindIs "string" . }}{{ . }}{{ else if not (kindIs "invalid" .) }}{{ toJson . }}{{ end -}}
 {{- end -}}
@@ -51,8 +51,8 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end -}}
 
 {{/*
-Environment variables. Of several with one name only the last one stays, which is the one that counts in a container: server-side apply,
-as Helm 4 and Flux use it, refuses the others.
+Environment variables. Of duplicates only the last one is kept, as in a container: server-side apply, which Helm 4 and Flux use,
+rejects duplicates.
 */}}
 {{- define "openbao-operator.env" -}}
 {{- $variables := list -}}
@@ -91,7 +91,7 @@ unless given, and empty for what has none.
 {{- with (index . 0).Values.global.imageRegistry }}{{ regexReplaceAll "^https?://|/+$" . "" }}/{{ end }}{{ index . 1 }}
 {{- end -}}
 
-{{/* One of our own images. Takes (list root image); the digest, where there is one, decides. */}}
+{{/* One of our images. Takes (list root image); a digest takes precedence over the tag. */}}
 {{- define "openbao-operator.image" -}}
 {{- $root := index . 0 -}}
 {{- $image := index . 1 -}}
@@ -111,7 +111,7 @@ this value there is none.
 {{- $version -}}
 {{- end -}}
 
-{{/* Every OpenBao knows the operator by this name: it stays whatever the release is called. */}}
+{{/* The operator's login in every OpenBao is bound to this name, so it does not depend on the release name. */}}
 {{- define "openbao-operator.loginAccount" -}}
 openbao-operator-login
 {{- end -}}

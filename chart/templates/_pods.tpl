@@ -17,7 +17,7 @@ nodeSelector: {{- merge (include "openbao-operator.texts" $values.nodeSelector |
 {{- end }}
 {{- end -}}
 
-{{/* The container of such a pod, without what only a process that stays needs. Takes (dict "root" . "name" NAME "env" LIST "resources" MAP). */}}
+{{/* The container of such a pod, without the parts of a long-running process. Takes (dict "root" . "name" NAME "env" LIST "resources" MAP). */}}
 {{- define "openbao-operator.container" -}}
 {{- $fields := list
   (dict "name" "POD_NAME" "valueFrom" (dict "fieldRef" (dict "fieldPath" "metadata.name")))
@@ -95,14 +95,14 @@ spec:
       {{- with $values.affinity }}
       affinity: {{ toJson . }}
       {{- end }}
-      {{- /* Kubernetes by itself may put two pods on one node. */}}
+      {{- /* Otherwise Kubernetes may put two pods on one node. */}}
       {{- $spread := dict "maxSkew" 1 "topologyKey" "kubernetes.io/hostname" "whenUnsatisfiable" "ScheduleAnyway" "labelSelector" (dict "matchLabels" $selector) }}
       topologySpreadConstraints: {{ default (list $spread) $values.topologySpreadConstraints | toJson }}
       containers:
         - {{- include "openbao-operator.container" (dict "root" $root "name" .component "env" (concat .env (default list $values.extraEnv)) "resources" $values.resources) | nindent 10 }}
           ports:
             - { name: telemetry, containerPort: 8080 }
-          # After a node has come back everything on it starts at once.
+          # Startup can be slow after a node restart, when all its pods start at once.
           startupProbe:
             httpGet: { path: /healthz, port: telemetry }
             periodSeconds: 2

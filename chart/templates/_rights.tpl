@@ -1,7 +1,7 @@
 {{/* What the controller may do in a namespace that it serves, and nowhere else. */}}
 {{- define "openbao-operator.rights" -}}
 - apiGroups: [openbao.org]
-  # Objects that it makes hold up the deletion of their owner, which takes this right on some platforms.
+  # Its objects set blockOwnerDeletion, which needs this permission on some platforms.
   resources: [openbaoclusters/finalizers, openbaorestores/finalizers]
   verbs: [update]
 - apiGroups: [apps]
@@ -22,7 +22,7 @@
 - apiGroups: ['']
   resources: [services, serviceaccounts, configmaps]
   verbs: [get, list, watch, create, patch, update, delete]
-# Members put labels on their own pods: who gives a right has to have it.
+# Members label their own pods, and the controller can only grant permissions that it has.
 - apiGroups: ['']
   resources: [pods]
   verbs: [get, list, watch, patch, update, delete]
@@ -32,15 +32,15 @@
 - apiGroups: ['']
   resources: [secrets]
   verbs: [get, create, patch, update, delete]
-# To say why Kubernetes makes no pod for a member.
+# To report why Kubernetes creates no pod for a member.
 - apiGroups: [events.k8s.io]
   resources: [events]
   verbs: [list, create, patch]
 {{- end -}}
 
 {{/*
-What it may do wherever there are OpenBaoClusters and OpenBaoRestores: read them, and say how they are. A restore that is deleted
-is kept until its end, by a finalizer that has to go also where the operator serves no more; its spec cannot be changed.
+What it may do wherever there are OpenBaoClusters and OpenBaoRestores: read them, and write their status. It must also be able to remove
+the finalizer of a restore in a namespace that it no longer manages; the spec of a restore cannot be changed.
 */}}
 {{- define "openbao-operator.sight" -}}
 - apiGroups: [openbao.org]
@@ -75,7 +75,7 @@ subjects:
 {{- fail (printf "tenancy: %s is none of %s" .Values.tenancy (join ", " $modes)) -}}
 {{- end -}}
 {{- if and .Values.watchNamespaces (eq .Values.tenancy "Required") -}}
-{{- fail "watchNamespaces: cannot be combined with tenancy Required, where each OpenBaoTenant adds its namespace: remove one of both" -}}
+{{- fail "watchNamespaces: cannot be combined with tenancy Required, where each OpenBaoTenant adds its namespace: remove one of them" -}}
 {{- end -}}
 {{- .Values.watchNamespaces | empty | ternary .Values.tenancy "SingleNamespace" -}}
 {{- end -}}
@@ -96,7 +96,7 @@ subjects:
 {{- end -}}
 
 {{/*
-Name of the ClusterRole with the rights in a served namespace. Each tenancy has its own: its bindings go with it when another
+Name of the ClusterRole with the permissions in a managed namespace. Each tenancy has its own: its bindings go with it when another
 one is chosen, and new bindings are created for the current scope.
 */}}
 {{- define "openbao-operator.tenantRole" -}}

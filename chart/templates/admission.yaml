@@ -1,6 +1,6 @@
 {{- if ne (include "openbao-operator.tenancy" .) "SingleNamespace" }}
 {{- $name := printf "%s-profile" (include "openbao-operator.fullname" .) -}}
-# What the schema of a kind cannot see: where an object is created.
+# A CRD schema cannot check the labels of the namespace.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata: {{- include "openbao-operator.metadata" (dict "root" . "name" $name "namespace" "") | nindent 2 }}
@@ -10,7 +10,7 @@ spec:
     resourceRules:
       - { apiGroups: [openbao.org], apiVersions: ['*'], operations: [CREATE, UPDATE], resources: [openbaoclusters] }
   validations:
-    # A profile is about servers, and an external cluster brings none.
+    # The profile applies to servers, so external clusters are exempt.
     - expression: "has(object.metadata.deletionTimestamp) || has(object.spec.external) || object.spec.profile == 'Hardened'"
       messageExpression: >-
         'the namespace ' + object.metadata.namespace + ' is labelled openbao.org/profile=Hardened:

@@ -23,7 +23,7 @@ rules:
     resources: [openbaoclusters]
     verbs: [get, list, watch]
   {{- end }}
-  # It gives the rights in one ClusterRole to whom it likes, and no others.
+  # It may bind this ClusterRole to any subject, but no other role.
   - apiGroups: [rbac.authorization.k8s.io]
     resources: [rolebindings]
     verbs: [get, list, watch, create, patch, delete]

@@ -2,9 +2,9 @@
 {{- $account := include "openbao-operator.account" (list . "controller") -}}
 {{- $login := include "openbao-operator.loginAccount" . -}}
 {{- $tenancy := include "openbao-operator.tenancy" . -}}
-{{- /* For what stands outside the namespace of the release: another one may have a release of the same name. */}}
+{{- /* For objects outside the release namespace: another namespace may have a release of the same name. */}}
 {{- $outside := printf "%s-%s" $name .Release.Namespace -}}
-# Its token logs the operator in to OpenBao, which asks Kubernetes about it with that same token. It may do nothing else.
+# Its token logs the operator in to OpenBao, which uses the same token for the TokenReview. It may do nothing else.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {{- include "openbao-operator.metadata" (dict "root" . "name" $login) | nindent 2 }}
@@ -15,15 +15,15 @@ kind: ClusterRole
 {{- $review := dict "root" . "name" (printf "%s-token-review" $outside) "namespace" "" "account" $login }}
 metadata: {{- include "openbao-operator.metadata" $review | nindent 2 }}
 rules:
-  # Not system:auth-delegator, which may also ask what anybody may do: each OpenBao gets to see this account's token.
+  # Not system:auth-delegator, which also allows SubjectAccessReviews: every OpenBao sees this account's token.
   - apiGroups: [authentication.k8s.io]
     resources: [tokenreviews]
     verbs: [create]
 ---
 {{ include "openbao-operator.binding" $review }}
 ---
-# Where the Kubernetes API is: members of profile Hardened may reach it, and little else. A Role in the namespace `default`, where that
-# EndpointSlice is, would keep those from installing who may not write there.
+# The addresses of the Kubernetes API, for the network policies of profile Hardened. A Role in the namespace `default`, where that
+# EndpointSlice is, would make installation require write access there.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 {{- $kubernetes := dict "root" . "name" (printf "%s-kubernetes" $outside) "namespace" "" "account" $account }}
@@ -68,7 +68,7 @@ rules:
 {{- if .Values.rbac.aggregate }}
 ---
 # Kubernetes adds it to its role `edit`, and so to `admin`. Not to `view`: spec.selfInit may have passwords in it. Tenants are made
-# by those who run the operator.
+# by the operator's administrators.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 {{- $aggregate := dict "rbac.authorization.k8s.io/aggregate-to-edit" "true" }}
@@ -95,7 +95,7 @@ rules:
     resources: [serviceaccounts/token]
     resourceNames: [{{ $login }}]
     verbs: [create]
-  # To end itself before it is uninstalled.
+  # To stop the operator before it is uninstalled.
   - apiGroups: [apps]
     resources: [deployments]
     resourceNames: [{{ $name | quote }}]

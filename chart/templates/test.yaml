@@ -1,6 +1,6 @@
-{{- /* `helm test` runs it: it fails when a cluster is sealed or not ready, and says which. */}}
+{{- /* Run by `helm test`: fails if a cluster is sealed or not ready, and names it. */}}
 {{- $name := printf "%s-test" (include "openbao-operator.fullname" .) }}
-{{- /* It stays for its log. */}}
+{{- /* The pod is kept for its log. */}}
 {{- $hook := dict "helm.sh/hook" "test" "helm.sh/hook-delete-policy" "before-hook-creation" -}}
 apiVersion: v1
 kind: Pod

@@ -1,4 +1,4 @@
-{{- /* Helm removes the operator and its rights in the same moment. So that no backup is left waiting, it ends before that. */}}
+{{- /* Helm removes the operator and its permissions at once. Stop it first, so that no backup stays suspended. */}}
 {{- $name := include "openbao-operator.fullname" . }}
 {{- $hook := dict "helm.sh/hook" "pre-delete" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
 {{- $env := list (dict "name" "OPERATOR_DEPLOYMENT" "value" $name) -}}

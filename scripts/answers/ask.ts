@@ -3,30 +3,30 @@ import { parseJson } from '../../src/base/json.ts';
 import type { CannedResponse } from '../../src/openbao/testing/replay-server.ts';
 import { withoutIds, type Responses } from '../../src/openbao/testing/recordings.ts';
 
-/** What is sent beside a method and a path. */
+/** The options of a request, besides method and path. */
 export interface RecordedRequest {
   readonly token?: string;
   readonly body?: unknown;
 }
 
-/** Sends requests such as `GET sys/leader` to a server, one after the other, and tells each answer. */
+/** Sends requests such as `GET sys/leader` to a server in order, and returns the responses. */
 export async function ask(
   address: string,
   questions: Readonly<Record<string, RecordedRequest>>,
 ): Promise<Responses> {
-  const answers: Record<string, CannedResponse> = {};
+  const responses: Record<string, CannedResponse> = {};
   for (const [request, question] of Object.entries(questions)) {
     const [method = '', path = ''] = request.split(' ');
     const query = path === 'sys/health' ? HEALTH_QUERY : '';
-    answers[withoutIds(request)] = await answerTo(`${address}/v1/${path}${query}`, { method, ...question });
+    responses[withoutIds(request)] = await record(`${address}/v1/${path}${query}`, { method, ...question });
   }
-  return answers;
+  return responses;
 }
 
-/** The product asks so as well. */
+/** The same query as the product sends. */
 const HEALTH_QUERY = '?standbyok=true&perfstandbyok=true&sealedcode=200&uninitcode=200';
 
-async function answerTo(
+async function record(
   url: string,
   { token, ...request }: RecordedRequest & Pick<HttpRequest, 'method'>,
 ): Promise<CannedResponse> {

@@ -15,14 +15,14 @@ import {
 import type { Responses } from '../../src/openbao/testing/recordings.ts';
 import { ask } from './ask.ts';
 
-/** Answers by situation, such as `standby`. */
+/** Responses by situation, such as `standby`. */
 type Situations = Record<string, Responses>;
 
-/** What every server answers to everybody. */
+/** Unauthenticated requests that every server responds to. */
 const STATE = { 'GET sys/health': {}, 'GET sys/leader': {}, 'GET sys/seal-status': {} };
 const SNAPSHOT = 'sys/storage/raft/snapshot';
 const JWT_LOGIN = 'POST auth/jwt/login';
-/** As whom the operator logs in. */
+/** The identity that the operator logs in with. */
 const OPERATOR = {
   account: 'operator',
   namespace: 'system',
@@ -30,7 +30,7 @@ const OPERATOR = {
 };
 const OPERATOR_LOGIN = `POST auth/${OPERATOR_MOUNT}/login`;
 
-/** Brings real servers into every situation, and records what they answer there. */
+/** Puts real servers into each situation, and records their responses. */
 export async function recordSituations(): Promise<Situations> {
   await using cluster = await OpenBaoServer.start({ nodes: 3 });
   await using other = await OpenBaoServer.start();
@@ -82,7 +82,7 @@ async function askStandby(cluster: OpenBaoServer): Promise<Responses> {
   });
 }
 
-/** What the leader says to tokens and logins that it does not take. */
+/** The leader's responses to invalid tokens and logins. */
 async function askForRefusals(cluster: OpenBaoServer): Promise<Situations> {
   const { address } = await cluster.leader();
   const logIn = async (claims: JWTPayload, role = 'backup'): Promise<Responses> =>
@@ -120,7 +120,7 @@ async function tokenWithoutRights(server: OpenBaoServer): Promise<string> {
   return (JSON.parse(body.toString()) as { auth: { client_token: string } }).auth.client_token;
 }
 
-/** The operator's own login, which asks the API server of Kubernetes whose a token is. */
+/** The operator's own login, which makes a TokenReview at the Kubernetes API. */
 async function askForOperatorLogin(server: OpenBaoServer): Promise<Situations> {
   const { account, namespace, audience } = OPERATOR;
   const username = `system:serviceaccount:${namespace}:${account}`;
@@ -152,7 +152,7 @@ async function askForOperatorLogin(server: OpenBaoServer): Promise<Situations> {
   };
 }
 
-/** What a server says to snapshots that it cannot take. */
+/** A server's responses to invalid snapshots. */
 async function askForRestores(server: OpenBaoServer, foreign: Buffer): Promise<Situations> {
   const [address = ''] = server.addresses;
   const token = await server.adminToken();
@@ -169,16 +169,16 @@ async function askSealed(server: OpenBaoServer): Promise<Responses> {
   return ask(address, { ...STATE, [JWT_LOGIN]: { body: { role: 'backup', jwt: await server.jwt() } } });
 }
 
-/** A standby that has lost all others. It may know its leader for long after that. */
+/** A standby that has lost all its peers. It may keep reporting its old leader for a long time. */
 async function askTheLast(cluster: OpenBaoServer): Promise<Responses> {
   const leader = await cluster.leader();
   const [last, ...others] = cluster.nodes.filter((node) => node !== leader);
   const body = { role: 'backup', jwt: await cluster.jwt() };
   for (const node of others) await node.kill();
   await leader.stop();
-  return until('the last server lets nobody log in', async () => {
-    const answers = await ask(last?.address ?? '', { ...STATE, [JWT_LOGIN]: { body } });
-    return answers[JWT_LOGIN]?.status === 200 ? undefined : answers;
+  return until('the last server refuses logins', async () => {
+    const responses = await ask(last?.address ?? '', { ...STATE, [JWT_LOGIN]: { body } });
+    return responses[JWT_LOGIN]?.status === 200 ? undefined : responses;
   });
 }
 

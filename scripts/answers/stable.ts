@@ -4,7 +4,7 @@ import { withoutIds } from '../../src/openbao/testing/recordings.ts';
 const PUBLIC_KEY =
   '-----BEGIN PUBLIC KEY-----\nMCowBQYDK2VwAyEAFIuqjAGpq2kKpH0r8ysAsc71Gu9/piF6o8O7qKtce30=\n-----END PUBLIC KEY-----\n';
 
-/** What is another text in every recording, and what is stored for it. */
+/** Values that differ in every recording, and their replacements. */
 const CHANGING: readonly [RegExp, string][] = [
   [/\bs\.[\w-]{24,}/g, 's.token'],
   [/(?<="accessor":")[^"]+/g, 'accessor'],
@@ -25,8 +25,8 @@ function withoutTimes(text: string, since: Date): string {
   );
 }
 
-/** Recorded answers without secrets and without what differs in every recording. */
-export function stable<T>(answers: T, since: Date): T {
-  const text = withoutIds(withoutTimes(JSON.stringify(answers), since)).replace(GROWING, '"$1":100');
+/** Recorded responses without secrets, and without values that differ in every recording. */
+export function stable<T>(responses: T, since: Date): T {
+  const text = withoutIds(withoutTimes(JSON.stringify(responses), since)).replace(GROWING, '"$1":100');
   return JSON.parse(CHANGING.reduce((result, [pattern, by]) => result.replace(pattern, by), text)) as T;
 }

@@ -43,7 +43,7 @@ test('KIT-3: each promise gets a verdict from its tests, and a release fails on 
   expect(gapsIn(rows(), true).map(({ id }) => id)).toEqual(['X-2', 'X-3']);
 });
 
-test('KIT-3: people and programs are told the same', () => {
+test('KIT-3: the table, the JSON and the JUnit report agree', () => {
   const all = rows();
   expect(summaryOf(all)).toBe('5 promises: 1 kept, 0 flaky, 2 broken, 1 not run, 1 open');
   expect(asTable(all)).toContain('✗ b.test.ts: its tests could not begin');
@@ -82,7 +82,7 @@ test('results are counted, whichever run has written them', () => {
   expect([one, two, []].map(isGreen)).toEqual([true, false, false]);
 });
 
-test('every promise has a test, and tests name no promise that is none', () => {
+test('every promise has a test, and no test names an unknown promise', () => {
   const ids = Object.keys(readPromises());
   const tested = new Set([...testFiles().values()].flat());
   expect([...tested].filter((id) => !ids.includes(id))).toEqual([]);

@@ -10,7 +10,7 @@ import { flakyFiles, type TestResult } from './results.ts';
  */
 export type Verdict = 'kept' | 'flaky' | 'broken' | 'not run' | 'open';
 
-/** One promise with what shows it. */
+/** One promise with its tests. */
 export interface Row {
   readonly id: string;
   readonly says: string;
@@ -37,13 +37,13 @@ export function judge(
   const retried = results.filter(({ status }) => status === 'retried');
   return Object.entries(promises).map(([id, says]) => {
     const own = [...files].filter(([, ids]) => ids.includes(id)).map(([file]) => file);
-    // Where no test could begin, nobody knows their names.
+    // If a file could not start, the names of its tests are unknown.
     const isOwn = ({ file, names }: TestResult): boolean =>
       names.length === 0 ? own.includes(file) : names.some((name) => idsIn(name).includes(id));
     const tests = counted.filter(isOwn);
     const wasRun = (file: string): boolean => tests.some((test) => test.file === file);
     const missing = own.filter((file) => !wasRun(file));
-    // Tests of one file may depend on each other, so a flaky file proves none of its promises.
+    // Tests of one file may depend on each other, so a flaky file makes all its promises flaky.
     const firstFailures = retried.filter(
       (test) => isOwn(test) || (flaky.includes(test.file) && wasRun(test.file)),
     );
@@ -60,8 +60,8 @@ function verdictOf({ tests, missing, firstFailures }: Omit<Row, 'id' | 'says' | 
 }
 
 /**
- * The promises that stand in the way.
- * @param isPartial whether only some tests were run, on the way to a release: then only what is broken does
+ * The promises that fail the run.
+ * @param isPartial whether only some tests were run: then only broken promises count
  */
 export function gapsIn(rows: readonly Row[], isPartial: boolean): Row[] {
   return rows.filter(({ verdict }) => (isPartial ? verdict === 'broken' : verdict !== 'kept'));

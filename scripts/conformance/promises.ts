@@ -22,7 +22,7 @@ export function idsIn(name: string): readonly string[] {
   return IDS.exec(name)?.[1]?.split(', ') ?? [];
 }
 
-/** Every test file that is to show a promise, with the ids that stand in it. */
+/** Every test file that covers a promise, with the IDs in it. */
 export function testFiles(root = ROOT): ReadonlyMap<string, readonly string[]> {
   const files = globSync('{src,scripts,integration}/**/*.test.ts', { cwd: root }).sort();
   const found = files.map((file): [string, string[]] => {

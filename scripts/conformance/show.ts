@@ -7,7 +7,7 @@ const MARKS: Record<Verdict, string> = { kept: '✓', flaky: '~', broken: '✗',
 const describe = (test: TestResult): string => `${test.file}: ${nameOf(test)}`;
 const describeFirst = (test: TestResult): string => `${describe(test)} (failed at the first try)`;
 
-/** The table for people: each promise, and below it what shows it. */
+/** The printed table: each promise, with its tests below it. */
 export function asTable(rows: readonly Row[]): string {
   const lines = rows.flatMap(({ id, says, verdict, tests, missing, firstFailures }) => [
     `${MARKS[verdict]} ${verdict.padEnd(7)}  ${id.padEnd(6)}  ${says}`,
@@ -27,7 +27,7 @@ export function summaryOf(rows: readonly Row[]): string {
 }
 
 /**
- * The table for programs.
+ * The table as JSON.
  * @param about what was tested, such as the version
  */
 export function asJson(rows: readonly Row[], about: object): string {
@@ -36,7 +36,7 @@ export function asJson(rows: readonly Row[], about: object): string {
 
 /**
  * The table as JUnit, which most CI systems show: a test case for each promise.
- * @param gaps those that are to count as failed; what else is not kept counts as skipped
+ * @param gaps promises to report as failed; others that are not kept are reported as skipped
  */
 export function asJunit(rows: readonly Row[], gaps: readonly Row[]): string {
   const testcase = rows.map((row) => {

@@ -20,7 +20,7 @@ interface Crd {
   readonly spec: { readonly versions: readonly [{ readonly schema: { readonly openAPIV3Schema: Schema } }] };
 }
 
-/** The reference of a kind: a table for each object in it, and the rules that hold between its fields. */
+/** The reference of a kind: a table for each object in it, with its validation rules. */
 export function kindReference(definition: KindDefinition): string[] {
   const { kind, description, shortNames } = definition;
   const root = (crdOf(definition) as unknown as Crd).spec.versions[0].schema.openAPIV3Schema;
@@ -44,7 +44,7 @@ function sections(path: string, schema: Schema): string[] {
   return [
     `### ${path}`,
     ...(schema.description === undefined ? [] : [schema.description]),
-    ['| field | type | default | what it is |', '| --- | --- | --- | --- |', ...rows].join('\n'),
+    ['| field | type | default | description |', '| --- | --- | --- | --- |', ...rows].join('\n'),
     ...rulesOf(schema),
     ...fields.flatMap(([name, field]) => {
       const part = field.items ?? field;
@@ -55,7 +55,7 @@ function sections(path: string, schema: Schema): string[] {
 
 const cell = (text: string): string => text.replaceAll('|', '\\|');
 
-/** Messages of the rules, which say what is allowed. */
+/** The messages of the validation rules. */
 function rulesOf(schema: Schema): string[] {
   const rules = schema['x-kubernetes-validations'] ?? [];
   return rules.length === 0
@@ -76,7 +76,7 @@ function typeOf(path: string, schema: Schema): string {
   if (hasSection(schema)) return `[object](#${path.toLowerCase().replaceAll('.', '')})`;
   if (isForeign(schema)) return 'object';
   if (schema.properties !== undefined) return '`{name}`';
-  if (schema.additionalProperties !== undefined) return 'texts by name';
+  if (schema.additionalProperties !== undefined) return 'map of strings';
   if (schema.enum !== undefined) return schema.enum.map((value) => `\`${String(value)}\``).join(', ');
   return (schema.type ?? 'any') + rangeOf(schema);
 }
@@ -86,7 +86,7 @@ function rangeOf({ minimum, maximum }: Schema): string {
   return minimum === undefined ? '' : `, from ${minimum}`;
 }
 
-/** The default of a single value; those of an object stand in its own table. */
+/** The default of a scalar; an object's defaults are in its own table. */
 function standardOf({ default: standard }: Schema): string {
   return standard === undefined || standard === '' || typeof standard === 'object' ? '' : `\`${standard}\``;
 }

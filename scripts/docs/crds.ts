@@ -2,10 +2,7 @@ import { stringify } from 'yaml';
 import { DEFAULT_OPENBAO_VERSION } from '../../src/api/cluster/spec.ts';
 import { crdOf, type KindDefinition } from '../../src/api/crd.ts';
 
-/**
- * Most bytes of a CRD. `kubectl apply` puts the whole of it into an annotation, which may have 262,144; half of that
- * leaves room to grow.
- */
+/** Maximum size of a CRD. `kubectl apply` stores all of it in an annotation, which is limited to 262,144 bytes; this leaves room to grow. */
 const MAX_BYTES = 150_000;
 
 /**
@@ -40,7 +37,7 @@ function chosenDefaults(text: string): string {
   );
 }
 
-/** Text that Helm prints as it stands. */
+/** Escapes text so that Helm prints it unchanged. */
 function escape(text: string): string {
   return text.replaceAll('{{', '{{ "{{" }}');
 }

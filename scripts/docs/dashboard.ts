@@ -1,4 +1,4 @@
-/** Labels that choose clusters, as the variables of the dashboard say. */
+/** Label matchers for the dashboard's variables. */
 const CHOSEN = 'namespace=~"$namespace", name=~"$name"';
 
 /** A panel of the dashboard: one query, drawn over time or, as `now`, with its present value only. */
@@ -6,16 +6,16 @@ export interface Panel {
   readonly title: string;
   readonly description: string;
   readonly query: string;
-  /** What the lines are called, in braces the labels. */
+  /** Legend format, with labels in braces. */
   readonly legend: string;
   /** As Grafana names units. */
   readonly unit: string;
   readonly kind?: 'now';
-  /** From where on a value is a reason to act. */
+  /** The threshold at which a value needs attention. */
   readonly bad?: number;
 }
 
-/** A number of each cluster. Every pod of the operator tells it. */
+/** One series per cluster: every operator pod exports the same value. */
 const each = (query: string, labels = 'namespace, name'): string => `max by (${labels}) (${query})`;
 const backup = (metric: string): string => each(`openbao_backup_${metric}{${CHOSEN}}`);
 const rehearsal = (metric: string): string => each(`openbao_cluster_rehearsal_${metric}{${CHOSEN}}`);
@@ -114,7 +114,7 @@ export const PANELS: Readonly<Record<string, readonly Panel[]>> = {
   Rehearsals: [
     {
       title: 'Time since the last successful rehearsal',
-      description: 'Rehearsals restore the latest backup into a throwaway OpenBao.',
+      description: 'Rehearsals restore the latest backup into a sandbox.',
       query: `time() - ${rehearsal('last_success_timestamp_seconds')}`,
       legend: CLUSTER,
       unit: 's',
@@ -122,7 +122,7 @@ export const PANELS: Readonly<Record<string, readonly Panel[]>> = {
     {
       title: 'Recovery time',
       description:
-        'From the start of the download until the copy was open, without the time that people need.',
+        'From the start of the download until the sandbox is unsealed. A real restore takes longer.',
       query: rehearsal('duration_seconds'),
       legend: CLUSTER,
       unit: 's',

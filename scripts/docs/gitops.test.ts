@@ -114,7 +114,7 @@ test.each<[string, Watched, string, string]>([
   ['a restore that failed', restore('Failed'), 'Degraded', 'Failed'],
   ['a tenant that is served', tenant({}), 'Healthy', 'Current'],
   ['a tenant that asks for too much', tenant({ targetNamespace: 'other' }), 'Degraded', 'Failed'],
-])('%s is shown as what it is by Argo CD and Flux', async (_what, object, health, forFlux) => {
+])('Argo CD and Flux show the right health for %s', async (_what, object, health, forFlux) => {
   expect((await argo(object)).status).toBe(health);
   expect(kstatus(object)).toBe(forFlux);
 });

@@ -23,7 +23,7 @@ function clustersIn(file: string): ClusterManifest[] {
 const clusters = globSync('docs/{,samples/}*.{md,yaml}')
   .filter((file) => file !== RESTORED)
   .flatMap((file) => clustersIn(file).map((cluster) => [file, cluster] as const))
-  // Whoever runs the servers makes their logins.
+  // The logins of external servers are created manually.
   .filter(([, { spec }]) => !('external' in spec));
 
 test.each(clusters)('in the cluster of %s people can log in, and backups too', (_file, { spec }) => {

@@ -5,7 +5,7 @@ import { FILE_METRICS } from '../../src/api/metrics.ts';
 import { registerClusterMetrics } from '../../src/controller/run/metrics.ts';
 import { createMetrics } from '../../src/telemetry/metrics.ts';
 
-/** What there is to know of a metric without asking for its values. */
+/** The metadata of a metric. */
 export interface MetricDescription {
   readonly name: string;
   readonly type: string;
@@ -67,7 +67,7 @@ export function metricsPage(made: string): string {
     made,
     'Both processes of the operator serve them at `:8080/metrics`. Alerts and dashboard: [Monitoring](../monitoring.md).',
     '## Of each cluster',
-    'Read from the status of each OpenBaoCluster when asked, so they are right after a restart too. Every pod of the controller tells ' +
+    'Read from the status of each OpenBaoCluster on each scrape, so they survive a restart. Every controller pod exports ' +
       'the same: take the `max by (namespace, name)`.',
     table(clusterMetrics()),
     '## Of the operator',
@@ -88,5 +88,5 @@ function table(metrics: readonly MetricDescription[]): string {
   const rows = metrics.map(({ name, type, help, labels }) => {
     return `| \`${name}\` | ${type} | ${labels.map((label) => `\`${label}\``).join(', ')} | ${help} |`;
   });
-  return ['| metric | type | labels | what it is |', '| --- | --- | --- | --- |', ...rows].join('\n');
+  return ['| metric | type | labels | description |', '| --- | --- | --- | --- |', ...rows].join('\n');
 }

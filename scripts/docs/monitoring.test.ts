@@ -24,11 +24,8 @@ test.each(queries)('%s asks only for metrics and labels that exist', (_title, qu
   }
 });
 
-test.each(alerts())(
-  '$alert has a runbook that says what it means and what to do',
-  ({ alert, annotations }) => {
-    const page = readFileSync(annotations.runbook_url, 'utf8');
-    expect(page).toContain(`# ${alert}\n`);
-    expect(page).toContain('## What to do');
-  },
-);
+test.each(alerts())('$alert has a runbook with its meaning and what to do', ({ alert, annotations }) => {
+  const page = readFileSync(annotations.runbook_url, 'utf8');
+  expect(page).toContain(`# ${alert}\n`);
+  expect(page).toContain('## What to do');
+});

@@ -6,7 +6,7 @@ import { FAILURES } from '../../src/base/failure.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 
-/** What a run of the executor is given that could not report. */
+/** Failure codes that the controller assigns to a run without a report. */
 const CODE = /code(?:: | = )'([a-z-]+)'/g;
 
 const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8');
@@ -34,7 +34,7 @@ const headings = (page: string): string[] =>
       .replaceAll(' ', '-'),
   );
 
-test('every link to a heading leads to one that is there', () => {
+test('every link to a heading resolves', () => {
   const links = pages.flatMap((page) =>
     [...read(page).matchAll(/\]\(([^):]*)#([^)]+)\)/g)].map(([link, path = '', heading = '']) => ({
       ...{ link: `${page}: ${link}`, heading },
@@ -45,7 +45,7 @@ test('every link to a heading leads to one that is there', () => {
   expect(links.filter(({ target, heading }) => !headings(target).includes(heading))).toEqual([]);
 });
 
-test('a message that names a section of the guide names one that is there', () => {
+test('every section of the manual that a message names exists', () => {
   const code = globSync('src/**/*.ts', { cwd: ROOT }).map(read).join('\n');
   const named = [...code.matchAll(/manual shows[^"]* under \\?"(.*?)\\?"/g)];
   expect(named).not.toHaveLength(0);

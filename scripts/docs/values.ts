@@ -1,6 +1,6 @@
 import { isMap, isScalar, parseDocument, type YAMLMap } from 'yaml';
 
-/** One value of the chart. What it is stands in the comment above it in values.yaml, which everything else is made from. */
+/** One value of the chart. Its description is the comment above it in values.yaml. */
 interface Value {
   readonly name: string;
   readonly description: string;
@@ -14,7 +14,7 @@ type Json = Record<string, unknown>;
 /** Objects whose fields belong to Kubernetes, or to the user. */
 const FOREIGN = new Set(['labels', 'podSecurityContext', 'resources', 'securityContext']);
 
-/** What the entries of a list have to be, where Helm's templates would say nothing useful of others. */
+/** Schemas of list entries, for lists where a wrong entry would cause an obscure template error. */
 const ENTRIES: Readonly<Record<string, Json>> = {
   extraEnv: { type: 'object', required: ['name'], properties: { name: { type: 'string' } } },
 };
@@ -31,7 +31,7 @@ function valuesOf(map: YAMLMap, plain: Json, above: string | null | undefined): 
     const name = String(key.value);
     // The parser gives the comment above the first name to the map.
     const comment = key.commentBefore ?? (index === 0 ? above : undefined);
-    if (!comment) throw new Error(`values.yaml: no comment says what ${name} is`);
+    if (!comment) throw new Error(`values.yaml: ${name} has no comment that describes it`);
     const standard = plain[name];
     const isOurs = isMap(value) && !FOREIGN.has(name);
     return {
@@ -47,7 +47,7 @@ function valuesOf(map: YAMLMap, plain: Json, above: string | null | undefined): 
 export function valuesSchema(values: readonly Value[]): Json {
   const { properties } = objectOf(values) as { properties: Json };
   const enabled = {
-    description: 'Not read here: a chart that has this one as a part may switch it on and off with it.',
+    description: 'Not used here: a parent chart can use it as the condition of this dependency.',
     type: 'boolean',
   };
   return {

@@ -32,7 +32,7 @@ export type Candidate = Readonly<z.output<typeof candidateSchema>>;
 /** Digests of files or IDs of images; undefined for one that is missing. */
 export type Digests = Readonly<Record<string, string | undefined>>;
 
-/** What is now in the place of a candidate. */
+/** The current state of the checkout, and of a candidate's files and images. */
 export interface Observed extends Checkout {
   readonly files: Digests;
   readonly imageIds: Digests;

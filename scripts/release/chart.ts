@@ -23,10 +23,10 @@ function annotate(chart: string, annotations: Readonly<Record<string, string>>):
 
 /** Chart.yaml with what follows from the code: the version, the kinds and the images. */
 export function describeChart(chart: string, version: string): string {
-  const crds = KINDS.map(({ kind, plural, description: says }) => ({
+  const crds = KINDS.map(({ kind, plural, description }) => ({
     ...{ kind, version: API_VERSION.replace(`${GROUP}/`, ''), name: `${plural}.${GROUP}` },
     displayName: kind,
-    description: says,
+    description,
   }));
   const document = annotate(withImageList(chart, APP_IMAGES), { crds: list(crds) });
   for (const field of ['version', 'appVersion']) document.set(field, version);
@@ -75,7 +75,7 @@ export function withImages(values: string, images: AppImages): string {
   return pinned;
 }
 
-/** Replaces one scalar in the text: writing the document again would format all others anew. */
+/** Replaces one scalar in the text, since serializing the document would reformat the rest. */
 function withValue(values: string, path: readonly string[], value: string): string {
   const node = parseDocument(values).getIn(path, true);
   if (!isScalar(node) || !node.range) throw new Error(`values.yaml has no ${path.join('.')}: add it there.`);

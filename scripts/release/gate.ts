@@ -13,7 +13,7 @@ import {
 } from './candidate.ts';
 import type { Checkout } from './checkout.ts';
 
-/** The verdict lies beside its candidate: `dist/` does not survive the next bundle. */
+/** The verdict is stored with its candidate: the next bundle clears `dist/`. */
 export const VERDICT_FILE = 'verdict.json';
 
 const verdictSchema = z.object({

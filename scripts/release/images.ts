@@ -83,7 +83,7 @@ async function pushAs(images: AppImages, registry: string, tag: string): Promise
   }
 }
 
-/** Gets Node for a processor, whose package is installed only on machines of that kind, and holds it to the lock file. */
+/** Downloads Node for an architecture, whose package npm installs only on such machines, and checks it against the lock file. */
 async function unpackNode(name: (typeof NODES)[Architecture], path: string): Promise<void> {
   const { version, integrity } = lock.packages[`node_modules/${name}`];
   const scratch = await mkdtemp(join(tmpdir(), 'node-'));

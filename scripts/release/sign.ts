@@ -53,7 +53,7 @@ export async function signFile(path: string): Promise<string | undefined> {
   return undefined;
 }
 
-/** Whether a program is there and has something to say. */
+/** Whether a program is installed and prints something. */
 async function works(program: string, ...args: readonly string[]): Promise<boolean> {
   try {
     return (await run(program, args)) !== '';

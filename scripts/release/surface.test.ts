@@ -5,7 +5,7 @@ import { breaksIn, readSurface } from './surface.ts';
 
 const RELEASED = join(import.meta.dirname, '../../integration/released/surface.txt');
 
-test('all that was released is still there, and takes what it took', async () => {
+test('everything that was released still exists, and accepts the same values', async () => {
   const released = (await readFile(RELEASED, 'utf8')).trimEnd().split('\n');
   expect(released.length).toBeGreaterThan(400);
   expect(breaksIn(released, await readSurface())).toEqual([]);
@@ -15,7 +15,7 @@ test.each([
   ['a field that is gone', 'a.b: string', 'a.c: string', 'a.b is gone'],
   ['another type', 'a: integer', 'a: string', 'a was integer, and is string'],
   ['a value that is gone', 'a: string x|y', 'a: string x|z', 'a takes only x or z'],
-  ['a choice where everything could stand', 'a: string', 'a: string x|y', 'a takes only x or y'],
+  ['an enum where any value was allowed', 'a: string', 'a: string x|y', 'a takes only x or y'],
   ['a field that has to be given', 'a.b: string', 'a.b: string, required', 'a.b has become required'],
   ['a new one of that kind', 'a: object', 'a: object\na.b: string, required', 'a.b has become required'],
   ['another variable of a flag', '--a: A', '--a: B', '--a was A, and is B'],

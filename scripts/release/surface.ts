@@ -1,6 +1,6 @@
 /**
- * Prints what users of this checkout may rely on: `node scripts/release/surface.ts > integration/released/surface.txt`.
- * A release is held to that of the release before.
+ * Prints the public surface of this checkout: `node scripts/release/surface.ts > integration/released/surface.txt`. Each release must keep
+ * that of the previous one.
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -35,10 +35,10 @@ export interface Crd {
   };
 }
 
-/** What may stand at a place of a schema. */
+/** The allowed type and values at a path of a schema. */
 interface Place {
   readonly type: string;
-  /** Empty where each value of the type may stand. */
+  /** Empty if any value of the type is allowed. */
   readonly values: readonly string[];
   readonly required: boolean;
 }
@@ -83,7 +83,7 @@ export function surfaceOfCrd({ spec: { names, versions } }: Crd): string[] {
   ];
 }
 
-/** What of one surface is missing in another, or takes less there. */
+/** What is missing or more restrictive in the current surface than in the released one. */
 export function breaksIn(released: readonly string[], current: readonly string[]): string[] {
   const [before, now] = [placesOf(released), placesOf(current)];
   const broken = [...before].flatMap(([name, was]) => {
@@ -111,7 +111,7 @@ function placesIn(name: string, schema: Schema, required = false): string[] {
   ];
 }
 
-/** What may stand inside: fields, with whether they are required, entries of a list, and fields that users name. */
+/** The children of a schema: fields, with whether they are required, list items, and map values. */
 function partsOf(schema: Schema): [name: string, schema: Schema, required: boolean][] {
   const { properties = {}, required = [], items, additionalProperties = false } = schema;
   const others = schema['x-kubernetes-preserve-unknown-fields'] === true || additionalProperties;

@@ -28,7 +28,7 @@ test('notices a file that was moved away and back', async () => {
   await expect(requireUnchanged()).rejects.toThrow('src/a.ts changed during this run');
 });
 
-test('refuses ignored sources, and files whose changes Git is told not to see', async () => {
+test('refuses ignored sources, and files whose changes are hidden from Git', async () => {
   await using folder = await repository();
   await writeFile(join(folder.path, 'src/debug.log'), '');
   await run('git', ['-C', folder.path, 'update-index', '--assume-unchanged', 'src/a.ts']);

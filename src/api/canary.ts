@@ -1,8 +1,6 @@
 /**
- * The canary: a date that the operator writes into each OpenBao that it runs, and that a rehearsal reads back from a backup.
- *
- * It stands in the configuration of the operator's own login, in a field that OpenBao stores and does not use. The operator can write
- * nothing else: it has no right to any secret, also not in clusters that were set up by earlier releases.
+ * The canary is a timestamp that the operator writes into each managed OpenBao, and that a rehearsal reads back from a backup. It is stored
+ * in an unused field of the operator's own login configuration, because the operator may not write any secret.
  */
 export const CANARY_PATH = 'auth/openbao-operator/config';
 
@@ -13,7 +11,7 @@ export function canaryOf(time: Date): string {
   return `${PREFIX}${time.toISOString()}`;
 }
 
-/** When a canary was written; undefined if the text is none. */
+/** When a canary was written; undefined if the text is not a canary. */
 export function readCanary(text: unknown): Date | undefined {
   if (typeof text !== 'string' || !text.startsWith(PREFIX)) return undefined;
   const time = new Date(text.slice(PREFIX.length));

@@ -11,7 +11,7 @@ export interface Column {
   readonly priority?: number;
 }
 
-/** What a kind is made of besides its schemas. */
+/** The definition of a custom resource. */
 export interface KindDefinition {
   readonly kind: string;
   readonly plural: string;
@@ -20,7 +20,7 @@ export interface KindDefinition {
   readonly spec: z.ZodType;
   readonly status: z.ZodType;
   readonly columns: readonly Column[];
-  /** Whether `kubectl scale` sets `spec.replicas`. Autoscalers cannot: they would have to be told which pods to measure. */
+  /** Whether `kubectl scale` sets `spec.replicas`. Autoscalers cannot, since the scale subresource has no selector. */
   readonly scales?: boolean;
   /** Rules about the whole object, its name included. */
   readonly rules?: readonly { readonly rule: string; readonly message: string }[];
@@ -55,7 +55,7 @@ export function crdOf(definition: KindDefinition): Json {
               properties: {
                 apiVersion: { type: 'string' },
                 kind: { type: 'string' },
-                // The longest name there is: what a rule may cost is reckoned from it.
+                // The maximum name length, from which the API server estimates the cost of rules.
                 metadata: { type: 'object', properties: { name: { type: 'string', maxLength: 253 } } },
                 spec: structural(definition.spec),
                 status: structural(definition.status),
@@ -69,15 +69,15 @@ export function crdOf(definition: KindDefinition): Json {
   };
 }
 
-/** The schema in the form that CRDs take. */
+/** Converts a schema to the structural form that CRDs require. */
 function structural(schema: z.ZodType): Json {
   const json = z.toJSONSchema(schema, { target: 'openapi-3.0', io: 'input' }) as Json;
   return fit(json, false);
 }
 
 /**
- * Takes away what a structural schema may not have: `additionalProperties` beside preserved fields, formats that the
- * API server does not know, and defaults inside list items, which GitOps tools would see as a difference for ever.
+ * Removes what a structural schema must not have: `additionalProperties` next to preserved fields, formats unknown to the API server, and
+ * defaults inside list items, which GitOps tools would report as permanent drift.
  */
 function fit(schema: Json, inList: boolean): Json {
   const { type, description, additionalProperties, default: standard, ...others } = schema;
@@ -94,10 +94,10 @@ function fit(schema: Json, inList: boolean): Json {
     items: items === undefined ? undefined : fit(items as Json, true),
     properties: properties && Object.fromEntries(fields.map(([name, field]) => [name, fit(field, inList)])),
   };
-  return Object.fromEntries(Object.entries(fitting).filter(([, value]) => !saysNothing(value)));
+  return Object.fromEntries(Object.entries(fitting).filter(([, value]) => !isImplicitBound(value)));
 }
 
-/** Whole numbers come with the bounds of JavaScript's own. */
-function saysNothing(value: unknown): boolean {
+/** Zod adds JavaScript's safe-integer bounds to every integer. */
+function isImplicitBound(value: unknown): boolean {
   return value === undefined || (typeof value === 'number' && Math.abs(value) === Number.MAX_SAFE_INTEGER);
 }

@@ -16,7 +16,7 @@ const MAX_REHEARSED_NAME = 42;
 /** Longest name of a restore: those of its Jobs, such as `<name>-snapshot`, may have 63 characters. */
 export const MAX_RESTORE_NAME = 52;
 
-/** The status of a new object. Without it, tools that wait for `observedGeneration` would take it for done. */
+/** The status of a new object. Without it, tools that wait for `observedGeneration` would consider it reconciled. */
 const UNSEEN = { observedGeneration: -1 };
 
 /** The kinds that the operator serves. The CRDs and the API reference are made from them. */
@@ -52,7 +52,7 @@ export const KINDS: readonly KindDefinition[] = [
       { name: 'Members', type: 'string', jsonPath: '.status.members' },
       { name: 'Sealed', type: 'boolean', jsonPath: '.status.sealed' },
       { name: 'Last backup', type: 'date', jsonPath: '.status.backup.lastAttemptTime' },
-      { name: 'Last proven', type: 'date', jsonPath: '.status.backup.lastSuccess.time' },
+      { name: 'Last verified', type: 'date', jsonPath: '.status.backup.lastSuccess.time' },
       AGE,
       { name: 'Leader', type: 'string', jsonPath: '.status.leader', priority: 1 },
       { name: 'Next backup', type: 'string', jsonPath: '.status.backup.nextRun', priority: 1 },

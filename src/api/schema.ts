@@ -6,7 +6,7 @@ export interface CelRule {
   readonly rule: string;
   /** What is wrong, what is allowed, and the fix. */
   readonly message: string;
-  /** The field that the message is about, where it is not the one that has the rule: `.azure.storageAccount`. */
+  /** The field that the message refers to, if not the one with the rule: `.azure.storageAccount`. */
   readonly fieldPath?: string;
 }
 
@@ -28,16 +28,16 @@ export function foreign(description: string): z.ZodOptional<z.ZodRecord<z.ZodStr
 /** An amount as Kubernetes writes it: 500m, 1.5Gi. */
 const AMOUNT = /^[0-9]+(\.[0-9]+)?([numkMGTPE]|[KMGTPE]i|[eE][0-9]+)?$/;
 
-/** Amounts by name, such as a quota has them. */
+/** Quantities by resource name, as in a quota. */
 export function amounts(description: string): z.ZodOptional<z.ZodRecord<z.ZodString, z.ZodString>> {
   return z.record(z.string(), z.string().regex(AMOUNT)).optional().describe(description);
 }
 
-/** Requests and limits of a container. Kubernetes answers a wrong amount with an error that looks like one of its own. */
+/** Requests and limits of a container. Validated here, since Kubernetes reports an invalid quantity like an internal error. */
 export function resources(description: string): ReturnType<typeof foreign> {
   const listed = {
     type: 'object',
-    // Untyped, since 0.5 is as good as "500m": the pattern is only for texts.
+    // Untyped, since both 0.5 and "500m" are valid. The pattern applies only to strings.
     additionalProperties: {
       pattern: AMOUNT.source,
       'x-kubernetes-preserve-unknown-fields': true,
@@ -51,15 +51,14 @@ export function textMap(description: string): z.ZodOptional<z.ZodRecord<z.ZodStr
   return z.record(z.string(), z.string()).optional().describe(description);
 }
 
-/** Text that, where it is given, is not empty. */
+/** A non-empty string. */
 export function nonEmptyText(description: string): z.ZodString {
   return z.string().min(1, 'must not be empty').describe(description);
 }
 
 /**
- * Text of a certain form, which both JavaScript and RE2 understand.
- *
- * A rule, not a `pattern`: for that the API server would show the expression in place of `message`.
+ * A string that matches a pattern valid in both JavaScript and RE2. It is a rule, since for a `pattern` the API server would show the
+ * expression instead of `message`.
  */
 export function shaped(form: RegExp, message: string, limit = 100): z.ZodString {
   const schema = z
@@ -78,10 +77,8 @@ export function duration(description: string): z.ZodString {
 }
 
 /**
- * The name of a Secret beside the resource that refers to it.
- *
- * `namespace` is declared only to be refused: a field that the schema does not know would be dropped in silence, and
- * the Secret of the wrong namespace be read.
+ * A reference to a Secret in the same namespace. `namespace` is declared only to reject it: an unknown field would be dropped silently, and
+ * the wrong Secret read.
  */
 export function secretRef(
   description: string,

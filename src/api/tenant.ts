@@ -29,7 +29,7 @@ export const tenantStatusSchema = z.object({
     ),
 });
 
-/** What the provisioner has seen of a tenant. */
+/** The status that the provisioner writes. */
 export type TenantStatus = z.output<typeof tenantStatusSchema>;
 
 /** An OpenBaoTenant as the API server stores it. */

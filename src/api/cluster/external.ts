@@ -15,7 +15,7 @@ export const externalSchema = withRules(
       .min(1)
       .max(16)
       .describe(
-        'URL of each server, or one URL whose name stands for all of them, such as that of a headless Service. With a load ' +
+        'URL of each server, or one URL whose name resolves to all of them, such as that of a headless Service. With a load ' +
           'balancer or a name that leads to standbys only, backups fail.',
       ),
     caSecretRef: secretRef(
@@ -29,7 +29,7 @@ export const externalSchema = withRules(
   },
 );
 
-/** Optional fields that only servers of the operator have, and what to do instead. */
+/** Optional fields that apply only to managed servers, with the alternative for external ones. */
 const ONLY_OWN: Readonly<Record<string, string>> = {
   image: '',
   configuration: '',
@@ -50,8 +50,8 @@ const ONLY_OWN: Readonly<Record<string, string>> = {
 };
 
 /**
- * The same for fields that the API server fills in: whether they are as they are without being set. Not `version`, whose default
- * changes with each installation: an object that is stored must never be refused for it.
+ * The same for fields with defaults: CEL that checks whether each still has its default. `version` is excluded, since its default differs
+ * between installations and a stored object must never be rejected because of it.
  */
 const UNSET: Readonly<Record<string, string>> = {
   profile: "self.profile == 'Development'",

@@ -103,14 +103,14 @@ const further = withRules(
       .enum(['Leader', 'Standbys', 'All'])
       .default('Leader')
       .describe(
-        'Members behind the Service. The default is Leader. Standbys forward what they cannot answer to the leader.',
+        'Members behind the Service. The default is Leader. Standbys forward requests that they cannot serve to the leader.',
       ),
     ...serviceFields,
   }),
   ...SERVICE_RULES,
 );
 
-/** An address or a range of them, of a proxy that OpenBao trusts. */
+/** Addresses or CIDR ranges of proxies that OpenBao trusts. */
 const proxies = (description: string) =>
   z
     .array(
@@ -185,8 +185,8 @@ export const networkSchema = z.object({
     .boolean()
     .default(false)
     .describe(
-      'Let members reach only each other, DNS and the Kubernetes API, whatever network.allow.members says. Set it before you restore ' +
-        'a backup of a cluster that is still in use: the restored copy would revoke leases and change passwords of that cluster.',
+      'Let members reach only each other, DNS and the Kubernetes API, regardless of network.allow.members. Set it before you restore ' +
+        'a backup of a cluster that is still in use: the restored cluster would revoke its leases and change its passwords.',
     ),
   listener: listener.optional().describe('Settings of the OpenBao listener, named as in OpenBao.'),
   allow: allow

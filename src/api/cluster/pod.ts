@@ -2,10 +2,10 @@ import * as z from 'zod';
 import { textMap, withRules, nonEmptyText, type CelRule } from '../schema.ts';
 import { variables } from './variables.ts';
 
-/** Fields beside those that are declared belong to Kubernetes, and are checked there. */
+/** Undeclared fields are passed on to Kubernetes, which validates them. */
 const OPEN = { 'x-kubernetes-preserve-unknown-fields': true } as const;
 
-/** What has a name that is there once. */
+/** Marks a list whose items have a unique key. */
 const byName = (key = 'name') => ({
   'x-kubernetes-list-type': 'map',
   'x-kubernetes-list-map-keys': [key],
@@ -22,7 +22,7 @@ export const serverVariables = variables({
     'the operator sets this variable itself: leave it out. Each member has its own name, addresses and seal',
 });
 
-/** Names of the volumes that members have in any case. */
+/** Names of the built-in volumes of members. */
 const VOLUMES = ['config', 'bootstrap', 'tls', 'unseal', 'registry', 'tmp', 'data'];
 
 const volumes = z
@@ -73,7 +73,7 @@ const port = withRules(
   },
 );
 
-/** Containers beside OpenBao. */
+/** Additional containers of a member. */
 const containers = (description: string) =>
   z
     .array(
@@ -106,7 +106,7 @@ export function serviceAccountTemplate(description: string): z.ZodOptional<typeo
   return accountTemplate.optional().describe(description);
 }
 
-/** What the pods of members have besides OpenBao, under the names that Kubernetes and its operators use. */
+/** Additions to the pods of members, named as in Kubernetes and other operators. */
 export const podFields = {
   serviceAccountTemplate: serviceAccountTemplate(
     'ServiceAccount of the members, for a seal that uses workload identity. Members restart when its annotations change.',

@@ -15,10 +15,10 @@ const secretPath = withRules(
 /** The only seal of members that a rehearsal pod cannot use: the library of the device is in the image of the members. */
 export const DEVICE_SEAL = 'pkcs11';
 
-/** Bytes of disk space to reserve for each byte of a backup. Up to 3.9 were measured for a copy and its spool. */
+/** Disk space to reserve, as a multiple of the backup size. A sandbox and its spool were measured at up to 3.9. */
 export const SPACE_FACTOR = 5;
 
-/** Variables with this prefix go to the copy, without the prefix: a seal may need other credentials than the store. */
+/** Variables with this prefix are passed to the sandbox without it: the seal may need other credentials than the store. */
 export const SERVER_ENV = 'REHEARSAL_ENV_';
 
 /** `spec.backup.rehearsal` of an OpenBaoCluster. */
@@ -31,18 +31,18 @@ export const rehearsalSchema = z.object({
     .min(1, 'must be at least 1')
     .max(10_000, 'must be at most 10000')
     .optional()
-    .describe('Rehearse when so many backups have been made since the last rehearsal.'),
+    .describe('Rehearse after this many backups since the last rehearsal.'),
   secretPath: secretPath
     .optional()
     .describe(
       'API path of a secret that each backup must contain, such as secret/data/canary. Its value is never shown.',
     ),
   image: nonEmptyText(
-    'Image of OpenBao for the copy. The default is that of the members; with external, the version that the servers report.',
+    'OpenBao image of the sandbox. The default is that of the members; with external, the version that the servers report.',
   ).optional(),
   sealSecretRef: secretRef(
     'external: Secret with seal.json, which has the seal stanza of the servers in JSON, and the files that it names, under ' +
-      '/openbao/unseal. Without it, no copy is unsealed.',
+      '/openbao/unseal. Without it, the sandbox stays sealed.',
   ).optional(),
   serviceAccountTemplate: serviceAccountTemplate(
     'Gives rehearsals their own ServiceAccount, <cluster>-rehearsal-serviceaccount, for a seal that uses workload identity. Without ' +
@@ -56,7 +56,7 @@ export const rehearsalSchema = z.object({
   env: serverVariables
     .optional()
     .describe(
-      "Additional environment variables of the copy, such as credentials of its seal. It has those of the members' env anyway.",
+      "Additional environment variables of the sandbox, such as credentials of its seal. It also gets the members' env.",
     ),
 });
 

@@ -24,15 +24,15 @@ export interface OpenBaoCluster {
   readonly status?: ClusterStatus;
 }
 
-/** Whether others run the servers of a cluster. That never changes. */
+/** Whether the servers are external, not run by the operator. Immutable. */
 export function isExternal({ spec }: Pick<OpenBaoCluster, 'spec'>): boolean {
   return (spec as Partial<ClusterSpec> | undefined)?.external !== undefined;
 }
 
 /**
- * The spec of a stored cluster with all defaults, also those that are younger than the object.
- * @param defaultVersion of OpenBao for a cluster without a spec. Every other one has got a version from the API server
- * @throws {Failure} `config` for an object that an older CRD let in and this version cannot take
+ * The spec of a stored cluster with all defaults, including those added after it was stored.
+ * @param defaultVersion OpenBao version of a cluster without a spec; the API server sets it for all others
+ * @throws {Failure} `config` for an object that an older CRD accepted, but that is invalid now
  */
 export function specOf(
   cluster: Pick<OpenBaoCluster, 'spec'>,

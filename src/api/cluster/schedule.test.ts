@@ -11,6 +11,6 @@ test.each([
   expect(field.parse(text)).toBe(expected);
 });
 
-test('a week has no day 7, and the message tells how to write Sunday', () => {
+test('rejects weekday 7, and explains how to write Sunday', () => {
   expect(() => field.parse('0 3 * * 7')).toThrow('Sunday is 0 or SUN');
 });

@@ -19,10 +19,10 @@ const FIELDS = [
 ];
 const NAMED = '@(yearly|annually|monthly|weekly|daily|midnight|hourly)';
 
-/** Spaces, tabs and line breaks: a block of YAML ends with one. */
+/** Whitespace, including line breaks: a YAML block scalar ends with one. */
 const SPACE = '[ \\t\\r\\n]';
 
-/** A schedule that a CronJob takes. What no pattern can see, such as a range from 5 to 3, the CronJob refuses later. */
+/** A CronJob schedule. Errors that a pattern cannot detect, such as the range 5-3, are rejected later by the CronJob. */
 export function schedule(description: string): z.ZodString {
   const form = `^${SPACE}*(${FIELDS.join(`${SPACE}+`)}|${NAMED})${SPACE}*$`;
   return shaped(
@@ -34,7 +34,7 @@ export function schedule(description: string): z.ZodString {
     .describe(description);
 }
 
-/** `JAN` as an expression that also takes `Jan` and `jan`: rules know no flag for it. */
+/** A case-insensitive pattern for a name such as `JAN`, written without a flag so that it also works in CEL rules. */
 function anyCase(name: string): string {
   return name.replaceAll(/./g, (letter) => `[${letter}${letter.toLowerCase()}]`);
 }

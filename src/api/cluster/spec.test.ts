@@ -6,7 +6,7 @@ test.each(guideExamples())('takes example %s', (_title, { spec }) => {
   expect(specOf({ spec })).toMatchObject({ replicas: 3, tls: { mode: 'OperatorManaged' } });
 });
 
-test('a cluster without a spec is whole', () => {
+test('a cluster without a spec gets all defaults', () => {
   expect(specOf({})).toMatchObject({
     storage: { size: '10Gi' },
     unseal: { type: 'static' },
@@ -15,7 +15,7 @@ test('a cluster without a spec is whole', () => {
   });
 });
 
-test('what is wrong is named with its field', () => {
+test('an error names its field', () => {
   const spec = merge(SMALLEST.spec, { backup: { retention: { maxAge: '7d' } } });
   expect(() => specOf({ spec })).toThrow('spec.backup.retention.maxAge: is not a duration');
 });

@@ -10,8 +10,8 @@ import { unsealSchema } from './unseal.ts';
 import { upgradeSchema } from './upgrade.ts';
 
 /**
- * Version of OpenBao that a new cluster gets when it names none: the newest one on which all suites have passed. `make docs`
- * puts it into the chart, where an installation may choose another one.
+ * Default OpenBao version of new clusters: the newest one that has passed all test suites. `make docs` writes it into the chart, where an
+ * installation can override it.
  */
 export const DEFAULT_OPENBAO_VERSION = '2.6.2';
 
@@ -34,11 +34,11 @@ const storage = withRules(
   },
 );
 
-/** A letter or digit of any script: the operator writes names of other scripts into the certificate as DNS has them. */
+/** A letter or digit of any script: the operator converts internationalized names to Punycode for the certificate. */
 const LETTER = String.raw`\p{L}\p{M}\p{N}_`;
 const LABEL = `[${LETTER}]([-${LETTER}]*[${LETTER}])?`;
 
-/** A name in a certificate. Only the API server checks it: what was stored before must not block its cluster. */
+/** A name in a certificate. Only the API server validates it, so that a name stored earlier cannot block its cluster. */
 const extraName = withRules(z.string().meta({ maxLength: 253 }), {
   rule:
     `self.matches(r"^(\\*\\.)?${LABEL}(\\.${LABEL})*$") || ` +
@@ -72,7 +72,7 @@ const tls = withRules(
   },
 );
 
-/** What the operator writes in the server's configuration, with its type and the way to have a say in it. */
+/** Server settings that the operator writes, each with its type and the field to use instead. */
 const WRITTEN_BY_OPERATOR = {
   storage: ['object', 'set spec.storage'],
   listener: ['object', 'set spec.tls for certificates, and spec.network.listener for other settings'],
@@ -82,7 +82,7 @@ const WRITTEN_BY_OPERATOR = {
   cluster_addr: ['string', 'each member has its own'],
 } as const;
 
-/** Settings of the server, but those that the operator writes. */
+/** Server settings, except those that the operator writes. */
 function configuration(description: string): ReturnType<typeof foreign> {
   const written = Object.entries(WRITTEN_BY_OPERATOR);
   // A rule sees only fields that the schema declares with a type.
@@ -105,8 +105,8 @@ export const clusterSpecSchema = withRules(
     external: externalSchema
       .optional()
       .describe(
-        'An OpenBao that others run, such as that of the official Helm chart, to back up: the operator runs no server, and changes ' +
-          'nothing in this one. Only backup, imagePullSecrets and paused have an effect beside it.',
+        'An existing OpenBao to back up, such as one installed by the official Helm chart. The operator does not run or change ' +
+          'its servers. Of the other fields, only backup, imagePullSecrets and paused apply.',
       ),
     profile: z
       .enum(['Development', 'Hardened'])

@@ -30,7 +30,7 @@ const plugin = withRules(
   }),
   {
     rule: 'has(self.image) != has(self.file)',
-    message: 'give either image or file, to say where the plugin is',
+    message: 'give either image or file as the source of the plugin',
   },
   {
     rule: 'has(self.image) == has(self.version)',

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { shaped, withRules, nonEmptyText, type CelRule } from '../schema.ts';
 import { SETTINGS, type Setting, type SettingName } from '../settings.ts';
 
-/** Settings of the executor that the operator knows itself. */
+/** Executor settings that the operator derives itself. */
 const KNOWN = [
   'address',
   'caFile',
@@ -15,14 +15,14 @@ const KNOWN = [
   'reportFile',
 ] as const satisfies SettingName[];
 
-/** A setting of the executor that the operator gives: it has a field in `spec.backup`, or only the operator knows it. */
+/** An executor setting that the operator sets, from a field of `spec.backup` or by itself. */
 export type GivenSetting =
   | (typeof KNOWN)[number]
   | {
       [Name in SettingName]: (typeof SETTINGS)[Name] extends { readonly field: string } ? Name : never;
     }[SettingName];
 
-/** Variable with the file of the token that AWS takes. */
+/** Variable with the path of the AWS web identity token. */
 export const AWS_TOKEN_FILE = 'AWS_WEB_IDENTITY_TOKEN_FILE';
 
 /** Variables that users set before there was a field for them. Their own value takes precedence. */
@@ -71,8 +71,8 @@ const fields = {
 };
 
 /**
- * Variables of a container. The API server refuses a name that is there twice.
- * @param reserved refuses names that the operator gives itself
+ * Environment variables of a container. The API server rejects duplicate names.
+ * @param reserved rejects names that the operator sets itself
  */
 export function variables(reserved: CelRule): z.ZodArray<z.ZodObject<typeof fields>> {
   const variable = withRules(z.object({ ...fields, name: withRules(fields.name, reserved) }), {

@@ -19,7 +19,7 @@ export const SMALLEST: ClusterManifest = {
   spec: { backup: { jwtAuthRole: 'backup', target: { bucket: 'openbao-backups' } } },
 };
 
-/** The manifests of the backup guide: whole ones as they stand, parts of a spec put into the smallest cluster. */
+/** The manifests of the backup guide: complete ones unchanged, and fragments merged into the smallest cluster. */
 export function guideExamples(): [title: string, manifest: ClusterManifest][] {
   const text = readFileSync(join(import.meta.dirname, 'examples.yaml'), 'utf8');
   return parseAllDocuments(text).map((document, index) => {
@@ -29,7 +29,7 @@ export function guideExamples(): [title: string, manifest: ClusterManifest][] {
   });
 }
 
-/** `base` with the fields of `more`, object by object. */
+/** Deep-merges `more` into `base`. */
 export function merge<T>(base: T, more: unknown): T {
   if (!isFields(base) || !isFields(more)) return more as T;
   const merged = Object.entries(more).map(([name, value]) => [name, merge(base[name], value)]);
