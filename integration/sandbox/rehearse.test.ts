@@ -1,4 +1,4 @@
-import { readdir, readFile, writeFile } from 'node:fs/promises';
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import type { ExecutorReport } from '../../src/api/report.ts';
@@ -7,8 +7,12 @@ import { CLUSTER, ExecutorHarness } from '../executor/harness.ts';
 import { Folder } from '../servers/folder.ts';
 import { MinioServer } from '../servers/minio.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
+import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
 import { ExecutorContainer, transitSealAt } from './executor-container.ts';
+
+const folder = shared(() => Folder.start());
+const container = shared(() => ExecutorContainer.start(folder().address));
 
 /** Plugins that members may have beside their seal. A rehearsal has neither their folder nor their registry. */
 const OTHER_PLUGINS = {
@@ -17,7 +21,7 @@ const OTHER_PLUGINS = {
   plugin: [{ secret: { aws: { image: 'localhost:1/aws', version: 'v1', sha256sum: 'a'.repeat(64) } } }],
 };
 
-/** Overwrites ten bytes near the end of the latest backup, and tells the keys of all backups. */
+/** Overwrites ten bytes near the end of the latest backup, and returns the keys of all backups. */
 async function damageLatest({ bucket }: ExecutorHarness): Promise<string[]> {
   const keys = (await readdir(bucket, { recursive: true })).filter((key) => key.endsWith('.snap')).sort();
   const file = join(bucket, keys.at(-1) ?? '');
@@ -26,35 +30,34 @@ async function damageLatest({ bucket }: ExecutorHarness): Promise<string[]> {
   return keys;
 }
 
-/** Rehearses the latest backup of a cluster with a seal, and tells the report. */
-async function rehearse(rig: ExecutorHarness, folder: Folder, seal: object | undefined, ...args: string[]) {
-  await using sandbox = await ExecutorContainer.start(folder.address);
-  const file = join(folder.address, 'seal.json');
+/** Rehearses the latest backup of a cluster with a seal, and returns the report. */
+async function rehearse(harness: ExecutorHarness, seal: object | undefined, ...args: string[]) {
+  const file = join(folder().address, 'seal.json');
   await writeFile(file, JSON.stringify({ seal: [seal], ...OTHER_PLUGINS }));
   const given = seal === undefined ? [] : [`--seal-file=${file}`];
-  const report = join(folder.address, 'report.json');
-  const { exitCode } = await sandbox.execute(
+  const report = join(folder().address, 'report.json');
+  const { exitCode } = await container().execute(
     ['rehearse', '--server-binary=/openbao/bao', `--report-file=${report}`, ...given, ...args],
-    { ...targetEnv(folder.target(rig.bucket)), BACKUP_CLUSTER: CLUSTER },
+    { ...targetEnv(folder().target(harness.bucket)), BACKUP_CLUSTER: CLUSTER },
   );
   const { rehearsal, failure, inventory } = JSON.parse(await readFile(report, 'utf8')) as ExecutorReport;
+  await rm(report);
   return { exitCode, rehearsal, failure, inventory };
 }
 
-test('a static seal opens the copy, in which a known secret is read; a damaged backup is passed over', async () => {
+test('a static seal opens the sandbox, in which a known secret is read; a damaged backup is skipped', async () => {
   const audit = [{ type: 'file', path: 'main', options: { file_path: '/tmp/audit.log' } }];
   await using openbao = await OpenBaoServer.start({ config: { audit } });
-  await using folder = await Folder.start();
-  const rig = await ExecutorHarness.on(openbao, folder);
+  const harness = await ExecutorHarness.on(openbao, folder());
   await openbao.setSecret('canary', 'sings');
   const seal = { static: { current_key_id: 'test-key', current_key: openbao.sealKey } };
   await openbao.write('sys/namespaces/team', {});
   await openbao.write('team/sys/mounts/kv', { type: 'kv' });
   await openbao.write('team/kv/a', { value: 'a' });
   await openbao.write('sys/namespaces/api-lock/lock/team', {});
-  expect(await rig.run(['backup'])).toMatchObject({ exitCode: 0 });
+  expect(await harness.run(['backup'])).toMatchObject({ exitCode: 0 });
   const secret = '--secret=secret/canary';
-  const whole = await rehearse(rig, folder, seal, secret);
+  const whole = await rehearse(harness, seal, secret);
   expect(whole).toMatchObject({ exitCode: 0, rehearsal: { level: 4, mounts: expect.any(Number) } });
   expect(whole).toMatchObject({
     inventory: { count: 1 },
@@ -65,16 +68,16 @@ test('a static seal opens the copy, in which a known secret is read; a damaged b
     'sealed or locked namespaces: team/',
   ]);
 
-  expect(await rig.run(['backup'])).toMatchObject({ exitCode: 0 });
-  const [older, newer] = await damageLatest(rig);
-  expect(await rehearse(rig, folder, seal, secret)).toMatchObject({
+  expect(await harness.run(['backup'])).toMatchObject({ exitCode: 0 });
+  const [older, newer] = await damageLatest(harness);
+  expect(await rehearse(harness, seal, secret)).toMatchObject({
     exitCode: 17,
     failure: { code: 'snapshot-unproven', message: expect.stringContaining(`${older} reached level 4`) },
     rehearsal: { level: 4, key: older, damaged: [newer] },
   });
 
   const other = { static: { current_key_id: 'other-key', current_key: '7'.repeat(64) } };
-  expect(await rehearse(rig, folder, other, older ?? '')).toMatchObject({
+  expect(await rehearse(harness, other, older ?? '')).toMatchObject({
     exitCode: 44,
     failure: {
       code: 'rehearsal-failed',
@@ -85,69 +88,66 @@ test('a static seal opens the copy, in which a known secret is read; a damaged b
   });
 });
 
-test('REH-8: a seal that needs a network opens the copy, and a lost key is told from a damaged backup', async () => {
+test('REH-8: a seal that needs a network opens the sandbox, and a lost key is distinguished from a damaged backup', async () => {
   await using keeper = await OpenBaoServer.start();
   const seal = await transitSealAt(keeper);
   await using openbao = await OpenBaoServer.start({ config: { seal } });
-  await using folder = await Folder.start();
-  const rig = await ExecutorHarness.on(openbao, folder);
+  const harness = await ExecutorHarness.on(openbao, folder());
   await openbao.setSecret('canary', 'sings');
   await openbao.write('sys/rotate', {});
-  expect(await rig.run(['backup'])).toMatchObject({ exitCode: 0 });
-  const opened = await rehearse(rig, folder, seal, '--secret=secret/canary');
+  expect(await harness.run(['backup'])).toMatchObject({ exitCode: 0 });
+  const opened = await rehearse(harness, seal, '--secret=secret/canary');
   expect(opened).toMatchObject({ exitCode: 0, rehearsal: { level: 4 } });
-  expect(await rehearse(rig, folder, undefined, '--secret=secret/canary')).toMatchObject({
+  expect(await rehearse(harness, undefined, '--secret=secret/canary')).toMatchObject({
     exitCode: 0,
     rehearsal: { level: 2, why: expect.stringMatching(/transit seal.*secret\/canary was not looked for/) },
   });
 
   const failed = (message: RegExp) => ({ code: 'rehearsal-failed', message: expect.stringMatching(message) });
   await keeper.write('transit/keys/other', {});
-  expect(await rehearse(rig, folder, { transit: { ...seal.transit, key_name: 'other' } })).toMatchObject({
+  expect(await rehearse(harness, { transit: { ...seal.transit, key_name: 'other' } })).toMatchObject({
     exitCode: 44,
     failure: failed(/transit seal did not unseal the backup.*message authentication failed/),
     rehearsal: { level: 2 },
   });
 
-  expect(await rig.run(['backup'])).toMatchObject({ exitCode: 0 });
-  const [older, newer] = await damageLatest(rig);
-  expect(await rehearse(rig, folder, { transit: { ...seal.transit, token: 'revoked' } })).toMatchObject({
+  expect(await harness.run(['backup'])).toMatchObject({ exitCode: 0 });
+  const [older, newer] = await damageLatest(harness);
+  expect(await rehearse(harness, { transit: { ...seal.transit, token: 'revoked' } })).toMatchObject({
     failure: { code: 'snapshot-unproven' },
     rehearsal: { level: 2, key: older, damaged: [newer], why: expect.stringContaining('permission denied') },
   });
 });
 
-test('a copy does not outlive an executor that is killed', async () => {
+test('a sandbox does not outlive an executor that is killed', async () => {
   await using openbao = await OpenBaoServer.start();
-  await using folder = await Folder.start();
-  const rig = await ExecutorHarness.on(openbao, folder);
-  expect(await rig.run(['backup'])).toMatchObject({ exitCode: 0 });
-  await using sandbox = await ExecutorContainer.start(folder.address);
-  const env = { ...targetEnv(folder.target(rig.bucket)), BACKUP_CLUSTER: CLUSTER };
-  const rehearsal = sandbox.execute(['rehearse', '--server-binary=/openbao/bao'], env);
+  const harness = await ExecutorHarness.on(openbao, folder());
+  expect(await harness.run(['backup'])).toMatchObject({ exitCode: 0 });
+  const env = { ...targetEnv(folder().target(harness.bucket)), BACKUP_CLUSTER: CLUSTER };
+  const rehearsal = container().execute(['rehearse', '--server-binary=/openbao/bao'], env);
   // The parents of servers that run, and are no zombies.
   const parents = async (): Promise<string> =>
     (
-      await sandbox.run([
+      await container().run([
         'sh',
         '-c',
         "sed -n 's/.* (bao) [^Z] \\([0-9]*\\).*/\\1/p' /proc/*/stat 2>/dev/null",
       ])
     ).output.trim();
-  const executor = await until('the copy runs', async () => (await parents()) || undefined);
+  const executor = await until('the sandbox runs', async () => (await parents()) || undefined);
   const folders = async (): Promise<string> =>
-    (await sandbox.run(['sh', '-c', 'ls -d /tmp/copy-* 2>/dev/null'])).output;
-  await sandbox.run(['sh', '-c', `kill -9 ${executor}`]);
+    (await container().run(['sh', '-c', 'ls -d /tmp/copy-* 2>/dev/null'])).output;
+  await container().run(['sh', '-c', `kill -9 ${executor}`]);
   expect(await rehearsal).toMatchObject({ exitCode: 137 });
-  await until('the copy has ended', async () => (await parents()) === '');
+  await until('the sandbox has ended', async () => (await parents()) === '');
   expect(await folders()).toContain('copy-');
-  // The next run sweeps the folder, and says why its own program cannot be run.
-  expect(await sandbox.execute(['rehearse', '--server-binary=/etc/passwd'], env)).toMatchObject({
+  // The next run sweeps the folder, and reports why its own program cannot be run.
+  expect(await container().execute(['rehearse', '--server-binary=/etc/passwd'], env)).toMatchObject({
     exitCode: 44,
     output: expect.stringMatching(/setpriv: failed to execute \/etc\/passwd: Permission denied[^]*noexec/),
   });
   expect(await folders()).toBe('');
-  const empty = await sandbox.execute(['rehearse', '--server-binary=/openbao/bao', '--output=json'], {
+  const empty = await container().execute(['rehearse', '--server-binary=/openbao/bao', '--output=json'], {
     ...env,
     BACKUP_CLUSTER: 'other',
   });
