@@ -1,6 +1,6 @@
 # The images of both programs. `make app-images` makes dist/ first, with Node and its CAs in it, and then these.
-# They hold no shell and no package manager: from the base come the C library, what it needs, and setpriv, which takes the network
-# from copies of OpenBao.
+# They contain no shell and no package manager: from the base come the C library, what it needs, and setpriv, which takes the network
+# from sandboxes.
 ARG BASE=debian:trixie-slim
 FROM ${BASE} AS debian
 
@@ -26,10 +26,10 @@ LABEL org.opencontainers.image.version=${VERSION} \
 
 FROM base AS backup-executor
 LABEL org.opencontainers.image.title=backup-executor \
-  org.opencontainers.image.description="Backups of OpenBao that are proven before they exist"
+  org.opencontainers.image.description="Backups of OpenBao that are verified before they exist"
 ENTRYPOINT ["/app/node", "/app/backup-executor.mjs"]
 
 FROM base AS openbao-operator
 LABEL org.opencontainers.image.title=openbao-operator \
-  org.opencontainers.image.description="Runs OpenBao clusters on Kubernetes, with proven backups"
+  org.opencontainers.image.description="Runs OpenBao clusters on Kubernetes, with verified backups"
 ENTRYPOINT ["/app/node", "/app/openbao-operator.mjs"]

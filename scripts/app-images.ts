@@ -30,16 +30,16 @@ export function appImages(tag: string): AppImages {
   };
 }
 
-/** What goes into them. */
+/** The files that they are built from. */
 const SOURCES =
   '{Dockerfile,LICENSE,package.json,package-lock.json,scripts/bundle.ts,scripts/bundle/*.ts,src/**/*.ts}';
 const SOURCE_LABEL = 'openbao-operator.source';
 
-/** Builds both, unless they are there and made of this very source. Those of a release are pulled, unless they are there. */
+/** Builds both, unless they exist and match the source. Those of a release are pulled if they are missing. */
 export async function buildAppImages(): Promise<void> {
   if (RELEASE !== undefined) return pullImages();
   const source = await digestFiles(ROOT, SOURCES);
-  if (await areMadeOf(source)) return;
+  if (await matchSource(source)) return;
   await step('Bundle the programs', bundle);
   const revision = await readRevision();
   await buildImages(ROOT, APP_IMAGES, { version: packageJson.version, revision, source });
@@ -47,12 +47,12 @@ export async function buildAppImages(): Promise<void> {
   await run('docker', ['image', 'prune', '--force', `--filter=label=${SOURCE_LABEL}`]);
 }
 
-/** What images say of themselves. */
+/** The labels of an image. */
 interface Origin {
   readonly version: string;
   /** The commit. */
   readonly revision: string;
-  /** Of files that may change before the next build. */
+  /** Digest of the source files. */
   readonly source?: string;
 }
 
@@ -90,7 +90,7 @@ export async function buildImages(
   }
 }
 
-/** Those of our images that the engine has not. */
+/** Our images that the engine lacks. */
 export async function missingImages(images: AppImages): Promise<string[]> {
   await ensureEngine();
   const names = Object.values(images);
@@ -104,7 +104,7 @@ async function pullImages(): Promise<void> {
   }
 }
 
-async function areMadeOf(source: string): Promise<boolean> {
+async function matchSource(source: string): Promise<boolean> {
   await ensureEngine();
   const format = `--format={{index .Config.Labels "${SOURCE_LABEL}"}}`;
   try {

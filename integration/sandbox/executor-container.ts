@@ -12,7 +12,7 @@ import { ownerLabel } from '../servers/orphans.ts';
 
 const REPOSITORY = resolve(import.meta.dirname, '../..');
 
-/** Gives a server a transit engine with the key `seal`, and tells the stanza of a seal that uses it. */
+/** Gives a server a transit engine with the key `seal`, and returns the stanza of a seal that uses it. */
 export async function transitSealAt(keeper: OpenBaoServer): Promise<{ readonly transit: object }> {
   await keeper.write('sys/mounts/transit', { type: 'transit' });
   await keeper.write('transit/keys/seal', {});
@@ -27,15 +27,15 @@ async function copyProgram(program: ServerProgram, folder: string): Promise<void
   await run('docker', ['run', ...options, '--entrypoint=sh', SERVER_IMAGES[program], '-c', copy]);
 }
 
-/** What a command in a container came to. */
+/** The result of a command in a container. */
 export interface CommandResult {
   readonly exitCode: number;
   readonly output: string;
 }
 
 /**
- * What the image of the executor is made of, with the executor of this checkout: a place for rehearsals, which need a later `setpriv`
- * than this machine may have. The server's program is in `/openbao`. Its network is open.
+ * The base of the executor's image, with the executor of this checkout. Rehearsals need a newer `setpriv` than this
+ * machine may have. The server's program is in `/openbao`. Its network is open.
  */
 export class ExecutorContainer implements AsyncDisposable {
   readonly #container: StartedTestContainer;

@@ -1,5 +1,5 @@
 /**
- * Measures one operator that has many clusters to look after: `make bench-scale`, or `node scripts/bench/scale.ts 200` for 200
+ * Measures one operator that has many clusters to manage: `make bench-scale`, or `node scripts/bench/scale.ts 200` for 200
  * namespaces with two clusters each. Their pods never start: it is the operator and the Kubernetes API that are measured.
  *
  * It makes a cluster of its own with kind, and removes it afterwards. KUBECONFIG names another one, which must not have the operator;
@@ -44,8 +44,8 @@ interface Operator {
   readonly restart: () => Promise<void>;
 }
 
-async function waitForClusters(operator: Operator, clusters: number, says: string): Promise<void> {
-  await step(says, async (at) => {
+async function waitForClusters(operator: Operator, clusters: number, title: string): Promise<void> {
+  await step(title, async (at) => {
     for (;;) {
       const done = await operator.metric(/^openbao_operator_reconciles_total.*"cluster".*"done"/);
       const waiting = await operator.metric(/^openbao_operator_queue_depth.*"cluster"/);
@@ -59,10 +59,10 @@ async function waitForClusters(operator: Operator, clusters: number, says: strin
 
 /** Seconds that an operator needs for clusters that are there already. */
 async function measureRestart(operator: Operator, clusters: number): Promise<string> {
-  const begun = performance.now();
+  const start = performance.now();
   await operator.restart();
   await waitForClusters(operator, clusters, 'Restart the operator, and wait for the same');
-  return ((performance.now() - begun) / 1_000).toFixed(0);
+  return ((performance.now() - start) / 1_000).toFixed(0);
 }
 
 async function measure(operator: Operator, clusters: number): Promise<string[]> {

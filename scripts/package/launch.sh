@@ -1,10 +1,10 @@
 #!/bin/sh
-# The commands of the npm package: runs the program that this is called like, with the Node that npm has installed beside it (on
+# The commands of the npm package: runs the program named like this link, with the Node that npm has installed beside it (on
 # Linux), or else with that of the system.
 name=$(basename "$0")
 package=$(dirname "$(readlink -f "$0")")/../..
 if [ "$name" = kubectl_complete-openbao ]; then
-  # So kubectl asks its plugins for completions.
+  # kubectl calls this name for a plugin's completions.
   name=kubectl-openbao
   set -- complete -- "$@"
 fi

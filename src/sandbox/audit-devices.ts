@@ -7,10 +7,10 @@ import { poll, startServer, type Server, type ServerInput } from './server.ts';
 
 /** An encrypted table without devices has some 65 bytes, one with a device more than 250. */
 const MAX_EMPTY_TABLE = 150;
-/** Milliseconds for each of the waits. */
+/** Timeout of each wait, in milliseconds. */
 const TIMEOUT = 30_000;
 
-/** An entry `core/mounts` that cannot be decrypted. A server that gets it gives up before it sets up audit devices. */
+/** An entry `core/mounts` that cannot be decrypted. A server that loads it fails before it sets up audit devices. */
 const BROKEN_MOUNTS = Buffer.from(
   '\x17\x0a\x0bcore/mounts\x12\x08\x00\x00\x00\x01\x00\x00\x00\x00',
   'latin1',
@@ -33,7 +33,7 @@ export function usedAuditTables(entries: Buffer): string[] {
   return keys;
 }
 
-/** An open copy whose data is no longer needed. */
+/** An open sandbox whose data is no longer needed. */
 export interface UsedSandbox {
   readonly server: Server;
   readonly input: ServerInput;
@@ -43,16 +43,16 @@ export interface UsedSandbox {
 }
 
 /**
- * Describes the audit devices of a backup, such as `file/ (/var/log/audit.log)`. This ends the copy.
+ * Describes the audit devices of a backup, such as `file/ (/var/log/audit.log)`. This stops the sandbox.
  *
  * Their table can only be decrypted under its own name, and a server that finds it there writes to the devices. So it is read
  * in recovery mode, which sets up nothing.
- * @param entries the keys and audit tables of the backup, as they stand in `state.bin`
+ * @param entries the keys and audit tables of the backup, as stored in `state.bin`
  */
-export async function readAuditDevices(copy: UsedSandbox, entries: Buffer): Promise<string[]> {
-  const { server, input, key } = copy;
+export async function readAuditDevices(sandbox: UsedSandbox, entries: Buffer): Promise<string[]> {
+  const { server, input, key } = sandbox;
   const { signal } = input;
-  await sendSnapshot(server.node, copy.token, snapshotOf(Buffer.concat([entries, BROKEN_MOUNTS])), signal);
+  await sendSnapshot(server.node, sandbox.token, snapshotOf(Buffer.concat([entries, BROKEN_MOUNTS])), signal);
   await poll(server, TIMEOUT, signal, () =>
     Promise.resolve(/mount table/.test(server.errors()) || undefined),
   );

@@ -2,8 +2,8 @@ import { ArchiveVerifier, stateListener } from '../snapshot/archive.ts';
 import { entryAt } from '../snapshot/state.ts';
 
 /**
- * All of a backup that a server with a network ever gets: the encrypted keys, and the name of the cluster. It has no mounts, leases,
- * tokens or audit devices then, and so nothing to act on.
+ * The only entries that a server with a network gets: the encrypted keys and the cluster's name. Without mounts, leases,
+ * tokens or audit devices it has nothing to act on.
  */
 export const KEY_ENTRIES: readonly string[] = [
   'cluster/local/info',
@@ -19,8 +19,8 @@ export const KEY_ENTRIES: readonly string[] = [
 const AFTER_CORE = 'core0';
 
 /**
- * Some of the entries that OpenBao keeps about itself, as they stand in `state.bin`. They come early in a snapshot: the rest is not
- * read, so nothing is proven.
+ * Reads entries under `core/`, as stored in `state.bin`. They come early in a snapshot. The rest is not read, so the
+ * snapshot is not verified.
  * @param names their keys, without `core/`
  * @throws {Failure} `snapshot-unproven` if what was read is damaged
  */
@@ -29,20 +29,20 @@ export async function readCoreEntries(
   names: readonly string[],
 ): Promise<Buffer> {
   const picker = new EntryPicker(new Set(names.map((name) => `core/${name}`)));
-  const proof = new ArchiveVerifier(stateListener((bytes) => picker.write(bytes)));
+  const verifier = new ArchiveVerifier(stateListener((bytes) => picker.write(bytes)));
   try {
     for await (const chunk of chunks) {
-      await proof.write(chunk);
+      await verifier.write(chunk);
       if (picker.isDone) break;
     }
-    if (!picker.isDone) await proof.end();
+    if (!picker.isDone) await verifier.end();
     return Buffer.concat(picker.found);
   } finally {
-    proof.destroy();
+    verifier.destroy();
   }
 }
 
-/** Keeps the entries with certain keys, and no more than one other entry at a time. */
+/** Collects the entries with the given keys. Buffers at most one other entry. */
 export class EntryPicker {
   readonly found: Buffer[] = [];
   isDone = false;

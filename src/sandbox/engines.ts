@@ -3,14 +3,14 @@ import { Failure } from '../base/failure.ts';
 import type { Health, OpenBaoNode } from '../openbao/node.ts';
 import type { StateSummary } from '../snapshot/state.ts';
 
-/** Access to an open copy. */
+/** Access to an open sandbox. */
 export interface SandboxAccess {
   readonly node: Pick<OpenBaoNode, 'request' | 'health'>;
   readonly token: string;
   readonly signal: AbortSignal;
 }
 
-/** The secrets engines that a copy has mounted. */
+/** The secrets engines that a sandbox has mounted. */
 export interface MountedEngines {
   /** Their types, by the IDs under which they store their entries. */
   readonly types: Map<string, string>;
@@ -37,17 +37,17 @@ async function readTypes(
 }
 
 /** Reads the mounts of all namespaces. */
-export async function readMountedEngines(copy: SandboxAccess): Promise<MountedEngines> {
-  const { node, token, signal } = copy;
-  const found: MountedEngines = { types: await readTypes(copy, ''), closedNamespaces: [] };
+export async function readMountedEngines(sandbox: SandboxAccess): Promise<MountedEngines> {
+  const { node, token, signal } = sandbox;
+  const found: MountedEngines = { types: await readTypes(sandbox, ''), closedNamespaces: [] };
   const open = [''];
   for (const parent of open) {
-    // Servers without namespaces refuse this request.
+    // Servers without namespaces reject this request.
     const list = await node
       .request('GET', `${parent}sys/namespaces`, { query: { list: 'true' }, token, signal })
       .catch(() => undefined);
     for (const name of listSchema.safeParse(list).data?.data.keys ?? []) {
-      const types = await readTypes(copy, parent + name).catch(() => undefined);
+      const types = await readTypes(sandbox, parent + name).catch(() => undefined);
       (types === undefined ? found.closedNamespaces : open).push(parent + name);
       types?.forEach((type, id) => found.types.set(id, type));
     }
@@ -58,13 +58,16 @@ export async function readMountedEngines(copy: SandboxAccess): Promise<MountedEn
 
 /**
  * A program that does not understand the backup's mount table starts with an empty one, and logs no error.
- * @throws {Failure} `rehearsal-failed` if the copy has mounted none of the engines in the backup's root namespace
+ * @throws {Failure} `rehearsal-failed` if the sandbox has mounted none of the engines in the backup's root namespace
  */
-export async function requireAnyEngine(copy: SandboxAccess, { engines = [] }: StateSummary): Promise<void> {
+export async function requireAnyEngine(
+  sandbox: SandboxAccess,
+  { engines = [] }: StateSummary,
+): Promise<void> {
   const wanted = engines.filter(({ namespace }) => namespace === undefined);
-  const types = await readTypes(copy, '');
+  const types = await readTypes(sandbox, '');
   if (wanted.length === 0 || wanted.some(({ id }) => types.has(id))) return;
-  const { product, version } = await copy.node.health(copy.signal);
+  const { product, version } = await sandbox.node.health(sandbox.signal);
   throw enginesMissing(programName(product, version), wanted.length, wanted.length);
 }
 

@@ -9,26 +9,26 @@ import { snapshotOf } from './rewrite-backup.ts';
 import { sealStanzas, type Seal } from './seal-configuration.ts';
 import { startServer, waitUntilActive, type Server, type ServerInput } from './server.ts';
 
-/** The root key as a seal has encrypted it, and the kind of that seal. */
+/** The encrypted root key, and the type of its seal. */
 const SEAL_ENTRIES = ['hsm/barrier-unseal-keys', 'seal-config'];
 
-/** What lets a copy open a backup without the seal of its cluster. */
+/** What lets a sandbox open a backup without the seal of its cluster. */
 export interface MigratedSeal {
   /** Entries of `state.bin` that replace those of the backup. */
   readonly entries: Buffer;
   readonly unsealKey: string;
 }
 
-/** The seal to ask, and for which backup. */
+/** A seal, and the backup whose root key it decrypts. */
 export interface MigrationInput extends Omit<ServerInput, 'stanzas' | 'confine'> {
   readonly seal: Seal;
   readonly chunks: () => Promise<AsyncIterable<Buffer>>;
 }
 
 /**
- * Has the seal of a cluster decrypt the root key in a backup, and puts that under a new Shamir key. OpenBao does both, by its own seal
- * migration, so this works for each seal that it has or takes from a plugin. The cluster and the backup do not change.
- * @throws {Failure} `rehearsal-failed` if the seal cannot be reached, or does not decrypt the key; that of the store or the backup
+ * Decrypts a backup's root key with the cluster's seal, and encrypts it with a new Shamir key. This uses OpenBao's own seal
+ * migration, so it works for every built-in or plugin seal. The cluster and the backup do not change.
+ * @throws {Failure} `rehearsal-failed` if the seal cannot be reached, or does not decrypt the key; or a failure of the store or backup
  */
 export async function migrateSeal(input: MigrationInput): Promise<MigratedSeal> {
   const { folder, signal } = input;
@@ -59,7 +59,7 @@ export async function migrateSeal(input: MigrationInput): Promise<MigratedSeal> 
   }
 }
 
-/** OpenBao downloads plugins into a folder that has to exist, and that of the members is on their volumes. */
+/** OpenBao needs an existing folder for plugin downloads. The configured one may exist only on the members' volumes. */
 async function withPluginFolder(seal: Seal, folder: string): Promise<Seal> {
   const { plugin_directory: given } = seal.pluginSettings;
   const plugins = typeof given === 'string' && existsSync(given) ? resolve(given) : join(folder, 'plugins');
@@ -73,9 +73,9 @@ async function withPluginFolder(seal: Seal, folder: string): Promise<Seal> {
  */
 async function restoreKeys(started: Server, keys: Buffer, signal: AbortSignal): Promise<string> {
   await using server = started;
-  const { token, key, clusterId: own, recovery } = await initializeWithSeal(server, signal);
+  const { token, key, clusterId: initialId, recovery } = await initializeWithSeal(server, signal);
   await sendSnapshot(server.node, token, snapshotOf(Buffer.concat([keys, recovery])), signal);
-  await waitUntilActive(server, own, signal);
+  await waitUntilActive(server, initialId, signal);
   return key;
 }
 

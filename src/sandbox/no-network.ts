@@ -7,20 +7,20 @@ import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { Failure, messageOf } from '../base/failure.ts';
 
-/** What a processor calls itself in a filter, and its numbers of the system calls in question. */
+/** The seccomp ID of each architecture, and its numbers of the filtered system calls. */
 const PROCESSORS = {
   x64: { arch: 0xc000003e, socket: 41, connect: 42, sendto: 44, sendmsg: 46, sendmmsg: 307 },
   arm64: { arch: 0xc00000b7, socket: 198, connect: 203, sendto: 206, sendmsg: 211, sendmmsg: 269 },
 } as const;
-/** It opens connections without any of the calls above. */
+/** io_uring can open connections without any of the calls above. */
 const IO_URING_SETUP = 425;
-/** System calls from here on are those of another calling convention of x64. */
+/** System call numbers from here on belong to the x32 ABI. */
 const X32 = 0x40000000;
 
 const FAMILY = { unix: 1, inet: 2, inet6: 10, netlink: 16 } as const;
 const SOCK_STREAM = 1;
 const SOCK_TYPE_MASK = 0xf;
-/** An IP address needs at least as many bytes in a call. That of the kernel, which tells the names of interfaces, needs fewer. */
+/** Minimum size of an IP socket address. A netlink address, used to list interfaces, is smaller. */
 const IP_ADDRESS_BYTES = 16;
 const MSG_FASTOPEN = 0x20000000;
 
@@ -34,12 +34,12 @@ const ALLOW = 0x7fff0000;
 /** The call fails with EACCES. */
 const REFUSE = 0x0005000d;
 
-/** Where the words of a call are: its number, its processor, and its arguments. */
+/** Offsets in `seccomp_data`: system call number, architecture and arguments. */
 const NUMBER = 0;
 const PROCESSOR = 4;
 const argument = (index: number): number => 16 + 8 * index;
 
-/** An instruction: where a comparison goes if it holds and if not. A number is how many instructions to skip. */
+/** A BPF instruction. `yes` and `no` are the labels that a comparison jumps to; the default is the next instruction. */
 interface Step {
   readonly label?: string;
   readonly code: number;
@@ -49,8 +49,7 @@ interface Step {
 }
 
 /**
- * A filter for system calls, as the kernel takes it. A program under it cannot open any connection, nor can its children. It can
- * listen.
+ * Builds a seccomp filter. A program under it, and its children, can listen but cannot open any connection.
  */
 export function networkFilter(processor: keyof typeof PROCESSORS): Buffer {
   const calls = PROCESSORS[processor];
@@ -98,7 +97,7 @@ function encode({ code, value, yes, no }: Step, index: number, steps: readonly S
 /** A command line that runs a program with restrictions. */
 export type Confine = (program: string, ...args: readonly string[]) => readonly [string, readonly string[]];
 
-/** The kernel ends the program with this one, however that ends: it has the keys of a cluster in its memory. */
+/** The kernel kills the program when this process ends, because it has a cluster's keys in memory. */
 function setpriv(...options: readonly string[]): Confine {
   const own = join(dirname(process.execPath), 'setpriv');
   return (program, ...args) => [
@@ -107,22 +106,22 @@ function setpriv(...options: readonly string[]): Confine {
   ];
 }
 
-/** Name of the filter in the folder of a copy. */
+/** Name of the filter in the folder of a sandbox. */
 export const FILTER_FILE = 'no-network.bpf';
 
 /** For a server that has no data to act on. */
 export const withNetwork: Confine = setpriv();
 
 /**
- * Prepares to run programs without a network, and proves that it holds: such a program must not reach a port that is open.
+ * Prepares to run programs without a network, and verifies the isolation: a probe must fail to reach an open port.
  * @param folder for the filter
- * @throws {Failure} `config` if this machine has no `setpriv` that takes filters; `network-open` if the network stays open
+ * @throws {Failure} `config` if this machine has no `setpriv` that supports filters; `network-open` if the network stays open
  */
 export async function confineNetwork(folder: string, signal: AbortSignal): Promise<Confine> {
   const filter = join(folder, FILTER_FILE);
   await writeFile(filter, networkFilter(process.arch as keyof typeof PROCESSORS));
   const confine = setpriv('--seccomp-filter', filter);
-  await requireClosed(confine, signal);
+  await verifyIsolation(confine, signal);
   return confine;
 }
 
@@ -131,27 +130,29 @@ const PROBE = `require('node:net').connect(Number(process.argv[1]), '127.0.0.1')
   .on('connect', () => { console.log('connected'); process.exit(); })
   .on('error', ({ code }) => console.log(code))`;
 
-async function requireClosed(confine: Confine, signal: AbortSignal): Promise<void> {
+async function verifyIsolation(confine: Confine, signal: AbortSignal): Promise<void> {
   const open = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
   try {
     await once(open, 'listening');
     const { port } = open.address() as AddressInfo;
     const [program, args] = confine(process.execPath, '-e', PROBE, String(port));
     const probe = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'], signal });
-    const says = await Promise.all([text(probe.stdout), text(probe.stderr), once(probe, 'spawn')]).catch(
-      (error: unknown) => {
-        signal.throwIfAborted();
-        throw notConfined(messageOf(error));
-      },
-    );
-    const answer = says[0].trim();
-    if (answer === 'EACCES') return;
-    if (answer === '') throw notConfined(says[1].trim());
+    const [stdout, stderr] = await Promise.all([
+      text(probe.stdout),
+      text(probe.stderr),
+      once(probe, 'spawn'),
+    ]).catch((error: unknown) => {
+      signal.throwIfAborted();
+      throw notConfined(messageOf(error));
+    });
+    const result = stdout.trim();
+    if (result === 'EACCES') return;
+    if (result === '') throw notConfined(stderr.trim());
     throw new Failure(
       'network-open',
-      `the network of the copy is open: a connection ended with "${answer}"`,
+      `the network of the sandbox is open: a connection ended with "${result}"`,
       {
-        hint: 'The copy was not started, since it could revoke leases of the living cluster. Run it on Linux with seccomp.',
+        hint: 'The sandbox was not started, since it could revoke leases of the live cluster. Run it on Linux with seccomp.',
       },
     );
   } finally {
@@ -159,8 +160,8 @@ async function requireClosed(confine: Confine, signal: AbortSignal): Promise<voi
   }
 }
 
-function notConfined(why: string): Failure {
-  return new Failure('config', `setpriv: cannot run a program without a network: ${why}`, {
+function notConfined(reason: string): Failure {
+  return new Failure('config', `setpriv: cannot run a program without a network: ${reason}`, {
     hint: 'It needs util-linux 2.40 or later, which the image of the backup executor has.',
   });
 }

@@ -30,10 +30,10 @@ export async function initialize(
     seal === 'auto'
       ? { recovery_shares: 1, recovery_threshold: 1 }
       : { secret_shares: 1, secret_threshold: 1 };
-  const made = initSchema.parse(await node.request('PUT', 'sys/init', { body, signal }));
-  const [key = ''] = seal === 'auto' ? made.recovery_keys : made.keys;
+  const secrets = initSchema.parse(await node.request('PUT', 'sys/init', { body, signal }));
+  const [key = ''] = seal === 'auto' ? secrets.recovery_keys : secrets.keys;
   if (seal === 'shamir') await node.request('PUT', 'sys/unseal', { body: { key }, signal });
-  return { token: made.root_token, key };
+  return { token: secrets.root_token, key };
 }
 
 /** The recovery key of a server. The seal has encrypted it, so it fits all data under the same seal. */
@@ -72,15 +72,18 @@ export function makeRecoveryToken(node: OpenBaoNode, key: string, signal: AbortS
 }
 
 async function makeToken(node: OpenBaoNode, path: string, key: string, signal: AbortSignal): Promise<string> {
-  const begun = await node.request('PUT', `${path}/attempt`, { body: {}, signal });
-  const { nonce, otp } = attemptSchema.parse(begun);
+  const attempt = await node.request('PUT', `${path}/attempt`, { body: {}, signal });
+  const { nonce, otp } = attemptSchema.parse(attempt);
   const done = await node.request('PUT', `${path}/update`, { body: { key, nonce }, signal });
   const token = Buffer.from(tokenSchema.parse(done).encoded_token, 'base64');
   return Buffer.from(token.map((byte, at) => byte ^ otp.charCodeAt(at))).toString();
 }
 
-/** A copy that is slow to respond keeps no leader from stepping down. */
+/** Relaxed limits: a slow sandbox blocks no leader change. */
 const SNAPSHOT_LIMITS = { ...DEFAULT_SNAPSHOT_LIMITS, healthSilence: 60_000, floorRate: 0 };
+
+/** Each chunk crosses to zlib's thread and back, which is slow with the default of 16 KiB. */
+const GZIP_CHUNK_BYTES = 2 ** 18;
 
 /** A snapshot of a server in the sandbox. */
 export async function takeSnapshot(
@@ -92,7 +95,7 @@ export async function takeSnapshot(
 }
 
 /**
- * Has a server replace its data, which it does after it has answered.
+ * Sends a snapshot to a server, which replaces its data after it has responded.
  * @param tar the snapshot, not compressed
  * @throws {Failure} `restore-refused`, or that of `tar`
  */
@@ -104,15 +107,15 @@ export async function sendSnapshot(
 ): Promise<void> {
   const path = 'sys/storage/raft/snapshot-force';
   const request = node.begin({ method: 'POST', path, headers: { 'x-vault-token': token }, signal });
-  const answer = responseTo(request);
-  // A damaged backup breaks the request off: the failure comes from what sends it.
-  answer.catch(() => undefined);
-  // OpenBao takes gzip only. Packing would cost more than it saves on the way to the same machine.
-  await pipeline(Readable.from(tar), createGzip({ level: 0 }), request);
-  const response = await answer;
+  const pending = responseTo(request);
+  // A damaged backup aborts the request, and the pipeline throws the real failure.
+  pending.catch(() => undefined);
+  // OpenBao accepts only gzip. Compression would not pay off on the same machine.
+  await pipeline(Readable.from(tar), createGzip({ level: 0, chunkSize: GZIP_CHUNK_BYTES }), request);
+  const response = await pending;
   const { statusCode: status = 0 } = response;
   const body = await shortText(response);
   if (status < 300) return;
-  const { message } = refused({ server: 'the copy', method: 'POST', path, status, body });
+  const { message } = refused({ server: 'the sandbox', method: 'POST', path, status, body });
   throw new Failure('restore-refused', message);
 }

@@ -25,13 +25,13 @@ const ADDED = Buffer.concat([
 
 async function rewrite(bytes: Buffer, size = 1_000) {
   const pieces: Buffer[] = [];
-  let proven: VerifiedArchive | undefined;
-  for await (const piece of rewriteBackup(chunksOf(bytes, size), ADDED, (archive) => (proven = archive)))
+  let verified: VerifiedArchive | undefined;
+  for await (const piece of rewriteBackup(chunksOf(bytes, size), ADDED, (archive) => (verified = archive)))
     pieces.push(piece);
-  return { archive: Buffer.concat(pieces), proven };
+  return { archive: Buffer.concat(pieces), verified };
 }
 
-/** What a snapshot holds, as a server would read it. */
+/** The contents of a snapshot. */
 async function read(tar: Buffer) {
   const { archive, state } = await readState([gzipSync(tar, { level: 0 })]);
   const keys: string[] = [];
@@ -39,11 +39,11 @@ async function read(tar: Buffer) {
   return { ...archive, keys };
 }
 
-test('a copy gets a snapshot with the same data, a recovery key, and no audit devices', async () => {
-  const { archive, proven } = await rewrite(backup);
-  expect(proven).toMatchObject({ bytes: backup.length, raft: { index: 39, term: 3 } });
+test('a sandbox gets a snapshot with the same data, a recovery key, and no audit devices', async () => {
+  const { archive, verified } = await rewrite(backup);
+  expect(verified).toMatchObject({ bytes: backup.length, raft: { index: 39, term: 3 } });
   const { keys, raft, contents } = await read(archive);
-  expect(raft).toEqual(proven?.raft);
+  expect(raft).toEqual(verified?.raft);
   expect(contents).toEqual({ entries: 31, mounts: 1 });
   expect(keys).toContain('core/keyring');
   expect(keys.at(-1)).toBe(KEY);
@@ -51,13 +51,13 @@ test('a copy gets a snapshot with the same data, a recovery key, and no audit de
   expect(keys).toContain('core/audix');
 });
 
-test('pieces of any size give the same', async () => {
+test('the result does not depend on the chunk size', async () => {
   const { archive } = await rewrite(backup);
   for (const size of [1, 513, 100_000])
     expect((await rewrite(backup, size)).archive.equals(archive)).toBe(true);
 });
 
-test('a damaged backup gives no snapshot that a server would take', async () => {
+test('a damaged backup gives no snapshot that a server would accept', async () => {
   const damaged = Buffer.from(backup);
   damaged[8_000] = (damaged[8_000] ?? 0) ^ 1;
   await expect(rewrite(damaged)).rejects.toMatchObject({ code: 'snapshot-unproven' });
@@ -65,7 +65,7 @@ test('a damaged backup gives no snapshot that a server would take', async () => 
 });
 
 test.each([1, 513, 100_000])(
-  'REH-6: a server with a network gets the keys of a backup and nothing else, from pieces of %d bytes',
+  'REH-6: a server with a network gets the keys of a backup and nothing else, from chunks of %d bytes',
   async (size) => {
     const entries = await readCoreEntries(chunksOf(backup, size), KEY_ENTRIES);
     const keys: string[] = [];
@@ -90,7 +90,7 @@ test('the keys are read from the beginning of a backup, and one that ends before
   });
 });
 
-test('a copy gets no rate limits, and the external plugins of the backup are named', async () => {
+test('a sandbox gets no rate limits, and the external plugins of the backup are named', async () => {
   const entry = (key: string) =>
     Buffer.concat([
       Buffer.from([key.length + 5, 0x0a, key.length]),

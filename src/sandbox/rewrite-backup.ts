@@ -7,43 +7,43 @@ import { TAR_BLOCK, tarHeader } from '../snapshot/tar-header.ts';
 import type { TarListener } from '../snapshot/tar.ts';
 import { EntryPicker, KEY_ENTRIES } from './core-entries.ts';
 
-/** Audit devices come with the data. OpenBao does not respond if it can write to none of them, so a copy must not find any. */
+/** Audit devices come with the data. OpenBao does not respond if it can write to none of them, so a sandbox must not find any. */
 export const AUDIT_TABLES: readonly string[] = ['core/audit', 'core/local-audit'];
-/** Rate limits would throttle the reading of a copy. */
+/** Rate limits would throttle the reads of a sandbox. */
 const RATE_LIMITS = 'sys/quotas/rate-limit/';
 const PLUGIN = /^core\/plugin-catalog\/(?:auth|database|secret)\/([^/]+)/;
 
-/** What a backup has beside its data. */
+/** The configuration found in a backup. */
 export interface BackupSetup {
-  /** Its keys and audit tables, as they stand in `state.bin`. */
+  /** Its keys and audit tables, as stored in `state.bin`. */
   readonly coreEntries: Buffer;
   /** Names of its external plugins. */
   readonly plugins: readonly string[];
 }
 
 /**
- * Proves a backup while it passes, and hands on a snapshot with the same data for a copy: without audit devices and rate limits, and with more
- * entries. That is a tar archive which ends only if the backup is proven.
- * @param added entries as they stand in `state.bin`; they win over those in the backup
- * @param onProven is called before the end is handed on
+ * Verifies a backup while it streams, and yields it as a tar archive for a sandbox: without audit devices and rate limits, and with
+ * added entries. The archive is completed only if the backup is valid.
+ * @param added entries as stored in `state.bin`; they override those in the backup
+ * @param onVerified is called before the end of the archive is yielded
  */
 export async function* rewriteBackup(
   chunks: AsyncIterable<Buffer>,
   added: Buffer,
-  onProven: (archive: VerifiedArchive, setup: BackupSetup) => void,
+  onVerified: (archive: VerifiedArchive, setup: BackupSetup) => void,
 ): AsyncGenerator<Buffer> {
   const rewriter = new Rewriter(added);
-  const proof = new ArchiveVerifier(rewriter);
+  const verifier = new ArchiveVerifier(rewriter);
   try {
     for await (const chunk of chunks) {
-      await proof.write(chunk);
+      await verifier.write(chunk);
       yield* rewriter.take();
     }
-    onProven(await proof.end(), rewriter.setup);
+    onVerified(await verifier.end(), rewriter.setup);
     yield* rewriter.take();
     yield Buffer.alloc(2 * TAR_BLOCK);
   } finally {
-    proof.destroy();
+    verifier.destroy();
   }
 }
 
@@ -83,7 +83,7 @@ class Rewriter implements TarListener {
   readonly #plugins = new Set<string>();
   readonly #state = new StateReader((key) => {
     const name = key.toString();
-    // OpenBao ignores what it does not know. A shorter key would move all that follows.
+    // Rename in place: OpenBao ignores unknown keys, and removing an entry would change the announced size.
     if (AUDIT_TABLES.includes(name)) key.write('x', key.length - 1);
     if (name.startsWith(RATE_LIMITS)) key.write('x', RATE_LIMITS.length - 2);
     const plugin = PLUGIN.exec(name)?.[1];
@@ -127,7 +127,7 @@ class Rewriter implements TarListener {
 
   data(bytes: Buffer): void {
     this.#left -= bytes.length;
-    // The bytes are used again after this call.
+    // The caller reuses the buffer after this call.
     const copy = Buffer.from(bytes);
     if (this.#name === 'state.bin') this.#addState(copy);
     else this.#small = Buffer.concat([this.#small, copy]);
@@ -136,7 +136,7 @@ class Rewriter implements TarListener {
   }
 
   end(): void {
-    // The end of the archive is written once all of the backup is proven.
+    // The end of the archive is written once the whole backup is verified.
   }
 
   #addState(bytes: Buffer): void {

@@ -12,42 +12,42 @@ import { sealStanzas, unsetVariableHint, type Seal } from './seal-configuration.
 import { startServer, waitUntilActive, waitUntilSealed, type Server } from './server.ts';
 import { createWorkFolder, sweepWorkFolders } from './work-folder.ts';
 
-/** What a copy is made of. */
+/** Input of {@link openSandbox}. */
 export interface SandboxInput {
-  /** OpenBao's, or Vault's, program. */
+  /** The OpenBao or Vault binary. */
   readonly program: string;
   /** Product and version that made the backup, for error messages. */
   readonly maker?: string | undefined;
-  /** An existing folder with room for the data five times. */
+  /** An existing folder with room for five times the data. */
   readonly folder: string;
   /** Seal of the cluster that was backed up; undefined if it is a Shamir seal, or is not known. */
   readonly seal: Seal | undefined;
-  /** What the seal reads from the environment. */
+  /** Environment variables for the seal. */
   readonly env: Readonly<Record<string, string>>;
   /** The bytes of the backup. For a seal that needs a network, its beginning is read twice. */
   readonly chunks: () => Promise<AsyncIterable<Buffer>>;
-  /** Called when the backup is proven, and when OpenBao has taken it. */
+  /** Called when the backup is verified, and when OpenBao has accepted it. */
   readonly onStage: (stage: 'proven' | 'taken') => void;
   readonly signal: AbortSignal;
 }
 
-/** An OpenBao that has taken a backup. It has no network, and disappears when it is closed. */
+/** An OpenBao restored from a backup. It has no network, and is deleted when it is closed. */
 export interface Sandbox {
   readonly archive: VerifiedArchive;
   readonly node: OpenBaoNode;
-  /** How to read all of it; undefined while it is sealed, since that needs people with their unseal keys. */
+  /** Root access; undefined if it stays sealed because it needs unseal keys. */
   readonly open?: { readonly token: string; readonly clusterId: string } | undefined;
-  /** Names of the backup's external plugins, which the copy does not run. */
+  /** Names of the backup's external plugins, which the sandbox does not run. */
   readonly plugins: readonly string[];
   /**
-   * Describes the backup's audit devices, which the copy does not use. Call it last: the copy cannot be read afterwards.
+   * Describes the backup's audit devices, which the sandbox does not use. Call it last: the sandbox cannot be read afterwards.
    * @returns undefined if there are some, and they cannot be read
    */
   readonly auditDevices: () => Promise<readonly string[] | undefined>;
   readonly close: () => Promise<void>;
 }
 
-/** A backup that a server has taken. */
+/** A backup that a server has accepted. */
 interface Sent {
   readonly archive: VerifiedArchive;
   readonly setup: BackupSetup;
@@ -60,12 +60,12 @@ interface Loaded extends Sent {
 }
 
 /**
- * Starts a copy of a cluster from a backup.
+ * Starts a sandbox from a backup.
  *
- * It runs without a network. A copy would otherwise revoke leases that its old data calls expired, and rotate passwords, although the
- * living cluster uses them. So only a static seal unseals the copy itself: every other one is asked before the copy starts.
- * @throws {Failure} `snapshot-unproven` for a damaged backup, `restore-refused` if OpenBao does not take it, `rehearsal-failed` if
- *   it does not open with it
+ * It runs without a network. Otherwise it would revoke leases that have expired in its old data, and rotate passwords, that the
+ * live cluster still uses. So only a static seal unseals it directly: any other seal is migrated before the sandbox starts.
+ * @throws {Failure} `snapshot-unproven` for a damaged backup, `restore-refused` if OpenBao rejects it, `rehearsal-failed` if
+ *   it does not unseal
  */
 export async function openSandbox(input: SandboxInput): Promise<Sandbox> {
   try {
@@ -108,17 +108,17 @@ async function startSandbox(input: SandboxInput): Promise<Sandbox> {
     signal.throwIfAborted();
     return devices;
   };
-  const left = resources.move();
-  return { archive, node, open, plugins: setup.plugins, auditDevices, close: () => left.disposeAsync() };
+  const kept = resources.move();
+  return { archive, node, open, plugins: setup.plugins, auditDevices, close: () => kept.disposeAsync() };
 }
 
 /** The recovery key of the empty server goes into the data, where it makes a root token. */
 async function loadWithStaticSeal(server: Server, input: SandboxInput): Promise<Loaded> {
   const { node } = server;
   const { signal } = input;
-  const { token, key, clusterId: own, recovery } = await initializeWithSeal(server, signal);
+  const { token, key, clusterId: initialId, recovery } = await initializeWithSeal(server, signal);
   const sent = await sendBackup(node, token, recovery, input);
-  const clusterId = await waitUntilActive(server, own, signal, {
+  const clusterId = await waitUntilActive(server, initialId, signal, {
     keyHint: keyHint(sent.archive),
     maker: input.maker,
   });
@@ -133,7 +133,7 @@ function keyHint({ sealKeyId, rootKeyId = sealKeyId }: VerifiedArchive): string 
     : `Its root key is still encrypted with the earlier seal key ${rootKeyId}: give that as previous_key_id and previous_key of the seal.`;
 }
 
-/** @param migrated undefined leaves the copy sealed; a failure is thrown once it is known that the backup itself is not damaged */
+/** @param migrated undefined leaves the sandbox sealed; a failure is thrown once it is known that the backup itself is not damaged */
 async function loadWithShamir(
   server: Server,
   migrated: MigratedSeal | Failure | undefined,
@@ -142,7 +142,7 @@ async function loadWithShamir(
   const { node } = server;
   const { signal } = input;
   const { token } = await initialize(node, 'shamir', signal);
-  const own = await waitUntilActive(server, undefined, signal);
+  const initialId = await waitUntilActive(server, undefined, signal);
   const added = migrated === undefined || migrated instanceof Failure ? Buffer.alloc(0) : migrated.entries;
   const sent = await sendBackup(node, token, added, input);
   if (migrated === undefined) return sent;
@@ -150,7 +150,7 @@ async function loadWithShamir(
   const { unsealKey: key } = migrated;
   await waitUntilSealed(server, signal);
   await node.request('PUT', 'sys/unseal', { body: { key }, signal });
-  const clusterId = await waitUntilActive(server, own, signal, { maker: input.maker });
+  const clusterId = await waitUntilActive(server, initialId, signal, { maker: input.maker });
   return { ...sent, open: { clusterId, key, token: await makeRootToken(node, key, signal) } };
 }
 
@@ -158,15 +158,16 @@ async function sendBackup(
   node: OpenBaoNode,
   token: string,
   added: Buffer,
-  { chunks, onStage: reached, signal }: SandboxInput,
+  { chunks, onStage, signal }: SandboxInput,
 ): Promise<Sent> {
   let sent: Sent | undefined;
   const tar = rewriteBackup(await chunks(), added, (archive, setup) => {
     sent = { archive, setup, added };
-    reached('proven');
+    onStage('proven');
   });
   await sendSnapshot(node, token, tar, signal);
-  if (sent === undefined) throw new Failure('internal', 'the copy took a backup that was not proven');
-  reached('taken');
+  if (sent === undefined)
+    throw new Failure('internal', 'the sandbox accepted a backup that was not verified');
+  onStage('taken');
   return sent;
 }

@@ -35,7 +35,7 @@ test('of all plugins and settings, a server gets only those of seals', () => {
   expect(stanzasOf(secret)).toEqual({ seal });
 });
 
-test('a variable that a seal names and the copy lacks is advised with its prefix', () => {
+test('the hint for a missing seal variable names it with its prefix', () => {
   const seal = sealIn({ seal: { static: { current_key: 'env://SEAL_KEY' } } });
   expect(unsetVariableHint(seal, {})).toContain('set REHEARSAL_ENV_SEAL_KEY');
   expect(unsetVariableHint(seal, { SEAL_KEY: 'key' })).toBeUndefined();

@@ -20,7 +20,7 @@ function blocksIn(value: unknown): z.output<typeof blockSchema>[] {
 }
 
 /**
- * The seal in the configuration of a server, without all else: other plugins are not needed to read the data.
+ * Extracts the seal from a server's configuration. Other plugins are not needed to read the data.
  * @returns undefined if it has none that is enabled
  */
 export function sealIn(configuration: unknown): Seal | undefined {
@@ -40,7 +40,7 @@ export function sealIn(configuration: unknown): Seal | undefined {
   );
 }
 
-/** Advice for a seal with an `env://` option whose variable the copy does not get. */
+/** Advice for a seal with an `env://` option whose variable the sandbox does not get. */
 export function unsetVariableHint(
   seal: Seal | undefined,
   env: Readonly<Record<string, string>>,
@@ -50,11 +50,11 @@ export function unsetVariableHint(
     .find((each) => each !== undefined && env[each] === undefined);
   return (
     name &&
-    `The copy does not inherit ${name}: set ${SERVER_ENV}${name} (in Kubernetes, ${name} in spec.backup.rehearsal.env).`
+    `The sandbox does not inherit ${name}: set ${SERVER_ENV}${name} (in Kubernetes, ${name} in spec.backup.rehearsal.env).`
   );
 }
 
-/** What the configuration of a server says of a seal. */
+/** The stanzas that configure a seal. */
 export function sealStanzas({ type, options, plugins, pluginSettings }: Seal): object {
   return { seal: [{ [type]: options }], ...(plugins.length > 0 && { plugin: plugins, ...pluginSettings }) };
 }

@@ -11,11 +11,11 @@ export async function serverConfiguration(data: string, socket: string, stanzas:
     tls_disable: true,
     http_read_timeout: '24h',
     max_request_duration: '24h',
-    // From 2.5.3 on they are off unless a listener asks for them.
+    // Disabled by default since 2.5.3.
     disable_unauthed_generate_root_endpoints: false,
   };
   // Raft needs a TCP listener, and its own port demands a client certificate. The API port drops every connection, since
-  // the copy still accepts tokens that were revoked after the backup: the one authorized address is reserved for documentation.
+  // the sandbox still accepts tokens that were revoked after the backup: the one authorized address is reserved for documentation.
   const tcp = {
     address: api,
     cluster_address: raft,
@@ -27,12 +27,12 @@ export async function serverConfiguration(data: string, socket: string, stanzas:
     ...stanzas,
     api_addr: `http://${api}`,
     cluster_addr: `http://${raft}`,
-    // Only Vault knows it. A pod may not lock memory.
+    // Vault only. A pod may not lock memory.
     disable_mlock: true,
-    // Only Vault knows it. From 2.0 on it asks for a token to make the first one.
+    // Vault only. Since 2.0 it otherwise requires a token to generate the first one.
     enable_unauthenticated_access: ['generate-root'],
     log_level: 'warn',
-    storage: [{ raft: { path: data, node_id: 'copy', performance_multiplier: 1 } }],
+    storage: [{ raft: { path: data, node_id: 'sandbox', performance_multiplier: 1 } }],
     listener: [{ unix }, { tcp }],
   };
 }

@@ -11,10 +11,10 @@ function wait(failures: number, standby: boolean): Promise<string> {
   return waitUntilActive(server, undefined, AbortSignal.timeout(2_000), { maker: 'OpenBao 2.6.2' });
 }
 
-test('a copy whose setup keeps failing is given up, and both versions are named', async () => {
+test('stops waiting for a sandbox whose setup keeps failing, and names both versions', async () => {
   await expect(wait(3, true)).rejects.toMatchObject({
     code: 'rehearsal-failed',
-    hint: expect.stringContaining('The copy ran OpenBao 2.4.0. Use OpenBao 2.6.2'),
+    hint: expect.stringContaining('The sandbox ran OpenBao 2.4.0. Use OpenBao 2.6.2'),
   });
   expect(await wait(1, false)).toBe('id');
 });

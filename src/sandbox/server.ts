@@ -13,15 +13,15 @@ import type { Confine } from './no-network.ts';
 import { serverConfiguration, unnamedFile } from './server-configuration.ts';
 import { socketIn } from './work-folder.ts';
 
-/** An OpenBao, or Vault, to start for a while. */
+/** A temporary OpenBao or Vault server. */
 export interface ServerInput {
-  /** Its program. */
+  /** Its binary. */
   readonly program: string;
   /** Absolute path of a private folder for its data. */
   readonly folder: string;
-  /** What its configuration says of the seal; empty for a Shamir seal. */
+  /** The stanzas of its seal; empty for a Shamir seal. */
   readonly stanzas: object;
-  /** What its seal reads from the environment. */
+  /** Environment variables for its seal. */
   readonly env: Readonly<Record<string, string>>;
   readonly confine: Confine;
   /** Starts it in recovery mode, in which it only gives access to its storage. */
@@ -29,7 +29,7 @@ export interface ServerInput {
   readonly signal: AbortSignal;
 }
 
-/** A server that runs beside this program and ends with it. */
+/** A server that runs as a child process and ends with this one. */
 export interface Server extends AsyncDisposable {
   readonly node: OpenBaoNode;
   /** The last errors in its log. */
@@ -37,19 +37,19 @@ export interface Server extends AsyncDisposable {
   readonly hasEnded: () => boolean;
 }
 
-const POLL = 100;
+const POLL_INTERVAL = 100;
 /** Milliseconds that a server may need until it responds. */
-const START = 60_000;
+const START_TIMEOUT = 60_000;
 /** Milliseconds that a request may take. The first ones of a server wait for its election. */
 const REQUEST_TIMEOUT = 60_000;
 /** Milliseconds that OpenBao may need to open the data that it took. */
-const OPENING = 5 * 60_000;
+const UNSEAL_TIMEOUT = 5 * 60_000;
 /** Lines of the log that a failure quotes. */
-const QUOTED = 4;
+const MAX_QUOTED_ERRORS = 4;
 /** Characters of an error with several lines that a failure quotes. */
-const LONGEST = 600;
-/** Errors that each server logs while its data is replaced. */
-const USUAL = /cannot find peer|Raft RPC layer closed/;
+const MAX_ERROR_LENGTH = 600;
+/** Harmless errors that every server logs while its data is replaced. */
+const HARMLESS_ERRORS = /cannot find peer|Raft RPC layer closed/;
 
 /** Starts a server that only this user can reach, and waits until it responds. */
 export async function startServer(input: ServerInput): Promise<Server> {
@@ -57,13 +57,16 @@ export async function startServer(input: ServerInput): Promise<Server> {
   const server = await spawnServer(input);
   const path = isRecovery ? 'sys/generate-recovery-token/attempt' : 'sys/seal-status';
   const responds = () => server.node.request('GET', path, { signal }).catch(() => undefined);
-  if ((await poll(server, START, signal, responds).catch(() => undefined)) !== undefined) return server;
-  const what = server.hasEnded() ? 'did not start' : `did not respond within ${formatDuration(START)}`;
+  if ((await poll(server, START_TIMEOUT, signal, responds).catch(() => undefined)) !== undefined)
+    return server;
+  const problem = server.hasEnded()
+    ? 'did not start'
+    : `did not respond within ${formatDuration(START_TIMEOUT)}`;
   await server[Symbol.asyncDispose]();
   signal.throwIfAborted();
   throw serverFailure(
     server,
-    what,
+    problem,
     server.errors().startsWith('setpriv:')
       ? `Check that ${program} exists, is executable, and is not on a volume mounted with noexec.`
       : 'Check that its version fits the backup, and the settings of the seal.',
@@ -110,7 +113,7 @@ async function spawnServer({
   return {
     node,
     // A program that cannot be run, and `setpriv`, print their error in another form than the log has.
-    errors: () => errors.join('; ') || (child.exitCode === null ? '' : lastLine.slice(0, LONGEST)),
+    errors: () => errors.join('; ') || (child.exitCode === null ? '' : lastLine.slice(0, MAX_ERROR_LENGTH)),
     hasEnded: () => child.exitCode !== null || child.signalCode !== null,
     [Symbol.asyncDispose]: () => kept.disposeAsync(),
   };
@@ -121,15 +124,15 @@ function keepErrors(log: Readable, errors: string[]): void {
   let isKept = false;
   createInterface(log).on('line', (line) => {
     const continues = isKept && !/^\S+ \[[A-Z]+\]/.test(line);
-    isKept = continues || (/\[ERROR\]|^Error|panic:/i.test(line) && !USUAL.test(line));
+    isKept = continues || (/\[ERROR\]|^Error|panic:/i.test(line) && !HARMLESS_ERRORS.test(line));
     if (!isKept) return;
     const text = `${continues ? errors.pop() : ''} ${line.replace(/^(\S+ \[ERROR\]|\s*\|)/, '')}`;
-    errors.push(text.replace(/\s+/g, ' ').trim().slice(0, LONGEST));
-    errors.splice(0, errors.length - QUOTED);
+    errors.push(text.replace(/\s+/g, ' ').trim().slice(0, MAX_ERROR_LENGTH));
+    errors.splice(0, errors.length - MAX_QUOTED_ERRORS);
   });
 }
 
-/** Raft has written all that the server has answered, so it needs no time to stop. */
+/** Raft has persisted every acknowledged write, so no graceful shutdown is needed. */
 function killGroup(leader: number | undefined): void {
   try {
     if (leader !== undefined) process.kill(-leader, 'SIGKILL');
@@ -138,7 +141,7 @@ function killGroup(leader: number | undefined): void {
   }
 }
 
-/** Calls `find` until it returns something. Undefined if the server ends, or the time is over, before that. */
+/** Calls `find` until it returns something. Undefined if the server ends, or the timeout expires, first. */
 export async function poll<T>(
   { hasEnded }: Server,
   milliseconds: number,
@@ -149,20 +152,20 @@ export async function poll<T>(
   while (!hasEnded() && performance.now() < deadline) {
     const found = await find();
     if (found !== undefined) return found;
-    await sleep(POLL, signal);
+    await sleep(POLL_INTERVAL, signal);
   }
   return undefined;
 }
 
-/** What OpenBao logs when the seal does not open the data that was restored. It does not try again. */
+/** What OpenBao logs when the seal does not open the data that was restored. It does not retry. */
 const WITHOUT_KEY = /restore failed to get stored keys/;
 
-/** What OpenBao logs each time that it cannot load the unsealed data. It tries again without end. */
+/** What OpenBao logs each time that it cannot load the unsealed data. It retries forever. */
 const SETUP_FAILED = /post-unseal setup failed/g;
 /** A single failure can come from the restore that interrupts the setup. */
 const SETUP_TRIES = 3;
 
-/** What a failure can say of the backup that a server opens. */
+/** Details of the backup, for error messages. */
 export interface BackupHints {
   /** Advice for the case that the seal cannot decrypt the data. */
   readonly keyHint?: string | undefined;
@@ -182,13 +185,13 @@ export async function waitUntilActive(
   signal: AbortSignal,
   hints: BackupHints = {},
 ): Promise<string> {
-  const id = await poll(server, OPENING, signal, async () => {
+  const id = await poll(server, UNSEAL_TIMEOUT, signal, async () => {
     const health = await server.node.health(signal).catch(() => undefined);
     requireProgress(server, health, hints);
     if (health === undefined || health.sealed || health.standby) return undefined;
     return health.clusterId === before ? undefined : health.clusterId;
   });
-  if (id === undefined) throw serverFailure(server, 'did not become active', TOO_SMALL);
+  if (id === undefined) throw serverFailure(server, 'did not become active', RESOURCES_HINT);
   return id;
 }
 
@@ -205,7 +208,7 @@ function requireProgress(server: Server, health: Health | undefined, { keyHint, 
   throw serverFailure(
     server,
     'cannot load the data',
-    `The copy ran ${programName(health.product, health.version)}. Use ${maker ?? 'the version'}, which made the backup: ` +
+    `The sandbox ran ${programName(health.product, health.version)}. Use ${maker ?? 'the version'}, which made the backup: ` +
       'set --server-binary, or spec.backup.rehearsal.image.',
   );
 }
@@ -215,21 +218,20 @@ function requireProgress(server: Server, health: Health | undefined, { keyHint, 
  * @throws {Failure} `rehearsal-failed`
  */
 export async function waitUntilSealed(server: Server, signal: AbortSignal): Promise<void> {
-  const isSealed = await poll(server, OPENING, signal, () =>
+  const isSealed = await poll(server, UNSEAL_TIMEOUT, signal, () =>
     server.node.health(signal).then(
       ({ sealed }) => sealed || undefined,
       () => undefined,
     ),
   );
-  if (isSealed === undefined) throw serverFailure(server, 'did not apply the backup', TOO_SMALL);
+  if (isSealed === undefined) throw serverFailure(server, 'did not apply the backup', RESOURCES_HINT);
 }
 
-const TOO_SMALL = 'Check that it has enough memory and disk space, and that its version fits the backup.';
+const RESOURCES_HINT =
+  'Check that it has enough memory and disk space, and that its version fits the backup.';
 
-function serverFailure({ errors }: Server, what: string, hint: string): Failure {
-  return new Failure(
-    'rehearsal-failed',
-    `the throwaway OpenBao ${what}: ${errors() || 'it gave no reason'}`,
-    { hint },
-  );
+function serverFailure({ errors }: Server, problem: string, hint: string): Failure {
+  return new Failure('rehearsal-failed', `the sandbox ${problem}: ${errors() || 'it logged no error'}`, {
+    hint,
+  });
 }

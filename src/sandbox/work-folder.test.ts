@@ -42,7 +42,7 @@ test('a sweep deletes the folders of killed runs, and nothing else', async () =>
   expect((await readdir(parent)).sort()).toEqual(kept.sort());
 });
 
-test('a relative folder that is too deep for a socket path gets a private folder, which goes when it is disposed', async () => {
+test('a relative folder that is too deep for a socket path gets a private folder, which is deleted when it is disposed', async () => {
   const deep = join(parent, 'x'.repeat(120));
   await mkdir(deep);
   {

@@ -6,11 +6,12 @@ import { join, resolve } from 'node:path';
 import { Failure, messageOf } from '../base/failure.ts';
 import { FILTER_FILE } from './no-network.ts';
 
+/** Earlier releases use the same prefix, and their folders are swept too. */
 const PREFIX = 'copy-';
 const NAME = /^copy-[A-Za-z0-9]{6}$/;
 /** The run that uses a folder listens on this socket. Unlike a process ID, that also works across containers. */
 const OWNER_SOCKET = 'owner.sock';
-/** File with the host name of that run. A socket says nothing about another host on a shared volume. */
+/** File with the host name of that run. A socket cannot be probed from another host on a shared volume. */
 const HOST_FILE = 'owner.host';
 /** Milliseconds after which a folder of an earlier release, which has no such socket, counts as abandoned. */
 const ABANDONED_AFTER = 7 * 86_400_000;
@@ -34,7 +35,7 @@ export async function socketIn(folder: string, name: string): Promise<TemporaryP
 }
 
 /**
- * Creates a private folder for a copy. Disposing deletes it.
+ * Creates a private folder for a sandbox. Disposing deletes it.
  * @throws {Failure} `config` if `parent` does not allow that
  */
 export async function createWorkFolder(parent: string): Promise<TemporaryPath> {

@@ -9,7 +9,7 @@ import { pack, snapshotFiles, sumsOf, type PlainFile } from './testing/generate.
 const FILES = snapshotFiles({ stateBytes: 300 });
 const [META, STATE, SUMS, SEALED] = FILES as [PlainFile, PlainFile, PlainFile, PlainFile];
 /** Generous: these loops take a second when the machine is free. */
-const LONG = 120_000;
+const TIMEOUT = 120_000;
 
 const snapshot = (files: readonly PlainFile[] = FILES, level = 0): Buffer =>
   Buffer.concat([...pack(files, level)]);
@@ -20,21 +20,21 @@ function changed(bytes: Buffer, at: number): Buffer {
   return copy;
 }
 
-async function prove(bytes: Buffer, chunkSize = 16_384): Promise<VerifiedArchive> {
-  const proof = new ArchiveVerifier();
+async function verify(bytes: Buffer, chunkSize = 16_384): Promise<VerifiedArchive> {
+  const verifier = new ArchiveVerifier();
   try {
     for (let at = 0; at < bytes.length; at += chunkSize)
-      await proof.write(bytes.subarray(at, at + chunkSize));
-    return await proof.end();
+      await verifier.write(bytes.subarray(at, at + chunkSize));
+    return await verifier.end();
   } finally {
-    proof.destroy();
+    verifier.destroy();
   }
 }
 
-/** The words of the refusal, or undefined when the bytes were proven. */
+/** The message of the failure, or undefined if the snapshot is valid. */
 async function refusal(bytes: Buffer): Promise<string | undefined> {
   try {
-    await prove(bytes);
+    await verify(bytes);
     return undefined;
   } catch (error) {
     if (error instanceof Failure && error.code === 'snapshot-unproven') return error.message;
@@ -42,10 +42,10 @@ async function refusal(bytes: Buffer): Promise<string | undefined> {
   }
 }
 
-describe('a whole snapshot', () => {
-  test('from OpenBao 2.4.0 is proven, and tells what it is', async () => {
+describe('a valid snapshot', () => {
+  test('from OpenBao 2.4.0 is verified and described', async () => {
     const bytes = readFileSync(new URL('testing/openbao-2.4.0.tar.gz', import.meta.url));
-    expect(await prove(bytes)).toEqual({
+    expect(await verify(bytes)).toEqual({
       contents: { entries: 30, mounts: 1 },
       engines: [expect.objectContaining({ id: 'd5d3d25b-9f6f-4fcc-1b01-2f8bc9df0869', entries: 4 })],
       sealableNamespaces: 0,
@@ -65,18 +65,18 @@ describe('a whole snapshot', () => {
   });
 
   test.each([0, 6])(
-    'is proven whatever the size of its chunks (gzip level %i)',
+    'is verified in chunks of any size (gzip level %i)',
     async (level) => {
       const bytes = snapshot(snapshotFiles({ stateBytes: 50_000 }), level);
-      const whole = await prove(bytes, bytes.length);
+      const whole = await verify(bytes, bytes.length);
       expect(whole).toMatchObject({ bytes: bytes.length, raft: { index: 39, term: 3 }, sealKeyId: 'k1' });
-      for (const chunkSize of [1, 7, 513, 65_536]) expect(await prove(bytes, chunkSize)).toEqual(whole);
+      for (const chunkSize of [1, 7, 513, 65_536]) expect(await verify(bytes, chunkSize)).toEqual(whole);
     },
-    LONG,
+    TIMEOUT,
   );
 
-  test('may hold its files in any order', async () => {
-    const { entries } = await prove(snapshot([SEALED, SUMS, STATE, META]));
+  test('may have its files in any order', async () => {
+    const { entries } = await verify(snapshot([SEALED, SUMS, STATE, META]));
     expect(entries.map(({ name }) => name)).toEqual([
       'SHA256SUMS.sealed',
       'SHA256SUMS',
@@ -85,15 +85,15 @@ describe('a whole snapshot', () => {
     ]);
   });
 
-  test('names no key where its seal does not', async () => {
+  test('has no key ID if its seal names none', async () => {
     for (const content of [Buffer.from('sealed'), Buffer.from([0x0a]), Buffer.alloc(40, 0xff)]) {
-      const proven = await prove(snapshot([META, STATE, SUMS, { name: 'SHA256SUMS.sealed', content }]));
-      expect(proven.sealKeyId).toBeUndefined();
+      const verified = await verify(snapshot([META, STATE, SUMS, { name: 'SHA256SUMS.sealed', content }]));
+      expect(verified.sealKeyId).toBeUndefined();
     }
   });
 });
 
-describe('what is no whole snapshot', () => {
+describe('verification rejects', () => {
   const bytes = snapshot();
   const withMeta = (meta: string): Buffer => {
     const file = { name: META.name, content: Buffer.from(meta) };
@@ -109,7 +109,7 @@ describe('what is no whole snapshot', () => {
       snapshot(snapshotFiles({ stateBytes: 0 })),
       'has no entries: state.bin is empty',
     ],
-    ['an empty answer', Buffer.alloc(0), 'is empty'],
+    ['an empty response', Buffer.alloc(0), 'is empty'],
     [
       'a page of HTML',
       Buffer.from('<!DOCTYPE html>\n<html><head><title>Sign in</title></head></html>'),
@@ -121,19 +121,15 @@ describe('what is no whole snapshot', () => {
       Buffer.from('504b030414000000', 'hex'),
       'is not gzip data: it begins with the bytes 504b0304',
     ],
+    ['a gzip without an archive', gzipSync('x'.repeat(600)), 'is damaged: it contains an invalid tar header'],
+    ['an empty gzip', gzipSync(''), 'contains an archive that ends before its first file'],
     [
-      'a gzip that holds no archive',
-      gzipSync('x'.repeat(600)),
-      'is damaged: it contains an invalid tar header',
-    ],
-    ['a gzip that holds nothing', gzipSync(''), 'contains an archive that ends before its first file'],
-    [
-      'a snapshot cut in its header',
+      'a snapshot truncated in its header',
       bytes.subarray(0, 10),
       'is cut off after 10 bytes, before its first file',
     ],
     [
-      'a snapshot cut in its data',
+      'a snapshot truncated in its data',
       bytes.subarray(0, 1_600),
       'is cut off after 1600 bytes, at byte 9 of 300 of state.bin',
     ],
@@ -183,11 +179,11 @@ describe('what is no whole snapshot', () => {
       'has no checksum for state.bin in SHA256SUMS',
     ],
     [
-      'checksums of more',
+      'a checksum of a missing file',
       withSums(`${text}${'0'.repeat(64)}  other\n`),
       'has a checksum in SHA256SUMS for "other", which it does not contain',
     ],
-    ['checksums that are none', withSums('<html>'), 'has an invalid line in SHA256SUMS'],
+    ['invalid checksums', withSums('<html>'), 'has an invalid line in SHA256SUMS'],
     [
       'a meta.json of something else',
       withMeta('{"Index":"one"}'),
@@ -204,20 +200,20 @@ describe('what is no whole snapshot', () => {
   });
 
   test(
-    'is every beginning of a snapshot',
+    'every prefix of a snapshot',
     async () => {
       const whole = snapshot(FILES, 6);
-      const proven: number[] = [];
+      const accepted: number[] = [];
       for (let length = 0; length < whole.length; length += 1) {
-        if ((await refusal(whole.subarray(0, length))) === undefined) proven.push(length);
+        if ((await refusal(whole.subarray(0, length))) === undefined) accepted.push(length);
       }
-      expect(proven).toEqual([]);
+      expect(accepted).toEqual([]);
     },
-    LONG,
+    TIMEOUT,
   );
 
   test(
-    'is a snapshot with any byte changed, but for the six in its header that say when and where it was packed',
+    'a snapshot with any byte changed, except the six with time and system in the gzip header',
     async () => {
       const whole = snapshot(FILES, 6);
       const harmless: number[] = [];
@@ -226,15 +222,15 @@ describe('what is no whole snapshot', () => {
       }
       expect(harmless).toEqual([4, 5, 6, 7, 8, 9]);
     },
-    LONG,
+    TIMEOUT,
   );
 
-  test('stays refused, whatever is asked of its proof afterwards', async () => {
-    const proof = new ArchiveVerifier();
-    await proof.write(Buffer.concat([snapshot(), Buffer.alloc(1)]));
-    await expect(proof.end()).rejects.toThrow('after its end');
-    await expect(proof.write(Buffer.alloc(1))).rejects.toThrow('after its end');
-    await expect(proof.end()).rejects.toThrow('after its end');
-    proof.destroy();
+  test('every call after the first failure', async () => {
+    const verifier = new ArchiveVerifier();
+    await verifier.write(Buffer.concat([snapshot(), Buffer.alloc(1)]));
+    await expect(verifier.end()).rejects.toThrow('after its end');
+    await expect(verifier.write(Buffer.alloc(1))).rejects.toThrow('after its end');
+    await expect(verifier.end()).rejects.toThrow('after its end');
+    verifier.destroy();
   });
 });

@@ -5,10 +5,10 @@ import { GzipReader } from './gzip.ts';
 import { TarReader, type TarListener } from './tar.ts';
 import { invalidSnapshot } from './invalid-snapshot.ts';
 
-const CUT_HINT =
-  'OpenBao ends its answer like this, without an error, if its disk or seal fails meanwhile. Check the OpenBao log.';
+const TRUNCATED_HINT =
+  'OpenBao ends its response like this, without an error, if its disk or seal fails meanwhile. Check the OpenBao log.';
 
-/** What is known of a snapshot once all of it is verified. */
+/** A snapshot that is completely verified. */
 export interface VerifiedArchive extends VerifiedContents {
   /** Length of the whole object, as stored: compressed. */
   readonly bytes: number;
@@ -27,7 +27,7 @@ export class ArchiveVerifier {
   readonly #contents = new ContentsVerifier();
   readonly #gzip: GzipReader;
   #bytes = 0;
-  #refused: Failure | undefined;
+  #failure: Failure | undefined;
 
   /** @param listener gets the files as well, each piece after it was verified as far as that can be done by then */
   constructor(listener?: TarListener) {
@@ -38,7 +38,7 @@ export class ArchiveVerifier {
   /** Takes the next bytes; resolves when the chunk may be reused and the next one can follow. */
   write(chunk: Uint8Array): Promise<void> {
     const bytes = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength);
-    return this.#unlessRefused(async () => {
+    return this.#unlessFailed(async () => {
       this.#bytes += bytes.length;
       this.#hash.update(bytes);
       await this.#gzip.write(bytes);
@@ -47,11 +47,12 @@ export class ArchiveVerifier {
 
   /** Call it once, after the last byte. Resolves with what the snapshot contains, if it is complete and undamaged. */
   end(): Promise<VerifiedArchive> {
-    return this.#unlessRefused(async () => {
-      if (this.#bytes === 0) throw invalidSnapshot('is empty', CUT_HINT);
+    return this.#unlessFailed(async () => {
+      if (this.#bytes === 0) throw invalidSnapshot('is empty', TRUNCATED_HINT);
       const isWhole = await this.#gzip.end();
       const { verified: proven, position } = this.#contents;
-      if (!isWhole) throw invalidSnapshot(`is cut off after ${this.#bytes} bytes, ${position}`, CUT_HINT);
+      if (!isWhole)
+        throw invalidSnapshot(`is cut off after ${this.#bytes} bytes, ${position}`, TRUNCATED_HINT);
       if (!proven) throw invalidSnapshot(`contains an archive that ends ${position}`);
       return { bytes: this.#bytes, sha256: this.#hash.digest('hex'), ...proven };
     });
@@ -62,18 +63,18 @@ export class ArchiveVerifier {
     this.#gzip.close();
   }
 
-  async #unlessRefused<T>(work: () => Promise<T>): Promise<T> {
-    if (this.#refused) throw this.#refused;
+  async #unlessFailed<T>(work: () => Promise<T>): Promise<T> {
+    if (this.#failure) throw this.#failure;
     try {
       return await work();
     } catch (error) {
-      this.#refused = asFailure(error);
-      throw this.#refused;
+      this.#failure = asFailure(error);
+      throw this.#failure;
     }
   }
 }
 
-/** A listener for `state.bin` alone. Its bytes are used again after each call. */
+/** A listener for `state.bin` alone. Its buffer is reused after each call. */
 export function stateListener(onBytes: (bytes: Buffer) => void): TarListener {
   let isState = false;
   return {

@@ -28,7 +28,7 @@ const MAX_ENGINES = 50_000;
 
 const KEY = /^(?:namespaces\/([^/]+)\/)?(?:([^/]+)\/(?:([^/]+)(\/)?)?)?/;
 const ENGINE_ID = /^[\w-]{1,64}$/;
-/** Cubbyholes are folders named by 24 random letters and digits. Hex IDs of that length are somebody's data. */
+/** Cubbyholes are folders named by 24 random letters and digits. Hex IDs of that length are user data. */
 const CUBBYHOLE = /^(?![0-9a-f]{24})[0-9A-Za-z]{24}\//;
 /** The cubbyhole of a token with a custom ID is named by a SHA-1. */
 const HASHED_CUBBYHOLE = /^[0-9a-f]{40}\//;

@@ -13,7 +13,7 @@ const SMALL_FILE_BYTES = 8_192;
 /** Of the suffrages 0 voter, 1 non-voter and 2 staging. */
 const VOTER = 0;
 
-/** What the server writes into `meta.json`, as far as it is used here. */
+/** The fields of `meta.json` that are used here. */
 const metaSchema = z.object({
   Index: z.int().min(1),
   Term: z.int().min(1),
@@ -54,7 +54,7 @@ class ArchiveFile {
   }
 }
 
-/** What the files of a snapshot say, once they are verified. */
+/** The verified contents of a snapshot. */
 export interface VerifiedContents extends StateSummary {
   readonly entries: readonly ArchiveEntry[];
   /** The last entry of the Raft log in the snapshot. */
@@ -91,7 +91,7 @@ export class ContentsVerifier implements TarListener {
     return this.#proven;
   }
 
-  /** How much was read, for people. */
+  /** How much was read, for error messages. */
   get position(): string {
     if (this.#proven) return 'after its last file';
     const file = this.#current;

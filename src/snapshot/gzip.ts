@@ -12,7 +12,7 @@ const TRAILER_BYTES = 8;
 /** Unpacks one gzip member and checks all of it: signature, CRC-32, length, and that nothing follows. */
 export class GzipReader {
   readonly #sink: (bytes: Buffer) => void;
-  readonly #inflater = new Inflater((bytes) => this.#handOn(bytes));
+  readonly #inflater = new Inflater((bytes) => this.#emit(bytes));
   #header = Buffer.alloc(0);
   #trailer: Buffer | undefined;
   #crc = 0;
@@ -23,7 +23,7 @@ export class GzipReader {
     this.#sink = sink;
   }
 
-  /** Takes the next bytes; the chunk may be used again when this resolves. */
+  /** Takes the next bytes; the chunk may be reused when this resolves. */
   async write(chunk: Buffer): Promise<void> {
     let bytes = chunk.subarray(this.#takeHeader(chunk));
     while (bytes.length > 0 && this.#trailer === undefined) {
@@ -76,7 +76,7 @@ export class GzipReader {
     }
   }
 
-  #handOn(bytes: Buffer): void {
+  #emit(bytes: Buffer): void {
     this.#crc = crc32(bytes, this.#crc);
     this.#length += bytes.length;
     this.#sink(bytes);
@@ -92,7 +92,6 @@ function notGzip(bytes: Buffer): Failure {
   if (!/^[\x20-\x7e]+$/.test(text)) {
     return invalidSnapshot(`is not gzip data: it begins with the bytes ${bytes.toString('hex', 0, 4)}`);
   }
-  const hint =
-    'Something else answered instead of OpenBao, such as a proxy or a login page. Check the address.';
+  const hint = 'The response came from another service, such as a proxy or a login page. Check the address.';
   return invalidSnapshot(`is not gzip data: it begins with "${text}"`, hint);
 }

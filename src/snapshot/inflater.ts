@@ -12,14 +12,14 @@ const BATCH_BYTES = 2 ** 20;
 export class Inflater {
   readonly #zlib = createInflateRaw({ chunkSize: BATCH_BYTES });
   readonly #batch = Buffer.allocUnsafeSlow(BATCH_BYTES);
-  readonly #allHandedOn: Promise<unknown>;
+  readonly #ended: Promise<unknown>;
   #filled = 0;
-  #given = 0;
+  #bytesIn = 0;
   #fail: (error: Error) => void = () => undefined;
 
   /** @param sink gets the unpacked bytes, which are valid only until it returns */
   constructor(sink: (bytes: Buffer) => void) {
-    this.#allHandedOn = new Promise((resolve) => this.#zlib.once('end', resolve).once('close', resolve));
+    this.#ended = new Promise((resolve) => this.#zlib.once('end', resolve).once('close', resolve));
     this.#zlib.on('error', (error) => {
       this.#fail(invalidSnapshot(`is damaged: its compressed data is invalid (${error.message})`));
     });
@@ -51,14 +51,14 @@ export class Inflater {
     if (this.#filled === 0) return undefined;
     const batch = this.#batch.subarray(0, this.#filled);
     this.#filled = 0;
-    this.#given += batch.length;
+    this.#bytesIn += batch.length;
     await new Promise<void>((resolve, reject) => {
       this.#fail = reject;
       this.#zlib.write(batch, () => resolve());
     });
-    const beyond = this.#given - this.#zlib.bytesWritten;
+    const beyond = this.#bytesIn - this.#zlib.bytesWritten;
     if (beyond === 0) return undefined;
-    await this.#allHandedOn;
+    await this.#ended;
     return batch.subarray(batch.length - beyond);
   }
 
@@ -69,8 +69,8 @@ export class Inflater {
 }
 
 /**
- * Frees the memory of a used output buffer at once. The garbage collector would let about 60 MB of them pile up, and using
- * fresh memory again and again costs as much time as both hashes.
+ * Frees the memory of a used output buffer at once. The garbage collector would let about 60 MB of them pile up, and allocating
+ * fresh memory each time costs as much time as both hashes.
  */
 function release(bytes: Buffer<ArrayBuffer>): void {
   const isUsedUp = bytes.byteOffset + bytes.length === bytes.buffer.byteLength;

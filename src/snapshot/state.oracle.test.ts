@@ -32,7 +32,7 @@ function engineKeys(random: Random): { keys: string[]; counts: Partial<EngineCon
   ]);
 }
 
-/** A `state.bin` with namespaces, engines, cubbyholes and tokens, and what it holds. */
+/** A `state.bin` with namespaces, engines, cubbyholes and tokens, and its expected summary. */
 function generate(random: Random): { state: Buffer; expected: StateSummary } {
   const data = [ROOT_KEY, 'core/keyring'];
   const transient: string[] = [];
@@ -119,7 +119,7 @@ test.each([
 });
 
 test(
-  'a key ID is found among any other fields, and a cut message never gives a part of it',
+  'a key ID is found among any other fields, and a truncated message never gives a part of it',
   async () => {
     await forAll(300, (random) => {
       const others = (): Buffer[] =>

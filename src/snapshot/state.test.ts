@@ -6,14 +6,14 @@ import { readState } from './testing/read-state.ts';
 
 const real = await readFile(join(import.meta.dirname, 'testing/openbao-2.4.0.tar.gz'));
 
-/** What a real snapshot holds. */
+/** The contents of a real snapshot. */
 const { archive, state } = await readState([real]);
 
 test('counts the entries and the secret engines of a real snapshot', () => {
   expect(archive.contents).toEqual({ entries: 30, mounts: 1 });
 });
 
-test('reads the same from pieces of any size, and hands on every byte', () => {
+test('reads the same from chunks of any size, and returns every byte', () => {
   for (const size of [1, 2, 7, 100, 4_096]) {
     const keys: string[] = [];
     const reader = new StateReader((key) => keys.push(key.toString()));
@@ -28,7 +28,7 @@ test('reads the same from pieces of any size, and hands on every byte', () => {
   }
 });
 
-test('says nothing about a file that is cut off, or that is written in another way', () => {
+test('reports no contents for a truncated file or an unknown format', () => {
   const cut = new StateReader();
   cut.write(Buffer.from([6, 0x0a, 1, 0x61, 0x12, 1]));
   expect(cut.contents).toBeUndefined();

@@ -16,12 +16,12 @@ interface Entry {
 /** Tag of the first field of each entry: its key, which is not encrypted. */
 const KEY_TAG = 0x0a;
 const VALUE_FIELD = 2;
-/** A longer key means that these are no entries. Also the limit for the one value that is read. */
+/** A longer key means that the format is unknown. Also the limit for the one value that is read. */
 const MAX_FIELD_BYTES = 65_536;
 /** The root key, encrypted by the seal. */
 const ROOT_KEY = Buffer.from('core/hsm/barrier-unseal-keys');
 
-/** What `state.bin` holds. All fields are absent if its format is unknown. */
+/** The contents of `state.bin`. All fields are absent if its format is unknown. */
 export interface StateSummary {
   readonly contents?: StateContents | undefined;
   /** Secrets engines that have stored something, in all namespaces, without cubbyholes. */
@@ -46,7 +46,7 @@ export class StateReader {
     this.#onKey = onKey;
   }
 
-  /** Totals of what was read; undefined if these are no entries, or the last one is incomplete. */
+  /** Totals of what was read; undefined if the format is unknown, or the last entry is incomplete. */
   get contents(): StateContents | undefined {
     const isComplete = this.#isKnown && this.#skip === 0 && this.#kept.length === 0;
     return isComplete ? this.#census.contents : undefined;

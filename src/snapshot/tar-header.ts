@@ -1,9 +1,9 @@
-/** Bytes that everything in a tar archive is a multiple of. */
+/** Block size of a tar archive. */
 export const TAR_BLOCK = 512;
-/** The largest size that a tar header holds: eleven octal digits. */
+/** The largest size that fits a tar header: eleven octal digits. */
 const MAX_TAR_SIZE = 8 ** 11 - 1;
 
-/** The header of a file. From 8 GiB on another one comes before it and holds the size, as Go writes it. */
+/** The header of a file. From 8 GiB on a PAX header with the size precedes it, as Go writes it. */
 export function tarHeader(name: string, size: number): Buffer {
   if (size <= MAX_TAR_SIZE) return tarBlock(name, size, '0');
   const field = ` size=${size}\n`;

@@ -17,7 +17,7 @@ test.each([0, 8 * 2 ** 30 - 1, 8 * 2 ** 30, 25e9])('a file may have %i bytes', (
   expect(read(tarHeader('state.bin', bytes))).toEqual([['state.bin', bytes]]);
 });
 
-test('the size that was said ahead is good for one file only', () => {
+test('the size in an extended header applies to one file only', () => {
   const record = Buffer.alloc(512);
   record.write('10 size=5\n');
   const first = [tarBlock('PaxHeaders.0/a', 10, 'x'), record, tarBlock('a', 0, '0'), Buffer.alloc(512)];

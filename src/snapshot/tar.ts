@@ -5,13 +5,13 @@ const BLOCK_BYTES = 512;
 /** OpenBao needs 40 bytes for a size beyond 8 GiB, and writes nothing else there. */
 const MAX_EXTENDED_BYTES = 4_096;
 
-/** Receives what an archive contains, in its order. An error that it throws ends the reading. */
+/** Receives what an archive contains, in its order. An error that it throws stops the reader. */
 export interface TarListener {
   /** A file begins. */
   begin(name: string, bytes: number): void;
   /** The next bytes of the file, valid only until this returns. */
   data(bytes: Buffer): void;
-  /** The archive ended as it should. */
+  /** The archive ended correctly. */
   end(): void;
 }
 
@@ -25,7 +25,7 @@ export class TarReader {
   #kept = Buffer.alloc(0);
   #left = 0;
   #padding = 0;
-  #sizeAhead: number | undefined;
+  #extendedSize: number | undefined;
   #emptyBlocks = 0;
 
   constructor(listener: TarListener) {
@@ -53,7 +53,7 @@ export class TarReader {
 
   /** Two blocks of zeros end an archive. */
   #emptyBlock(): void {
-    if (this.#sizeAhead !== undefined) throw invalidHeader();
+    if (this.#extendedSize !== undefined) throw invalidHeader();
     this.#emptyBlocks += 1;
     if (this.#emptyBlocks < 2) return;
     this.#step = refuseMore;
@@ -63,30 +63,30 @@ export class TarReader {
   #file(block: Buffer): void {
     const type = String.fromCharCode(block.readUInt8(156));
     const name = nameOf(block);
-    const size = this.#sizeAhead ?? octalAt(block, 124, 12);
+    const size = this.#extendedSize ?? octalAt(block, 124, 12);
     if (this.#emptyBlocks > 0 || !isValidHeader(block) || !Number.isSafeInteger(size)) throw invalidHeader();
     this.#left = size;
     this.#padding = -size & (BLOCK_BYTES - 1);
     if (type === 'x' && size <= MAX_EXTENDED_BYTES) {
-      if (this.#sizeAhead !== undefined) throw invalidHeader();
+      if (this.#extendedSize !== undefined) throw invalidHeader();
       this.#step = (next) => this.#extended(next);
       return;
     }
     if (!isRegularFile(type, name))
       throw invalidSnapshot(`contains ${JSON.stringify(name)}, which is not a regular file`);
-    this.#sizeAhead = undefined;
+    this.#extendedSize = undefined;
     this.#listener.begin(name, size);
     if (size > 0) this.#step = (next) => this.#data(next);
   }
 
-  /** A header before the header, which holds the size when that does not fit the usual field: from 8 GiB on. */
+  /** A PAX header, which carries the size of a file of 8 GiB or more. */
   #extended(bytes: Buffer): number {
     const used = this.#left + this.#padding;
     if (bytes.length < used) return 0;
     const [, length, size] = /^(\d+) size=(\d+)\n$/.exec(bytes.toString('latin1', 0, this.#left)) ?? [];
     if (Number(length) !== this.#left)
       throw invalidSnapshot('contains an extended tar header that OpenBao does not write');
-    this.#sizeAhead = Number(size);
+    this.#extendedSize = Number(size);
     this.#step = (next) => this.#header(next);
     return used;
   }
@@ -153,7 +153,7 @@ function textAt(block: Buffer, start: number, length: number): string {
   return field.toString('latin1', 0, end < 0 ? length : end);
 }
 
-/** A header holds the sum of its bytes, for which the eight bytes of the sum itself count as spaces. */
+/** The checksum of a header is the sum of its bytes, with the checksum field counted as spaces. */
 function hasRightSum(block: Buffer): boolean {
   const sum = block.reduce((total, byte, at) => total + (at >= 148 && at < 156 ? 0x20 : byte), 0);
   return octalAt(block, 148, 8) === sum;

@@ -6,11 +6,11 @@ import { TAR_BLOCK, tarHeader } from '../tar-header.ts';
 export interface PlainFile {
   readonly name: string;
   readonly content: Buffer;
-  /** How often the content follows itself; once when absent. So a file of any size needs little memory. */
+  /** How often the content is repeated; once by default. A file of any size then needs little memory. */
   readonly times?: number;
 }
 
-/** What a generated snapshot is like. */
+/** Parameters of a generated snapshot. */
 export interface SnapshotShape {
   /** Length of `state.bin`; rounded up to whole MiB beyond the first. */
   readonly stateBytes: number;
@@ -59,7 +59,7 @@ export function sumsOf(files: readonly PlainFile[]): PlainFile {
 export function* pack(files: readonly PlainFile[], level: number): Generator<Buffer> {
   let [crc, length] = [0, 0];
   function* add(content: Buffer, times = 1): Generator<Buffer> {
-    // Flushed, a piece ends at a whole byte and does not point back: packed once, it can follow itself.
+    // Flushed, a piece ends at a whole byte and does not point back: packed once, it can be repeated.
     const packed = deflateRawSync(content, { level, finishFlush: constants.Z_FULL_FLUSH });
     for (let time = 0; time < times; time += 1) {
       crc = crc32(content, crc);
@@ -102,7 +102,7 @@ function noise(bytes: number): Buffer {
   return content;
 }
 
-/** What the static seal makes of the checksums, but for the ciphertext: the message `BlobInfo` with the id of the key. */
+/** The sealed checksums of a static seal: a `BlobInfo` message with the key ID and a fake ciphertext. */
 function seal(keyId: string): Buffer {
   const bytes = (field: number, value: Buffer): Buffer =>
     Buffer.concat([Buffer.from([field * 8 + 2, value.length]), value]);
