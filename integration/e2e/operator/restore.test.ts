@@ -31,7 +31,7 @@ const prod = shared(async () => {
   return ManagedCluster.start(space(), 'prod', spec as SpecInput);
 });
 
-/** Makes a backup of `prod` in which the secret `greeting` has this value, and gives its key. */
+/** Makes a backup of `prod` in which the secret `greeting` has this value, and returns its key. */
 async function backUp(greeting: string): Promise<string> {
   await prod().setSecret('greeting', greeting);
   const job = greeting.replaceAll(' ', '-');
@@ -52,15 +52,15 @@ async function untilSent(name: string): Promise<void> {
 }
 
 /**
- * What the secret `greeting` has to be by the words of a restore that nobody follows to its end. OpenBao has been seen to crash
- * between taking a snapshot and applying it; then nobody sends it again, and the data is that of before.
+ * The value of the secret `greeting` that the status of an interrupted restore implies. OpenBao has been seen to crash between
+ * receiving a snapshot and applying it. Without the executor the snapshot is not sent again, so the data stays unchanged.
  */
-function told(status: RestoreStatus | undefined, restored: string): string | undefined {
+function expectedGreeting(status: RestoreStatus | undefined, restored: string): string | undefined {
   return { Completed: restored, Failed: 'later' }[String(status?.phase)];
 }
 
-/** What a cluster answers to the token that the operator logs in to `prod` with, which whoever runs `prod` gets to see. */
-async function showTokenOfProd(to: ManagedCluster): Promise<number> {
+/** The HTTP status of a login with the operator's token for `prod`, which the administrators of `prod` can see. */
+async function loginWithProdToken(to: ManagedCluster): Promise<number> {
   const account = { namespace: RELEASE.namespace, name: `${RELEASE.name}-login` };
   const wanted = { audience: loginAudience(prod().names), seconds: 600 };
   const jwt = await space().client.createToken(account, wanted);
@@ -78,13 +78,13 @@ test('RST-1: the newest backup is restored into its cluster, and a secret is as 
   await untilCondition(space(), 'prod', SERVES);
   await untilCondition(space(), 'prod', OPEN_TO_OPERATOR);
 
-  // What was there before can be had back.
+  // The restore can be undone.
   const undone = await restore(space(), 'undo', { cluster: 'prod', source: { key: status.snapshot ?? '' } });
   expect(undone).toMatchObject({ phase: 'Completed', key: status.snapshot });
   expect(await prod().secret('greeting')).toBe('later');
 });
 
-test('a restore that is refused has touched nothing, and says why', async () => {
+test('a restore that is refused has touched nothing, and reports why', async () => {
   const damaged = await backUp('damaged');
   await s3().damage(bucket, damaged);
   await prod().setSecret('greeting', 'kept');
@@ -93,9 +93,9 @@ test('a restore that is refused has touched nothing, and says why', async () => 
     ['unknown', { key: 'restore/prod/nothing.snap' }, /no such object/],
     ['too-early', { before: '2020-01-01T00:00:00Z' }, /there is no backup from before 2020/],
   ] as const;
-  for (const [name, source, says] of restores) {
+  for (const [name, source, cause] of restores) {
     const { phase, message } = await restore(space(), name, { cluster: 'prod', source });
-    expect({ phase, message }).toEqual({ phase: 'Failed', message: expect.stringMatching(says) });
+    expect({ phase, message }).toEqual({ phase: 'Failed', message: expect.stringMatching(cause) });
     expect(message).toContain("The cluster's data is unchanged");
   }
   expect(await prod().secret('greeting')).toBe('kept');
@@ -122,8 +122,12 @@ test('RST-1: a new cluster is rebuilt from the bucket and the old seal key, also
   expect({ phase, message }).toMatchObject({ phase: 'Completed' });
   expect(await rebuilt.secret('greeting')).toBe('elsewhere');
   await untilCondition(space(), 'rebuilt', OPEN_TO_OPERATOR);
-  expect(await showTokenOfProd(prod())).toBe(200);
-  expect(await showTokenOfProd(rebuilt)).toBe(403);
+  expect(await loginWithProdToken(prod())).toBe(200);
+  expect(await loginWithProdToken(rebuilt)).toBe(403);
+
+  // New members unseal only if the restored member accepts their Raft connections.
+  await rebuilt.change({ replicas: 3 });
+  await rebuilt.until('has three ready members', ({ members }) => members === '3/3');
 });
 
 test('a backup of a foreign seal is refused before anything is touched', async () => {
@@ -149,10 +153,10 @@ test('a restore whose program is killed after the data was sent is found to be c
   if (pod === undefined) throw new Error('the restore has no pod');
   await killProgram(pod);
   const { status } = await untilPhase(space(), 'killed', 'Completed', 'Failed', 'Unknown');
-  expect(await prod().secret('greeting')).toBe(told(status, 'before the kill'));
+  expect(await prod().secret('greeting')).toBe(expectedGreeting(status, 'before the kill'));
 });
 
-test('a restore that is deleted after its data was sent still looks after the members, and then goes', async () => {
+test('a restore that is deleted after its data was sent still restarts the members before it is removed', async () => {
   await backUp('before it was given up');
   await prod().setSecret('greeting', 'later');
   await createRestore(space(), 'given-up', { cluster: 'prod', preRestoreSnapshot: false });
@@ -161,7 +165,7 @@ test('a restore that is deleted after its data was sent still looks after the me
     untilPhase(space(), 'given-up', 'Completed', 'Failed', 'Unknown'),
     space().kubectl('delete', 'openbaorestore', 'given-up', '--timeout=5m'),
   ]);
-  expect(await prod().secret('greeting')).toBe(told(status, 'before it was given up'));
+  expect(await prod().secret('greeting')).toBe(expectedGreeting(status, 'before it was given up'));
   await untilCondition(space(), 'prod', OPEN_TO_OPERATOR);
   const ref = { namespace: space().name, name: 'given-up-restore-token' };
   expect(await space().client.get(Secret, ref)).toBeUndefined();

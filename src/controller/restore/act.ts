@@ -15,9 +15,8 @@ import { serversOf } from './servers.ts';
 import { ensureToken, tokenRef } from './token.ts';
 
 /**
- * Does what a step needs. This is the only place where a restore changes anything but its own status. Each act may have been cut off
- * before, so it finds what is there already.
- * @returns what it found out, which may change the step
+ * Performs an act. Apart from its status, a restore writes only here. Acts are idempotent, since any of them may be interrupted.
+ * @returns new observations, which may change the step
  */
 export function perform(
   ctx: RestoreContext,
@@ -47,7 +46,7 @@ const ACTS: Readonly<
     const { operator, restore, signal } = ctx;
     if (job?.job === undefined) return undefined;
     await addFinalizer(ctx);
-    // A copy of this restore must not run.
+    // A duplicate of this restore must not run.
     const annotations = { [BEGUN]: restore.metadata.uid };
     await operator.client.patch(OpenBaoRestores, restore.metadata, { metadata: { annotations } }, signal);
     await serversOf(ctx).markSealKeys(ctx);
@@ -92,7 +91,7 @@ async function preRestoreJob(ctx: RestoreContext): Promise<KubeManifest<Job>> {
   return snapshotJob(ctx, backup, token && tokenRef(ctx));
 }
 
-/** Creates a Job of a restore, or gives the one that is there. */
+/** Creates a Job of a restore, or returns the existing one. */
 async function ensureJob(
   { operator, restore, signal }: RestoreContext,
   job: KubeManifest<Job>,
@@ -104,7 +103,7 @@ async function ensureJob(
 }
 
 /**
- * Logs in and reads, for which OpenBao has to open its data and to write. A login that the restored data refuses is repaired.
+ * Logs in and reads, which needs a working OpenBao. Repairs the login if the restored data refuses it.
  * @returns whether the operator can log in
  */
 async function ensureAccess({ openbao }: RestoreContext): Promise<boolean> {
@@ -117,7 +116,7 @@ async function ensureAccess({ openbao }: RestoreContext): Promise<boolean> {
     });
     return true;
   } catch (error) {
-    // To refuse a login, OpenBao has to read its data.
+    // A refused login also shows that OpenBao can read its data.
     if (!isRefused(error)) throw error;
     return false;
   }

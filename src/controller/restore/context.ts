@@ -5,7 +5,7 @@ import { contextOf, type ClusterContext } from '../model/context.ts';
 import type { Operator } from '../model/operator.ts';
 import { OpenBaoRestores } from '../../model/restores.ts';
 
-/** What a reconcile of a restore works with: the restore, and the cluster that it is about. */
+/** A restore together with its cluster. */
 export interface RestoreContext extends ClusterContext {
   readonly restore: Stored<OpenBaoRestore>;
   readonly wanted: RestoreSpec;
@@ -14,16 +14,16 @@ export interface RestoreContext extends ClusterContext {
 /** Why there is no such context. */
 export interface Absence {
   readonly absence: string;
-  /** Whether nothing is left that the operator could work on. */
+  /** Whether the cluster is gone or out of the operator's reach. */
   readonly isGone: boolean;
 }
 
-/** Milliseconds since a restore came to the phase in which it is. */
+/** Milliseconds since the current phase began. */
 export function timeInPhase({ operator, restore }: Pick<RestoreContext, 'operator' | 'restore'>): number {
   return operator.now().getTime() - phaseStart(restore).getTime();
 }
 
-/** When a restore came to the phase in which it is. */
+/** When the current phase began. */
 export function phaseStart({ status, metadata }: RestoreContext['restore']): Date {
   return new Date(status?.phaseTime ?? metadata.creationTimestamp);
 }
@@ -61,7 +61,7 @@ async function hasPermission(
   signal: AbortSignal,
 ): Promise<boolean> {
   const { namespace } = restore.metadata;
-  // Permissions that were taken away must not keep a restore from being deleted.
+  // Revoked permissions must not block the deletion of a restore.
   if (restore.metadata.deletionTimestamp !== undefined && !(await namespaces.hasAccess(namespace, signal)))
     return false;
   return namespaces.watch(namespace, signal);
@@ -76,13 +76,13 @@ export function isOwned(
 }
 
 /**
- * Makes sure that an object with the name of one of a restore belongs to it.
- * @throws {Failure} `config` for one that people have to delete, `kubernetes-refused` for one that Kubernetes is about to delete
+ * Checks that an existing object belongs to a restore.
+ * @throws {Failure} `config` if the user has to delete it, `kubernetes-refused` if Kubernetes is about to delete it
  */
 export function requireOwned(restore: Stored<OpenBaoRestore>, kind: string, there: Stored<KubeObject>): void {
   if (isOwned(restore, there)) return;
   const { name, ownerReferences = [] } = there.metadata;
-  // That of a restore which had the same name, and was deleted a moment ago.
+  // Left by a restore of the same name that was just deleted.
   const isLeaving = ownerReferences.some((owner) => owner.kind === OpenBaoRestores.kind);
   const code = isLeaving ? 'kubernetes-refused' : 'config';
   throw new Failure(code, `${kind} ${name} already exists and belongs to something else`, {

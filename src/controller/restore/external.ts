@@ -5,20 +5,21 @@ import { textIn } from '../../kube/secret-value.ts';
 import { withLeader } from '../../openbao/leader.ts';
 import type { OpenBaoNode } from '../../openbao/node.ts';
 import { eraseMarker, leaveMarker } from '../../openbao/restore-marker.ts';
+import { hasStandbyReads } from '../../openbao/standby-reads.ts';
 import type { ServerState } from '../../openbao/state.ts';
 import { phaseStart, type RestoreContext } from './context.ts';
-import { execIn, isReplaced, needsRestart, type Servers } from './members.ts';
+import { execIn, isReplaced, type Servers } from './members.ts';
 
 /**
- * Servers that others run, of which the operator changes nothing but the data. What is left to do after that is up to their users,
- * as a cluster of the official chart with three members and a Shamir seal shows (OpenBao 2.4.0 and 2.6.2):
- * - After a backup of the cluster itself all servers stay unsealed. From 2.5 on, standbys keep policies and mounts of before until they
+ * External servers: the operator only replaces their data, and the user does the rest. Observed with the official chart, three members
+ * and a Shamir seal (OpenBao 2.4.0 and 2.6.2):
+ * - After a backup of the cluster itself all servers stay unsealed. From 2.5 on, standbys keep the old policies and mounts until they
  *   restart, and then have to be unsealed.
  * - After one of another cluster all are sealed, and take only the unseal keys of that one. None has to restart.
  */
 export const EXTERNAL: Servers = {
   givesLogin: false,
-  // The status of the restore tells what servers wait for, and not the log of that program.
+  // End the Job early, so that the status shows what the servers wait for.
   restoreOptions: () => ['--wait=20s'],
 
   requireLogin: ({ wanted, names }) => {
@@ -38,15 +39,16 @@ export const EXTERNAL: Servers = {
     const token = await readLogin(ctx);
     return atLeader(ctx, (leader) => leaveMarker(leader, token, ctx.signal));
   },
-  // The token is the user's: only the mark goes.
+  // The token belongs to the user, so delete only the marker.
   unmark: (ctx, marker) => atLeader(ctx, (leader) => eraseMarker(marker, leader, ctx.signal)),
   sealKeyIds: () => Promise.resolve(undefined),
   markSealKeys: () => Promise.resolve(),
+  observeWhileRestoring: () => ({}),
 
   observe: async (ctx, marker) => {
-    const isProven = await isReplaced(ctx, marker);
+    const isVerified = await isReplaced(ctx, marker);
     return {
-      isVerified: isProven,
+      isVerified,
       hasAccess: true,
       userTask: restartTask(ctx, await ctx.openbao.readStates()),
     };
@@ -88,6 +90,17 @@ function unsealTask(ctx: RestoreContext, states: readonly ServerState[]): string
   );
 }
 
+/** Whether a server keeps serving the old policies and mounts until it restarts. */
+export function needsRestart({
+  active,
+  version,
+}: {
+  readonly active: boolean;
+  readonly version: string | undefined;
+}): boolean {
+  return !active && version !== undefined && hasStandbyReads({ version });
+}
+
 /** Asks to restart one standby after the other: two at once could cost the quorum. */
 function restartTask(ctx: RestoreContext, states: readonly ServerState[]): string | undefined {
   const standbys = states.filter(({ role, version }) => needsRestart({ active: role === 'active', version }));
@@ -102,8 +115,8 @@ function restartTask(ctx: RestoreContext, states: readonly ServerState[]): strin
 }
 
 /**
- * Whether a server has read its data anew since a time. After a forced restore, which may seal it, it need not have restarted for that:
- * a sealed server is not ready.
+ * Whether a server has reloaded its data since `time`. A forced restore may seal it, and then unsealing is enough: it becomes ready
+ * again.
  */
 function hasStartedSince({ status }: Stored<Pod>, time: Date, wasForced: boolean): boolean {
   const starts = (status?.containerStatuses ?? []).map(({ state }) => state?.running?.startedAt);

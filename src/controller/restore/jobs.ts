@@ -15,7 +15,7 @@ import { tokenRef } from './token.ts';
 /** How pods log in to OpenBao. */
 type Login = Partial<Pick<BackupSpec, 'authPath' | 'jwtAuthRole' | 'tokenSecretRef' | 'appRoleSecretRef'>>;
 
-/** Takes the place of the login of backups. */
+/** Clears the login of backups. */
 const NO_LOGIN = {
   authPath: undefined,
   jwtAuthRole: undefined,
@@ -28,7 +28,7 @@ export function jobName({ restore }: Pick<RestoreContext, 'restore'>, purpose: P
   return `${restore.metadata.name}-${purpose}`;
 }
 
-/** The Job that finds the backup, and reads it to its end to prove it again. It has no access to OpenBao. */
+/** The Job that finds the backup, and verifies it again. It has no access to OpenBao. */
 export function checkJob(ctx: RestoreContext): KubeManifest<Job> {
   const { names, wanted } = ctx;
   const { key, before, namespace = names.namespace, cluster = names.cluster } = wanted.source;
@@ -44,7 +44,7 @@ export function checkJob(ctx: RestoreContext): KubeManifest<Job> {
   return jobOf(ctx, 'check', { spec });
 }
 
-/** The Job that tries whether the members could reach the store, which other pods can: it has the network of a member. */
+/** The Job that checks whether members can reach the store. It runs with a member's network policies. */
 export function isolationJob(ctx: RestoreContext): KubeManifest<Job> {
   const spec = executorJob(sourceOf(ctx, {}), 'check-isolation');
   const { metadata } = spec.template;
@@ -54,7 +54,7 @@ export function isolationJob(ctx: RestoreContext): KubeManifest<Job> {
 }
 
 /**
- * The Job that backs up what is there now. It leaves all other backups alone: one of them is to be restored.
+ * The Job that backs up the current data. It leaves all other backups alone: one of them is to be restored.
  * @param token what it logs in with, instead of the login of backups
  */
 export function snapshotJob(
@@ -74,7 +74,7 @@ export function snapshotJob(
 
 /**
  * The Job that replaces the data. It is suspended at first: before it may run its uid has to be in the status, so that
- * there is never a second one. Nor does its pod begin again, whatever ended it.
+ * there is never a second one. Its pod is never retried.
  */
 export function restoreJob(ctx: RestoreContext, key: string, login: Login): KubeManifest<Job> {
   const force = ctx.wanted.force ? ['--force'] : [];
@@ -105,13 +105,13 @@ function jobOf(
   };
 }
 
-/** For pods that read the backup: all is as for the cluster's own backups, where it has any, but the bucket. */
+/** Pods that read the backup have the settings of the cluster's own backups, if any, except for the bucket. */
 function sourceOf(ctx: RestoreContext, login: Login): ExecutorInput {
   const { names, spec, wanted } = ctx;
   const target = wanted.source.target ?? spec.backup?.target;
   if (target === undefined) {
     throw new Failure('config', 'spec.source.target is missing', {
-      hint: `The OpenBaoCluster ${names.cluster} has no spec.backup, which would tell where backups are.`,
+      hint: `The OpenBaoCluster ${names.cluster} has no spec.backup, so the location of the backups is unknown.`,
     });
   }
   const usual = spec.backup ?? backupSchema.parse({ jwtAuthRole: 'none', target });
@@ -128,7 +128,7 @@ function podsOf(ctx: RestoreContext, backup: BackupSpec): ExecutorInput {
   };
 }
 
-/** How a restore logs in to OpenBao: as it says, or else with the token that the operator has made for it. */
+/** How a restore logs in to OpenBao: as its spec sets, or else with the token that the operator created for it. */
 export function loginOf(ctx: RestoreContext): Login {
   const { jwtAuthRole, tokenSecretRef } = ctx.wanted;
   return jwtAuthRole === undefined && tokenSecretRef === undefined

@@ -13,7 +13,7 @@ import { isOver, phaseOf } from './phases.ts';
 import { serversOf } from './servers.ts';
 import { readToken } from './token.ts';
 
-/** What a restore is, before Kubernetes or OpenBao is asked anything. */
+/** What is known without any request. */
 export function factsOf({ operator, names, restore, wanted }: RestoreContext): Observed {
   return { restore, wanted, cluster: names.cluster, elapsed: timeInPhase({ operator, restore }) };
 }
@@ -29,7 +29,7 @@ export async function observe(ctx: RestoreContext): Promise<Partial<Observed>> {
       requireOriginal(ctx.restore);
       return observePreparation(ctx);
     case 'Restoring':
-      return { job: await observeRun(ctx) };
+      return { job: await observeRun(ctx), ...serversOf(ctx).observeWhileRestoring(ctx) };
     case 'Settling': {
       const job = await observeRun(ctx);
       return isOver({ ...factsOf(ctx), job }) ? { job, ...(await observeServers(ctx)) } : { job };
@@ -38,12 +38,12 @@ export async function observe(ctx: RestoreContext): Promise<Partial<Observed>> {
 }
 
 /**
- * Annotation of a restore that may have replaced data: its own uid. A copy, such as one that Velero brings back, has lost its
- * status, and must not do it all again.
+ * Annotation of a restore that may have replaced data: its own uid. A duplicate, such as one restored by Velero, has
+ * no status and must not run again.
  */
 export const BEGUN = 'openbao.org/begun';
 
-/** @throws {Failure} `config` for a copy of a restore that was carried out */
+/** @throws {Failure} `config` for a duplicate of a restore that has run */
 function requireOriginal({ metadata }: RestoreContext['restore']): void {
   const begun = metadata.annotations?.[BEGUN];
   if (begun === undefined || begun === metadata.uid) return;
@@ -83,7 +83,7 @@ async function observePreparation(ctx: RestoreContext): Promise<Partial<Observed
   return { due: 'check', job, ...(job.outcome && { sealKeyIds: await serversOf(ctx).sealKeyIds(ctx) }) };
 }
 
-/** What comes between the proof of the backup and the moment when data is replaced. */
+/** The steps between verifying the backup and replacing the data. */
 async function observeLastChecks(ctx: RestoreContext): Promise<Partial<Observed>> {
   const { restore, spec, wanted } = ctx;
   const isolation = spec.network.isolated ? await observeJob(ctx, 'isolation') : undefined;
@@ -96,8 +96,7 @@ async function observeLastChecks(ctx: RestoreContext): Promise<Partial<Observed>
 }
 
 /**
- * What must not happen at the same time: a leader that sends a snapshot cannot take one. The cluster's own reconcile pauses backups;
- * this waits until it has.
+ * A leader cannot receive a snapshot while it sends one. The cluster's own reconcile pauses backups; this waits until it has.
  */
 async function activeBackup(ctx: RestoreContext): Promise<string | undefined> {
   const { operator, names, spec, signal } = ctx;
@@ -110,7 +109,7 @@ async function activeBackup(ctx: RestoreContext): Promise<string | undefined> {
   return backup && `waiting for backup Job ${backup} to end`;
 }
 
-/** A Job that touches nothing. */
+/** One of the Jobs that do not change data. */
 async function observeJob(ctx: RestoreContext, purpose: Purpose): Promise<ObservedJob> {
   const { operator, names, restore, spec, signal } = ctx;
   const name = jobName(ctx, purpose);
@@ -140,11 +139,11 @@ function describeJob({ operator, names }: RestoreContext, job: NonNullable<Obser
   const pods = operator.pods.list(names.namespace);
   const pod = podOf(job, pods);
   const outcome = outcomeOf(job, pods, operator.now());
-  const trouble = pod && startProblemOf(pod);
-  return { name: job.metadata.name, job, outcome, problem: trouble, isActive: outcome === undefined };
+  const problem = pod && startProblemOf(pod);
+  return { name: job.metadata.name, job, outcome, problem, isActive: outcome === undefined };
 }
 
-/** Whether all servers serve the data of the backup, and what that still takes. */
+/** Whether all servers serve the restored data, and what is left to do. */
 async function observeServers(ctx: RestoreContext): Promise<Partial<Observed>> {
   const servers = serversOf(ctx);
   try {

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import type { RestoreStatus } from '../../api/restore.ts';
 import { Failure } from '../../base/failure.ts';
 import type { Member } from '../../model/members.ts';
-import { needsRestart } from './members.ts';
+import { needsRestart } from './external.ts';
 import type { ObservedJob, Observed } from './observed.ts';
 import { decide } from './phases.ts';
 import { statusAfter } from './reconcile.ts';
@@ -155,7 +155,7 @@ test.each<[string, Partial<Observed>]>([
   expect(next('Settling', seen)).toBe(expected);
 });
 
-test('standbys that answer reads themselves restart after a restore', () => {
+test('external standbys that serve reads need a restart after a restore', () => {
   const standby = (version?: string) => needsRestart({ active: false, version });
   expect([standby('2.5.0'), standby('2.6.2'), standby('3.0.0')]).toEqual([true, true, true]);
   expect([standby('2.4.4'), standby(undefined)]).toEqual([false, false]);

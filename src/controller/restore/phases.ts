@@ -110,6 +110,9 @@ const BEFORE_THE_START: readonly Row[] = [
 const isLost = ({ job }: Observed): boolean => job !== undefined && job.job === undefined;
 const isDeleted = ({ restore }: Observed): boolean => restore.metadata.deletionTimestamp !== undefined;
 const isRunning = (seen: Observed): boolean => !isLost(seen) && seen.job?.outcome === undefined;
+const isRestarting = ({ restart, kept }: Observed): boolean => restart !== undefined && kept === undefined;
+const restarting = ({ restart, kept }: Observed): string | undefined =>
+  kept ?? (restart && `${restart.pod} is restarting`);
 
 /** Rows that apply until the restore Job has ended. */
 const UNTIL_THE_RUN_ENDS: readonly Row[] = [
@@ -136,6 +139,13 @@ const UNTIL_THE_RUN_ENDS: readonly Row[] = [
     next: 'Restoring',
     message: () => SENDING,
   },
+  // The Job waits for every member to be unsealed.
+  {
+    when: (seen) => isRunning(seen) && isRestarting(seen),
+    act: 'restart',
+    next: 'Restoring',
+    message: (seen) => `waiting for every member to be unsealed; ${restarting(seen) ?? ''}`,
+  },
   { when: isRunning, next: 'Restoring', message: (seen) => during(SENDING, seen) },
   {
     when: ({ job }) => job?.outcome?.failure !== undefined && !INCONCLUSIVE.has(job.outcome.failure.code),
@@ -152,9 +162,6 @@ export function isOver(seen: Observed): boolean {
 const backupOf = ({ restore }: Observed): string => restore.status?.key ?? 'the backup';
 const doubtIn = (seen: Observed): string | undefined =>
   isLost(seen) ? `Job ${seen.job?.name ?? ''} was deleted` : causeOf(seen);
-const isRestarting = ({ restart, kept }: Observed): boolean => restart !== undefined && kept === undefined;
-const restarting = ({ restart, kept }: Observed): string | undefined =>
-  kept ?? (restart && `${restart.pod} is restarting`);
 
 /**
  * The state machine of a restore: for each phase, its acts, transitions and messages. If an act returns new observations, the table
@@ -222,7 +229,7 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
     { when: always, next: 'Settling', message: () => 'waiting for all members to serve the restored data' },
   ],
 
-  // Members come back. Those that seal themselves, or answer with the old data, restart. Some wait for users.
+  // Members come back and restart one by one. Some wait for the user.
   Settling: [
     ...UNTIL_THE_RUN_ENDS,
     {
@@ -252,6 +259,10 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
       message: ({ failure }) => (failure ? sentence(failure) : ''),
     },
     {
+      when: ({ starting, elapsed }) => starting !== undefined && elapsed <= SETTLE_TIMEOUT,
+      message: ({ starting = '' }) => `${starting} is restarting`,
+    },
+    {
       when: (seen) => seen.failure !== undefined && isRestarting(seen),
       act: 'restart',
       message: (seen) => `${seen.failure?.message ?? ''}; ${restarting(seen) ?? ''}`,
@@ -267,7 +278,7 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
       when: ({ kept, elapsed }) => kept !== undefined && elapsed <= SETTLE_TIMEOUT,
       message: ({ kept = '' }) => kept,
     },
-    // Nothing restarts that member later, and it still serves the old data.
+    // Nothing restarts that member later, and it may still serve the old data.
     { when: ({ lacksSealKey }) => lacksSealKey === true, next: 'Unknown', message: ({ kept = '' }) => kept },
     {
       when: ({ hasAccess }) => hasAccess === undefined,

@@ -1,117 +1,9 @@
 import { describe, expect, test } from '@jest/globals';
-import { API_VERSION } from '../../api/cluster/resource.ts';
-import type { OpenBaoRestore, RestoreStatus } from '../../api/restore.ts';
 import { CronJob, Job, Pod, Secret, StatefulSet } from '../../kube/kinds.ts';
-import type { Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
-import { digestOf } from '../../model/seal-keys.ts';
-import type { Operator } from '../model/operator.ts';
 import { OpenBaoRestores } from '../../model/restores.ts';
-import { MemoryKube } from '../testing/memory-kube.ts';
-import { reconcileRestore } from './reconcile.ts';
-
-const { signal } = new AbortController();
-const MEMBERS = ['bao-0', 'bao-1', 'bao-2'];
-const LABELS = { 'openbao-initialized': 'true', 'openbao-sealed': 'false', 'openbao-version': '2.4.0' };
-const READY = [
-  { type: 'Ready', status: 'True', reason: 'Serving', message: '', lastTransitionTime: '' },
-] as const;
-
-/** A cluster `bao` that serves and has backups, and a restore `undo` of it. */
-class Scene {
-  readonly kube = new MemoryKube();
-  /** What the operator did and told: changes of the data, members that restarted, events. */
-  readonly log: string[] = [];
-  minutes = 0;
-
-  constructor() {
-    const { kube } = this;
-    const backup = { jwtAuthRole: 'backup', target: { bucket: 'backups' } };
-    kube.putCluster('bao', { replicas: 3, backup }, { initialized: true, conditions: [...READY] });
-    kube.putSealKey('bao');
-    kube.openbao.serve(...MEMBERS);
-    for (const name of MEMBERS) {
-      kube.putVolume('bao', name);
-      kube.putMember('bao', name, {
-        ready: true,
-        labels: { ...LABELS, 'openbao-active': String(name === 'bao-0') },
-      });
-    }
-    const suspended = { spec: { suspend: true, template: {} } };
-    kube.put(CronJob, {
-      metadata: { name: 'bao-backup' },
-      spec: { schedule: '', jobTemplate: suspended },
-    });
-    const object = { apiVersion: API_VERSION, kind: 'OpenBaoRestore', metadata: { name: 'undo' } } as const;
-    kube.put(OpenBaoRestores, { ...object, spec: { cluster: 'bao' } } as OpenBaoRestore);
-  }
-
-  get restore(): Stored<OpenBaoRestore> {
-    const restore = this.kube.get(OpenBaoRestores, 'undo');
-    if (restore === undefined) throw new Error('the restore is gone');
-    return restore;
-  }
-
-  get status(): RestoreStatus {
-    return this.restore.status ?? {};
-  }
-
-  /** Has the operator reconcile the restore once. */
-  async reconcile(): Promise<void> {
-    const { operator } = this.kube;
-    const now = new Date(operator.now().getTime() + this.minutes * 60_000);
-    const events = {
-      record: (_object: unknown, { reason }: { readonly reason: string }) => this.log.push(reason),
-    } as unknown as Operator['events'];
-    await reconcileRestore({ ...operator, events, now: () => now }, 'team/undo', signal);
-  }
-
-  /** Ends a Job as its pod does, with a report. */
-  end(name: string, report: object): void {
-    const job = this.kube.get(Job, name);
-    if (job === undefined) throw new Error(`there is no Job ${name}`);
-    const isWell = !('failure' in report);
-    const condition = { type: isWell ? 'Complete' : 'Failed', status: 'True' };
-    this.kube.put(Job, { ...job, status: { conditions: [condition] } });
-    const labels = { 'batch.kubernetes.io/controller-uid': job.metadata.uid };
-    const terminated = { exitCode: isWell ? 0 : 1, message: JSON.stringify(report) };
-    const status = {
-      phase: isWell ? 'Succeeded' : 'Failed',
-      containerStatuses: [{ name: 'backup', state: { terminated } }],
-    };
-    this.kube.put(Pod, { metadata: { name: `${name}-pod`, labels }, status } as never);
-  }
-
-  /** Lets every Job that may run do its work, once. */
-  work(): void {
-    const isDue = (name: string): boolean => {
-      const job = this.kube.get(Job, name);
-      return job !== undefined && job.spec?.suspend !== true && job.status === undefined;
-    };
-    if (isDue('undo-check')) this.end('undo-check', { verified: { key: 'a.snap' } });
-    if (isDue('undo-snapshot')) this.end('undo-snapshot', { backup: { ...MADE, key: 'before.snap' } });
-    if (isDue('undo-restore')) {
-      this.log.push('data replaced');
-      this.kube.openbao.replaceData();
-      this.end('undo-restore', { restored: { key: 'a.snap', proven: true } });
-    }
-  }
-
-  /** Reconciles until a phase is reached. */
-  async until(phase: string): Promise<void> {
-    for (let steps = 0; this.status.phase !== phase; steps += 1) {
-      if (steps > 30) throw new Error(`stays ${this.status.phase ?? ''}: ${this.status.message ?? ''}`);
-      await this.reconcile();
-      if (this.status.phase !== phase) this.work();
-    }
-  }
-}
-
-/** A backup as the executor reports it. */
-const MADE = {
-  ...{ kind: 'pre-restore', bytes: 1, sha256: '', provenBy: 'crc32' },
-  ...{ started: '2026-12-18T10:00:00Z', finished: '2026-12-18T10:00:01Z' },
-};
+import { digestOf } from '../../model/seal-keys.ts';
+import { LABELS, MEMBERS, READY, Scene } from './testing/scene.ts';
 
 describe('a restore', () => {
   test('verifies the backup, backs up the current data, and replaces it once', async () => {
@@ -128,7 +20,7 @@ describe('a restore', () => {
     ]);
   });
 
-  test('is the same wherever a reconcile is cut off: after its first write, its second, and so on', async () => {
+  test('is the same wherever a reconcile is interrupted: after its first write, its second, and so on', async () => {
     const whole = new Scene();
     whole.kube.writesLeft = 1_000;
     await whole.until('Completed');
@@ -139,7 +31,7 @@ describe('a restore', () => {
       scene.kube.writesLeft = cut;
       await scene.until('Completed').catch(() => undefined);
       scene.kube.writesLeft = Infinity;
-      // Whatever the operator has begun to do must not happen without it.
+      // Jobs that it released run while the operator is down.
       scene.work();
       await scene.until('Completed');
       expect([cut, ...scene.log.filter((line) => line === 'data replaced')]).toEqual([cut, 'data replaced']);
@@ -162,7 +54,7 @@ describe('a restore', () => {
     expect(suspended).toEqual([true, true, true, false]);
   });
 
-  test('that is deleted stops its pod, and ends when the members tell which data they have', async () => {
+  test('that is deleted stops its pod, and ends when the members show which data they have', async () => {
     const scene = new Scene();
     await scene.until('Restoring');
     await scene.reconcile();
@@ -246,7 +138,7 @@ describe('a restore', () => {
     expect(scene.status.message).toMatch(/the quorum is lost: .* bao-1 still has the data/);
   });
 
-  test('asks only the members that there are, whatever number the spec has got meanwhile', async () => {
+  test('queries only existing members, even if spec.replicas has grown meanwhile', async () => {
     const scene = new Scene();
     const ownerReferences = [{ uid: 'cluster bao' }];
     const set = { metadata: { name: 'bao', ownerReferences }, spec: { replicas: 3 } };
@@ -257,7 +149,7 @@ describe('a restore', () => {
     expect(scene.log).toContain('RestoreCompleted');
   });
 
-  test('whose pod is lost with its node looks what became of the data', async () => {
+  test('whose pod is lost with its node checks what became of the data', async () => {
     const scene = new Scene();
     await scene.until('Restoring');
     await scene.reconcile();
@@ -313,20 +205,20 @@ describe('a restore', () => {
     expect(scene.kube.get(Job, 'undo-check')).toBeUndefined();
   });
 
-  test('repairs the login of the operator, or says that it could not', async () => {
+  test('repairs the login of the operator, or reports that it could not', async () => {
     for (const hasRecoveryLogin of [true, false]) {
       const scene = new Scene();
       const { openbao } = scene.kube;
       await scene.until('Settling');
       Object.assign(openbao, { roles: [], hasRecoveryLogin });
       openbao.intercept = ({ method, path, token }) => {
-        // The login that hangs on the seal key writes that of the operator again.
+        // The login derived from the seal key rewrites the operator's login.
         if (method === 'POST' && path.startsWith('auth/openbao-operator/role/') && token === 's.recovery') {
           openbao.roles = ['operator', 'restore'];
         }
         return undefined;
       };
-      await scene.reconcile();
+      await scene.until('Completed');
       expect(scene.status.phase).toBe('Completed');
       expect(scene.status.message?.includes('can no longer log in')).toBe(!hasRecoveryLogin);
     }

@@ -14,7 +14,7 @@ import { decide, phaseOf, type RestoreProgress } from './phases.ts';
 import { serversOf } from './servers.ts';
 import { deleteToken } from './token.ts';
 
-/** Brings a restore one step further, and writes its status: observe, decide by the table of phases, act. */
+/** Advances a restore by one step (observe, decide, act) and writes its status. */
 export async function reconcileRestore(
   operator: Operator,
   key: Key,
@@ -23,7 +23,7 @@ export async function reconcileRestore(
   const restore = operator.restores.get(key);
   if (restore === undefined || (isDeleted(restore) && !hasFinalizer(restore))) return undefined;
   if (!hasEnded(restore)) return continueRestore(operator, restore, signal);
-  // Once more after its end: the operator may have been away when it came.
+  // Clean up after the end too: the operator may have been down at that moment.
   const ctx = await restoreContextOf(operator, restore, signal);
   if (!('absence' in ctx)) await deleteToken(ctx);
   await removeFinalizer(operator, restore, signal);
@@ -37,7 +37,7 @@ async function continueRestore(
   known: Stored<OpenBaoRestore>,
   signal: AbortSignal,
 ): Promise<Result | undefined> {
-  // What is known may be a moment old, and every step depends on what the last one has written.
+  // The cache may be stale, and each step depends on what the last one wrote.
   const restore = await operator.client.get(OpenBaoRestores, known.metadata, signal);
   if (restore === undefined || hasEnded(restore)) return undefined;
   const ctx = await restoreContextOf(operator, restore, signal);
@@ -57,14 +57,10 @@ async function continueRestore(
 }
 
 async function step(ctx: RestoreContext): Promise<RestoreProgress> {
-  let seen = factsOf(ctx);
+  const observed = await observe(ctx).catch((error: unknown) => ({ failure: expected(ctx, error) }));
+  const seen = { ...factsOf(ctx), ...observed };
   try {
-    seen = { ...seen, ...(await observe(ctx)) };
     await endSidecarsOf(ctx, seen);
-  } catch (error) {
-    seen = { ...seen, failure: expected(ctx, error) };
-  }
-  try {
     return await actOn(ctx, seen);
   } catch (error) {
     ctx.signal.throwIfAborted();
@@ -76,13 +72,13 @@ async function step(ctx: RestoreContext): Promise<RestoreProgress> {
   }
 }
 
-/** Before the data is touched, the table of phases says what a failure means. Any other error is thrown on, so that the step is repeated. */
+/** Before the data is touched, the table of phases handles a failure. Any other error is rethrown, so that the step is retried. */
 function expected({ restore }: RestoreContext, error: unknown): Failure {
   if (hasBegun(restore) || !(error instanceof Failure) || error.code === 'internal') throw error;
   return error;
 }
 
-/** Does what the table of phases says. What an act finds out may change that. */
+/** Performs the chosen act, and decides again if it returns new observations. */
 async function actOn(ctx: RestoreContext, seen: Observed): Promise<RestoreProgress> {
   const { act, progress } = decide(seen);
   const found = act && (await perform(ctx, act, seen));
@@ -95,28 +91,28 @@ export function statusAfter(
   progress: RestoreProgress,
   now: Date,
 ): RestoreStatus {
-  const news = { waitingForUser: undefined, ...progress, requeueAfter: undefined };
+  const changes = { waitingForUser: undefined, ...progress, requeueAfter: undefined };
   const before = restore.status ?? {};
   const { generation } = restore.metadata;
-  const isNew = before.phase !== news.phase;
+  const isNew = before.phase !== changes.phase;
   const time = now.toISOString();
   return {
     ...before,
-    ...news,
+    ...changes,
     phaseTime: isNew ? time : before.phaseTime,
-    ...(isNew && news.phase === 'Restoring' && { startTime: before.startTime ?? time }),
-    ...(isNew && ENDS.has(news.phase) && { completionTime: time }),
+    ...(isNew && changes.phase === 'Restoring' && { startTime: before.startTime ?? time }),
+    ...(isNew && ENDS.has(changes.phase) && { completionTime: time }),
     observedGeneration: generation,
     conditions: mergeConditions(before.conditions ?? [], findingsFor(progress), { now, generation }),
   };
 }
 
-/** Complete is for people, Reconciling and Stalled are for tools that know only the conditions all kinds have. */
+/** Complete is for users; Reconciling and Stalled are for tools that know only the standard conditions. */
 function findingsFor({ phase, message }: RestoreProgress): Finding[] {
   const isOver = ENDS.has(phase);
-  const finding = (type: string, holds: boolean): Finding => ({
+  const finding = (type: string, isTrue: boolean): Finding => ({
     type,
-    status: holds ? 'True' : 'False',
+    status: isTrue ? 'True' : 'False',
     reason: phase,
     message,
   });
@@ -127,14 +123,14 @@ function findingsFor({ phase, message }: RestoreProgress): Finding[] {
   ];
 }
 
-/** Writes the status of a restore, if anything about it is new. */
+/** Writes the status of a restore, if it has changed. */
 async function writeProgress(
   { client, restores, now }: Operator,
   restore: Stored<OpenBaoRestore>,
   progress: RestoreProgress,
   signal: AbortSignal,
 ): Promise<Result> {
-  // As it is sent, without what is undefined.
+  // Drop undefined fields, as the request does.
   const status = JSON.parse(JSON.stringify(statusAfter(restore, progress, now()))) as RestoreStatus;
   if (!isDeepStrictEqual(restore.status, status)) {
     restores.learn(await client.applyStatus(OpenBaoRestores, restore.metadata, status, signal));
@@ -147,7 +143,7 @@ function recordEnd(
   { operator, cluster, restore }: RestoreContext,
   { phase, message }: RestoreProgress,
 ): void {
-  // What was seen inside OpenBao may no longer be true.
+  // The restore invalidates what the last maintenance found.
   operator.maintenanceSchedule.forget(cluster.metadata);
   for (const object of [restore, cluster]) {
     operator.events.record(object, {

@@ -13,18 +13,18 @@ export function tokenRef({ names, restore }: RestoreContext): Ref & { readonly n
 }
 
 /**
- * The token of a restore. It lives in the data that is replaced: as long as OpenBao knows it, nothing was restored.
+ * The token of a restore. It is stored in the data that gets replaced: while OpenBao knows it, nothing was restored.
  * @returns undefined where the operator has no access to OpenBao, and the restore names another login
  */
 export async function ensureToken(ctx: RestoreContext): Promise<RestoreMarker | undefined> {
   const { restore, operator, signal } = ctx;
-  const there = await operator.client.get(Secret, tokenRef(ctx), signal);
-  if (there !== undefined) requireOwned(restore, 'Secret', there);
-  const known = tokenIn(ctx, there);
+  const existing = await operator.client.get(Secret, tokenRef(ctx), signal);
+  if (existing !== undefined) requireOwned(restore, 'Secret', existing);
+  const known = tokenIn(ctx, existing);
   if (known !== undefined) return known;
-  let made: RestoreMarker | undefined;
+  let marker: RestoreMarker | undefined;
   try {
-    made = await serversOf(ctx).mark(ctx);
+    marker = await serversOf(ctx).mark(ctx);
   } catch (error) {
     if (!(error instanceof Failure) || error.code !== 'login-refused') throw error;
     if (ctx.wanted.jwtAuthRole ?? ctx.wanted.tokenSecretRef) return undefined;
@@ -32,30 +32,30 @@ export async function ensureToken(ctx: RestoreContext): Promise<RestoreMarker | 
       hint: 'Name a login that may restore in spec.jwtAuthRole or spec.tokenSecretRef.',
     });
   }
-  if (made === undefined) return undefined;
+  if (marker === undefined) return undefined;
   const metadata = {
     ...tokenRef(ctx),
     labels: MANAGED_BY,
     ownerReferences: [controllerReference(restore)],
   };
   try {
-    await operator.client.create(Secret, { metadata, stringData: { ...made } }, signal);
+    await operator.client.create(Secret, { metadata, stringData: { ...marker } }, signal);
   } catch (error) {
-    // It would be lost: the next try creates another one.
+    // Do not leak it: the next attempt creates another one.
     await serversOf(ctx)
-      .unmark(ctx, made)
+      .unmark(ctx, marker)
       .catch(() => undefined);
     throw error;
   }
-  return made;
+  return marker;
 }
 
-/** The token of a restore, if one was made. */
+/** The token of a restore, if one was created. */
 export async function readToken(ctx: RestoreContext): Promise<RestoreMarker | undefined> {
   return tokenIn(ctx, await ctx.operator.client.get(Secret, tokenRef(ctx), ctx.signal));
 }
 
-/** What a Secret of that name holds, if it belongs to the restore. */
+/** The token in the Secret, if the Secret belongs to the restore. */
 function tokenIn({ restore }: RestoreContext, secret: Stored<Secret> | undefined): RestoreMarker | undefined {
   if (secret === undefined || !isOwned(restore, secret)) return undefined;
   const [token, mark] = ['token', 'mark'].map((key) =>
@@ -67,11 +67,11 @@ function tokenIn({ restore }: RestoreContext, secret: Stored<Secret> | undefined
 /** Revokes the token of a restore that has ended, where OpenBao still knows it, and removes its Secret. */
 export async function deleteToken(ctx: RestoreContext): Promise<void> {
   const { operator, signal } = ctx;
-  const made = await readToken(ctx);
-  if (made === undefined) return;
-  // The data may be another now, or OpenBao be away: the token then ends by itself.
+  const marker = await readToken(ctx);
+  if (marker === undefined) return;
+  // The data may have been replaced, or OpenBao may be down. The token then expires by itself.
   await serversOf(ctx)
-    .unmark(ctx, made)
+    .unmark(ctx, marker)
     .catch(() => undefined);
   await operator.client.delete(Secret, tokenRef(ctx), {}, signal);
 }
