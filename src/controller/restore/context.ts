@@ -1,15 +1,18 @@
 import { restoreSpecOf, type OpenBaoRestore, type RestoreSpec } from '../../api/restore.ts';
 import { asFailure, Failure, sentence } from '../../base/failure.ts';
 import type { KubeObject, Stored } from '../../kube/object.ts';
-import { contextOf, type ClusterContext } from '../model/context.ts';
+import { contextOf, type ClusterContext, type ReadContext } from '../model/context.ts';
 import type { Operator } from '../model/operator.ts';
 import { OpenBaoRestores } from '../../model/restores.ts';
 
-/** A restore together with its cluster. */
-export interface RestoreContext extends ClusterContext {
+/** A restore together with its cluster, for steps that observe: it cannot write. */
+export interface RestoreReadContext extends ReadContext {
   readonly restore: Stored<OpenBaoRestore>;
   readonly wanted: RestoreSpec;
 }
+
+/** The same for steps that act. */
+export type RestoreContext = ClusterContext & Pick<RestoreReadContext, 'restore' | 'wanted'>;
 
 /** Why there is no such context. */
 export interface Absence {
@@ -19,7 +22,7 @@ export interface Absence {
 }
 
 /** Milliseconds since the current phase began. */
-export function timeInPhase({ operator, restore }: Pick<RestoreContext, 'operator' | 'restore'>): number {
+export function timeInPhase({ operator, restore }: Pick<RestoreReadContext, 'operator' | 'restore'>): number {
   return operator.now().getTime() - phaseStart(restore).getTime();
 }
 

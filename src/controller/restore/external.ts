@@ -7,7 +7,7 @@ import type { OpenBaoNode } from '../../openbao/node.ts';
 import { eraseMarker, leaveMarker } from '../../openbao/restore-marker.ts';
 import { hasStandbyReads } from '../../openbao/standby-reads.ts';
 import type { ServerState } from '../../openbao/state.ts';
-import { phaseStart, type RestoreContext } from './context.ts';
+import { phaseStart, type RestoreContext, type RestoreReadContext } from './context.ts';
 import { execIn, isReplaced, type Servers } from './members.ts';
 
 /**
@@ -63,7 +63,7 @@ export const EXTERNAL: Servers = {
 };
 
 /** The token that the user has given to the restore. */
-async function readLogin({ operator, names, wanted, signal }: RestoreContext): Promise<string> {
+async function readLogin({ operator, names, wanted, signal }: RestoreReadContext): Promise<string> {
   const name = wanted.tokenSecretRef?.name ?? '';
   const secret = await operator.client.get(Secret, { namespace: names.namespace, name }, signal);
   const token = secret && textIn(secret, 'token')?.trim();
@@ -80,7 +80,7 @@ async function atLeader<T>(
 }
 
 /** Asks for the unseal keys, with a command for each server. */
-function unsealTask(ctx: RestoreContext, states: readonly ServerState[]): string | undefined {
+function unsealTask(ctx: RestoreReadContext, states: readonly ServerState[]): string | undefined {
   const sealed = states.filter(({ role }) => role === 'sealed');
   if (sealed.length === 0) return undefined;
   const commands = sealed.map(({ address }) => commandAt(ctx, address, 'bao operator unseal'));
@@ -102,7 +102,7 @@ export function needsRestart({
 }
 
 /** Asks to restart one standby after the other: two at once could cost the quorum. */
-function restartTask(ctx: RestoreContext, states: readonly ServerState[]): string | undefined {
+function restartTask(ctx: RestoreReadContext, states: readonly ServerState[]): string | undefined {
   const standbys = states.filter(({ role, version }) => needsRestart({ active: role === 'active', version }));
   const pods = standbys.map(({ address }) => podAt(ctx, address)).filter((pod) => pod !== undefined);
   const [next] = pods.filter((pod) => !hasStartedSince(pod, phaseStart(ctx.restore), ctx.wanted.force));
@@ -125,14 +125,14 @@ function hasStartedSince({ status }: Stored<Pod>, time: Date, wasForced: boolean
 }
 
 /** A command for a server: as one line where its pod is known. */
-function commandAt(ctx: RestoreContext, address: string, command: string): string {
+function commandAt(ctx: RestoreReadContext, address: string, command: string): string {
   const pod = podAt(ctx, address);
   if (pod === undefined) return `on ${address}, ${command}`;
   return execIn({ name: pod.metadata.name, namespace: ctx.names.namespace }, command);
 }
 
 /** The pod behind an address, which names it or has its IP address; undefined where the operator does not see it. */
-function podAt({ operator, names }: RestoreContext, address: string): Stored<Pod> | undefined {
+function podAt({ operator, names }: RestoreReadContext, address: string): Stored<Pod> | undefined {
   const [, ip] = /\((.+)\)$/.exec(address) ?? [];
   const host = new URL(address.replace(/ .*/, '')).hostname;
   return operator.pods

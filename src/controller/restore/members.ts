@@ -6,7 +6,7 @@ import { waitUntilRestored } from '../../openbao/wait-until-restored.ts';
 import { markBeforeRestore } from '../cluster/mark-seal-keys.ts';
 import { PATHS } from '../../model/server-pod.ts';
 import { readSealKeyIds } from '../model/secrets.ts';
-import { timeInPhase, type RestoreContext } from './context.ts';
+import { timeInPhase, type RestoreContext, type RestoreReadContext } from './context.ts';
 import type { Observed } from './observed.ts';
 import { mayBeSplit, nextRestart, sealedMember } from './restarts.ts';
 
@@ -17,22 +17,25 @@ export interface Servers {
   /** Extra flags for the executor's restore command. */
   readonly restoreOptions: (wanted: RestoreSpec) => readonly string[];
   /** @throws {Failure} `config` if the restore lacks a login that it needs */
-  readonly requireLogin: (ctx: RestoreContext) => void;
+  readonly requireLogin: (ctx: RestoreReadContext) => void;
   /** Writes a marker that disappears when the data is replaced; undefined if the login may not. */
   readonly mark: (ctx: RestoreContext) => Promise<RestoreMarker | undefined>;
   /** Undoes {@link mark}. */
   readonly unmark: (ctx: RestoreContext, marker: RestoreMarker) => Promise<void>;
   /** IDs of the seal keys of the cluster; undefined where only OpenBao knows whether it can open a backup. */
-  readonly sealKeyIds: (ctx: RestoreContext) => Promise<readonly string[] | undefined>;
+  readonly sealKeyIds: (ctx: RestoreReadContext) => Promise<readonly string[] | undefined>;
   /** Records that the data may need other seal keys, before a backup replaces it. */
   readonly markSealKeys: (ctx: RestoreContext) => Promise<void>;
   /** What the running restore Job would wait for in vain. */
-  readonly observeWhileRestoring: (ctx: RestoreContext) => Partial<Observed>;
+  readonly observeWhileRestoring: (ctx: RestoreReadContext) => Partial<Observed>;
   /** Whether all servers serve the restored data, and what is left to do. */
-  readonly observe: (ctx: RestoreContext, marker: RestoreMarker | undefined) => Promise<Partial<Observed>>;
+  readonly observe: (
+    ctx: RestoreReadContext,
+    marker: RestoreMarker | undefined,
+  ) => Promise<Partial<Observed>>;
   /** The observations after {@link observe} or a later act has failed. */
   readonly observeFailure: (
-    ctx: RestoreContext,
+    ctx: RestoreReadContext,
     error: unknown,
   ) => Partial<Observed> | Promise<Partial<Observed>>;
 }
@@ -71,13 +74,16 @@ export const MEMBERS: Servers = {
  * Whether it is verified that the data was replaced on all servers.
  * @throws {Failure} while a server is not serving, or still has the old data
  */
-export async function isReplaced(ctx: RestoreContext, marker: RestoreMarker | undefined): Promise<boolean> {
+export async function isReplaced(
+  ctx: RestoreReadContext,
+  marker: RestoreMarker | undefined,
+): Promise<boolean> {
   const wait = { timeout: 0, waited: timeInPhase(ctx), signal: ctx.signal };
   return (await waitUntilRestored(await ctx.openbao.access(), { marker }, wait)).verified;
 }
 
 /** Asks for the unseal keys that migrate restored data from a Shamir seal to the member's own. */
-function migrationTask({ names }: RestoreContext, states: readonly ServerState[]): string | undefined {
+function migrationTask({ names }: RestoreReadContext, states: readonly ServerState[]): string | undefined {
   const waiting = states.filter(({ seal }) => seal?.migration === true);
   if (waiting.length === 0) return undefined;
   const unseal = `bao operator unseal -migrate -ca-cert=${PATHS.tls}/ca.crt`;

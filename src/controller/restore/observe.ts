@@ -6,7 +6,7 @@ import { readingJob } from '../model/backup-runs.ts';
 import { mayRun, outcomeOf, podOf } from '../../model/backup/job-outcome.ts';
 import { startProblemOf } from '../../model/members.ts';
 import { restoresOf } from '../../model/restores.ts';
-import { requireOwned, timeInPhase, type RestoreContext } from './context.ts';
+import { requireOwned, timeInPhase, type RestoreReadContext } from './context.ts';
 import { jobName } from './jobs.ts';
 import type { ObservedJob, Purpose, Observed } from './observed.ts';
 import { isOver, phaseOf } from './phases.ts';
@@ -14,12 +14,12 @@ import { serversOf } from './servers.ts';
 import { readToken } from './token.ts';
 
 /** What is known without any request. */
-export function factsOf({ operator, names, restore, wanted }: RestoreContext): Observed {
+export function factsOf({ operator, names, restore, wanted }: RestoreReadContext): Observed {
   return { restore, wanted, cluster: names.cluster, elapsed: timeInPhase({ operator, restore }) };
 }
 
 /** Reads what the next step depends on. It changes nothing. */
-export async function observe(ctx: RestoreContext): Promise<Partial<Observed>> {
+export async function observe(ctx: RestoreReadContext): Promise<Partial<Observed>> {
   switch (phaseOf(ctx.restore)) {
     case 'Pending':
       requireOriginal(ctx.restore);
@@ -44,14 +44,14 @@ export async function observe(ctx: RestoreContext): Promise<Partial<Observed>> {
 export const BEGUN = 'openbao.org/begun';
 
 /** @throws {Failure} `config` for a duplicate of a restore that has run */
-function requireOriginal({ metadata }: RestoreContext['restore']): void {
+function requireOriginal({ metadata }: RestoreReadContext['restore']): void {
   const begun = metadata.annotations?.[BEGUN];
   if (begun === undefined || begun === metadata.uid) return;
   throw new Failure('config', 'this is a copy of an OpenBaoRestore that has already run');
 }
 
 /** Why a restore cannot begin yet. */
-function obstacleTo(ctx: RestoreContext): string | undefined {
+function obstacleTo(ctx: RestoreReadContext): string | undefined {
   const { operator, names, sets, restore } = ctx;
   const [first] = restoresOf(operator, names);
   if (first !== undefined && first.metadata.uid !== restore.metadata.uid) {
@@ -62,7 +62,7 @@ function obstacleTo(ctx: RestoreContext): string | undefined {
     : `waiting for the blue/green upgrade of OpenBaoCluster ${names.cluster} to end`;
 }
 
-function whyNotReady(ctx: RestoreContext): string | undefined {
+function whyNotReady(ctx: RestoreReadContext): string | undefined {
   const { cluster, names, spec } = ctx;
   if (spec.paused) return pauseOf(ctx);
   const ready = cluster.status?.conditions?.find(({ type }) => type === 'Ready');
@@ -71,11 +71,11 @@ function whyNotReady(ctx: RestoreContext): string | undefined {
     : `OpenBaoCluster ${names.cluster} is not ready: ${ready?.message ?? 'it is new'}`;
 }
 
-function pauseOf({ names }: RestoreContext): string {
+function pauseOf({ names }: RestoreReadContext): string {
   return `OpenBaoCluster ${names.cluster} is paused (spec.paused is true)`;
 }
 
-async function observePreparation(ctx: RestoreContext): Promise<Partial<Observed>> {
+async function observePreparation(ctx: RestoreReadContext): Promise<Partial<Observed>> {
   const obstacle = await activeBackup(ctx);
   if (obstacle !== undefined) return { obstacle };
   if (ctx.restore.status?.key !== undefined) return observeLastChecks(ctx);
@@ -84,7 +84,7 @@ async function observePreparation(ctx: RestoreContext): Promise<Partial<Observed
 }
 
 /** The steps between verifying the backup and replacing the data. */
-async function observeLastChecks(ctx: RestoreContext): Promise<Partial<Observed>> {
+async function observeLastChecks(ctx: RestoreReadContext): Promise<Partial<Observed>> {
   const { restore, spec, wanted } = ctx;
   const isolation = spec.network.isolated ? await observeJob(ctx, 'isolation') : undefined;
   if (isolation !== undefined && isolation.outcome?.succeeded !== true)
@@ -98,7 +98,7 @@ async function observeLastChecks(ctx: RestoreContext): Promise<Partial<Observed>
 /**
  * A leader cannot receive a snapshot while it sends one. The cluster's own reconcile pauses backups; this waits until it has.
  */
-async function activeBackup(ctx: RestoreContext): Promise<string | undefined> {
+async function activeBackup(ctx: RestoreReadContext): Promise<string | undefined> {
   const { operator, names, spec, signal } = ctx;
   if (spec.paused) return pauseOf(ctx);
   if (spec.backup === undefined) return undefined;
@@ -110,7 +110,7 @@ async function activeBackup(ctx: RestoreContext): Promise<string | undefined> {
 }
 
 /** One of the Jobs that do not change data. */
-async function observeJob(ctx: RestoreContext, purpose: Purpose): Promise<ObservedJob> {
+async function observeJob(ctx: RestoreReadContext, purpose: Purpose): Promise<ObservedJob> {
   const { operator, names, restore, spec, signal } = ctx;
   const name = jobName(ctx, purpose);
   const job = await operator.client.get(Job, { namespace: names.namespace, name }, signal);
@@ -123,7 +123,7 @@ async function observeJob(ctx: RestoreContext, purpose: Purpose): Promise<Observ
 }
 
 /** The one Job that may replace the data. Another one of its name does not count. */
-async function observeRun(ctx: RestoreContext): Promise<ObservedJob> {
+async function observeRun(ctx: RestoreReadContext): Promise<ObservedJob> {
   const { operator, names, restore, signal } = ctx;
   const name = jobName(ctx, 'restore');
   const job = await operator.client.get(Job, { namespace: names.namespace, name }, signal);
@@ -135,7 +135,10 @@ async function observeRun(ctx: RestoreContext): Promise<ObservedJob> {
   return { name, isActive: isAtWork };
 }
 
-function describeJob({ operator, names }: RestoreContext, job: NonNullable<ObservedJob['job']>): ObservedJob {
+function describeJob(
+  { operator, names }: RestoreReadContext,
+  job: NonNullable<ObservedJob['job']>,
+): ObservedJob {
   const pods = operator.pods.list(names.namespace);
   const pod = podOf(job, pods);
   const outcome = outcomeOf(job, pods, operator.now());
@@ -144,7 +147,7 @@ function describeJob({ operator, names }: RestoreContext, job: NonNullable<Obser
 }
 
 /** Whether all servers serve the restored data, and what is left to do. */
-async function observeServers(ctx: RestoreContext): Promise<Partial<Observed>> {
+async function observeServers(ctx: RestoreReadContext): Promise<Partial<Observed>> {
   const servers = serversOf(ctx);
   try {
     return await servers.observe(ctx, await readToken(ctx));

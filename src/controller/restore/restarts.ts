@@ -11,11 +11,11 @@ import type { ServerState } from '../../openbao/state.ts';
 import { observeMembers, serverOf, type Member } from '../../model/members.ts';
 import { memberNames } from '../../model/names.ts';
 import { readSealKeyIds } from '../model/secrets.ts';
-import { phaseStart, type RestoreContext } from './context.ts';
+import { phaseStart, type RestoreReadContext } from './context.ts';
 import type { Observed } from './observed.ts';
 
 /** The members by whether their pod was created before or in the current phase. */
-function membersOf({ operator, names, restore }: RestoreContext): Record<'old' | 'restarted', Member[]> {
+function membersOf({ operator, names, restore }: RestoreReadContext): Record<'old' | 'restarted', Member[]> {
   const pods = operator.pods.list(names.namespace);
   const select = (isOld: boolean): Member[] =>
     observeMembers(
@@ -30,13 +30,13 @@ function membersOf({ operator, names, restore }: RestoreContext): Record<'old' |
  * A member that has sealed itself, as a leader does if it loses its leadership while it applies the snapshot. OpenBao unseals
  * automatically only at startup. A member that is already terminating comes first.
  */
-export function sealedMember(ctx: RestoreContext): Member | undefined {
+export function sealedMember(ctx: RestoreReadContext): Member | undefined {
   const { old } = membersOf(ctx);
   return old.find(({ leaving }) => leaving) ?? old.find(({ sealed }) => sealed === true);
 }
 
 /** The next of the unsealed members to restart: one at a time, and the leader last. */
-export async function nextRestart(ctx: RestoreContext): Promise<Partial<Observed>> {
+export async function nextRestart(ctx: RestoreReadContext): Promise<Partial<Observed>> {
   const { old, restarted } = membersOf(ctx);
   const starting = restarted.find(({ serves }) => !serves)?.pod;
   const restart = old.find(({ leaving }) => leaving) ?? old.find(({ active }) => !active) ?? old[0];
@@ -46,7 +46,7 @@ export async function nextRestart(ctx: RestoreContext): Promise<Partial<Observed
 }
 
 /** After a forced restore a member can keep serving with the root key in its memory, although it could not unseal again. */
-async function checkForcedRestart(ctx: RestoreContext, restart: Member): Promise<Partial<Observed>> {
+async function checkForcedRestart(ctx: RestoreReadContext, restart: Member): Promise<Partial<Observed>> {
   const needed = ctx.restore.status?.sealKeyId;
   const configured = await readSealKeyIds(ctx);
   // With an unknown key, the first standby is the test. Never risk the only member.
@@ -63,7 +63,7 @@ async function checkForcedRestart(ctx: RestoreContext, restart: Member): Promise
  * others have restarted too.
  */
 export function mayBeSplit(
-  { operator, names, restore }: RestoreContext,
+  { operator, names, restore }: RestoreReadContext,
   states: readonly ServerState[],
 ): boolean {
   const isUnsealed = states.every(({ role }) => role === 'active' || role === 'standby');

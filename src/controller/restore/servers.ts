@@ -1,8 +1,8 @@
-import type { RestoreContext } from './context.ts';
+import type { RestoreReadContext } from './context.ts';
 import { EXTERNAL } from './external.ts';
 import { MEMBERS, type Servers } from './members.ts';
 
 /** The servers whose data a restore replaces. */
-export function serversOf({ spec }: Pick<RestoreContext, 'spec'>): Servers {
+export function serversOf({ spec }: Pick<RestoreReadContext, 'spec'>): Servers {
   return spec.external === undefined ? MEMBERS : EXTERNAL;
 }

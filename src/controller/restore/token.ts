@@ -4,11 +4,11 @@ import { Secret } from '../../kube/kinds.ts';
 import type { Ref, Stored } from '../../kube/object.ts';
 import type { RestoreMarker } from '../../openbao/restore-marker.ts';
 import { MANAGED_BY } from '../../model/names.ts';
-import { isOwned, requireOwned, type RestoreContext } from './context.ts';
+import { isOwned, requireOwned, type RestoreContext, type RestoreReadContext } from './context.ts';
 import { serversOf } from './servers.ts';
 
 /** The Secret with the token of a restore. */
-export function tokenRef({ names, restore }: RestoreContext): Ref & { readonly name: string } {
+export function tokenRef({ names, restore }: RestoreReadContext): Ref & { readonly name: string } {
   return { namespace: names.namespace, name: `${restore.metadata.name}-restore-token` };
 }
 
@@ -51,12 +51,15 @@ export async function ensureToken(ctx: RestoreContext): Promise<RestoreMarker | 
 }
 
 /** The token of a restore, if one was created. */
-export async function readToken(ctx: RestoreContext): Promise<RestoreMarker | undefined> {
+export async function readToken(ctx: RestoreReadContext): Promise<RestoreMarker | undefined> {
   return tokenIn(ctx, await ctx.operator.client.get(Secret, tokenRef(ctx), ctx.signal));
 }
 
 /** The token in the Secret, if the Secret belongs to the restore. */
-function tokenIn({ restore }: RestoreContext, secret: Stored<Secret> | undefined): RestoreMarker | undefined {
+function tokenIn(
+  { restore }: RestoreReadContext,
+  secret: Stored<Secret> | undefined,
+): RestoreMarker | undefined {
   if (secret === undefined || !isOwned(restore, secret)) return undefined;
   const [token, mark] = ['token', 'mark'].map((key) =>
     Buffer.from(secret.data?.[key] ?? '', 'base64').toString(),
