@@ -1,8 +1,8 @@
 /**
  * Stands in for an active OpenBao with a database of any size: `node scripts/bench/leader.ts BYTES LEVEL`.
  *
- * It answers what a backup asks and streams a generated snapshot as fast as it is taken. It tells the process that
- * forked it where it is, and ends with it.
+ * It responds to the requests of a backup, and streams a generated snapshot as fast as it is read. It sends its address to
+ * the process that forked it, and ends with that process.
  */
 import { once } from 'node:events';
 import type { RequestListener } from 'node:http';
@@ -12,7 +12,7 @@ import { authority } from '../../integration/servers/certificates.ts';
 import { LocalServer } from '../../integration/servers/local-server.ts';
 import { pack, snapshotFiles } from '../../src/snapshot/testing/generate.ts';
 
-/** What the parent is told. */
+/** The message to the parent. */
 export interface LeaderAddress {
   readonly address: string;
   readonly ca: string;
@@ -22,24 +22,24 @@ const [stateBytes, level] = process.argv.slice(2).map(Number) as [number, number
 const files = snapshotFiles({ stateBytes });
 const version = 'generated';
 const cluster = { cluster_id: '00000000-0000-0000-0000-000000000000', cluster_name: 'bench' };
-const answers: Readonly<Record<string, object>> = {
+const responses: Readonly<Record<string, object>> = {
   '/v1/sys/health': { initialized: true, sealed: false, standby: false, version, ...cluster },
   '/v1/sys/leader': { ha_enabled: true, is_self: true },
   '/v1/sys/seal-status': { type: 'static', initialized: true, sealed: false, version },
   '/v1/sys/internal/ui/mounts': {},
 };
 
-const answer: RequestListener = (request, response) => {
+const respond: RequestListener = (request, response) => {
   const path = request.url?.split('?')[0] ?? '';
   if (path !== '/v1/sys/storage/raft/snapshot') {
-    response.end(JSON.stringify(answers[path] ?? {}));
+    response.end(JSON.stringify(responses[path] ?? {}));
     return;
   }
   response.setHeader('content-type', 'application/gzip');
-  // A reader that leaves early is no concern of ours: its own exit code tells.
+  // A reader that leaves early reports that with its own exit code.
   pipeline(Readable.from(pack(files, level)), response).catch(() => undefined);
 };
 
-await using server = await LocalServer.start(answer, { tls: true });
+await using server = await LocalServer.start(respond, { tls: true });
 process.send?.({ address: server.address, ca: (await authority()).pem } satisfies LeaderAddress);
 await once(process, 'disconnect');

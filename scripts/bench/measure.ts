@@ -1,57 +1,69 @@
+/** Measures a program and its children. In a container: `node scripts/bench/measure.ts RESULT_FILE PROGRAM ARGUMENT…`. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFileSync, writeFileSync } from 'node:fs';
 
-/** What a program used. */
+/** The resources that a program used. */
 export interface Usage {
-  /** From its start to its end. */
   readonly seconds: number;
-  /** Of all its threads, in user and system mode. */
+  /** In user and system mode, with all threads and children. */
   readonly cpuSeconds: number;
+  /** Resident size of the largest process. */
   readonly peakBytes: number;
 }
 
-/** Loaded into a program of Node before its own code, so that nothing of it is missed. */
-const HOOK = `data:text/javascript,${encodeURIComponent(`
-  import { writeFileSync } from 'node:fs';
-  process.on('exit', () => writeFileSync(process.env.USAGE_FILE, JSON.stringify(process.resourceUsage())));
-`)}`;
+/** Milliseconds between two samples of the memory. The kernel keeps the peak, so only the last interval can be missed. */
+const SAMPLE_INTERVAL = 25;
+const TICKS_PER_SECOND = 100;
 
-/** Seconds from the start of a program to its end. Its output is thrown away. */
-export async function time(
-  program: string,
-  args: readonly string[],
-  env: NodeJS.ProcessEnv = process.env,
-): Promise<number> {
-  const began = performance.now();
-  const child = spawn(program, args, { env, stdio: ['ignore', 'ignore', 'inherit'] });
-  const [code] = (await once(child, 'close')) as [number | null];
+/** Runs a program and discards its output. No other child of this process may end meanwhile: its CPU time would count. */
+export async function measure(
+  [program = '', ...args]: readonly string[],
+  env: NodeJS.ProcessEnv = {},
+): Promise<Usage> {
+  const [start, cpuBefore] = [performance.now(), childrenCpuSeconds()];
+  const child = spawn(program, args, {
+    env: { PATH: process.env.PATH, ...env },
+    stdio: ['ignore', 'ignore', 'inherit'],
+  });
+  let peakBytes = 0;
+  const sampler = setInterval(
+    () => (peakBytes = Math.max(peakBytes, peakOf(`${child.pid}`))),
+    SAMPLE_INTERVAL,
+  );
+  const [code] = (await once(child, 'close').finally(() => clearInterval(sampler))) as [number | null];
   if (code !== 0) throw new Error(`${program} ${args[0] ?? ''} ended with ${code ?? 'a signal'}`);
-  return (performance.now() - began) / 1_000;
+  const seconds = (performance.now() - start) / 1_000;
+  return { seconds, cpuSeconds: childrenCpuSeconds() - cpuBefore, peakBytes };
 }
 
-/** Runs a program of Node and tells what it used. */
-export async function measure(
-  args: readonly string[],
-  env: Readonly<Record<string, string>>,
-): Promise<Usage> {
-  const folder = await mkdtemp(join(tmpdir(), 'usage-'));
+/** The usage of programs that ran one after the other. */
+export function total(...steps: readonly Usage[]): Usage {
+  return steps.reduce((sum, step) => ({
+    seconds: sum.seconds + step.seconds,
+    cpuSeconds: sum.cpuSeconds + step.cpuSeconds,
+    peakBytes: Math.max(sum.peakBytes, step.peakBytes),
+  }));
+}
+
+/** CPU time of all children that have ended: the fields `cutime` and `cstime`. */
+function childrenCpuSeconds(): number {
+  const fields = readFileSync('/proc/self/stat', 'latin1').split(') ')[1]?.split(' ') ?? [];
+  return (Number(fields[13]) + Number(fields[14])) / TICKS_PER_SECOND;
+}
+
+function peakOf(pid: string): number {
   try {
-    const file = join(folder, 'usage.json');
-    const seconds = await time(process.execPath, ['--import', HOOK, ...args], {
-      PATH: process.env.PATH,
-      USAGE_FILE: file,
-      ...env,
-    });
-    const usage = JSON.parse(await readFile(file, 'utf8')) as NodeJS.ResourceUsage;
-    return {
-      seconds,
-      cpuSeconds: (usage.userCPUTime + usage.systemCPUTime) / 1e6,
-      peakBytes: usage.maxRSS * 1_024,
-    };
-  } finally {
-    await rm(folder, { recursive: true });
+    const own = Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'latin1'))?.[1] ?? 0);
+    const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'latin1').match(/\d+/g) ?? [];
+    return Math.max(own * 1_024, ...children.map(peakOf));
+  } catch {
+    // It has just ended.
+    return 0;
   }
+}
+
+if (import.meta.main) {
+  const [resultFile = '', ...command] = process.argv.slice(2);
+  writeFileSync(resultFile, JSON.stringify(await measure(command, process.env)));
 }

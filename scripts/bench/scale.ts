@@ -26,6 +26,7 @@ import { ensureTool } from '../tools.ts';
 import { step } from '../progress.ts';
 import { run } from '../run.ts';
 import { script } from '../script.ts';
+import { printHeader, printRow } from './table.ts';
 
 const CLUSTER = 'openbao-scale';
 const RELEASE = { namespace: 'openbao-system', name: 'openbao-operator' } as const;
@@ -225,9 +226,7 @@ async function main([count = '200']: readonly string[]): Promise<void> {
   const operator = await startOperator(client, connection.server, String(ca), cleanUp);
   const clusters = namespaces * CLUSTERS_EACH;
   const figures = [...(await measure(operator, clusters)), await measureRestart(operator, clusters)];
-  const print = (...cells: readonly string[]): void =>
-    void process.stdout.write(`| ${cells.join(' | ')} |\n`);
-  print(
+  printHeader(
     'namespaces',
     'clusters',
     'connections',
@@ -237,7 +236,7 @@ async function main([count = '200']: readonly string[]): Promise<void> {
     'per cluster',
     'restart s',
   );
-  print(count, String(clusters), ...figures);
+  printRow(count, String(clusters), ...figures);
 }
 
 if (import.meta.main) await script(() => main(process.argv.slice(2)));

@@ -1,7 +1,6 @@
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import { CURRENT_OPENBAO, OPENBAO_VARIABLES } from '../../emulators/openbao.ts';
 import { OpenBaoServer } from '../../integration/servers/openbao.ts';
 import type { LeaderAddress } from './leader.ts';
 
@@ -10,17 +9,21 @@ export interface Source extends AsyncDisposable {
   readonly address: string;
   readonly ca: string;
   readonly token: string;
+  /** Absent for a generated snapshot. */
+  readonly server?: OpenBaoServer;
 }
 
-/** What is measured: the version that clusters get by default, unless the variable names another image. */
-export const OPENBAO = process.env[OPENBAO_VARIABLES.openbao] || CURRENT_OPENBAO.openbao;
+/** A secret that every real source has. */
+export const CANARY = { name: 'canary', value: 'original' } as const;
 
-/** A real OpenBao that holds so many bytes of random secrets. */
+/** A real OpenBao with this many bytes of random secrets. */
 export async function realSource(bytes: number): Promise<Source> {
-  const server = await OpenBaoServer.start({ tls: true, image: OPENBAO });
+  const server = await OpenBaoServer.start({ tls: true });
   await server.fill(bytes);
+  await server.setSecret(CANARY.name, CANARY.value);
   const [address = ''] = server.addresses;
   return {
+    server,
     address,
     ca: server.ca ?? '',
     token: await server.adminToken(),
@@ -29,8 +32,8 @@ export async function realSource(bytes: number): Promise<Source> {
 }
 
 /** A generated snapshot, stored (gzip level 0) or compressed, from a process of its own. */
-export async function generatedSource(gibibytes: number, level: number): Promise<Source> {
-  const child = fork(join(import.meta.dirname, 'leader.ts'), [String(gibibytes * 2 ** 30), String(level)]);
+export async function generatedSource(bytes: number, level: number): Promise<Source> {
+  const child = fork(join(import.meta.dirname, 'leader.ts'), [String(bytes), String(level)]);
   const [{ address, ca }] = (await once(child, 'message')) as [LeaderAddress];
   return {
     address,

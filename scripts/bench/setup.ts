@@ -1,0 +1,66 @@
+import { mkdtemp, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { targetEnv } from '../../integration/executor/program.ts';
+import type { StoreServer } from '../../integration/servers/store-server.ts';
+import { measure, type Usage } from './measure.ts';
+import type { Source } from './sources.ts';
+
+/** A bundled executor. */
+export interface Executor {
+  /** Added to the names of its rows. */
+  readonly suffix: string;
+  readonly path: string;
+}
+
+/** What all benchmarks share. */
+export interface Bench {
+  /** A temporary folder with the program `bao`. */
+  readonly folder: string;
+  readonly executors: readonly Executor[];
+  /** Whether a row with this name was selected. */
+  readonly isSelected: (name: string) => boolean;
+  /** Overrides how often each row runs. */
+  readonly rounds: number | undefined;
+}
+
+/** Name of the cluster in all object keys. */
+export const CLUSTER = 'bench';
+
+/** A source and an empty bucket, and how programs reach them. */
+export interface Setup {
+  readonly source: Source;
+  readonly store: StoreServer;
+  readonly bucket: string;
+  /** Has the store's credentials, each in a file. */
+  readonly folder: string;
+  /** For the executor and `bao`. */
+  readonly env: Readonly<Record<string, string> & { BAO_CACERT: string }>;
+}
+
+/** Creates a bucket, and writes the credentials as a Job mounts them. */
+export async function createSetup(bench: Bench, source: Source, store: StoreServer): Promise<Setup> {
+  const folder = await mkdtemp(join(bench.folder, 'setup-'));
+  const bucket = await store.newBucket();
+  const credentials = Object.entries(store.credentials);
+  for (const [name, value] of credentials) await writeFile(join(folder, name), value);
+  await writeFile(join(folder, 'openbao.pem'), source.ca);
+  const env = {
+    ...targetEnv(store.target(bucket)),
+    ...(credentials.length > 0 && { BACKUP_CREDENTIALS_DIR: folder }),
+    BACKUP_CLUSTER: CLUSTER,
+    BAO_ADDR: source.address,
+    BAO_CACERT: join(folder, 'openbao.pem'),
+    BAO_CLIENT_TIMEOUT: '10m',
+    BAO_TOKEN: source.token,
+  };
+  return { source, store, bucket, folder, env };
+}
+
+/** Runs a command of an executor, such as `prune --max-count=9`. */
+export function measureExecutor(
+  { path }: Executor,
+  command: string,
+  env: Readonly<Record<string, string>> = {},
+): Promise<Usage> {
+  return measure([process.execPath, path, ...command.split(' ')], env);
+}
