@@ -137,6 +137,8 @@ const resultSchema = z.looseObject({
   cut: z.boolean().optional().catch(undefined),
   /** For a failed `check`: `server` or `store`, whichever caused `failure`. Missing from older executors. */
   failedAt: z.string().optional().catch(undefined),
+  /** For `check`: key of the backup that `latest` means. */
+  latest: z.string().optional().catch(undefined),
   /** What `check` has tested. */
   findings: z.array(findingSchema).readonly().optional().catch(undefined),
   /** The backup that was made. */

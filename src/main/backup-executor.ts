@@ -1,39 +1,33 @@
 import process from 'node:process';
 import { setFlagsFromString } from 'node:v8';
-import tab from '@bomb.sh/tab/commander';
 import { Command as Program, CommanderError, Option } from 'commander';
 import { SETTINGS, type Setting, type SettingName } from '../api/settings.ts';
 import { FAILURES } from '../base/failure.ts';
 import { OUTPUT_SETTINGS, type Command } from '../executor/cli/command.ts';
-import { backupCommand } from '../executor/cli/commands/backup.ts';
-import { checkCommand } from '../executor/cli/commands/check.ts';
-import { compareCommand } from '../executor/cli/commands/compare.ts';
-import { checkIsolationCommand } from '../executor/cli/commands/check-isolation.ts';
-import { listCommand } from '../executor/cli/commands/list.ts';
-import { pruneCommand } from '../executor/cli/commands/prune.ts';
-import { recoverCommand } from '../executor/cli/commands/recover.ts';
-import { rehearseCommand } from '../executor/cli/commands/rehearse.ts';
-import { restoreCommand } from '../executor/cli/commands/restore.ts';
-import { verifyCommand } from '../executor/cli/commands/verify.ts';
 import { runCommand } from '../executor/cli/run.ts';
 import type { GivenFlags } from '../executor/config/settings.ts';
 import packageJson from '../../package.json' with { type: 'json' };
 
-// V8 lets the space for new objects grow for as long as a program runs: by 25 MB during a backup of 5 GB.
-setFlagsFromString('--semi-space-growth-factor=1');
+// V8 grows its young generation for as long as a program runs: by 25 MB during a backup of 5 GB.
+// Wait until the code is loaded: once a flag has changed, V8 rejects all cached bytecode.
+setTimeout(() => setFlagsFromString('--semi-space-growth-factor=1'), 1_000).unref();
 
-const COMMANDS = [
-  backupCommand,
-  listCommand,
-  verifyCommand,
-  rehearseCommand,
-  recoverCommand,
-  compareCommand,
-  restoreCommand,
-  pruneCommand,
-  checkCommand,
-  checkIsolationCommand,
-];
+/** The commands by their names. A run loads only its own, since startup is most of the time of a small backup. */
+const COMMANDS = new Map<string, () => Promise<Command>>([
+  ['backup', async () => (await import('../executor/cli/commands/backup.ts')).backupCommand],
+  ['list', async () => (await import('../executor/cli/commands/list.ts')).listCommand],
+  ['verify', async () => (await import('../executor/cli/commands/verify.ts')).verifyCommand],
+  ['rehearse', async () => (await import('../executor/cli/commands/rehearse.ts')).rehearseCommand],
+  ['recover', async () => (await import('../executor/cli/commands/recover.ts')).recoverCommand],
+  ['compare', async () => (await import('../executor/cli/commands/compare.ts')).compareCommand],
+  ['restore', async () => (await import('../executor/cli/commands/restore.ts')).restoreCommand],
+  ['prune', async () => (await import('../executor/cli/commands/prune.ts')).pruneCommand],
+  ['check', async () => (await import('../executor/cli/commands/check.ts')).checkCommand],
+  [
+    'check-isolation',
+    async () => (await import('../executor/cli/commands/check-isolation.ts')).checkIsolationCommand,
+  ],
+]);
 
 function optionFor(name: SettingName): Option {
   const setting: Setting<unknown> = SETTINGS[name];
@@ -87,9 +81,13 @@ const program = new Program('backup-executor')
     'after',
     `\nEvery flag can be given as the variable in [brackets].\n\nExit codes:\n${exitCodes()}`,
   );
-for (const command of COMMANDS) add(program, command);
-// Adds the command `complete`, which prints a script for a shell.
-tab(program);
+const load = COMMANDS.get(process.argv[2] ?? '');
+for (const each of load === undefined ? COMMANDS.values() : [load]) add(program, await each());
+if (load === undefined) {
+  // Adds the command `complete`, which prints a script for a shell.
+  const { default: tab } = await import('@bomb.sh/tab/commander');
+  tab(program);
+}
 
 try {
   await program.parseAsync();

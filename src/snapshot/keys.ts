@@ -13,7 +13,7 @@ export interface BackupLocation {
   readonly cluster: string;
 }
 
-/** What the key of a backup says. */
+/** The parts of a backup's key. */
 export interface KeyParts extends BackupLocation {
   /** When the backup started. */
   readonly time: Date;
@@ -32,7 +32,7 @@ const FILE = new RegExp(
 
 /**
  * The prefix that all keys of a cluster share, with a slash at its end, so that it matches no other cluster's name.
- * @throws {Failure} `config` for a name that is invalid in Kubernetes, or a prefix with empty or dotted steps
+ * @throws {Failure} `config` for a name that is invalid in Kubernetes, or a prefix with empty or dotted segments
  */
 export function clusterPrefix(place: BackupLocation): string {
   for (const field of ['namespace', 'cluster'] as const) {
@@ -55,11 +55,20 @@ export function clusterPrefix(place: BackupLocation): string {
  * @throws {Failure} `config` as {@link clusterPrefix}
  */
 export function objectKey(parts: KeyParts): string {
-  const time = parts.time.toISOString().replace(/[-:]/g, '');
-  return `${clusterPrefix(parts)}${time}-${parts.kind}-${parts.clusterId.slice(0, 8)}.snap`;
+  return `${clusterPrefix(parts)}${stampOf(parts.time)}-${parts.kind}-${parts.clusterId.slice(0, 8)}.snap`;
 }
 
-/** What a key says; undefined for one that {@link objectKey} does not make, such as a manifest or a foreign object. */
+const stampOf = (time: Date): string => time.toISOString().replace(/[-:]/g, '');
+
+/** What the file names of all backups begin with that started between two times. */
+export function timePrefix(from: Date, to: Date): string {
+  const [first, last] = [stampOf(from), stampOf(to)];
+  let length = first.length;
+  while (!last.startsWith(first.slice(0, length))) length -= 1;
+  return first.slice(0, length);
+}
+
+/** The parts of a key; undefined for one that {@link objectKey} does not make, such as a manifest or a foreign object. */
 export function parseObjectKey(key: string): KeyParts | undefined {
   const steps = key.split('/');
   const [, ...file] = FILE.exec(steps.pop() ?? '') ?? [];
@@ -101,8 +110,20 @@ export function checkPrefix(prefix: string): string {
   return `${prefix}check-`;
 }
 
-/** Whether a key is that of a snapshot, a manifest or an object of `check`, directly below a cluster's prefix. */
+/** The key of a cluster's manifest index. Each new one gets the next number, since objects are never replaced. */
+export function indexKey(prefix: string, number: number): string {
+  return `${prefix}manifest-index-${String(number).padStart(10, '0')}.gz`;
+}
+
+/** The number in the key of a manifest index; undefined for any other key. */
+export function indexNumber(key: string, prefix: string): number | undefined {
+  const [, digits] = /manifest-index-(\d{10})\.gz$/.exec(key) ?? [];
+  return digits !== undefined && key === indexKey(prefix, Number(digits)) ? Number(digits) : undefined;
+}
+
+/** Whether a key is that of a snapshot, a manifest, an index or an object of `check`, directly below a cluster's prefix. */
 export function isOwnKey(key: string, prefix: string): boolean {
+  if (indexNumber(key, prefix) !== undefined) return true;
   const check = checkPrefix(prefix);
   if (key.startsWith(check)) return /^[0-9a-f]{8}(-upload)?$/.test(key.slice(check.length));
   const parts = parseObjectKey(key.replace(/\.json$/, ''));

@@ -1,12 +1,7 @@
 import { formatBytes } from '../../base/units.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
-import {
-  isFuture,
-  latestBackup,
-  type Catalogue,
-  type ListedBackup,
-  type Unusable,
-} from '../repository/catalogue.ts';
+import type { Catalogue, ListedBackup, Unusable } from '../repository/catalogue.ts';
+import { isFuture, latestBackup } from '../repository/latest.ts';
 import { predecessorBackups, type Successor } from '../repository/predecessor.ts';
 import { findUnusable, futureBackups, mayBeRunning } from '../repository/unusable.ts';
 

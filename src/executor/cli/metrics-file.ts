@@ -59,7 +59,7 @@ function describeBackups(set: Setter, run: EndedRun, settings: Settings, lines: 
   set('openbao_cluster_condition', 1, health(lines));
 }
 
-/** The level from which on the copy of a rehearsal was unsealed. */
+/** The level from which on the sandbox of a rehearsal was unsealed. */
 const OPENED = 3;
 
 /** The condition BackupRestorable and the figures of a rehearsal, as the operator has them. */

@@ -7,7 +7,7 @@ import { Progress } from './progress.ts';
 import { fitReport, reportOf } from './report.ts';
 import { readSettings, type GivenFlags } from '../config/settings.ts';
 
-/** What a run of a command is given by its process. */
+/** What a command gets from its process. */
 export interface RunInput {
   readonly argument: string;
   readonly flags: GivenFlags;
@@ -17,9 +17,9 @@ export interface RunInput {
 }
 
 /**
- * Runs a command to its end and tells the exit code.
+ * Runs a command to its end and returns the exit code.
  *
- * SIGTERM, SIGINT and SIGHUP end the work in an orderly way: nothing half-done stays visible. A second SIGINT ends at once.
+ * SIGTERM, SIGINT and SIGHUP stop the work gracefully: nothing unfinished stays visible. A second SIGINT ends at once.
  */
 export async function runCommand(command: Command, input: RunInput): Promise<number> {
   const { stdout, stderr, env } = input.process;
@@ -33,7 +33,7 @@ export async function runCommand(command: Command, input: RunInput): Promise<num
   let result: CommandResult | undefined;
   let failure: Failure | undefined;
   try {
-    const given = readSettings(input.flags, env);
+    const given = await readSettings(input.flags, env);
     ({ settings } = given);
     ({ reportFile } = settings);
     if (given.failure !== undefined) throw given.failure;
@@ -62,7 +62,7 @@ export async function runCommand(command: Command, input: RunInput): Promise<num
   if (failure !== undefined) stderr.write(describe(failure));
   saveReport(reportFile, fitReport(report), stderr);
   const run = { command: command.name, data: result?.data, failure, now: new Date() };
-  await tellPrometheus(command.settings.includes('metricsFile') ? settings : {}, run, stderr);
+  await writeMetrics(command.settings.includes('metricsFile') ? settings : {}, run, stderr);
   return failure?.exitCode ?? 0;
 }
 
@@ -92,11 +92,11 @@ function saveReport(path: string | undefined, text: string, stderr: NodeJS.Write
   }
 }
 
-async function tellPrometheus(settings: Settings, run: EndedRun, stderr: NodeJS.WriteStream): Promise<void> {
+async function writeMetrics(settings: Settings, run: EndedRun, stderr: NodeJS.WriteStream): Promise<void> {
   const { metricsFile } = settings;
   if (metricsFile === undefined) return;
   try {
-    // Only few runs need the library that writes them.
+    // Few runs write metrics, so the library is loaded on demand.
     const { saveMetrics } = await import('./metrics-file.ts');
     await saveMetrics(metricsFile, settings, run);
   } catch (error) {

@@ -9,7 +9,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 const file = join(folder, 'backup-executor.yaml');
 
 /** The settings of a run whose configuration file has this content. */
-function settingsIn(content: string | Buffer, env: NodeJS.ProcessEnv = {}): GivenSettings {
+function settingsIn(content: string | Buffer, env: NodeJS.ProcessEnv = {}): Promise<GivenSettings> {
   writeFileSync(file, content);
   return readSettings({ config: file }, env);
 }
@@ -59,14 +59,14 @@ test.each<[string, string | Buffer]>([
       '\t',
     ),
   ],
-])('%s is read', (_what, content) => {
-  expect(settingsIn(content)).toEqual({ settings: SETTINGS });
+])('%s is read', async (_what, content) => {
+  expect(await settingsIn(content)).toEqual({ settings: SETTINGS });
 });
 
-test('a variable takes precedence over the file, and a flag over both', () => {
+test('a variable takes precedence over the file, and a flag over both', async () => {
   const env = { BACKUP_BUCKET: 'variable', BACKUP_REGION: 'variable', BACKUP_CONFIG: file };
   writeFileSync(file, 'bucket: file\nregion: file\ncluster: file\n');
-  expect(readSettings({ bucket: 'flag' }, env).settings).toMatchObject({
+  expect((await readSettings({ bucket: 'flag' }, env)).settings).toMatchObject({
     bucket: 'flag',
     region: 'variable',
     cluster: 'file',
@@ -93,14 +93,14 @@ test.each([
     /one setting a line/,
   ],
   ['BACKUP_BUCKET=a', /has no settings$/, /one setting a line/],
-])('%j is refused with the file, the key and the fix', (content, message, hint) => {
-  const { failure } = settingsIn(content);
+])('%j is refused with the file, the key and the fix', async (content, message, hint) => {
+  const { failure } = await settingsIn(content);
   expect(failure).toMatchObject({ code: 'config', message: expect.stringMatching(message) });
   if (hint) expect(failure?.hint).toMatch(hint);
 });
 
-test('a wrong value does not hide where the report goes', () => {
-  const { settings, failure } = settingsIn('max-count: many\nreport-file: report.json\n');
+test('a wrong value does not hide where the report goes', async () => {
+  const { settings, failure } = await settingsIn('max-count: many\nreport-file: report.json\n');
   expect(failure).toBeDefined();
   expect(settings.reportFile).toBe('report.json');
 });

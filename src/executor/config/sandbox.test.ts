@@ -18,7 +18,7 @@ test('a seal gets the workload identity and the proxy of the pod, but no keys of
 
 test('a folder that is too small for the backup, or does not exist, is refused before anything is written', () => {
   expect(() => sandboxSettings(settings, {}, aManifest({ bytes: 2 ** 50 }))).toThrow(
-    /^--work-dir: a copy of this backup needs .*, but .* has .* free$/,
+    /^--work-dir: a sandbox for this backup needs .*, but .* has .* free$/,
   );
   const workDir = join(tmpdir(), 'no', 'such');
   expect(() => sandboxSettings({ ...settings, workDir }, {})).toThrow(/^--work-dir: ENOENT/);

@@ -7,11 +7,11 @@ import { Failure, messageOf } from '../../base/failure.ts';
 import { parseJson } from '../../base/json.ts';
 import { formatBytes } from '../../base/units.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
-import type { SandboxInput } from '../../sandbox/sandbox.ts';
 import { programName } from '../../sandbox/engines.ts';
 import { sealIn, type Seal } from '../../sandbox/seal-configuration.ts';
+import type { SandboxSettings } from '../operations/open-backup.ts';
 
-/** Settings of commands that start a copy of a cluster. */
+/** Settings of commands that start a sandbox. */
 export const SANDBOX_SETTINGS = [
   'serverBinary',
   'sealFile',
@@ -28,12 +28,9 @@ const SHARED_ENV = [
   /^(HTTPS?|NO)_PROXY$/i,
 ];
 
-/** What the settings say of a copy. */
-export type SandboxSettings = Pick<SandboxInput, 'program' | 'maker' | 'folder' | 'seal' | 'env'>;
-
 /**
- * Reads the settings of a copy.
- * @param manifest of the backup, whose seal decides whether the copy is to open it, and whose size has to fit
+ * Reads the settings of a sandbox.
+ * @param manifest of the backup, whose seal decides whether the sandbox can be unsealed, and whose size has to fit
  * @throws {Failure} `config`
  */
 export function sandboxSettings(
@@ -42,7 +39,7 @@ export function sandboxSettings(
   manifest?: BackupManifest,
 ): SandboxSettings {
   const { serverBinary, sealFile, pluginDir, workDir: folder = tmpdir() } = settings;
-  requireRoom(folder, manifest);
+  requireSpace(folder, manifest);
   const canOpen = sealFile !== undefined && manifest?.seal.type !== 'shamir';
   return {
     program: serverBinary ?? findProgram(env.PATH ?? '', manifest),
@@ -53,8 +50,8 @@ export function sandboxSettings(
   };
 }
 
-/** A copy must not fill a disk that it may share with a running OpenBao. */
-function requireRoom(folder: string, manifest: BackupManifest | undefined): void {
+/** A sandbox must not fill a disk that it may share with a running OpenBao. */
+function requireSpace(folder: string, manifest: BackupManifest | undefined): void {
   let free: number;
   try {
     const { bavail, bsize } = statfsSync(folder);
@@ -69,8 +66,8 @@ function requireRoom(folder: string, manifest: BackupManifest | undefined): void
   if (needed <= free) return;
   throw new Failure(
     'config',
-    `--work-dir: a copy of this backup needs ${formatBytes(needed)}, but ${folder} has ${formatBytes(free)} free`,
-    { hint: 'Name a folder on a larger volume. In Kubernetes, the copy uses the disk of its node.' },
+    `--work-dir: a sandbox for this backup needs ${formatBytes(needed)}, but ${folder} has ${formatBytes(free)} free`,
+    { hint: 'Name a folder on a larger volume. In Kubernetes, the sandbox uses the disk of its node.' },
   );
 }
 
@@ -91,7 +88,7 @@ function findProgram(path: string, manifest: BackupManifest | undefined): string
     .find((file) => existsSync(file));
   if (found !== undefined) return found;
   throw new Failure('config', '--server-binary is missing, and neither bao nor vault is on the PATH', {
-    hint: 'Install the version of OpenBao that the cluster runs: the copy needs only its program.',
+    hint: 'Install the version of OpenBao that the cluster runs: the sandbox needs only its program.',
   });
 }
 

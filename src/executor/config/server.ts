@@ -1,22 +1,14 @@
-import { SETTINGS, type Setting, type Settings } from '../../api/settings.ts';
-import { targetFrom } from '../../api/target-settings.ts';
-import { parseTarget } from '../../api/parse-target.ts';
-import type { Target } from '../../api/target.ts';
+import { SETTINGS, type Settings } from '../../api/settings.ts';
 import { readCertificates } from '../../base/certificates.ts';
 import { Failure } from '../../base/failure.ts';
 import { readText } from '../../base/given-text.ts';
-import { parseDuration } from '../../base/units.ts';
 import { urlProblem, withoutPassword, withPlainScheme } from '../../base/urls.ts';
 import type { Credentials } from '../../openbao/login.ts';
 import type { ClusterAccess } from '../../openbao/node.ts';
-import { openStore } from '../../stores/open.ts';
-import type { ObjectStore } from '../../stores/store.ts';
-import { readSecretFolder } from './secret-folder.ts';
 import { missingSetting, requireSetting } from './settings.ts';
 import { readNamedFile } from './named-file.ts';
 
 const REQUEST_TIMEOUT = 10_000;
-const STORE_TIMEOUT = parseDuration(SETTINGS.storeTimeout.default, '--store-timeout');
 
 /** How the OpenBao servers are reached. */
 export function clusterAccess(settings: Settings): ClusterAccess {
@@ -30,9 +22,9 @@ export function clusterAccess(settings: Settings): ClusterAccess {
 }
 
 function serverUrl(given: string): string {
-  const trouble = urlProblem(given) ?? (/\/\/[^/]+\/*$/.test(given) ? undefined : 'has a path');
-  if (trouble === undefined) return withPlainScheme(given);
-  throw new Failure('config', `--address: "${withoutPassword(given)}" ${trouble}`, {
+  const problem = urlProblem(given) ?? (/\/\/[^/]+\/*$/.test(given) ? undefined : 'has a path');
+  if (problem === undefined) return withPlainScheme(given);
+  throw new Failure('config', `--address: "${withoutPassword(given)}" ${problem}`, {
     hint: 'Write it like https://openbao-0.openbao:8200, with commas between several.',
   });
 }
@@ -47,13 +39,13 @@ function authoritiesIn(file: string): string {
  */
 export function loginCredentials(settings: Settings, env: NodeJS.ProcessEnv): Credentials {
   const { jwtRole, tokenFile, roleIdFile } = settings;
-  const ways = {
+  const logins = {
     '--jwt-role': jwtRole,
     '--token-file': tokenFile,
     '--role-id-file': roleIdFile,
     BAO_ROLE_ID: env.BAO_ROLE_ID || undefined,
   };
-  const given = Object.entries(ways).flatMap(([name, value]) => (value === undefined ? [] : [name]));
+  const given = Object.entries(logins).flatMap(([name, value]) => (value === undefined ? [] : [name]));
   if (given.length > 1) {
     throw new Failure('config', `${given.join(' and ')} are both given`, { hint: 'Remove one of them.' });
   }
@@ -79,7 +71,7 @@ function jwtCredentials({ jwtFile, jwtMount }: Settings, role: string): Credenti
   return { kind: 'jwt', role, jwt, mount: jwtMount ?? SETTINGS.jwtMount.default };
 }
 
-/** A secret from the file that a setting names, else from a variable that holds it; undefined if there is neither. */
+/** A secret from the file that a setting names, else from a variable that contains it; undefined if there is neither. */
 function secretOf(
   name: 'tokenFile' | 'roleIdFile' | 'secretIdFile',
   variable: string,
@@ -89,26 +81,4 @@ function secretOf(
   const file = settings[name];
   if (file !== undefined) return readNamedFile(file, `--${SETTINGS[name].flag}`, 'line');
   return readText(Buffer.from(env[variable] ?? ''), variable, 'line') || undefined;
-}
-
-/** The target that the settings name, with its defaults. */
-export function targetOf(settings: Settings): Target {
-  if (settings.bucket === undefined && settings.azureContainer === undefined) throw missingSetting('bucket');
-  return parseTarget({ bucket: settings.azureContainer, ...targetFrom(settings) }, nameOf);
-}
-
-/** The flag for a field of the target, and the field itself for those who write an OpenBaoCluster. */
-function nameOf(path: string): string {
-  const field = `spec.backup.target.${path}`;
-  const setting = Object.values<Setting<unknown>>(SETTINGS).find((each) => each.field === field);
-  return setting === undefined ? field : `--${setting.flag} (${field})`;
-}
-
-/** Opens the store that the settings name. Close it when done. */
-export function storeOf(settings: Settings): Promise<ObjectStore> {
-  const { credentialsDir } = settings;
-  return openStore(targetOf(settings), {
-    credentials: credentialsDir === undefined ? {} : readSecretFolder(credentialsDir),
-    timeout: settings.storeTimeout ?? STORE_TIMEOUT,
-  });
 }

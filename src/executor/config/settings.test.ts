@@ -2,8 +2,9 @@ import { describe, expect, test } from '@jest/globals';
 import { SETTINGS } from '../../api/settings.ts';
 import { parseDuration } from '../../base/units.ts';
 import { DEFAULT_SNAPSHOT_LIMITS } from '../../openbao/limits.ts';
-import { loginCredentials, targetOf } from './server.ts';
-import { kindOf } from './location.ts';
+import { kindOf } from './backup-kind.ts';
+import { targetOf } from './repository.ts';
+import { loginCredentials } from './server.ts';
 import { requireSetting, readSettings } from './settings.ts';
 
 const failure = (work: () => unknown): unknown => {
@@ -15,9 +16,9 @@ const failure = (work: () => unknown): unknown => {
 };
 
 describe('readSettings', () => {
-  test('takes a flag before its variable, and an empty variable for none', () => {
+  test('takes a flag before its variable, and an empty variable for none', async () => {
     const env = { BACKUP_BUCKET: 'from-env', BACKUP_REGION: '', BACKUP_PART_SIZE: '16MiB' };
-    expect(readSettings({ bucket: 'from-flag', usePathStyle: true }, env)).toEqual({
+    expect(await readSettings({ bucket: 'from-flag', usePathStyle: true }, env)).toEqual({
       settings: { bucket: 'from-flag', usePathStyle: true, partSize: 16 * 2 ** 20 },
     });
   });
@@ -26,11 +27,11 @@ describe('readSettings', () => {
     [{ concurrency: 'three' }, {}, '--concurrency: "three" is not a whole number'],
     [{}, { BACKUP_RETENTION_MAX_AGE: '168' }, 'BACKUP_RETENTION_MAX_AGE: "168" is not a duration'],
     [{}, { BACKUP_RETENTION_MAX_COUNT: '-1' }, 'BACKUP_RETENTION_MAX_COUNT: "-1" is not a whole number'],
-  ])('names the place of a value of the wrong form: %j %j', (flags, env, message) => {
-    expect(readSettings(flags, env).failure).toMatchObject({ code: 'config', message });
+  ])('names the source of an invalid value: %j %j', async (flags, env, message) => {
+    expect((await readSettings(flags, env)).failure).toMatchObject({ code: 'config', message });
   });
 
-  test('says how a missing setting is given', () => {
+  test('explains how to set a missing setting', () => {
     expect(failure(() => requireSetting({}, 'bucket'))).toMatchObject({
       code: 'config',
       hint: 'Set --bucket or BACKUP_BUCKET, or spec.backup.target.bucket in an OpenBaoCluster.',

@@ -1,23 +1,23 @@
 import { SETTINGS, type Setting, type SettingName, type Settings } from '../../api/settings.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
-import { readConfigFile, type ConfiguredSetting } from './config-file.ts';
+import type { ConfiguredSetting } from './config-file.ts';
 
 /** Texts as they were given on the command line: `--part-size 16MiB` is `{ partSize: '16MiB' }`, a switch is `true`. */
 export type GivenFlags = Readonly<Record<string, string | true | undefined>>;
 
-/** Settings as they were given, and what is wrong with the first that has no good value. */
+/** The given settings, and the error of the first invalid one. */
 export interface GivenSettings {
-  /** All that can be read. */
+  /** The valid ones. */
   readonly settings: Settings;
   /** `config`, naming the flag, the variable, or the key of the configuration file. */
   readonly failure?: Failure;
 }
 
 /** Settings from the command line, else from the environment, else from the configuration file. An empty variable counts as not set. */
-export function readSettings(flags: GivenFlags, env: NodeJS.ProcessEnv): GivenSettings {
+export async function readSettings(flags: GivenFlags, env: NodeJS.ProcessEnv): Promise<GivenSettings> {
   const settings: Partial<Record<SettingName, unknown>> = {};
   const failures: Failure[] = [];
-  /** Keeps what is wrong with one setting, so that the others can still be read. */
+  /** Keeps the error of one setting, so that the others can still be read. */
   const attempt = <T>(read: () => T): T | undefined => {
     try {
       return read();
@@ -27,8 +27,12 @@ export function readSettings(flags: GivenFlags, env: NodeJS.ProcessEnv): GivenSe
     }
   };
   const file = flags.config ?? env[SETTINGS.config.env];
-  const configured =
-    typeof file === 'string' && file !== '' ? attempt(() => readConfigFile(file)) : undefined;
+  let configured: Partial<Record<SettingName, ConfiguredSetting>> | undefined;
+  if (typeof file === 'string' && file !== '') {
+    // Most runs have no file, and need not load the YAML parser.
+    const { readConfigFile } = await import('./config-file.ts');
+    configured = attempt(() => readConfigFile(file));
+  }
   for (const [name, setting] of Object.entries(SETTINGS) as [SettingName, Setting<unknown>][]) {
     const given = givenText(setting, flags[name], env) ?? configured?.[name];
     const value = given && attempt(() => setting.parse(given.text, given.name));
@@ -52,7 +56,7 @@ function givenText(
 }
 
 /**
- * The value of a setting that the command cannot do without.
+ * The value of a setting that the command requires.
  * @throws {Failure} `config`, naming the flag, the variable and the field of an OpenBaoCluster
  */
 export function requireSetting<K extends SettingName>(settings: Settings, name: K): NonNullable<Settings[K]> {
@@ -61,7 +65,7 @@ export function requireSetting<K extends SettingName>(settings: Settings, name: 
   return value;
 }
 
-/** The failure that says how a missing setting is given. */
+/** The error for a missing setting, with how to set it. */
 export function missingSetting(name: SettingName): Failure {
   const { flag, env, field, description }: Setting<unknown> = SETTINGS[name];
   const inCluster = field === undefined ? '' : `, or ${field} in an OpenBaoCluster`;

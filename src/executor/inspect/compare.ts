@@ -13,7 +13,7 @@ import {
   type UnsealedSandbox,
 } from './kv-reader.ts';
 
-/** The names in a copy, each with a short text that changes with what it stands for. */
+/** The names in a sandbox, each with a short text that changes with what it stands for. */
 export interface Contents extends Readonly<Record<Part, Map<string, string>>> {
   /** Namespaces that cannot be read, with the reason. */
   readonly skipped: Map<string, string>;
@@ -24,51 +24,51 @@ export interface Contents extends Readonly<Record<Part, Map<string, string>>> {
 /** Every namespace has these secrets engines. */
 const BUILT_IN_ENGINES: ReadonlySet<string> = new Set(['sys/', 'identity/', 'cubbyhole/']);
 
-/** Names all that a copy has, in all its namespaces. Values are read only to see whether they have changed. */
-export async function contentsOf(copy: UnsealedSandbox): Promise<Contents> {
+/** Names all that a sandbox has, in all its namespaces. Values are read only to see whether they have changed. */
+export async function contentsOf(sandbox: UnsealedSandbox): Promise<Contents> {
   const parts = Object.fromEntries(PARTS.map((part) => [part, new Map()])) as Record<
     Part,
     Map<string, string>
   >;
   const found = { ...parts, skipped: new Map<string, string>(), unreadable: new Set<string>() };
-  await addNamespace(copy, '', found);
+  await addNamespace(sandbox, '', found);
   return found;
 }
 
-async function addNamespace(copy: UnsealedSandbox, namespace: string, found: Contents): Promise<void> {
+async function addNamespace(sandbox: UnsealedSandbox, namespace: string, found: Contents): Promise<void> {
   // The UUID shows a mount that was disabled and enabled again, which has lost its data.
-  for (const [path, { type, uuid }] of await readMounts(copy, namespace, 'auth')) {
+  for (const [path, { type, uuid }] of await readMounts(sandbox, namespace, 'auth')) {
     if (path !== 'token/') found['auth methods'].set(namespace + path, `${type} ${uuid}`);
   }
-  for (const name of await listKeys(copy, `${namespace}sys/policies/acl`)) {
+  for (const name of await listKeys(sandbox, `${namespace}sys/policies/acl`)) {
     if (name !== 'root')
-      found.policies.set(namespace + name, await digestAt(copy, `${namespace}sys/policies/acl/${name}`));
+      found.policies.set(namespace + name, await digestAt(sandbox, `${namespace}sys/policies/acl/${name}`));
   }
-  await addEngines(copy, namespace, found);
-  for (const name of await listKeys(copy, `${namespace}sys/namespaces`)) {
+  await addEngines(sandbox, namespace, found);
+  for (const name of await listKeys(sandbox, `${namespace}sys/namespaces`)) {
     found.namespaces.set(namespace + name, '');
-    const state = await namespaceState(copy, namespace, name.slice(0, -1));
-    if (state === 'open') await addNamespace(copy, namespace + name, found);
+    const state = await namespaceState(sandbox, namespace, name.slice(0, -1));
+    if (state === 'open') await addNamespace(sandbox, namespace + name, found);
     else found.skipped.set(namespace + name, state);
   }
 }
 
-async function addEngines(copy: UnsealedSandbox, namespace: string, found: Contents): Promise<void> {
-  for (const [mount, entry] of await readMounts(copy, namespace, 'mounts')) {
+async function addEngines(sandbox: UnsealedSandbox, namespace: string, found: Contents): Promise<void> {
+  for (const [mount, entry] of await readMounts(sandbox, namespace, 'mounts')) {
     if (BUILT_IN_ENGINES.has(mount)) continue;
     const engine = engineOf(entry);
     found['secrets engines'].set(namespace + mount, `${entry.type} ${engine} ${entry.uuid}`);
-    if (isKv(entry)) await addSecrets(copy, { namespace, mount, engine, name: '' }, found);
+    if (isKv(entry)) await addSecrets(sandbox, { namespace, mount, engine, name: '' }, found);
   }
 }
 
-async function addSecrets(copy: UnsealedSandbox, folder: KvPath, found: Contents): Promise<void> {
-  for (const key of await listKeys(copy, apiPath(folder, 'metadata'))) {
+async function addSecrets(sandbox: UnsealedSandbox, folder: KvPath, found: Contents): Promise<void> {
+  for (const key of await listKeys(sandbox, apiPath(folder, 'metadata'))) {
     const entry = { ...folder, name: folder.name + key };
     const path = entry.namespace + entry.mount + entry.name;
     try {
-      if (key.endsWith('/')) await addSecrets(copy, entry, found);
-      else await addSecret(copy, entry, path, found);
+      if (key.endsWith('/')) await addSecrets(sandbox, entry, found);
+      else await addSecret(sandbox, entry, path, found);
     } catch (error) {
       if (!(error instanceof Failure && OF_ONE_ENTRY.has(error.code))) throw error;
       // The message is dropped: it can contain the secret's value.
@@ -85,24 +85,29 @@ const OF_ONE_ENTRY: ReadonlySet<FailureCode> = new Set([
   'config',
 ]);
 
-async function addSecret(copy: UnsealedSandbox, entry: KvPath, path: string, found: Contents): Promise<void> {
+async function addSecret(
+  sandbox: UnsealedSandbox,
+  entry: KvPath,
+  path: string,
+  found: Contents,
+): Promise<void> {
   const state = await (entry.engine === 2
-    ? latestVersion(copy, entry)
-    : digestAt(copy, apiPath(entry, 'data')));
+    ? latestVersion(sandbox, entry)
+    : digestAt(sandbox, apiPath(entry, 'data')));
   if (state !== undefined) found.secrets.set(path, state);
 }
 
 /** The version that readers get; undefined if it was deleted. */
-async function latestVersion(copy: UnsealedSandbox, secret: KvPath): Promise<string | undefined> {
-  const metadata = await readMetadata(copy, secret);
+async function latestVersion(sandbox: UnsealedSandbox, secret: KvPath): Promise<string | undefined> {
+  const metadata = await readMetadata(sandbox, secret);
   const latest = metadata?.versions[metadata.current_version];
-  if (latest === undefined || latest.destroyed || wasDeleted(copy, latest.deletion_time)) return undefined;
+  if (latest === undefined || latest.destroyed || wasDeleted(sandbox, latest.deletion_time)) return undefined;
   // A secret that was deleted with all its versions begins at 1 again.
   return `${metadata?.current_version} ${latest.created_time}`;
 }
 
-async function digestAt(copy: UnsealedSandbox, path: string): Promise<string> {
-  const response = (await requestSandbox(copy, 'GET', path, { exact: true })) as
+async function digestAt(sandbox: UnsealedSandbox, path: string): Promise<string> {
+  const response = (await requestSandbox(sandbox, 'GET', path, { exact: true })) as
     { readonly data?: unknown } | undefined;
   return createHash('sha256')
     .update(JSON.stringify(response?.data ?? ''))

@@ -38,7 +38,7 @@ test.each(['Vault 2.0.1', 'OpenBao 2.4.0'])(
       `${program} unsealed the backup, but does not see 1 of its 3`,
     );
     expect(check(program, ['kv', 'pki', 'team-kv'])).toEqual([
-      `OpenBao 2.6.2, which made the backup: the copy ran ${program}`,
+      `OpenBao 2.6.2, which made the backup: the sandbox ran ${program}`,
     ]);
   },
 );
@@ -57,8 +57,8 @@ function lookFor(secret: string, namespace = ''): Promise<void> {
     path.startsWith('vault/')
       ? Promise.reject(new Failure('server-sealed', 'namespace is sealed'))
       : Promise.resolve(stored.includes(path) ? {} : undefined);
-  const copy = { node: { request } as never, token: '', signal: new AbortController().signal };
-  return requireSecret(copy, { secret, namespace }, ['vault/']);
+  const sandbox = { node: { request } as never, token: '', signal: new AbortController().signal };
+  return requireSecret(sandbox, { secret, namespace }, ['vault/']);
 }
 
 test.each([

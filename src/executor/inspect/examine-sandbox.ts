@@ -16,12 +16,12 @@ import {
 import { takeSnapshot } from '../../sandbox/requests.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
 import type { StateSummary } from '../../snapshot/state.ts';
-import { verifyStream } from '../operations/upload-snapshot.ts';
+import { verifyStream } from '../../snapshot/verify-stream.ts';
 
-/** What a copy is checked for. */
+/** What a sandbox is checked for. */
 export interface Examination {
   readonly manifest: BackupManifest;
-  /** Product and version of the copy. */
+  /** Product and version of the sandbox. */
   readonly program: string;
   /** API path of a secret that has to be there. */
   readonly secret: string | undefined;
@@ -31,22 +31,22 @@ export interface Examination {
 }
 
 /**
- * Compares a copy with its backup, and reports what it could not try. The copy cannot be read afterwards.
+ * Compares a sandbox with its backup, and reports what it could not try. The sandbox cannot be read afterwards.
  * @throws {Failure} `rehearsal-failed`
  */
 export async function examineSandbox(
-  copy: Sandbox,
+  sandbox: Sandbox,
   examination: Examination,
 ): Promise<Partial<ReportedRehearsal>> {
   const { manifest, secret } = examination;
   const { notTried: gaps = [], ...found } =
-    copy.open === undefined
+    sandbox.open === undefined
       ? { ...whySealed(manifest, secret), notTried: [] }
-      : await examineOpen(copy, copy.open, examination);
-  const devices = await copy.auditDevices();
+      : await examineOpen(sandbox, sandbox.open, examination);
+  const devices = await sandbox.auditDevices();
   const notTried = [
     ...(devices === undefined ? ['audit devices'] : named('audit devices', devices)),
-    ...named('external plugins', copy.plugins),
+    ...named('external plugins', sandbox.plugins),
     ...gaps,
   ];
   return { ...found, ...(notTried.length > 0 && { notTried }) };
@@ -61,7 +61,7 @@ async function examineOpen(
   if (clusterId !== manifest.cluster.id) {
     throw new Failure(
       'rehearsal-failed',
-      `the copy has the data of cluster ${clusterId}, but the backup is of ${manifest.cluster.id}`,
+      `the sandbox has the data of cluster ${clusterId}, but the backup is of ${manifest.cluster.id}`,
     );
   }
   const access = { node, token, signal };
@@ -85,7 +85,7 @@ async function examineOpen(
 }
 
 /**
- * Looks for each engine of a backup among the mounts of the copy. If the program that made the backup does not see one
+ * Looks for each engine of a backup among the mounts of the sandbox. If the program that made the backup does not see one
  * either, its entries are left over from an interrupted unmount.
  * @returns lines for `notTried`
  * @throws {Failure} `rehearsal-failed` if another program does not see one
@@ -113,7 +113,7 @@ export function checkEngines(
     ),
     ...(isMaker || isLaterVersion(program, maker)
       ? []
-      : [`${maker}, which made the backup: the copy ran ${program}`]),
+      : [`${maker}, which made the backup: the sandbox ran ${program}`]),
   ];
 }
 
@@ -126,15 +126,15 @@ function isLaterVersion(program: string, maker: string): boolean {
 /** Share of a KV engine's entries that has to be there. Other engines delete what has expired when they start. */
 const KEPT = 0.9;
 
-function requireSecretsKept(backup: StateSummary, copy: StateSummary, { types }: MountedEngines): void {
-  if (copy.engines === undefined) return;
-  const kept = new Map(copy.engines.map(({ id, entries }) => [id, entries]));
+function requireSecretsKept(backup: StateSummary, sandbox: StateSummary, { types }: MountedEngines): void {
+  if (sandbox.engines === undefined) return;
+  const kept = new Map(sandbox.engines.map(({ id, entries }) => [id, entries]));
   for (const { id, entries } of backup.engines ?? []) {
     const now = kept.get(id) ?? 0;
     if (types.get(id) === 'kv' && now < entries * KEPT)
       throw new Failure(
         'rehearsal-failed',
-        `KV engine ${id} had ${entries} entries, and the copy has ${now}`,
+        `KV engine ${id} had ${entries} entries, and the sandbox has ${now}`,
       );
   }
 }
@@ -171,7 +171,7 @@ function secretFailure(secret: string, closed: string | undefined, failure: Fail
   if (closed !== undefined) {
     const message = `${secret} cannot be read: the namespace ${closed} is sealed or locked in the backup`;
     return new Failure(failure?.code ?? 'rehearsal-failed', message, {
-      hint: 'Name a secret outside that namespace: the copy does not have its keys.',
+      hint: 'Name a secret outside that namespace: the sandbox does not have its keys.',
     });
   }
   return (
@@ -184,7 +184,7 @@ function secretFailure(secret: string, closed: string | undefined, failure: Fail
 
 const loginSchema = z.object({ data: z.object({ issuer: z.string() }) });
 
-/** The canary in a copy. Clusters that this operator does not run have none. */
+/** The canary in a sandbox. Clusters that this operator does not run have none. */
 async function findCanary({ node, token, signal }: SandboxAccess): Promise<Date | undefined> {
   const login = await node.request('GET', CANARY_PATH, { token, signal }).catch(() => undefined);
   signal.throwIfAborted();

@@ -13,15 +13,15 @@ export type Lookup =
 const SHOWN_NAMES = 200;
 
 /**
- * Finds a secret in a copy, with all versions that can still be read.
+ * Finds a secret in a sandbox, with all versions that can still be read.
  * @param path from the root namespace, as `secretPath` returns it
  * @param namespace the part of the path that is known to be a namespace
  */
-export async function findSecret(copy: UnsealedSandbox, path: string, namespace = ''): Promise<Lookup> {
+export async function findSecret(sandbox: UnsealedSandbox, path: string, namespace = ''): Promise<Lookup> {
   const rest = path.slice(namespace.length);
-  const mounts = await readMounts(copy, namespace, 'mounts');
+  const mounts = await readMounts(sandbox, namespace, 'mounts');
   const match = mounts.find(([mount]) => `${rest}/`.startsWith(mount));
-  if (match === undefined) return findInChild(copy, path, namespace);
+  if (match === undefined) return findInChild(sandbox, path, namespace);
   const [mount, entry] = match;
   if (!isKv(entry)) {
     const message = `${path}: ${namespace}${mount} is a secrets engine of type ${entry.type}`;
@@ -35,17 +35,17 @@ export async function findSecret(copy: UnsealedSandbox, path: string, namespace 
     name: rest.slice(mount.length),
     mountId: entry.uuid,
   };
-  const found = location.name === '' ? undefined : await readSecret(copy, location);
+  const found = location.name === '' ? undefined : await readSecret(sandbox, location);
   if (found === undefined || found.versions.length === 0)
-    return { miss: await explainMiss(copy, location, path) };
+    return { miss: await explainMiss(sandbox, location, path) };
   return { secret: { path, ...location, ...found } };
 }
 
-async function findInChild(copy: UnsealedSandbox, path: string, parent: string): Promise<Lookup> {
+async function findInChild(sandbox: UnsealedSandbox, path: string, parent: string): Promise<Lookup> {
   const [name = '', ...others] = path.slice(parent.length).split('/');
-  const state = others.length === 0 ? 'missing' : await namespaceState(copy, parent, name);
+  const state = others.length === 0 ? 'missing' : await namespaceState(sandbox, parent, name);
   if (state === 'missing') return { miss: {} };
-  if (state === 'open') return findSecret(copy, path, `${parent}${name}/`);
+  if (state === 'open') return findSecret(sandbox, path, `${parent}${name}/`);
   const message = `${path}: the namespace ${parent}${name}/ is ${state} in the backup`;
   const action = state === 'sealed' ? 'unseal the namespace with its own keys' : 'unlock the namespace';
   const hint = `Restore the backup into an empty server, ${action}, and read the secret there.`;
@@ -53,13 +53,13 @@ async function findInChild(copy: UnsealedSandbox, path: string, parent: string):
 }
 
 async function explainMiss(
-  copy: UnsealedSandbox,
+  sandbox: UnsealedSandbox,
   location: SecretLocation,
   path: string,
 ): Promise<Partial<Miss>> {
   const readPath = apiPath(location, 'data');
   const listPath = folderPath(location);
-  const names = await listKeys(copy, listPath);
+  const names = await listKeys(sandbox, listPath);
   if (names.length === 0) return { readPath, location };
   const more = names.length > SHOWN_NAMES ? ` and ${names.length - SHOWN_NAMES} more` : '';
   const hint = `Name one of its secrets: ${names.slice(0, SHOWN_NAMES).join(', ')}${more}.`;

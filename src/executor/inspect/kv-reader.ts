@@ -5,7 +5,7 @@ import { Failure } from '../../base/failure.ts';
 import type { OpenBaoNode, RequestOptions } from '../../openbao/node.ts';
 import { hideSecretValue } from '../../openbao/refusal.ts';
 
-/** A copy of a cluster that can be read. */
+/** A sandbox that can be read. */
 export interface UnsealedSandbox {
   readonly node: Pick<OpenBaoNode, 'request'>;
   readonly token: string;
@@ -14,10 +14,10 @@ export interface UnsealedSandbox {
   readonly signal: AbortSignal;
 }
 
-/** The copy is our own process, and KV version 1 cannot list in pages. This fits a folder of six million UUIDs. */
+/** The sandbox is our own process, and KV version 1 cannot list in pages. This fits a folder of six million UUIDs. */
 const MAX_BYTES = 256 * 2 ** 20;
 
-/** Sends a request to a copy. */
+/** Sends a request to a sandbox. */
 export function requestSandbox(
   { node, token, signal }: UnsealedSandbox,
   method: string,
@@ -39,12 +39,12 @@ export type Mount = z.output<typeof mountSchema>;
 
 /** The secrets engines or the auth methods of a namespace, by their paths. */
 export async function readMounts(
-  copy: UnsealedSandbox,
+  sandbox: UnsealedSandbox,
   namespace: string,
   table: 'mounts' | 'auth',
 ): Promise<[string, Mount][]> {
   return Object.entries(
-    mountsSchema.parse(await requestSandbox(copy, 'GET', `${namespace}sys/${table}`)).data,
+    mountsSchema.parse(await requestSandbox(sandbox, 'GET', `${namespace}sys/${table}`)).data,
   );
 }
 
@@ -57,15 +57,15 @@ const namespaceSchema = z.object({ data: z.object({ locked: z.boolean().default(
 
 /** Whether the child `name` (without a slash) of a namespace can be read. */
 export async function namespaceState(
-  copy: UnsealedSandbox,
+  sandbox: UnsealedSandbox,
   parent: string,
   name: string,
 ): Promise<'open' | 'locked' | 'sealed' | 'missing'> {
-  if (!(await listKeys(copy, `${parent}sys/namespaces`)).includes(`${name}/`)) return 'missing';
+  if (!(await listKeys(sandbox, `${parent}sys/namespaces`)).includes(`${name}/`)) return 'missing';
   try {
-    const response = await requestSandbox(copy, 'GET', `${parent}sys/namespaces/${name}`);
+    const response = await requestSandbox(sandbox, 'GET', `${parent}sys/namespaces/${name}`);
     if (namespaceSchema.safeParse(response).data?.data.locked === true) return 'locked';
-    await readMounts(copy, `${parent}${name}/`, 'mounts');
+    await readMounts(sandbox, `${parent}${name}/`, 'mounts');
     return 'open';
   } catch (error) {
     if (error instanceof Failure && error.code === 'server-sealed') return 'sealed';
@@ -76,8 +76,8 @@ export async function namespaceState(
 const listSchema = z.object({ data: z.object({ keys: z.array(z.string()) }) });
 
 /** Names below an API path; those that end in a slash are folders. */
-export async function listKeys(copy: UnsealedSandbox, path: string): Promise<readonly string[]> {
-  return listSchema.safeParse(await requestSandbox(copy, 'LIST', path)).data?.data.keys ?? [];
+export async function listKeys(sandbox: UnsealedSandbox, path: string): Promise<readonly string[]> {
+  return listSchema.safeParse(await requestSandbox(sandbox, 'LIST', path)).data?.data.keys ?? [];
 }
 
 const metadataSchema = z.object({
@@ -96,10 +96,10 @@ const metadataSchema = z.object({
 
 /** The metadata of a secret in KV version 2; undefined if there is no such secret. */
 export async function readMetadata(
-  copy: UnsealedSandbox,
+  sandbox: UnsealedSandbox,
   secret: KvPath,
 ): Promise<z.output<typeof metadataSchema>['data'] | undefined> {
-  const response = await requestSandbox(copy, 'GET', apiPath(secret, 'metadata'));
+  const response = await requestSandbox(sandbox, 'GET', apiPath(secret, 'metadata'));
   return response === undefined ? undefined : metadataSchema.parse(response).data;
 }
 
@@ -121,26 +121,26 @@ const plainSchema = z.object({ data: valuesSchema });
 const versionedSchema = z.object({ data: plainSchema });
 const requiresCasSchema = z.object({ data: z.object({ cas_required: z.literal(true) }) });
 
-/** All versions of a secret that still have their data, and its settings. Undeletes versions in the copy to read them. */
+/** All versions of a secret that still have their data, and its settings. Undeletes versions in the sandbox to read them. */
 export async function readSecret(
-  copy: UnsealedSandbox,
+  sandbox: UnsealedSandbox,
   secret: KvPath,
 ): Promise<Pick<RecoveredSecret, 'versions' | 'metadata' | 'mountRequiresCas' | 'destroyedVersion'>> {
   if (secret.engine === 1) {
     const { data } = plainSchema.safeParse(
-      await requestSandbox(copy, 'GET', apiPath(secret, 'data'), { exact: true }).catch(hideSecretValue),
+      await requestSandbox(sandbox, 'GET', apiPath(secret, 'data'), { exact: true }).catch(hideSecretValue),
     );
     return { metadata: {}, versions: data === undefined ? [] : [{ deleted: false, data: data.data }] };
   }
-  const stored = await readMetadata(copy, secret);
+  const stored = await readMetadata(sandbox, secret);
   if (stored === undefined) return { metadata: {}, versions: [] };
   const settings = Object.entries(DEFAULTS).filter(
     ([name, standard]) => (stored[name] ?? standard) !== standard,
   );
-  const config = await requestSandbox(copy, 'GET', `${secret.namespace}${secret.mount}config`);
+  const config = await requestSandbox(sandbox, 'GET', `${secret.namespace}${secret.mount}config`);
   const latest = stored.current_version;
   return {
-    versions: await readVersions(copy, secret, stored.versions),
+    versions: await readVersions(sandbox, secret, stored.versions),
     metadata: Object.fromEntries(settings.map(([name]) => [name, stored[name]])),
     ...(requiresCasSchema.safeParse(config).success && { mountRequiresCas: true }),
     ...(stored.versions[latest]?.destroyed && { destroyedVersion: latest }),
@@ -148,7 +148,7 @@ export async function readSecret(
 }
 
 async function readVersions(
-  copy: UnsealedSandbox,
+  sandbox: UnsealedSandbox,
   secret: KvPath,
   stored: z.output<typeof metadataSchema>['data']['versions'],
 ): Promise<RecoveredVersion[]> {
@@ -156,13 +156,13 @@ async function readVersions(
   for (const [number, { created_time: time, deletion_time: end, destroyed }] of Object.entries(stored)) {
     if (destroyed) continue;
     const version = Number(number);
-    // The copy runs on today's clock, so it also hides versions that expired after the backup.
+    // The sandbox runs on today's clock, so it also hides versions that expired after the backup.
     if (end !== '')
-      await requestSandbox(copy, 'POST', apiPath(secret, 'undelete'), { body: { versions: [version] } });
+      await requestSandbox(sandbox, 'POST', apiPath(secret, 'undelete'), { body: { versions: [version] } });
     const options = { exact: true, query: { version: number } };
-    const response = await requestSandbox(copy, 'GET', apiPath(secret, 'data'), options);
+    const response = await requestSandbox(sandbox, 'GET', apiPath(secret, 'data'), options);
     const data = versionedSchema.safeParse(response).data?.data.data;
-    if (data !== undefined) versions.unshift({ version, time, deleted: wasDeleted(copy, end), data });
+    if (data !== undefined) versions.unshift({ version, time, deleted: wasDeleted(sandbox, end), data });
   }
   return versions;
 }

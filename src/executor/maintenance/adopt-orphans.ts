@@ -1,11 +1,9 @@
 import { Failure, messageOf } from '../../base/failure.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import { describeArchive, type BackupManifest } from '../../snapshot/manifest.ts';
-import type { ObjectInfo, ObjectStore } from '../../stores/store.ts';
+import type { ObjectInfo } from '../../stores/store.ts';
 import type { Catalogue } from '../repository/catalogue.ts';
-import { verifyObject } from '../operations/upload-snapshot.ts';
-import { writeManifest } from '../repository/manifest-io.ts';
-import { isFaultOfObject } from '../repository/object-faults.ts';
+import type { Repository } from '../repository/repository.ts';
 
 /** What became of the snapshots without a manifest. */
 export interface Adoption {
@@ -15,12 +13,12 @@ export interface Adoption {
 }
 
 /**
- * Proves snapshots without a manifest and writes the manifests that their runs could not write any more.
- * One that cannot be read, is not whole, or is of another cluster with this name, is left alone.
+ * Verifies snapshots without a manifest and writes the manifests that their runs could not write any more.
+ * One that cannot be read, is incomplete, or is of another cluster with this name, is left alone.
  * @param made a backup of the cluster they have to belong to
  */
 export async function adoptOrphans(
-  store: ObjectStore,
+  repository: Repository,
   { orphans, backups }: Pick<Catalogue, 'orphans' | 'backups'>,
   made: BackupManifest,
   signal: AbortSignal,
@@ -29,15 +27,15 @@ export async function adoptOrphans(
   const notes: string[] = [];
   for (const orphan of orphans) {
     try {
-      // After a disaster it may be the last snapshot of the lost cluster, which is not to pass for one of its successor.
+      // After a disaster it may be the last snapshot of the lost cluster, which must not be attributed to its successor.
       const before = backups.findLast(
         ({ key, cluster }) => key < orphan.key && cluster.id === made.cluster.id,
       );
-      const manifest = { ...(await describe(store, orphan, made, signal)), origin: before?.origin };
-      await writeManifest(store, manifest);
+      const manifest = { ...(await describe(repository, orphan, made, signal)), origin: before?.origin };
+      await repository.writeManifest(manifest);
       adopted.push(manifest);
     } catch (error) {
-      if (!(await isFaultOfObject(error, { store, key: orphan.key, signal }))) throw error;
+      if (!(await repository.isFaultOfObject(error, orphan.key, signal))) throw error;
       notes.push(`${orphan.key} has no manifest and was not changed: ${messageOf(error)}`);
     }
   }
@@ -45,7 +43,7 @@ export async function adoptOrphans(
 }
 
 async function describe(
-  store: ObjectStore,
+  repository: Repository,
   orphan: ObjectInfo,
   made: BackupManifest,
   signal: AbortSignal,
@@ -54,14 +52,14 @@ async function describe(
   if (parts === undefined || !made.cluster.id.startsWith(parts.clusterId)) {
     throw new Failure('not-a-backup', 'its key names another cluster id');
   }
-  const archive = await verifyObject(store, orphan.key, { signal });
+  const archive = await repository.verify(orphan.key, { signal });
   return {
     version: 1,
     key: orphan.key,
     kind: parts.kind,
     ...describeArchive(archive, made.seal.type),
     cluster: made.cluster,
-    // The version of its day is not known any more.
+    // The version at that time is unknown.
     openbao: {},
     product: made.product,
     started: parts.time,

@@ -1,71 +1,89 @@
 import { asFailure, Failure } from '../../base/failure.ts';
-import { manifestKey, parseObjectKey } from '../../snapshot/keys.ts';
+import { manifestKey } from '../../snapshot/keys.ts';
 import type { Deletion } from '../../snapshot/retention.ts';
 import { ObjectProtected } from '../../stores/failures.ts';
-import type { ObjectStore } from '../../stores/store.ts';
+import { forEachConcurrently } from '../repository/concurrently.ts';
+import { snapshotKeyOf } from '../repository/listing.ts';
+import type { Repository } from '../repository/repository.ts';
+import { sidecarKey, SIDECARS } from '../repository/sidecars.ts';
 import type { CheckedPlan } from './plan.ts';
-import { removeSidecar, sidecarKey, SIDECARS, writeSidecar } from '../repository/sidecars.ts';
 
 const KEEP_TEXT = 'This backup has data that newer ones lack. Retention keeps it until the loss is accepted.';
 
 /**
- * Marks the backups with lost data, and deletes what a plan gives up. When one deletion fails, the others still happen.
+ * Marks the backups with lost data, and carries out the deletions of a plan, several at a time. If one fails, the others still happen.
  *
- * The object goes first and its manifest last, so a deletion that is broken off leaves a manifest without an object:
- * that does not count as a backup, and a later run deletes it.
- *
- * The plan may be hours old, so each deletion asks the store again whether its reason still holds.
+ * The plan may be hours old, so each deletion checks its precondition again.
  * @throws {Failure} `store-forbidden` when deleting is not permitted, `retention-failed` when some could not be deleted
  */
 export async function applyPlan(
-  store: ObjectStore,
+  repository: Repository,
   checked: CheckedPlan,
-  options: { readonly deleted: (key: string) => void; readonly signal: AbortSignal },
+  { deleted, signal }: { readonly deleted: (key: string) => void; readonly signal: AbortSignal },
 ): Promise<void> {
-  const { plan, verified, sidecars } = checked;
+  const { plan, verified, catalogue } = checked;
   const { withLostData = [] } = plan;
-  await updateSidecars(store, checked, options.signal);
+  await updateSidecars(repository, checked, signal);
   const needed = [...(verified === undefined ? [] : [verified]), ...withLostData];
-  const failures: Failure[] = [];
-  for (const deletion of plan.delete) {
-    const { key } = deletion;
+  const failures = new Map<Deletion, Failure>();
+  await forEachConcurrently(plan.delete, async (deletion) => {
     try {
-      if (!(await stillHolds(store, deletion, needed, options.signal))) continue;
-      await store.delete(key, options.signal);
-      if (parseObjectKey(key)) await store.delete(manifestKey(key), options.signal);
-      options.deleted(key);
-      await removeSidecars(store, key.replace(/\.json$/, ''), sidecars, options.signal);
+      if (!(await deleteChecked(repository, deletion, needed, signal))) return;
+      deleted(deletion.key);
+      const sidecars = SIDECARS.map((kind) => ({ key: snapshotKeyOf(deletion.key), kind }));
+      for (const sidecar of sidecars.filter((each) => catalogue.sidecars.has(sidecarKey(each))))
+        await repository.removeSidecar(sidecar, signal);
     } catch (error) {
-      options.signal.throwIfAborted();
-      failures.push(asFailure(error));
+      signal.throwIfAborted();
+      failures.set(deletion, asFailure(error));
+    }
+  });
+  throwFirst(
+    plan.delete.flatMap((deletion) => failures.get(deletion) ?? []),
+    plan.delete.length,
+  );
+}
+
+/**
+ * Deletes a backup if those that replace it still exist, or a manifest if it still lacks its snapshot.
+ * @param needed keys of the verified backup and of those with lost data
+ * @returns whether it was deleted
+ * @throws {Failure} `retention-failed` when one of them is gone: this backup might be the last with its data
+ */
+async function deleteChecked(
+  repository: Repository,
+  { key, newer }: Deletion,
+  needed: readonly string[],
+  signal: AbortSignal,
+): Promise<boolean> {
+  if (newer === undefined) {
+    if (await repository.exists(snapshotKeyOf(key), signal)) return false;
+    await repository.deleteManifest(snapshotKeyOf(key), signal);
+    return true;
+  }
+  for (const backup of new Set([newer, ...needed])) {
+    for (const object of [backup, manifestKey(backup)]) {
+      if (await repository.exists(object, signal)) continue;
+      const role = backup === newer ? 'is newer' : 'replaces it';
+      throw new Failure('retention-failed', `${key} was kept: ${object}, which ${role}, is gone`);
     }
   }
-  throwFirst(failures, plan.delete.length);
+  await repository.delete(key, signal);
+  return true;
 }
 
 async function updateSidecars(
-  store: ObjectStore,
-  { plan, sidecars, released, recounted }: CheckedPlan,
+  repository: Repository,
+  { plan, catalogue, released, recounted }: CheckedPlan,
   signal: AbortSignal,
 ): Promise<void> {
   for (const key of plan.withLostData ?? []) {
     const marker = { key, kind: 'keep' } as const;
-    if (!sidecars.has(sidecarKey(marker))) await writeSidecar(store, marker, KEEP_TEXT, signal);
+    if (!catalogue.sidecars.has(sidecarKey(marker))) await repository.addSidecar(marker, KEEP_TEXT, signal);
   }
-  for (const key of released) await removeSidecar(store, { key, kind: 'keep' }, signal);
+  for (const key of released) await repository.removeSidecar({ key, kind: 'keep' }, signal);
   for (const { key } of plan.keep.filter((each) => recounted.has(each.key)))
-    await writeSidecar(store, { key, kind: 'counts' }, JSON.stringify(recounted.get(key)), signal);
-}
-
-async function removeSidecars(
-  store: ObjectStore,
-  key: string,
-  existing: ReadonlySet<string>,
-  signal: AbortSignal,
-): Promise<void> {
-  for (const kind of SIDECARS) {
-    if (existing.has(sidecarKey({ key, kind }))) await removeSidecar(store, { key, kind }, signal);
-  }
+    await repository.addSidecar({ key, kind: 'counts' }, JSON.stringify(recounted.get(key)), signal);
 }
 
 function throwFirst(failures: readonly Failure[], planned: number): void {
@@ -82,26 +100,4 @@ const isProtected = (failure: unknown): boolean => failure instanceof ObjectProt
 /** Whether {@link applyPlan} failed only because the store protects backups from deletion for a time. */
 export function isOnlyProtected({ code, cause }: Failure): boolean {
   return code === 'store-forbidden' && isProtected(cause);
-}
-
-/**
- * Whether the backups that replace this one still exist, or a manifest still lacks its object.
- * @param needed keys of the verified backup and of those with lost data
- * @throws {Failure} `retention-failed` when one of them is gone: this backup might be the last with its data
- */
-async function stillHolds(
-  store: ObjectStore,
-  { key, newer }: Deletion,
-  needed: readonly string[],
-  signal: AbortSignal,
-): Promise<boolean> {
-  if (newer === undefined) return (await store.head(key.replace(/\.json$/, ''), signal)) === undefined;
-  for (const backup of new Set([newer, ...needed])) {
-    for (const object of [backup, manifestKey(backup)]) {
-      if ((await store.head(object, signal)) !== undefined) continue;
-      const role = backup === newer ? 'is newer' : 'replaces it';
-      throw new Failure('retention-failed', `${key} was kept: ${object}, which ${role}, is gone`);
-    }
-  }
-  return true;
 }

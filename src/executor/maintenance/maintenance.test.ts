@@ -5,22 +5,22 @@ import type { BackupManifest } from '../../snapshot/manifest.ts';
 import { pack, snapshotFiles } from '../../snapshot/testing/generate.ts';
 import { ObjectProtected } from '../../stores/failures.ts';
 import type { MemoryStore } from '../../stores/testing/memory-store.ts';
-import { runMaintenance, newestOf, type MaintenanceResult, type MaintenanceInput } from './maintenance.ts';
-import { readManifest } from '../repository/manifest-io.ts';
-import { ago, backup, NOW, LOCATION, storeWith } from '../testing/backups.ts';
+import { runMaintenance, type MaintenanceResult, type MaintenanceInput } from './maintenance.ts';
+import { newestOf } from '../repository/inventory.ts';
+import { ago, backup, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
 
 const HOUR = 3_600_000;
 const DAY = 24 * HOUR;
 
-/** Keeps house after `made`. */
-function keep(
+/** Runs maintenance after `made`. */
+function maintain(
   store: MemoryStore,
   made: BackupManifest,
   changes: Partial<MaintenanceInput> = {},
 ): Promise<MaintenanceResult> {
   const { signal } = new AbortController();
-  const work = { store, place: LOCATION, made, policy: { abandonedAfter: DAY }, now: NOW, signal };
-  return runMaintenance({ ...work, ...changes });
+  const input = { repository: repositoryIn(store), made, policy: { abandonedAfter: DAY }, now: NOW, signal };
+  return runMaintenance({ ...input, ...changes });
 }
 
 /** Keeps one backup. */
@@ -41,7 +41,7 @@ test('a clock that is ahead makes no backup too old, and no upload abandoned', a
   const store = storeWith(old, young, made);
   store.uploads.set(backup(1).key, ago(1));
   const policy = { maxAge: DAY, abandonedAfter: DAY };
-  const done = await keep(store, made, { policy, now: ago(-365 * DAY) });
+  const done = await maintain(store, made, { policy, now: ago(-365 * DAY) });
   expect(done).toMatchObject({ deleted: [old.key], swept: [] });
 });
 
@@ -52,7 +52,7 @@ test('only uploads of our own backups are aborted, however old those of others a
   const ours = [key, manifestKey(key), beside('check-0a1b2c3d-upload')];
   const foreign = ['my notes.tar', 'sub/$&', 'check-list.txt'].map(beside);
   for (const each of [...ours, ...foreign]) store.uploads.set(each, ago(9 * DAY));
-  expect((await keep(store, made)).swept).toEqual(ours);
+  expect((await maintain(store, made)).swept).toEqual(ours);
 });
 
 test('of a manifest without its object nothing else is deleted, and only when no copy can be under way', async () => {
@@ -61,29 +61,29 @@ test('of a manifest without its object nothing else is deleted, and only when no
   await store.delete(gone.key);
   store.set(manifestKey(coming.key), Buffer.from(JSON.stringify(coming)), ago(HOUR));
   const deletion = jest.spyOn(store, 'delete');
-  expect((await keep(store, made)).deleted).toEqual([manifestKey(gone.key)]);
+  expect((await maintain(store, made)).deleted).toEqual([manifestKey(gone.key)]);
   expect(deletion.mock.calls.map(([key]) => key)).toEqual([manifestKey(gone.key)]);
 });
 
 test.each(['store-forbidden', 'store-failed', 'store-unreachable'] as const)(
-  'a backup whose manifest cannot be read (%s) is left alone, and keeps nobody from the others',
+  'a backup whose manifest cannot be read (%s) is left alone, and the others are still processed',
   async (code) => {
     const [locked, old, made] = [backup(3 * DAY), backup(2 * DAY), backup(0)];
     const store = storeWith(locked, old, made);
     const key = manifestKey(locked.key);
     failToRead(store, key, new Failure(code, `${key} is locked`));
-    expect(await keep(store, made, { policy: ONE })).toMatchObject({
+    expect(await maintain(store, made, { policy: ONE })).toMatchObject({
       deleted: [old.key],
       notes: [`${manifestKey(locked.key)} is locked`],
     });
   },
 );
 
-test('a manifest that is listed and not found is told, and keeps no other backup from being deleted', async () => {
+test('a manifest that is listed and not found is reported, and keeps no other backup from being deleted', async () => {
   const [lost, old, made] = [backup(3 * DAY), backup(2 * DAY), backup(0)];
   const store = storeWith(lost, old, made);
   failToRead(store, manifestKey(lost.key), new Failure('object-missing', 'no such key'));
-  expect(await keep(store, made, { policy: ONE })).toMatchObject({
+  expect(await maintain(store, made, { policy: ONE })).toMatchObject({
     deleted: [old.key],
     notes: [`${manifestKey(lost.key)}: is listed, but the store cannot find it`],
     inventory: { count: 1 },
@@ -97,7 +97,7 @@ test.each(['object-missing', 'store-failed', 'store-unreachable'] as const)(
     const store = storeWith(old, made);
     store.set(orphan.key, Buffer.from('lost'), orphan.finished);
     failToRead(store, orphan.key, new Failure(code, 'no data'));
-    const done = await keep(store, made, { policy: ONE });
+    const done = await maintain(store, made, { policy: ONE });
     expect(done).toMatchObject({ deleted: [old.key], notes: [expect.stringContaining('no data')] });
     expect(done.failure).toBeUndefined();
   },
@@ -113,7 +113,7 @@ test('a store that is down is no fault of the object that was read last', async 
       throw down;
     }),
   );
-  expect(await keep(store, made, { policy: ONE })).toMatchObject({
+  expect(await maintain(store, made, { policy: ONE })).toMatchObject({
     deleted: [],
     failure: { code: 'retention-failed', message: 'retention: connection refused' },
   });
@@ -125,7 +125,7 @@ describe('what changed in the store since the plan was made', () => {
     const store = storeWith(old, made);
     store.set(orphan.key, Buffer.from('snap'), orphan.finished);
     failToRead(store, orphan.key, new Failure('not-a-backup', 'broken'), () => store.delete(made.key));
-    const { deleted, failure } = await keep(store, made, { policy: ONE });
+    const { deleted, failure } = await maintain(store, made, { policy: ONE });
     expect(deleted).toEqual([]);
     expect(failure?.message).toContain(`${old.key} was kept: ${made.key}, which is newer, is gone`);
     expect(await store.head(old.key)).toBeDefined();
@@ -139,23 +139,23 @@ describe('what changed in the store since the plan was made', () => {
     failToRead(store, orphan.key, new Failure('not-a-backup', 'broken'), () =>
       store.set(copied.key, Buffer.from('snap')),
     );
-    expect(await keep(store, made)).toMatchObject({ deleted: [] });
+    expect(await maintain(store, made)).toMatchObject({ deleted: [] });
     expect(await store.head(manifestKey(copied.key))).toBeDefined();
   });
 });
 
-test('an upload that is still listed for a finished backup is left alone, and told', async () => {
+test('an upload that is still listed for a finished backup is left alone, and reported', async () => {
   const [old, made] = [backup(2 * DAY), backup(0)];
   const store = storeWith(old, made);
   for (const { key, finished } of [old, made]) store.uploads.set(key, finished);
   store.uploads.set(backup(3 * DAY).key, ago(3 * DAY));
-  expect(await keep(store, made)).toMatchObject({
+  expect(await maintain(store, made)).toMatchObject({
     swept: [backup(3 * DAY).key],
     notes: [expect.stringMatching(`^${old.key}: the store still lists the upload`)],
   });
 });
 
-test('a backup that somebody holds on purpose keeps no other from being deleted', async () => {
+test('a backup that is locked on purpose keeps no other from being deleted', async () => {
   const [held, old, made] = [backup(3 * DAY), backup(2 * DAY), backup(0)];
   const store = storeWith(held, old, made);
   const remove = store.delete.bind(store);
@@ -164,7 +164,7 @@ test('a backup that somebody holds on purpose keeps no other from being deleted'
     .mockImplementation((key) =>
       key === held.key ? Promise.reject(new Failure('store-forbidden', `${key} is held`)) : remove(key),
     );
-  const done = await keep(store, made, { policy: { maxCount: 1, abandonedAfter: DAY } });
+  const done = await maintain(store, made, { policy: { maxCount: 1, abandonedAfter: DAY } });
   expect(done).toMatchObject({ deleted: [old.key], notes: [expect.stringContaining('is held')] });
   expect(done.failure).toBeUndefined();
 });
@@ -178,7 +178,7 @@ test.each<[string, MaintenanceInput['policy'], boolean]>([
   await store.delete(gone.key);
   const hint = 'Allow s3:DeleteObject there.';
   jest.spyOn(store, 'delete').mockRejectedValue(new Failure('store-forbidden', 'access denied', { hint }));
-  const { failure, notes } = await keep(store, made, { policy });
+  const { failure, notes } = await maintain(store, made, { policy });
   const message = 'retention: 2 of 2 old backups could not be deleted: access denied';
   if (fails) expect(failure).toMatchObject({ code: 'retention-failed', message, hint });
   else
@@ -192,12 +192,12 @@ test('backups that the store protects for a time are no fault of retention', asy
   const [old, made] = [backup(2 * DAY), backup(0)];
   const store = storeWith(old, made);
   jest.spyOn(store, 'delete').mockRejectedValue(new ObjectProtected(old.key));
-  const { deleted, failure, notes } = await keep(store, made, { policy: ONE });
+  const { deleted, failure, notes } = await maintain(store, made, { policy: ONE });
   expect([deleted, failure]).toEqual([[], undefined]);
   expect(notes).toEqual([expect.stringContaining('is protected from deletion')]);
 });
 
-test('of the newest backups the first is one of the cluster that asks, and says so', () => {
+test('of the newest backups the first is one of the given origin, and names it', () => {
   const [own, other] = [
     { ...backup(DAY), origin: 'us' },
     { ...backup(0), origin: 'them' },
@@ -214,8 +214,8 @@ test('the last snapshot of a lost cluster is adopted as its own, and not as one 
   const store = storeWith(last, made);
   const orphan = backup(HOUR).key;
   store.set(orphan, Buffer.concat([...pack(snapshotFiles({ stateBytes: 9 }), 1)]), ago(HOUR));
-  expect((await keep(store, made)).adopted).toEqual([orphan]);
-  const adopted = await readManifest(store, orphan, new AbortController().signal);
+  expect((await maintain(store, made)).adopted).toEqual([orphan]);
+  const adopted = await repositoryIn(store).readManifest(orphan, new AbortController().signal);
   expect(adopted).toMatchObject({ origin: 'lost', started: ago(HOUR), seal: { keyId: 'k1' } });
   expect(adopted).not.toHaveProperty('leaderSeconds');
 });
@@ -224,7 +224,7 @@ test('manifests that claim to be from the future push no backup out', async () =
   const made = backup(0);
   const forged = [1, 2].map((days) => ({ ...backup(-days * DAY), raft: { index: 10 ** 12, term: 99 } }));
   const store = storeWith(made, ...forged);
-  expect(await keep(store, made, { policy: { maxCount: 1, abandonedAfter: DAY } })).toMatchObject({
+  expect(await maintain(store, made, { policy: { maxCount: 1, abandonedAfter: DAY } })).toMatchObject({
     deleted: [],
   });
 });
@@ -243,8 +243,8 @@ test('while the newest backup seems to have lost data, nothing is deleted until 
     key: made.key,
     lastGood: second.key,
   };
-  expect(await keep(store, made, { policy: ONE })).toMatchObject({ deleted: [], held });
-  const accepted = await keep(store, made, { policy: ONE, accepted: made.key });
+  expect(await maintain(store, made, { policy: ONE })).toMatchObject({ deleted: [], held });
+  const accepted = await maintain(store, made, { policy: ONE, accepted: made.key });
   const deleted = [manifestKey(first.key), second.key, third.key];
   expect(accepted).toMatchObject({ deleted, held: undefined, inventory: { deleted: 2 } });
 });

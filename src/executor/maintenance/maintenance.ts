@@ -1,23 +1,22 @@
 import type { Inventory, ReportedBackup } from '../../api/report.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
-import { clusterPrefix, isOwnKey, parseObjectKey, type BackupLocation } from '../../snapshot/keys.ts';
+import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
-import { type RetentionPlan, type RetentionPolicy } from '../../snapshot/retention.ts';
+import type { RetentionPlan, RetentionPolicy } from '../../snapshot/retention.ts';
 import { hasLimit } from '../../snapshot/retention-limits.ts';
-import type { ObjectStore } from '../../stores/store.ts';
+import { endOfAges, type Catalogue } from '../repository/catalogue.ts';
+import { newestOf, summarizeBackups } from '../repository/inventory.ts';
+import type { Repository } from '../repository/repository.ts';
 import { adoptOrphans } from './adopt-orphans.ts';
-import { endOfAges, newestBackup, readCatalogue, type Catalogue } from '../repository/catalogue.ts';
-import { planFor } from './plan.ts';
-import { findPredecessor, type Successor } from '../repository/predecessor.ts';
 import { applyPlan, isOnlyProtected } from './apply-plan.ts';
-import { findUnusable } from '../repository/unusable.ts';
+import { planFor } from './plan.ts';
+import { updateIndex } from './update-index.ts';
 
-/** What is done after a backup was made, and never before: a run that fails deletes nothing. */
+/** Maintenance runs after a backup was made, and never before: a run that fails deletes nothing. */
 export interface MaintenanceInput {
-  readonly store: ObjectStore;
-  readonly place: BackupLocation;
+  readonly repository: Repository;
   readonly policy: RetentionPolicy;
-  /** The backup just made: it tells which cluster the others are compared with. */
+  /** The backup just made. The others are compared with it. */
   readonly made: BackupManifest;
   /** Key of a backup that is right although it seems to have lost data. */
   readonly accepted?: string | undefined;
@@ -25,28 +24,28 @@ export interface MaintenanceInput {
   readonly signal: AbortSignal;
 }
 
-/** What was done, as far as it was permitted and went well. */
+/** What maintenance did. */
 export interface MaintenanceResult extends Pick<RetentionPlan, 'holdsAll'> {
   /** Keys of backups that retention deleted. */
   readonly deleted: readonly string[];
   /** Keys of snapshots whose runs were killed before they could write the manifest; it is written now. */
   readonly adopted: readonly string[];
-  /** Keys of abandoned uploads that were ended. */
+  /** Keys of abandoned uploads that were aborted. */
   readonly swept: readonly string[];
   /** Why retention kept more than the limits allow. */
   readonly held?: RetentionPlan['held'];
-  /** Absent when the credentials may not look. */
+  /** Absent when the credentials may not list. */
   readonly inventory?: Inventory;
   /** The newest backups; absent like the inventory. */
   readonly recent?: readonly ReportedBackup[];
-  /** What was not permitted, and what looks invalid. None of it is a failure. */
+  /** Missing permissions and invalid objects. These are no failures. */
   readonly notes: readonly string[];
-  /** What failed. The backup itself is not touched by it. */
+  /** What failed. It does not affect the backup itself. */
   readonly failure?: Failure;
 }
 
-/** Puts a cluster's place in the bucket in order. Never rejects: the backup that led here is made. */
-export async function runMaintenance(work: MaintenanceInput): Promise<MaintenanceResult> {
+/** Adopts orphans, applies retention and aborts stale uploads. Never rejects, since the backup itself has succeeded. */
+export async function runMaintenance(input: MaintenanceInput): Promise<MaintenanceResult> {
   const done: Record<'deleted' | 'adopted' | 'swept' | 'notes', string[]> = {
     deleted: [],
     adopted: [],
@@ -56,7 +55,7 @@ export async function runMaintenance(work: MaintenanceInput): Promise<Maintenanc
   const failures: Failure[] = [];
   let catalogue: Catalogue | undefined;
   let plan: RetentionPlan | undefined;
-  const { store, made, accepted, policy, signal, now } = work;
+  const { repository, made, accepted, policy, signal, now } = input;
   /** Does one step. A missing optional permission becomes a note; any other failure is kept, and the next step runs. */
   const step = async (
     name: string,
@@ -73,31 +72,29 @@ export async function runMaintenance(work: MaintenanceInput): Promise<Maintenanc
       else failures.push(retentionFailure(name, cause));
     }
   };
-  // One backup may be held on purpose, and all of them for a time. Where none may ever be deleted, the bucket outgrows the limit
-  // that its owner has set.
+  // The store may protect one backup, or all of them for a time. If none may ever be deleted, the bucket outgrows its limit.
   const isGrowing = (): boolean => hasLimit(policy) && done.deleted.length === 0;
-  const prefix = clusterPrefix(work.place);
   let end = now;
 
   const retain = async (): Promise<void> => {
-    catalogue = await readCatalogue(store, prefix, signal);
+    catalogue = await repository.list(signal);
     end = endOfAges(catalogue, now);
-    const { adopted, notes } = await adoptOrphans(store, catalogue, made, signal);
+    const { adopted, notes } = await adoptOrphans(repository, catalogue, made, signal);
     const backups = [...catalogue.backups, ...adopted].sort((a, b) => (a.key < b.key ? -1 : 1));
     catalogue = { ...catalogue, backups };
     done.adopted.push(...adopted.map(({ key }) => key));
     done.notes.push(...catalogue.invalid, ...notes);
-    const checked = await planFor({ store, catalogue, policy, made, accepted, now, signal });
-    ({ plan } = checked);
+    const checked = await planFor({ repository, catalogue, policy, made, accepted, now, signal });
+    ({ plan, catalogue } = checked);
     done.notes.push(...checked.notes);
-    await applyPlan(store, checked, { deleted: (key) => done.deleted.push(key), signal });
+    await applyPlan(repository, checked, { deleted: (key) => done.deleted.push(key), signal });
   };
   await step('retention', retain, isGrowing);
+  if (catalogue !== undefined)
+    done.notes.push(...(await updateIndex(repository, catalogue, done.deleted, signal)));
   await step('abandoned uploads', async () => {
     const before = new Date(end.getTime() - policy.abandonedAfter);
-    const { ended, finished } = await store.abortStaleUploads(prefix, before, signal, (key) =>
-      isOwnKey(key, prefix),
-    );
+    const { ended, finished } = await repository.abortStaleUploads(before, signal);
     done.swept.push(...ended);
     // MinIO lists an upload for a moment after its end, our own included.
     const others = finished.filter((key) => key !== made.key);
@@ -106,14 +103,15 @@ export async function runMaintenance(work: MaintenanceInput): Promise<Maintenanc
 
   return {
     ...done,
+    deleted: done.deleted.sort(),
     held: plan?.held,
     holdsAll: plan?.holdsAll ?? false,
-    ...(catalogue && describeRest(catalogue, done.deleted, work)),
+    ...(catalogue && describeRest(catalogue, done.deleted, input)),
     ...(failures[0] === undefined ? {} : { failure: failures[0] }),
   };
 }
 
-/** What the bucket holds after retention. */
+/** What the bucket has after retention. */
 function describeRest(
   catalogue: Catalogue,
   deleted: readonly string[],
@@ -122,7 +120,7 @@ function describeRest(
   const gone = new Set(deleted);
   const left = catalogue.backups.filter(({ key }) => !gone.has(key));
   const unusable = catalogue.unusable.filter(({ key }) => !gone.has(key) && !gone.has(`${key}.json`));
-  const stock = summarizeBackups(left, now, {
+  const inventory = summarizeBackups(left, now, {
     unusable,
     origin: made.origin,
     clusterId: made.cluster.id,
@@ -130,7 +128,7 @@ function describeRest(
   });
   // A manifest without its snapshot is no backup.
   const count = deleted.filter((key) => parseObjectKey(key) !== undefined).length;
-  return { inventory: { ...stock, deleted: count }, recent: newestOf(left, now) };
+  return { inventory: { ...inventory, deleted: count }, recent: newestOf(left, now) };
 }
 
 function retentionFailure(step: string, cause: Failure): Failure {
@@ -145,67 +143,4 @@ function retentionFailure(step: string, cause: Failure): Failure {
 function stillListed([first = '', ...more]: readonly string[]): string {
   const which = more.length === 0 ? first : `${first} and ${more.length} more`;
   return `${which}: the store still lists the upload of this finished object. Do not abort that upload`;
-}
-
-/** Who takes stock, and what else the catalogue has found. */
-export interface InventoryOptions extends Omit<Successor, 'now'> {
-  readonly unusable?: Catalogue['unusable'];
-}
-
-/** Counts backups, and points out a newer one that is unusable and those of a predecessor. */
-export function summarizeBackups(
-  backups: readonly BackupManifest[],
-  now: Date,
-  options: InventoryOptions = {},
-): Inventory {
-  const unusable = findUnusable(
-    { backups, unusable: options.unusable ?? [] },
-    { now, origin: options.origin },
-  );
-  const predecessor = findPredecessor(backups, { ...options, now });
-  // Their manifests cannot be read, but they have not vanished.
-  const archived = (options.unusable ?? []).filter(({ reason }) => reason === 'archived');
-  const newest = newestBackup(backups, now);
-  const oldest = backups.reduce<BackupManifest | undefined>(
-    (first, each) => (first === undefined || each.key < first.key ? each : first),
-    undefined,
-  );
-  return {
-    count: backups.length + archived.length,
-    bytes: backups.reduce((sum, { bytes }) => sum + bytes, 0),
-    ...(newest === undefined ? {} : { newest: newest.key }),
-    ...(oldest === undefined ? {} : { oldest: oldest.key }),
-    ...(unusable === undefined ? {} : { unusable }),
-    ...(predecessor === undefined ? {} : { predecessor }),
-  };
-}
-
-/** Backups that a report names: as many as a termination message surely has room for. */
-const RECENT = 5;
-
-/**
- * The newest backups, newest first. Only the first says where it is from: a termination message has no room for more.
- * @param origin whose own newest backup comes first, if it has made any
- */
-export function newestOf(backups: readonly BackupManifest[], now: Date, origin?: string): ReportedBackup[] {
-  const own = backups.filter((backup) => origin !== undefined && backup.origin === origin);
-  const newest = newestBackup(own, now) ?? newestBackup(backups, now);
-  const others = backups.filter((backup) => backup !== newest).sort((a, b) => (a.key < b.key ? 1 : -1));
-  return [...(newest === undefined ? [] : [newest]), ...others]
-    .slice(0, RECENT)
-    .map(summaryOf)
-    .map((backup, place) =>
-      place === 0
-        ? backup
-        : { ...backup, source: undefined, origin: undefined, sealKeyId: undefined, rootSealKeyId: undefined },
-    );
-}
-
-/** A backup as reports name it. */
-export function summaryOf(manifest: BackupManifest): ReportedBackup {
-  const { key, kind, bytes, sha256, leaderSeconds, source, origin, provenBy } = manifest;
-  const [started, finished] = [manifest.started.toISOString(), manifest.finished.toISOString()];
-  const { keyId, rootKeyId } = manifest.seal;
-  const keys = { sealKeyId: keyId, rootSealKeyId: rootKeyId === keyId ? undefined : rootKeyId };
-  return { key, kind, bytes, sha256, started, finished, leaderSeconds, source, origin, ...keys, provenBy };
 }

@@ -6,11 +6,11 @@ import { pack, snapshotFiles } from '../../snapshot/testing/generate.ts';
 import { readState } from '../../snapshot/testing/read-state.ts';
 import { ObjectProtected } from '../../stores/failures.ts';
 import { MemoryStore } from '../../stores/testing/memory-store.ts';
-import { readCatalogue } from '../repository/catalogue.ts';
-import { summarizeBackups } from './maintenance.ts';
+import { summarizeBackups } from '../repository/inventory.ts';
+import type { Repository } from '../repository/repository.ts';
 import { planFor, type CheckedPlan, type Planning } from './plan.ts';
 import { applyPlan, isOnlyProtected } from './apply-plan.ts';
-import { backup, NOW } from '../testing/backups.ts';
+import { backup, LOCATION, NOW, repositoryIn } from '../testing/backups.ts';
 
 const DAY = 24 * 3_600_000;
 const PREFIX = 'security/prod/';
@@ -39,31 +39,27 @@ async function fill(
   return { store, all, keys: all.map(({ key }) => key) };
 }
 
+/** A plan, and the repository that it was made in. */
+type Planned = CheckedPlan & { readonly repository: Repository };
+
 async function plan(
   store: MemoryStore,
   maxCount: number,
-  more: Partial<Planning> & { readonly prefix?: string } = {},
-): Promise<CheckedPlan> {
-  const { prefix = PREFIX } = more;
-  const catalogue = await readCatalogue(store, prefix, signal);
-  return planFor({
-    store,
-    catalogue,
-    policy: { maxCount, abandonedAfter: DAY },
-    now: NOW,
-    signal,
-    ...more,
-  });
+  { pathPrefix = '', ...more }: Partial<Planning> & { readonly pathPrefix?: string } = {},
+): Promise<Planned> {
+  const repository = repositoryIn(store, { ...LOCATION, pathPrefix });
+  const catalogue = await repository.list(signal);
+  const policy = { maxCount, abandonedAfter: DAY };
+  return { repository, ...(await planFor({ repository, catalogue, policy, now: NOW, signal, ...more })) };
 }
 
-async function apply(store: MemoryStore, checked: CheckedPlan): Promise<string[]> {
+async function apply(checked: Planned): Promise<string[]> {
   const deleted: string[] = [];
-  await applyPlan(store, checked, { deleted: (key) => deleted.push(key), signal });
+  await applyPlan(checked.repository, checked, { deleted: (key) => deleted.push(key), signal });
   return deleted;
 }
 
-const prune = async (...args: Parameters<typeof plan>): Promise<string[]> =>
-  apply(args[0], await plan(...args));
+const prune = async (...args: Parameters<typeof plan>): Promise<string[]> => apply(await plan(...args));
 const same = (count: number): string[] => Array<string>(count).fill('kv:9');
 
 function archive(store: MemoryStore, keys: readonly string[]): void {
@@ -93,7 +89,7 @@ test.each<[string, (manifest: BackupManifest) => Buffer]>([
   }
   const checked = await plan(store, 3, { made: all[5] as BackupManifest });
   expect(checked.notes).toHaveLength(2);
-  expect(await apply(store, checked)).toEqual([keys[0]]);
+  expect(await apply(checked)).toEqual([keys[0]]);
 
   for (const key of [keys[5] ?? '', manifestKey(keys[5] ?? '')]) await store.delete(key);
   expect(await plan(store, 2)).toMatchObject({ verified: keys[2], plan: { delete: [] } });
@@ -126,7 +122,7 @@ test('prune reads the newest backup to its end, and deletes nothing in favour of
 test('a copied bucket is pruned under its own prefix, and the original stays', async () => {
   const { store, all, keys } = await fill(same(3), 'offsite/');
   for (const { key } of all) store.set(key, Buffer.from('original'));
-  expect(await prune(store, 2, { prefix: `offsite/${PREFIX}` })).toEqual([`offsite/${keys[0]}`]);
+  expect(await prune(store, 2, { pathPrefix: 'offsite' })).toEqual([`offsite/${keys[0]}`]);
   expect(await Array.fromAsync(store.list(PREFIX))).toHaveLength(3);
 });
 
@@ -183,7 +179,7 @@ test('the last backup with an engine is read to its end before the one before it
 test('archived backups are in the inventory', async () => {
   const { store, keys } = await fill(same(3));
   archive(store, keys.slice(0, 2));
-  const { backups, unusable } = await readCatalogue(store, PREFIX, signal);
+  const { backups, unusable } = await repositoryIn(store).list(signal);
   expect(summarizeBackups(backups, NOW, { unusable }).count).toBe(3);
 });
 
@@ -191,7 +187,7 @@ test('nothing is deleted once the last backup with an engine has disappeared', a
   const { store, keys } = await fill(['kv:9', 'kv:9', '']);
   const checked = await plan(store, 1);
   await store.delete(keys[1] ?? '');
-  await expect(apply(store, checked)).rejects.toThrow(`${keys[0]} was kept: ${keys[1]}`);
+  await expect(apply(checked)).rejects.toThrow(`${keys[0]} was kept: ${keys[1]}`);
   expect(await store.head(keys[0] ?? '')).toBeDefined();
 });
 
@@ -212,7 +208,7 @@ test('the inventory points out a predecessor and a newer backup that is unusable
   const earlier = { ...all[0], origin: 'earlier', cluster: { id: 'other', name: '' } };
   store.set(manifestKey(keys[0] ?? ''), Buffer.from(JSON.stringify(earlier)));
   store.set(keys[2] ?? '', Buffer.from('cut'), NOW);
-  const { backups, unusable } = await readCatalogue(store, PREFIX, signal);
+  const { backups, unusable } = await repositoryIn(store).list(signal);
   expect(summarizeBackups(backups, NOW, { unusable })).toMatchObject({
     unusable: keys[2],
     predecessor: { newest: keys[0] },

@@ -1,22 +1,22 @@
-import type { Failure } from '../../base/failure.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
 import { isLegacy } from '../../snapshot/restores.ts';
 import { planRetention, type RetentionPlan, type RetentionPolicy } from '../../snapshot/retention.ts';
 import { hasLimit } from '../../snapshot/retention-limits.ts';
-import type { ObjectStore } from '../../stores/store.ts';
-import { endOfAges, latestBackup, newestBackup, type Catalogue } from '../repository/catalogue.ts';
-import { recheck } from './recheck.ts';
-import { Recounter } from './recount.ts';
+import { endOfAges, type Catalogue } from '../repository/catalogue.ts';
+import { latestBackup, newestBackup } from '../repository/latest.ts';
+import type { Repository } from '../repository/repository.ts';
 import { sidecarKey } from '../repository/sidecars.ts';
+import { PlanChecks } from './plan-checks.ts';
+import { Recounter } from './recount.ts';
 
 /** What a retention plan is made from. */
 export interface Planning {
-  readonly store: ObjectStore;
+  readonly repository: Repository;
   readonly catalogue: Catalogue;
   readonly policy: RetentionPolicy;
   /** The backup that this run has made and verified. Without it, the newest one is read and verified. */
   readonly made?: BackupManifest;
-  /** Whose newest backup that is; by default, that of whoever made the last one. */
+  /** The origin of that newest backup; by default, that of the last one. */
   readonly origin?: string | undefined;
   readonly accepted?: string | undefined;
   readonly now: Date;
@@ -28,33 +28,40 @@ export interface CheckedPlan {
   readonly plan: RetentionPlan;
   /** Key of the backup that the others are deleted in favour of. */
   readonly verified: string | undefined;
-  /** Keys of the sidecars that exist. */
-  readonly sidecars: ReadonlySet<string>;
+  /** What the plan was made from. */
+  readonly catalogue: Catalogue;
   /** New counts of backups of earlier releases, by key. */
   readonly recounted: ReadonlyMap<string, BackupManifest['contents']>;
   /** Keys of the marked backups whose loss was accepted or restored. */
   readonly released: readonly string[];
-  /** The backups that failed their check, in words. */
+  /** Messages about the backups that failed their check. */
   readonly notes: readonly string[];
 }
 
-/** How many of the newest kept backups are checked before a deletion. Each costs one request. */
-const CHECKED_BACKUPS = 24;
-
 /**
- * Plans retention for `backup` and `prune`; it only reads. Before a plan may delete a backup, those that replace it are checked. One
- * that fails is set aside, and the plan is made again.
+ * Plans retention. This is the only place that builds the input of `planRetention`, for `backup` and `prune`. It only reads.
+ *
+ * A backup is never deleted based on the index alone: if its manifest differs, all manifests are read and the plan is made again.
  */
 export async function planFor(planning: Planning): Promise<CheckedPlan> {
-  const { store, catalogue, policy, made, accepted, now, signal } = planning;
+  const { repository, signal } = planning;
+  const checked = await planWithChecks(planning);
+  const deleted = checked.plan.delete.filter(({ newer }) => newer !== undefined).map(({ key }) => key);
+  if (await repository.confirm(deleted, signal)) return checked;
+  return planWithChecks({ ...planning, catalogue: await repository.list(signal) });
+}
+
+/** Before a plan may delete a backup, those that replace it are checked. One that fails is set aside, and the plan is made again. */
+async function planWithChecks(planning: Planning): Promise<CheckedPlan> {
+  const { repository, catalogue, policy, made, accepted, now, signal } = planning;
   const { withoutObject, modified, sidecars } = catalogue;
   const isMarked = (key: string): boolean =>
     hasLimit(policy) && sidecars.has(sidecarKey({ key, kind: 'keep' }));
   const archived = catalogue.archived.map(({ key }) => ({ key, isMarked: isMarked(key) }));
-  const checks = new Checks(planning);
-  const { failedChecks } = checks;
-  const recounter = new Recounter(store, signal);
-  await recounter.load(catalogue.backups, sidecars);
+  const checks = new PlanChecks(repository, made, signal);
+  const failedChecks = checks.failed;
+  const recounter = new Recounter(repository, signal);
+  await recounter.load(catalogue.backups);
   for (;;) {
     const manifests = recounter.apply(catalogue.backups);
     const verified = made ?? newestOfOrigin(manifests, planning, failedChecks);
@@ -65,51 +72,9 @@ export async function planFor(planning: Planning): Promise<CheckedPlan> {
       if (await recounter.count(toRecount(plan, verified, older))) continue;
       if (!(await checks.pass(plan, verified, older))) continue;
     }
-    const notes = [...failedChecks].map(([key, because]) => `${key}: does not count as a backup: ${because}`);
+    const notes = [...failedChecks].map(([key, problem]) => `${key}: does not count as a backup: ${problem}`);
     const released = releasedBy(plan, planning, isMarked);
-    return { plan, verified: verified?.key, sidecars, recounted: recounter.fresh, released, notes };
-  }
-}
-
-/** Checks the backups that a plan depends on, each only once. */
-class Checks {
-  /** The backups that failed, with the cause. */
-  readonly failedChecks = new Map<string, string>();
-  readonly #passed: Set<string>;
-  readonly #planning: Planning;
-
-  constructor(planning: Planning) {
-    this.#planning = planning;
-    this.#passed = new Set(planning.made === undefined ? [] : [`full ${planning.made.key}`]);
-  }
-
-  /** Whether all of them pass. */
-  async pass(
-    plan: RetentionPlan,
-    verified: BackupManifest,
-    older: readonly BackupManifest[],
-  ): Promise<boolean> {
-    if (plan.delete.every(({ newer }) => newer === undefined)) return true;
-    const before = this.failedChecks.size;
-    await this.#check(verified, 'full');
-    for (const each of lastCopies(plan, older)) await this.#check(each, 'full', { mayBeArchived: true });
-    for (const each of reliedOn(plan, older)) await this.#check(each, 'start', { mayBeArchived: true });
-    return this.failedChecks.size === before;
-  }
-
-  async #check(
-    manifest: BackupManifest,
-    depth: 'full' | 'start',
-    { mayBeArchived = false } = {},
-  ): Promise<void> {
-    const { key } = manifest;
-    const { store, signal } = this.#planning;
-    if (this.failedChecks.has(key) || this.#passed.has(`full ${key}`) || this.#passed.has(`${depth} ${key}`))
-      return;
-    const failure = await recheck(store, manifest, { depth, signal });
-    if (failure === undefined) this.#passed.add(`${depth} ${key}`);
-    else if (!mayBeArchived || failure.code !== 'object-archived')
-      this.failedChecks.set(key, whyDoubted(key, failure));
+    return { plan, catalogue, verified: verified?.key, recounted: recounter.fresh, released, notes };
   }
 }
 
@@ -124,10 +89,6 @@ function releasedBy(
     .filter(({ key, origin, started }) => isMarked(key) && origin === made.origin && started <= made.started)
     .map(({ key }) => key)
     .filter((key) => !plan.withLostData?.includes(key));
-}
-
-function whyDoubted(key: string, { message }: Failure): string {
-  return message.replace(`${key}: `, '');
 }
 
 function newestOfOrigin(
@@ -161,26 +122,6 @@ function toRecount(
   older: readonly BackupManifest[],
 ): BackupManifest[] {
   const lastOld = older.filter((each, at) => isLegacy(each) && !isLegacy(older[at + 1] ?? verified));
-  return [...lastOld, ...older.filter(({ key }) => withLostData.includes(key))];
-}
-
-/** The backups with lost data whose nearest older backup is to be deleted. From then on they may be the only copy. */
-function lastCopies(plan: RetentionPlan, older: readonly BackupManifest[]): BackupManifest[] {
-  const going = new Set(plan.delete.map(({ key }) => key));
-  return older.filter(({ key }, at) => {
-    if (!plan.withLostData?.includes(key)) return false;
-    const before = older.slice(0, at);
-    const nearest = before.findLastIndex(({ kind }) => kind !== 'pre-restore');
-    return before.slice(Math.max(nearest, 0)).some((each) => going.has(each.key));
-  });
-}
-
-/** The kept backups that a plan depends on: the newest, those with lost data, and those from before upgrades and restores. */
-function reliedOn(plan: RetentionPlan, older: readonly BackupManifest[]): BackupManifest[] {
-  const going = new Set(plan.delete.map(({ key }) => key));
-  const withLostData = new Set(plan.withLostData);
-  return older
-    .filter(({ key }) => !going.has(key))
-    .reverse()
-    .filter(({ key, kind }, at) => at < CHECKED_BACKUPS || kind.startsWith('pre-') || withLostData.has(key));
+  const lost = new Set(withLostData);
+  return [...lastOld, ...older.filter(({ key }) => lost.has(key))];
 }

@@ -5,12 +5,9 @@ import {
   type BackupManifest,
 } from '../../snapshot/manifest.ts';
 import { isLegacy, type KnownBackup } from '../../snapshot/restores.ts';
-import type { ObjectStore } from '../../stores/store.ts';
-import { verifyObject } from '../operations/upload-snapshot.ts';
-import { isFaultOfObject } from '../repository/object-faults.ts';
-import { readSidecar, sidecarKey } from '../repository/sidecars.ts';
+import type { Repository } from '../repository/repository.ts';
 
-/** Snapshots that one run reads to count them. Later runs go on with the rest. */
+/** Snapshots that one run reads to count them. Later runs continue with the rest. */
 const MAX_READS = 10;
 
 /** Counts backups of earlier releases again: their manifests list no engines, and include cubbyholes. */
@@ -18,21 +15,24 @@ export class Recounter {
   /** The counts that were read from snapshots and are not stored yet, by key. */
   readonly fresh = new Map<string, BackupManifest['contents']>();
   readonly #known = new Map<string, BackupManifest['contents']>();
-  readonly #store: ObjectStore;
+  readonly #repository: Repository;
   readonly #signal: AbortSignal;
   #reads = 0;
 
-  constructor(store: ObjectStore, signal: AbortSignal) {
-    this.#store = store;
+  constructor(repository: Repository, signal: AbortSignal) {
+    this.#repository = repository;
     this.#signal = signal;
   }
 
   /** Reads the counts that earlier runs have stored. */
-  async load(backups: readonly BackupManifest[], sidecars: ReadonlySet<string>): Promise<void> {
+  async load(backups: readonly BackupManifest[]): Promise<void> {
     for (const { key } of backups) {
       const sidecar = { key, kind: 'counts' } as const;
-      if (!sidecars.has(sidecarKey(sidecar))) continue;
-      const contents = await readSidecar(this.#store, sidecar, manifestSchema.shape.contents, this.#signal);
+      const contents = await this.#repository.readSidecar(
+        sidecar,
+        manifestSchema.shape.contents,
+        this.#signal,
+      );
       if (contents !== undefined) this.#known.set(key, contents);
     }
   }
@@ -59,13 +59,13 @@ export class Recounter {
   }
 
   async #read(manifest: BackupManifest): Promise<BackupManifest['contents']> {
-    const [store, signal, { key }] = [this.#store, this.#signal, manifest];
+    const [repository, signal, { key }] = [this.#repository, this.#signal, manifest];
     try {
-      const archive = await verifyObject(store, key, { signal });
+      const archive = await repository.verify(key, { signal });
       requireDescribed(manifest, archive);
       return describeArchive(archive, manifest.seal.type).contents;
     } catch (error) {
-      if (await isFaultOfObject(error, { store, key, signal })) return undefined;
+      if (await repository.isFaultOfObject(error, key, signal)) return undefined;
       throw error;
     }
   }

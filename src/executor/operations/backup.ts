@@ -5,36 +5,35 @@ import { login, type Credentials } from '../../openbao/login.ts';
 import type { ClusterAccess, OpenBaoNode } from '../../openbao/node.ts';
 import type { SnapshotLimits } from '../../openbao/snapshot.ts';
 import { openSnapshot } from '../../openbao/snapshot-source.ts';
-import { objectKey, type BackupLocation, type BackupKind } from '../../snapshot/keys.ts';
+import { objectKey, type BackupKind } from '../../snapshot/keys.ts';
 import { describeArchive, type BackupManifest } from '../../snapshot/manifest.ts';
-import type { ObjectStore, StoredObject } from '../../stores/store.ts';
+import type { StoredObject } from '../../stores/store.ts';
 import { UploadLost } from '../../stores/failures.ts';
 import { uploadSnapshot } from './upload-snapshot.ts';
-import { writeManifest } from '../repository/manifest-io.ts';
+import type { Repository } from '../repository/repository.ts';
 
-/** What a backup is made of. */
+/** What a backup works with. */
 export interface BackupInput {
   readonly cluster: ClusterAccess;
-  /** Read for every try: a projected token is replaced while the pod runs. */
+  /** Read for every attempt: a projected token is replaced while the pod runs. */
   readonly credentials: () => Credentials;
-  /** Their budget is for all tries together. */
+  /** Their budget is for all attempts together. */
   readonly limits: SnapshotLimits;
-  readonly store: ObjectStore;
-  readonly place: BackupLocation;
+  readonly repository: Repository;
   readonly kind: BackupKind;
   /** For the manifest. */
   readonly origin: string | undefined;
   /** Version of this program, for the manifest. */
   readonly version: string;
   readonly now: () => Date;
-  /** Called with a line for people about each try that failed and is not the last. */
+  /** Called with a line for people about each attempt that failed and is not the last. */
   readonly log: (line: string) => void;
-  /** Called with the number of bytes read so far; starts again from 0 with a new try. */
+  /** Called with the number of bytes read so far; starts again from 0 with a new attempt. */
   readonly progress: (bytes: number) => void;
   readonly signal: AbortSignal;
 }
 
-/** A backup that exists: its object is proven and its manifest written. */
+/** A backup that exists: its object is verified and its manifest written. */
 export interface BackupResult {
   readonly manifest: BackupManifest;
   readonly stored: StoredObject;
@@ -42,11 +41,11 @@ export interface BackupResult {
   readonly warning?: string | undefined;
 }
 
-/** Tries of one run in all. */
-const TRIES = 3;
+/** Attempts of one run. */
+const ATTEMPTS = 3;
 
-/** What may have passed when one looks again: an election, a restarted server, a seal that was out of reach. */
-const PASSING: ReadonlySet<FailureCode> = new Set([
+/** Transient failures: an election, a restarted server, an unreachable seal. */
+const TRANSIENT: ReadonlySet<FailureCode> = new Set([
   'server-unreachable',
   'server-sealed',
   'no-leader',
@@ -55,47 +54,47 @@ const PASSING: ReadonlySet<FailureCode> = new Set([
 ]);
 
 /**
- * Makes one backup: takes a snapshot from a standby or from the active server, proves and stores it, and writes its manifest.
+ * Makes one backup: takes a snapshot from a standby or from the active server, verifies and stores it, and writes its manifest.
  * @throws {Failure} one of any code; then no new backup exists
  */
-export function makeBackup(work: BackupInput): Promise<BackupResult> {
-  const end = performance.now() + work.limits.budget;
-  // Whatever goes wrong with a standby, the leader is the surer source. A lost upload is the store's doing.
+export function makeBackup(input: BackupInput): Promise<BackupResult> {
+  const end = performance.now() + input.limits.budget;
+  // After any failure with a standby, read from the leader. A lost upload is not the standby's fault.
   let standbys = true;
-  const nextTry = (): Try => ({
-    ...work,
+  const nextAttempt = (): Attempt => ({
+    ...input,
     standbys,
-    limits: { ...work.limits, budget: Math.max(0, end - performance.now()) },
+    limits: { ...input.limits, budget: Math.max(0, end - performance.now()) },
   });
-  return retry(() => tryBackup(nextTry()), {
-    attempts: TRIES,
+  return retry(() => tryBackup(nextAttempt()), {
+    attempts: ATTEMPTS,
     // A server that restarts needs some 15 s.
     firstDelay: 5_000,
     shouldRetry: (error) => {
       const isUploadLost = error instanceof UploadLost;
-      const isPassing = isUploadLost || (error instanceof Failure && PASSING.has(error.code));
-      if (isPassing) work.log(error.message);
+      const isTransient = isUploadLost || (error instanceof Failure && TRANSIENT.has(error.code));
+      if (isTransient) input.log(error.message);
       standbys &&= isUploadLost;
-      return isPassing;
+      return isTransient;
     },
-    signal: work.signal,
+    signal: input.signal,
   });
 }
 
-/** One try of a run. */
-interface Try extends BackupInput {
+/** One attempt of a run. */
+interface Attempt extends BackupInput {
   /** Whether the snapshot may come from a standby. */
   readonly standbys: boolean;
 }
 
-async function tryBackup(work: Try): Promise<BackupResult> {
-  const leader = await findLeader(work.cluster, { signal: work.signal });
+async function tryBackup(input: Attempt): Promise<BackupResult> {
+  const leader = await findLeader(input.cluster, { signal: input.signal });
   try {
-    const session = await login(leader, work.credentials(), work.signal);
+    const session = await login(leader, input.credentials(), input.signal);
     const { warning } = session;
-    if (warning !== undefined) work.log(`warning: ${warning}`);
+    if (warning !== undefined) input.log(`warning: ${warning}`);
     try {
-      return { ...(await copyAndDescribe(work, leader, session.token)), warning };
+      return { ...(await storeBackup(input, leader, session.token)), warning };
     } finally {
       await session.end();
     }
@@ -104,21 +103,22 @@ async function tryBackup(work: Try): Promise<BackupResult> {
   }
 }
 
-async function copyAndDescribe(work: Try, leader: OpenBaoNode, token: string): Promise<BackupResult> {
-  const { store, place, kind, origin, progress, signal } = work;
+async function storeBackup(input: Attempt, leader: OpenBaoNode, token: string): Promise<BackupResult> {
+  const { repository, kind, origin, progress, signal } = input;
   const [health, seal] = await Promise.all([leader.health(signal), leader.sealStatus(signal)]);
   const { clusterId } = health;
   if (clusterId === undefined) throw new Failure('server-sealed', `${leader.address}: reports no cluster id`);
-  const started = work.now();
-  const key = objectKey({ ...place, time: started, kind, clusterId });
+  const started = input.now();
+  const key = objectKey({ ...repository.location, time: started, kind, clusterId });
   const open = (stop: AbortSignal) =>
-    openSnapshot({ ...work, leader, clusterId, sealType: seal.type, token }, stop);
-  const {
-    archive,
-    stored,
-    leaderBlockedMs: held,
-    source,
-  } = await uploadSnapshot({ open, store, key, progress, signal });
+    openSnapshot({ ...input, leader, clusterId, sealType: seal.type, token }, stop);
+  const { archive, stored, leaderBlockedMs, source } = await uploadSnapshot({
+    open,
+    store: repository,
+    key,
+    progress,
+    signal,
+  });
   const manifest: BackupManifest = {
     version: 1,
     key,
@@ -129,12 +129,12 @@ async function copyAndDescribe(work: Try, leader: OpenBaoNode, token: string): P
     openbao: { version: health.version },
     product: health.product,
     started,
-    finished: work.now(),
-    leaderSeconds: held / 1_000,
+    finished: input.now(),
+    leaderSeconds: leaderBlockedMs / 1_000,
     source,
-    executor: work.version,
+    executor: input.version,
     provenBy: stored.provenBy,
   };
-  await writeManifest(store, manifest);
+  await repository.writeManifest(manifest);
   return { manifest, stored };
 }

@@ -1,22 +1,8 @@
 import type { Target } from '../../api/target.ts';
 
-/** Rights that a backup makes use of, from the one it cannot do without to the ones that add to it. */
-export const PERMISSIONS = ['write', 'abort', 'read', 'list', 'delete'] as const;
-/** One of {@link PERMISSIONS}. */
-export type Permission = (typeof PERMISSIONS)[number];
-
-/** The consequence of a missing optional permission; required ones have none. */
-export const CONSEQUENCES: Record<Permission, string> = {
-  write: 'there are no backups',
-  abort: 'parts of broken uploads stay until a lifecycle rule removes them',
-  read: 'no restore, no verify, and no retention',
-  list: 'no list, no retention, and no inventory in the status',
-  delete: 'no retention: old backups stay until a lifecycle rule removes them',
-};
-
 /**
- * The smallest policy with all {@link PERMISSIONS} for one target, in the form of its provider.
- * Nothing is needed for provider file but rights on the folder.
+ * The smallest policy with all permissions that backups use, for one target, in the form of its provider.
+ * Provider `file` only needs permissions on the folder.
  */
 export function smallestPolicy(target: Target): string {
   const { bucket, pathPrefix } = target;
@@ -50,7 +36,7 @@ export function smallestPolicy(target: Target): string {
   }
 }
 
-/** What a key and a service account to act as need besides. */
+/** Further grants for a KMS key and for impersonation. */
 function googleExtras({ kmsKey, gcs }: Target): string[] {
   const account = gcs.impersonateServiceAccount;
   return [
@@ -75,7 +61,7 @@ function isAws({ endpoint }: Target): boolean {
   return endpoint === undefined || /\.amazonaws\.com(\.cn)?$/.test(new URL(endpoint).hostname);
 }
 
-/** The partition of AWS that a region is in; each has names of its own for what policies are about. */
+/** The partition of AWS that a region is in; each has its own ARNs. */
 function partitionOf(target: Target): string {
   if (!isAws(target)) return 'aws';
   if (target.region.startsWith('cn-')) return 'aws-cn';

@@ -1,13 +1,10 @@
-import { clusterPrefix, parseObjectKey, type BackupLocation } from '../../snapshot/keys.ts';
+import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
 import type { RestoreRecord } from '../../snapshot/restores.ts';
-import type { ObjectStore } from '../../stores/store.ts';
-import { readManifest } from '../repository/manifest-io.ts';
-import { sidecarKey } from '../repository/sidecars.ts';
+import type { Repository } from '../repository/repository.ts';
 
 /** The cluster whose data a restore has replaced. */
 export interface Replaced {
-  readonly place: BackupLocation;
   readonly origin: string | undefined;
   /** Its ID before the restore. */
   readonly clusterId: string;
@@ -20,32 +17,28 @@ export interface Replaced {
  * a pre-restore backup, unless the cluster ID has changed: other backups are not kept for long.
  */
 export async function recordRestore(
-  store: ObjectStore,
+  repository: Repository,
   replaced: Replaced,
   record: RestoreRecord,
   signal: AbortSignal,
 ): Promise<void> {
-  const last = await lastBackupOf(store, replaced, signal);
+  const last = await lastBackupOf(repository, replaced, signal);
   if (last === undefined || (last.kind !== 'pre-restore' && record.clusterId === replaced.clusterId)) return;
-  const key = sidecarKey({ key: last.key, kind: 'replaced' });
-  // An earlier restore has followed the same backup. Its record may name other data than the cluster has.
-  if ((await store.head(key, signal)) !== undefined) await store.delete(key, signal);
-  await store.putNew(key, Buffer.from(`${JSON.stringify(record)}\n`), signal);
+  // An earlier restore may have followed the same backup, and its record names other data than the cluster has now.
+  await repository.replaceSidecar({ key: last.key, kind: 'replaced' }, JSON.stringify(record), signal);
 }
 
 async function lastBackupOf(
-  store: ObjectStore,
-  { place, origin, clusterId, time }: Replaced,
+  repository: Repository,
+  { origin, clusterId, time }: Replaced,
   signal: AbortSignal,
 ): Promise<BackupManifest | undefined> {
-  const keys: string[] = [];
-  for await (const { key } of store.list(clusterPrefix(place), signal)) {
+  const matches = (key: string): boolean => {
     const parts = parseObjectKey(key);
-    if (parts !== undefined && clusterId.startsWith(parts.clusterId) && parts.time <= time) keys.push(key);
-  }
-  for (const key of keys.sort().reverse()) {
-    const manifest = await readManifest(store, key, signal);
-    if (manifest !== undefined && manifest.origin === origin) return manifest;
+    return parts !== undefined && clusterId.startsWith(parts.clusterId) && parts.time <= time;
+  };
+  for await (const manifest of repository.newestFirst(matches, time, signal)) {
+    if (manifest.origin === origin) return manifest;
   }
   return undefined;
 }

@@ -3,17 +3,17 @@ import { describeCompared } from '../../recovery/describe-compared.ts';
 import { Failure } from '../../base/failure.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
 import { LATEST } from '../repository/select.ts';
-import { backupsToSearch, runRecover } from '../cli/commands/recover.ts';
+import { runRecover } from '../cli/commands/recover.ts';
 import { compareContents, contentsOf } from '../inspect/compare.ts';
 import { findSecret } from '../inspect/find-secret.ts';
 import type { UnsealedSandbox } from '../inspect/kv-reader.ts';
-import { searchSecret } from './recover.ts';
-import { backup, NOW, LOCATION, storeWith } from '../testing/backups.ts';
+import { backupsToSearch, searchSecret } from './recover.ts';
+import { backup, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
 
-type Answers = Readonly<Record<string, unknown>>;
+type Responses = Readonly<Record<string, unknown>>;
 
-/** A copy that answers as OpenBao does, and what it was asked to change. */
-function copyWith(answers: Answers): UnsealedSandbox & { readonly changes: unknown[] } {
+/** A sandbox that responds as OpenBao does, and what it was asked to change. */
+function sandboxWith(responses: Responses): UnsealedSandbox & { readonly changes: unknown[] } {
   const changes: unknown[] = [];
   return {
     changes,
@@ -24,7 +24,7 @@ function copyWith(answers: Answers): UnsealedSandbox & { readonly changes: unkno
       request: (method, path, options) => {
         if (options?.body !== undefined) changes.push({ path, body: options.body });
         const response =
-          answers[
+          responses[
             `${method} ${path}${options?.query ? `?${new URLSearchParams(options.query).toString()}` : ''}`
           ];
         return response instanceof Failure ? Promise.reject(response) : Promise.resolve(response);
@@ -41,7 +41,7 @@ const mounts = (own: object): object => ({
   data: { 'sys/': { type: 'system' }, 'cubbyhole/': { type: 'cubbyhole' }, ...own },
 });
 
-const ANSWERS: Answers = {
+const RESPONSES: Responses = {
   'GET sys/mounts': mounts({
     'secret/': { type: 'kv', options: { version: '2' } },
     'old/': { type: 'kv', options: null },
@@ -75,27 +75,27 @@ const ANSWERS: Answers = {
 };
 
 test('all versions are found that still have their data, also deleted ones', async () => {
-  const copy = copyWith(ANSWERS);
+  const sandbox = sandboxWith(RESPONSES);
   const versions = [
     { version: 3, time: '2026-12-03T08:00:00Z', deleted: true, data: { password: 'three' } },
     { version: 2, time: '2026-12-02T08:00:00Z', deleted: false, data: { password: 'two' } },
   ];
-  expect(await findSecret(copy, 'secret/app/db')).toMatchObject({
+  expect(await findSecret(sandbox, 'secret/app/db')).toMatchObject({
     secret: { mount: 'secret/', engine: 2, namespace: '', versions },
   });
-  expect(copy.changes).toEqual([{ path: 'secret/undelete/app/db', body: { versions: [3] } }]);
+  expect(sandbox.changes).toEqual([{ path: 'secret/undelete/app/db', body: { versions: [3] } }]);
 });
 
 test('data/ is part of the name, as for bao kv get', async () => {
-  expect(await findSecret(copyWith(ANSWERS), 'secret/data/app/db')).toEqual({
+  expect(await findSecret(sandboxWith(RESPONSES), 'secret/data/app/db')).toEqual({
     miss: { readPath: 'secret/data/data/app/db', location: expect.objectContaining({ name: 'data/app/db' }) },
   });
 });
 
 test('engines of version 1 and namespaces are found by the path alone', async () => {
-  const one = await findSecret(copyWith(ANSWERS), 'old/thing');
+  const one = await findSecret(sandboxWith(RESPONSES), 'old/thing');
   expect(one).toMatchObject({ secret: { engine: 1, versions: [{ deleted: false, data: { a: 1 } }] } });
-  const other = await findSecret(copyWith(ANSWERS), 'team/kv/x');
+  const other = await findSecret(sandboxWith(RESPONSES), 'team/kv/x');
   expect(other).toMatchObject({ secret: { path: 'team/kv/x', namespace: 'team/', mount: 'kv/' } });
 });
 
@@ -104,16 +104,16 @@ test.each([
   ['secret', 'secret: is a folder, not a secret'],
   ['database/creds/app', 'database/creds/app: database/ is a secrets engine of type database'],
 ])('%s is refused: %s', async (path, message) => {
-  expect(await findSecret(copyWith(ANSWERS), path)).toMatchObject({
+  expect(await findSecret(sandboxWith(RESPONSES), path)).toMatchObject({
     miss: { failure: { code: 'config', message } },
   });
 });
 
 test('a secret or an engine that the backup does not have is not found', async () => {
-  expect(await findSecret(copyWith(ANSWERS), 'secret/other')).toEqual({
+  expect(await findSecret(sandboxWith(RESPONSES), 'secret/other')).toEqual({
     miss: { readPath: 'secret/data/other', location: expect.objectContaining({ name: 'other' }) },
   });
-  expect(await findSecret(copyWith(ANSWERS), 'gone/app/db')).toEqual({ miss: {} });
+  expect(await findSecret(sandboxWith(RESPONSES), 'gone/app/db')).toEqual({ miss: {} });
 });
 
 test('a damaged backup is named, and the one before it is searched', async () => {
@@ -125,7 +125,9 @@ test('a damaged backup is named, and the one before it is searched', async () =>
           skipped: [],
         })),
         withSandbox: ({ key }, read) =>
-          key === 'bad' ? Promise.reject(new Failure('snapshot-unproven', 'cut')) : read(copyWith(ANSWERS)),
+          key === 'bad'
+            ? Promise.reject(new Failure('snapshot-unproven', 'cut'))
+            : read(sandboxWith(RESPONSES)),
         log: () => undefined,
       },
       'old/thing',
@@ -145,11 +147,11 @@ test('an older plugin is refused before a backup is opened', async () => {
 });
 
 test('a sealed namespace is named, and its secrets do not count as removed', async () => {
-  const sealed = copyWith({
-    ...ANSWERS,
+  const sealed = sandboxWith({
+    ...RESPONSES,
     'GET team/sys/mounts': new Failure('server-sealed', 'namespace is sealed'),
   });
-  expect(compareContents(await contentsOf(copyWith(ANSWERS)), await contentsOf(sealed))).toMatchObject({
+  expect(compareContents(await contentsOf(sandboxWith(RESPONSES)), await contentsOf(sealed))).toMatchObject({
     skipped: [{ namespace: 'team/', reason: 'sealed' }],
     parts: { secrets: { removed: [] }, 'secrets engines': { removed: [] } },
   });
@@ -159,14 +161,14 @@ test('a sealed namespace is named, and its secrets do not count as removed', asy
 });
 
 test('backups are compared by names, in all namespaces', async () => {
-  const older = await contentsOf(copyWith(ANSWERS));
+  const older = await contentsOf(sandboxWith(RESPONSES));
   const undeleted = {
     current_version: 3,
     versions: { 3: version('2026-12-03T08:00:00Z') },
   };
   const newer = await contentsOf(
-    copyWith({
-      ...ANSWERS,
+    sandboxWith({
+      ...RESPONSES,
       'GET secret/metadata/app/db': { data: undeleted },
       'GET old/thing': { data: { a: 2 } },
       'LIST team/kv/': undefined,
@@ -185,19 +187,19 @@ test('backups are compared by names, in all namespaces', async () => {
 });
 
 /** Runs `recover` on a store whose backups have these responses, the newest first; `cut` is a truncated one. */
-function recoverFrom(copies: (Answers | 'cut')[], path: string, fallback?: number) {
-  const manifests = copies.map((_copy, index) => backup(index + 1));
+function recoverFrom(contents: (Responses | 'cut')[], path: string, fallback?: number) {
+  const manifests = contents.map((_sandbox, index) => backup(index + 1));
   const keys = manifests.map(({ key }) => key);
   const store = storeWith(...manifests);
-  keys.filter((_key, index) => copies[index] === 'cut').forEach((key) => store.set(key, Buffer.from('s')));
-  const choice = { wanted: LATEST, place: () => LOCATION, now: NOW, withoutManifest: false };
-  const options = fallback === undefined ? {} : { fallback: keys[fallback] ?? '' };
+  keys.filter((_key, index) => contents[index] === 'cut').forEach((key) => store.set(key, Buffer.from('s')));
+  const selector = { wanted: LATEST, now: NOW, withoutManifest: false };
+  const fallbackKey = fallback === undefined ? undefined : keys[fallback];
   const log: string[] = [];
   const result = runRecover({ argument: path, options: {}, env: {} }, () =>
     searchSecret(
       {
-        backups: backupsToSearch(store, choice, { options, signal: new AbortController().signal }),
-        withSandbox: ({ key }, read) => read(copyWith(copies[keys.indexOf(key)] as Answers)),
+        backups: backupsToSearch(repositoryIn(store), selector, fallbackKey, new AbortController().signal),
+        withSandbox: ({ key }, read) => read(sandboxWith(contents[keys.indexOf(key)] as Responses)),
         log: (line) => log.push(line),
       },
       path,
@@ -206,13 +208,13 @@ function recoverFrom(copies: (Answers | 'cut')[], path: string, fallback?: numbe
   return { result, keys, log };
 }
 
-const WITHOUT = { ...ANSWERS, 'GET old/thing': undefined };
+const WITHOUT = { ...RESPONSES, 'GET old/thing': undefined };
 
 test.each([
   ['locked', { 'GET sys/namespaces/team': { data: { locked: true } } }],
   ['sealed', { 'GET team/sys/mounts': new Failure('server-sealed', 'namespace is sealed') }],
 ])('a %s namespace ends the search, although an older backup has the secret', async (state, responses) => {
-  const { result, keys } = recoverFrom([{ ...ANSWERS, ...responses }, ANSWERS], 'team/kv/x');
+  const { result, keys } = recoverFrom([{ ...RESPONSES, ...responses }, RESPONSES], 'team/kv/x');
   await expect(result).rejects.toMatchObject({
     message: `team/kv/x: the namespace team/ is ${state} in the backup ${keys[0]}`,
     hint: expect.stringContaining(`--before=${backup(1).started.toISOString()}`),
@@ -220,8 +222,8 @@ test.each([
 });
 
 test.each([0, 1])('a truncated backup at position %i is named and skipped', async (position) => {
-  const copies: (Answers | 'cut')[] = [WITHOUT, WITHOUT, ANSWERS];
-  const { result, keys, log } = recoverFrom(copies.with(position, 'cut'), 'old/thing');
+  const contents: (Responses | 'cut')[] = [WITHOUT, WITHOUT, RESPONSES];
+  const { result, keys, log } = recoverFrom(contents.with(position, 'cut'), 'old/thing');
   const warning = expect.stringContaining(`${keys[position]} is newer, but damaged`);
   expect(await result).toMatchObject({
     data: { recovered: { key: keys[2] }, notes: [warning] },
@@ -231,26 +233,26 @@ test.each([0, 1])('a truncated backup at position %i is named and skipped', asyn
 });
 
 test('--fallback is searched after three backups, and only if they lack the secret', async () => {
-  const copies = [WITHOUT, 'cut' as const, WITHOUT, WITHOUT, ANSWERS];
-  await expect(recoverFrom(copies, 'old/thing').result).rejects.toMatchObject({ code: 'object-missing' });
-  const { result, keys } = recoverFrom(copies, 'old/thing', 4);
+  const contents = [WITHOUT, 'cut' as const, WITHOUT, WITHOUT, RESPONSES];
+  await expect(recoverFrom(contents, 'old/thing').result).rejects.toMatchObject({ code: 'object-missing' });
+  const { result, keys } = recoverFrom(contents, 'old/thing', 4);
   expect((await result).data).toMatchObject({ recovered: { key: keys[4] } });
-  const early = await recoverFrom(copies.with(0, ANSWERS), 'old/thing', 4).result;
+  const early = await recoverFrom(contents.with(0, RESPONSES), 'old/thing', 4).result;
   expect(early.data).toEqual({ recovered: { key: keys[0] } });
 });
 
 test('a version that expired after the backup was not deleted in it', async () => {
-  const copy = { ...copyWith(ANSWERS), time: new Date('2020-01-02T00:00:00Z') };
+  const sandbox = { ...sandboxWith(RESPONSES), time: new Date('2020-01-02T00:00:00Z') };
   const versions = { 3: version('2020-01-01T00:00:00Z', '2020-01-03T00:00:00Z') };
-  const { node, changes } = copyWith({
-    ...ANSWERS,
+  const { node, changes } = sandboxWith({
+    ...RESPONSES,
     'GET secret/metadata/app/db': { data: { current_version: 3, versions } },
   });
-  expect(await findSecret({ ...copy, node }, 'secret/app/db')).toMatchObject({
+  expect(await findSecret({ ...sandbox, node }, 'secret/app/db')).toMatchObject({
     secret: { versions: [{ deleted: false }] },
   });
   expect(changes).toEqual([{ path: 'secret/undelete/app/db', body: { versions: [3] } }]);
-  expect((await contentsOf({ ...copy, node })).secrets.has('secret/app/db')).toBe(true);
+  expect((await contentsOf({ ...sandbox, node })).secrets.has('secret/app/db')).toBe(true);
 });
 
 test('a latest version that was destroyed is named', async () => {
@@ -258,21 +260,24 @@ test('a latest version that was destroyed is named', async () => {
     2: version('2026-12-02T08:00:00Z'),
     3: { ...version('2026-12-03T08:00:00Z'), destroyed: true },
   };
-  const responses = { ...ANSWERS, 'GET secret/metadata/app/db': { data: { current_version: 3, versions } } };
+  const responses = {
+    ...RESPONSES,
+    'GET secret/metadata/app/db': { data: { current_version: 3, versions } },
+  };
   expect((await recoverFrom([responses], 'secret/app/db').result).text).toContain(
     'its latest version, 3, was destroyed',
   );
-  expect((await recoverFrom([ANSWERS], 'secret/app/db').result).text).not.toContain('destroyed');
+  expect((await recoverFrom([RESPONSES], 'secret/app/db').result).text).not.toContain('destroyed');
 });
 
 test('entries that OpenBao does not return are named without their values, and the rest is compared', async () => {
-  const odd = copyWith({
-    ...ANSWERS,
+  const odd = sandboxWith({
+    ...RESPONSES,
     'LIST old/': { data: { keys: ['/', 'thing', 'z'] } },
     'LIST old//': new Failure('no-leader', 'redirects'),
-    'GET old/thing': new Failure('server-failed', 'copy: GET old/thing: 400 planted'),
+    'GET old/thing': new Failure('server-failed', 'sandbox: GET old/thing: 400 planted'),
   });
-  const compared = compareContents(await contentsOf(copyWith(ANSWERS)), await contentsOf(odd));
+  const compared = compareContents(await contentsOf(sandboxWith(RESPONSES)), await contentsOf(odd));
   expect(compared.unreadable).toEqual(['old//', 'old/thing']);
   expect(compared.parts.secrets).toEqual({ added: ['old/z'], removed: [], changed: [] });
   expect(describeCompared({ from: 'a', to: 'b', ...compared })).toContain('Not compared: old/thing,');

@@ -1,23 +1,16 @@
 import type { Miss, SearchResult } from '../../api/recovered.ts';
-import { Failure } from '../../base/failure.ts';
-import { openSandbox } from '../../sandbox/sandbox.ts';
-import { requireDescribed, type BackupManifest } from '../../snapshot/manifest.ts';
-import type { ObjectStore } from '../../stores/store.ts';
-import type { Candidate } from '../repository/select.ts';
-import type { CommandInput } from '../cli/command.ts';
-import { sandboxSettings } from '../config/sandbox.ts';
+import { asFailure, Failure } from '../../base/failure.ts';
+import type { BackupManifest } from '../../snapshot/manifest.ts';
 import { findSecret } from '../inspect/find-secret.ts';
-import type { UnsealedSandbox } from '../inspect/kv-reader.ts';
-import { DAMAGED } from './rehearse.ts';
+import { isDamage } from '../repository/object-faults.ts';
+import type { Repository } from '../repository/repository.ts';
+import { backupsToTry, type BackupSelector, type Candidate } from '../repository/select.ts';
+import type { WithSandbox } from './open-backup.ts';
 
-/** What a search needs of each backup. */
+/** What a search for a secret works with. */
 export interface SearchInput {
   readonly backups: AsyncIterable<Candidate> | Iterable<Candidate>;
-  /** Opens a copy of a backup, and closes it when `read` is done. */
-  readonly withSandbox: <T>(
-    manifest: BackupManifest,
-    read: (copy: UnsealedSandbox) => Promise<T>,
-  ) => Promise<T>;
+  readonly withSandbox: WithSandbox;
   readonly log: (line: string) => void;
 }
 
@@ -26,19 +19,19 @@ export interface SearchInput {
  * A sealed or locked namespace ends the search, since older backups could have an outdated value.
  * @throws {Failure} that of the first backup if all are damaged
  */
-export async function searchSecret(work: SearchInput, path: string): Promise<SearchResult> {
+export async function searchSecret(input: SearchInput, path: string): Promise<SearchResult> {
   const searched: BackupManifest[] = [];
   const misses: Partial<Miss>[] = [];
   const damaged = new Map<string, Failure>();
   const skip = (key: string, failure: Failure): void => {
-    work.log(`warning: ${key} is skipped: ${failure.message.replace(`${key}: `, '')}`);
+    input.log(`warning: ${key} is skipped: ${failure.message.replace(`${key}: `, '')}`);
     damaged.set(key, failure);
   };
-  for await (const { manifest, skipped } of work.backups) {
+  for await (const { manifest, skipped } of input.backups) {
     skipped.forEach(({ key, failure }) => skip(key, failure));
     const { key, started } = manifest;
-    work.log(`looking into ${key}`);
-    const found = await work.withSandbox(manifest, (copy) => findSecret(copy, path)).catch(keepDamage);
+    input.log(`looking into ${key}`);
+    const found = await input.withSandbox(manifest, (sandbox) => findSecret(sandbox, path)).catch(keepDamage);
     if (found instanceof Failure) {
       skip(key, found);
     } else if ('closed' in found) {
@@ -50,7 +43,7 @@ export async function searchSecret(work: SearchInput, path: string): Promise<Sea
         secret: { ...found.secret, backup: key, made: started.toISOString(), damaged: [...damaged.keys()] },
       };
     } else {
-      work.log(`${path} is not in it`);
+      input.log(`${path} is not in it`);
       searched.push(manifest);
       misses.push(found.miss);
     }
@@ -67,7 +60,7 @@ export async function searchSecret(work: SearchInput, path: string): Promise<Sea
 }
 
 function keepDamage(error: unknown): Failure {
-  if (error instanceof Failure && DAMAGED.has(error.code)) return error;
+  if (isDamage(error)) return asFailure(error);
   throw error;
 }
 
@@ -87,41 +80,34 @@ function notFound(
   };
 }
 
-/** Opens the copy of a backup for as long as it is read. */
-export function sandboxOpener(
-  { settings, env, signal }: Pick<CommandInput, 'settings' | 'env' | 'signal'>,
-  store: ObjectStore,
-): SearchInput['withSandbox'] {
-  return async (manifest, read) => {
-    const given = sandboxSettings(settings, env, manifest);
-    if (given.seal === undefined) throw sealed(manifest);
-    const copy = await openSandbox({
-      ...given,
-      chunks: async () => (await store.read(manifest.key, signal)).chunks,
-      onStage: () => undefined,
-      signal,
-    });
-    try {
-      requireDescribed(manifest, copy.archive);
-      if (copy.open === undefined) throw sealed(manifest);
-      return await read({ node: copy.node, token: copy.open.token, time: manifest.finished, signal });
-    } finally {
-      await copy.close();
-    }
-  };
-}
+/** Backups that are opened before the fallback. */
+const TRIES = 3;
 
-function sealed({ key, seal }: BackupManifest): Failure {
-  const isShamir = seal.type === 'shamir';
-  return new Failure(
-    'config',
-    isShamir
-      ? `${key}: is of a cluster with a Shamir seal, which only people with its unseal keys can open`
-      : `${key}: needs the ${seal.type} seal of the cluster, and --seal-file is missing`,
-    {
-      hint: isShamir
-        ? 'Restore it into an empty server, unseal that with these keys, and read the secret there.'
-        : 'Give the configuration of the servers in JSON, with the stanza seal.',
-    },
-  );
+/** The selected backup, those before it if that is the latest, and then the one with the key `fallback`. */
+export async function* backupsToSearch(
+  repository: Repository,
+  selector: BackupSelector,
+  fallback: string | undefined,
+  signal: AbortSignal,
+): AsyncGenerator<Candidate> {
+  const seen = new Set<string>();
+  let tries = 0;
+  for await (const candidate of backupsToTry(repository, selector, signal)) {
+    for (const { key } of [candidate.manifest, ...candidate.skipped]) seen.add(key);
+    yield candidate;
+    tries += 1;
+    if (tries === TRIES) break;
+  }
+  if (fallback === undefined || seen.has(fallback)) return;
+  const manifest = await repository.readManifest(fallback, signal);
+  if (manifest === undefined) {
+    throw new Failure(
+      'object-missing',
+      `${fallback}: is not a backup in ${repository.url}, and the latest ones lack the secret`,
+      {
+        hint: 'Name another backup with --backup or --before.',
+      },
+    );
+  }
+  yield { manifest, skipped: [] };
 }

@@ -2,7 +2,7 @@ import { expect, jest, test } from '@jest/globals';
 import { asFailure, sentence, type Failure } from '../../base/failure.ts';
 import { ReplayServer } from '../../openbao/testing/replay-server.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
-import type { ObjectStore } from '../../stores/store.ts';
+import { repositoryIn, storeWith } from '../testing/backups.ts';
 import { planRestore } from './restore.ts';
 
 const RAFT = { ha_enabled: true, is_self: true, raft_applied_index: 7 };
@@ -19,11 +19,12 @@ async function restoreInto(
     'sys/seal-status': { type: 'static', version, storage_type: 'file' },
   };
   await using server = await ReplayServer.start((_method, path) => ({ body: answers[path] }));
-  const read = jest.fn(() => Promise.reject(new Error('the store is away')));
+  const store = storeWith();
+  const read = jest.spyOn(store, 'read').mockRejectedValue(new Error('the store is down'));
   const restoring = planRestore({
     cluster: { addresses: [server.address], timeout: 5_000 },
     credentials: () => ({ kind: 'token', token: 's.token' }),
-    store: { read } as unknown as ObjectStore,
+    repository: repositoryIn(store),
     backup: { key: 'backup', manifest: manifest as BackupManifest },
     force: false,
     timeout: 0,
@@ -64,6 +65,6 @@ test('a backup of a Vault goes into an OpenBao only by force', async () => {
 
 test('the version of a Vault is not compared with that of an OpenBao', async () => {
   const { failure, wasRead } = await restoreInto('1.14.8', RAFT);
-  expect(failure.message).toContain('the store is away');
+  expect(failure.message).toContain('the store is down');
   expect(wasRead).toBe(true);
 });

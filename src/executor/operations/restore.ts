@@ -15,16 +15,15 @@ import {
 } from '../../openbao/restore.ts';
 import { waitUntilRestored, type RestoredCluster } from '../../openbao/wait-until-restored.ts';
 import { requireDescribed } from '../../snapshot/manifest.ts';
-import type { ObjectStore } from '../../stores/store.ts';
+import type { Repository } from '../repository/repository.ts';
 import type { SelectedBackup } from '../repository/select.ts';
-import { verifyObject } from './upload-snapshot.ts';
 import type { RestorePlan, RestoreTarget } from './restore-plan.ts';
 
-/** What a restore is made of. */
+/** What a restore works with. */
 export interface RestoreInput {
   readonly cluster: ClusterAccess;
   readonly credentials: () => Credentials;
-  readonly store: ObjectStore;
+  readonly repository: Repository;
   readonly backup: SelectedBackup;
   /** Restore even if the snapshot was taken under another seal key. */
   readonly force: boolean;
@@ -40,14 +39,14 @@ export interface RestoreInput {
  * Finds the active server and verifies the backup. It changes nothing.
  * @throws {Failure} `object-…`, `not-a-backup`, `snapshot-unproven`, `restore-refused`
  */
-export async function planRestore(work: RestoreInput): Promise<RestorePlan> {
-  const { store, backup, signal, log } = work;
+export async function planRestore(input: RestoreInput): Promise<RestorePlan> {
+  const { repository, backup, signal, log } = input;
   // Verifying a large backup takes minutes, so check the server first.
-  const { leader, target } = await findTarget(work);
+  const { leader, target } = await findTarget(input);
   leader.close();
   log(`verifying ${backup.key}`);
   const began = performance.now();
-  const archive = await verifyObject(store, backup.key, { progress: work.progress, signal });
+  const archive = await repository.verify(backup.key, { progress: input.progress, signal });
   const readingTook = performance.now() - began;
   if (backup.manifest !== undefined) requireDescribed(backup.manifest, archive);
   return { target, backup, archive, readingTook };
@@ -57,13 +56,13 @@ export async function planRestore(work: RestoreInput): Promise<RestorePlan> {
  * Checks that the login works and may restore, without sending anything.
  * @throws {Failure} `login-refused`, `server-forbidden`
  */
-export async function requirePermission(work: RestoreInput): Promise<void> {
-  const leader = await patientlyFindLeader(work);
+export async function requirePermission(input: RestoreInput): Promise<void> {
+  const leader = await findLeaderWithRetries(input);
   try {
-    const session = await login(leader, work.credentials(), work.signal);
-    const isChecked = await checkRestorePolicy(leader, session.token, work).finally(() => session.end());
+    const session = await login(leader, input.credentials(), input.signal);
+    const isChecked = await checkRestorePolicy(leader, session.token, input).finally(() => session.end());
     if (!isChecked)
-      work.log('warning: the login may not read its own capabilities, so its policy was not checked');
+      input.log('warning: the login may not read its own capabilities, so its policy was not checked');
   } finally {
     leader.close();
   }
@@ -76,12 +75,12 @@ export async function requirePermission(work: RestoreInput): Promise<void> {
  * @throws {Failure} `restore-refused` or `snapshot-unproven` when the data is unchanged; `restore-dropped` when OpenBao has not
  *   applied it; `restore-unsettled` when the cluster is not healthy afterwards
  */
-export function restoreBackup(work: RestoreInput, plan: RestorePlan): Promise<RestoredCluster> {
-  const { signal, log } = work;
-  return retry(() => replaceData(work, plan), {
+export function restoreBackup(input: RestoreInput, plan: RestorePlan): Promise<RestoredCluster> {
+  const { signal, log } = input;
+  return retry(() => replaceData(input, plan), {
     attempts: 2,
     firstDelay: 1_000,
-    // Its data is as before: this is the same restore, not another one.
+    // The server's data is unchanged, so sending it again is safe.
     shouldRetry: (error) => {
       const isDropped = error instanceof Failure && error.code === 'restore-dropped';
       if (isDropped) log(`${error.message}; sending it once more`);
@@ -91,31 +90,31 @@ export function restoreBackup(work: RestoreInput, plan: RestorePlan): Promise<Re
   });
 }
 
-async function replaceData(work: RestoreInput, plan: RestorePlan): Promise<RestoredCluster> {
-  const { store, backup, signal, log } = work;
+async function replaceData(input: RestoreInput, plan: RestorePlan): Promise<RestoredCluster> {
+  const { repository, backup, signal, log } = input;
   const { archive, readingTook } = plan;
-  const { leader, target } = await findTarget(work);
+  const { leader, target } = await findTarget(input);
   let posted: PostedSnapshot;
   try {
     requireSameCluster(plan.target, target);
-    const session = await login(leader, work.credentials(), signal);
+    const session = await login(leader, input.credentials(), signal);
     try {
-      await warnOfTimeout(leader, session.token, { bytes: archive.bytes, readingTook }, work);
+      await warnOfTimeout(leader, session.token, { bytes: archive.bytes, readingTook }, input);
       log(`sending ${formatBytes(archive.bytes)} to ${leader.address}`);
-      const { chunks } = await store.read(backup.key, signal);
-      const snapshot = { bytes: archive.bytes, chunks: provenBytes(chunks, archive.sha256, backup.key) };
+      const chunks = await repository.read(backup.key, signal);
+      const snapshot = { bytes: archive.bytes, chunks: verifiedBytes(chunks, archive.sha256, backup.key) };
       const sealType = backup.manifest?.seal.type;
-      posted = await postSnapshot(leader, session.token, snapshot, { force: work.force, sealType, signal });
+      posted = await postSnapshot(leader, session.token, snapshot, { force: input.force, sealType, signal });
     } catch (error) {
       await session.end();
       throw error;
     }
-    // The session is not ended: it goes with the old data, and that it has gone is what waitUntilRestored takes as proof.
+    // The session is not ended: it disappears with the old data, which is how waitUntilRestored confirms the restore.
   } finally {
     leader.close();
   }
   log('waiting for every server to be unsealed and to have the data');
-  return waitUntilRestored(work.cluster, posted, { timeout: work.timeout, progress: log, signal });
+  return waitUntilRestored(input.cluster, posted, { timeout: input.timeout, progress: log, signal });
 }
 
 /** Minutes may have passed since the server was shown to the user. */
@@ -130,12 +129,12 @@ function requireSameCluster(planned: RestoreTarget, found: RestoreTarget): void 
 
 /** The active server, if it may take the backup. Close it when done. */
 async function findTarget(
-  work: RestoreInput,
+  input: RestoreInput,
 ): Promise<{ readonly leader: OpenBaoNode; readonly target: RestoreTarget }> {
-  const leader = await patientlyFindLeader(work);
+  const leader = await findLeaderWithRetries(input);
   try {
-    const health = await leader.health(work.signal);
-    if (!work.force) requireNewEnough(health, work.backup);
+    const health = await leader.health(input.signal);
+    if (!input.force) requireNewEnough(health, input.backup);
     return {
       leader,
       target: { address: leader.address, version: health.version, clusterId: health.clusterId },
@@ -146,8 +145,8 @@ async function findTarget(
   }
 }
 
-/** Nothing was touched yet, and names, elections and restarts are things that pass. */
-function patientlyFindLeader({ cluster, signal }: RestoreInput): Promise<OpenBaoNode> {
+/** Nothing was changed yet, so DNS failures, elections and restarts are waited out. */
+function findLeaderWithRetries({ cluster, signal }: RestoreInput): Promise<OpenBaoNode> {
   return retry(() => findLeader(cluster, { signal }), {
     attempts: 4,
     firstDelay: 2_000,
@@ -170,7 +169,7 @@ function requireNewEnough({ version, product }: Health, { key, manifest }: Selec
       },
     );
   }
-  // The versions of OpenBao and Vault say nothing about each other.
+  // The versions of OpenBao and Vault are not comparable.
   if (product !== maker) return;
   if (!isOlder(minorOf(version), minorOf(made))) return;
   throw new Failure(
@@ -182,35 +181,35 @@ function requireNewEnough({ version, product }: Health, { key, manifest }: Selec
   );
 }
 
-/** Says beforehand when the server is likely to give up on the upload. */
+/** Warns if the upload is likely to exceed the server's timeout. */
 async function warnOfTimeout(
   leader: OpenBaoNode,
   token: string,
   upload: { readonly bytes: number; readonly readingTook: number },
-  work: Pick<RestoreInput, 'signal' | 'log'>,
+  input: Pick<RestoreInput, 'signal' | 'log'>,
 ): Promise<void> {
-  const known = await readTimeoutOf(leader, token, work.signal);
+  const known = await readTimeoutOf(leader, token, input.signal);
   const limit = known ?? DEFAULT_READ_TIMEOUT;
   if (upload.readingTook < limit * 0.8) return;
-  work.log(
+  input.log(
     `warning: reading ${formatBytes(upload.bytes)} from the store took ${formatDuration(upload.readingTook)}, and ` +
       `OpenBao limits an upload to ${formatDuration(limit)}${known === undefined ? ' unless configured otherwise' : ''}. ` +
       'If it fails with a timeout, raise http_read_timeout of the listener, or copy the backup closer first.',
   );
 }
 
-/** Passes chunks on, one behind, so that the last one is only sent if all bytes are those that were proven. */
-async function* provenBytes(
+/** Passes chunks on, one behind, so that the last one is only sent if all bytes are those that were verified. */
+async function* verifiedBytes(
   chunks: AsyncIterable<Buffer>,
   sha256: string,
   key: string,
 ): AsyncGenerator<Buffer> {
   const hash = createHash('sha256');
-  let held: Buffer | undefined;
+  let previous: Buffer | undefined;
   for await (const chunk of chunks) {
-    if (held !== undefined) yield held;
+    if (previous !== undefined) yield previous;
     hash.update(chunk);
-    held = Buffer.from(chunk);
+    previous = Buffer.from(chunk);
   }
   if (hash.digest('hex') !== sha256) {
     throw new Failure(
@@ -218,5 +217,5 @@ async function* provenBytes(
       `${key}: changed while it was being read; the server did not get a complete snapshot`,
     );
   }
-  if (held !== undefined) yield held;
+  if (previous !== undefined) yield previous;
 }

@@ -1,15 +1,11 @@
 import { asFailure, Failure, type FailureCode } from '../../base/failure.ts';
-import { manifestKey, parseObjectKey } from '../../snapshot/keys.ts';
+import { manifestKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
-import { restoreRecordSchema, type KnownBackup } from '../../snapshot/restores.ts';
-import { countSurpassing } from '../../snapshot/surpass.ts';
-import type { ObjectInfo, ObjectStore } from '../../stores/store.ts';
-import { missingManifest, readManifest } from './manifest-io.ts';
-import { isFaultOfObject } from './object-faults.ts';
-import { isSidecar, readSidecar, sidecarKey } from './sidecars.ts';
-
-/** Manifests that are read at the same time. */
-const READERS = 8;
+import type { KnownBackup, RestoreRecord } from '../../snapshot/restores.ts';
+import type { ObjectInfo } from '../../stores/store.ts';
+import { forEachConcurrently } from './concurrently.ts';
+import { snapshotKeyOf, type Listing } from './listing.ts';
+import { missingManifest } from './manifest-io.ts';
 
 /** A backup in a catalogue. Its `key` is where it was found. */
 export type ListedBackup = KnownBackup & {
@@ -30,7 +26,7 @@ export interface Unusable {
   readonly stored: Date;
 }
 
-/** What a bucket holds of one cluster. */
+/** What a bucket has of one cluster. */
 export interface Catalogue {
   /** Backups: an object with a manifest that fits its size. The oldest key comes first. */
   readonly backups: readonly ListedBackup[];
@@ -38,7 +34,7 @@ export interface Catalogue {
   readonly orphans: readonly ObjectInfo[];
   /** Manifests without their snapshot: its deletion was interrupted, or it has not been copied here yet. */
   readonly withoutObject: readonly ObjectInfo[];
-  /** What is named like a backup and is none, or has a manifest that cannot be read, in words. It is left alone. */
+  /** Messages about backups whose manifest is invalid or unreadable. They are left alone. */
   readonly invalid: readonly string[];
   /** Snapshots whose manifest is in an archive tier. Only their keys are known: time, kind, and the start of the cluster ID. */
   readonly archived: readonly ObjectInfo[];
@@ -46,36 +42,28 @@ export interface Catalogue {
   readonly unusable: readonly Unusable[];
   /** Keys of the sidecars. */
   readonly sidecars: ReadonlySet<string>;
-  /** When the store last took an object of this cluster, by its own clock. */
+  /** When the store last received an object of this cluster, by its own clock. */
   readonly lastModified: Date;
-  /** When it took each snapshot, by their keys. */
+  /** When it received each snapshot, by their keys. */
   readonly modified: ReadonlyMap<string, Date>;
 }
 
-/** Reads what the store holds below the prefix of one cluster. Objects with other names are passed over. */
-export async function readCatalogue(
-  store: ObjectStore,
-  prefix: string,
-  signal: AbortSignal,
-): Promise<Catalogue> {
-  const snapshots = new Map<string, ObjectInfo>();
-  const manifests = new Map<string, ObjectInfo>();
-  const sidecars = new Set<string>();
-  let lastModified = new Date(0);
-  for await (const object of store.list(prefix, signal)) {
-    if (object.modified > lastModified) lastModified = object.modified;
-    if (isSidecar(object.key)) sidecars.add(object.key);
-    const key = object.key.replace(/\.json$/, '');
-    if (parseObjectKey(key) === undefined) continue;
-    if (key === object.key) snapshots.set(key, object);
-    else manifests.set(key, object);
-  }
-  const orphans = [...snapshots.values()].filter(({ key }) => !manifests.has(key));
-  const withoutObject = [...manifests].filter(([key]) => !snapshots.has(key)).map(([, object]) => object);
-  const whole = [...snapshots.values()].filter(({ key }) => manifests.has(key));
-  const modified = new Map([...snapshots].map(([key, object]) => [key, object.modified]));
-  const { backups: listed, failed } = await readManifests(store, whole, signal);
-  const backups = await withRestores(store, listed, sidecars, signal);
+/** How the objects of a listing are read. */
+export interface CatalogueSource {
+  readonly manifest: (key: string) => Promise<BackupManifest | undefined>;
+  readonly restoreRecord: (key: string) => Promise<RestoreRecord | undefined>;
+  readonly exists: (key: string) => Promise<boolean>;
+  readonly isFaultOfObject: (error: unknown, key: string) => Promise<boolean>;
+}
+
+/** Sorts the objects of a listing into backups and what is unusable. */
+export async function readCatalogue(listing: Listing, source: CatalogueSource): Promise<Catalogue> {
+  const { objects, snapshots, manifests, sidecars, lastModified } = listing;
+  const orphans = snapshots.filter(({ key }) => !objects.has(manifestKey(key)));
+  const whole = snapshots.filter(({ key }) => objects.has(manifestKey(key)));
+  const withoutObject = manifests.filter(({ key }) => !objects.has(snapshotKeyOf(key)));
+  const modified = new Map(snapshots.map((object) => [object.key, object.modified]));
+  const { backups, failed } = await readBackups(whole, source);
   const unusable = [...failed, ...orphans.map(withoutManifest), ...withoutObject.map(withoutSnapshot)].sort(
     byKey,
   );
@@ -85,22 +73,6 @@ export async function readCatalogue(
   return { backups, orphans, withoutObject, invalid, archived, unusable, sidecars, lastModified, modified };
 }
 
-async function withRestores(
-  store: ObjectStore,
-  listed: readonly ListedBackup[],
-  sidecars: ReadonlySet<string>,
-  signal: AbortSignal,
-): Promise<ListedBackup[]> {
-  const backups: ListedBackup[] = [];
-  for (const backup of listed) {
-    const sidecar = { key: backup.key, kind: 'replaced' } as const;
-    const replacedBy =
-      sidecars.has(sidecarKey(sidecar)) && (await readSidecar(store, sidecar, restoreRecordSchema, signal));
-    backups.push(replacedBy ? { ...backup, replacedBy } : backup);
-  }
-  return backups;
-}
-
 const byKey = (a: { readonly key: string }, b: { readonly key: string }): number => (a.key < b.key ? -1 : 1);
 
 function withoutManifest({ key, modified }: ObjectInfo): Unusable {
@@ -108,7 +80,7 @@ function withoutManifest({ key, modified }: ObjectInfo): Unusable {
 }
 
 function withoutSnapshot(manifest: ObjectInfo): Unusable {
-  const key = manifest.key.replace(/\.json$/, '');
+  const key = snapshotKeyOf(manifest.key);
   const failure = new Failure('object-missing', `${key}: has a manifest, but the snapshot is missing`, {
     hint: 'It was deleted, or has not been copied here yet.',
   });
@@ -128,105 +100,42 @@ const REASONS: Partial<Record<FailureCode, Unusable['reason']>> = {
   'object-archived': 'archived',
 };
 
-async function readManifests(
-  store: ObjectStore,
-  objects: readonly ObjectInfo[],
-  signal: AbortSignal,
+async function readBackups(
+  snapshots: readonly ObjectInfo[],
+  source: CatalogueSource,
 ): Promise<{ readonly backups: ListedBackup[]; readonly failed: Unusable[] }> {
   const backups: ListedBackup[] = [];
   const failed: Unusable[] = [];
-  const left = objects.values();
-  const readOn = async (): Promise<void> => {
-    for (const object of left) {
-      const { key, modified: stored, archived } = object;
-      try {
-        for (const manifest of await readListed(store, object, signal))
-          backups.push({ ...manifest, stored, archived });
-      } catch (error) {
-        if (!(await isFaultOfObject(error, { store, key, signal }))) throw error;
-        const failure = asFailure(error);
-        failed.push({ key, reason: REASONS[failure.code] ?? 'unreadable', failure, stored });
-      }
+  await forEachConcurrently(snapshots, async (snapshot) => {
+    try {
+      const backup = await readBackup(snapshot, source);
+      if (backup !== undefined) backups.push(backup);
+    } catch (error) {
+      const { key, modified: stored } = snapshot;
+      if (!(await source.isFaultOfObject(error, key))) throw error;
+      const failure = asFailure(error);
+      failed.push({ key, reason: REASONS[failure.code] ?? 'unreadable', failure, stored });
     }
-  };
-  await Promise.all(Array.from({ length: READERS }, readOn));
+  });
   // If nothing can be read, the cause is the store or a missing permission, not one object.
   const unreadable = failed.find(({ reason }) => reason === 'unreadable');
   if (unreadable !== undefined && backups.length === 0) throw unreadable.failure;
   return { backups: backups.sort(byKey), failed };
 }
 
-/** The manifest of a snapshot that was listed with it; none when both were deleted since. */
-async function readListed(
-  store: ObjectStore,
-  object: ObjectInfo,
-  signal: AbortSignal,
-): Promise<BackupManifest[]> {
-  const manifest = await readManifest(store, object.key, signal);
+/** The backup of a snapshot that was listed with its manifest; undefined if both were deleted since. */
+async function readBackup(snapshot: ObjectInfo, source: CatalogueSource): Promise<ListedBackup | undefined> {
+  const { key, bytes, modified: stored, archived } = snapshot;
+  const manifest = await source.manifest(key);
   if (manifest === undefined) {
-    if ((await store.head(object.key, signal)) === undefined) return [];
-    const name = manifestKey(object.key);
-    throw new Failure('object-missing', `${name}: is listed, but the store cannot find it`);
+    if (!(await source.exists(key))) return undefined;
+    throw new Failure('object-missing', `${manifestKey(key)}: is listed, but the store cannot find it`);
   }
-  if (manifest.bytes === object.bytes) return [manifest];
-  throw new Failure(
-    'not-a-backup',
-    `${object.key}: has ${object.bytes} bytes, its manifest says ${manifest.bytes}`,
-  );
-}
-
-/** Milliseconds by which correctly set clocks may differ. */
-export const SKEW = 10 * 60_000;
-
-/** Whether a time is further ahead than clock skew explains. */
-export function isFuture(time: Date, now: Date): boolean {
-  return time.getTime() > now.getTime() + SKEW;
-}
-
-/** What narrows down the latest backup. */
-export interface LatestFilter {
-  /** Only those that were finished before it count. */
-  readonly before?: Date | undefined;
-  /** Who asks: it is one of its own, if it has made any. Another cluster may keep its backups in the same place. */
-  readonly origin?: string | undefined;
-}
-
-/**
- * The backup that people mean by the latest, or by the latest from before a moment. One that was made before a restore
- * holds data that was deleted on purpose: that has to be asked for by its key.
- */
-export function latestBackup(
-  backups: readonly ListedBackup[],
-  now: Date,
-  { before, origin }: LatestFilter = {},
-): ListedBackup | undefined {
-  const eligible = backups.filter(
-    ({ kind, finished }) => kind !== 'pre-restore' && (before === undefined || finished < before),
-  );
-  const own = eligible.filter((backup) => origin !== undefined && backup.origin === origin);
-  return newestBackup(own, now) ?? newestBackup(eligible, now);
-}
-
-/**
- * The newest backup of the cluster that made the last one; never one that is dated in the future. The Raft index alone is not
- * enough: a lost cluster that was restored from an old backup has a lower index than the history that it gave up.
- */
-export function newestBackup(backups: readonly ListedBackup[], now: Date): ListedBackup | undefined {
-  const past = backups.filter(({ finished }) => !isFuture(finished, now));
-  const id = lastOf(past)?.cluster.id;
-  const own = past.filter(({ cluster }) => cluster.id === id);
-  const surpassing = countSurpassing(own);
-  return lastOf(own.filter((each) => surpassing.get(each) === 0));
-}
-
-/** The one that was finished last. */
-function lastOf(backups: readonly ListedBackup[]): ListedBackup | undefined {
-  return backups
-    .toSorted((a, b) => timeOf(a) - timeOf(b) || a.finished.getTime() - b.finished.getTime())
-    .at(-1);
-}
-
-/** A backup was not made after the store received it. This corrects a clock that was ahead, and holds for copies too. */
-function timeOf({ finished, stored = finished }: ListedBackup): number {
-  return Math.min(finished.getTime(), stored.getTime());
+  if (manifest.bytes !== bytes)
+    throw new Failure(
+      'not-a-backup',
+      `${key}: has ${bytes} bytes, but ${manifest.bytes} according to its manifest`,
+    );
+  const replacedBy = await source.restoreRecord(key);
+  return { ...manifest, stored, archived, ...(replacedBy && { replacedBy }) };
 }

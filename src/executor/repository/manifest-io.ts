@@ -2,11 +2,10 @@ import { Failure } from '../../base/failure.ts';
 import { isSameBackup, manifestKey } from '../../snapshot/keys.ts';
 import { parseManifest, type BackupManifest } from '../../snapshot/manifest.ts';
 import type { ObjectStore } from '../../stores/store.ts';
+import { readText, type TextReader } from './small-objects.ts';
 
-/** A manifest is about 1 kB; a larger object is something else. */
-const MAX_MANIFEST = 64 * 1024;
-/** Milliseconds that writing one may take. It is written even if the run was told to stop: the object is there. */
-const WRITE_TIME = 20_000;
+/** Timeout for writing a manifest, in milliseconds. It is written even after a stop signal, since its snapshot is stored. */
+const WRITE_TIMEOUT = 20_000;
 
 /**
  * The manifest of a backup, or undefined when there is none. Its `key` is always the given one, even if the backup was copied
@@ -14,14 +13,14 @@ const WRITE_TIME = 20_000;
  * @throws {Failure} `not-a-backup` when it cannot be read as one, or belongs to another object
  */
 export async function readManifest(
-  store: ObjectStore,
+  read: TextReader,
   key: string,
   signal: AbortSignal,
 ): Promise<BackupManifest | undefined> {
   const name = manifestKey(key);
   let text: string;
   try {
-    text = await readSmall(store, name, signal);
+    text = await read(name, signal);
   } catch (error) {
     if (error instanceof Failure && error.code === 'object-missing') return undefined;
     throw error;
@@ -40,15 +39,6 @@ export function missingManifest(key: string): Failure {
   });
 }
 
-/** The text of a manifest, or of another small object next to a backup. */
-export async function readSmall(store: ObjectStore, key: string, signal: AbortSignal): Promise<string> {
-  const { bytes, chunks } = await store.read(key, signal);
-  const parts: Buffer[] = [];
-  if (bytes <= MAX_MANIFEST) for await (const chunk of chunks) parts.push(Buffer.from(chunk));
-  else throw new Failure('not-a-backup', `${key}: is too large for a manifest (${bytes} bytes)`);
-  return Buffer.concat(parts).toString('utf8');
-}
-
 /**
  * Makes a stored snapshot a backup.
  *
@@ -56,13 +46,15 @@ export async function readSmall(store: ObjectStore, key: string, signal: AbortSi
  * describes the same bytes.
  */
 export async function writeManifest(store: ObjectStore, manifest: BackupManifest): Promise<void> {
-  const signal = AbortSignal.timeout(WRITE_TIME);
+  const signal = AbortSignal.timeout(WRITE_TIMEOUT);
   const text = `${JSON.stringify(manifest, undefined, 2)}\n`;
   try {
     await store.putNew(manifestKey(manifest.key), Buffer.from(text), signal);
   } catch (error) {
-    const isThere = error instanceof Failure && error.code === 'object-exists';
-    const written = isThere ? await readManifest(store, manifest.key, signal) : undefined;
+    const exists = error instanceof Failure && error.code === 'object-exists';
+    const written = exists
+      ? await readManifest((key) => readText(store, key, signal), manifest.key, signal)
+      : undefined;
     if (written?.sha256 === manifest.sha256) return;
     throw manifestFailure(manifest.key, error);
   }

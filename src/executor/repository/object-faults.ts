@@ -15,9 +15,9 @@ const OF_THE_OBJECT: ReadonlySet<FailureCode> = new Set([
 const OF_EITHER: ReadonlySet<FailureCode> = new Set(['store-failed', 'store-unreachable', 'store-unproven']);
 
 /**
- * Whether an error is about this one object, so that the others can still be processed. Where the error does not tell,
- * the store is asked for a list.
- * @throws {Failure} of the store when it does not answer that either, or the reason of the signal
+ * Whether an error is about this one object, so that the others can still be processed. If the error code leaves that
+ * open, a listing shows whether the store works.
+ * @throws {Failure} of the store if that fails too, or the reason of the signal
  */
 export async function isFaultOfObject(
   error: unknown,
@@ -28,4 +28,17 @@ export async function isFaultOfObject(
   if (!OF_EITHER.has(error.code)) return OF_THE_OBJECT.has(error.code);
   await store.list(key, signal)[Symbol.asyncIterator]().next();
   return true;
+}
+
+/** Failures that mean that one backup cannot be used, while an older one may. */
+const DAMAGE: ReadonlySet<FailureCode> = new Set([
+  'snapshot-unproven',
+  'not-a-backup',
+  'object-missing',
+  'object-archived',
+]);
+
+/** Whether an error is about one backup, and not about the store or the machine. */
+export function isDamage(error: unknown): boolean {
+  return error instanceof Failure && DAMAGE.has(error.code);
 }

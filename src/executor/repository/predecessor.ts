@@ -1,6 +1,7 @@
 import type { Inventory } from '../../api/report.ts';
 import { isPredecessorAccepted } from '../../snapshot/acceptance.ts';
-import { isFuture, latestBackup, newestBackup, type ListedBackup } from './catalogue.ts';
+import type { ListedBackup } from './catalogue.ts';
+import { isFuture, latestBackup, newestBackup } from './latest.ts';
 
 /** The cluster whose predecessor is searched. */
 export interface Successor {

@@ -1,23 +1,23 @@
 import { describe, expect, jest, test } from '@jest/globals';
 import { asFailure, Failure, sentence, type FailureCode } from '../../base/failure.ts';
-import { clusterPrefix, manifestKey, objectKey } from '../../snapshot/keys.ts';
+import { manifestKey, objectKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
 import type { MemoryStore } from '../../stores/testing/memory-store.ts';
-import { readCatalogue } from './catalogue.ts';
 import { backupsToTry, selectBackup, LATEST, type BackupSelector } from './select.ts';
 import { findPredecessor } from './predecessor.ts';
 import { recordRestore } from '../operations/record-restore.ts';
-import { ago, backup, NOW, LOCATION, storeWith } from '../testing/backups.ts';
+import { ago, backup, NOW, LOCATION, repositoryIn, storeWith } from '../testing/backups.ts';
 import { findUnusable } from './unusable.ts';
 
-test('the latest backup is one of the cluster that asks, if it has made any', async () => {
+test('the latest backup is one of the given origin, if it has made any', async () => {
   const [own, other] = [
     { ...backup(2), origin: 'own' },
     { ...backup(1), origin: 'other' },
   ];
   const latestFor = async (origin?: string) => {
-    const choice = { wanted: LATEST, place: () => LOCATION, origin, now: NOW, withoutManifest: false };
-    return (await selectBackup(storeWith(own, other), choice, new AbortController().signal)).key;
+    const selector = { wanted: LATEST, origin, now: NOW, withoutManifest: false };
+    return (await selectBackup(repositoryIn(storeWith(own, other)), selector, new AbortController().signal))
+      .key;
   };
   expect(await latestFor('own')).toBe(own.key);
   expect(await latestFor('one that was rebuilt')).toBe(other.key);
@@ -25,7 +25,7 @@ test('the latest backup is one of the cluster that asks, if it has made any', as
 });
 
 test.each(['store-forbidden', 'store-failed'] as const)(
-  'an old backup is not restored in silence because the newest one cannot be read (%s)',
+  'an old backup is not restored silently because the newest one cannot be read (%s)',
   async (code) => {
     const [old, newest] = [backup(2), backup(1)];
     const store = storeWith(old, newest);
@@ -34,24 +34,26 @@ test.each(['store-forbidden', 'store-failed'] as const)(
       const isLocked = key === manifestKey(newest.key);
       return isLocked ? Promise.reject(new Failure(code, 'no')) : read(key);
     });
-    const choice = { wanted: LATEST, place: () => LOCATION, now: NOW, withoutManifest: false };
+    const selector = { wanted: LATEST, now: NOW, withoutManifest: false };
     const { signal } = new AbortController();
-    await expect(selectBackup(store, choice, signal)).rejects.toMatchObject({
+    await expect(selectBackup(repositoryIn(store), selector, signal)).rejects.toMatchObject({
       code: 'store-forbidden',
       message: expect.stringContaining(`${newest.key} is newer than ${old.key}`),
     });
     const before = newest.started;
-    expect(await selectBackup(store, { ...choice, before }, signal)).toMatchObject({ key: old.key });
+    expect(await selectBackup(repositoryIn(store), { ...selector, before }, signal)).toMatchObject({
+      key: old.key,
+    });
   },
 );
 
 const HOUR = 3_600_000;
 const signal = new AbortController().signal;
-const choice: BackupSelector = { wanted: LATEST, place: () => LOCATION, now: NOW, withoutManifest: false };
+const selector: BackupSelector = { wanted: LATEST, now: NOW, withoutManifest: false };
 
-/** The key that is chosen, or the failure as people read it. */
+/** The key that is selected, or the failure as people read it. */
 function outcome(store: MemoryStore, changes: Partial<BackupSelector> = {}): Promise<string> {
-  return selectBackup(store, { ...choice, ...changes }, signal).then(
+  return selectBackup(repositoryIn(store), { ...selector, ...changes }, signal).then(
     ({ key }) => key,
     (error: unknown) => sentence(asFailure(error)),
   );
@@ -97,20 +99,18 @@ describe.each(DAMAGES)('a backup that %s', (_what, code, damage) => {
     expect(failure).toContain(`(${code})`);
     expect(failure).toContain(`The next older backup is ${old.key}`);
     expect(await outcome(store, { before: newest.started })).toBe(old.key);
-    expect(findUnusable(await readCatalogue(store, clusterPrefix(LOCATION), signal), choice)).toBe(
-      newest.key,
-    );
+    expect(findUnusable(await repositoryIn(store).list(signal), selector)).toBe(newest.key);
   });
 
   test('does not matter when it is older than the latest', async () => {
     const store = await damaged(old);
     expect(await outcome(store)).toBe(newest.key);
-    expect(findUnusable(await readCatalogue(store, clusterPrefix(LOCATION), signal), choice)).toBeUndefined();
+    expect(findUnusable(await repositoryIn(store).list(signal), selector)).toBeUndefined();
   });
 
-  test('is named once to a command that goes on to older backups', async () => {
+  test('is named once to a command that continues with older backups', async () => {
     const steps = async (broken: BackupManifest): Promise<string[][]> =>
-      (await Array.fromAsync(backupsToTry(await damaged(broken), choice, signal))).map(
+      (await Array.fromAsync(backupsToTry(repositoryIn(await damaged(broken)), selector, signal))).map(
         ({ manifest, skipped }) => [...skipped, manifest].map(({ key }) => key),
       );
     expect(await steps(newest)).toEqual([[newest.key, old.key], [oldest.key]]);
@@ -131,14 +131,12 @@ test('a young snapshot without a manifest is a warning, unless it is the copy of
   expect(await outcome(store)).toContain(`${copied.key} is newer than ${old.key}`);
 });
 
-test('archived backups are known by their keys, and asking for one says that it is archived', async () => {
+test('archived backups are known by their keys, and selecting one fails as archived', async () => {
   const [old, newest] = [backup(2 * HOUR), backup(HOUR)];
   const store = storeWith(old, newest);
   archive(store, old.key);
   expect(await outcome(store, { before: newest.started })).toContain('(object-archived)');
-  expect((await readCatalogue(store, clusterPrefix(LOCATION), signal)).archived).toMatchObject([
-    { key: old.key },
-  ]);
+  expect((await repositoryIn(store).list(signal)).archived).toMatchObject([{ key: old.key }]);
 });
 
 describe('a backup from the future', () => {
@@ -150,7 +148,7 @@ describe('a backup from the future', () => {
     return store;
   };
 
-  test('is named and passed over if the store received a real one later', async () => {
+  test('is named and skipped if the store received a real one later', async () => {
     const warn = jest.fn();
     expect(await outcome(storedAt(ago(2 * HOUR)), { warn })).toBe(real.key);
     expect(warn.mock.calls).toEqual([[expect.stringMatching(`${future.key}: .* in the future`)]]);
@@ -161,7 +159,7 @@ describe('a backup from the future', () => {
   });
 });
 
-test('a backup that was stored last and has the highest index is not passed over because its clock was behind', async () => {
+test('a backup that was stored last and has the highest index is not skipped because its clock was behind', async () => {
   const [first, behind] = [backup(2 * HOUR), { ...backup(9 * HOUR), raft: { index: 50, term: 3 } }];
   const store = storeWith(first, behind);
   expect(await outcome(store)).toBe(first.key);
@@ -201,7 +199,11 @@ describe('a cluster that was created again', () => {
 
   test('rehearses only its own backups, with a warning', async () => {
     const warn = jest.fn();
-    const tried = backupsToTry(storeWith(...all), { ...choice, ignorePredecessor: true, warn }, signal);
+    const tried = backupsToTry(
+      repositoryIn(storeWith(...all)),
+      { ...selector, ignorePredecessor: true, warn },
+      signal,
+    );
     expect(await Array.fromAsync(tried)).toMatchObject([{ manifest: { key: empty.key } }]);
     expect(warn.mock.calls).toEqual([[expect.stringContaining(lost.key)]]);
   });
@@ -239,9 +241,9 @@ describe('a cluster that was created again', () => {
     const restored = { ...made(2, '', 'a'), origin: undefined };
     expect(await outcome(storeWith(first, second, restored))).toBe(restored.key);
     const pruned = storeWith(second, restored);
-    const replaced = { place: LOCATION, origin: undefined, clusterId: empty.cluster.id, time: NOW };
+    const replaced = { origin: undefined, clusterId: empty.cluster.id, time: NOW };
     const record = { key: lost.key, raftIndex: 1, clusterId: lost.cluster.id, addresses: [], proven: true };
-    await recordRestore(pruned, replaced, record, signal);
+    await recordRestore(repositoryIn(pruned), replaced, record, signal);
     expect(await outcome(pruned)).toBe(restored.key);
   });
 

@@ -1,39 +1,40 @@
-import type { SettingName } from '../../api/settings.ts';
 import { Failure } from '../../base/failure.ts';
-import { parseTime } from '../../base/parse-time.ts';
-import { clusterPrefix, type BackupLocation } from '../../snapshot/keys.ts';
+import { SKEW } from '../../snapshot/history.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
-import type { ObjectStore } from '../../stores/store.ts';
-import { latestBackup, readCatalogue, SKEW, type ListedBackup, type Unusable } from './catalogue.ts';
-import type { CommandInput, CommandOption } from '../cli/command.ts';
-import { missingManifest, readManifest } from './manifest-io.ts';
-import { locationOf } from '../config/location.ts';
+import type { Catalogue, ListedBackup, Unusable } from './catalogue.ts';
+import { latestBackup } from './latest.ts';
+import { missingManifest } from './manifest-io.ts';
 import { predecessorBackups } from './predecessor.ts';
-import { futureBackups, mayBeRunning, newerUnusable, type Listing, type LatestQuery } from './unusable.ts';
+import type { Repository } from './repository.ts';
+import {
+  futureBackups,
+  mayBeRunning,
+  newerUnusable,
+  type BackupHistory,
+  type LatestQuery,
+} from './unusable.ts';
 
 /** The word that stands for the newest backup of a cluster. */
 export const LATEST = 'latest';
 
-/** A backup that was asked for. */
+/** A backup that a selector has found. */
 export interface SelectedBackup {
   readonly key: string;
   /** Absent only when `withoutManifest` allowed it. */
   readonly manifest?: BackupManifest;
 }
 
-/** How a backup is asked for. */
+/** Which backup to use. */
 export interface BackupSelector extends LatestQuery {
   /** Key of an object, or {@link LATEST}. */
   readonly wanted: string;
-  /** Where to look for the latest. */
-  readonly place: () => BackupLocation;
-  /** Take an object whose manifest is missing or invalid too. */
+  /** Also accept an object whose manifest is missing or invalid. */
   readonly withoutManifest: boolean;
   /** The setting `acceptedBackup`. */
   readonly accepted?: string | undefined;
   /** Only warn of a predecessor's backups: for a command that tests the backups of the current cluster. */
   readonly ignorePredecessor?: boolean;
-  /** Receives what the user should know and what does not prevent the choice. */
+  /** Receives warnings that do not prevent the selection. */
   readonly warn?: (warning: string) => void;
 }
 
@@ -44,54 +45,19 @@ export interface Candidate {
   readonly skipped: readonly Unusable[];
 }
 
-/** The option of commands that take {@link LATEST}. */
-export const BEFORE: CommandOption = {
-  flags: '--before <time>',
-  description: `with ${LATEST}: the newest backup that was finished before it, such as 2026-12-18T09:30:00Z`,
-};
-
-/** The option of commands that can do without a manifest. */
-export const WITHOUT_MANIFEST: CommandOption = {
-  flags: '--without-manifest',
-  description: 'with a key: accept an object whose manifest is missing or invalid',
-};
-
-/** Settings that decide whose backup {@link LATEST} is. */
-export const LATEST_SETTINGS = ['origin', 'acceptedBackup'] as const satisfies SettingName[];
-
-/** What a command line asks for. */
-export function selectorOf({ argument, options, settings, now, log }: CommandInput): BackupSelector {
-  const before = typeof options.before === 'string' ? parseTime(options.before, '--before') : undefined;
-  if (before !== undefined && argument !== LATEST) {
-    throw new Failure('config', '--before works only with latest, but a key is given', {
-      hint: 'Remove one of them.',
-    });
-  }
-  return {
-    wanted: argument,
-    place: () => locationOf(settings),
-    origin: settings.origin,
-    accepted: settings.acceptedBackup,
-    before,
-    now: now(),
-    withoutManifest: options.withoutManifest === true,
-    warn: (warning) => log(`warning: ${warning}`),
-  };
-}
-
 /**
- * Finds the backup that was asked for. `latest` is the latest, or an error.
+ * Finds the selected backup. `latest` is the latest, or an error.
  * @throws {Failure} `object-missing`; `not-a-backup` for an object without a manifest; the error of a newer backup that is
  *   unusable; `config` if more than one backup can be meant
  */
 export async function selectBackup(
-  store: ObjectStore,
-  choice: BackupSelector,
+  repository: Repository,
+  selector: BackupSelector,
   signal: AbortSignal,
 ): Promise<SelectedBackup> {
-  if (choice.wanted !== LATEST) return chooseByKey(store, choice, signal);
-  const listing = await readCatalogue(store, clusterPrefix(choice.place()), signal);
-  const { manifest, skipped } = chooseLatest(store, listing, choice);
+  if (selector.wanted !== LATEST) return selectByKey(repository, selector, signal);
+  const history = await listForLatest(repository, selector, signal);
+  const { manifest, skipped } = selectLatest(repository, history, selector);
   const [newer] = skipped;
   if (newer === undefined) return { key: manifest.key, manifest };
   const { message, hint } = newer.failure;
@@ -107,30 +73,30 @@ export async function selectBackup(
 }
 
 /**
- * The backup that was asked for and, if that is `latest`, all older ones, newest first. Unlike {@link selectBackup} it goes
- * on past unusable backups, and names them.
+ * The selected backup and, if that is `latest`, all older ones, newest first. Unlike {@link selectBackup} it
+ * continues past unusable backups, and names them.
  * @throws {Failure} as {@link selectBackup} if there is no usable backup at all, or more than one can be meant
  */
 export async function* backupsToTry(
-  store: ObjectStore,
-  choice: BackupSelector,
+  repository: Repository,
+  selector: BackupSelector,
   signal: AbortSignal,
 ): AsyncGenerator<Candidate> {
-  if (choice.wanted !== LATEST) {
-    const { manifest } = await chooseByKey(store, choice, signal);
+  if (selector.wanted !== LATEST) {
+    const { manifest } = await selectByKey(repository, selector, signal);
     if (manifest !== undefined) yield { manifest, skipped: [] };
     return;
   }
-  const listing = await readCatalogue(store, clusterPrefix(choice.place()), signal);
-  let next: Candidate | undefined = chooseLatest(store, listing, choice);
-  // Never go on from the cluster's own backups to those of a predecessor.
-  const foreign = new Set(predecessorsOf(listing, next.manifest, choice));
-  let backups = listing.backups.filter((backup) => !foreign.has(backup));
+  const history = await listForLatest(repository, selector, signal);
+  let next: Candidate | undefined = selectLatest(repository, history, selector);
+  // Never continue from the cluster's own backups to those of a predecessor.
+  const foreign = new Set(predecessorsOf(history, next.manifest, selector));
+  let backups = history.backups.filter((backup) => !foreign.has(backup));
   while (next !== undefined) {
     yield next;
     const { key, started }: BackupManifest = next.manifest;
     backups = backups.filter((backup) => backup.key !== key);
-    next = stepBack({ backups, unusable: listing.unusable }, { ...choice, before: started });
+    next = stepBack({ backups, unusable: history.unusable }, { ...selector, before: started });
   }
 }
 
@@ -139,62 +105,74 @@ export function olderHint({ key }: BackupManifest, hint = ''): string {
   return `${hint} The next older backup is ${key}: to use it, name its key.`.trim();
 }
 
-async function chooseByKey(
-  store: ObjectStore,
-  choice: BackupSelector,
+async function selectByKey(
+  repository: Repository,
+  selector: BackupSelector,
   signal: AbortSignal,
 ): Promise<SelectedBackup> {
-  const key = choice.wanted.replace(/^\/+/, '');
-  const manifest = await readManifest(store, key, signal).catch((error: unknown) => {
+  const key = selector.wanted.replace(/^\/+/, '');
+  const manifest = await repository.readManifest(key, signal).catch((error: unknown) => {
     const isInvalid = error instanceof Failure && ['not-a-backup', 'object-archived'].includes(error.code);
     if (!isInvalid) throw error;
-    if (!choice.withoutManifest) {
+    if (!selector.withoutManifest) {
       const hint = error.hint ?? 'To verify and use the snapshot anyway, add --without-manifest.';
       throw new Failure(error.code, error.message, { hint, cause: error });
     }
-    choice.warn?.(`ignoring the manifest: ${error.message}`);
+    selector.warn?.(`ignoring the manifest: ${error.message}`);
     return undefined;
   });
   if (manifest !== undefined) return { key, manifest };
-  if ((await store.head(key, signal)) === undefined) {
-    throw new Failure('object-missing', `${key}: no such object in ${store.location}`, {
+  if (!(await repository.exists(key, signal))) {
+    throw new Failure('object-missing', `${key}: no such object in ${repository.url}`, {
       hint: 'backup-executor list shows the backups that are there, and .status.backup.recent of the OpenBaoCluster the newest ones.',
     });
   }
-  if (choice.withoutManifest) return { key };
+  if (selector.withoutManifest) return { key };
   throw missingManifest(key);
 }
 
-function stepBack(listing: Listing, search: LatestQuery): Candidate | undefined {
-  const manifest = latestBackup(listing.backups, search.now, search);
+/** The catalogue, in which the manifest of the latest backup was read from the store and not just from the index. */
+async function listForLatest(
+  repository: Repository,
+  query: LatestQuery,
+  signal: AbortSignal,
+): Promise<Catalogue> {
+  const catalogue = await repository.list(signal);
+  const latest = latestBackup(catalogue.backups, query.now, query);
+  const isConfirmed = latest === undefined || (await repository.confirm([latest.key], signal));
+  return isConfirmed ? catalogue : repository.list(signal);
+}
+
+function stepBack(history: BackupHistory, query: LatestQuery): Candidate | undefined {
+  const manifest = latestBackup(history.backups, query.now, query);
   if (manifest === undefined) return undefined;
-  const skipped = newerUnusable(listing, manifest, search).filter((each) => !mayBeRunning(each, search.now));
+  const skipped = newerUnusable(history, manifest, query).filter((each) => !mayBeRunning(each, query.now));
   return { manifest, skipped };
 }
 
-function chooseLatest(store: ObjectStore, listing: Listing, choice: BackupSelector): Candidate {
-  const { now, warn } = choice;
-  const found = stepBack(listing, choice);
-  if (found === undefined) throw noBackup(store, listing, choice);
-  requireDecided(listing, found.manifest, choice);
-  requireOrder(listing, found.manifest, choice);
-  for (const each of newerUnusable(listing, found.manifest, choice)) {
+function selectLatest(repository: Repository, history: BackupHistory, selector: BackupSelector): Candidate {
+  const { now, warn } = selector;
+  const found = stepBack(history, selector);
+  if (found === undefined) throw noBackup(repository, history, selector);
+  requireDecided(history, found.manifest, selector);
+  requireOrder(history, found.manifest, selector);
+  for (const each of newerUnusable(history, found.manifest, selector)) {
     if (mayBeRunning(each, now))
-      warn?.(`${each.key} is newer and has no manifest yet; its run may still be going`);
+      warn?.(`${each.key} is newer and has no manifest yet; its run may still be in progress`);
   }
-  for (const { key, failure } of futureBackups(listing.backups, now)) {
+  for (const { key, failure } of futureBackups(history.backups, now)) {
     if (!found.skipped.some((each) => each.key === key)) warn?.(failure.message);
   }
   return found;
 }
 
-function noBackup(store: ObjectStore, listing: Listing, choice: BackupSelector): Failure {
-  const { before, place } = choice;
-  const unusable = newerUnusable(listing, undefined, choice);
+function noBackup(repository: Repository, history: BackupHistory, selector: BackupSelector): Failure {
+  const { before } = selector;
+  const unusable = newerUnusable(history, undefined, selector);
   const [newest] = unusable;
   if (newest?.reason === 'archived' || newest?.reason === 'unreadable') return newest.failure;
   const when = before === undefined ? '' : ` from before ${before.toISOString()}`;
-  const where = `below ${clusterPrefix(place())} in ${store.location}`;
+  const where = `below ${repository.prefix} in ${repository.url}`;
   return new Failure('object-missing', `there is no backup${when} ${where}`, {
     hint:
       newest === undefined
@@ -203,44 +181,44 @@ function noBackup(store: ObjectStore, listing: Listing, choice: BackupSelector):
   });
 }
 
-/** The backups of the predecessor of the cluster that made `chosen`. */
+/** The backups of the predecessor of the cluster that made `selected`. */
 function predecessorsOf(
-  { backups }: Listing,
-  chosen: BackupManifest,
+  { backups }: BackupHistory,
+  selected: BackupManifest,
   { now, accepted }: BackupSelector,
 ): ListedBackup[] {
-  const earlier = predecessorBackups(backups, { now, accepted, origin: chosen.origin });
-  return earlier.includes(chosen) ? [] : earlier;
+  const earlier = predecessorBackups(backups, { now, accepted, origin: selected.origin });
+  return earlier.includes(selected) ? [] : earlier;
 }
 
-/** A cluster that was created again makes backups of its empty data before anybody restores the old data. */
-function requireDecided(listing: Listing, chosen: BackupManifest, choice: BackupSelector): void {
-  const earlier = latestBackup(predecessorsOf(listing, chosen, choice), choice.now, {
-    before: choice.before,
+/** A cluster that was created again makes backups of its empty data before the old data is restored. */
+function requireDecided(history: BackupHistory, selected: BackupManifest, selector: BackupSelector): void {
+  const earlier = latestBackup(predecessorsOf(history, selected, selector), selector.now, {
+    before: selector.before,
   });
   if (earlier === undefined) return;
   const message =
-    `${LATEST} can mean two backups: ${chosen.key} of the newest cluster with this name, ` +
+    `${LATEST} can mean two backups: ${selected.key} of the newest cluster with this name, ` +
     `or ${earlier.key} of an earlier one, which has other data`;
-  if (choice.ignorePredecessor) return choice.warn?.(message);
+  if (selector.ignorePredecessor) return selector.warn?.(message);
   throw new Failure('config', message, {
     hint:
       'Name the key of the one that you want (source.key of an OpenBaoRestore). If the earlier data is no longer needed, ' +
-      `set --accepted-backup (the annotation openbao.org/accepted-backup of the OpenBaoCluster) to ${chosen.key}.`,
+      `set --accepted-backup (the annotation openbao.org/accepted-backup of the OpenBaoCluster) to ${selected.key}.`,
   });
 }
 
 /** A backup with an earlier date can be the newer one, if its clock was behind. */
-function requireOrder({ backups }: Listing, chosen: ListedBackup, { before }: BackupSelector): void {
-  const { stored, finished } = chosen;
+function requireOrder({ backups }: BackupHistory, selected: ListedBackup, { before }: BackupSelector): void {
+  const { stored, finished } = selected;
   // The times of a copy of the bucket are those of the copying.
   if (stored === undefined || stored.getTime() > finished.getTime() + SKEW) return;
   const rival = backups.findLast(
     ({ stored: time = stored, ...other }) =>
       other.kind !== 'pre-restore' &&
-      other.origin === chosen.origin &&
-      other.cluster.id === chosen.cluster.id &&
-      other.raft.index > chosen.raft.index &&
+      other.origin === selected.origin &&
+      other.cluster.id === selected.cluster.id &&
+      other.raft.index > selected.raft.index &&
       other.finished < finished &&
       time > stored &&
       (before === undefined || time < before),
@@ -248,7 +226,7 @@ function requireOrder({ backups }: Listing, chosen: ListedBackup, { before }: Ba
   if (rival === undefined) return;
   throw new Failure(
     'config',
-    `${LATEST} can mean two backups: ${chosen.key} has the later date, but ${rival.key} was stored later and has a higher Raft index`,
+    `${LATEST} can mean two backups: ${selected.key} has the later date, but ${rival.key} was stored later and has a higher Raft index`,
     { hint: 'A clock was probably wrong. Name the key of the one that you want, or make a new backup.' },
   );
 }

@@ -1,18 +1,12 @@
 import { Failure } from '../../base/failure.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
-import {
-  isFuture,
-  latestBackup,
-  type Catalogue,
-  type ListedBackup,
-  type Unusable,
-  type LatestFilter,
-} from './catalogue.ts';
+import type { Catalogue, ListedBackup, Unusable } from './catalogue.ts';
+import { isFuture, latestBackup, type LatestFilter } from './latest.ts';
 
 /** The part of a catalogue that is needed here. Snapshots that were adopted since may be in both lists. */
-export type Listing = Pick<Catalogue, 'backups' | 'unusable'>;
+export type BackupHistory = Pick<Catalogue, 'backups' | 'unusable'>;
 
-/** Who looks for the latest backup, and when. */
+/** A search for the latest backup. */
 export interface LatestQuery extends LatestFilter {
   readonly now: Date;
 }
@@ -23,9 +17,9 @@ const MANIFEST_DUE = 15 * 60_000;
 const LONGEST_RUN = 6 * 60 * 60_000;
 
 /** `inventory.unusable`: the key of the newest unusable backup that is newer than the latest usable one. */
-export function findUnusable(listing: Listing, search: LatestQuery): string | undefined {
-  const latest = latestBackup(listing.backups, search.now, search);
-  return newerUnusable(listing, latest, search).find((each) => !mayBeRunning(each, search.now))?.key;
+export function findUnusable(history: BackupHistory, query: LatestQuery): string | undefined {
+  const latest = latestBackup(history.backups, query.now, query);
+  return newerUnusable(history, latest, query).find((each) => !mayBeRunning(each, query.now))?.key;
 }
 
 /** Whether a snapshot has no manifest only because its run has not ended yet. */
@@ -45,17 +39,17 @@ export function futureBackups(backups: readonly ListedBackup[], now: Date): Unus
     });
 }
 
-/** What would be the latest backup instead of `chosen` if it were usable. The newest comes first. */
+/** What would be the latest backup instead of `selected` if it were usable. The newest comes first. */
 export function newerUnusable(
-  listing: Listing,
-  chosen: ListedBackup | undefined,
-  search: LatestQuery,
+  history: BackupHistory,
+  selected: ListedBackup | undefined,
+  query: LatestQuery,
 ): Unusable[] {
-  const { backups } = listing;
-  const { now, before } = search;
+  const { backups } = history;
+  const { now, before } = query;
   const manifests = new Map(backups.map((backup) => [backup.key, backup]));
-  const isForeign = foreignTest(backups, chosen, search);
-  return [...listing.unusable.filter(({ key }) => !manifests.has(key)), ...futureBackups(backups, now)]
+  const isForeign = foreignTest(backups, selected, query);
+  return [...history.unusable.filter(({ key }) => !manifests.has(key)), ...futureBackups(backups, now)]
     .filter(({ key, stored, reason }) => {
       const parts = parseObjectKey(key);
       if (parts === undefined || parts.kind === 'pre-restore') return false;
@@ -63,24 +57,24 @@ export function newerUnusable(
       // A date in the future is no evidence of the order. The store's clock and the Raft log are.
       const isMisdated = reason === 'future' || isFuture(parts.time, now);
       if (before !== undefined && (isMisdated ? stored : parts.time) >= before) return false;
-      if (chosen === undefined) return true;
-      return isMisdated ? mayHaveNewerData(stored, manifests.get(key), chosen) : key > chosen.key;
+      if (selected === undefined) return true;
+      return isMisdated ? mayHaveNewerData(stored, manifests.get(key), selected) : key > selected.key;
     })
     .sort((a, b) => (a.key < b.key ? 1 : -1));
 }
 
-function mayHaveNewerData(stored: Date, manifest: ListedBackup | undefined, chosen: ListedBackup): boolean {
-  if (stored < (chosen.stored ?? chosen.finished)) return false;
-  return manifest?.cluster.id !== chosen.cluster.id || manifest.raft.index > chosen.raft.index;
+function mayHaveNewerData(stored: Date, manifest: ListedBackup | undefined, selected: ListedBackup): boolean {
+  if (stored < (selected.stored ?? selected.finished)) return false;
+  return manifest?.cluster.id !== selected.cluster.id || manifest.raft.index > selected.raft.index;
 }
 
 /** A cluster that has its own backups ignores those that are known to be of another origin. */
 function foreignTest(
   backups: readonly ListedBackup[],
-  chosen: ListedBackup | undefined,
+  selected: ListedBackup | undefined,
   { origin }: LatestFilter,
 ): (clusterId: string, manifest: ListedBackup | undefined) => boolean {
-  if (origin === undefined || chosen?.origin !== origin) return () => false;
+  if (origin === undefined || selected?.origin !== origin) return () => false;
   const idsOf = (isOwn: boolean): Set<string> =>
     new Set(
       backups

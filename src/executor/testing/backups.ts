@@ -2,8 +2,9 @@ import { manifestKey, objectKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
 import { aManifest } from '../../snapshot/testing/manifest.ts';
 import { MemoryStore } from '../../stores/testing/memory-store.ts';
+import { Repository } from '../repository/repository.ts';
 
-/** The time that it is in tests. */
+/** The current time in tests. */
 export const NOW = new Date('2026-12-18T03:00:00Z');
 /** Where the backups are. */
 export const LOCATION = { pathPrefix: '', namespace: 'security', cluster: 'prod' };
@@ -11,7 +12,7 @@ export const LOCATION = { pathPrefix: '', namespace: 'security', cluster: 'prod'
 /** The moment `age` milliseconds before {@link NOW}. */
 export const ago = (age: number): Date => new Date(NOW.getTime() - age);
 
-/** What a backup that was made `age` milliseconds ago says of itself. */
+/** The manifest of a backup that was made `age` milliseconds ago. */
 export function backup(age: number): BackupManifest {
   const { kind, cluster } = aManifest();
   const [started, finished] = [ago(age), ago(age)];
@@ -19,7 +20,7 @@ export function backup(age: number): BackupManifest {
   return aManifest({ key, bytes: 4, started, finished });
 }
 
-/** A store that took these backups when they were made. */
+/** A store that received these backups when they were made. */
 export function storeWith(...backups: BackupManifest[]): MemoryStore {
   const store = new MemoryStore();
   for (const each of backups) {
@@ -27,4 +28,9 @@ export function storeWith(...backups: BackupManifest[]): MemoryStore {
     store.set(manifestKey(each.key), Buffer.from(JSON.stringify(each)), each.finished);
   }
   return store;
+}
+
+/** The repository in a store, as a new run opens it. */
+export function repositoryIn(store: MemoryStore, location = LOCATION): Repository {
+  return new Repository(store, () => location);
 }

@@ -1,15 +1,18 @@
-import { formatBytes, formatDuration } from '../../../base/units.ts';
-import { DEFAULT_SNAPSHOT_LIMITS, type SnapshotLimits } from '../../../openbao/snapshot.ts';
 import type { ReportedResult } from '../../../api/report.ts';
 import type { Settings } from '../../../api/settings.ts';
-import { clusterAccess, loginCredentials, storeOf } from '../../config/server.ts';
+import { formatBytes, formatDuration } from '../../../base/units.ts';
+import { DEFAULT_SNAPSHOT_LIMITS, type SnapshotLimits } from '../../../openbao/snapshot.ts';
+import { kindOf } from '../../config/backup-kind.ts';
+import { locationOf, openRepository } from '../../config/repository.ts';
+import { policyOf } from '../../config/retention.ts';
+import { clusterAccess, loginCredentials } from '../../config/server.ts';
+import { runMaintenance, type MaintenanceResult } from '../../maintenance/maintenance.ts';
 import { makeBackup, type BackupResult } from '../../operations/backup.ts';
+import { summaryOf } from '../../repository/inventory.ts';
 import { LOCATION_SETTINGS, SERVER_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
 import { explainHold } from '../explain-hold.ts';
-import { runMaintenance, summaryOf, type MaintenanceResult } from '../../maintenance/maintenance.ts';
-import { kindOf, locationOf, policyOf } from '../../config/location.ts';
 
-/** `backup`: takes, proves and stores a snapshot, then applies retention. */
+/** `backup`: takes, verifies and stores a snapshot, then applies retention. */
 export const backupCommand: Command = {
   name: 'backup',
   summary: 'take a snapshot, verify it, store it, and apply retention',
@@ -36,50 +39,42 @@ export const backupCommand: Command = {
   ],
   run: async ({ settings, env, version, now, log, progress, signal }) => {
     const cluster = clusterAccess(settings);
-    const place = locationOf(settings);
     const kind = kindOf(settings);
     const policy = policyOf(settings);
     const credentials = () => loginCredentials(settings, env);
-    // One that is missing is to be told before the store is opened.
+    // Fail early if the cluster's name or the credentials are missing.
+    locationOf(settings);
     credentials();
-    const store = await storeOf(settings);
-    try {
-      const made = await makeBackup({
-        cluster,
-        credentials,
-        limits: limitsOf(settings),
-        store,
-        place,
-        kind,
-        origin: settings.origin,
-        version,
-        now,
-        log,
-        progress,
-        signal,
-      });
-      const done = await runMaintenance({
-        store,
-        place,
-        policy,
-        made: made.manifest,
-        accepted: settings.acceptedBackup,
-        now: now(),
-        signal,
-      });
-      const notes = [
-        ...(made.warning === undefined ? [] : [made.warning]),
-        ...(store.parallel.because === undefined ? [] : [store.parallel.because]),
-        ...done.notes,
-      ];
-      return {
-        data: dataOf(made, { ...done, notes }),
-        text: textOf(made, { ...done, notes }, settings),
-        ...(done.failure === undefined ? {} : { failure: done.failure }),
-      };
-    } finally {
-      store.close();
-    }
+    await using repository = await openRepository(settings);
+    const { origin, acceptedBackup: accepted } = settings;
+    const limits = limitsOf(settings);
+    const made = await makeBackup({
+      cluster,
+      credentials,
+      limits,
+      repository,
+      kind,
+      origin,
+      version,
+      now,
+      log,
+      progress,
+      signal,
+    });
+    const done = await runMaintenance({
+      repository,
+      policy,
+      made: made.manifest,
+      accepted,
+      now: now(),
+      signal,
+    });
+    const notes = [made.warning, repository.uploadNote, ...done.notes].filter((note) => note !== undefined);
+    return {
+      data: dataOf(made, { ...done, notes }),
+      text: textOf(made, { ...done, notes }, settings),
+      ...(done.failure === undefined ? {} : { failure: done.failure }),
+    };
   },
 };
 
@@ -125,10 +120,10 @@ function textOf({ manifest, stored }: BackupResult, done: MaintenanceResult, set
     ...(manifest.source === undefined
       ? []
       : [`  read from  ${manifest.source.address} (${manifest.source.role})`]),
-    `  proven by  ${manifest.provenBy}`,
+    `  verified   ${manifest.provenBy}`,
     ...count(done.deleted, 'old backups deleted'),
     ...count(done.adopted, 'manifests written for runs that were killed'),
-    ...count(done.swept, 'abandoned uploads ended'),
+    ...count(done.swept, 'abandoned uploads aborted'),
     ...done.notes.map((note) => `  note: ${note}`),
     ...(done.held === undefined ? [] : [explainHold(done.held, settings, done.holdsAll)]),
   ].join('\n');

@@ -1,15 +1,15 @@
 import { asFailure, Failure } from '../../../base/failure.ts';
 import { sleep } from '../../../base/time.ts';
-import { storeOf } from '../../config/server.ts';
+import { openRepository } from '../../config/repository.ts';
 import { STORE_SETTINGS, type Command } from '../command.ts';
 
-/** Milliseconds that a network may need to learn of a new pod. */
+/** Milliseconds that a NetworkPolicy may need to take effect for a new pod. */
 const GRACE = 10_000;
 const POLL = 1_000;
 /** An object that need not exist. */
 const ANY_KEY = 'isolation';
 
-/** `check-isolation`: succeeds where a restored copy of a living cluster can do no harm. */
+/** `check-isolation`: succeeds where the restored data of a live cluster can do no harm. */
 export const checkIsolationCommand: Command = {
   name: 'check-isolation',
   summary: 'check that this machine or pod is isolated, and cannot reach the store',
@@ -19,18 +19,16 @@ export const checkIsolationCommand: Command = {
   run: async ({ settings, signal }) => {
     const deadline = performance.now() + GRACE;
     for (;;) {
-      const store = await storeOf(settings);
-      const failure = await store
-        .head(ANY_KEY, signal)
-        .then(() => undefined, asFailure)
-        .finally(() => store.close());
+      // A new connection each time: one that is open already may outlast a new NetworkPolicy.
+      await using repository = await openRepository(settings);
+      const failure = await repository.exists(ANY_KEY, signal).then(() => undefined, asFailure);
       signal.throwIfAborted();
       if (failure?.code === 'store-unreachable')
-        return { data: {}, text: `Isolated: ${store.location} cannot be reached` };
+        return { data: {}, text: `Isolated: ${repository.url} cannot be reached` };
       if (performance.now() > deadline) {
         throw new Failure(
           'network-open',
-          `${store.location} can be reached, so the network is not isolated`,
+          `${repository.url} can be reached, so the network is not isolated`,
           {
             hint:
               'The network of this Kubernetes cluster may not enforce NetworkPolicies. If the cluster in the backup is no longer in use, ' +

@@ -1,11 +1,13 @@
 import type { Inventory, ReportedFinding } from '../../../api/report.ts';
-import { clusterAccess, loginCredentials, storeOf, targetOf } from '../../config/server.ts';
-import { checkServer, checkStore, type Finding } from '../../operations/check.ts';
-import { LOCATION_SETTINGS, SERVER_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
-import { locationOf } from '../../config/location.ts';
+import { locationOf, openRepository, targetOf } from '../../config/repository.ts';
+import { clusterAccess, loginCredentials } from '../../config/server.ts';
+import { checkServer } from '../../operations/check-server.ts';
+import { checkStore } from '../../operations/check-store.ts';
+import type { Finding } from '../../operations/finding.ts';
 import { smallestPolicy } from '../../operations/iam-policy.ts';
+import { LOCATION_SETTINGS, SERVER_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
 
-/** `check`: tries, one by one, what backups need of OpenBao and of the store. */
+/** `check`: tests what backups need from OpenBao and from the store. */
 export const checkCommand: Command = {
   name: 'check',
   summary: 'test the login, the snapshot permission and each permission on the store',
@@ -21,13 +23,13 @@ export const checkCommand: Command = {
   ],
   run: async ({ settings, env, now, signal }) => {
     const cluster = clusterAccess(settings);
-    const place = { ...locationOf(settings), origin: settings.origin, accepted: settings.acceptedBackup };
+    // Fail early if the cluster's name is missing.
+    locationOf(settings);
     const policy = smallestPolicy(targetOf(settings));
     const { server, ...ofServer } = await checkServer(cluster, () => loginCredentials(settings, env), signal);
     const { inventory, recent, latest, ...ofStore } = await checkStore(
-      () => storeOf(settings),
-      place,
-      now(),
+      () => openRepository(settings),
+      { now: now(), origin: settings.origin, accepted: settings.acceptedBackup },
       signal,
     );
     const findings = [...ofServer.findings, ...ofStore.findings];
@@ -43,6 +45,7 @@ export const checkCommand: Command = {
         server,
         inventory,
         recent,
+        latest,
         findings: reported,
         policy,
       },

@@ -4,16 +4,12 @@ import { chooseVersion, describeSecret, warningsAbout } from '../../../recovery/
 import type { SearchResult } from '../../../api/recovered.ts';
 import { Failure, type FailureCode } from '../../../base/failure.ts';
 import { writePrivateFile } from '../../../base/private-file.ts';
-import type { ObjectStore } from '../../../stores/store.ts';
-import { storeOf } from '../../config/server.ts';
-import {
-  backupsToTry,
-  selectorOf,
-  LATEST,
-  LATEST_SETTINGS,
-  type Candidate,
-  type BackupSelector,
-} from '../../repository/select.ts';
+import { openRepository } from '../../config/repository.ts';
+import { SANDBOX_SETTINGS, sandboxSettings } from '../../config/sandbox.ts';
+import { sandboxOpener } from '../../operations/open-backup.ts';
+import { backupsToSearch, searchSecret } from '../../operations/recover.ts';
+import { LATEST } from '../../repository/select.ts';
+import { LATEST_SETTINGS, selectorOf } from '../backup-selector.ts';
 import {
   LOCATION_SETTINGS,
   STORE_SETTINGS,
@@ -21,16 +17,13 @@ import {
   type CommandInput,
   type CommandResult,
 } from '../command.ts';
-import { SANDBOX_SETTINGS, sandboxSettings } from '../../config/sandbox.ts';
-import { readManifest } from '../../repository/manifest-io.ts';
-import { sandboxOpener, searchSecret } from '../../operations/recover.ts';
 
 /** `recover`: gets one secret out of a backup. */
 export const recoverCommand: Command = {
   name: 'recover',
   summary: 'get one secret out of a backup',
   details:
-    'Opens the latest backup in a copy of OpenBao that has no network, shows the versions of the secret without their values, and ' +
+    'Opens the latest backup in a sandbox (an OpenBao without a network), shows the versions of the secret without their values, and ' +
     'writes one of them to --file. If the secret is not there, older backups are tried. The path is relative to BAO_NAMESPACE.',
   argument: { name: 'path', description: 'path of the secret, as bao kv get takes it' },
   settings: [...STORE_SETTINGS, ...LOCATION_SETTINGS, ...LATEST_SETTINGS, ...SANDBOX_SETTINGS],
@@ -52,7 +45,7 @@ export const recoverCommand: Command = {
     },
     { flags: '--envelope <format>', description: 'with --for: the format of the encrypted secret, jwe' },
   ],
-  run: (input) => runRecover(input, (path) => searchStore(input, path)),
+  run: (input) => runRecover(input, (path) => searchRepository(input, path)),
 };
 
 /**
@@ -100,52 +93,23 @@ function requireJwe(format: unknown): void {
   );
 }
 
-async function searchStore(input: CommandInput, path: string): Promise<SearchResult> {
-  const { settings, options, env, log } = input;
-  // Report missing settings before the store is opened.
+async function searchRepository(input: CommandInput, path: string): Promise<SearchResult> {
+  const { settings, options, env, log, signal } = input;
+  // Fail early if a setting is wrong.
   sandboxSettings(settings, env);
-  const choice = selectorOf({
-    ...input,
-    argument: typeof options.backup === 'string' ? options.backup : LATEST,
-  });
-  const store = await storeOf(settings);
-  try {
-    return await searchSecret(
-      { backups: backupsToSearch(store, choice, input), withSandbox: sandboxOpener(input, store), log },
-      path,
-    );
-  } finally {
-    store.close();
-  }
-}
-
-/** Backups that are opened before the fallback. */
-const TRIES = 3;
-
-/** The backup that was asked for, those before it if that is the latest, and then `--fallback`. */
-export async function* backupsToSearch(
-  store: ObjectStore,
-  choice: BackupSelector,
-  { options: { fallback }, signal }: Pick<CommandInput, 'options' | 'signal'>,
-): AsyncGenerator<Candidate> {
-  const seen = new Set<string>();
-  let tries = 0;
-  for await (const candidate of backupsToTry(store, choice, signal)) {
-    for (const { key } of [candidate.manifest, ...candidate.skipped]) seen.add(key);
-    yield candidate;
-    tries += 1;
-    if (tries === TRIES) break;
-  }
-  if (typeof fallback !== 'string' || seen.has(fallback)) return;
-  const manifest = await readManifest(store, fallback, signal);
-  if (manifest === undefined) {
-    throw new Failure(
-      'object-missing',
-      `${fallback}: is not a backup in ${store.location}, and the latest ones lack the secret`,
-      {
-        hint: 'Name another backup with --backup or --before.',
-      },
-    );
-  }
-  yield { manifest, skipped: [] };
+  const { backup, fallback } = options;
+  const selector = selectorOf({ ...input, argument: typeof backup === 'string' ? backup : LATEST });
+  await using repository = await openRepository(settings);
+  const backups = backupsToSearch(
+    repository,
+    selector,
+    typeof fallback === 'string' ? fallback : undefined,
+    signal,
+  );
+  const withSandbox = sandboxOpener(
+    repository,
+    (manifest) => sandboxSettings(settings, env, manifest),
+    signal,
+  );
+  return await searchSecret({ backups, withSandbox, log }, path);
 }

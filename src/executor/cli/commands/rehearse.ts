@@ -4,29 +4,21 @@ import type { Inventory, ReportedRehearsal } from '../../../api/report.ts';
 import { asFailure } from '../../../base/failure.ts';
 import { formatDuration } from '../../../base/units.ts';
 import { sweepWorkFolders } from '../../../sandbox/work-folder.ts';
-import { clusterPrefix } from '../../../snapshot/keys.ts';
-import type { ObjectStore } from '../../../stores/store.ts';
-import { storeOf } from '../../config/server.ts';
-import { readCatalogue } from '../../repository/catalogue.ts';
-import {
-  backupsToTry,
-  BEFORE,
-  selectorOf,
-  LATEST,
-  LATEST_SETTINGS,
-  type BackupSelector,
-} from '../../repository/select.ts';
-import { LOCATION_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
+import { openRepository } from '../../config/repository.ts';
 import { SANDBOX_SETTINGS, sandboxSettings } from '../../config/sandbox.ts';
-import { summarizeBackups } from '../../maintenance/maintenance.ts';
 import { rehearse } from '../../operations/rehearse.ts';
+import { summarizeBackups } from '../../repository/inventory.ts';
+import type { Repository } from '../../repository/repository.ts';
+import { backupsToTry, LATEST, type BackupSelector } from '../../repository/select.ts';
+import { BEFORE, LATEST_SETTINGS, selectorOf } from '../backup-selector.ts';
+import { LOCATION_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
 
 /** `rehearse`: shows that a backup can be restored, and how long that takes. */
 export const rehearseCommand: Command = {
   name: 'rehearse',
-  summary: 'restore a backup into a copy of OpenBao that has no network, and check its data',
+  summary: 'restore a backup into a sandbox (an OpenBao without a network), and check its data',
   details:
-    'The copy runs on this machine for as long as the command does. It cannot reach anything, so the leases and passwords of the ' +
+    'The sandbox runs on this machine for as long as the command does. It cannot reach anything, so the leases and passwords of the ' +
     'live cluster stay as they are. If the newest backup is damaged, the command fails, and tries up to two older ones.',
   argument: { name: 'key', description: `key of the object, or ${LATEST}`, default: LATEST },
   settings: [
@@ -44,41 +36,37 @@ export const rehearseCommand: Command = {
     sandboxSettings(settings, env);
     // Free the disk space of killed runs before it is measured.
     await sweepWorkFolders(settings.workDir ?? tmpdir(), now());
-    const choice = { ...selectorOf(input), ignorePredecessor: true };
-    const store = await storeOf(settings);
-    try {
-      const { rehearsal, failure } = await rehearse({
-        store,
-        backups: backupsToTry(store, choice, signal),
-        copy: (manifest) => sandboxSettings(settings, env, manifest),
-        secret: settings.knownSecret,
-        namespace: namespaceIn(env),
-        now,
-        log,
-        progress,
-        signal,
-      }).catch((error: unknown) => {
-        if (asFailure(error).code !== 'object-missing') throw error;
-        return { rehearsal: undefined, failure: asFailure(error) };
-      });
-      const inventory = await readInventory(store, { ...choice, now: now() }, signal);
-      const text = rehearsal === undefined ? 'Nothing was rehearsed.' : describe(rehearsal);
-      return { data: { rehearsal, inventory }, text, ...(failure !== undefined && { failure }) };
-    } finally {
-      store.close();
-    }
+    const selector = { ...selectorOf(input), ignorePredecessor: true };
+    await using repository = await openRepository(settings);
+    const { rehearsal, failure } = await rehearse({
+      repository,
+      backups: backupsToTry(repository, selector, signal),
+      settingsFor: (manifest) => sandboxSettings(settings, env, manifest),
+      secret: settings.knownSecret,
+      namespace: namespaceIn(env),
+      now,
+      log,
+      progress,
+      signal,
+    }).catch((error: unknown) => {
+      if (asFailure(error).code !== 'object-missing') throw error;
+      return { rehearsal: undefined, failure: asFailure(error) };
+    });
+    const inventory = await readInventory(repository, { ...selector, now: now() }, signal);
+    const text = rehearsal === undefined ? 'Nothing was rehearsed.' : describe(rehearsal);
+    return { data: { rehearsal, inventory }, text, ...(failure !== undefined && { failure }) };
   },
 };
 
 /** What the bucket has, so that the operator can correct its history. A failed listing does not fail the rehearsal. */
 async function readInventory(
-  store: ObjectStore,
-  choice: BackupSelector,
+  repository: Repository,
+  selector: BackupSelector,
   signal: AbortSignal,
 ): Promise<Inventory | undefined> {
-  if (choice.wanted !== LATEST) return undefined;
-  const { now, origin, accepted } = choice;
-  const catalogue = await readCatalogue(store, clusterPrefix(choice.place()), signal).catch(() => undefined);
+  if (selector.wanted !== LATEST) return undefined;
+  const { now, origin, accepted } = selector;
+  const catalogue = await repository.list(signal).catch(() => undefined);
   return (
     catalogue && summarizeBackups(catalogue.backups, now, { unusable: catalogue.unusable, origin, accepted })
   );
@@ -86,8 +74,8 @@ async function readInventory(
 
 const LEVELS = [
   'the backup was not read to its end',
-  'the backup is complete, but OpenBao did not take it',
-  'OpenBao took the backup',
+  'the backup is complete, but OpenBao did not accept it',
+  'OpenBao accepted the backup',
   'OpenBao opened the backup, and it is the right cluster',
   'OpenBao opened the backup, and a known secret was read',
 ] as const;
@@ -107,7 +95,7 @@ function describe(rehearsal: ReportedRehearsal): string {
 
 function caveats({ key, program, rootSealKeyId, notTried = [], damaged = [] }: ReportedRehearsal): string[] {
   return [
-    ...(program === undefined ? [] : [`  the copy ran ${program}`]),
+    ...(program === undefined ? [] : [`  the sandbox ran ${program}`]),
     ...(rootSealKeyId === undefined
       ? []
       : [`  a restore also needs the earlier seal key ${rootSealKeyId}: keep it`]),

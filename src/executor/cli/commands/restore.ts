@@ -6,10 +6,12 @@ import { parseDuration } from '../../../base/units.ts';
 import { withoutPassword } from '../../../base/urls.ts';
 import { DEFAULT_SNAPSHOT_LIMITS } from '../../../openbao/snapshot.ts';
 import type { RestoredCluster } from '../../../openbao/wait-until-restored.ts';
-import { parseObjectKey, type BackupLocation } from '../../../snapshot/keys.ts';
+import { parseObjectKey } from '../../../snapshot/keys.ts';
 import { clusterAccess, loginCredentials } from '../../config/server.ts';
 import { makeBackup } from '../../operations/backup.ts';
-import { BEFORE, LATEST, LATEST_SETTINGS, WITHOUT_MANIFEST } from '../../repository/select.ts';
+import type { Repository } from '../../repository/repository.ts';
+import { LATEST } from '../../repository/select.ts';
+import { BEFORE, LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
 import {
   LOCATION_SETTINGS,
   SERVER_SETTINGS,
@@ -18,9 +20,8 @@ import {
   type CommandInput,
   type CommandResult,
 } from '../command.ts';
-import { locationOf } from '../../config/location.ts';
 import { recordRestore } from '../../operations/record-restore.ts';
-import { obtainConsent } from '../../operations/restore-consent.ts';
+import { obtainConsent } from '../restore-consent.ts';
 import { describePlan, type RestorePlan } from '../../operations/restore-plan.ts';
 import {
   planRestore,
@@ -72,54 +73,50 @@ export const restoreCommand: Command = {
     credentials();
     const timeout = parseDuration(typeof options.wait === 'string' ? options.wait : DEFAULT_WAIT, '--wait');
     const force = options.force === true;
-    return await withBackup(input, async (backup, store) => {
-      const work = { cluster, credentials, store, backup, force, timeout, log, progress, signal };
-      const plan = await planRestore(work);
-      if (options.dryRun === true) return dryRun(input, work, plan);
+    return await withBackup(input, async (backup, repository) => {
+      const restore = { cluster, credentials, repository, backup, force, timeout, log, progress, signal };
+      const plan = await planRestore(restore);
+      if (options.dryRun === true) return dryRun(input, restore, plan);
       if (process.stdin.isTTY) {
-        await requirePermission(work);
+        await requirePermission(restore);
         log(`\n${describePlan(plan, undoOf(input), input.now())}`);
       }
       const warning = rootKeyWarning(plan.archive);
       if (warning !== undefined) log(`warning: ${warning}`);
-      const preRestoreBackup = process.stdin.isTTY ? await askAndBackUp(input, work) : undefined;
-      return resultOf(plan, await restoreAndRecord(input, work, plan), preRestoreBackup);
+      const preRestoreBackup = process.stdin.isTTY ? await askAndBackUp(input, restore) : undefined;
+      return resultOf(plan, await restoreAndRecord(input, restore, plan), preRestoreBackup);
     });
   },
 };
 
 /** Where the cluster's backups go. Without `--cluster`, that is where the restored backup is. */
-function placeFor({ settings }: CommandInput, { backup }: RestoreInput): BackupLocation {
-  return (settings.cluster === undefined ? parseObjectKey(backup.key) : undefined) ?? locationOf(settings);
+function destinationOf({ settings }: CommandInput, { repository, backup }: RestoreInput): Repository {
+  const location = settings.cluster === undefined ? parseObjectKey(backup.key) : undefined;
+  return location === undefined ? repository : repository.at(location);
 }
 
 async function restoreAndRecord(
   input: CommandInput,
-  work: RestoreInput,
+  restore: RestoreInput,
   plan: RestorePlan,
 ): Promise<RestoredCluster> {
   const time = input.now();
-  const restored = await restoreBackup(work, plan);
+  const restored = await restoreBackup(restore, plan);
   const { backup, archive, target } = plan;
   const { clusterId, verified: proven } = restored;
-  const addresses = work.cluster.addresses.map(withoutPassword);
+  const addresses = restore.cluster.addresses.map(withoutPassword);
   const record = { key: backup.key, raftIndex: archive.raft.index, clusterId, addresses, proven };
   try {
-    const replaced = {
-      place: placeFor(input, work),
-      origin: input.settings.origin,
-      clusterId: target.clusterId ?? '',
-      time,
-    };
+    const replaced = { origin: input.settings.origin, clusterId: target.clusterId ?? '', time };
     await recordRestore(
-      work.store,
+      destinationOf(input, restore),
       replaced,
       record,
-      AbortSignal.any([work.signal, AbortSignal.timeout(RECORD_TIMEOUT)]),
+      AbortSignal.any([restore.signal, AbortSignal.timeout(RECORD_TIMEOUT)]),
     );
   } catch (error) {
-    work.log(
-      `warning: the restore was not recorded in the store, so retention may take it for a loss: ${messageOf(error)}`,
+    restore.log(
+      `warning: the restore was not recorded in the store, so retention may mistake it for a loss: ${messageOf(error)}`,
     );
   }
   return restored;
@@ -132,8 +129,8 @@ function undoOf({ options }: CommandInput): string {
     : 'not possible: without a terminal the current data is not backed up first';
 }
 
-async function dryRun(input: CommandInput, work: RestoreInput, plan: RestorePlan): Promise<CommandResult> {
-  await requirePermission(work);
+async function dryRun(input: CommandInput, restore: RestoreInput, plan: RestorePlan): Promise<CommandResult> {
+  await requirePermission(restore);
   const { backup, archive, target } = plan;
   const warning = rootKeyWarning(archive);
   const verified = { key: backup.key, sealKeyId: archive.sealKeyId, rootSealKeyId: rootSealKeyOf(archive) };
@@ -148,15 +145,15 @@ async function dryRun(input: CommandInput, work: RestoreInput, plan: RestorePlan
   };
 }
 
-function askAndBackUp(input: CommandInput, work: RestoreInput): Promise<string | undefined> {
+function askAndBackUp(input: CommandInput, restore: RestoreInput): Promise<string | undefined> {
   const { settings, options, version, now, log: log, signal } = input;
   const ask = (question: Question): Promise<void> => confirm(question, process, signal);
   // No retention follows: it might delete the backup that is to be restored.
   const backUp = async (): Promise<string> => {
-    const where = { place: placeFor(input, work), origin: settings.origin };
     const made = await makeBackup({
-      ...work,
-      ...where,
+      ...restore,
+      repository: destinationOf(input, restore),
+      origin: settings.origin,
       kind: 'pre-restore',
       limits: DEFAULT_SNAPSHOT_LIMITS,
       version,

@@ -1,8 +1,8 @@
 import { formatBytes } from '../../../base/units.ts';
 import { requireDescribed } from '../../../snapshot/manifest.ts';
-import { BEFORE, LATEST, LATEST_SETTINGS, WITHOUT_MANIFEST } from '../../repository/select.ts';
+import { LATEST } from '../../repository/select.ts';
+import { BEFORE, LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
 import { LOCATION_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
-import { verifyObject } from '../../operations/upload-snapshot.ts';
 import { rootKeyWarning, rootSealKeyOf } from '../../operations/root-key.ts';
 import { withBackup } from '../with-backup.ts';
 
@@ -14,8 +14,8 @@ export const verifyCommand: Command = {
   settings: [...STORE_SETTINGS, ...LOCATION_SETTINGS, ...LATEST_SETTINGS],
   options: [BEFORE, WITHOUT_MANIFEST],
   run: (input) =>
-    withBackup(input, async ({ key, manifest }, store) => {
-      const archive = await verifyObject(store, key, input);
+    withBackup(input, async ({ key, manifest }, repository) => {
+      const archive = await repository.verify(key, input);
       if (manifest !== undefined) requireDescribed(manifest, archive);
       const { bytes, sha256, raft, sealKeyId } = archive;
       const warning = rootKeyWarning(archive);

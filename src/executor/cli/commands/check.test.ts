@@ -2,11 +2,11 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import { recordings, replay } from '../../openbao/testing/recordings.ts';
-import { objectKey, type BackupKind } from '../../snapshot/keys.ts';
-import { aManifest } from '../../snapshot/testing/manifest.ts';
-import { checkCommand } from '../cli/commands/check.ts';
-import type { CommandResult } from '../cli/command.ts';
+import { recordings, replay } from '../../../openbao/testing/recordings.ts';
+import { objectKey, type BackupKind } from '../../../snapshot/keys.ts';
+import { aManifest } from '../../../snapshot/testing/manifest.ts';
+import { checkCommand } from './check.ts';
+import type { CommandResult } from '../command.ts';
 
 const [[, recording] = ['', undefined]] = recordings();
 

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { aManifest } from '../../snapshot/testing/manifest.ts';
-import { latestBackup } from './catalogue.ts';
+import { latestBackup } from './latest.ts';
 
 const NOW = new Date('2026-12-18T12:00:00Z');
 

@@ -1,0 +1,39 @@
+import type { SettingName } from '../../api/settings.ts';
+import { Failure } from '../../base/failure.ts';
+import { parseTime } from '../../base/parse-time.ts';
+import { LATEST, type BackupSelector } from '../repository/select.ts';
+import type { CommandInput, CommandOption } from './command.ts';
+
+/** The option of commands that take {@link LATEST}. */
+export const BEFORE: CommandOption = {
+  flags: '--before <time>',
+  description: `with ${LATEST}: the newest backup that was finished before it, such as 2026-12-18T09:30:00Z`,
+};
+
+/** The option of commands that can do without a manifest. */
+export const WITHOUT_MANIFEST: CommandOption = {
+  flags: '--without-manifest',
+  description: 'with a key: accept an object whose manifest is missing or invalid',
+};
+
+/** Settings that decide whose backup {@link LATEST} is. */
+export const LATEST_SETTINGS = ['origin', 'acceptedBackup'] as const satisfies SettingName[];
+
+/** The backup that a command line names. */
+export function selectorOf({ argument, options, settings, now, log }: CommandInput): BackupSelector {
+  const before = typeof options.before === 'string' ? parseTime(options.before, '--before') : undefined;
+  if (before !== undefined && argument !== LATEST) {
+    throw new Failure('config', '--before works only with latest, but a key is given', {
+      hint: 'Remove one of them.',
+    });
+  }
+  return {
+    wanted: argument,
+    origin: settings.origin,
+    accepted: settings.acceptedBackup,
+    before,
+    now: now(),
+    withoutManifest: options.withoutManifest === true,
+    warn: (warning) => log(`warning: ${warning}`),
+  };
+}

@@ -1,0 +1,17 @@
+import type { Settings } from '../../api/settings.ts';
+import { Failure } from '../../base/failure.ts';
+import { BACKUP_KINDS, type BackupKind } from '../../snapshot/keys.ts';
+
+/**
+ * The kind of this run's backup. Jobs of a CronJob are named `<cronjob>-<minutes since 1970>`; that is all a pod can see of it,
+ * so this is only a label.
+ */
+export function kindOf(settings: Settings): BackupKind {
+  const { kind, cluster = '', jobName = '' } = settings;
+  const made = jobName.startsWith(`${cluster}-backup-`) ? jobName.slice(`${cluster}-backup-`.length) : '';
+  if (kind === undefined) return /^\d{8,}$/.test(made) ? 'scheduled' : 'manual';
+  const known = BACKUP_KINDS.find((name) => name === kind);
+  if (known === undefined)
+    throw new Failure('config', `--kind: "${kind}" is none of ${BACKUP_KINDS.join(', ')}`);
+  return known;
+}

@@ -1,0 +1,42 @@
+import { parseTarget } from '../../api/parse-target.ts';
+import { SETTINGS, type Setting, type Settings } from '../../api/settings.ts';
+import { targetFrom } from '../../api/target-settings.ts';
+import type { Target } from '../../api/target.ts';
+import { trimSlashes } from '../../base/paths.ts';
+import { parseDuration } from '../../base/units.ts';
+import type { BackupLocation } from '../../snapshot/keys.ts';
+import { Repository } from '../repository/repository.ts';
+import { readSecretFolder } from './secret-folder.ts';
+import { missingSetting, requireSetting } from './settings.ts';
+
+const STORE_TIMEOUT = parseDuration(SETTINGS.storeTimeout.default, '--store-timeout');
+
+/** Opens the repository that the settings name. */
+export function openRepository(settings: Settings): Promise<Repository> {
+  const { credentialsDir, storeTimeout: timeout = STORE_TIMEOUT } = settings;
+  const target = targetOf(settings);
+  const credentials = credentialsDir === undefined ? {} : readSecretFolder(credentialsDir);
+  return Repository.open(target, { credentials, timeout }, () => locationOf(settings));
+}
+
+/** Where in the bucket the backups of the cluster are. */
+export function locationOf(settings: Settings): BackupLocation {
+  return {
+    pathPrefix: trimSlashes(settings.pathPrefix ?? ''),
+    namespace: settings.namespace ?? 'default',
+    cluster: requireSetting(settings, 'cluster'),
+  };
+}
+
+/** The target that the settings name, with its defaults. */
+export function targetOf(settings: Settings): Target {
+  if (settings.bucket === undefined && settings.azureContainer === undefined) throw missingSetting('bucket');
+  return parseTarget({ bucket: settings.azureContainer, ...targetFrom(settings) }, nameOf);
+}
+
+/** The flag for a field of the target, and the field itself for those who write an OpenBaoCluster. */
+function nameOf(path: string): string {
+  const field = `spec.backup.target.${path}`;
+  const setting = Object.values<Setting<unknown>>(SETTINGS).find((each) => each.field === field);
+  return setting === undefined ? field : `--${setting.flag} (${field})`;
+}

@@ -1,0 +1,79 @@
+import type { BackupManifest } from '../../snapshot/manifest.ts';
+import type { RetentionPlan } from '../../snapshot/retention.ts';
+import type { CheckDepth, Repository } from '../repository/repository.ts';
+
+/** How many of the newest kept backups must have passed a check before a deletion. */
+const CHECKED_BACKUPS = 24;
+
+/**
+ * Whether deletions rely on a kept backup: it is one of the newest, or from before an upgrade or restore.
+ * @param rank its place among the kept backups before the verified one, from 0 for the newest
+ */
+export function isReliedOn({ kind }: BackupManifest, rank: number): boolean {
+  return rank < CHECKED_BACKUPS || kind.startsWith('pre-');
+}
+
+/** Checks the backups that a plan depends on, each only once. */
+export class PlanChecks {
+  /** The backups that failed, with the cause. */
+  readonly failed = new Map<string, string>();
+  readonly #passed: Set<string>;
+  readonly #repository: Repository;
+  readonly #signal: AbortSignal;
+
+  /** @param made the backup that this run has made, and so verified */
+  constructor(repository: Repository, made: BackupManifest | undefined, signal: AbortSignal) {
+    this.#repository = repository;
+    this.#signal = signal;
+    this.#passed = new Set(made === undefined ? [] : [`full ${made.key}`]);
+  }
+
+  /**
+   * Whether all of them pass.
+   * @param older the backups of the same cluster before the verified one, oldest first
+   */
+  async pass(
+    plan: RetentionPlan,
+    verified: BackupManifest,
+    older: readonly BackupManifest[],
+  ): Promise<boolean> {
+    if (plan.delete.every(({ newer }) => newer === undefined)) return true;
+    const before = this.failed.size;
+    const deleted = new Set(plan.delete.map(({ key }) => key));
+    const withLostData = new Set(plan.withLostData);
+    await this.#check(verified, 'full', { mayBeArchived: false });
+    for (const each of lastWithData(older, withLostData, deleted)) await this.#check(each, 'full');
+    const kept = older.filter(({ key }) => !deleted.has(key)).reverse();
+    for (const [rank, each] of kept.entries()) {
+      if (withLostData.has(each.key)) await this.#check(each, 'start');
+      else if (isReliedOn(each, rank)) await this.#check(each, 'start-once');
+    }
+    return this.failed.size === before;
+  }
+
+  async #check(manifest: BackupManifest, depth: CheckDepth, { mayBeArchived = true } = {}): Promise<void> {
+    const { key } = manifest;
+    if (this.failed.has(key) || this.#passed.has(`full ${key}`) || this.#passed.has(`${depth} ${key}`))
+      return;
+    const failure = await this.#repository.check(manifest, depth, this.#signal);
+    if (failure === undefined) this.#passed.add(`${depth} ${key}`);
+    else if (!mayBeArchived || failure.code !== 'object-archived')
+      this.failed.set(key, failure.message.replace(`${key}: `, ''));
+  }
+}
+
+/** The backups with lost data whose nearest older backup is to be deleted. From then on, no other may have that data. */
+function lastWithData(
+  older: readonly BackupManifest[],
+  withLostData: ReadonlySet<string>,
+  deleted: ReadonlySet<string>,
+): BackupManifest[] {
+  const last: BackupManifest[] = [];
+  let isNearestDeleted = false;
+  for (const backup of older) {
+    if (isNearestDeleted && withLostData.has(backup.key)) last.push(backup);
+    // A pre-restore backup may be of other servers, so the one before it counts too.
+    isNearestDeleted = deleted.has(backup.key) || (isNearestDeleted && backup.kind === 'pre-restore');
+  }
+  return last;
+}

@@ -1,0 +1,33 @@
+import { messageOf } from '../../base/failure.ts';
+import type { Catalogue } from '../repository/catalogue.ts';
+import { forEachConcurrently } from '../repository/concurrently.ts';
+import type { Repository } from '../repository/repository.ts';
+import { isReliedOn } from './plan-checks.ts';
+
+/**
+ * Stores a new manifest index if that is due. It first checks the backups that a later deletion would rely on, so that one run does
+ * not have to check them all. Never rejects: an outdated index only costs requests.
+ * @param deleted keys that were deleted since the catalogue was read
+ * @returns notes about a failure
+ */
+export async function updateIndex(
+  repository: Repository,
+  { backups }: Catalogue,
+  deleted: readonly string[],
+  signal: AbortSignal,
+): Promise<string[]> {
+  if (!repository.isIndexOutdated) return [];
+  const gone = new Set(deleted);
+  const kept = backups.filter(({ key, archived }) => !gone.has(key) && archived !== true).reverse();
+  try {
+    // The newest one is not among the older backups that `isReliedOn` counts.
+    const reliedOn = kept.filter((backup, at) => isReliedOn(backup, at - 1));
+    await forEachConcurrently(reliedOn, async (backup) => {
+      await repository.check(backup, 'start-once', signal);
+    });
+    await repository.saveIndex(signal);
+    return [];
+  } catch (error) {
+    return [`the index of the manifests was not updated: ${messageOf(error)}`];
+  }
+}

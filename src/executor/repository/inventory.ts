@@ -1,0 +1,69 @@
+import type { Inventory, ReportedBackup } from '../../api/report.ts';
+import type { BackupManifest } from '../../snapshot/manifest.ts';
+import type { Catalogue } from './catalogue.ts';
+import { newestBackup } from './latest.ts';
+import { findPredecessor, type Successor } from './predecessor.ts';
+import { findUnusable } from './unusable.ts';
+
+/** The cluster that an inventory is for, and the unusable backups of the catalogue. */
+export interface InventoryOptions extends Omit<Successor, 'now'> {
+  readonly unusable?: Catalogue['unusable'];
+}
+
+/** Counts backups, and points out a newer one that is unusable and those of a predecessor. */
+export function summarizeBackups(
+  backups: readonly BackupManifest[],
+  now: Date,
+  options: InventoryOptions = {},
+): Inventory {
+  const unusable = findUnusable(
+    { backups, unusable: options.unusable ?? [] },
+    { now, origin: options.origin },
+  );
+  const predecessor = findPredecessor(backups, { ...options, now });
+  // Their manifests cannot be read, but they have not vanished.
+  const archived = (options.unusable ?? []).filter(({ reason }) => reason === 'archived');
+  const newest = newestBackup(backups, now);
+  const oldest = backups.reduce<BackupManifest | undefined>(
+    (first, each) => (first === undefined || each.key < first.key ? each : first),
+    undefined,
+  );
+  return {
+    count: backups.length + archived.length,
+    bytes: backups.reduce((sum, { bytes }) => sum + bytes, 0),
+    ...(newest === undefined ? {} : { newest: newest.key }),
+    ...(oldest === undefined ? {} : { oldest: oldest.key }),
+    ...(unusable === undefined ? {} : { unusable }),
+    ...(predecessor === undefined ? {} : { predecessor }),
+  };
+}
+
+/** Backups that a report names. A termination message may have room for fewer. */
+const RECENT = 5;
+
+/**
+ * The newest backups, newest first. Only the first has source, origin and seal keys, to save room.
+ * @param origin whose own newest backup comes first, if it has made any
+ */
+export function newestOf(backups: readonly BackupManifest[], now: Date, origin?: string): ReportedBackup[] {
+  const own = backups.filter((backup) => origin !== undefined && backup.origin === origin);
+  const newest = newestBackup(own, now) ?? newestBackup(backups, now);
+  const others = backups.filter((backup) => backup !== newest).sort((a, b) => (a.key < b.key ? 1 : -1));
+  return [...(newest === undefined ? [] : [newest]), ...others]
+    .slice(0, RECENT)
+    .map(summaryOf)
+    .map((backup, at) =>
+      at === 0
+        ? backup
+        : { ...backup, source: undefined, origin: undefined, sealKeyId: undefined, rootSealKeyId: undefined },
+    );
+}
+
+/** A backup as reports name it. */
+export function summaryOf(manifest: BackupManifest): ReportedBackup {
+  const { key, kind, bytes, sha256, leaderSeconds, source, origin, provenBy } = manifest;
+  const [started, finished] = [manifest.started.toISOString(), manifest.finished.toISOString()];
+  const { keyId, rootKeyId } = manifest.seal;
+  const keys = { sealKeyId: keyId, rootSealKeyId: rootKeyId === keyId ? undefined : rootKeyId };
+  return { key, kind, bytes, sha256, started, finished, leaderSeconds, source, origin, ...keys, provenBy };
+}

@@ -1,0 +1,151 @@
+import { indexKey, indexNumber } from '../../snapshot/keys.ts';
+import type { ObjectStore } from '../../stores/store.ts';
+import { forEachConcurrently } from './concurrently.ts';
+import { entriesThatFit, formatIndex, MAX_INDEX, parseIndex, type IndexEntry } from './index-format.ts';
+import type { Listing } from './listing.ts';
+import { isFaultOfObject } from './object-faults.ts';
+import { ignoreRefusal, readSmall, readText } from './small-objects.ts';
+
+/** A new index is written once it saves this many reads of one sort. A bucket with fewer backups has none. */
+const MIN_SAVINGS = 6;
+/** Old indexes that are deleted with each new one. More than one, to catch up after a lock has expired. */
+const MAX_DELETIONS = 2;
+
+interface Entry extends IndexEntry {
+  /** Whether the stored index has it. */
+  readonly isSaved: boolean;
+  /** Whether this run has read it from the object itself. */
+  readonly isConfirmed: boolean;
+}
+
+/**
+ * A cache of the manifests and sidecars of one cluster, stored beside them as one object. Retention and `latest` depend on all
+ * manifests, and this spares a request for each.
+ *
+ * The listing remains the truth: an entry counts only while its object is listed with the same size and time. An index that is
+ * missing, outdated or damaged costs requests, and changes no result.
+ */
+export class ManifestIndex {
+  readonly #store: ObjectStore;
+  readonly #prefix: string;
+  readonly #entries = new Map<string, Entry>();
+  #listing: Listing | undefined;
+  /** How many entries the stored index has. */
+  #stored = 0;
+
+  constructor(store: ObjectStore, prefix: string) {
+    this.#store = store;
+    this.#prefix = prefix;
+  }
+
+  /** Drops the entries that a listing contradicts. The first call loads the stored index. */
+  async update(listing: Listing, signal: AbortSignal): Promise<void> {
+    if (this.#listing === undefined) await this.#load(listing, signal);
+    this.#listing = listing;
+    for (const { key, bytes, modified } of this.#entries.values()) {
+      const object = listing.objects.get(key);
+      const isSame = object?.bytes === bytes && object.modified.getTime() === modified;
+      if (!isSame || object.archived === true) this.#entries.delete(key);
+    }
+  }
+
+  async #load({ indexes }: Listing, signal: AbortSignal): Promise<void> {
+    const { key } = indexes.at(-1) ?? {};
+    if (key === undefined) return;
+    const body = await this.#unlessFaulty(readSmall(this.#store, key, MAX_INDEX, signal), key, signal);
+    for (const entry of body === undefined ? [] : parseIndex(body))
+      this.#entries.set(entry.key, { ...entry, isSaved: true, isConfirmed: false });
+    this.#stored = this.#entries.size;
+  }
+
+  /** The text of a manifest or sidecar, from the index or else from the store. */
+  readonly read = async (key: string, signal: AbortSignal): Promise<string> => {
+    const known = this.get(key);
+    if (known !== undefined) return known;
+    const text = unindent(await readText(this.#store, key, signal));
+    this.set(key, text);
+    return text;
+  };
+
+  /** The text of an entry. */
+  get(key: string): string | undefined {
+    return this.#entries.get(key)?.text;
+  }
+
+  /** Records what was read from a listed object. */
+  set(key: string, text: string): void {
+    const object = this.#listing?.objects.get(key);
+    if (object === undefined || this.get(key) === text) return;
+    const { bytes, modified } = object;
+    this.#entries.set(key, {
+      key,
+      bytes,
+      modified: modified.getTime(),
+      text,
+      isSaved: false,
+      isConfirmed: true,
+    });
+  }
+
+  /** Drops the entry of an object that was deleted or has failed a check. */
+  forget(key: string): void {
+    this.#entries.delete(key);
+  }
+
+  /**
+   * Compares entries with the objects themselves.
+   * @returns false if one differs or cannot be read. Then the whole index is discarded.
+   */
+  async confirm(keys: readonly string[], signal: AbortSignal): Promise<boolean> {
+    const differing: string[] = [];
+    await forEachConcurrently(keys, async (key) => {
+      const entry = this.#entries.get(key);
+      if (entry === undefined || entry.isConfirmed) return;
+      const text = await this.#unlessFaulty(readText(this.#store, key, signal), key, signal);
+      if (text === undefined || unindent(text) !== entry.text) differing.push(key);
+      else this.#entries.set(key, { ...entry, isConfirmed: true });
+    });
+    if (differing.length > 0) this.#entries.clear();
+    return differing.length === 0;
+  }
+
+  /** Whether a new index would save enough requests, or the stored one is mostly about deleted backups. */
+  get isOutdated(): boolean {
+    const entries = [...this.#entries.values()];
+    return this.#stored > 2 * entries.length + MIN_SAVINGS || savesEnough(entries);
+  }
+
+  /** Stores a new index and deletes old ones, as far as the credentials permit. */
+  async save(signal: AbortSignal): Promise<void> {
+    const all = [...this.#entries.values()].sort((a, b) => (a.key < b.key ? 1 : -1));
+    const entries = entriesThatFit(all);
+    // The entries that never fit must not cause a new index in every run.
+    if (entries.length < all.length && !savesEnough(entries)) return;
+    const { indexes = [] } = this.#listing ?? {};
+    const last = indexNumber(indexes.at(-1)?.key ?? '', this.#prefix) ?? 0;
+    try {
+      await this.#store.putNew(indexKey(this.#prefix, last + 1), formatIndex(entries), signal);
+      for (const { key } of indexes.slice(0, MAX_DELETIONS)) await this.#store.delete(key, signal);
+    } catch (error) {
+      ignoreRefusal(error);
+    }
+  }
+
+  async #unlessFaulty<T>(reading: Promise<T>, key: string, signal: AbortSignal): Promise<T | undefined> {
+    try {
+      return await reading;
+    } catch (error) {
+      if (await isFaultOfObject(error, { store: this.#store, key, signal })) return undefined;
+      throw error;
+    }
+  }
+}
+
+/** A run reads both the manifest and the start of each recent backup, so the two are counted separately. */
+function savesEnough(entries: readonly Entry[]): boolean {
+  const unsaved = entries.filter(({ isSaved }) => !isSaved);
+  const checks = unsaved.filter(({ key }) => key.endsWith('.snap')).length;
+  return Math.max(checks, unsaved.length - checks) >= MIN_SAVINGS;
+}
+
+const unindent = (text: string): string => text.replace(/\n +/g, '\n');

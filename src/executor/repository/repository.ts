@@ -1,0 +1,267 @@
+import type * as z from 'zod';
+import type { Target } from '../../api/target.ts';
+import { asFailure, type Failure } from '../../base/failure.ts';
+import { parseJson } from '../../base/json.ts';
+import type { VerifiedArchive } from '../../snapshot/archive.ts';
+import {
+  clusterPrefix,
+  isOwnKey,
+  manifestKey,
+  timePrefix,
+  type BackupLocation,
+} from '../../snapshot/keys.ts';
+import { requireDescribed, type BackupManifest } from '../../snapshot/manifest.ts';
+import { restoreRecordSchema } from '../../snapshot/restores.ts';
+import { verifyStream } from '../../snapshot/verify-stream.ts';
+import { openStore } from '../../stores/open.ts';
+import type { ObjectStore, StaleUploads, StoreAccess, Upload } from '../../stores/store.ts';
+import { readCatalogue, type Catalogue } from './catalogue.ts';
+import { requireStart } from './check-start.ts';
+import { listObjects, type Listing } from './listing.ts';
+import { ManifestIndex } from './manifest-index.ts';
+import { readManifest, writeManifest } from './manifest-io.ts';
+import { isFaultOfObject } from './object-faults.ts';
+import { permissionTests, type PermissionTests } from './permissions.ts';
+import { sidecarKey, type Sidecar } from './sidecars.ts';
+import { ignoreRefusal, readText } from './small-objects.ts';
+
+/**
+ * How much of a snapshot {@link Repository.check} reads: all of it, its start, or its start unless that has passed before and the
+ * snapshot is unchanged.
+ */
+export type CheckDepth = 'full' | 'start' | 'start-once';
+
+/** Milliseconds before now in which a backup may have started that an earlier listing lacks. */
+const RECENT = 12 * 3_600_000;
+
+/**
+ * The backups of one cluster in one target. It owns the store: operations read, write and delete only through it. It shares no
+ * state with other repositories, so a process can have several.
+ */
+export class Repository implements AsyncDisposable {
+  readonly #store: ObjectStore;
+  readonly #locate: () => BackupLocation;
+  #cache: ManifestIndex | undefined;
+  #listing: Listing | undefined;
+
+  /** @param locate called only when the location is needed: a backup that is named by its key can be read without one */
+  constructor(store: ObjectStore, locate: () => BackupLocation) {
+    this.#store = store;
+    this.#locate = locate;
+  }
+
+  /**
+   * Opens the repository in a target. No request is sent yet.
+   * @throws {Failure} `config`
+   */
+  static async open(target: Target, access: StoreAccess, locate: () => BackupLocation): Promise<Repository> {
+    return new Repository(await openStore(target, access), locate);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#store[Symbol.asyncDispose]();
+  }
+
+  /** Another cluster's backups in the same target. It uses this repository's connections, so do not dispose of it. */
+  at(location: BackupLocation): Repository {
+    return new Repository(this.#store, () => location);
+  }
+
+  /** For people: `s3://bucket at https://…`. */
+  get url(): string {
+    return this.#store.location;
+  }
+
+  /** Why fewer parts are uploaded at a time than the target asks for. */
+  get uploadNote(): string | undefined {
+    return this.#store.parallel.because;
+  }
+
+  /** Where the backups are in the bucket. */
+  get location(): BackupLocation {
+    return this.#locate();
+  }
+
+  /** What all their keys begin with. */
+  get prefix(): string {
+    return clusterPrefix(this.location);
+  }
+
+  get #index(): ManifestIndex {
+    return (this.#cache ??= new ManifestIndex(this.#store, this.prefix));
+  }
+
+  /** Begins the upload of a snapshot. It is no backup until {@link writeManifest}. */
+  begin(key: string, signal: AbortSignal): Promise<Upload> {
+    return this.#store.begin(key, signal);
+  }
+
+  /** Makes a stored snapshot a backup. */
+  writeManifest(manifest: BackupManifest): Promise<void> {
+    return writeManifest(this.#store, manifest);
+  }
+
+  /** The manifest of a backup, always read from the store; undefined if there is none. */
+  readManifest(key: string, signal: AbortSignal): Promise<BackupManifest | undefined> {
+    return readManifest((name) => readText(this.#store, name, signal), key, signal);
+  }
+
+  /** Whether an object exists at this moment. */
+  async exists(key: string, signal: AbortSignal): Promise<boolean> {
+    return (await this.#store.head(key, signal)) !== undefined;
+  }
+
+  /** The bytes of a snapshot, not verified. */
+  async read(key: string, signal: AbortSignal): Promise<AsyncIterable<Buffer>> {
+    return (await this.#store.read(key, signal)).chunks;
+  }
+
+  /** Reads a snapshot to its end and verifies it. */
+  async verify(
+    key: string,
+    options: { readonly progress?: (bytes: number) => void; readonly signal: AbortSignal },
+  ): Promise<VerifiedArchive> {
+    return verifyStream(await this.read(key, options.signal), options.progress);
+  }
+
+  /**
+   * Checks a listed backup against its manifest.
+   * @returns why it failed, or undefined if it passed
+   * @throws {Failure} if the store itself fails
+   */
+  async check(
+    manifest: BackupManifest,
+    depth: CheckDepth,
+    signal: AbortSignal,
+  ): Promise<Failure | undefined> {
+    const { key, raft } = manifest;
+    const position = `${raft.index}/${raft.term}`;
+    if (depth === 'start-once' && this.#index.get(key) === position) return undefined;
+    try {
+      if (depth === 'full') requireDescribed(manifest, await this.verify(key, { signal }));
+      else await requireStart(await this.read(key, signal), manifest);
+      this.#index.set(key, position);
+      return undefined;
+    } catch (error) {
+      if (!(await this.isFaultOfObject(error, key, signal))) throw error;
+      this.#index.forget(key);
+      return asFailure(error);
+    }
+  }
+
+  /** Lists the backups. Manifests come from the index where it has them, except the newest. */
+  async list(signal: AbortSignal): Promise<Catalogue> {
+    const listing = await this.#list(signal);
+    const newest = listing.manifests.slice(-1).map(({ key }) => key);
+    await this.#index.confirm(newest, signal);
+    return readCatalogue(listing, {
+      manifest: (key) => readManifest(this.#index.read, key, signal),
+      restoreRecord: (key) => this.readSidecar({ key, kind: 'replaced' }, restoreRecordSchema, signal),
+      exists: (key) => this.exists(key, signal),
+      isFaultOfObject: (error, key) => this.isFaultOfObject(error, key, signal),
+    });
+  }
+
+  async #list(signal: AbortSignal): Promise<Listing> {
+    this.#listing = await listObjects(this.#store, this.prefix, signal);
+    await this.#index.update(this.#listing, signal);
+    return this.#listing;
+  }
+
+  /** The manifests of the snapshots that `matches` accepts, newest first. After a listing, only the last hours are listed again. */
+  async *newestFirst(
+    matches: (key: string) => boolean,
+    now: Date,
+    signal: AbortSignal,
+  ): AsyncGenerator<BackupManifest> {
+    const recent = this.prefix + timePrefix(new Date(now.getTime() - RECENT), now);
+    const listings =
+      this.#listing === undefined
+        ? [await this.#list(signal)]
+        : [this.#listing, await listObjects(this.#store, recent, signal)];
+    const keys = new Set(listings.flatMap(({ snapshots }) => snapshots.map(({ key }) => key)));
+    for (const key of [...keys].sort().reverse()) {
+      const manifest = matches(key) ? await readManifest(this.#index.read, key, signal) : undefined;
+      if (manifest !== undefined) yield manifest;
+    }
+  }
+
+  /**
+   * Reads the manifests of backups that are about to be used or deleted, if they came from the index.
+   * @returns false if the index was wrong. It is discarded then: list again.
+   */
+  confirm(keys: readonly string[], signal: AbortSignal): Promise<boolean> {
+    return this.#index.confirm(keys.map(manifestKey), signal);
+  }
+
+  /** Whether {@link saveIndex} is worth its requests. */
+  get isIndexOutdated(): boolean {
+    return this.#index.isOutdated;
+  }
+
+  /** Stores what this run has read, for later runs. */
+  saveIndex(signal: AbortSignal): Promise<void> {
+    return this.#index.save(signal);
+  }
+
+  /**
+   * Deletes a backup. The snapshot goes first and its manifest last, so an interrupted deletion leaves a manifest without a
+   * snapshot: that does not count as a backup, and a later run deletes it.
+   */
+  async delete(key: string, signal: AbortSignal): Promise<void> {
+    await this.#store.delete(key, signal);
+    this.#index.forget(key);
+    await this.deleteManifest(key, signal);
+  }
+
+  /** Deletes the manifest of a snapshot that no longer exists. */
+  async deleteManifest(key: string, signal: AbortSignal): Promise<void> {
+    await this.#store.delete(manifestKey(key), signal);
+    this.#index.forget(manifestKey(key));
+  }
+
+  /** The JSON in a sidecar; undefined if the last listing lacks it, or it is archived or invalid. */
+  async readSidecar<T>(sidecar: Sidecar, schema: z.ZodType<T>, signal: AbortSignal): Promise<T | undefined> {
+    const key = sidecarKey(sidecar);
+    if (this.#listing?.sidecars.has(key) !== true) return undefined;
+    try {
+      return schema.safeParse(parseJson(await this.#index.read(key, signal))).data;
+    } catch (error) {
+      if (await this.isFaultOfObject(error, key, signal)) return undefined;
+      throw error;
+    }
+  }
+
+  /** Writes a sidecar, unless it exists or the credentials may not write. */
+  addSidecar(sidecar: Sidecar, text: string, signal: AbortSignal): Promise<void> {
+    return this.#store.putNew(sidecarKey(sidecar), Buffer.from(`${text}\n`), signal).catch(ignoreRefusal);
+  }
+
+  /** Writes a sidecar in place of an existing one. */
+  async replaceSidecar(sidecar: Sidecar, text: string, signal: AbortSignal): Promise<void> {
+    const key = sidecarKey(sidecar);
+    if (await this.exists(key, signal)) await this.#store.delete(key, signal);
+    await this.#store.putNew(key, Buffer.from(`${text}\n`), signal);
+  }
+
+  /** Removes a sidecar, unless the credentials may not delete. */
+  removeSidecar(sidecar: Sidecar, signal: AbortSignal): Promise<void> {
+    return this.#store.delete(sidecarKey(sidecar), signal).catch(ignoreRefusal);
+  }
+
+  /** Aborts our own uploads that began before a time and were never completed. */
+  abortStaleUploads(before: Date, signal: AbortSignal): Promise<StaleUploads> {
+    const { prefix } = this;
+    return this.#store.abortStaleUploads(prefix, before, signal, (key) => isOwnKey(key, prefix));
+  }
+
+  /** Whether an error is about this one object, and not about the store. */
+  isFaultOfObject(error: unknown, key: string, signal: AbortSignal): Promise<boolean> {
+    return isFaultOfObject(error, { store: this.#store, key, signal });
+  }
+
+  /** The tests of `check`. */
+  permissionTests(signal: AbortSignal): PermissionTests {
+    return permissionTests(this.#store, this.prefix, signal);
+  }
+}

@@ -1,0 +1,36 @@
+import { Failure } from '../../base/failure.ts';
+import type { ObjectStore } from '../../stores/store.ts';
+
+/** A manifest is about 1 kB; a much larger object is something else. */
+const MAX_MANIFEST = 64 * 1024;
+
+/** Reads the text of a manifest or sidecar, from the store or from a cache. */
+export type TextReader = (key: string, signal: AbortSignal) => Promise<string>;
+
+/** The text of a manifest or sidecar. */
+export async function readText(store: ObjectStore, key: string, signal: AbortSignal): Promise<string> {
+  return (await readSmall(store, key, MAX_MANIFEST, signal)).toString('utf8');
+}
+
+/**
+ * Reads an object into memory.
+ * @throws {Failure} `not-a-backup` if it has more than `maxBytes`
+ */
+export async function readSmall(
+  store: ObjectStore,
+  key: string,
+  maxBytes: number,
+  signal: AbortSignal,
+): Promise<Buffer> {
+  const { bytes, chunks } = await store.read(key, signal);
+  if (bytes > maxBytes)
+    throw new Failure('not-a-backup', `${key}: is too large for a manifest (${bytes} bytes)`);
+  const parts: Buffer[] = [];
+  for await (const chunk of chunks) parts.push(Buffer.from(chunk));
+  return Buffer.concat(parts);
+}
+
+/** For optional writes and deletions: rethrows an error, unless the object exists already or the credentials lack the permission. */
+export function ignoreRefusal(error: unknown): void {
+  if (!(error instanceof Failure && ['object-exists', 'store-forbidden'].includes(error.code))) throw error;
+}
