@@ -35,7 +35,7 @@ describe('a snapshot', () => {
       signal: testTimeout(),
       progress: (line) => lines.push(line),
     });
-    expect(settled).toMatchObject({ servers: 3, proven: true });
+    expect(settled).toMatchObject({ servers: 3, verified: true });
     expect(lines).toContainEqual(expect.stringMatching(/: is the leader/));
     expect(await fresh.secret('greeting')).toBe('from the origin');
   });
@@ -48,7 +48,7 @@ describe('a snapshot', () => {
     await expect(
       waitUntilRestored(accessTo(origin()), posted, { signal: testTimeout() }),
     ).resolves.toMatchObject({
-      proven: true,
+      verified: true,
     });
     expect(await origin().secret('greeting')).toBe('before');
   });

@@ -1,3 +1,4 @@
+import tls from 'node:tls';
 import { messageOf } from './failure.ts';
 
 /** Why a connection could not be made or broke, in words, and the fix where there is one. */
@@ -108,4 +109,15 @@ function hostIn(error: unknown): string | undefined {
   const { hostname } = error as { hostname?: unknown };
   if (typeof hostname === 'string') return hostname;
   return hostIn((error as Partial<AggregateError>).errors?.[0] ?? error.cause);
+}
+
+/**
+ * A TLS context that trusts these certificates (PEM) in addition to the CAs of the process. An intermediate CA is enough without
+ * its root, as for curl.
+ */
+export function trustAlso(certificates: readonly string[]): tls.SecureContext {
+  const trust = tls.createSecureContext({ allowPartialTrustChain: true });
+  // The option `ca` replaces the public CAs, and passing them too would parse them all again: 22 ms instead of 1.
+  for (const pem of certificates) (trust.context as { addCACert(pem: string): void }).addCACert(pem);
+  return trust;
 }

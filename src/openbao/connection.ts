@@ -1,10 +1,11 @@
 import { once } from 'node:events';
 import http from 'node:http';
 import https from 'node:https';
-import { isIP, type LookupFunction } from 'node:net';
-import type { SecureContextOptions } from 'node:tls';
+import net, { isIP } from 'node:net';
+import tls from 'node:tls';
 import { Failure } from '../base/failure.ts';
 import { requirePlainPath } from '../base/api-path.ts';
+import { trustAlso } from '../base/network.ts';
 import { withoutPassword } from '../base/urls.ts';
 
 /** To whom requests go, and how. */
@@ -15,16 +16,36 @@ export interface Route {
   readonly ip?: string | undefined;
   /** PEM of the only authorities to trust; without it the public ones are trusted. */
   readonly ca?: string | undefined;
+  /** PEM certificates to trust in addition to the public ones. Ignored with `ca`. */
+  readonly extraCas?: readonly string[] | undefined;
   /** Unix socket to connect to, in place of the host and port of `url`. */
   readonly socketPath?: string | undefined;
 }
 
 /**
- * TLS options that trust the authorities of a {@link Route}. An intermediate one will do without its root, and so will the
- * certificate of the server itself, as they do for curl.
+ * Opens a socket to a server. All requests to OpenBao connect through this function, and never through a proxy.
+ * @param onread for a reader that brings its own buffer
  */
-export function trustOf(ca: string | undefined): SecureContextOptions {
-  return ca === undefined ? {} : { ca, allowPartialTrustChain: true };
+export function connect(route: Route, onread?: net.OnReadOpts): net.Socket {
+  const { protocol, hostname, port } = new URL(route.url);
+  const isSecure = protocol === 'https:';
+  const name = hostname.replace(/^\[|\]$/g, '');
+  const options = {
+    ...(route.socketPath !== undefined && { path: route.socketPath }),
+    host: route.ip ?? name,
+    port: Number(port) || (isSecure ? 443 : 80),
+    ...(onread && { onread }),
+  };
+  const socket = isSecure
+    ? tls.connect({ ...options, ...trustOf(route), ...(isIP(name) === 0 && { servername: name }) })
+    : net.connect(options);
+  return socket.setNoDelay();
+}
+
+/** As for curl, an intermediate CA is enough without its root, and so is the certificate of the server itself. */
+function trustOf({ ca, extraCas }: Route): tls.ConnectionOptions {
+  if (ca !== undefined) return { ca, allowPartialTrustChain: true };
+  return extraCas === undefined ? {} : { secureContext: trustAlso(extraCas) };
 }
 
 /** A request of any size. */
@@ -51,17 +72,10 @@ export class Connection {
 
   /** @param single whether all requests share one connection, one after the other */
   constructor(route: Route, single: boolean) {
-    const { url, ip, ca, socketPath } = route;
-    const options: https.AgentOptions = {
-      keepAlive: true,
-      ...(single && { maxSockets: 1 }),
-      ...(ip !== undefined && { lookup: always(ip) }),
-      ...(socketPath !== undefined && { socketPath }),
-    };
-    this.#url = url;
-    this.#agent = url.startsWith('https:')
-      ? new https.Agent({ ...options, ...trustOf(ca) })
-      : new http.Agent(options);
+    const options = { keepAlive: true, ...(single && { maxSockets: 1 }) };
+    this.#url = route.url;
+    this.#agent = route.url.startsWith('https:') ? new https.Agent(options) : new http.Agent(options);
+    this.#agent.createConnection = () => connect(route);
   }
 
   /**
@@ -92,15 +106,6 @@ function requestTarget(path: string, query: Call['query']): string {
   requirePlainPath(path);
   const escaped = path.split('/').map(encodeURIComponent).join('/');
   return query === undefined ? escaped : `${escaped}?${new URLSearchParams(query).toString()}`;
-}
-
-/** Resolves every name to `ip`, in either of the two ways in which Node asks. */
-function always(ip: string): LookupFunction {
-  const family = isIP(ip);
-  return (_name, options, tell) => {
-    if (options.all) tell(null, [{ address: ip, family }]);
-    else tell(null, ip, family);
-  };
 }
 
 /** The beginning of the answer to a request. */

@@ -4,7 +4,7 @@ import { Failure, messageOf } from '../base/failure.ts';
 import { parseExactJson, parseJson } from '../base/json.ts';
 import { networkProblem } from '../base/network.ts';
 import { withoutPassword } from '../base/urls.ts';
-import { responseTo, Connection, type Call } from './connection.ts';
+import { responseTo, Connection, type Call, type Route } from './connection.ts';
 import { shortText, STATE_LIMIT } from './short-text.ts';
 import { isNotFound, refused, STATE_PATH, notOpenBao } from './refusal.ts';
 import { SnapshotConnection } from './snapshot-connection.ts';
@@ -17,6 +17,8 @@ export interface ClusterAccess {
   readonly namespace?: string;
   /** PEM of the only authorities to trust; without it the public ones are trusted. */
   readonly ca?: string;
+  /** PEM certificates to trust in addition to the public ones. Ignored with `ca`. */
+  readonly extraCas?: readonly string[];
   /** Unix socket to connect to, in place of the host and port of an address. */
   readonly socketPath?: string;
   /** Milliseconds after which a request without an answer has failed. */
@@ -141,8 +143,7 @@ export class OpenBaoNode {
   /** Its URL as it was given, with the IP address where the name stands for several servers. */
   readonly address: string;
   readonly #access: Omit<ClusterAccess, 'addresses'>;
-  readonly #url: string;
-  readonly #ip: string | undefined;
+  readonly #route: Route;
   readonly #connection: Connection;
 
   /** @param options `ip`: the one server that is meant by a name of several; `single`: use one connection for all requests */
@@ -153,14 +154,11 @@ export class OpenBaoNode {
   ) {
     const { ip, single = false } = options;
     this.#access = access;
-    this.#url = address.replace(/\/+$/, '');
-    this.#ip = ip;
-    const shown = withoutPassword(this.#url);
+    const { ca, extraCas, socketPath } = access;
+    this.#route = { url: address.replace(/\/+$/, ''), ip, ca, extraCas, socketPath };
+    const shown = withoutPassword(this.#route.url);
     this.address = ip === undefined ? shown : `${shown} (${ip})`;
-    this.#connection = new Connection(
-      { url: this.#url, ip, ca: access.ca, socketPath: access.socketPath },
-      single,
-    );
+    this.#connection = new Connection(this.#route, single);
   }
 
   /** State of this server; needs no token. */
@@ -207,13 +205,12 @@ export class OpenBaoNode {
 
   /** The same server over one new connection, which all its requests share. */
   pinned(): OpenBaoNode {
-    return new OpenBaoNode(this.#access, this.#url, { ip: this.#ip, single: true });
+    return new OpenBaoNode(this.#access, this.#route.url, { ip: this.#route.ip, single: true });
   }
 
   /** One new connection for large answers. */
   snapshotConnection(signal: AbortSignal): SnapshotConnection {
-    const { ca, socketPath } = this.#access;
-    return new SnapshotConnection({ url: this.#url, ip: this.#ip, ca, socketPath }, signal);
+    return new SnapshotConnection(this.#route, signal);
   }
 
   /** Closes all connections, also those in use. */

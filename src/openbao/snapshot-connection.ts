@@ -1,9 +1,8 @@
 import { validateHeaderValue } from 'node:http';
-import net, { isIP } from 'node:net';
+import type { Socket } from 'node:net';
 import { addAbortSignal } from 'node:stream';
-import tls from 'node:tls';
 import { ResponseParser, type ResponseHead } from './response-parser.ts';
-import { trustOf, type Route } from './connection.ts';
+import { connect, type Route } from './connection.ts';
 
 /** Bytes that are read at a time at the most. */
 const READ = 2 ** 16;
@@ -24,7 +23,7 @@ export interface StreamedResponse extends ResponseHead {
  */
 export class SnapshotConnection {
   readonly #host: string;
-  readonly #socket: net.Socket;
+  readonly #socket: Socket;
   #reader = new ResponseParser(() => undefined);
   #failure: Error | undefined;
   #news = Promise.withResolvers<undefined>();
@@ -35,27 +34,12 @@ export class SnapshotConnection {
   readonly #free: Buffer<ArrayBuffer>[] = [];
 
   /** @param signal breaks the connection */
-  constructor({ url, ip, ca, socketPath }: Route, signal: AbortSignal) {
-    const { protocol, hostname, host, port } = new URL(url);
-    const isSecure = protocol === 'https:';
-    const name = hostname.replace(/^\[|\]$/g, '');
-    const options = {
-      ...(socketPath !== undefined && { path: socketPath }),
-      host: ip ?? name,
-      port: Number(port) || (isSecure ? 443 : 80),
-      onread: {
-        buffer: Buffer.allocUnsafeSlow(READ),
-        callback: (length: number, buffer: Uint8Array) => this.#take(buffer as Buffer, length),
-      },
-    };
-    this.#host = host;
-    this.#socket = isSecure
-      ? tls.connect({
-          ...options,
-          ...trustOf(ca),
-          ...(isIP(name) === 0 && { servername: name }),
-        })
-      : net.connect(options);
+  constructor(route: Route, signal: AbortSignal) {
+    this.#host = new URL(route.url).host;
+    this.#socket = connect(route, {
+      buffer: Buffer.allocUnsafeSlow(READ),
+      callback: (length, buffer) => this.#take(buffer as Buffer, length),
+    });
     // Only a regular close ends a body without a length; after an error it is truncated.
     this.#socket.on('end', () => this.#reader.end());
     this.#socket.on('error', (error) => this.#end(error));
