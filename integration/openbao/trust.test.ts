@@ -1,16 +1,15 @@
 import { once } from 'node:events';
 import https from 'node:https';
 import tls from 'node:tls';
-import { expect, test } from '@jest/globals';
+import { describe, expect, test } from '@jest/globals';
 import { responseTo, Connection } from '../../src/openbao/connection.ts';
-import { patientAgents, trustAuthority } from '../../src/stores/common/connection.ts';
+import { SnapshotConnection } from '../../src/openbao/snapshot-connection.ts';
+import { Transport } from '../../src/stores/common/transport.ts';
 import { Authority, authority } from '../servers/certificates.ts';
 import { LocalServer } from '../servers/local-server.ts';
 import { shared } from '../servers/shared.ts';
-import { freshEnvironment } from '../stores/environment.ts';
 
 const server = shared(() => LocalServer.start((_request, response) => response.end(), { tls: true }));
-freshEnvironment();
 
 /** What the server shows, as `openssl s_client` saves it. */
 async function certificate(): Promise<string> {
@@ -43,9 +42,29 @@ test.each(AUTHORITIES)('OpenBao is asked with %s as its CA', async (_what, pem, 
   connection.close();
 });
 
+describe.each(['ca', 'extraCas'])('with %s', (option) => {
+  test.each(AUTHORITIES)('requests and the snapshot reader treat %s alike', async (_what, pem, expected) => {
+    const route = {
+      url: server().address,
+      ...(option === 'ca' ? { ca: await pem() } : { extraCas: [await pem()] }),
+    };
+    const signal = AbortSignal.timeout(30_000);
+    const requests = new Connection(route, false);
+    const reader = new SnapshotConnection(route, signal);
+    const read = reader.get('sys/health').then(
+      ({ status }) => status,
+      () => undefined,
+    );
+    const requested = statusOf(requests.begin({ method: 'GET', path: 'sys/health', headers: {}, signal }));
+    expect(await Promise.all([read, requested])).toEqual([expected, expected]);
+    requests.close();
+    reader.close();
+  });
+});
+
 test.each(AUTHORITIES)('a store is asked with %s as its CA', async (_what, pem, expected) => {
-  trustAuthority(await pem());
-  const agent = patientAgents(5_000).httpsAgent;
+  const transport = new Transport({}, { credentials: { caCert: await pem() }, timeout: 5_000 }, {});
+  const agent = transport.agentFor({ protocol: 'https:' });
   expect(await statusOf(https.request(server().address, { agent }))).toBe(expected);
-  agent.destroy();
+  transport.close();
 });

@@ -9,7 +9,7 @@ export const neverAborted = new AbortController().signal;
 /** A key filter that accepts all keys. */
 export const anyKey = (): boolean => true;
 
-/** Opens a store as the executor does, with what a user gives. */
+/** Opens a store as the executor does, from a user's input. */
 export function openFor(
   target: TargetInput,
   credentials: Readonly<Record<string, string>>,
@@ -17,6 +17,10 @@ export function openFor(
 ): Promise<ObjectStore> {
   return openStore(parseTarget(target), { credentials, timeout });
 }
+
+/** {@link openFor} with as many retries, but short pauses between them: for faults that a test injects. */
+export const openWithFastRetries: typeof openFor = (target, credentials, timeout = 30_000) =>
+  openStore(parseTarget(target), { credentials, timeout, retryDelay: 20 });
 
 /** Writes a whole object in chunks of the size in which a network delivers them. */
 export async function upload(store: ObjectStore, key: string, content: Buffer): Promise<StoredObject> {

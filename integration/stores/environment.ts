@@ -2,17 +2,12 @@ import { afterEach, beforeEach } from '@jest/globals';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import tls from 'node:tls';
 
-/**
- * Gives each test of a file the environment and the trusted authorities of a fresh process: both belong to the whole
- * process, and opening a store with a `caCert` trusts it from then on.
- */
+/** Restores the environment after each test of a file, and removes its temporary files. */
 export function freshEnvironment(): void {
   let before = process.env;
   beforeEach(() => {
     before = { ...process.env };
-    tls.setDefaultCACertificates([...tls.rootCertificates]);
   });
   afterEach(async () => {
     process.env = before;

@@ -6,6 +6,7 @@ import type { IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { GcsRequests, GOOGLE } from '../../src/stores/gcs/client.ts';
 import { identityFor } from '../../src/stores/gcs/credentials.ts';
+import { contextFor } from '../../src/stores/testing/context.ts';
 import { googleAccount } from '../servers/identities.ts';
 import { LocalServer } from '../servers/local-server.ts';
 import { shared } from '../servers/shared.ts';
@@ -115,8 +116,8 @@ function readWithLibrary(): Promise<unknown> {
 
 /** Logs in as for Google's own endpoint, and reads from the local server. */
 async function readWithOurs(credentials: Record<string, string>, impersonated?: string): Promise<void> {
-  const timeout = 30_000;
-  const identity = identityFor(GOOGLE, { credentials, timeout }, impersonated);
+  const context = contextFor(credentials, 30_000);
+  const identity = identityFor(GOOGLE, context, impersonated);
   const endpoint = new URL(google().address);
   const requests = new GcsRequests({
     endpoint,
@@ -124,7 +125,7 @@ async function readWithOurs(credentials: Record<string, string>, impersonated?: 
     project: undefined,
     kmsKey: undefined,
     identity,
-    timeout,
+    transport: context.transport,
   });
   try {
     await requests.bucket(neverAborted).file('one').getMetadata();

@@ -14,15 +14,18 @@ import type { FaultProxy } from '../faults/proxy.ts';
 import { type SeenRequest } from '../faults/proxy.ts';
 import { authority } from '../servers/certificates.ts';
 import { FakeGcsServer } from '../servers/fake-gcs.ts';
+import { ForwardProxy } from '../servers/forward-proxy.ts';
 import { googleAccount } from '../servers/identities.ts';
 import { LocalServer } from '../servers/local-server.ts';
 import { shared } from '../servers/shared.ts';
-import { openFor, neverAborted, upload } from './backups.ts';
+import { openFor, openWithFastRetries, neverAborted, upload } from './backups.ts';
 import { freshEnvironment, temporaryFile } from './environment.ts';
 import { watched } from './watched.ts';
 
 const MIB = 2 ** 20;
 const content = randomBytes(12 * MIB + 5);
+/** For tests in which the number of parts does not matter. */
+const small = content.subarray(0, 20_000);
 const account = googleAccount();
 /** The credentials Secret of somebody with a service account's key. */
 const withKey = { 'credentials.json': account.keyFile };
@@ -131,13 +134,27 @@ describe('identity', () => {
     async function seenWith(file: object, gcs: TargetInput['gcs'] = {}): Promise<(string | undefined)[]> {
       await using behind = await watched(plain());
       const credentials = { ...(await onlyCa()), 'credentials.json': JSON.stringify(file) };
-      await upload(await openFor({ ...behind.target, gcs }, credentials), 'one.snap', content);
+      await upload(await openFor({ ...behind.target, gcs }, credentials), 'one.snap', small);
       return [...tokens(behind.proxy)];
     }
 
     test('GCS-1: is exchanged for a token', async () => {
       expect(await seenWith(user())).toEqual(['Bearer of-the-user']);
       expect(asked.map(({ body }) => body)).toEqual([expect.stringContaining('refresh_token=of-the-login')]);
+    });
+
+    test('reaches the token service through the proxy and with the CA of the store', async () => {
+      await using proxy = await ForwardProxy.start();
+      delete process.env['NO_PROXY'];
+      const file = { 'credentials.json': JSON.stringify(user()) };
+      const target = plain().target(await plain().newBucket(), { proxy: proxy.address() });
+      await using store = await openFor(target, { ...file, ...(await onlyCa()) });
+      await expect(store.head('any', neverAborted)).resolves.toBeUndefined();
+      expect([...proxy.destinations]).toEqual(
+        [google(), plain()].map(({ address }) => new URL(address).host),
+      );
+      await using other = await openFor(target, file);
+      await expect(other.head('any', neverAborted)).rejects.toThrow(/token service.*unknown authority/);
     });
 
     test('bills its quota project, unless the store refuses that', async () => {
@@ -189,8 +206,25 @@ describe('identity', () => {
     process.env['METADATA_SERVER_DETECTION'] = 'assume-present';
     await using behind = await watched(secure());
     const { proxy, target } = behind;
-    await upload(await openFor(target, await onlyCa()), 'one.snap', content);
+    await upload(await openFor(target, await onlyCa()), 'one.snap', small);
     expect([...tokens(proxy)]).toEqual(['Bearer of-the-pod']);
+  });
+
+  test('the metadata server is reached directly, although NO_PROXY does not list it', async () => {
+    await using proxy = await ForwardProxy.start();
+    await using metadata = await LocalServer.start((_request, response) => {
+      response.setHeader('metadata-flavor', 'Google').setHeader('content-type', 'application/json');
+      response.end(JSON.stringify({ access_token: 'of-the-pod', expires_in: 3_600 }));
+    });
+    delete process.env['NO_PROXY'];
+    Object.assign(process.env, {
+      GCE_METADATA_HOST: new URL(metadata.address).host,
+      METADATA_SERVER_DETECTION: 'assume-present',
+      HTTPS_PROXY: proxy.address(),
+    });
+    await using store = await openFor(secure().target(await secure().newBucket()), await onlyCa());
+    await expect(store.head('any', neverAborted)).resolves.toBeUndefined();
+    expect([...proxy.destinations]).toEqual([new URL(secure().address).host]);
   });
 
   test('GCS-2: a projected token is exchanged where GOOGLE_APPLICATION_CREDENTIALS says so', async () => {
@@ -212,7 +246,7 @@ describe('identity', () => {
     process.env['GOOGLE_APPLICATION_CREDENTIALS'] = await temporaryFile('adc.json', JSON.stringify(config));
     await using behind = await watched(secure());
     const { proxy, target } = behind;
-    await upload(await openFor(target, await onlyCa()), 'one.snap', content);
+    await upload(await openFor(target, await onlyCa()), 'one.snap', small);
     expect([...tokens(proxy)]).toEqual(['Bearer exchanged']);
     expect(exchanged.join()).toContain('subject_token=of-the-service-account');
   });
@@ -227,7 +261,7 @@ describe('identity', () => {
     });
     process.env['GCE_METADATA_HOST'] = new URL(metadata.address).host;
     process.env['METADATA_SERVER_DETECTION'] = 'assume-present';
-    const store = await openFor(secure().target(await secure().newBucket()), await onlyCa());
+    const store = await openWithFastRetries(secure().target(await secure().newBucket()), await onlyCa());
     await expect(store.head('any', neverAborted)).resolves.toBeUndefined();
   });
 
@@ -248,7 +282,7 @@ test('snapshots get the storage class, and all that is written is encrypted with
   const { proxy, target } = behind;
   const kmsKey = 'projects/p/locations/eu/keyRings/r/cryptoKeys/k';
   const store = await openFor({ ...target, kmsKey, storageClass: 'NEARLINE' }, {});
-  await upload(store, 'one.snap', content);
+  await upload(store, 'one.snap', small);
   await store.putNew('one.snap.json', Buffer.from('{}'), neverAborted);
   const begun = proxy.requests.filter(({ method }) => method === 'POST');
   expect(begun.map(({ query }) => query.get('kmsKeyName'))).toEqual([kmsKey, kmsKey]);
@@ -278,8 +312,8 @@ describe('GCS-3: gcs.project', () => {
       when: ({ headers }) => headers['x-goog-user-project'] !== undefined,
       respondWith: { status: 403, body: JSON.stringify({ error: { code: 403, message } }) },
     });
-    await upload(await openFor({ ...target, gcs: { project: 'payer' } }, {}), 'one.snap', content);
-    expect(await stored(plain(), target, 'one.snap')).toEqual(content);
+    await upload(await openFor({ ...target, gcs: { project: 'payer' } }, {}), 'one.snap', small);
+    expect(await stored(plain(), target, 'one.snap')).toEqual(small);
   });
 });
 
@@ -296,14 +330,26 @@ test.each([
   expect(proxy.requests.filter(isChunk).map(({ sent }) => sent)).toEqual([5 * MIB, 5 * MIB, 2 * MIB + 5]);
 });
 
+test('an object is read with one request, or with its metadata if the response does not name the generation', async () => {
+  await using behind = await watched(plain());
+  const { proxy, target } = behind;
+  const store = await openFor(target, {});
+  await store.putNew('one.json', Buffer.from('{}'), neverAborted);
+  const read = async (): Promise<string> => text((await store.read('one.json', neverAborted)).chunks);
+  expect(await read()).toBe('{}');
+  expect(proxy.requests.filter(({ method }) => method === 'GET')).toHaveLength(1);
+  proxy.inject({ respondWith: { status: 200, body: '<html>Sign in</html>' }, times: 1 });
+  expect(await read()).toBe('{}');
+});
+
 test('all requests go to the endpoint of the target, whatever the variable of the library says', async () => {
   process.env['STORAGE_EMULATOR_HOST'] = outside().address;
   const target = plain().target(await plain().newBucket());
   const store = await openFor(target, {});
-  await upload(store, 'one.snap', content);
+  await upload(store, 'one.snap', small);
   await store.putNew('one.snap.json', Buffer.from('{}'), neverAborted);
   expect(await Array.fromAsync(store.list('', neverAborted))).toHaveLength(2);
-  expect(await stored(plain(), target, 'one.snap')).toEqual(content);
+  expect(await stored(plain(), target, 'one.snap')).toEqual(small);
 });
 
 test('GCS-5: a private authority is trusted when caCert names it, and only then', async () => {
@@ -326,14 +372,14 @@ describe('faults', () => {
     await using behind = await watched(plain());
     const { proxy, target } = behind;
     proxy.inject({ when: isChunk, request: cutAfter(3 * MIB), times: 2 });
-    await upload(await openFor(target, {}), 'one.snap', content);
+    await upload(await openWithFastRetries(target, {}), 'one.snap', content);
     expect(await stored(plain(), target, 'one.snap')).toEqual(content);
   });
 
   test('a store that falls silent in the middle of an object is asked for the rest', async () => {
     await using behind = await watched(plain());
     const { proxy, target } = behind;
-    const store = await openFor(target, {}, 1_000);
+    const store = await openWithFastRetries(target, {}, 1_000);
     await upload(store, 'one.snap', content);
     proxy.inject({ when: ({ query }) => query.has('alt'), response: stallAfter(4 * MIB), times: 1 });
     expect(await buffer((await store.read('one.snap', neverAborted)).chunks)).toEqual(content);
@@ -366,7 +412,7 @@ describe('faults', () => {
       respondWith: { status: 200, headers: { location } },
       times: 1,
     });
-    await expect(upload(await openFor(behind.target, {}), 'one.snap', content)).rejects.toThrow();
+    await expect(upload(await openFor(behind.target, {}), 'one.snap', small)).rejects.toThrow();
     expect(behind.proxy.requests.filter(isChunk)[0]?.query.get('upload_id')).toBe('here');
   });
 
@@ -374,7 +420,9 @@ describe('faults', () => {
     await using behind = await watched(plain());
     const { proxy, target } = behind;
     proxy.inject({ when: isLastChunk, response: cutAfter(0), times: 1 });
-    await expect(upload(await openFor(target, {}), 'one.snap', content)).resolves.toMatchObject({ parts: 3 });
+    await expect(upload(await openWithFastRetries(target, {}), 'one.snap', content)).resolves.toMatchObject({
+      parts: 3,
+    });
   });
 
   test('bytes that were damaged on the way leave no object', async () => {

@@ -1,6 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { parseTarget } from '../api/parse-target.ts';
 import type { TargetInput } from '../api/target.ts';
+import { Transport } from './common/transport.ts';
 import { openStore } from './open.ts';
 
 const open = (target: TargetInput, credentials = {}): Promise<unknown> =>
@@ -34,15 +35,10 @@ describe('openStore', () => {
   });
 
   test('takes what is empty in the credentials for missing', async () => {
-    const before = { ...process.env };
     const target: TargetInput = { bucket: 'any', region: 'eu-west-1', proxy: 'http://proxy.test' };
-    try {
-      const store = await open(target, { region: '', caCert: '', proxy: '' });
-      expect(store).toMatchObject({ location: 's3://any in eu-west-1' });
-      expect(process.env['HTTPS_PROXY']).toBe('http://proxy.test');
-    } finally {
-      process.env = before;
-    }
+    const credentials = { region: '', caCert: '', proxy: '' };
+    expect(await open(target, credentials)).toMatchObject({ location: 's3://any in eu-west-1' });
+    expect(new Transport(target, { credentials, timeout: 1_000 }).proxies.https).toBe('http://proxy.test');
   });
 
   test('refuses credentials for a folder', async () => {

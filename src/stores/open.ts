@@ -1,7 +1,6 @@
 import { targetSchema, type Provider, type Target } from '../api/target.ts';
 import { Failure } from '../base/failure.ts';
-import { trustAuthority } from './common/connection.ts';
-import { followProxy } from './common/proxy.ts';
+import { Transport } from './common/transport.ts';
 import type { ObjectStore, StoreAccess } from './store.ts';
 
 /** An option of the target that only some providers support. */
@@ -74,25 +73,20 @@ const LIMITED_OPTIONS: readonly LimitedOption[] = [
 /**
  * Opens the store that a target names. Nothing is sent to the store yet, and only the SDK in use is loaded.
  *
- * From then on the whole process trusts the `caCert` of the credentials, and has the proxy in its environment.
+ * The proxy and the `caCert` apply to this store and its login only.
  * @throws {Failure} `config` for an option that the provider does not support, and for credentials that do not fit it
  */
 export async function openStore(target: Target, access: StoreAccess): Promise<ObjectStore> {
   refuseUnsupported(target);
-  // Templates leave unused keys empty.
-  const { caCert, proxy } = access.credentials;
-  if (caCert) trustAuthority(caCert);
-  if (target.provider !== 'file')
-    followProxy(proxy || target.proxy, proxy ? 'credentials: proxy' : 'target.proxy');
+  if (target.provider === 'file') return new (await import('./file/store.ts')).FileStore(target, access);
+  const context = { ...access, transport: new Transport(target, access) };
   switch (target.provider) {
     case 's3':
-      return new (await import('./s3/store.ts')).S3Store(target, access);
+      return new (await import('./s3/store.ts')).S3Store(target, context);
     case 'gcs':
-      return new (await import('./gcs/store.ts')).GcsStore(target, access);
+      return new (await import('./gcs/store.ts')).GcsStore(target, context);
     case 'azure':
-      return new (await import('./azure/store.ts')).AzureStore(target, access);
-    case 'file':
-      return new (await import('./file/store.ts')).FileStore(target, access);
+      return new (await import('./azure/store.ts')).AzureStore(target, context);
   }
 }
 

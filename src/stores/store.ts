@@ -123,4 +123,6 @@ export interface StoreAccess {
   readonly credentials: StoreCredentials;
   /** Milliseconds without data after which a request counts as failed, and is retried within limits. */
   readonly timeout: number;
+  /** Milliseconds before the first retry of a request, doubled for each further one. The default is 500. */
+  readonly retryDelay?: number;
 }

@@ -1,6 +1,7 @@
 import { StorageSharedKeyCredential } from '@azure/storage-blob';
 import { describe, expect, test } from '@jest/globals';
 import { parseTarget } from '../../api/parse-target.ts';
+import { contextFor } from '../testing/context.ts';
 import { accountFor, blobService, type Account } from './credentials.ts';
 
 const accountKey = Buffer.from('a key').toString('base64');
@@ -8,7 +9,7 @@ const connectionString = `DefaultEndpointsProtocol=https;AccountName=acct;Accoun
 
 const account = (credentials: Record<string, string>, endpoint?: string): Account => {
   const target = parseTarget({ provider: 'azure', bucket: 'b', endpoint, azure: { storageAccount: 'acct' } });
-  return accountFor(target, { credentials, timeout: 1_000 });
+  return accountFor(target, contextFor(credentials));
 };
 
 describe('accountFor', () => {

@@ -1,10 +1,13 @@
 import { AnonymousCredential, StorageSharedKeyCredential } from '@azure/storage-blob';
+import type { Agent } from 'node:http';
 import { isIP } from 'node:net';
+import type { StoreCredentials } from '../../api/credentials.ts';
 import type { Target } from '../../api/target.ts';
 import { Failure, messageOf } from '../../base/failure.ts';
 import { withTimeout, untilAborted } from '../../base/time.ts';
 import { formatDuration } from '../../base/units.ts';
-import type { StoreAccess } from '../store.ts';
+import { directAgent } from '../common/connection.ts';
+import type { StoreContext, Transport } from '../common/transport.ts';
 
 /** The address of a storage account, and the login to it. */
 export interface Account {
@@ -20,7 +23,8 @@ export interface Account {
  * Secret, its `sasToken`, the service principal with its `tenantId`, `clientId` and `clientSecret`, the identity of the pod.
  * @throws {Failure} `config` for credentials that are malformed, or for another account
  */
-export function accountFor({ azure, endpoint }: Target, { credentials, timeout }: StoreAccess): Account {
+export function accountFor({ azure, endpoint }: Target, context: StoreContext): Account {
+  const { credentials } = context;
   const name = azure.storageAccount ?? '';
   const { accountKey, connectionString, sasToken } = credentials;
   if (accountKey && connectionString) {
@@ -38,11 +42,11 @@ export function accountFor({ azure, endpoint }: Target, { credentials, timeout }
       hint: 'Other logins send a token, which is only done over https.',
     });
   }
-  const credential = principal ? servicePrincipal(principal, service, timeout) : podIdentity(timeout);
+  const credential = principal ? servicePrincipal(principal, service, context) : podIdentity(context);
   return { service, credential };
 }
 
-function principalIn(secret: StoreAccess['credentials']): ServicePrincipal | undefined {
+function principalIn(secret: StoreCredentials): ServicePrincipal | undefined {
   const { tenantId, clientId, clientSecret } = secret;
   if (tenantId && clientId && clientSecret) return { tenantId, clientId, clientSecret };
   const missing = (['tenantId', 'clientId', 'clientSecret'] as const).filter((key) => !secret[key]);
@@ -150,10 +154,9 @@ const AUTHORITIES: readonly (readonly [string, string])[] = [
 /**
  * The identity of the pod: workload identity where AZURE_FEDERATED_TOKEN_FILE names its token, else the managed identity
  * of the node.
- * @param timeout milliseconds within which a token must come
  */
-function podIdentity(timeout: number, environment = process.env): TokenSource {
-  return lazyTokenSource(() => findIdentity(environment), timeout, {
+function podIdentity({ timeout, transport }: StoreContext, environment = process.env): TokenSource {
+  return lazyTokenSource(() => findIdentity(environment, transport), timeout, {
     silence:
       'Give accountKey, or allow egress to login.microsoftonline.com or to the metadata server 169.254.169.254.',
     refusal: 'Put accountKey in the credentials Secret, or give the ServiceAccount of the pod an identity.',
@@ -163,12 +166,11 @@ function podIdentity(timeout: number, environment = process.env): TokenSource {
 /**
  * A service principal that logs in with its secret, at AZURE_AUTHORITY_HOST or the authority of the store's cloud.
  * @param service address of the store
- * @param timeout milliseconds within which a token must come
  */
 function servicePrincipal(
   { tenantId, clientId, clientSecret }: ServicePrincipal,
   service: string,
-  timeout: number,
+  { timeout, transport }: StoreContext,
 ): TokenSource {
   const { hostname } = new URL(service);
   const authorityHost =
@@ -177,7 +179,7 @@ function servicePrincipal(
     const { ClientSecretCredential } = await import('@azure/identity');
     return new ClientSecretCredential(tenantId, clientId, clientSecret, {
       ...(authorityHost !== undefined && { authorityHost }),
-      disableInstanceDiscovery: isPrivate(authorityHost),
+      ...loginOptions(authorityHost, transport),
     });
   };
   return lazyTokenSource(login, timeout, {
@@ -220,15 +222,28 @@ function lazyTokenSource(make: () => Promise<TokenSource>, timeout: number, hint
   };
 }
 
-async function findIdentity(environment: NodeJS.ProcessEnv): Promise<TokenSource> {
+async function findIdentity(environment: NodeJS.ProcessEnv, transport: Transport): Promise<TokenSource> {
   const { ManagedIdentityCredential, WorkloadIdentityCredential } = await import('@azure/identity');
   const clientId = environment['AZURE_CLIENT_ID'];
   if (!environment['AZURE_FEDERATED_TOKEN_FILE']) {
-    return new ManagedIdentityCredential(clientId ? { clientId } : {});
+    // The library keeps its first agent for the whole process, so this cannot be the agent of a store.
+    const agent = directAgent(
+      environment['IDENTITY_ENDPOINT'] ?? environment['AZURE_POD_IDENTITY_AUTHORITY_HOST'] ?? '',
+    );
+    return new ManagedIdentityCredential({ ...(clientId && { clientId }), agent });
   }
-  return new WorkloadIdentityCredential({
-    disableInstanceDiscovery: isPrivate(environment['AZURE_AUTHORITY_HOST']),
-  });
+  return new WorkloadIdentityCredential(loginOptions(environment['AZURE_AUTHORITY_HOST'], transport));
+}
+
+/** How the library reaches an authority; Microsoft's own if undefined. */
+function loginOptions(
+  authority: string | undefined,
+  transport: Transport,
+): { disableInstanceDiscovery: boolean; agent: Agent } {
+  return {
+    disableInstanceDiscovery: isPrivate(authority),
+    agent: transport.loginAgentFor({ protocol: 'https:' }, 'ALL_PROXY'),
+  };
 }
 
 /** Whether an authority is not Microsoft's: the library would ask Microsoft about it. */

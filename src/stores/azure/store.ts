@@ -10,19 +10,11 @@ import type { Agent } from 'node:http';
 import { buffer } from 'node:stream/consumers';
 import type { Target } from '../../api/target.ts';
 import { Failure, messageOf } from '../../base/failure.ts';
-import { patientAgent } from '../common/connection.ts';
 import { MEANINGS } from '../common/failure.ts';
 import { Requests } from '../common/requests.ts';
+import type { StoreContext } from '../common/transport.ts';
 import { PartUpload } from '../common/upload.ts';
-import type {
-  KeyFilter,
-  ObjectBody,
-  ObjectInfo,
-  ObjectStore,
-  StoreAccess,
-  StaleUploads,
-  Upload,
-} from '../store.ts';
+import type { KeyFilter, ObjectBody, ObjectInfo, ObjectStore, StaleUploads, Upload } from '../store.ts';
 import { accountFor } from './credentials.ts';
 import { AZURE, isExisting, isRefused, lacksPermission } from './failure.ts';
 import { AzureUpload, crc64, type BlobMarks } from './upload.ts';
@@ -45,7 +37,6 @@ export class AzureStore implements ObjectStore {
   readonly location: string;
   readonly parallel: ObjectStore['parallel'];
   readonly #requests: Requests;
-  readonly #agent: Agent;
   readonly #client: ContainerClient;
   readonly #sending: { readonly partSize: number; readonly concurrency: number; readonly timeout: number };
   readonly #marks: BlobMarks;
@@ -55,23 +46,22 @@ export class AzureStore implements ObjectStore {
    * Opens a container. Nothing is sent yet.
    * @throws {Failure} `config` for credentials or a tier that cannot be used
    */
-  constructor(target: Target, access: StoreAccess) {
+  constructor(target: Target, context: StoreContext) {
     const { partSize, concurrency, tags, storageClass, azure } = target;
     const { encryptionScope, container: name = target.bucket } = azure;
-    const { timeout } = access;
-    const { service, credential, signature } = accountFor(target, access);
+    const { timeout, transport } = context;
+    const { service, credential, signature } = accountFor(target, context);
     const uri = `azure://${name}`;
     this.location = `${uri} at ${service}`;
     this.parallel = { parts: concurrency };
     this.#tier = tierOf(storageClass);
     this.#marks = { ...(tags && { tags }), ...(encryptionScope !== undefined && { encryptionScope }) };
     this.#sending = { partSize, concurrency, timeout };
-    this.#requests = new Requests({ uri, location: this.location, dialect: AZURE });
-    this.#agent = patientAgent(new URL(service), timeout);
+    this.#requests = new Requests({ uri, location: this.location, dialect: AZURE, transport });
     // We retry ourselves: the client waits 4 s before its first retry, and repeats what cannot succeed. Its types do not say
     // that it accepts an agent.
     const options: StoragePipelineOptions & { agent: Agent } = {
-      agent: this.#agent,
+      agent: transport.agentFor(new URL(service)),
       retryOptions: { maxTries: 1 },
     };
     const url = `${service}/${encodeURIComponent(name)}${signature === undefined ? '' : `?${signature}`}`;
@@ -178,7 +168,7 @@ export class AzureStore implements ObjectStore {
   }
 
   close(): void {
-    this.#agent.destroy();
+    this.#requests.close();
   }
 
   [Symbol.asyncDispose](): Promise<void> {

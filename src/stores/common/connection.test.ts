@@ -4,7 +4,7 @@ import http from 'node:http';
 import https from 'node:https';
 import net, { type AddressInfo } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { patientAgent } from './connection.ts';
+import { Transport } from './transport.ts';
 
 const servers: net.Server[] = [];
 const tunnels: Duplex[] = [];
@@ -15,13 +15,7 @@ afterEach(() => {
 
 function agentBehind(proxy: net.Server, url: URL, timeout: number): http.Agent {
   const address = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
-  const before = process.env;
-  process.env = { http_proxy: address, https_proxy: address };
-  try {
-    return patientAgent(url, timeout);
-  } finally {
-    process.env = before;
-  }
+  return new Transport({ proxy: address }, { credentials: {}, timeout }, {}).agentFor(url);
 }
 
 test('breaks a connection on which nothing moves, and says for how long', async () => {
@@ -29,7 +23,9 @@ test('breaks a connection on which nothing moves, and says for how long', async 
   servers.push(server);
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const url = new URL(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
-  const request = http.request(url, { agent: patientAgent(url, 50) }).end();
+  const request = http
+    .request(url, { agent: new Transport({}, { credentials: {}, timeout: 50 }, {}).agentFor(url) })
+    .end();
   await expect(once(request, 'response')).rejects.toMatchObject({
     code: 'ETIMEDOUT',
     message: 'no data for 50 ms',

@@ -1,6 +1,6 @@
 import { Failure, messageOf, type FailureCode, type FailureDetails } from '../../base/failure.ts';
 import { formatDuration } from '../../base/units.ts';
-import { connectionProblem } from './proxy.ts';
+import { connectionProblem, type Proxies } from './proxy.ts';
 
 /** What an answer means. */
 export interface Meaning {
@@ -54,6 +54,8 @@ export interface Subject {
   readonly subject: string;
   /** The permission that the request needs, by the store's name. */
   readonly permission?: string | undefined;
+  /** Those of the store, so that a message can name the one that failed. */
+  readonly proxies?: Proxies;
 }
 
 /** How one provider reports errors. */
@@ -73,7 +75,7 @@ export function storeFailure(error: unknown, dialect: Dialect, about: Subject, n
   if (error instanceof Failure) return error;
   const { location, subject } = about;
   const special = dialect.special?.(error, about);
-  const lost = special ? undefined : connectionFailure(error, location);
+  const lost = special ? undefined : connectionFailure(error, location, about.proxies);
   if (lost) return lost;
   const answer = dialect.responseIn(error);
   const meaning =
@@ -159,8 +161,8 @@ function faultMayPass(error: unknown): boolean {
  * The failure for a connection to a store that could not be made or broke; undefined for an error of any other kind.
  * @param location where the store is, for people
  */
-export function connectionFailure(error: unknown, location: string): Failure | undefined {
-  const trouble = connectionProblem(error);
+export function connectionFailure(error: unknown, location: string, proxies?: Proxies): Failure | undefined {
+  const trouble = connectionProblem(error, proxies);
   if (trouble === undefined) return undefined;
   const hint = trouble.untrusted
     ? 'Add the CA certificate that signed it to the credentials Secret, as caCert.'

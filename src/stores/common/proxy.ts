@@ -1,4 +1,3 @@
-import http from 'node:http';
 import { isIPv4 } from 'node:net';
 import { Failure, messageOf } from '../../base/failure.ts';
 import { networkProblem, type NetworkProblem } from '../../base/network.ts';
@@ -16,33 +15,35 @@ const ON_THE_NODE = [
   'fd00:ec2::23',
 ];
 
-const VARIABLES = ['https_proxy', 'HTTPS_PROXY', 'http_proxy', 'HTTP_PROXY'];
+/** The proxies of one store. The URLs can contain a password. */
+export interface Proxies {
+  /** For https:// URLs. */
+  readonly https: string | undefined;
+  /** For http:// URLs. */
+  readonly http: string | undefined;
+  /** Hosts that are reached directly, in the form in which Node reads NO_PROXY. */
+  readonly exceptions: string;
+}
 
 /**
- * Sends all requests to stores, and to the services that issue tokens for them, through a proxy: the given one, else those
- * in HTTPS_PROXY and HTTP_PROXY. NO_PROXY applies to both.
- *
- * This sets the environment, because the SDKs' own clients for tokens look only there. Connections to OpenBao ignore it: they
- * never use a proxy.
+ * The given proxy, else those in HTTPS_PROXY and HTTP_PROXY. NO_PROXY applies to both.
  * @param name what the user calls the setting, for messages
  * @throws {Failure} `config` for an invalid address; the message does not show it, because it can contain a password
  */
-export function followProxy(proxy: string | undefined, name: string, environment = process.env): void {
-  const given = proxy && httpProxy(proxy, name);
-  for (const variable of VARIABLES) {
-    const address = environment[variable];
-    const url = given || (address && checked(address, variable));
-    if (url) environment[variable] = url;
-  }
-  if (!VARIABLES.some((variable) => environment[variable])) return;
-  // SDKs use this agent for metadata services. With NODE_USE_ENV_PROXY it uses the proxies that were set at the start, without
-  // the exceptions below.
-  http.globalAgent = new http.Agent({ keepAlive: true, timeout: 5_000 });
+export function proxiesFor(proxy: string | undefined, name: string, environment: NodeJS.ProcessEnv): Proxies {
+  const given = proxy ? httpProxy(proxy, name) : undefined;
+  const fromEnvironment = (variable: string): string | undefined => {
+    const spelling = [variable.toLowerCase(), variable].find((each) => environment[each]);
+    return spelling && checked(environment[spelling] ?? '', spelling);
+  };
   const exceptions = (environment['no_proxy'] || environment['NO_PROXY'] || '')
     .split(/[\s,]+/)
     .flatMap(inAllForms);
-  const all = [...new Set([...exceptions, ...ON_THE_NODE])].filter((host) => host !== '').join();
-  Object.assign(environment, { NO_PROXY: all, no_proxy: all });
+  return {
+    https: given ?? fromEnvironment('HTTPS_PROXY'),
+    http: given ?? fromEnvironment('HTTP_PROXY'),
+    exceptions: [...new Set([...exceptions, ...ON_THE_NODE])].filter((host) => host !== '').join(),
+  };
 }
 
 /** An entry of NO_PROXY with all that it means to curl: for Node, a name does not include its subdomains, and subnets do not exist. */
@@ -91,28 +92,28 @@ function unusable(name: string): Failure {
 }
 
 /** What is wrong with the connection to a store, including proxies; undefined for an error of any other kind. */
-export function connectionProblem(error: unknown, environment = process.env): NetworkProblem | undefined {
+export function connectionProblem(error: unknown, proxies?: Proxies): NetworkProblem | undefined {
   const refusal = proxyRefusal(error);
   if (refusal !== undefined) return refusal;
-  const trouble = networkProblem(error);
-  if (trouble === undefined) return undefined;
-  const words = messageOf(error);
-  const proxy = VARIABLES.map((variable) => URL.parse(environment[variable] ?? '')).find(
-    (url) => url && (words.endsWith(`:${url.port || 80}`) || words.endsWith(` ${url.hostname}`)),
-  );
-  return proxy ? { ...trouble, description: `the proxy ${proxy.origin}: ${trouble.description}` } : trouble;
+  const problem = networkProblem(error);
+  if (problem === undefined) return undefined;
+  const message = messageOf(error);
+  const proxy = [proxies?.https, proxies?.http]
+    .map((address) => URL.parse(address ?? ''))
+    .find((url) => url && (message.endsWith(`:${url.port || 80}`) || message.endsWith(` ${url.hostname}`)));
+  return proxy ? { ...problem, description: `the proxy ${proxy.origin}: ${problem.description}` } : problem;
 }
 
-/** How Node says that a proxy refused to connect to the store. The message contains no user or password. */
+/** How Node reports that a proxy refused to connect to the store. The message contains no user or password. */
 const REFUSAL = /tunnel to (\S+) via (\S+?)\/?: HTTP\/\S+ (\d+)\s*(.*)/;
 
 function proxyRefusal(error: unknown): NetworkProblem | undefined {
   if (!Error.isError(error)) return undefined;
   if ((error as NodeJS.ErrnoException).code !== 'ERR_PROXY_TUNNEL') return proxyRefusal(error.cause);
   const [, store = '', proxy = '', status = '', reason = ''] = REFUSAL.exec(error.message) ?? [];
-  if (status === '') return { description: 'the proxy does not answer', retryable: true };
+  if (status === '') return { description: 'the proxy does not respond', retryable: true };
   return {
-    description: `the proxy ${proxy} answers ${status} ${reason}`.trim(),
+    description: `the proxy ${proxy} responds with ${status} ${reason}`.trim(),
     hint:
       status === '407'
         ? 'Put the URL with user and password in the credentials Secret, under the key proxy.'

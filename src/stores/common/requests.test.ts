@@ -1,15 +1,21 @@
 import { expect, test } from '@jest/globals';
+import { contextFor } from '../testing/context.ts';
 import type { Dialect } from './failure.ts';
 import { Requests } from './requests.ts';
 
-const answers: Dialect = {
+const dialect: Dialect = {
   responseIn: (error) => {
     const { status, message } = error as { status: number; message: string };
     return { status, message };
   },
   names: { 404: { code: 'object-missing', description: 'there is no such object' } },
 };
-const requests = new Requests({ uri: 'x://bucket', location: 'x://bucket at http://x', dialect: answers });
+const requests = new Requests({
+  uri: 'x://bucket',
+  location: 'x://bucket at http://x',
+  dialect,
+  transport: contextFor().transport,
+});
 const purpose = { key: 'one.snap', signal: new AbortController().signal };
 const refuse = (status: number): Promise<never> =>
   Promise.reject(Object.assign(new Error('words'), { status }));

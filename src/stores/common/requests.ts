@@ -1,9 +1,10 @@
 import { Failure } from '../../base/failure.ts';
 import { retry, sleep, untilAborted } from '../../base/time.ts';
 import { retryable, storeFailure, type Dialect } from './failure.ts';
+import type { Transport } from './transport.ts';
 
-/** How often a request is tried, and milliseconds before the second try: about 15 s in all. */
-const RETRIES = { attempts: 6, firstDelay: 500 } as const;
+/** How often a request is tried. With the default delay, that takes about 15 s. */
+const ATTEMPTS = 6;
 
 /** What a request is for. */
 export interface Purpose {
@@ -21,6 +22,7 @@ export interface Bucket {
   /** Where the store is, for people: `s3://bucket at https://…`. */
   readonly location: string;
   readonly dialect: Dialect;
+  readonly transport: Transport;
 }
 
 /** An object that is being read, for {@link Requests.resume}. */
@@ -39,11 +41,13 @@ export class Requests {
   readonly location: string;
   readonly #uri: string;
   readonly #dialect: Dialect;
+  readonly #transport: Transport;
 
-  constructor({ uri, location, dialect }: Bucket) {
+  constructor({ uri, location, dialect, transport }: Bucket) {
     this.location = location;
     this.#uri = uri;
     this.#dialect = dialect;
+    this.#transport = transport;
   }
 
   /** The URI of an object, or of the bucket. */
@@ -58,7 +62,12 @@ export class Requests {
       // The SDKs follow the signal only once they have credentials, and fetching those may take long.
       const attempt = (number: number): Promise<T> => untilAborted(() => send(number), signal);
       const worthwhile = (error: unknown): boolean => retryable(error, this.#dialect);
-      return await retry(attempt, { ...RETRIES, shouldRetry: worthwhile, signal });
+      return await retry(attempt, {
+        attempts: ATTEMPTS,
+        firstDelay: this.#transport.retryDelay,
+        shouldRetry: worthwhile,
+        signal,
+      });
     } catch (error) {
       signal.throwIfAborted();
       throw this.#explain(error, purpose);
@@ -98,10 +107,15 @@ export class Requests {
         if (!retryable(error, this.#dialect)) throw this.#explain(error, reading);
         broken = error;
       }
-      if (offset > bytes || fruitless + 1 >= RETRIES.attempts) throw this.#explain(broken, reading);
+      if (offset > bytes || fruitless + 1 >= ATTEMPTS) throw this.#explain(broken, reading);
       body = undefined;
-      await sleep(RETRIES.firstDelay * 2 ** fruitless, signal);
+      await sleep(this.#transport.retryDelay * 2 ** fruitless, signal);
     }
+  }
+
+  /** Closes all connections. */
+  close(): void {
+    this.#transport.close();
   }
 
   #explain(error: unknown, { key, permission }: Purpose): Failure {
@@ -109,6 +123,7 @@ export class Requests {
       location: this.location,
       subject: this.uriOf(key),
       permission,
+      proxies: this.#transport.proxies,
     });
   }
 }

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import http, { type IncomingHttpHeaders } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
+import { contextFor } from '../testing/context.ts';
 import { GcsRequests } from './client.ts';
 
 test('objects are asked for as they are stored, never compressed on the way', async () => {
@@ -18,11 +19,10 @@ test('objects are asked for as they are stored, never compressed on the way', as
     project: undefined,
     kmsKey: undefined,
     identity: () => Promise.resolve({}),
-    timeout: 10_000,
+    transport: contextFor({}, 10_000).transport,
   });
   try {
-    const file = requests.bucket(new AbortController().signal).file('one.snap');
-    const content = await buffer(file.createReadStream({ validation: false, decompress: false }));
+    const content = await buffer(await requests.download('one.snap', new AbortController().signal));
     expect(content.toString()).toBe('a snapshot');
     expect(seen).toEqual([expect.objectContaining({ 'accept-encoding': 'identity' })]);
   } finally {

@@ -2,8 +2,9 @@ import http from 'node:http';
 import https from 'node:https';
 import { Storage, type Bucket, type File } from '@google-cloud/storage';
 import { gaxios, PassThroughClient } from 'google-auth-library';
-import { patientAgent, sliced } from '../common/connection.ts';
+import { sliced } from '../common/connection.ts';
 import { Requests } from '../common/requests.ts';
+import type { Transport } from '../common/transport.ts';
 import type { Identity } from './credentials.ts';
 import { GOOGLE_CLOUD, readJson, Refusal } from './failure.ts';
 
@@ -31,7 +32,7 @@ export interface GcsRequestsOptions {
   /** The key that encrypts what is written, instead of the bucket's. */
   readonly kmsKey: string | undefined;
   readonly identity: Identity;
-  readonly timeout: number;
+  readonly transport: Transport;
 }
 
 /** Passes each request of the library to {@link GcsRequests.send}. */
@@ -62,12 +63,12 @@ export class GcsRequests extends Requests {
   #mayBill = true;
 
   constructor(options: GcsRequestsOptions) {
-    const { endpoint, bucket, timeout } = options;
+    const { endpoint, bucket, transport } = options;
     const uri = `gs://${bucket}`;
     const location = `${uri}${endpoint.origin === GOOGLE.origin ? '' : ` at ${endpoint.origin}`}`;
-    super({ uri, location, dialect: GOOGLE_CLOUD });
+    super({ uri, location, dialect: GOOGLE_CLOUD, transport });
     this.#options = options;
-    this.#agent = patientAgent(endpoint, timeout);
+    this.#agent = transport.agentFor(endpoint);
   }
 
   /** The bucket, for requests that end with `signal`: the methods of the library accept none. */
@@ -92,6 +93,22 @@ export class GcsRequests extends Requests {
     return this.bucket(signal).file(key, { preconditionOpts, ...(kmsKey && { kmsKeyName: kmsKey }) });
   }
 
+  /**
+   * Requests the content of an object, once.
+   * @param from the generation, and the offset in it; without it, the whole live version
+   */
+  async download(
+    key: string,
+    signal: AbortSignal,
+    from?: { readonly generation: string; readonly offset: number },
+  ): Promise<http.IncomingMessage> {
+    const { endpoint, bucket } = this.#options;
+    const url = new URL(`/storage/v1/b/${bucket}/o/${encodeURIComponent(key)}?alt=media`, endpoint);
+    if (from) url.searchParams.set('generation', from.generation);
+    const headers = from?.offset ? { range: `bytes=${from.offset}-` } : {};
+    return (await this.send<http.IncomingMessage>({ url, headers, responseType: 'stream' }, signal)).data;
+  }
+
   /** Sends one request once. Rejects with a {@link Refusal} or an error of the connection. */
   async send<T>(request: gaxios.GaxiosOptions, signal: AbortSignal): Promise<gaxios.GaxiosResponse<T>> {
     const billed = this.#mayBill;
@@ -107,11 +124,6 @@ export class GcsRequests extends Requests {
       this.#mayBill = false;
       return this.send(request, signal);
     }
-  }
-
-  /** Closes kept connections. */
-  close(): void {
-    this.#agent.destroy();
   }
 
   /** The token, and the project to bill: that of the target, else the quota project of the credentials. */

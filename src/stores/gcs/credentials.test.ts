@@ -1,6 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { generateKeyPairSync } from 'node:crypto';
 import { decodeJwt } from 'jose';
+import { contextFor } from '../testing/context.ts';
 import { identityFor } from './credentials.ts';
 
 const { privateKey } = generateKeyPairSync('rsa', {
@@ -24,20 +25,20 @@ const http = new URL('http://gcs:4443');
 
 const identity = (json?: unknown): ReturnType<typeof identityFor> => {
   const text = typeof json === 'string' ? json : JSON.stringify(json);
-  return identityFor(http, { credentials: { ...(text && { 'credentials.json': text }) }, timeout: 1_000 });
+  return identityFor(http, contextFor(text ? { 'credentials.json': text } : {}));
 };
 
 describe('identityFor', () => {
   test('names the key that has the file of credentials.json', () => {
     const credentials = { 'key.json': JSON.stringify(key), caCert: 'x' };
-    expect(() => identityFor(http, { credentials, timeout: 1_000 })).toThrow(
+    expect(() => identityFor(http, contextFor(credentials))).toThrow(
       expect.objectContaining({ hint: expect.stringContaining('The Secret has key.json') }),
     );
   });
 
   test('passes over keys that are for other stores', async () => {
     const credentials = { accessKeyId: 'minio', secretAccessKey: 'minio123' };
-    await expect(identityFor(http, { credentials, timeout: 1_000 })(signal)).resolves.toEqual({});
+    await expect(identityFor(http, contextFor(credentials))(signal)).resolves.toEqual({});
   });
 
   test('takes a key whose id was left empty', async () => {

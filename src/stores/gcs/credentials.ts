@@ -1,9 +1,11 @@
-import { gcpMetadata, GoogleAuth, JWT, type AuthClient } from 'google-auth-library';
+import { gaxios, gcpMetadata, GoogleAuth, JWT, type AuthClient } from 'google-auth-library';
 import { Failure, messageOf } from '../../base/failure.ts';
 import { withTimeout, untilAborted } from '../../base/time.ts';
 import { formatDuration } from '../../base/units.ts';
+import { directAgent } from '../common/connection.ts';
 import { connectionFailure, LoginFailure, isRetryableStatus } from '../common/failure.ts';
-import type { StoreAccess } from '../store.ts';
+import type { Proxies } from '../common/proxy.ts';
+import type { StoreContext, Transport } from '../common/transport.ts';
 import { accountIn, impersonate, isGoogle, routeKey, SCOPES } from './accounts.ts';
 
 /** Gives the headers that authenticate a request. */
@@ -16,18 +18,15 @@ export type Identity = (signal: AbortSignal) => Promise<Record<string, string>>;
  * @param account the service account to impersonate, if any
  * @throws {Failure} `config` if `credentials.json` cannot be used, naming its field, or has another name
  */
-export function identityFor(
-  endpoint: URL,
-  { credentials, timeout }: StoreAccess,
-  account?: string,
-): Identity {
+export function identityFor(endpoint: URL, context: StoreContext, account?: string): Identity {
+  const { credentials, transport } = context;
   const store = account === undefined ? endpoint : undefined;
   const acting = (source: AuthClient): AuthClient =>
-    account === undefined ? source : impersonate(source, { account });
+    withTransport(account === undefined ? source : impersonate(source, { account }), transport);
   const json = credentials['credentials.json'];
   if (json !== undefined) {
     const client = acting(accountIn(json, store));
-    return bounded(() => client.getRequestHeaders(), timeout);
+    return bounded(() => client.getRequestHeaders(), context);
   }
   const [misnamed] = Object.entries(credentials).find(([, value]) => value.startsWith('{')) ?? [];
   if (misnamed !== undefined) {
@@ -38,7 +37,16 @@ export function identityFor(
   if (endpoint.protocol === 'http:') return () => Promise.resolve({});
   const find = async (): Promise<AuthClient> => acting(await defaultAccount(store));
   const mayBeAnonymous = account === undefined && !isGoogle(endpoint);
-  return bounded(fromEnvironment(find, mayBeAnonymous), timeout);
+  return bounded(fromEnvironment(find, mayBeAnonymous), context);
+}
+
+/** Makes a client, and the clients that it impersonates with, fetch their tokens through the proxy and with the CA of the store. */
+function withTransport(client: AuthClient, transport: Transport): AuthClient {
+  client.transporter.defaults.agent = (url) => transport.loginAgentFor(url);
+  // The library creates it without our options if it reads the file itself.
+  const { sourceClient } = client as { sourceClient?: AuthClient };
+  if (sourceClient) withTransport(sourceClient, transport);
+  return client;
 }
 
 type Source = () => Promise<Headers>;
@@ -64,6 +72,8 @@ function fromEnvironment(find: () => Promise<AuthClient>, mayBeAnonymous: boolea
 
 /** Application Default Credentials. */
 async function defaultAccount(store: URL | undefined): Promise<AuthClient> {
+  // Requests to the metadata server take no options, and would use HTTPS_PROXY. Only they use this shared client.
+  gaxios.instance.defaults.agent ??= directAgent;
   // Without a project the library asks several servers for one, and nothing here needs it.
   const auth = new GoogleAuth({ projectId: 'unused', scopes: [...SCOPES] });
   const client = await auth.getClient();
@@ -72,7 +82,7 @@ async function defaultAccount(store: URL | undefined): Promise<AuthClient> {
 }
 
 /** Token services can be silent for ever, so the store's timeout applies to them too. */
-function bounded(source: Source, timeout: number): Identity {
+function bounded(source: Source, { timeout, transport }: StoreContext): Identity {
   const late = (): Failure =>
     new Failure('store-login', `no Google credentials: no response for ${formatDuration(timeout)}`, {
       hint:
@@ -85,17 +95,17 @@ function bounded(source: Source, timeout: number): Identity {
       return Object.fromEntries(await withTimeout(asked, timeout, late));
     } catch (error) {
       signal.throwIfAborted();
-      throw explain(error);
+      throw explain(error, transport.proxies);
     }
   };
 }
 
-function explain(error: unknown): Failure {
+function explain(error: unknown, proxies: Proxies): Failure {
   if (error instanceof Failure) return error;
   const host = URL.parse(String((error as { config?: { url?: URL } }).config?.url))?.host;
   const message = messageOf(error);
   return (
-    connectionFailure(error, `Google's token service${host ? ` at ${host}` : ''}`) ??
+    connectionFailure(error, `Google's token service${host ? ` at ${host}` : ''}`, proxies) ??
     new LoginFailure(`no Google credentials: ${message}`, {
       retryable: mayPass(error),
       hint: message.includes('invalid_grant')

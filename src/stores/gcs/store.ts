@@ -1,11 +1,12 @@
-import { addAbortSignal, type Readable } from 'node:stream';
+import type { IncomingMessage } from 'node:http';
 import type { GetFilesOptions } from '@google-cloud/storage';
 import type { Target } from '../../api/target.ts';
 import { Failure } from '../../base/failure.ts';
 import { crc32c, encodeCrc } from '../common/checksum.ts';
 import { MEANINGS } from '../common/failure.ts';
+import type { StoreContext } from '../common/transport.ts';
 import { PartUpload } from '../common/upload.ts';
-import type { ObjectBody, ObjectInfo, ObjectStore, StoreAccess, StaleUploads, Upload } from '../store.ts';
+import type { ObjectBody, ObjectInfo, ObjectStore, StaleUploads, Upload } from '../store.ts';
 import { GcsRequests, GOOGLE, type GcsObject } from './client.ts';
 import { identityFor } from './credentials.ts';
 import { isExisting } from './failure.ts';
@@ -30,12 +31,12 @@ export class GcsStore implements ObjectStore {
    * Opens a bucket. Nothing is sent yet.
    * @throws {Failure} `config` for an endpoint or credentials that cannot be used
    */
-  constructor(target: Target, access: StoreAccess) {
+  constructor(target: Target, context: StoreContext) {
     const { bucket, gcs, partSize, kmsKey, storageClass } = target;
-    const { timeout } = access;
+    const { timeout, transport } = context;
     const endpoint = endpointOf(target);
-    const identity = identityFor(endpoint, access, gcs.impersonateServiceAccount);
-    this.#requests = new GcsRequests({ endpoint, bucket, project: gcs.project, kmsKey, identity, timeout });
+    const identity = identityFor(endpoint, context, gcs.impersonateServiceAccount);
+    this.#requests = new GcsRequests({ endpoint, bucket, project: gcs.project, kmsKey, identity, transport });
     this.#timeout = timeout;
     this.#storageClass = storageClass;
     this.#partSize = partSize - (partSize % CHUNK_UNIT);
@@ -84,28 +85,18 @@ export class GcsStore implements ObjectStore {
   }
 
   async read(key: string, signal: AbortSignal): Promise<ObjectBody> {
-    const object = await this.#describe(key, signal);
-    if (!object) {
-      const { code, description } = MEANINGS.objectMissing;
-      throw new Failure(code, `${this.#requests.uriOf(key)}: ${description}`);
-    }
+    const requests = this.#requests;
+    const purpose = { permission: 'storage.objects.get', key, signal };
+    let first = await requests.ask(purpose, () => requests.download(key, signal));
+    const named = versionIn(first);
+    if (named === undefined) first.destroy();
+    const { generation, size } = named ?? (await this.#require(key, signal));
     // The generation pins the content: a part that is requested later is of the same object.
-    const { generation } = object;
-    const file = this.#requests.bucket(signal).file(key, { generation });
-    const openAt = (start: number): Readable =>
-      addAbortSignal(
-        signal,
-        file.createReadStream({ validation: false, decompress: false, ...(start > 0 && { start }) }),
-      );
-    const bytes = Number(object.size);
-    const chunks = this.#requests.resume(openAt(0), {
-      permission: 'storage.objects.get',
-      key,
-      signal,
-      bytes,
-      openAt: (offset) => Promise.resolve(openAt(offset)),
-    });
-    return { bytes, chunks };
+    const openAt = (offset: number): Promise<IncomingMessage> =>
+      requests.download(key, signal, { generation, offset });
+    if (named === undefined) first = await requests.ask(purpose, () => openAt(0));
+    const bytes = Number(size);
+    return { bytes, chunks: requests.resume(first, { ...purpose, bytes, openAt }) };
   }
 
   async *list(prefix: string, signal: AbortSignal): AsyncGenerator<ObjectInfo> {
@@ -143,12 +134,26 @@ export class GcsStore implements ObjectStore {
     return Promise.resolve();
   }
 
+  async #require(key: string, signal: AbortSignal): Promise<GcsObject> {
+    const object = await this.#describe(key, signal);
+    if (object) return object;
+    const { code, description } = MEANINGS.objectMissing;
+    throw new Failure(code, `${this.#requests.uriOf(key)}: ${description}`);
+  }
+
   async #describe(key: string, signal: AbortSignal): Promise<GcsObject | undefined> {
     const file = this.#requests.bucket(signal).file(key);
     const purpose = { permission: 'storage.objects.get', key, signal };
     const answer = await this.#requests.askUnlessMissing(purpose, () => file.getMetadata());
     return answer?.[0] as GcsObject | undefined;
   }
+}
+
+/** The generation and size that a download names; undefined if a proxy has removed them, or has sent a page of its own. */
+function versionIn({ headers }: IncomingMessage): Pick<GcsObject, 'generation' | 'size'> | undefined {
+  const generation = headers['x-goog-generation'];
+  const size = headers['x-goog-stored-content-length'] ?? headers['content-length'];
+  return typeof generation === 'string' && typeof size === 'string' ? { generation, size } : undefined;
 }
 
 function endpointOf(target: Target): URL {

@@ -5,6 +5,7 @@ import {
 } from '@aws-sdk/credential-providers';
 import type { S3ClientConfig } from '@aws-sdk/client-s3';
 import type { Target } from '../../api/target.ts';
+import type { Transport } from '../common/transport.ts';
 
 /** Gives the SDK credentials, and new ones before they expire. */
 export type CredentialsProvider = Extract<
@@ -19,7 +20,7 @@ export interface AccessKey {
   readonly sessionToken?: string;
 }
 
-/** How to log in. AWS's token service is reached like the store, since the SDK passes on the connections of its client. */
+/** How to log in. */
 export interface Identity {
   readonly keys: AccessKey | undefined;
   /** Assumed with the pod's web identity. */
@@ -27,13 +28,15 @@ export interface Identity {
   /** Assumed with the credentials that the others give. */
   readonly assumeRole: Target['assumeRole'];
   readonly region: string;
+  /** For STS and SSO. The SDK reaches the metadata services of nodes and containers with agents of its own. */
+  readonly transport: Transport;
 }
 
 const SESSION = 'openbao-backup';
 
 /** The role for the pod's web identity, or, without one, what the SDK finds; and the role to assume with that or the keys. */
-export function providerFor({ keys, roleArn, assumeRole, region }: Identity): CredentialsProvider {
-  const clientConfig = { region };
+export function providerFor({ keys, roleArn, assumeRole, region, transport }: Identity): CredentialsProvider {
+  const clientConfig = { region, requestHandler: transport.agents };
   const found = (): CredentialsProvider =>
     roleArn === undefined
       ? fromNodeProviderChain({ clientConfig })

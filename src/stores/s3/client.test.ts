@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { parseTarget } from '../../api/parse-target.ts';
+import { contextFor } from '../testing/context.ts';
 import { S3Requests } from './client.ts';
 
 const signal = new AbortController().signal;
@@ -7,7 +8,7 @@ const signal = new AbortController().signal;
 /** Requests that the store answers with this error. */
 function refusedWith(error: object): S3Requests {
   const credentials = { accessKeyId: 'one', secretAccessKey: 'two' };
-  const requests = new S3Requests(parseTarget({ bucket: 'backups' }), { credentials, timeout: 1_000 });
+  const requests = new S3Requests(parseTarget({ bucket: 'backups' }), contextFor(credentials));
   requests.client.send = () => Promise.reject(Object.assign(new Error('refused'), error));
   return requests;
 }

@@ -2,10 +2,10 @@ import { HeadObjectCommand, S3Client, type HeadObjectCommandOutput } from '@aws-
 import { Readable } from 'node:stream';
 import type { Target } from '../../api/target.ts';
 import { Failure } from '../../base/failure.ts';
-import { patientAgents, sliced } from '../common/connection.ts';
+import { sliced } from '../common/connection.ts';
 import { MEANINGS } from '../common/failure.ts';
 import { Requests, type Purpose } from '../common/requests.ts';
-import type { StoreAccess } from '../store.ts';
+import type { StoreContext } from '../common/transport.ts';
 import { s3Credentials } from './credentials.ts';
 import { encryptionFailure, encryptionOf, type Encryption } from './encryption.ts';
 import { ignoreForbidden, s3Dialect, statusOf } from './failure.ts';
@@ -26,15 +26,16 @@ export class S3Requests extends Requests {
   readonly #encryption: Encryption;
 
   /** @throws {Failure} `config` for credentials that are incomplete or do not fit the target */
-  constructor(target: Target, access: StoreAccess) {
+  constructor(target: Target, context: StoreContext) {
+    const { transport } = context;
     const { bucket } = target;
-    const region = access.credentials.region || target.region;
+    const region = context.credentials.region || target.region;
     // That address serves one region, and redirects requests for other buckets. The SDK knows where they are.
     const isElsewhere = target.endpoint === 'https://s3.amazonaws.com' && region !== 'us-east-1';
     const endpoint = isElsewhere ? undefined : target.endpoint;
     const uri = `s3://${bucket}`;
     const location = `${uri} ${endpoint === undefined ? `in ${region}` : `at ${endpoint}`}`;
-    super({ uri, location, dialect: s3Dialect(region) });
+    super({ uri, location, dialect: s3Dialect(region), transport });
     this.bucket = bucket;
     this.#encryption = encryptionOf(target);
     this.#secure = !endpoint?.startsWith('http:');
@@ -42,8 +43,8 @@ export class S3Requests extends Requests {
       region,
       ...(endpoint !== undefined && { endpoint }),
       forcePathStyle: target.usePathStyle,
-      credentials: s3Credentials(target, access),
-      requestHandler: patientAgents(access.timeout),
+      credentials: s3Credentials(target, context),
+      requestHandler: transport.agents,
       // We send the checksums ourselves, and older stores reject headers that they do not know.
       requestChecksumCalculation: 'WHEN_REQUIRED',
       responseChecksumValidation: 'WHEN_REQUIRED',

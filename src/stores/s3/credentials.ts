@@ -1,9 +1,9 @@
 import type { S3ClientConfig } from '@aws-sdk/client-s3';
-import { loginKeysIn } from '../../api/credentials.ts';
+import { loginKeysIn, type StoreCredentials } from '../../api/credentials.ts';
 import type { Target } from '../../api/target.ts';
 import { Failure, messageOf } from '../../base/failure.ts';
 import { connectionFailure, LoginFailure, isRetryableStatus } from '../common/failure.ts';
-import type { StoreAccess } from '../store.ts';
+import type { StoreContext } from '../common/transport.ts';
 import type { AccessKey, CredentialsProvider, Identity } from './ambient.ts';
 import { statusOf } from './failure.ts';
 
@@ -17,7 +17,7 @@ type Credentials = NonNullable<S3ClientConfig['credentials']>;
  */
 export function s3Credentials(
   { roleArn, assumeRole, region }: Target,
-  { credentials }: StoreAccess,
+  { credentials, transport }: StoreContext,
 ): Credentials {
   const keys = staticKeys(credentials);
   if (keys !== undefined && roleArn !== undefined) {
@@ -28,10 +28,10 @@ export function s3Credentials(
     });
   }
   if (keys !== undefined && assumeRole === undefined) return keys;
-  return explained({ keys, roleArn, assumeRole, region: credentials.region || region });
+  return explained({ keys, roleArn, assumeRole, region: credentials.region || region, transport });
 }
 
-function staticKeys(secret: StoreAccess['credentials']): AccessKey | undefined {
+function staticKeys(secret: StoreCredentials): AccessKey | undefined {
   const given = loginKeysIn('s3', Object.keys(secret));
   if (given.length === 0) return undefined;
   const { accessKeyId, secretAccessKey, sessionToken } = secret;
@@ -66,7 +66,7 @@ function explained(identity: Identity): CredentialsProvider {
       )(options);
     } catch (error) {
       throw (
-        connectionFailure(error, "AWS's token service") ??
+        connectionFailure(error, "AWS's token service", identity.transport.proxies) ??
         new LoginFailure(`no AWS credentials: ${messageOf(error)}`, {
           retryable: mayPass(error),
           hint: hintFor(identity, error),

@@ -16,16 +16,9 @@ import type { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import type { Target } from '../../api/target.ts';
 import { Failure } from '../../base/failure.ts';
+import type { StoreContext } from '../common/transport.ts';
 import { PartUpload } from '../common/upload.ts';
-import type {
-  KeyFilter,
-  ObjectBody,
-  ObjectInfo,
-  ObjectStore,
-  StoreAccess,
-  StaleUploads,
-  Upload,
-} from '../store.ts';
+import type { KeyFilter, ObjectBody, ObjectInfo, ObjectStore, StaleUploads, Upload } from '../store.ts';
 import { S3Requests } from './client.ts';
 import type { Encryption } from './encryption.ts';
 import { blameStorageClass, ignoreForbidden, statusOf } from './failure.ts';
@@ -49,10 +42,10 @@ export class S3Store implements ObjectStore {
    * Opens a bucket. Nothing is sent yet.
    * @throws {Failure} `config` for credentials that are incomplete or do not fit the target
    */
-  constructor(target: Target, access: StoreAccess) {
-    this.#requests = new S3Requests(target, access);
+  constructor(target: Target, context: StoreContext) {
+    this.#requests = new S3Requests(target, context);
     this.#target = target;
-    this.#timeout = access.timeout;
+    this.#timeout = context.timeout;
     this.#endpointInDoubt =
       URL.parse(target.endpoint ?? '')?.hostname.startsWith(`${target.bucket}.`) ?? false;
     this.location = this.#requests.location;
@@ -185,7 +178,7 @@ export class S3Store implements ObjectStore {
   }
 
   close(): void {
-    this.#requests.client.destroy();
+    this.#requests.close();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
