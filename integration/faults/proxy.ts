@@ -31,6 +31,8 @@ export interface Fault {
   readonly when?: (request: SeenRequest) => boolean;
   /** How many requests it hits; all of them unless given. */
   readonly times?: number;
+  /** Parameters that are added to the query. Only for requests whose query is not signed. */
+  readonly query?: Readonly<Record<string, string>>;
   /** Happens to what the client sends. */
   readonly request?: BodyFault;
   /** Happens to what the server answers. */
@@ -108,6 +110,7 @@ export class FaultProxy implements AsyncDisposable {
         response.writeHead(fault.respondWith.status, fault.respondWith.headers).end(fault.respondWith.body);
         return;
       }
+      if (fault.query) request.url = withQuery(request.url ?? '/', fault.query);
       const respondWith = await this.#pass(request, seen, { fault: fault.request, signal: gone.signal });
       await giveBack(respondWith, response, { seen, fault: fault.response, signal: gone.signal });
     } catch {
@@ -157,6 +160,10 @@ export class FaultProxy implements AsyncDisposable {
     pipeline(Readable.from(counted(suffer(body, harm), count)), sent).catch(() => request.resume());
     return answered;
   }
+}
+
+function withQuery(target: string, query: Readonly<Record<string, string>>): string {
+  return `${target}${target.includes('?') ? '&' : '?'}${new URLSearchParams(query).toString()}`;
 }
 
 /** What happens to one direction of a request. */

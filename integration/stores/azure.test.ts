@@ -1,11 +1,4 @@
-import {
-  AccountSASPermissions,
-  AccountSASResourceTypes,
-  AccountSASServices,
-  BlobServiceClient,
-  generateAccountSASQueryParameters,
-  StorageSharedKeyCredential,
-} from '@azure/storage-blob';
+import { BlobServiceClient } from '@azure/storage-blob';
 import { describe, expect, test } from '@jest/globals';
 import { randomBytes } from 'node:crypto';
 import type { RequestListener } from 'node:http';
@@ -14,15 +7,19 @@ import { cutAfter, flipByte, throttle } from '../faults/body-faults.ts';
 import type { FaultProxy } from '../faults/proxy.ts';
 import { type SeenRequest } from '../faults/proxy.ts';
 import { AzuriteServer } from '../servers/azurite.ts';
+import { ForwardProxy } from '../servers/forward-proxy.ts';
 import { tokenIssuer } from '../servers/identities.ts';
 import { LocalServer } from '../servers/local-server.ts';
 import { shared } from '../servers/shared.ts';
-import { openFor, neverAborted, upload } from './backups.ts';
+import { openFor, openWithFastRetries, neverAborted, upload } from './backups.ts';
 import { freshEnvironment, temporaryFile } from './environment.ts';
+import { signatureFor } from './sas.ts';
 import { watched } from './watched.ts';
 
 const MIB = 2 ** 20;
 const content = randomBytes(12 * MIB + 5);
+/** For tests in which the number of parts does not matter. */
+const small = content.subarray(0, 20_000);
 
 freshEnvironment();
 const plain = shared(() => AzuriteServer.start());
@@ -50,17 +47,17 @@ describe('identity', () => {
   test('AZ-1: accountKey signs every request', async () => {
     await using behind = await watched(plain());
     const { proxy, target } = behind;
-    await upload(await openFor(target, plain().credentials), 'one.snap', content);
+    await upload(await openFor(target, plain().credentials), 'one.snap', small);
     expect(schemes(proxy)).toEqual([`SharedKey ${plain().account}`]);
-    expect(await stored(plain(), target.bucket, 'one.snap')).toEqual(content);
+    expect(await stored(plain(), target.bucket, 'one.snap')).toEqual(small);
   });
 
   test('AZ-2: connectionString gives the key, and the address where the target names none', async () => {
     const target = plain().target(await plain().newBucket());
     delete target.endpoint;
     const store = await openFor(target, { connectionString: plain().connectionString });
-    await upload(store, 'one.snap', content);
-    expect(await stored(plain(), target.bucket, 'one.snap')).toEqual(content);
+    await upload(store, 'one.snap', small);
+    expect(await stored(plain(), target.bucket, 'one.snap')).toEqual(small);
   });
 
   test("AZ-3: without a key the pod's federated token is exchanged for one of the store", async () => {
@@ -83,6 +80,22 @@ describe('identity', () => {
     await expectUploadWithToken({ tenantId: 'tenant', clientId: 'application', clientSecret: 'its-secret' });
     const login = new URLSearchParams(asked[0]);
     expect([login.get('client_id'), login.get('client_secret')]).toEqual(['application', 'its-secret']);
+  });
+
+  test('Entra ID is reached through the proxy and with the CA of the store', async () => {
+    await using authority = await entraId([]);
+    await using proxy = await ForwardProxy.start();
+    process.env['AZURE_AUTHORITY_HOST'] = authority.address;
+    const { caCert = '' } = secure().credentials;
+    const principal = { tenantId: 'tenant', clientId: 'behind-a-proxy', clientSecret: 'its-secret' };
+    const target = secure().target(await secure().newBucket());
+    await using store = await openFor({ ...target, proxy: proxy.address() }, { ...principal, caCert });
+    await expect(store.head('any', neverAborted)).resolves.toBeUndefined();
+    expect([...proxy.destinations]).toEqual(
+      [authority, secure()].map(({ address }) => new URL(address).host),
+    );
+    await using other = await openFor(target, principal);
+    await expect(other.head('any', neverAborted)).rejects.toMatchObject({ code: 'store-login' });
   });
 
   test('AZ-3: without either, the managed identity of the node is asked for', async () => {
@@ -144,9 +157,9 @@ describe('identity', () => {
     await using behind = await watched(secure());
     const { proxy, target } = behind;
     const { caCert = '' } = secure().credentials;
-    await upload(await openFor(target, { ...credentials, caCert }), 'one.snap', content);
+    await upload(await openFor(target, { ...credentials, caCert }), 'one.snap', small);
     expect(schemes(proxy).every((scheme) => scheme.startsWith('Bearer '))).toBe(true);
-    expect(await stored(secure(), target.bucket, 'one.snap')).toEqual(content);
+    expect(await stored(secure(), target.bucket, 'one.snap')).toEqual(small);
   }
 });
 
@@ -157,7 +170,7 @@ test('snapshots get tier and tags, manifests the tags, and both the encryption s
   const azure = { storageAccount: plain().account, encryptionScope: 'backups' };
   const options = { azure, storageClass: 'cool', tags: { team: 'platform' } };
   const store = await openFor({ ...target, ...options }, plain().credentials);
-  await upload(store, 'one.snap', content);
+  await upload(store, 'one.snap', small);
   await store.putNew('one.snap.json', Buffer.from('{}'), neverAborted);
   const owner = BlobServiceClient.fromConnectionString(plain().connectionString).getContainerClient(bucket);
   const blobs = [owner.getBlobClient('one.snap'), owner.getBlobClient('one.snap.json')];
@@ -203,8 +216,8 @@ test('a tier whose blobs cannot be compared is refused', async () => {
 test('AZ-5: azure.container is used in place of bucket', async () => {
   const container = await plain().newBucket();
   const target = plain().target('not-there', { azure: { storageAccount: plain().account, container } });
-  await upload(await openFor(target, plain().credentials), 'one.snap', content);
-  expect(await stored(plain(), container, 'one.snap')).toEqual(content);
+  await upload(await openFor(target, plain().credentials), 'one.snap', small);
+  expect(await stored(plain(), container, 'one.snap')).toEqual(small);
 });
 
 test.each([
@@ -249,18 +262,10 @@ test.each(['sasToken', 'connectionString'])(
   'credentials in %s that may only write make a proven backup all the same',
   async (field) => {
     const target = plain().target(await plain().newBucket());
-    const signature = generateAccountSASQueryParameters(
-      {
-        expiresOn: new Date(Date.now() + 3_600_000),
-        permissions: AccountSASPermissions.parse('wc'),
-        services: AccountSASServices.parse('b').toString(),
-        resourceTypes: AccountSASResourceTypes.parse('o').toString(),
-      },
-      new StorageSharedKeyCredential(plain().account, plain().credentials['accountKey'] ?? ''),
-    );
+    const signature = signatureFor(plain(), 'wc', 'o');
     const credentials = {
-      sasToken: `?${signature.toString()}`,
-      connectionString: `BlobEndpoint=${plain().address};SharedAccessSignature=${signature.toString()}`,
+      sasToken: `?${signature}`,
+      connectionString: `BlobEndpoint=${plain().address};SharedAccessSignature=${signature}`,
     }[field];
     const result = await upload(await openFor(target, { [field]: credentials ?? '' }), 'one.snap', content);
     expect(result.provenBy).toBe(
@@ -272,11 +277,11 @@ test.each(['sasToken', 'connectionString'])(
 test('an object in the archive tier is told from one that is broken', async () => {
   const target = plain().target(await plain().newBucket());
   const store = await openFor(target, plain().credentials);
-  await upload(store, 'one.snap', content);
+  await upload(store, 'one.snap', small);
   const owner = BlobServiceClient.fromConnectionString(plain().connectionString);
   await owner.getContainerClient(target.bucket).getBlobClient('one.snap').setAccessTier('Archive');
   await expect(store.read('one.snap', neverAborted)).rejects.toMatchObject({ code: 'object-archived' });
-  await expect(store.head('one.snap', neverAborted)).resolves.toMatchObject({ bytes: content.length });
+  await expect(store.head('one.snap', neverAborted)).resolves.toMatchObject({ bytes: small.length });
 });
 
 describe('faults', () => {
@@ -284,7 +289,7 @@ describe('faults', () => {
     await using behind = await watched(plain());
     const { proxy, target } = behind;
     proxy.inject({ when: is('PUT', 'block'), request: flipByte(1_000), times: 1 });
-    await upload(await openFor(target, plain().credentials), 'one.snap', content);
+    await upload(await openWithFastRetries(target, plain().credentials), 'one.snap', content);
     expect(proxy.requests.filter(({ status }) => status === 400)).toHaveLength(1);
     expect(await stored(plain(), target.bucket, 'one.snap')).toEqual(content);
   });
@@ -293,7 +298,7 @@ describe('faults', () => {
     await using behind = await watched(plain());
     const { proxy, target } = behind;
     proxy.inject({ when: is('PUT', 'blocklist'), response: cutAfter(0), times: 1 });
-    await upload(await openFor(target, plain().credentials), 'one.snap', content);
+    await upload(await openWithFastRetries(target, plain().credentials), 'one.snap', content);
     expect(await stored(plain(), target.bucket, 'one.snap')).toEqual(content);
   });
 
@@ -301,7 +306,7 @@ describe('faults', () => {
     await using behind = await watched(plain());
     const { proxy, target } = behind;
     proxy.inject({ when: is('GET', 'blocklist'), respondWith: { status: 400 } });
-    const attempt = upload(await openFor(target, plain().credentials), 'one.snap', content);
+    const attempt = upload(await openFor(target, plain().credentials), 'one.snap', small);
     await expect(attempt).rejects.toMatchObject({ code: 'store-failed' });
     expect(await stored(plain(), target.bucket, 'one.snap')).toBeUndefined();
   });

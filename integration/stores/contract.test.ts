@@ -1,25 +1,33 @@
+import { PutObjectCommand } from '@aws-sdk/client-s3';
 import { describe, expect, test } from '@jest/globals';
 import { randomBytes } from 'node:crypto';
+import { mkdir, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import type { TargetInput } from '../../src/api/target.ts';
 import type { ObjectInfo, ObjectStore, Upload } from '../../src/stores/store.ts';
 import { cutAfter } from '../faults/body-faults.ts';
+import { FaultProxy } from '../faults/proxy.ts';
 import { AzuriteServer } from '../servers/azurite.ts';
 import { FakeGcsServer } from '../servers/fake-gcs.ts';
 import { Folder } from '../servers/folder.ts';
 import { LocalServer } from '../servers/local-server.ts';
 import { MinioServer } from '../servers/minio.ts';
+import { S3Server } from '../servers/s3-server.ts';
 import { startSeaweedFs } from '../servers/seaweedfs.ts';
 import { shared } from '../servers/shared.ts';
 import type { StoreServer } from '../servers/store-server.ts';
 import { until } from '../servers/until.ts';
-import { anyKey, openFor, neverAborted, upload, without } from './backups.ts';
-import { freshEnvironment } from './environment.ts';
+import { anyKey, openFor, openWithFastRetries, neverAborted, upload, without } from './backups.ts';
+import { signatureFor } from './sas.ts';
 import { watched } from './watched.ts';
 
 const MIB = 2 ** 20;
 /** Two full parts and a bit. */
 const CONTENT = randomBytes(10 * MIB + 12_345);
+/** Just enough for one part to be sent before the commit. */
+const ONE_PART = CONTENT.subarray(0, 5 * MIB + 1);
+const SMALL = CONTENT.subarray(0, 12_345);
 
 interface Kind {
   readonly name: string;
@@ -30,11 +38,23 @@ interface Kind {
   readonly sweeps: boolean;
   /** Whether an administrator's write creates a bucket that is missing. */
   readonly createsBuckets?: boolean;
+  /** For servers whose pages have no limit, or a high one: the query that sets it to 10, and credentials that allow adding that. */
+  readonly paging?: {
+    readonly query: Readonly<Record<string, string>>;
+    readonly credentials: (server: StoreServer) => Readonly<Record<string, string>>;
+  };
 }
 
 const S3 = { stranger: { secretAccessKey: 'of somebody else' }, sweeps: true };
-const GCS = { sweeps: false };
-const AZURE = { stranger: { accountKey: randomBytes(64).toString('base64') }, sweeps: true };
+const GCS = { sweeps: false, paging: { query: { maxResults: '10' }, credentials: () => ({}) } };
+const AZURE = {
+  stranger: { accountKey: randomBytes(64).toString('base64') },
+  sweeps: true,
+  paging: {
+    query: { maxresults: '10' },
+    credentials: (server: StoreServer) => ({ sasToken: signatureFor(server, 'rl', 'co') }),
+  },
+};
 
 const KINDS: readonly Kind[] = [
   { name: 's3 over http', start: () => MinioServer.start(), ...S3 },
@@ -47,9 +67,8 @@ const KINDS: readonly Kind[] = [
   { name: 'file', start: () => Folder.start(), sweeps: true },
 ];
 
-freshEnvironment();
-
-describe.each(KINDS)('ObjectStore: $name', ({ start, stranger, sweeps, createsBuckets }) => {
+describe.each(KINDS)('ObjectStore: $name', (kind) => {
+  const { name, start, stranger, sweeps, createsBuckets, paging } = kind;
   const server = shared(start);
 
   /** A store with a bucket of its own. */
@@ -78,20 +97,20 @@ describe.each(KINDS)('ObjectStore: $name', ({ start, stranger, sweeps, createsBu
 
   test('lets a read end after its beginning, and gives the whole object to the next one', async () => {
     const store = await fresh();
-    await upload(store, 'one.snap', CONTENT);
+    await upload(store, 'one.snap', ONE_PART);
     const run = new AbortController();
     for await (const chunk of (await store.read('one.snap', run.signal)).chunks) {
-      expect(chunk.equals(CONTENT.subarray(0, chunk.length))).toBe(true);
+      expect(chunk.equals(ONE_PART.subarray(0, chunk.length))).toBe(true);
       break;
     }
     run.abort();
-    expect((await content(store, 'one.snap')).equals(CONTENT)).toBe(true);
+    expect((await content(store, 'one.snap')).equals(ONE_PART)).toBe(true);
   });
 
   test('leaves nothing of an upload that was given up', async () => {
     const store = await fresh();
     const begun = await store.begin('ns/one.snap', neverAborted);
-    await begun.write(CONTENT);
+    await begun.write(ONE_PART);
     await expect(begun.abort()).resolves.toBeUndefined();
     expect(await keys(store)).toEqual([]);
   });
@@ -110,13 +129,13 @@ describe.each(KINDS)('ObjectStore: $name', ({ start, stranger, sweeps, createsBu
 
   test('never replaces an object', async () => {
     const store = await fresh();
-    await upload(store, 'one.snap', CONTENT);
+    await upload(store, 'one.snap', SMALL);
     await store.putNew('one.json', Buffer.from('first'), neverAborted);
     const taken = { code: 'object-exists' };
     await expect(upload(store, 'one.snap', Buffer.from('second'))).rejects.toMatchObject(taken);
     await expect(store.putNew('one.snap', Buffer.from('second'), neverAborted)).rejects.toMatchObject(taken);
     await expect(store.putNew('one.json', Buffer.from('second'), neverAborted)).rejects.toMatchObject(taken);
-    expect(await content(store, 'one.snap')).toEqual(CONTENT);
+    expect(await content(store, 'one.snap')).toEqual(SMALL);
     expect((await content(store, 'one.json')).toString()).toBe('first');
   });
 
@@ -152,9 +171,9 @@ describe.each(KINDS)('ObjectStore: $name', ({ start, stranger, sweeps, createsBu
     for (const name of names) await store.putNew(name, Buffer.from(name), neverAborted);
     expect((await keys(store)).sort()).toEqual(names);
     for (const name of names) expect((await content(store, name)).toString()).toBe(name);
-    await upload(store, 'großes Objekt + 1%.snap', CONTENT);
+    await upload(store, 'großes Objekt + 1%.snap', ONE_PART);
     expect(await store.head('großes Objekt + 1%.snap', neverAborted)).toMatchObject({
-      bytes: CONTENT.length,
+      bytes: ONE_PART.length,
     });
   });
 
@@ -177,7 +196,7 @@ describe.each(KINDS)('ObjectStore: $name', ({ start, stranger, sweeps, createsBu
     const store = await fresh();
     const left = await store.begin('ours/left.snap', neverAborted);
     const others = await store.begin('others/busy.snap', neverAborted);
-    for (const begun of [left, others]) await begun.write(CONTENT);
+    for (const begun of [left, others]) await begun.write(ONE_PART);
     const [past, future] = [-1, 1].map((hours) => new Date(Date.now() + hours * 3_600_000)) as [Date, Date];
     expect(await store.abortStaleUploads('ours/', past, neverAborted, anyKey)).toEqual({
       ended: [],
@@ -191,13 +210,13 @@ describe.each(KINDS)('ObjectStore: $name', ({ start, stranger, sweeps, createsBu
       return (!sweeps || ended.length > 0) && ended;
     };
     const foreign = await store.begin('ours/foreign.tar', neverAborted);
-    await foreign.write(CONTENT);
+    await foreign.write(ONE_PART);
     expect(await until('the upload is swept', swept)).toEqual(sweeps ? ['ours/left.snap'] : []);
     await others.commit();
-    expect(await content(store, 'others/busy.snap')).toEqual(CONTENT);
+    expect(await content(store, 'others/busy.snap')).toEqual(ONE_PART);
     await left.abort();
     await foreign.commit();
-    expect(await content(store, 'ours/foreign.tar')).toEqual(CONTENT);
+    expect(await content(store, 'ours/foreign.tar')).toEqual(ONE_PART);
     await store.delete('ours/foreign.tar', neverAborted);
     expect(await keys(store)).toEqual(['others/busy.snap']);
   });
@@ -212,8 +231,8 @@ describe.each(KINDS)('ObjectStore: $name', ({ start, stranger, sweeps, createsBu
   if (createsBuckets) {
     test('keeps what is written to a missing bucket, which the server creates', async () => {
       const store = await toMissingBucket();
-      await upload(store, 'one.snap', CONTENT);
-      expect((await content(store, 'one.snap')).equals(CONTENT)).toBe(true);
+      await upload(store, 'one.snap', SMALL);
+      expect((await content(store, 'one.snap')).equals(SMALL)).toBe(true);
     });
   } else {
     test('refuses to write to a missing bucket', async () => {
@@ -234,53 +253,47 @@ describe.each(KINDS)('ObjectStore: $name', ({ start, stranger, sweeps, createsBu
       await expect(store.putNew('one.json', Buffer.from('x'), neverAborted)).rejects.toMatchObject(refused);
     });
   }
-});
 
-// Once for each store: what fills the bucket takes long, and the pages of a list are the same over TLS.
-describe.each(KINDS.filter(({ name }) => !name.endsWith('https')))('long lists: $name', ({ start }) => {
-  const server = shared(start);
+  // Pages are the same over TLS.
+  if (!name.endsWith('https')) {
+    test('lists three pages of objects in order, and none from beside the prefix', async () => {
+      const bucket = await server().newBucket();
+      const length = 2 * (paging ? 10 : 1_000) + 1;
+      const wanted = Array.from({ length }, (_, i) => `ns/cluster/${String(i).padStart(5, '0')}.json`);
+      const foreign = ['a', 'ns/cluste', 'ns/cluster-2/1.json', 'ns/cluster.json', 'ns/clusters/1.json', 'z'];
+      const before = Date.now();
+      await all([...foreign, ...wanted].reverse(), await fastWriter(server(), bucket));
+      const found = await listInPages(server(), bucket, kind);
+      expect(found.map(({ key }) => key)).toEqual(wanted);
+      expect(found.every(({ key, bytes }) => bytes === key.length)).toBe(true);
+      // The store's clock is this machine's here; some report full seconds only.
+      expect(found.every(({ modified }) => modified.getTime() >= before - 2_000)).toBe(true);
+    }, 600_000);
+  }
 
-  test('lists more than 2,500 objects in order, and none from beside the prefix', async () => {
-    const target = server().target(await server().newBucket());
-    const store = await openFor(target, server().credentials);
-    const wanted = Array.from({ length: 2_501 }, (_, i) => `ns/cluster/${String(i).padStart(5, '0')}.json`);
-    const foreign = ['a', 'ns/cluste', 'ns/cluster-2/1.json', 'ns/cluster.json', 'ns/clusters/1.json', 'z'];
-    const before = Date.now();
-    await all([...foreign, ...wanted].reverse(), (key) => store.putNew(key, Buffer.from(key), neverAborted));
-    const found = await Array.fromAsync(store.list('ns/cluster/', neverAborted));
-    expect(found.map(({ key }) => key)).toEqual(wanted);
-    expect(found.every(({ key, bytes }) => bytes === key.length)).toBe(true);
-    // The store's clock is this machine's here; some tell full seconds only.
-    expect(found.every(({ modified }) => modified.getTime() >= before - 2_000)).toBe(true);
-  }, 600_000);
-});
-
-describe.each(KINDS.filter(({ name }) => name.endsWith('https')))('private authority: $name', ({ start }) => {
-  const server = shared(start);
-
-  test('says that nobody gave the CA, and how to give it', async () => {
-    const target = server().target(await server().newBucket());
-    const store = await openFor(target, without(server().credentials, 'caCert'));
-    await expect(keys(store)).rejects.toMatchObject({
-      code: 'store-unreachable',
-      message: expect.stringContaining('unknown authority'),
-      hint: expect.stringContaining('caCert'),
+  if (name.endsWith('https')) {
+    test('reports a missing private CA, and how to provide it', async () => {
+      const target = server().target(await server().newBucket());
+      const store = await openFor(target, without(server().credentials, 'caCert'));
+      await expect(keys(store)).rejects.toMatchObject({
+        code: 'store-unreachable',
+        message: expect.stringContaining('unknown authority'),
+        hint: expect.stringContaining('caCert'),
+      });
     });
-  });
-});
+  }
 
-describe.each(KINDS.filter(({ name }) => name.endsWith('http')))('a line that breaks: $name', ({ start }) => {
-  const server = shared(start);
-
-  test('a read goes on where it broke', async () => {
-    await using behind = await watched(server());
-    const store = await openFor(behind.target, server().credentials);
-    await upload(store, 'one.snap', CONTENT);
-    // Some stores are asked about the object first, with an answer that is shorter.
-    behind.proxy.inject({ when: ({ method }) => method === 'GET', response: cutAfter(4 * MIB), times: 3 });
-    expect(await content(store, 'one.snap')).toEqual(CONTENT);
-    expect(behind.proxy.requests.filter(({ received }) => received === 4 * MIB).length).toBeGreaterThan(1);
-  });
+  if (name.endsWith('http')) {
+    test('resumes a read where the connection broke', async () => {
+      await using behind = await watched(server());
+      const store = await openWithFastRetries(behind.target, server().credentials);
+      const object = CONTENT.subarray(0, 2.5 * MIB);
+      await upload(store, 'one.snap', object);
+      behind.proxy.inject({ when: ({ method }) => method === 'GET', response: cutAfter(MIB), times: 3 });
+      expect(await content(store, 'one.snap')).toEqual(object);
+      expect(behind.proxy.requests.filter(({ received }) => received === MIB).length).toBeGreaterThan(1);
+    });
+  }
 });
 
 test('says that nobody listens there, for every store that has an address', async () => {
@@ -288,9 +301,15 @@ test('says that nobody listens there, for every store that has an address', asyn
   await gone[Symbol.asyncDispose]();
   const endpoint = gone.address;
   const stores = [
-    openFor({ provider: 's3', bucket: 'any', endpoint }, { accessKeyId: 'a', secretAccessKey: 'b' }),
-    openFor({ provider: 'gcs', bucket: 'any', endpoint }, {}),
-    openFor({ provider: 'azure', bucket: 'any', endpoint, azure: { storageAccount: 'a' } }, AZURE.stranger),
+    openWithFastRetries(
+      { provider: 's3', bucket: 'any', endpoint },
+      { accessKeyId: 'a', secretAccessKey: 'b' },
+    ),
+    openWithFastRetries({ provider: 'gcs', bucket: 'any', endpoint }, {}),
+    openWithFastRetries(
+      { provider: 'azure', bucket: 'any', endpoint, azure: { storageAccount: 'a' } },
+      AZURE.stranger,
+    ),
   ];
   await all(await Promise.all(stores), async (store) => {
     await expect(keys(store)).rejects.toMatchObject({
@@ -303,6 +322,36 @@ test('says that nobody listens there, for every store that has an address', asyn
 async function keys(store: ObjectStore, prefix = ''): Promise<string[]> {
   const found: ObjectInfo[] = await Array.fromAsync(store.list(prefix, neverAborted));
   return found.map(({ key }) => key);
+}
+
+/** Writes objects that contain their own key, with the least work that the server allows. */
+async function fastWriter(server: StoreServer, bucket: string): Promise<(key: string) => Promise<void>> {
+  if (server instanceof S3Server) {
+    return async (Key) =>
+      void (await server.client.send(new PutObjectCommand({ Bucket: bucket, Key, Body: Key })));
+  }
+  if (server instanceof Folder) {
+    return async (key) => {
+      await mkdir(dirname(join(bucket, key)), { recursive: true });
+      await writeFile(join(bucket, key), key);
+    };
+  }
+  const store = await openFor(server.target(bucket), server.credentials);
+  return (key) => store.putNew(key, Buffer.from(key), neverAborted);
+}
+
+/** The objects below `ns/cluster/`. With `paging`, it verifies that they came in three pages. */
+async function listInPages(server: StoreServer, bucket: string, { paging }: Kind): Promise<ObjectInfo[]> {
+  const list = (store: ObjectStore): Promise<ObjectInfo[]> =>
+    Array.fromAsync(store.list('ns/cluster/', neverAborted));
+  if (paging === undefined) return list(await openFor(server.target(bucket), server.credentials));
+  await using proxy = await FaultProxy.start(server.address);
+  proxy.inject({ query: paging.query });
+  const found = await list(
+    await openFor(server.target(bucket, { endpoint: proxy.address }), paging.credentials(server)),
+  );
+  expect(proxy.requests).toHaveLength(3);
+  return found;
 }
 
 async function content(store: ObjectStore, key: string): Promise<Buffer> {

@@ -20,7 +20,8 @@ import { watched } from './watched.ts';
 
 /** What a target may ask of S3 besides the place of its objects. */
 
-const content = randomBytes(6 * 2 ** 20);
+/** One part: S3 gets every snapshot as a multipart upload. */
+const content = randomBytes(20_000);
 
 freshEnvironment();
 const server = shared(() => MinioServer.start());

@@ -9,13 +9,14 @@ import '../servers/loopback-names.ts';
 import { MinioServer } from '../servers/minio.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
-import { anyKey, openFor, neverAborted, upload } from './backups.ts';
+import { anyKey, openFor, openWithFastRetries, neverAborted, upload } from './backups.ts';
 import { freshEnvironment } from './environment.ts';
 import { watched, type Watched } from './watched.ts';
 
 /** What other stores than AWS and MinIO do: a proxy before a real MinIO answers as they would. */
 
-const content = randomBytes(6 * 2 ** 20);
+/** One part: S3 gets every snapshot as a multipart upload. */
+const content = randomBytes(20_000);
 
 freshEnvironment();
 const server = shared(() => MinioServer.start());
@@ -223,7 +224,7 @@ test("a slow line is no timeout while the kernel's buffer drains", async () => {
   // The kernel accepts most of the part at once, and needs more than twice the timeout to deliver it.
   behind.proxy.inject({ when: isPut, request: throttle(450_000) });
   const store = await openFor(behind.target, server().credentials, 3_000);
-  await upload(store, 'one.snap', content.subarray(0, 3 * 2 ** 20));
+  await upload(store, 'one.snap', randomBytes(3 * 2 ** 20));
   expect(behind.proxy.requests.filter(isPut)).toHaveLength(1);
 });
 
@@ -239,7 +240,7 @@ test('AWS answers 409 while another write of the key is under way, which passes'
   await using behind = await watched(server());
   const body = '<Error><Code>ConditionalRequestConflict</Code></Error>';
   behind.proxy.inject({ when: isPut, respondWith: { status: 409, body }, times: 1 });
-  const store = await openFor(behind.target, server().credentials);
+  const store = await openWithFastRetries(behind.target, server().credentials);
   await store.putNew('one.json', Buffer.from('{}'), neverAborted);
   await expect(store.head('one.json', neverAborted)).resolves.toMatchObject({ bytes: 2 });
 });
@@ -259,7 +260,7 @@ test('the agent of EKS Pod Identity, which starts after the first pods of a node
     AWS_CONFIG_FILE: '/dev/null',
     AWS_SHARED_CREDENTIALS_FILE: '/dev/null',
   });
-  const store = await openFor(server().target(await server().newBucket()), {});
+  const store = await openWithFastRetries(server().target(await server().newBucket()), {});
   await store.putNew('one.json', Buffer.from('{}'), neverAborted);
   expect(asked).toBe(7);
 });

@@ -4,18 +4,22 @@ import { randomBytes } from 'node:crypto';
 import { cutAfter, flipByte, stallAfter, throttle } from '../faults/body-faults.ts';
 import type { FaultProxy } from '../faults/proxy.ts';
 import { type SeenRequest } from '../faults/proxy.ts';
-import { authority } from '../servers/certificates.ts';
+import { Authority, authority } from '../servers/certificates.ts';
+import { ForwardProxy } from '../servers/forward-proxy.ts';
 import { LocalServer } from '../servers/local-server.ts';
 import '../servers/loopback-names.ts';
 import { MinioServer } from '../servers/minio.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
-import { openFor, neverAborted, upload, without } from './backups.ts';
+import { openFor, openWithFastRetries, neverAborted, upload, without } from './backups.ts';
 import { freshEnvironment, temporaryFile } from './environment.ts';
+import { TlsFront } from './tls-front.ts';
 import { watched } from './watched.ts';
 
 const MIB = 2 ** 20;
 const content = randomBytes(12 * MIB + 5);
+/** For tests in which the number of parts does not matter. */
+const small = content.subarray(0, 20_000);
 
 freshEnvironment();
 const plain = shared(() => MinioServer.start({ webIdentity: true }));
@@ -59,8 +63,8 @@ describe('target', () => {
   test('S3-1: provider s3 and region us-east-1 are what is meant when neither is named', async () => {
     await using behind = await watched(plain());
     const target = without(behind.target, 'provider');
-    await upload(await openFor(target, plain().credentials), 'prefix/ns/one.snap', content);
-    expect(await stored(plain(), target.bucket, 'prefix/ns/one.snap')).toEqual(content);
+    await upload(await openFor(target, plain().credentials), 'prefix/ns/one.snap', small);
+    expect(await stored(plain(), target.bucket, 'prefix/ns/one.snap')).toEqual(small);
     expect(scopes(behind.proxy)).toEqual([
       expect.stringMatching(/^test-root\/\d{8}\/us-east-1\/s3\/aws4_request$/),
     ]);
@@ -73,8 +77,8 @@ describe('target', () => {
     const endpoint = proxy.address.replace('127.0.0.1', host);
     for (const usePathStyle of [false, true]) {
       const store = await openFor({ ...target, endpoint, usePathStyle }, plain().credentials);
-      await upload(store, `${usePathStyle}.snap`, content);
-      expect(await stored(plain(), target.bucket, `${usePathStyle}.snap`)).toEqual(content);
+      await upload(store, `${usePathStyle}.snap`, small);
+      expect(await stored(plain(), target.bucket, `${usePathStyle}.snap`)).toEqual(small);
     }
     const places = proxy.requests.map(({ headers, path }) => `${headers.host?.split(':')[0]}${path}`);
     expect([...new Set(places)].sort()).toEqual(
@@ -106,7 +110,7 @@ describe('identity', () => {
   test('S3-3: accessKeyId and secretAccessKey sign the requests', async () => {
     await using behind = await watched(plain());
     expect(Object.keys(plain().credentials)).toEqual(['accessKeyId', 'secretAccessKey']);
-    await upload(await openFor(behind.target, plain().credentials), 'one.snap', content);
+    await upload(await openFor(behind.target, plain().credentials), 'one.snap', small);
     expect(scopes(behind.proxy)).toEqual([expect.stringMatching(/^test-root\//)]);
   });
 
@@ -114,8 +118,8 @@ describe('identity', () => {
     const server = plain();
     const target = server.target(await server.newBucket());
     const temporary = await server.temporaryCredentials('s3:*');
-    await upload(await openFor(target, temporary), 'one.snap', content);
-    expect(await stored(server, target.bucket, 'one.snap')).toEqual(content);
+    await upload(await openFor(target, temporary), 'one.snap', small);
+    expect(await stored(server, target.bucket, 'one.snap')).toEqual(small);
     const refused = await openFor(target, without(temporary, 'sessionToken'));
     await expect(refused.begin('two.snap', neverAborted)).rejects.toMatchObject({ code: 'store-login' });
   });
@@ -136,8 +140,8 @@ describe('identity', () => {
     const distrustful = await openFor(target, keys);
     await expect(distrustful.head('any', neverAborted)).rejects.toMatchObject({ code: 'store-unreachable' });
     const store = await openFor(target, { ...keys, caCert: (await authority()).pem });
-    await upload(store, 'one.snap', content);
-    expect(await stored(secure(), target.bucket, 'one.snap')).toEqual(content);
+    await upload(store, 'one.snap', small);
+    expect(await stored(secure(), target.bucket, 'one.snap')).toEqual(small);
   });
 
   test('S3-7: roleArn is taken with the web identity of the pod, without a credentials Secret', async () => {
@@ -148,18 +152,35 @@ describe('identity', () => {
     );
     process.env['AWS_ENDPOINT_URL_STS'] = plain().address;
     const store = await openFor({ ...behind.target, roleArn: plain().roleArn }, {});
-    await upload(store, 'one.snap', content);
-    expect(await stored(plain(), behind.target.bucket, 'one.snap')).toEqual(content);
+    await upload(store, 'one.snap', small);
+    expect(await stored(plain(), behind.target.bucket, 'one.snap')).toEqual(small);
     expect(behind.proxy.requests.every(({ headers }) => 'x-amz-security-token' in headers)).toBe(true);
+  });
+
+  test('STS is reached through the proxy and with the CA of the store', async () => {
+    const ca = await Authority.create('CA of STS');
+    await using sts = await TlsFront.start(plain().address, ca);
+    await using proxy = await ForwardProxy.start();
+    process.env['AWS_WEB_IDENTITY_TOKEN_FILE'] = await temporaryFile(
+      'token',
+      await plain().webIdentityToken(),
+    );
+    process.env['AWS_ENDPOINT_URL_STS'] = sts.address;
+    const target = plain().target(await plain().newBucket(), { roleArn: plain().roleArn });
+    await using store = await openFor({ ...target, proxy: proxy.address() }, { caCert: ca.pem });
+    await expect(store.head('any', neverAborted)).resolves.toBeUndefined();
+    expect([...proxy.destinations]).toEqual([sts, plain()].map(({ address }) => new URL(address).host));
+    await using other = await openFor(target, {});
+    await expect(other.head('any', neverAborted)).rejects.toThrow(/token service: .*unknown authority/);
   });
 
   test('who may list but not read is told what is there, and what is not', async () => {
     const server = plain();
     const target = server.target(await server.newBucket());
-    await upload(await openFor(target, server.credentials), 'one.snap.more', content);
+    await upload(await openFor(target, server.credentials), 'one.snap.more', small);
     const store = await openFor(target, await server.temporaryCredentials('s3:ListBucket'));
     await expect(store.head('one.snap', neverAborted)).resolves.toBeUndefined();
-    await expect(store.head('one.snap.more', neverAborted)).resolves.toMatchObject({ bytes: content.length });
+    await expect(store.head('one.snap.more', neverAborted)).resolves.toMatchObject({ bytes: small.length });
   });
 
   test('who may only write makes a proven backup', async () => {
@@ -201,20 +222,20 @@ describe('faults', () => {
     proxy.inject({ when: isPart, request: flipByte(1_000), times: 1 });
     proxy.inject({ when: isPart, respondWith: { status: 503 }, times: 1 });
     proxy.inject({ when: isPart, request: stallAfter(MIB), times: 1 });
-    await upload(await openFor(target, plain().credentials, 2_000), 'one.snap', content);
+    await upload(await openWithFastRetries(target, plain().credentials, 2_000), 'one.snap', content);
     expect(await stored(plain(), target.bucket, 'one.snap')).toEqual(content);
   });
 
   test('a lost answer to the completion does not make a backup fail, nor a second one', async () => {
     await using behind = await watched(plain());
     behind.proxy.inject({ when: isCompletion, response: cutAfter(0), times: 1 });
-    const store = await openFor(behind.target, plain().credentials);
+    const store = await openWithFastRetries(behind.target, plain().credentials);
     await expect(upload(store, 'one.snap', content)).resolves.toMatchObject({ parts: 3 });
   });
 
   test('a lost answer to a small object is settled by its content', async () => {
     await using behind = await watched(plain());
-    const store = await openFor(behind.target, plain().credentials);
+    const store = await openWithFastRetries(behind.target, plain().credentials);
     behind.proxy.inject({ when: ({ method }) => method === 'PUT', response: cutAfter(0), times: 1 });
     await store.putNew('one.json', Buffer.from('mine'), neverAborted);
     expect((await stored(plain(), behind.target.bucket, 'one.json'))?.toString()).toBe('mine');
@@ -243,11 +264,11 @@ describe('faults', () => {
     ['https', secure],
   ])('a slow line over %s is not taken for silence', async (_scheme, server) => {
     await using behind = await watched(server());
-    behind.proxy.inject({ when: isPart, request: throttle(3 * MIB) });
-    const target = { ...behind.target, partSize: 24 * MIB };
+    behind.proxy.inject({ when: isPart, request: throttle(1.5 * MIB) });
+    const target = { ...behind.target, partSize: 12 * MIB };
     // A part takes 8 s; a busy machine may pause for a second or two.
     const store = await openFor(target, server().credentials, 5_000);
-    await upload(store, 'one.snap', Buffer.concat([content, content]));
+    await upload(store, 'one.snap', content);
     expect(behind.proxy.requests.filter(isPart)).toHaveLength(2);
   });
 });
@@ -270,10 +291,10 @@ describe('other stores than AWS', () => {
     await using behind = await watched(plain());
     behind.proxy.inject({ when: ({ headers }) => 'if-none-match' in headers, respondWith: notImplemented });
     const store = await openFor(behind.target, plain().credentials);
-    await upload(store, 'one.snap', content);
+    await upload(store, 'one.snap', small);
     const second = upload(store, 'one.snap', Buffer.from('second'));
     await expect(second).rejects.toMatchObject({ code: 'object-exists' });
-    expect(await stored(plain(), behind.target.bucket, 'one.snap')).toEqual(content);
+    expect(await stored(plain(), behind.target.bucket, 'one.snap')).toEqual(small);
   });
 });
 

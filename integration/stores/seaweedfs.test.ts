@@ -6,7 +6,6 @@ import { startSeaweedFs } from '../servers/seaweedfs.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
 import { anyKey, openFor, neverAborted } from './backups.ts';
-import { freshEnvironment } from './environment.ts';
 import { watched } from './watched.ts';
 
 /** SeaweedFS lists uploads without the time at which they began. */
@@ -16,7 +15,6 @@ const NOTHING = { ended: [], finished: [] };
 const inHours = (hours: number): Date => new Date(Date.now() + hours * 3_600_000);
 const isListOfParts = ({ method, query }: SeenRequest): boolean => method === 'GET' && query.has('uploadId');
 
-freshEnvironment();
 const server = shared(startSeaweedFs);
 
 test('a sweep leaves the running copy of an old backup, and an upload that has no part yet', async () => {
@@ -24,7 +22,7 @@ test('a sweep leaves the running copy of an old backup, and an upload that has n
   const store = await openFor(server().target(Bucket, { partSize: PART }), server().credentials);
   const empty = await store.begin('ns/new/one.snap', neverAborted);
   const copy = await store.begin('ns/old/20200101T030000.000Z-scheduled-56153d23.snap', neverAborted);
-  await copy.write(randomBytes(2 * PART));
+  await copy.write(randomBytes(PART + 1));
   const { Uploads = [] } = await server().client.send(new ListMultipartUploadsCommand({ Bucket }));
   expect(Uploads.map(({ Initiated }) => Initiated)).toEqual([undefined, undefined]);
 
@@ -32,14 +30,14 @@ test('a sweep leaves the running copy of an old backup, and an upload that has n
   expect(await store.abortStaleUploads('ns/new/', inHours(1), neverAborted, anyKey)).toEqual(NOTHING);
   await empty.write(Buffer.from('late'));
   expect(await empty.commit()).toMatchObject({ bytes: 4 });
-  expect(await copy.commit()).toMatchObject({ bytes: 2 * PART });
+  expect(await copy.commit()).toMatchObject({ bytes: PART + 1 });
 });
 
 test('a sweep aborts no upload whose age it cannot read, and names the missing permission', async () => {
   await using behind = await watched(server());
   const store = await openFor({ ...behind.target, partSize: PART }, server().credentials);
   const left = await store.begin('ns/left.snap', neverAborted);
-  await left.write(randomBytes(2 * PART));
+  await left.write(randomBytes(PART + 1));
   const refuse = (status: number, code: string): unknown =>
     behind.proxy.inject({
       when: isListOfParts,
