@@ -56,7 +56,7 @@ const rehearsal = z.object({
   recoverySeconds: z
     .number()
     .optional()
-    .describe('Seconds from the start of the download until the copy was open: the recovery time.'),
+    .describe('Seconds from the start of the download until the sandbox was unsealed: the recovery time.'),
   dataAgeSeconds: z
     .number()
     .optional()
@@ -167,6 +167,16 @@ const upgrade = z.object({
     .describe('Members during the upgrade, with their versions.'),
 });
 
+const unusableSecret = z.object({
+  field: z.string().describe('Field of the spec that needs it; spec.unseal for the seal key.'),
+  name: z.string().describe('Name of the Secret.'),
+  exists: z.boolean().describe('Whether the Secret exists.'),
+  missingKeys: z.array(z.string()).optional().describe('Keys that it lacks.'),
+});
+
+/** A Secret that is missing or has the wrong keys. */
+export type UnusableSecret = z.output<typeof unusableSecret>;
+
 /** `status` of an OpenBaoCluster. */
 export const clusterStatusSchema = z.object({
   ...commonStatus,
@@ -185,6 +195,10 @@ export const clusterStatusSchema = z.object({
     .array(z.string())
     .optional()
     .describe('Fingerprints of the keys with which Kubernetes signs ServiceAccount tokens.'),
+  unusableSecrets: z
+    .array(unusableSecret)
+    .optional()
+    .describe('Secrets of backups or of the seal key that are missing or have the wrong keys.'),
   backup: backup.optional().describe('State of the backups.'),
   upgrade: upgrade.optional().describe('Current or last upgrade.'),
 });

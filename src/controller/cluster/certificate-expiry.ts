@@ -32,17 +32,20 @@ interface Deadline {
   readonly fix: string;
 }
 
-/** {@link certificateExpiry} of a cluster whose Secrets were not read yet. */
-export async function readCertificateExpiry(ctx: ReadContext): Promise<CertificateExpiry> {
+/** The certificate of the members and its CA, in PEM form. */
+export type Certificates = Pick<ClusterSecrets, 'certificate' | 'ca'>;
+
+/** Reads the certificates from their Secret. Those that are missing are empty. */
+export async function readCertificates(ctx: ReadContext): Promise<Certificates> {
   const secret = await ctx.secrets.get(certificateOf(ctx.names, ctx.spec));
   const [certificate = '', ca = ''] = ['tls.crt', 'ca.crt'].map((key) => secret && textIn(secret, key));
-  return certificateExpiry(ctx, { certificate, ca });
+  return { certificate, ca };
 }
 
 /** When the server certificate, its chain and its CA expire. Probes do not verify them, so `Ready` does not show it. */
 export function certificateExpiry(
   ctx: ReadContext,
-  { certificate: pem, ca: caPem }: Pick<ClusterSecrets, 'certificate' | 'ca'>,
+  { certificate: pem, ca: caPem }: Certificates,
 ): CertificateExpiry {
   const { operator, names, spec } = ctx;
   const name = certificateOf(names, spec);

@@ -4,7 +4,7 @@ import { OpenBaoClusters } from '../../model/clusters.ts';
 import type { Member } from '../../model/members.ts';
 import { member } from '../testing/member.ts';
 import { MemoryKube } from '../testing/memory-kube.ts';
-import { clusterFindings } from './status.ts';
+import { clusterFindings } from './member-findings.ts';
 
 const EMPTY = { ready: false, empty: true, idle: true, sealed: true };
 const DOWN = { ready: false, idle: true, down: true };

@@ -9,7 +9,7 @@ import { memberNames, namesOf } from '../../model/names.ts';
 import type { Peer } from '../model/openbao.ts';
 import { member } from '../testing/member.ts';
 import { MemoryKube } from '../testing/memory-kube.ts';
-import { canLose, chooseMember, nextToReplace, whatIsMissing } from './replace.ts';
+import { canLose, chooseMember, nextToReplace, whatIsMissing } from './choose-member.ts';
 import { deleteVolumes } from './volumes.ts';
 
 const NOW = new Date(3_600_000);

@@ -1,169 +1,120 @@
-import { isTrue, type Finding } from '../../kube/conditions.ts';
-import type { ClusterContext } from '../model/context.ts';
+import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import type { ClusterStatus } from '../../api/cluster/status.ts';
+import type { Finding } from '../../kube/conditions.ts';
+import type { EventDetails } from '../../kube/events.ts';
 import type { Member } from '../../model/members.ts';
-import { memberNames } from '../../model/names.ts';
-import { readPodRefusal } from '../model/pod-refusals.ts';
-import { isObserved, STEP_TIMEOUT } from '../model/rollout.ts';
-import { waitingFinding, type Maintenance } from '../openbao/maintenance.ts';
-import { MEMBERS_JOINED } from '../openbao/raft.ts';
-import type { BackupResult } from './backup/reconcile.ts';
-import type { CertificateExpiry } from './certificate-expiry.ts';
-import { productionFinding } from './production.ts';
-import type { Wait } from './replace.ts';
-import type { SetUp } from './set-up.ts';
-import { apartFindings, clusterFindings, writeStatus } from './status.ts';
-import {
-  describeUpgrade,
-  isWarning,
-  UPGRADED,
-  type Phase,
-  type UpgradeFacts,
-  type UpgradeProgress,
-} from './upgrade/phases.ts';
-import type { UpgradePlan } from './upgrade/plan.ts';
-import { shrinkFinding } from './volumes.ts';
+import type { ReadContext } from '../model/context.ts';
+import { BACKUP_LOGIN } from '../openbao/backup-role.ts';
+import type { Done } from './act.ts';
+import { backupReport, NO_BACKUP_REPORT, unwantedReport, type BackupReport } from './backup/report.ts';
+import { certificateExpiry } from './certificate-expiry.ts';
+import { conditionsOf, lastFinding } from './conditions.ts';
+import { factsIn } from './external/servers.ts';
+import type { Observed } from './observe.ts';
+import type { Plan } from './plan.ts';
+import type { StatusUpdate } from './status.ts';
+import { describeUpgrade, isWarning, UPGRADED } from './upgrade/phases.ts';
 
-/** Milliseconds after which an upgrade that waits is reconciled again. */
-const UPGRADE_POLL_INTERVAL = 15_000;
-
-/** All that a reconcile has observed, planned and done, as far as the status has it. */
+/** Everything that a reconcile has observed, planned and done. */
 export interface Reconciled {
-  readonly members: readonly Member[];
-  readonly setUp: SetUp;
-  readonly splitBrain: readonly Finding[];
-  readonly upgrade: UpgradePlan;
-  readonly phase?: Phase | undefined;
-  readonly wait?: Wait | undefined;
-  readonly maintenance: Maintenance;
-  readonly backups: BackupResult;
-  readonly volumes: readonly Finding[];
-  readonly certificates: CertificateExpiry;
+  readonly observed: Observed;
+  readonly plan: Plan;
+  readonly done: Done;
 }
 
-/** When to reconcile again, by what was reported. */
-export interface Reported {
-  /** Milliseconds, if it is to be soon. */
-  readonly requeueAfter: number | undefined;
-  /** Whether members have waited for long to be replaced. */
-  readonly stands: boolean;
+/** The result of a reconcile. */
+export interface Report extends StatusUpdate {
+  readonly backups: BackupReport;
 }
 
-/** Writes into the status how a cluster is after a reconcile. */
-export async function reportStatus(ctx: ClusterContext, reconciled: Reconciled): Promise<Reported> {
-  const { members, setUp, splitBrain, maintenance, backups, volumes } = reconciled;
-  const { operator, names, spec } = ctx;
-  const stands = standsStill(ctx, members, reconciled.wait);
-  const upgrade = reportUpgrade(ctx, reconciled, stands);
-  const pods = await checkMissingPods(ctx);
-  // As it was written just now.
-  const set = operator.statefulSets.get(`${names.namespace}/${names.members}`);
-  // Of two findings of one type the last one counts.
-  const findings = [
-    ...clusterFindings(members, spec, setUp.done, { podless: pods.why, notice: shrinkFinding(ctx) }),
-    ...upgrade.findings,
-    ...(isObserved(set)
-      ? []
-      : [waitingFinding('waiting for Kubernetes to process the last change of members')]),
-    ...apartFindings(lastFinding(MEMBERS_JOINED, ctx, maintenance)),
-    ...splitBrain,
-    ...volumes,
-    ...setUp.findings,
-    ...maintenance.findings,
-    ...backups.findings,
-    productionFinding(spec, backups.findings),
-  ];
-  const { tokenKeys, clusterId } = maintenance;
-  await writeStatus(ctx, {
-    members,
-    findings,
-    tokenKeys,
-    clusterId,
-    backup: backups.status,
-    upgrade: upgrade.status,
-    initialized: setUp.done,
-    certificates: reconciled.certificates,
-  });
-  const isUpgraded = isTrue(upgrade.findings, UPGRADED);
-  const times = [pods.requeueAfter, isUpgraded ? undefined : UPGRADE_POLL_INTERVAL];
-  return { stands, requeueAfter: times.filter((time) => time !== undefined).sort((a, b) => a - b)[0] };
+/** Computes the status, conditions and events of a cluster. It sends no request. */
+export function reportOf(ctx: ReadContext, reconciled: Reconciled): Report {
+  const { observed, done } = reconciled;
+  const backups = reportBackups(ctx, reconciled);
+  const upgrade = reportUpgrade(ctx, reconciled);
+  const certificates = observed.certificates && certificateExpiry(ctx, observed.certificates);
+  const fields = {
+    ...serverFields(ctx, observed),
+    ...maintenanceFields(reconciled),
+    ...upgrade.fields,
+    ...(certificates && { certificateExpiry: certificates.time }),
+    ...(backups.status && { backup: backups.status }),
+    unusableSecrets: observed.unusableSecrets.length > 0 ? [...observed.unusableSecrets] : undefined,
+  };
+  const parts = {
+    backups,
+    upgrade: upgrade.findings,
+    certificates: certificates ? [certificates.finding] : [],
+  };
+  const findings = conditionsOf(ctx, observed, done, parts);
+  return { fields, findings, events: [...backups.events, ...upgrade.events], backups };
 }
 
-/** What was found inside OpenBao. It is asked only now and then: the status keeps its answer. */
-export function lastFinding(
-  wanted: string,
-  { cluster }: ClusterContext,
-  { findings }: Pick<Maintenance, 'findings'>,
-): Finding | undefined {
-  const known = (cluster.status?.conditions ?? []) as readonly Finding[];
-  return [...findings, ...known].find(({ type }) => type === wanted);
+function reportBackups(ctx: ReadContext, { observed, plan, done }: Reconciled): BackupReport {
+  if (ctx.spec.backup === undefined) return unwantedReport(ctx);
+  if (observed.backups === undefined || plan.backups === undefined) return NO_BACKUP_REPORT;
+  const around = {
+    sealKeys: observed.sealKeys,
+    checkedLogin: lastFinding(BACKUP_LOGIN, ctx, done),
+    refused: done.refused,
+  };
+  return backupReport(ctx, observed.backups, plan.backups, around);
 }
 
-/** Describes how far an upgrade is; each new phase also in an event. */
+function serverFields({ cluster }: ReadContext, { externalServers, members }: Observed): ClusterStatus {
+  return externalServers ? factsIn(externalServers, cluster.status) : describeMembers(members, cluster);
+}
+
+function describeMembers(members: readonly Member[], { spec }: OpenBaoCluster): ClusterStatus {
+  const ready = members.filter((member) => member.ready);
+  const versions = new Set(ready.map(({ version }) => version));
+  const [version] = versions;
+  const leader = members.find(({ active }) => active)?.pod;
+  const { replicas = 0 } = (spec ?? {}) as { readonly replicas?: number };
+  return {
+    members: `${ready.length}/${Math.max(members.length, replicas)}`,
+    replicas: members.length,
+    sealed: members.some(({ sealed }) => sealed === true),
+    ...(versions.size === 1 && version !== undefined && { version }),
+    ...(leader !== undefined && { leader }),
+  };
+}
+
+function maintenanceFields({ observed, done }: Reconciled): ClusterStatus {
+  if (done.members === undefined) return {};
+  const { tokenKeys, clusterId } = done.members.maintenance;
+  return {
+    initialized: observed.isSetUp,
+    ...(tokenKeys && { tokenKeys: [...tokenKeys] }),
+    ...(clusterId !== undefined && { clusterId }),
+  };
+}
+
 function reportUpgrade(
-  { operator, cluster, spec }: ClusterContext,
-  { members, wait, upgrade, phase }: Reconciled,
-  stands: boolean,
-): UpgradeProgress {
-  const { wanted, snapshot, obstacle } = upgrade;
-  const facts: UpgradeFacts = {
-    ...{ wanted, snapshot, members, wait, stands },
+  { operator, cluster, spec }: ReadContext,
+  { observed, plan, done }: Reconciled,
+): Required<StatusUpdate> {
+  if (plan.members === undefined || done.members === undefined)
+    return { fields: {}, findings: [], events: [] };
+  const { wanted, snapshot, obstacle } = plan.members.upgrade;
+  const { wait, phase, isStuck } = done.members;
+  const before = cluster.status ?? {};
+  const { status, findings } = describeUpgrade({
+    ...{ wanted, snapshot, wait, isStuck, before },
+    members: observed.members,
     phase: obstacle ?? phase,
     generation: cluster.metadata.generation,
     replicas: spec.replicas,
-    before: cluster.status ?? {},
     now: operator.now(),
-  };
-  const progress = describeUpgrade(facts);
-  const finding = progress.findings.find(({ type }) => type === UPGRADED);
-  const last = cluster.status?.conditions?.find(({ type }) => type === UPGRADED);
-  if (finding !== undefined && last !== undefined && last.reason !== finding.reason) {
-    const { reason, message: note } = finding;
-    const type = isWarning(reason) ? 'Warning' : 'Normal';
-    operator.events.record(cluster, { type, reason, action: 'Upgrade', note });
-  }
-  return progress;
+  });
+  return { fields: { upgrade: status }, findings, events: upgradeEvents(before, findings) };
 }
 
-/** Whether members wait to be replaced, and nothing has moved for longer than any step takes. */
-function standsStill(
-  { operator, cluster }: ClusterContext,
-  members: readonly Member[],
-  wait: Wait | undefined,
-): boolean {
-  const { metadata, status } = cluster;
-  if (wait?.fix === undefined) {
-    operator.progressDeadline.end(metadata);
-    return false;
-  }
-  const told = status?.conditions?.find(({ type, reason }) => type === 'Stalled' && reason === 'MemberStuck');
-  const isTold = told?.status === 'True' && told.observedGeneration === metadata.generation;
-  return operator.progressDeadline.lasts(metadata, members, { now: operator.now(), isTold }) > STEP_TIMEOUT;
-}
-
-/** Milliseconds after which Kubernetes has tried to create a pod, and has said why that failed. */
-const FIRST_TRY = 15_000;
-
-/** What is known of members without a pod. */
-interface MissingPods {
-  /** Why Kubernetes makes none, such as a quota; undefined where it does, or the reason is not known yet. */
-  readonly why?: string | undefined;
-  /** Milliseconds after which it will be known: it is in no object that is watched. */
-  readonly requeueAfter?: number;
-}
-
-/** Finds out why members have no pod. */
-async function checkMissingPods(ctx: ClusterContext): Promise<MissingPods> {
-  const { operator, names } = ctx;
-  const { namespace, members } = names;
-  const set = operator.statefulSets.get(`${namespace}/${members}`);
-  const missing = memberNames(members, set?.spec?.replicas ?? 0).find(
-    (member) => operator.pods.get(`${namespace}/${member}`) === undefined,
-  );
-  if (set === undefined || missing === undefined) return {};
-  const unreadable = `pod ${missing} does not exist. See kubectl describe statefulset ${members}`;
-  const refusal = await readPodRefusal(ctx, 'StatefulSet', set, unreadable);
-  const why =
-    refusal === unreadable ? refusal : refusal && `Kubernetes cannot create pod ${missing}: ${refusal}`;
-  const isNew = operator.now().getTime() - Date.parse(set.metadata.creationTimestamp) < FIRST_TRY;
-  return { why, ...(isNew && { requeueAfter: FIRST_TRY }) };
+/** One event for each new phase of an upgrade. */
+function upgradeEvents({ conditions }: ClusterStatus, findings: readonly Finding[]): EventDetails[] {
+  const finding = findings.find(({ type }) => type === UPGRADED);
+  const last = conditions?.find(({ type }) => type === UPGRADED);
+  if (finding === undefined || last === undefined || last.reason === finding.reason) return [];
+  const { reason, message: note } = finding;
+  return [{ type: isWarning(reason) ? 'Warning' : 'Normal', reason, action: 'Upgrade', note }];
 }

@@ -1,9 +1,9 @@
 import type { Finding } from '../../kube/conditions.ts';
-import type { ClusterContext } from '../model/context.ts';
+import type { ClusterContext, ReadContext } from '../model/context.ts';
 import type { Member } from '../../model/members.ts';
 import { memberNames, volumeOf } from '../../model/names.ts';
 import { keptMembers } from '../model/volumes.ts';
-import { beforeRemoval, maintainRaft, waitingFinding, type Maintenance } from '../openbao/maintenance.ts';
+import { beforeRemoval, waitingFinding, type Maintenance } from '../openbao/maintenance.ts';
 import { deleteVolumes } from './volumes.ts';
 
 /** Milliseconds after which to check again whether a volume is gone, since that starts no reconcile. */
@@ -24,7 +24,7 @@ export interface ScalePlan {
 }
 
 /** Decides whether members come or go now. */
-export function planScale(ctx: ClusterContext, members: readonly Member[]): ScalePlan {
+export function planScale(ctx: ReadContext, members: readonly Member[]): ScalePlan {
   const { operator, names, sets, spec } = ctx;
   // Of a cluster that is made again with fewer members, all have to come back first: they are its majority.
   const size = sets.active?.spec?.replicas ?? keptMembers(operator, names);
@@ -47,7 +47,7 @@ export function planScale(ctx: ClusterContext, members: readonly Member[]): Scal
 }
 
 /** A volume that is being deleted, and that a member would take that came now. It goes only after the pod that had it. */
-function volumeBeingDeleted({ operator, names, sets, spec }: ClusterContext): string | undefined {
+function volumeBeingDeleted({ operator, names, sets, spec }: ReadContext): string | undefined {
   return memberNames(names.members)
     .slice(sets.active?.spec?.replicas ?? Infinity, spec.replicas)
     .map((member) => operator.claims.get(`${names.namespace}/${volumeOf(member)}`)?.metadata)
@@ -61,13 +61,16 @@ export interface Scaled {
 }
 
 /**
- * Maintains the Raft cluster, and removes surplus members: first as peers, then their volumes. OpenBao is asked again who may vote,
- * and Kubernetes whether the volumes of the others are there to stay.
+ * Deletes the volumes of surplus members, and returns the number of members to apply.
+ * @param maintenance of this reconcile, which shows whether they have left the Raft cluster
  */
-export async function scaleMembers(ctx: ClusterContext, plan: ScalePlan): Promise<Scaled> {
+export async function scaleMembers(
+  ctx: ClusterContext,
+  plan: ScalePlan,
+  maintenance: Maintenance,
+): Promise<Scaled> {
   const { names, spec } = ctx;
-  const { size, ready, removes, waitsFor, isPolled } = plan;
-  const maintenance = await maintainRaft(ctx, { ready, shrinks: removes });
+  const { size, removes, waitsFor, isPolled } = plan;
   if (waitsFor !== undefined) {
     const waiting = withFinding(maintenance, waitingFinding(waitsFor));
     return {

@@ -8,7 +8,7 @@ import type { ReadContext } from '../model/context.ts';
 import type { Member } from '../../model/members.ts';
 import { API_PORT, certificateOf, hostOf } from '../../model/names.ts';
 import { certificateIn } from '../../model/server-pod.ts';
-import { pairIn } from './ensure-secrets.ts';
+import { pairIn } from '../model/secrets.ts';
 
 /** Milliseconds after which a member has a new certificate: Kubernetes takes up to two minutes, and OpenBao looks every 30 s. */
 const ON_ITS_WAY = 5 * 60_000;

@@ -4,7 +4,7 @@ import type { Finding } from '../../kube/conditions.ts';
 import { KubeFailure } from '../../kube/failure.ts';
 import { PersistentVolumeClaim } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
-import type { ClusterContext } from '../model/context.ts';
+import type { ClusterContext, ReadContext } from '../model/context.ts';
 import { KEPT, memberNames, volumeOf, type ClusterNames } from '../../model/names.ts';
 import { SET_UP, volumesOfMembers, WRITTEN_BY, type SetNames } from '../model/volumes.ts';
 
@@ -85,7 +85,7 @@ export async function growVolumes({ operator, names, spec, signal }: ClusterCont
 }
 
 /** Says that volumes stay larger than the spec asks for. Nothing else waits for that, so that the size can go back to theirs. */
-export function shrinkFinding({ operator, names, spec }: ClusterContext): Finding | undefined {
+export function shrinkFinding({ operator, names, spec }: ReadContext): Finding | undefined {
   const { size } = spec.storage;
   const large = memberNames(names.members, spec.replicas)
     .map((member) => operator.claims.get(`${names.namespace}/${volumeOf(member)}`))

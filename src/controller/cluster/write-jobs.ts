@@ -1,56 +1,39 @@
-import { createHash } from 'node:crypto';
 import { controllerReference } from '../../kube/apply.ts';
 import { isRefusal } from '../../kube/failure.ts';
 import { Job, Pod } from '../../kube/kinds.ts';
 import { keyOf, type KubeManifest, type Stored } from '../../kube/object.ts';
 import type { Run } from '../model/backup-runs.ts';
 import type { ClusterContext } from '../model/context.ts';
-import { isLeftToSidecars, lossOf, terminatedOf } from '../../model/backup/job-failure.ts';
+import { isLeftToSidecars, terminatedOf } from '../../model/backup/job-failure.ts';
 import { markOfEnd } from '../../model/backup/job-outcome.ts';
 
-/** Annotation with a digest of what a Job was made from. */
-const ASKED = 'openbao.org/asked';
-
-/**
- * Marks a Job with all that it is asked, to distinguish it from one of the same name that was asked for something else.
- * @param more what its outcome depends on besides its own spec
- */
-export function withDigest(job: KubeManifest<Job>, more: string): KubeManifest<Job> {
-  const mark = createHash('sha256')
-    .update(JSON.stringify([job.spec, more]))
-    .digest('hex')
-    .slice(0, 16);
-  const { metadata } = job;
-  return { ...job, metadata: { ...metadata, annotations: { ...metadata.annotations, [ASKED]: mark } } };
-}
-
-/** Whether a Job that is there was asked the same. */
-export function hasSameDigest(there: Stored<Job> | undefined, job: KubeManifest<Job>): boolean {
-  return there?.metadata.annotations?.[ASKED] === job.metadata.annotations?.[ASKED];
-}
-
-/**
- * Creates a Job for a cluster. One of its name has to go first, and its end brings us here again.
- * @param there the one of this cluster; that of an earlier cluster may be there as well
- */
-export async function replaceJob(
-  { operator, cluster, signal }: ClusterContext,
-  job: KubeManifest<Job>,
-  there: Stored<Job> | undefined,
-): Promise<void> {
-  const { metadata } = job;
-  const old = there ?? leftoverOf(cluster, operator.jobs.get(keyOf(metadata)));
-  if (old !== undefined) {
-    await operator.client.delete(Job, metadata, { uid: old.metadata.uid }, signal);
-    return;
-  }
+/** Creates a Job, unless an earlier reconcile has just done so. */
+export async function createJob({ operator, signal }: ClusterContext, job: KubeManifest<Job>): Promise<void> {
   try {
-    const owned = { ...metadata, ownerReferences: [controllerReference(cluster)] };
-    await operator.client.create(Job, { ...job, metadata: owned }, signal);
+    await operator.client.create(Job, job, signal);
   } catch (error) {
-    // We have made it a moment ago, and have not seen it yet.
     if (!isRefusal(error, 'AlreadyExists')) throw error;
   }
+}
+
+/**
+ * Creates a Job that the cluster owns. If its name is taken, deletes that Job instead, which triggers another reconcile.
+ * @param previous this cluster's Job of that name
+ */
+export async function replaceJob(
+  ctx: ClusterContext,
+  job: KubeManifest<Job>,
+  previous: Stored<Job> | undefined,
+): Promise<void> {
+  const { operator, cluster, signal } = ctx;
+  const { metadata } = job;
+  const old = previous ?? leftoverOf(cluster, operator.jobs.get(keyOf(metadata)));
+  if (old === undefined)
+    await createJob(ctx, {
+      ...job,
+      metadata: { ...metadata, ownerReferences: [controllerReference(cluster)] },
+    });
+  else await operator.client.delete(Job, metadata, { uid: old.metadata.uid }, signal);
 }
 
 /** A Job that an earlier cluster of the same name has left. Others may have been made on demand, and hold a backup. */
@@ -60,22 +43,6 @@ function leftoverOf(
 ): Stored<Job> | undefined {
   const isLeft = job?.metadata.ownerReferences?.some((owner) => owner.kind === kind && owner.name === name);
   return isLeft === true ? job : undefined;
-}
-
-/**
- * Deletes Jobs whose pods are lost, once the status counts them. For Kubernetes they still run, so that the CronJob would
- * begin no other run.
- */
-export async function deleteLostJobs(
-  { operator, cluster, signal }: ClusterContext,
-  runs: readonly Run[],
-): Promise<void> {
-  const counted = new Set(cluster.status?.backup?.countedJobs);
-  for (const { job, pod } of runs) {
-    const { uid } = job.metadata;
-    if (pod === undefined || lossOf(pod, operator.now()) === undefined || !counted.has(uid)) continue;
-    await operator.client.delete(Job, job.metadata, { uid }, signal);
-  }
 }
 
 /**

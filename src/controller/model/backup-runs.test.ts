@@ -1,7 +1,9 @@
 import { expect, test } from '@jest/globals';
 import type { Job } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
-import { deleteLostJobs, endSidecars } from '../cluster/write-jobs.ts';
+import { actOnBackups } from '../cluster/backup/act.ts';
+import { cleanUpSteps } from '../cluster/backup/steps.ts';
+import { endSidecars } from '../cluster/write-jobs.ts';
 import { isReading, runsOf } from './backup-runs.ts';
 import type { ClusterContext } from './context.ts';
 import { outcomeOf } from '../../model/backup/job-outcome.ts';
@@ -55,7 +57,7 @@ test('a backup on a lost node holds up nothing for longer than a pod takes to go
 test('its Job goes once the status tells of it, so that the CronJob continues', async () => {
   const deletedAt = async (time: string, counted: string[]): Promise<string[]> => {
     const { ctx, runs, deleted } = runsAt(time, counted);
-    await deleteLostJobs(ctx, runs);
+    await actOnBackups(ctx, { backupSteps: cleanUpSteps(ctx, runs), rehearsalSteps: [] });
     return deleted;
   };
   expect(await deletedAt('2026-01-02T03:10:30Z', ['j'])).toEqual([]);

@@ -1,8 +1,9 @@
 import { SETTINGS } from '../../api/settings.ts';
-import { isTrue } from '../../kube/conditions.ts';
+import { matches } from '../../kube/apply.ts';
 import type { Job, Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import type { BackupStatus } from '../../model/backup/history.ts';
+import { lossOf } from '../../model/backup/job-failure.ts';
 import type { ReadContext } from './context.ts';
 import { outcomeOf, podOf, type Outcome } from '../../model/backup/job-outcome.ts';
 import { startProblemOf } from '../../model/members.ts';
@@ -24,10 +25,9 @@ export interface Run {
 
 /** The Jobs of one part of a cluster, and of earlier ones that had its name. */
 export function jobsOf({ operator, names }: ReadContext, component: Component): Stored<Job>[] {
-  const labels = Object.entries(selectorOf(names.cluster, component));
   return operator.jobs
     .list(names.namespace)
-    .filter(({ metadata }) => labels.every(([name, value]) => metadata.labels?.[name] === value));
+    .filter(({ metadata }) => matches(metadata.labels, selectorOf(names.cluster, component)));
 }
 
 /** The runs of one part of a cluster. Those of an earlier cluster of its name do not count. */
@@ -39,25 +39,22 @@ function allRunsOf(ctx: ReadContext, component: Component): Run[] {
   const { operator, names } = ctx;
   const pods = operator.pods.list(names.namespace);
   const now = operator.now();
-  return jobsOf(ctx, component).map((job) => {
-    const [pod, outcome] = [podOf(job, pods), outcomeOf(job, pods, now)];
-    const gaveWay = component === 'rehearsal' && outcome?.succeeded !== true && wasSuspended(job, pod);
-    return gaveWay ? { job, pod: undefined, outcome: undefined } : { job, pod, outcome };
-  });
+  return jobsOf(ctx, component).map((job) => ({
+    job,
+    pod: podOf(job, pods),
+    outcome: outcomeOf(job, pods, now),
+  }));
 }
 
-/** Whether Kubernetes deleted a pod because its Job was suspended. The Job starts another one when it resumes. */
-function wasSuspended({ spec, status = {} }: Stored<Job>, pod: Stored<Pod> | undefined): boolean {
-  const { deletionTimestamp, deletionGracePeriodSeconds = 0 } = pod?.metadata ?? {};
-  if (deletionTimestamp === undefined || isTrue(status.conditions, 'Failed')) return false;
-  const deleted = Date.parse(deletionTimestamp) - deletionGracePeriodSeconds * 1_000;
-  // Resuming a Job resets its start time.
-  const isResumed = deleted <= Date.parse(status.startTime ?? '');
-  return isSuspended(spec, status) || isResumed;
-}
-
-function isSuspended(spec: Job['spec'], { conditions }: NonNullable<Job['status']>): boolean {
-  return spec?.suspend === true || isTrue(conditions, 'Suspended');
+/** Rehearsal pods on lost nodes whose Job is gone. */
+export function lostRehearsalPods(ctx: ReadContext): Stored<Pod>[] {
+  const { operator, names } = ctx;
+  const jobs = new Set(jobsOf(ctx, 'rehearsal').map(({ metadata }) => metadata.uid));
+  return operator.pods
+    .list(names.namespace)
+    .filter(({ metadata }) => matches(metadata.labels, selectorOf(names.cluster, 'rehearsal')))
+    .filter(({ metadata }) => !jobs.has(metadata.labels?.['batch.kubernetes.io/controller-uid'] ?? ''))
+    .filter((pod) => lossOf(pod, operator.now()) !== undefined);
 }
 
 /**

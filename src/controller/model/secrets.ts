@@ -1,3 +1,5 @@
+import type { Secret } from '../../kube/kinds.ts';
+import type { Stored } from '../../kube/object.ts';
 import { textIn } from '../../kube/secret-value.ts';
 import { caSecretOf } from '../../model/names.ts';
 import { digestOf, keyIn, sealKeyIds, sealKeysOf, type SealKeys } from '../../model/seal-keys.ts';
@@ -44,4 +46,10 @@ export async function readSealKeyIds(ctx: SecretSource): Promise<readonly string
 export async function readSealKeys(ctx: SecretSource): Promise<SealKeys> {
   const key = ctx.spec.external === undefined ? await readSealKey(ctx) : undefined;
   return sealKeysOf(ctx.spec, key && digestOf(key));
+}
+
+/** The certificate and key in a Secret; undefined where one of them is missing or empty. */
+export function pairIn(secret: Stored<Secret>): { certificate: string; key: string } | undefined {
+  const [certificate, key] = [textIn(secret, 'tls.crt'), textIn(secret, 'tls.key')];
+  return certificate === undefined || key === undefined ? undefined : { certificate, key };
 }

@@ -1,6 +1,7 @@
 import type { ClusterStatus } from '../../api/cluster/status.ts';
 import type { ReportedBackup, ReportedResult } from '../../api/report.ts';
 import { shellWord } from '../../base/shell.ts';
+import { isPredecessorAccepted } from '../../snapshot/acceptance.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import { omittedBackups } from './cut-report.ts';
 import type { Cause } from './job-failure.ts';
@@ -150,7 +151,12 @@ export function withoutSettled(
 ): BackupStatus {
   const { predecessor, lastSuccess, count } = status;
   if (predecessor === undefined) return status;
-  const isAccepted = accepted !== undefined && [predecessor.backup, lastSuccess?.key].includes(accepted);
+  const clusterIds = clusterId === undefined ? [] : [clusterId];
+  const isAccepted = isPredecessorAccepted(predecessor.backup, {
+    accepted,
+    newest: lastSuccess?.key,
+    clusterIds,
+  });
   const isSettled = isAccepted || count === 0 || isOfCluster(predecessor.backup, clusterId);
   return isSettled ? { ...status, predecessor: undefined } : status;
 }

@@ -1,3 +1,4 @@
+import { isTruncatedReport } from '../../api/report.ts';
 import type { Job, Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { startProblemOf } from '../members.ts';
@@ -79,7 +80,7 @@ export function reportedCause(reported: Cause, pod: Stored<Pod> | undefined): Ca
 }
 
 function causeOf(end: JobCondition, { pod, terminated }: Remains): Cause {
-  const { reason, message = lastWords(terminated) } = pod?.status ?? {};
+  const { reason, message = describeExit(terminated) } = pod?.status ?? {};
   const field = settingsOf(pod);
   // Its program was killed for it, and not for its memory.
   if (reason === 'Evicted') return evicted(message.trim(), field);
@@ -99,7 +100,7 @@ function initFailure(pod: Stored<Pod> | undefined): Cause | undefined {
     ({ name, state }) => (state?.terminated?.exitCode ?? 0) !== 0 && !isSidecar(pod, name),
   );
   if (failed === undefined) return undefined;
-  const message = `init container ${failed.name} failed: ${lastWords(failed.state?.terminated)}`;
+  const message = `init container ${failed.name} failed: ${describeExit(failed.state?.terminated)}`;
   return { code: 'no-report', message, ...(failed.name === PROGRAM_COPIER && { hint: COPIER_HINT }) };
 }
 
@@ -141,9 +142,11 @@ function overdue(pod: Stored<Pod> | undefined): Cause {
   };
 }
 
-function lastWords(terminated: Terminated | undefined): string {
+function describeExit(terminated: Terminated | undefined): string {
   if (terminated === undefined) return 'the pod ended without a report';
   const { exitCode, message = '', reason = 'no output' } = terminated;
+  if (isTruncatedReport(message))
+    return `the program exited with code ${exitCode}, and the kubelet truncated its report. See the log of the pod`;
   const line = message.trimEnd().split('\n').at(-1) ?? '';
   return `the program exited with code ${exitCode}: ${line === '' ? reason : line.slice(0, 500)}`;
 }

@@ -70,7 +70,7 @@ function endOf(job: Stored<Job>, { pod, terminated }: Remains, now: Date): JobCo
   const end = job.status?.conditions?.find(
     ({ type, status: is }) => (type === 'Complete' || type === 'Failed') && is === 'True',
   );
-  if (terminated !== undefined && !beginsAgain(job, terminated, pod)) {
+  if (terminated !== undefined && !restarts(job, terminated, pod)) {
     const type = terminated.exitCode === 0 ? 'Complete' : 'Failed';
     return {
       ...end,
@@ -83,17 +83,25 @@ function endOf(job: Stored<Job>, { pod, terminated }: Remains, now: Date): JobCo
   return pod === undefined || hasEnded(pod) ? end : lossOf(pod, now);
 }
 
-/** Whether a run was ended by a drained node or by suspending its Job. The Job starts another pod, unless it says that it has failed. */
-function beginsAgain(job: Stored<Job>, { exitCode }: Terminated, pod: Stored<Pod> | undefined): boolean {
+/** Whether a run was ended by a drained node or by suspending its Job. The Job then starts another pod, unless it has failed. */
+function restarts(job: Stored<Job>, { exitCode }: Terminated, pod: Stored<Pod> | undefined): boolean {
   if (exitCode === 0 || pod === undefined) return false;
-  const isDeleted = pod.metadata.deletionTimestamp !== undefined;
-  return isTrue(pod.status?.conditions, 'DisruptionTarget') || (isDeleted && wasSuspended(job));
+  return isTrue(pod.status?.conditions, 'DisruptionTarget') || wasSuspended(job, pod);
 }
 
-/** The condition stays, as `False`, when a Job is resumed, and the deleted pod may still be there then. */
-function wasSuspended({ metadata, spec, status }: Stored<Job>): boolean {
-  if (metadata.annotations?.[ENDED] !== undefined) return false;
-  return spec?.suspend === true || status?.conditions?.some(({ type }) => type === 'Suspended') === true;
+/** Whether Kubernetes deleted a pod because its Job was suspended. The pod may still exist when the Job has been resumed. */
+function wasSuspended(job: Stored<Job>, { metadata }: Stored<Pod>): boolean {
+  const { deletionTimestamp, deletionGracePeriodSeconds = 0 } = metadata;
+  if (deletionTimestamp === undefined || job.metadata.annotations?.[ENDED] !== undefined) return false;
+  return Date.parse(deletionTimestamp) - deletionGracePeriodSeconds * 1_000 <= suspendedUntil(job);
+}
+
+/** The time in milliseconds up to which a Job may have been suspended. Resuming a Job resets its start time. */
+function suspendedUntil({ spec, status }: Stored<Job>): number {
+  const { conditions = [], startTime } = status ?? {};
+  if (spec?.suspend === true || isTrue(conditions, 'Suspended')) return Infinity;
+  if (startTime !== undefined) return Date.parse(startTime);
+  return conditions.some(({ type }) => type === 'Suspended') ? Infinity : -Infinity;
 }
 
 /** The pod of a Job, the last one if a drained node had it begin again. One of an earlier Job of this name may linger. */

@@ -49,7 +49,7 @@ const WRITE_POLICY = `echo '${SNAPSHOT_POLICY}' | bao policy write backup -`;
 export function loginCommands({ names, backup, audience }: LoginInput): string[] {
   const path = authPathOf(backup);
   if (backup.tokenSecretRef !== undefined)
-    return [WRITE_POLICY, 'bao token create -orphan -period=768h -policy=backup -field=token'];
+    return [WRITE_POLICY, 'bao token create -orphan -period=168h -policy=backup -field=token'];
   if (backup.appRoleSecretRef !== undefined) {
     const role = `auth/${path}/role/backup`;
     return [

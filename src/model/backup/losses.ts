@@ -5,13 +5,34 @@ import type { Outcome } from './job-outcome.ts';
 /** Milliseconds after which the bucket is listed again. Just over an hour, so that hourly backups need no extra Job. */
 const LIST_INTERVAL = 65 * 60_000;
 
-/** Whether to list the bucket again. An empty one has nothing to lose, and credentials that may not list leave no count. */
-export function isListingDue({ count, listedTime, unusable }: BackupStatus, now: Date): boolean {
+/** Annotation of an OpenBaoCluster: an RFC 3339 time. The operator lists the bucket unless it has done so since. */
+export const LIST_BACKUPS = 'openbao.org/list-backups';
+
+/** Milliseconds by which a requested time may be ahead of the operator's clock. A later one would cause endless listings. */
+const MAX_SKEW = 10_000;
+
+/**
+ * Whether to list the bucket again. An empty one has nothing to lose, and credentials that may not list leave no count.
+ * @param requested value of the annotation {@link LIST_BACKUPS}
+ */
+export function isListingDue(
+  { count, listedTime, unusable }: BackupStatus,
+  now: Date,
+  requested = '',
+): boolean {
+  const listed = listedTime === undefined ? -Infinity : Date.parse(listedTime);
+  const request = Date.parse(requested);
+  if (listed < request && request <= now.getTime() + MAX_SKEW) return true;
   if (count === undefined || (count === 0 && unusable === undefined)) return false;
-  return listedTime === undefined || now.getTime() - Date.parse(listedTime) >= LIST_INTERVAL;
+  return now.getTime() - listed >= LIST_INTERVAL;
 }
 
-/** Whether a listing proves that a backup is gone. It names only the newest ones, so an older one may be beyond its end. */
+/** Whether a run failed because the backup that it wanted to read, or the bucket, does not exist. */
+export function foundNoBackup({ failure }: Outcome): boolean {
+  return failure?.code === 'object-missing' || failure?.code === 'bucket-missing';
+}
+
+/** Whether a listing shows that a backup is gone. It names only the newest ones, so an older one may be beyond its end. */
 export function isMissingFrom({ inventory, recent = [] }: ReportedResult, key: string): boolean {
   if (inventory === undefined || recent.some((backup) => backup.key === key)) return false;
   const oldest = recent.at(-1)?.key;
@@ -115,6 +136,16 @@ export function vanishedInListing(before: BackupStatus, after: BackupStatus): nu
   // Without a target, a run has lost its report and may have deleted any number.
   if (before.target === undefined || before.count === undefined || after.count === undefined) return 0;
   return Math.max(0, before.count - after.count);
+}
+
+/** `lastLoss` if most backups have vanished. A lifecycle rule or `prune` deletes a few at a time, which needs no alert. */
+export function lossFields(
+  before: BackupStatus,
+  vanished: number,
+  now: Date,
+): Pick<BackupStatus, 'lastLoss'> {
+  const { count = vanished } = before;
+  return 2 * vanished > count ? { lastLoss: { time: now.toISOString(), count: vanished } } : {};
 }
 
 /** Why the latest backup cannot be restored, for a condition. */

@@ -37,5 +37,5 @@ test.each([
   [azure, ['accountKey', 'connectionString'], 'has both accountKey and connectionString. Keep one of them'],
 ])('a target %j with the keys %j: %s', (target, keys, problem) => {
   const backup = backupSchema.parse({ jwtAuthRole: 'backup', target: { bucket: 'b', ...target } });
-  expect(credentialsProblem(backup.target, keys)).toBe(problem);
+  expect(credentialsProblem(backup.target, keys)?.message).toBe(problem);
 });

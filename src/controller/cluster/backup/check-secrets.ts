@@ -1,4 +1,5 @@
 import type { BackupSpec } from '../../../api/cluster/backup.ts';
+import type { UnusableSecret } from '../../../api/cluster/status.ts';
 import { loginKeysIn, PROVIDER_KEYS } from '../../../api/credentials.ts';
 import { textIn } from '../../../kube/secret-value.ts';
 import { isLoginTried } from '../../../model/backup/login.ts';
@@ -6,93 +7,108 @@ import type { ReadContext } from '../../model/context.ts';
 
 type Target = BackupSpec['target'];
 
-/** The Secrets of backups as they are now. */
+/** The state of the Secrets that backups refer to. */
 export interface SecretsCheck {
-  /** What is wrong with one of them, naming the field that refers to it; undefined when all is well. */
+  /** What is wrong with the first of {@link unusable}, including the field that refers to it. */
   readonly problem: string | undefined;
-  /** Changes when the credentials of the store do, or those that a Job tries at OpenBao. */
+  readonly unusable: readonly UnusableSecret[];
+  /** Changes with the credentials of the store, and with those that a Job tries at OpenBao. */
   readonly version: string;
 }
 
-/** Checks that the Secrets that backups refer to exist and have the keys that are needed. They are never watched. */
+/** What is wrong with a Secret. */
+interface Problem extends Pick<UnusableSecret, 'missingKeys'> {
+  /** Continues "Secret x". */
+  readonly message: string;
+}
+
+/** The keys of a Secret that have a value; undefined if it does not exist. */
+type Keys = readonly string[] | undefined;
+
+/** Checks that the Secrets that backups refer to exist and have the required keys. */
 export async function checkSecrets(
   ctx: ReadContext,
   { target, tokenSecretRef, appRoleSecretRef }: BackupSpec,
 ): Promise<SecretsCheck> {
   const needs =
-    (...wanted: readonly string[]) =>
-    (keys: readonly string[] | undefined) =>
-      lacks(wanted, keys);
-  const store = await check(ctx, 'backup.target.credentialsSecretRef', target.credentialsSecretRef, (keys) =>
-    credentialsProblem(target, keys),
+    (...required: readonly string[]) =>
+    (keys: Keys) =>
+      lacks(required, keys);
+  const store = await check(
+    ctx,
+    'spec.backup.target.credentialsSecretRef',
+    target.credentialsSecretRef,
+    (keys) => credentialsProblem(target, keys),
   );
-  const server = [
-    await check(ctx, 'backup.tokenSecretRef', tokenSecretRef, needs('token')),
-    await check(ctx, 'backup.appRoleSecretRef', appRoleSecretRef, needs('roleId', 'secretId')),
-    await check(ctx, 'external.caSecretRef', ctx.spec.external?.caSecretRef, needs('ca.crt')),
+  const all = [
+    store,
+    await check(ctx, 'spec.backup.tokenSecretRef', tokenSecretRef, needs('token')),
+    await check(ctx, 'spec.backup.appRoleSecretRef', appRoleSecretRef, needs('roleId', 'secretId')),
+    await check(ctx, 'spec.external.caSecretRef', ctx.spec.external?.caSecretRef, needs('ca.crt')),
   ];
-  const seen = isLoginTried(ctx.spec) ? [store, ...server] : [store];
+  const versions = (isLoginTried(ctx.spec) ? all : [store]).map(({ version }) => version);
   return {
-    problem: [store, ...server].find(({ problem: problem }) => problem !== undefined)?.problem,
-    version: seen
-      .map(({ version }) => version)
-      .filter(Boolean)
-      .join(),
+    problem: all.find(({ problem }) => problem !== undefined)?.problem,
+    unusable: all.flatMap(({ unusable }) => unusable),
+    version: versions.filter(Boolean).join(),
   };
 }
 
-/** Checks one of them. */
 async function check(
   { secrets }: ReadContext,
   field: string,
   ref: { readonly name: string } | undefined,
-  troubleWith: (keys: readonly string[] | undefined) => string | undefined,
+  problemOf: (keys: Keys) => Problem | undefined,
 ): Promise<SecretsCheck> {
-  if (ref === undefined) return { problem: undefined, version: '' };
-  const secret = await secrets.get(ref.name);
-  const problem = troubleWith(
+  if (ref === undefined) return { problem: undefined, unusable: [], version: '' };
+  const { name } = ref;
+  const secret = await secrets.get(name);
+  const version = secret?.metadata.resourceVersion ?? '';
+  const problem = problemOf(
     secret && Object.keys(secret.data ?? {}).filter((key) => textIn(secret, key) !== undefined),
   );
+  if (problem === undefined) return { problem, unusable: [], version };
+  const { message, ...keys } = problem;
   return {
-    problem: problem && `spec.${field}: Secret ${ref.name} ${problem}`,
-    version: secret?.metadata.resourceVersion ?? '',
+    problem: `${field}: Secret ${name} ${message}`,
+    unusable: [{ field, name, exists: secret !== undefined, ...keys }],
+    version,
   };
 }
 
-/**
- * What is wrong with the credentials of a store, after "the Secret x"; undefined when they will do. Without any key that
- * logs in, the identity of the pod does.
- * @param keys of the Secret; undefined when there is none
- */
-export function credentialsProblem(target: Target, keys: readonly string[] | undefined): string | undefined {
+/** What is wrong with the credentials of a store. Without any key that logs in, the identity of the pod is used. */
+export function credentialsProblem(target: Target, keys: Keys): Problem | undefined {
   const { logins, exclusive = [] } = PROVIDER_KEYS[target.provider];
+  const [usual = []] = logins;
   const choice = logins.map((login) => login.join(' and ')).join(', or ');
-  if (keys === undefined) return lacks([], keys, choice);
+  if (keys === undefined) return lacks(usual, keys, choice);
   const given = loginKeysIn(target.provider, keys);
   if (given.length === 0) return undefined;
   if (target.roleArn !== undefined) {
-    return `has ${given.join(', ')}, which cannot be combined with target.roleArn. Remove one of them`;
+    return {
+      message: `has ${given.join(', ')}, which cannot be combined with target.roleArn. Remove one of them`,
+    };
   }
-  if (exclusive.length > 0 && isIn(given, exclusive)) {
-    return `has both ${exclusive.join(' and ')}. Keep one of them`;
+  if (exclusive.length > 0 && hasAll(given, exclusive)) {
+    return { message: `has both ${exclusive.join(' and ')}. Keep one of them` };
   }
-  if (logins.some((login) => isIn(given, login))) return undefined;
-  const begun = logins.find((login) => login.some((key) => given.includes(key)));
-  return lacks(begun ?? logins[0] ?? [], given, choice);
+  if (logins.some((login) => hasAll(given, login))) return undefined;
+  const partial = logins.find((login) => login.some((key) => given.includes(key)));
+  return lacks(partial ?? usual, given, choice);
 }
 
-function isIn(keys: readonly string[], set: readonly string[]): boolean {
-  return set.every((key) => keys.includes(key));
+function hasAll(keys: readonly string[], required: readonly string[]): boolean {
+  return required.every((key) => keys.includes(key));
 }
 
-function lacks(
-  wanted: readonly string[],
-  keys: readonly string[] | undefined,
-  all = wanted.join(' and '),
-): string | undefined {
-  if (keys === undefined) return `does not exist. Create it with ${all}`;
-  const missing = wanted.filter((key) => !keys.includes(key));
-  if (missing.length === 0) return undefined;
+function lacks(required: readonly string[], keys: Keys, all = required.join(' and ')): Problem | undefined {
+  if (keys === undefined)
+    return { message: `does not exist. Create it with ${all}`, missingKeys: [...required] };
+  const missingKeys = required.filter((key) => !keys.includes(key));
+  if (missingKeys.length === 0) return undefined;
   const has = keys.length === 0 ? 'nothing' : keys.join(', ');
-  return `lacks the key ${missing.join(' and ')} (it has ${has}). It needs ${all}`;
+  return {
+    message: `lacks the key ${missingKeys.join(' and ')} (it has ${has}). It needs ${all}`,
+    missingKeys,
+  };
 }

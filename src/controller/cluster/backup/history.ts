@@ -1,100 +1,97 @@
-import type { BackupSpec } from '../../../api/cluster/backup.ts';
-import { sentence } from '../../../base/failure.ts';
+import type { EventDetails } from '../../../kube/events.ts';
 import {
   ACCEPTED,
   afterInventory,
   afterRun,
-  hasBackup,
-  uncountedOutcomes,
   statusFor,
+  uncountedOutcomes,
   withEarlierBackup,
   withoutSettled,
   type BackupStatus,
 } from '../../../model/backup/history.ts';
-import { afterListing, vanishedInListing, vanishedInRun } from '../../../model/backup/losses.ts';
-import { isOverlapped, outcomesOf, type Run } from '../../model/backup-runs.ts';
+import type { Outcome } from '../../../model/backup/job-outcome.ts';
+import {
+  afterListing,
+  foundNoBackup,
+  lossFields,
+  vanishedInListing,
+  vanishedInRun,
+} from '../../../model/backup/losses.ts';
 import { timesOf } from '../../../model/backup/schedule.ts';
 import { targetUrl } from '../../../model/backup/target.ts';
-import type { ClusterContext } from '../../model/context.ts';
-import type { Outcome } from '../../../model/backup/job-outcome.ts';
+import { isOverlapped, outcomesOf } from '../../model/backup-runs.ts';
+import type { ReadContext } from '../../model/context.ts';
+import { predecessorEvents, runEvents, vanishedEvents } from './events.ts';
 import { failedAtServer } from './login.ts';
-import { reportVanished } from './losses.ts';
+import type { ObservedBackups } from './observe.ts';
 
-/** The Jobs that the history of backups comes from. */
-interface Jobs {
-  readonly runs: readonly Run[];
-  readonly inventories: readonly Run[];
+/** The next `status.backup`, and the events to record once it is stored. */
+export interface History {
+  readonly status: BackupStatus;
+  readonly events: readonly EventDetails[];
 }
 
-/** The status with all backups and listings that have ended since it was written. Records their events. */
-export function updateHistory(ctx: ClusterContext, backup: BackupSpec, jobs: Jobs): BackupStatus {
-  const { status: before = {}, metadata } = ctx.cluster;
-  const target = targetUrl(backup.target);
-  const known = statusFor(before.backup ?? {}, target);
-  const [listings, ends] = [outcomesOf(jobs.inventories), outcomesOf(jobs.runs)];
-  let status = known;
-  // Runs come first: a listing that one of them overlaps is out of date, and any other is newer.
-  for (const outcome of uncountedOutcomes(known, ends)) {
-    const loss = reportVanished(ctx, status, vanishedInRun(status, outcome));
-    status = { ...afterRun(status, outcome, target), ...loss };
-    reportRun(ctx, outcome, status);
-  }
-  for (const outcome of uncountedOutcomes(known, listings))
-    status = addListing(ctx, status, { ...jobs, outcome, target });
-  status = withEarlierBackup(status, before.clusterId);
-  status = withoutSettled(status, before.clusterId, metadata.annotations?.[ACCEPTED]);
-  reportPredecessor(ctx, known, status);
-  const times = timesOf(backup, status, ctx.operator.now());
-  // A Job that is gone cannot be seen, and counted, again.
-  const countedJobs = [...listings, ...ends].map(({ uid }) => uid).sort();
-  return { ...status, nextRun: times.nextRun, dueSince: times.dueSince, countedJobs };
+/** The stored history plus all backups and listings that have ended since it was written. */
+export function updateHistory(ctx: ReadContext, observed: ObservedBackups): History {
+  const { status: stored = {}, metadata } = ctx.cluster;
+  const target = targetUrl(observed.spec.target);
+  const before = statusFor(stored.backup ?? {}, target);
+  const [listings, backups] = [outcomesOf(observed.inventories), outcomesOf(observed.backups)];
+  let history: History = { status: before, events: [] };
+  // Backups come first: a listing that overlaps one is out of date, and any other listing is newer.
+  for (const outcome of uncountedOutcomes(before, backups))
+    history = addBackup(ctx, history, outcome, target);
+  for (const outcome of uncountedOutcomes(before, listings))
+    history = addListing(ctx, history, outcome, observed);
+  const { clusterId } = stored;
+  const status = withoutSettled(
+    withEarlierBackup(history.status, clusterId),
+    clusterId,
+    metadata.annotations?.[ACCEPTED],
+  );
+  const { nextRun, dueSince } = timesOf(observed.spec, status, ctx.operator.now());
+  // The restore may have looked for another key or in another bucket, so only a listing can decide.
+  const misses = outcomesOf(observed.restores).filter(foundNoBackup);
+  const listedTime = uncountedOutcomes(before, misses).length > 0 ? undefined : status.listedTime;
+  // Jobs that are gone cannot be counted again, so their UIDs are dropped.
+  const countedJobs = [...listings, ...backups, ...misses].map(({ uid }) => uid).sort();
+  return {
+    status: { ...status, nextRun, dueSince, listedTime, countedJobs },
+    events: [...history.events, ...predecessorEvents(before, status)],
+  };
+}
+
+/** The history with a new status, in which `vanished` backups are gone although retention did not delete them. */
+export function withLoss(
+  { operator }: ReadContext,
+  { status: before, events }: History,
+  after: BackupStatus,
+  vanished = vanishedInListing(before, after),
+): History {
+  return {
+    status: { ...after, ...lossFields(before, vanished, operator.now()) },
+    events: [...events, ...vanishedEvents(before, vanished)],
+  };
+}
+
+function addBackup(ctx: ReadContext, before: History, outcome: Outcome, target: string): History {
+  const after = afterRun(before.status, outcome, target);
+  const { status, events } = withLoss(ctx, before, after, vanishedInRun(before.status, outcome));
+  return { status, events: [...events, ...runEvents(outcome, status)] };
 }
 
 function addListing(
-  ctx: ClusterContext,
-  before: BackupStatus,
-  { runs, inventories, outcome, target }: Jobs & { readonly outcome: Outcome; readonly target: string },
-): BackupStatus {
-  const { uid } = ctx.cluster.metadata;
-  const isAtServer = failedAtServer(outcome);
-  // A check that failed at the server has still tried the store.
-  if (isAtServer && outcome.report?.inventory === undefined) return before;
-  const seen = isAtServer ? { ...outcome, failure: undefined } : outcome;
-  if (inventories.some((run) => run.outcome === outcome && isOverlapped(run, runs, before)))
-    return afterInventory(before, seen, target, uid);
-  const after = afterListing(before, seen, target, uid);
-  return { ...after, ...reportVanished(ctx, before, vanishedInListing(before, after)) };
-}
-
-function reportRun(
-  { operator, cluster }: ClusterContext,
+  ctx: ReadContext,
+  before: History,
   outcome: Outcome,
-  { retentionHeld }: BackupStatus,
-): void {
-  const { job, report, failure } = outcome;
-  const action = 'Backup';
-  if (hasBackup(outcome)) {
-    const note = `${job}: created verified backup ${report?.backup?.key ?? ''}`.trimEnd();
-    operator.events.record(cluster, { type: 'Normal', reason: 'BackupSucceeded', action, note });
-  }
-  if (failure !== undefined) {
-    const note = `${job}: ${sentence(failure)}`;
-    operator.events.record(cluster, { type: 'Warning', reason: 'BackupFailed', action, note });
-  }
-  if (retentionHeld !== undefined && retentionHeld.backup === report?.backup?.key) {
-    const note = `${job}: retention is held: ${retentionHeld.message}`;
-    operator.events.record(cluster, { type: 'Warning', reason: 'RetentionHeld', action, note });
-  }
-}
-
-function reportPredecessor(
-  { operator, cluster }: ClusterContext,
-  before: BackupStatus,
-  { predecessor }: BackupStatus,
-): void {
-  if (predecessor === undefined || before.predecessor !== undefined) return;
-  const note =
-    `the bucket has ${predecessor.count} backup(s) of an earlier cluster with this name and other data, the latest is ` +
-    `${predecessor.backup}. Restore it or accept the present data: see the condition PredecessorBackups`;
-  operator.events.record(cluster, { type: 'Warning', reason: 'PredecessorFound', action: 'Backup', note });
+  { spec, backups, inventories }: ObservedBackups,
+): History {
+  const [target, origin] = [targetUrl(spec.target), ctx.cluster.metadata.uid];
+  const isAtServer = failedAtServer(outcome);
+  // A check that failed at the server may still have listed the bucket.
+  if (isAtServer && outcome.report?.inventory === undefined) return before;
+  const listing = isAtServer ? { ...outcome, failure: undefined } : outcome;
+  return inventories.some((run) => run.outcome === outcome && isOverlapped(run, backups, before.status))
+    ? { ...before, status: afterInventory(before.status, listing, target, origin) }
+    : withLoss(ctx, before, afterListing(before.status, listing, target, origin));
 }

@@ -2,7 +2,7 @@ import type { BackupSpec } from '../../../api/cluster/backup.ts';
 import { sentence } from '../../../base/failure.ts';
 import type { Finding } from '../../../kube/conditions.ts';
 import { authPathOf, loginCommands, withCommands } from '../../../model/backup/login.ts';
-import type { ClusterContext } from '../../model/context.ts';
+import type { ReadContext } from '../../model/context.ts';
 import type { Cause } from '../../../model/backup/job-failure.ts';
 import type { Outcome } from '../../../model/backup/job-outcome.ts';
 import { BACKUP_LOGIN } from '../../openbao/backup-role.ts';
@@ -13,13 +13,14 @@ const AT_SERVER = /^(server-.*|login-refused|no-leader|yielded)$/;
 /** Whether a run of `check` failed at the server, so that its report says nothing bad of the store. */
 export function failedAtServer({ failure, report }: Outcome): boolean {
   if (failure === undefined) return false;
-  // A setting that is wrong may be about either side. A server without snapshots is told by its storage.
+  if (report?.failedAt !== undefined) return report.failedAt === 'server';
+  // Older executors do not report the side. `config` may be about either, unless the server's storage has no snapshots.
   const { storage = 'raft' } = report?.server ?? {};
   return AT_SERVER.test(failure.code) || (failure.code === 'config' && storage !== 'raft');
 }
 
 /** What a run says about the login of backups; undefined where it did not get so far. */
-export function loginFinding(ctx: ClusterContext, backup: BackupSpec, outcome: Outcome): Finding | undefined {
+export function loginFinding(ctx: ReadContext, backup: BackupSpec, outcome: Outcome): Finding | undefined {
   const { failure, report, succeeded } = outcome;
   if (failure !== undefined && failedAtServer(outcome)) return refusal(ctx, backup, failure);
   const isIn = succeeded || report?.backup !== undefined || report?.server !== undefined;
@@ -29,7 +30,7 @@ export function loginFinding(ctx: ClusterContext, backup: BackupSpec, outcome: O
     : undefined;
 }
 
-function refusal({ operator, names }: ClusterContext, backup: BackupSpec, failure: Cause): Finding {
+function refusal({ operator, names, spec }: ReadContext, backup: BackupSpec, failure: Cause): Finding {
   const finding = { type: BACKUP_LOGIN, status: 'False' } as const;
   const commands = loginCommands({ names, backup, audience: operator.settings.audience });
   const description = sentence({ ...failure, hint: undefined });
@@ -41,10 +42,8 @@ function refusal({ operator, names }: ClusterContext, backup: BackupSpec, failur
     const what = `backups can log in, but may not read snapshots: ${description}. Give the login this policy`;
     return { ...finding, reason: 'PolicyMissing', message: withCommands(what, commands.slice(0, 1)) };
   }
-  const message = `backups do not reach OpenBao: ${sentence(failure)}`.replaceAll(
-    '--address',
-    'spec.external.addresses',
-  );
+  const field = spec.external === undefined ? '' : '. The addresses are in spec.external.addresses';
+  const message = `backups do not reach OpenBao: ${sentence(failure).replace(/\.$/, '')}${field}`;
   return { ...finding, reason: 'Unreachable', message };
 }
 

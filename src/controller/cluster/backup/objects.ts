@@ -1,9 +1,17 @@
 import type { BackupSpec } from '../../../api/cluster/backup.ts';
+import type { RehearsalSpec } from '../../../api/cluster/rehearsal.ts';
+import { desired, type Desired } from '../../../kube/apply.ts';
+import { CronJob, ServiceAccount } from '../../../kube/kinds.ts';
 import { ACCEPTED } from '../../../model/backup/history.ts';
+import { imageIn } from '../../../model/server-pod.ts';
+import { backupAccount, backupCronJob } from '../../manifests/backup-cron-job.ts';
 import type { ExecutorInput } from '../../manifests/executor-pod.ts';
+import { rehearsalAccount, rehearsalCronJob } from '../../manifests/rehearsal-cron-job.ts';
 import type { ReadContext } from '../../model/context.ts';
+import { imageOf, wantedImage } from '../../model/settings.ts';
+import type { Refusal } from './refusals.ts';
 
-/** What pods of the executor are made of for a cluster. */
+/** The input for the executor's pods in a cluster. */
 export function executorInput(
   { operator, cluster, names, spec }: ReadContext,
   backup: BackupSpec,
@@ -18,4 +26,46 @@ export function executorInput(
     origin: cluster.metadata.uid,
     accepted: cluster.metadata.annotations?.[ACCEPTED],
   };
+}
+
+/** An object of backups or rehearsals, with the condition that reports its refusal. */
+export interface BackupObject extends Desired {
+  readonly condition: Refusal['type'];
+}
+
+/** The ServiceAccounts and CronJobs of backups and rehearsals; none without `spec.backup`. */
+export function backupObjects(ctx: ReadContext, backupsSuspended: boolean): BackupObject[] {
+  const { backup } = ctx.spec;
+  if (backup === undefined) return [];
+  const input = executorInput(ctx, backup);
+  const objects = [
+    desired(ServiceAccount, backupAccount(ctx.names, backup)),
+    desired(CronJob, backupCronJob({ ...input, backupsSuspended })),
+  ];
+  return [
+    ...objects.map((object) => ({ ...object, condition: 'BackupReady' }) as const),
+    ...rehearsalObjects(ctx, input).map((object) => ({ ...object, condition: 'BackupRestorable' }) as const),
+  ];
+}
+
+function rehearsalObjects(ctx: ReadContext, executor: ExecutorInput): Desired[] {
+  const { rehearsal } = executor.backup;
+  if (rehearsal === undefined) return [];
+  const { lastSuccess, recent = [] } = ctx.cluster.status?.backup ?? {};
+  const { bytes } = lastSuccess ?? recent[0] ?? {};
+  const input = { ...executor, rehearsal, server: serverImage(ctx, rehearsal), bytes };
+  const account = rehearsalAccount(input);
+  return [...(account ? [desired(ServiceAccount, account)] : []), desired(CronJob, rehearsalCronJob(input))];
+}
+
+/** Image of the OpenBao, or Vault, whose data is in the backups. */
+function serverImage({ operator, cluster, sets, spec }: ReadContext, { image }: RehearsalSpec): string {
+  const { settings } = operator;
+  if (image !== undefined) return image;
+  if (spec.external === undefined) return imageIn(sets.active) ?? wantedImage(spec, settings);
+  const { product, version = settings.openbaoVersion } = cluster.status ?? {};
+  // A tag cannot contain build metadata, such as +hsm.
+  const tag = version.replace(/\+.*/s, '');
+  const { vaultImage = 'hashicorp/vault' } = settings;
+  return product === 'vault' ? `${vaultImage}:${tag}` : imageOf(tag, settings);
 }

@@ -1,26 +1,11 @@
 import { sentence, type Failure } from '../../../base/failure.ts';
 import type { Finding } from '../../../kube/conditions.ts';
-import { isRefusal } from '../../../kube/failure.ts';
 
 /** Something that Kubernetes has rejected, which stops nothing else. */
 export interface Refusal {
   /** The condition that it is reported in. */
   readonly type: 'BackupReady' | 'BackupRestorable';
   readonly failure: Failure;
-}
-
-/** Does one step. What Kubernetes refuses of it is noted, so that the status still says how the backups are. */
-export async function attempt(
-  refused: Refusal[],
-  step: () => Promise<unknown>,
-  type: Refusal['type'] = 'BackupReady',
-): Promise<void> {
-  try {
-    await step();
-  } catch (error) {
-    if (!isRefusal(error, 'Invalid', 'BadRequest', 'Forbidden')) throw error;
-    refused.push({ type, failure: error });
-  }
 }
 
 /** A finding for the first object of backups, and the first of rehearsals, that Kubernetes has rejected, if there is one. */

@@ -6,29 +6,26 @@ import { contextOf, type ClusterContext } from '../../model/context.ts';
 import { selectorOf } from '../../../model/names.ts';
 import type { Operator } from '../../model/operator.ts';
 import { restoresOf } from '../../../model/restores.ts';
+import { isSuspendedByOperator } from './steps.ts';
 
 /** Resumes what the operator has suspended. */
-const RELEASE = { metadata: { annotations: { [SUSPENDED_BY_OPERATOR]: null } }, spec: { suspend: false } };
+const RESUME = { metadata: { annotations: { [SUSPENDED_BY_OPERATOR]: null } }, spec: { suspend: false } };
 
 /** Has a CronJob make runs that begin at once, if the operator has had it make suspended ones. All else about it stays as it is. */
 export async function resumeCronJob({ operator, names, signal }: ClusterContext): Promise<void> {
   const ref = { namespace: names.namespace, name: names.backup };
   const cron = await operator.client.get(CronJob, ref, signal);
   if (cron?.spec.jobTemplate.metadata?.annotations?.[SUSPENDED_BY_OPERATOR] === undefined) return;
-  await operator.client.patch(CronJob, ref, { spec: { jobTemplate: RELEASE } }, signal);
+  await operator.client.patch(CronJob, ref, { spec: { jobTemplate: RESUME } }, signal);
 }
 
-/** Resumes Jobs that the operator has suspended; those that a user has suspended stay as they are. */
-export async function resumeJobs(ctx: ClusterContext, jobs: readonly Stored<Job>[]): Promise<void> {
+/** Resumes a Job that the operator has suspended. One that has not started yet gets the current members. */
+export async function resumeJob(ctx: ClusterContext, job: Stored<Job>): Promise<void> {
   const { operator, signal } = ctx;
   const template = { metadata: { annotations: membersFor(ctx) } };
-  for (const job of jobs) {
-    if (job.spec?.suspend !== true || job.metadata.annotations?.[SUSPENDED_BY_OPERATOR] === undefined)
-      continue;
-    // Kubernetes does not allow changes of the template once a Job has started.
-    const spec = { ...RELEASE.spec, ...(job.status?.startTime === undefined && { template }) };
-    await operator.client.patch(Job, job.metadata, { ...RELEASE, spec }, signal);
-  }
+  // Kubernetes does not allow changes of the template once a Job has started.
+  const spec = { ...RESUME.spec, ...(job.status?.startTime === undefined && { template }) };
+  operator.jobs.learn(await operator.client.patch(Job, job.metadata, { ...RESUME, spec }, signal));
 }
 
 /** Milliseconds that this may take when the operator ends. Kubernetes gives it 30 s for everything. */
@@ -49,7 +46,7 @@ export async function resumeAll(operator: Operator, lease: AbortSignal): Promise
     for (const cluster of clusters) {
       if (signal.aborted) return;
       try {
-        await releaseOne(contextOf(operator, cluster, signal));
+        await resumeCluster(contextOf(operator, cluster, signal));
       } catch (error) {
         const { name, namespace } = cluster.metadata;
         operator.log.warn(
@@ -62,7 +59,7 @@ export async function resumeAll(operator: Operator, lease: AbortSignal): Promise
   await Promise.all(Array.from({ length: WORKERS }, work));
 }
 
-async function releaseOne(ctx: ClusterContext): Promise<void> {
+async function resumeCluster(ctx: ClusterContext): Promise<void> {
   const { operator, cluster, names, spec, signal } = ctx;
   const hasData =
     spec.backup !== undefined && (spec.external !== undefined || cluster.status?.initialized === true);
@@ -70,5 +67,6 @@ async function releaseOne(ctx: ClusterContext): Promise<void> {
   await resumeCronJob(ctx);
   const labels = Object.entries(selectorOf(names.cluster, 'backup')).map((label) => label.join('='));
   const selection = { namespace: names.namespace, labels: labels.join() };
-  await resumeJobs(ctx, await operator.client.list(Job, selection, signal));
+  const jobs = await operator.client.list(Job, selection, signal);
+  for (const job of jobs.filter(isSuspendedByOperator)) await resumeJob(ctx, job);
 }

@@ -74,6 +74,12 @@ export function serversFinding(states: readonly ServerState[], reachedByBackups:
   };
 }
 
+/** Whether no login can succeed now. Backup pods may reach servers that the operator cannot. */
+export function isClosed(states: readonly ServerState[]): boolean {
+  const { status, reason } = serversFinding(states, false);
+  return status === 'False' && reason !== 'Unreachable';
+}
+
 function describe({ address, description }: ServerState): string {
   return `${address}: ${description}`;
 }

@@ -6,7 +6,7 @@ import { OpenBaoClusters } from '../../../model/clusters.ts';
 import type { ClusterContext } from '../../model/context.ts';
 import { memberNames, namesOf } from '../../../model/names.ts';
 import { afterEachWrite, MemoryKube } from '../../testing/memory-kube.ts';
-import { planSecondSet } from './blue-green.ts';
+import { planSecondSet } from './second-set.ts';
 
 const metadata = { name: 'bao', namespace: 'team', uid: '', generation: 1 };
 

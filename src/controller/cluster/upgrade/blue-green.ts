@@ -1,73 +1,20 @@
 import { asFailure } from '../../../base/failure.ts';
 import { parseDuration } from '../../../base/units.ts';
 import { StatefulSet } from '../../../kube/kinds.ts';
-import type { MembersNow } from '../../manifests/objects.ts';
 import type { ClusterContext } from '../../model/context.ts';
-import { observeMembers, type Member } from '../../../model/members.ts';
-import { memberNames, memberSets, namesOf, volumeOf, type ClusterNames } from '../../../model/names.ts';
+import type { Member } from '../../../model/members.ts';
+import { memberNames, type ClusterNames } from '../../../model/names.ts';
 import type { Peer } from '../../model/openbao.ts';
 import { isObserved } from '../../model/rollout.ts';
-import { imageIn, TURN } from '../../../model/server-pod.ts';
+import { TURN } from '../../../model/server-pod.ts';
 import { volumesOf } from '../../model/volumes.ts';
 import { decidingPeers, readPeers, stepToLead, stepToLeave, takeStep } from '../../openbao/raft.ts';
-import { deleteMember, lagOf } from '../replace.ts';
+import { lagOf } from '../choose-member.ts';
+import { deleteMember } from '../replace.ts';
 import { deleteVolumes, markVolumes } from '../volumes.ts';
 import { runPrePromotionHook } from './jobs.ts';
 import { phase, type Phase } from './phases.ts';
-
-/** A second set of members during a blue/green upgrade: the incoming one, which is to take over, or the outgoing one. */
-export interface SecondSet {
-  readonly names: ClusterNames;
-  readonly now: MembersNow;
-  readonly members: readonly Member[];
-  readonly isIncoming: boolean;
-}
-
-/** The names of the set that comes next. */
-export function nextSetNames({ cluster, names }: ClusterContext): ClusterNames {
-  return namesOf(
-    cluster,
-    memberSets(names.cluster).find((set) => set !== names.members),
-  );
-}
-
-/** The second set of members, while there is to be one, or anything is left of it. */
-export function planSecondSet(
-  ctx: ClusterContext,
-  { bringsNewSet, wanted }: { readonly bringsNewSet: boolean; readonly wanted: string },
-): SecondSet | undefined {
-  return bringsNewSet ? incomingSet(ctx, wanted) : outgoingSet(ctx);
-}
-
-/**
- * The set that comes: as many members as there are to be, without a vote. It keeps its size until it serves: its members may
- * be the majority already, and only those that serve are taken out of the Raft cluster before they go.
- */
-function incomingSet(ctx: ClusterContext, image: string): SecondSet {
-  const { names, spec, sets } = ctx;
-  const others = nextSetNames(ctx);
-  const now = { replicas: sets.other?.spec?.replicas ?? spec.replicas, image, joins: names };
-  return { names: others, now, members: membersOf(ctx, others), isIncoming: true };
-}
-
-function outgoingSet(ctx: ClusterContext): SecondSet | undefined {
-  const { operator, cluster, names, sets } = ctx;
-  if (sets.other === undefined) return undefined;
-  const others = namesOf(cluster, sets.other.metadata.name);
-  const now = { replicas: sets.other.spec?.replicas ?? 0, image: imageIn(sets.other) ?? '' };
-  const isGone = memberNames(others.members).every(
-    (member) =>
-      operator.pods.get(`${names.namespace}/${member}`) === undefined &&
-      operator.claims.get(`${names.namespace}/${volumeOf(member)}`) === undefined,
-  );
-  if (now.replicas === 0 && isGone) return undefined;
-  return { names: others, now, members: membersOf(ctx, others), isIncoming: false };
-}
-
-function membersOf({ operator, names, sets }: ClusterContext, others: ClusterNames): Member[] {
-  const updateRevision = sets.other?.status?.updateRevision;
-  return observeMembers(others, operator.pods.list(names.namespace), { updateRevision, now: operator.now() });
-}
+import type { SecondSet } from './second-set.ts';
 
 /**
  * Takes the members of the outgoing set out of the Raft cluster, then deletes their volumes. A member that came back with old data
@@ -76,13 +23,14 @@ function membersOf({ operator, names, sets }: ClusterContext, others: ClusterNam
  */
 export async function removeOutgoingSet(
   ctx: ClusterContext,
-  { names, now }: SecondSet,
-): Promise<{ readonly now: MembersNow; readonly phase: Phase }> {
+  outgoing: SecondSet,
+): Promise<{ readonly set: SecondSet; readonly phase: Phase }> {
+  const { names, now } = outgoing;
   // Volumes go only after their members have left the Raft cluster: without any there is nothing left to ask.
   const isOut = now.replicas === 0 && volumesOf(ctx.operator, names).length === 0;
   const step = isOut ? undefined : await removeMembers(ctx, names);
   return {
-    now: step === undefined ? { ...now, replicas: 0 } : now,
+    set: step === undefined ? { ...outgoing, now: { ...now, replicas: 0 } } : outgoing,
     phase: phase('removingOld', names.members, step ?? 'deleting their pods and volumes'),
   };
 }

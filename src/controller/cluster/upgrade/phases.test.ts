@@ -22,7 +22,7 @@ const tell = (members: UpgradeFacts['members'], more: Partial<UpgradeFacts> = {}
     generation: 7,
     phase: undefined,
     wait: undefined,
-    stands: false,
+    isStuck: false,
     snapshot: undefined,
     before: { version: '2.4.0', upgrade: status },
     ...more,

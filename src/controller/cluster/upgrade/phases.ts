@@ -4,7 +4,7 @@ import type { Finding } from '../../../kube/conditions.ts';
 import { isSameRelease, versionOf } from '../../model/image-version.ts';
 import type { Member } from '../../../model/members.ts';
 import { STEP_TIMEOUT } from '../../model/rollout.ts';
-import type { Wait } from '../replace.ts';
+import type { Wait } from '../choose-member.ts';
 
 /** `status.upgrade` of a cluster. */
 export type UpgradeStatus = NonNullable<ClusterStatus['upgrade']>;
@@ -192,7 +192,7 @@ export interface UpgradeFacts {
   /** What the next member waits for. */
   readonly wait: Wait | undefined;
   /** Whether it has waited for longer than any step takes. */
-  readonly stands: boolean;
+  readonly isStuck: boolean;
   /** Key of the snapshot that was made for it. */
   readonly snapshot: string | undefined;
   readonly before: Pick<ClusterStatus, 'version' | 'upgrade'>;
@@ -264,12 +264,12 @@ function replacing(facts: UpgradeFacts, renewed: number): Finding[] {
 
 /** How to end a wait that does not end by itself. */
 function standstill(facts: UpgradeFacts, state: string): Finding[] {
-  const { wait, stands } = facts;
+  const { wait, isStuck } = facts;
   if (wait?.isLastCopy) {
     const message = `${wait.reason}. ${wait.fix ?? ''}`;
     return [{ type: 'Stalled', status: 'True', reason: 'LastCopy', message }];
   }
-  if (wait?.fix === undefined || !stands) return [];
+  if (wait?.fix === undefined || !isStuck) return [];
   const message = `${wait.reason}. No other member is replaced until then (${state}). ${wait.fix}${rollback(facts)}`;
   return [{ type: 'Stalled', status: 'True', reason: 'MemberStuck', message }];
 }

@@ -3,7 +3,7 @@ import { isOlder } from '../../../base/version.ts';
 import type { StatefulSet } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
 import { readingJob, runsOf, type Run } from '../../model/backup-runs.ts';
-import type { ClusterContext } from '../../model/context.ts';
+import type { ReadContext } from '../../model/context.ts';
 import {
   haveCompatibleHeartbeats,
   HEARTBEATS_DIFFER,
@@ -15,10 +15,10 @@ import { imageIn } from '../../../model/server-pod.ts';
 import { wantedImage } from '../../model/settings.ts';
 import { foreignVolume, newerWriter } from '../../model/volumes.ts';
 import { OPERATOR_ACCESS } from '../../openbao/maintenance.ts';
-import { nextSetNames } from './blue-green.ts';
-import { findSnapshot, snapshotKey, type Snapshot } from './jobs.ts';
 import { isUnfinished, phase, type Phase } from './phases.ts';
 import { whySealFails } from './seal-obstacle.ts';
+import { nextSetNames } from './second-set.ts';
+import { findSnapshot, snapshotKey, type Snapshot } from './snapshot.ts';
 
 /** What was decided about the image of a cluster's members. */
 export interface UpgradePlan {
@@ -45,7 +45,7 @@ export interface UpgradePlan {
  * @param isSetUp without data there is nothing to be careful with
  * @throws {Failure} `config` where no image would do
  */
-export function planUpgrade(ctx: ClusterContext, members: readonly Member[], isSetUp: boolean): UpgradePlan {
+export function planUpgrade(ctx: ReadContext, members: readonly Member[], isSetUp: boolean): UpgradePlan {
   const { operator, spec } = ctx;
   const wanted = wantedImage(spec, operator.settings);
   const given = (isSetUp ? imageNow(ctx, wanted) : undefined) ?? wanted;
@@ -70,7 +70,7 @@ export function planUpgrade(ctx: ClusterContext, members: readonly Member[], isS
  * The image that members get which are made now.
  * @throws {Failure} `config` where there are only volumes, and a newer version has written them
  */
-function imageNow({ operator, names, sets }: ClusterContext, wanted: string): string | undefined {
+function imageNow({ operator, names, sets }: ReadContext, wanted: string): string | undefined {
   if (sets.active !== undefined) return imageIn(sets.active);
   const version = versionOf(wanted);
   const writer = newerWriter(operator, names, version);
@@ -92,7 +92,7 @@ type PlanInput = Pick<Situation, 'wanted' | 'given' | 'members' | 'backup'> & {
  * Why members stay with the image that they have: with the one that is wanted they could not unseal.
  * @throws {Failure} `config` where that one would not help either, as in a new cluster
  */
-function sealObstacle({ spec }: ClusterContext, { wanted, given, members }: PlanInput): Phase | undefined {
+function sealObstacle({ spec }: ReadContext, { wanted, given, members }: PlanInput): Phase | undefined {
   const message = whySealFails(spec, wanted, members);
   if (message === undefined) return undefined;
   if (whySealFails(spec, given, members) !== undefined) throw new Failure('config', message);
@@ -103,10 +103,7 @@ function sealObstacle({ spec }: ClusterContext, { wanted, given, members }: Plan
  * Whether a new set of members is due. In a cluster that is down for long there is nothing to follow, so its members are replaced
  * in place. An election, in which no member is ready for a moment, is not that.
  */
-function needsNewSet(
-  { cluster, spec, sets }: ClusterContext,
-  { wanted, given, members }: PlanInput,
-): boolean {
+function needsNewSet({ cluster, spec, sets }: ReadContext, { wanted, given, members }: PlanInput): boolean {
   // A member that restarts decides nothing about new ones that were given up, or that wait.
   const isDecided =
     cluster.status?.upgrade?.failure?.generation === cluster.metadata.generation ||
@@ -115,7 +112,7 @@ function needsNewSet(
   return spec.upgrade.strategy === 'BlueGreen' && isUp && !isSameRelease(given, wanted);
 }
 
-function obstacleToJoin(ctx: ClusterContext, input: PlanInput): Phase | undefined {
+function obstacleToJoin(ctx: ReadContext, input: PlanInput): Phase | undefined {
   const { cluster, sets } = ctx;
   const { version: lastVersion, upgrade: last } = cluster.status ?? {};
   if (last?.failure?.generation === cluster.metadata.generation)
@@ -137,19 +134,19 @@ function isComing(set: Stored<StatefulSet>, wanted: string): boolean {
 }
 
 /** The operator itself gives members their votes, and takes them: it has to get in. */
-function lockedOut({ cluster }: ClusterContext): Phase | undefined {
+function lockedOut({ cluster }: ReadContext): Phase | undefined {
   const access = cluster.status?.conditions?.find(({ type }) => type === OPERATOR_ACCESS);
   if (access?.status !== 'False') return undefined;
   return { ...phase('noAccess', access.message), reason: access.reason as Phase['reason'] };
 }
 
 /** New members would begin with the data of another cluster, and it would be deleted when they go. */
-function occupied(ctx: ClusterContext): Phase | undefined {
+function occupied(ctx: ReadContext): Phase | undefined {
   const volume = foreignVolume(ctx.operator, nextSetNames(ctx));
   return volume === undefined ? undefined : phase('foreignVolume', volume);
 }
 
-function findObstacle(ctx: ClusterContext, { runs, ...input }: PlanInput): Phase | undefined {
+function findObstacle(ctx: ReadContext, { runs, ...input }: PlanInput): Phase | undefined {
   const { cluster, spec } = ctx;
   const { version: lastVersion, upgrade: last } = cluster.status ?? {};
   const target = spec.upgrade.preUpgradeSnapshot ? spec.backup : undefined;

@@ -8,20 +8,16 @@ import type { ClusterContext } from '../../model/context.ts';
 import { labelsOf } from '../../../model/names.ts';
 import { endJob } from '../../testing/end-job.ts';
 import { MemoryKube } from '../../testing/memory-kube.ts';
-import { maintainBackups } from './reconcile.ts';
+import { unwantedReport } from './report.ts';
 
-test('without spec.backup none is due, also when backups are wanted again', async () => {
+test('without spec.backup none is due, also when backups are wanted again', () => {
   const backup = {
     target: 's3://backups',
     nextRun: '2026-07-02T01:00:00Z',
     dueSince: '2026-07-01T01:00:00Z',
   };
   const ctx = { spec: {}, cluster: { status: { backup } } } as unknown as ClusterContext;
-  const { status } = await maintainBackups(ctx, {
-    held: false,
-    login: undefined,
-    sealKeys: { state: 'elsewhere' },
-  });
+  const { status } = unwantedReport(ctx);
   expect(status).toEqual({ target: 's3://backups' });
 });
 

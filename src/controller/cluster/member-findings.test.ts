@@ -5,7 +5,7 @@ import type { Stored } from '../../kube/object.ts';
 import { observeMembers } from '../../model/members.ts';
 import { namesOf } from '../../model/names.ts';
 import { member } from '../testing/member.ts';
-import { clusterFindings } from './status.ts';
+import { clusterFindings } from './member-findings.ts';
 
 const names = namesOf({ metadata: { name: 'bao', namespace: 'default', uid: '', generation: 1 } });
 

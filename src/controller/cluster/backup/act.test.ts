@@ -1,7 +1,8 @@
 import { expect, test } from '@jest/globals';
-import type { ClusterContext } from '../model/context.ts';
-import { labelsOf } from '../../model/names.ts';
-import { deleteLostRehearsalPods } from './lost-rehearsals.ts';
+import type { ClusterContext } from '../../model/context.ts';
+import { labelsOf } from '../../../model/names.ts';
+import { lostRehearsalPods } from '../../model/backup-runs.ts';
+import { actOnBackups } from './act.ts';
 
 test('only a rehearsal pod that is long overdue, and whose Job is gone, is deleted by force', async () => {
   const rehearsal = labelsOf('bao', 'rehearsal');
@@ -25,6 +26,10 @@ test('only a rehearsal pod that is long overdue, and whose Job is gone, is delet
     jobs: { list: () => [{ metadata: { uid: 'job', labels: rehearsal } }] },
     client: { delete: (_kind: unknown, _ref: unknown, options: object) => deleted.push(options) },
   };
-  await deleteLostRehearsalPods({ operator, names: { cluster: 'bao' } } as unknown as ClusterContext);
+  const ctx = { operator, names: { cluster: 'bao' } } as unknown as ClusterContext;
+  const rehearsalSteps = lostRehearsalPods(ctx).map(
+    (lost) => ({ action: 'forceDeletePod', pod: lost }) as const,
+  );
+  await actOnBackups(ctx, { backupSteps: [], rehearsalSteps });
   expect(deleted).toEqual([{ uid: 'lost', gracePeriodSeconds: 0 }]);
 });

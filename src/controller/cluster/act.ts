@@ -1,0 +1,209 @@
+import { desired, type Desired } from '../../kube/apply.ts';
+import type { Finding } from '../../kube/conditions.ts';
+import { Secret } from '../../kube/kinds.ts';
+import type { Member } from '../../model/members.ts';
+import { imageIn } from '../../model/server-pod.ts';
+import { networkObjects } from '../manifests/network-policies.ts';
+import { commonObjects, memberObjects } from '../manifests/objects.ts';
+import type { ClusterContext } from '../model/context.ts';
+import { STEP_TIMEOUT } from '../model/rollout.ts';
+import type { ClusterSecrets } from '../model/secrets.ts';
+import { bootstrapSecret } from '../openbao/bootstrap.ts';
+import { maintainRaft, NOTHING_DUE } from '../openbao/maintenance.ts';
+import { actOnBackups } from './backup/act.ts';
+import { backupObjects } from './backup/objects.ts';
+import type { Refusal } from './backup/refusals.ts';
+import type { Wait } from './choose-member.ts';
+import { markSealKeys } from './mark-seal-keys.ts';
+import type { Observed, ObservedRunning } from './observe.ts';
+import type { MembersPlan, Plan } from './plan.ts';
+import { replaceOutdated } from './replace.ts';
+import { scaleMembers, type Scaled } from './scale.ts';
+import { continueSetUp } from './set-up.ts';
+import { advanceIncomingSet, removeOutgoingSet } from './upgrade/blue-green.ts';
+import { takeSnapshot } from './upgrade/jobs.ts';
+import type { Phase } from './upgrade/phases.ts';
+import { growVolumes, markVolumes } from './volumes.ts';
+
+/** What a reconcile has done. */
+export interface Done {
+  /** Only in the mode `running`. */
+  readonly members?: MembersDone;
+  /** What Kubernetes has refused for backups and rehearsals. */
+  readonly refused: readonly Refusal[];
+}
+
+/** How far the change of members is. */
+export interface MembersDone extends Scaled {
+  /** Progress of the incoming or outgoing members of a blue/green upgrade. */
+  readonly phase?: Phase | undefined;
+  /** What the next replacement waits for. */
+  readonly wait?: Wait | undefined;
+  /** Whether it has waited for longer than any step takes. */
+  readonly isStuck: boolean;
+  /** Volumes that could not grow. */
+  readonly volumes: readonly Finding[];
+}
+
+/**
+ * Performs a plan, in an order that is safe to interrupt after any write. What was observed may be a moment old, so each step that
+ * deletes something checks its precondition again.
+ */
+export async function act(ctx: ClusterContext, observed: Observed, plan: Plan): Promise<Done> {
+  const { running } = observed;
+  const done =
+    running && plan.members
+      ? await actOnMembers(ctx, { ...observed, ...running }, { ...plan, ...plan.members })
+      : { refused: await applyWithoutChanges(ctx, observed, plan) };
+  // Jobs start last, from the CronJobs as they were just applied.
+  const refused = plan.backups ? await actOnBackups(ctx, plan.backups) : [];
+  return { ...done, refused: [...done.refused, ...refused] };
+}
+
+/** Applies the objects of the modes in which no member is added, removed or replaced. */
+async function applyWithoutChanges(ctx: ClusterContext, observed: Observed, plan: Plan): Promise<Refusal[]> {
+  const { names, sets, spec } = ctx;
+  const { mode, secrets } = observed;
+  if (mode.name === 'external') return apply(ctx, observed, plan, []);
+  const image = imageIn(sets.active);
+  if (secrets === undefined || image === undefined) return [];
+  const now = { replicas: sets.active?.spec?.replicas ?? spec.replicas, image, turn: sets.turn };
+  return apply(ctx, observed, plan, [
+    ...commonObjects(ctx, [names.members]),
+    ...memberObjects(ctx, names, { secrets, now }),
+  ]);
+}
+
+/**
+ * Applies the objects of members, backups and the network, and deletes all others. An object of backups that Kubernetes refuses stops
+ * nothing else.
+ */
+async function apply(
+  ctx: ClusterContext,
+  { kubernetesApi: kubernetes }: Pick<Observed, 'kubernetesApi'>,
+  { backupsSuspended }: Pick<Plan, 'backupsSuspended'>,
+  ofMembers: readonly Desired[],
+): Promise<Refusal[]> {
+  const { operator, cluster, names, spec, signal } = ctx;
+  const refused: Refusal[] = [];
+  const ofBackups = backupObjects(ctx, backupsSuspended).map(({ condition: type, ...object }): Desired => ({
+    ...object,
+    refused: (failure) => {
+      operator.log.warn(
+        { err: failure, cluster: names.cluster },
+        'Kubernetes rejected an object that makes backups',
+      );
+      refused.push({ type, failure });
+    },
+  }));
+  const policies = kubernetes
+    ? networkObjects({ names, spec, home: operator.settings.namespace, kubernetes })
+    : [];
+  await operator.applier.apply(cluster, [...ofMembers, ...ofBackups, ...policies], signal);
+  return refused;
+}
+
+type Running = Omit<Observed, 'secrets'> & ObservedRunning;
+
+async function actOnMembers(ctx: ClusterContext, observed: Running, plan: Plan & MembersPlan): Promise<Done> {
+  const { members, secrets, setUp } = observed;
+  const { secondSet } = plan;
+  await continueSetUp(ctx, setUp);
+  const outgoing = secondSet?.isIncoming === false ? await removeOutgoingSet(ctx, secondSet) : undefined;
+  const scaled = await maintainAndScale(ctx, plan);
+  if (setUp.done) await deleteBootstrapSecret(ctx);
+  const next = { ...plan, replicas: scaled.replicas };
+  const objects = await objectsOfMembers(ctx, observed, { ...next, secondSet: outgoing?.set ?? secondSet });
+  // Backups are suspended here, before any member is replaced.
+  const refused = await apply(ctx, observed, plan, objects);
+  if (setUp.done) await markData(ctx, members, secrets);
+  const changed = await changeMembers(ctx, members, next);
+  const isStuck = trackProgress(ctx, members, changed.wait);
+  return {
+    refused,
+    members: { ...scaled, phase: outgoing?.phase, ...changed, isStuck, volumes: await growVolumes(ctx) },
+  };
+}
+
+async function maintainAndScale(ctx: ClusterContext, { scale }: MembersPlan): Promise<Scaled> {
+  if (scale === undefined) return { replicas: 1, maintenance: NOTHING_DUE };
+  const maintenance = await maintainRaft(ctx, { ready: scale.ready, shrinks: scale.removes });
+  return scaleMembers(ctx, scale, maintenance);
+}
+
+/** Members that start from now on must join the first one: each that found this Secret would form its own cluster. */
+async function deleteBootstrapSecret({ operator, cluster, names, signal }: ClusterContext): Promise<void> {
+  if (cluster.status?.initialized === true) return;
+  await operator.client.delete(Secret, { namespace: names.namespace, name: names.bootstrap }, {}, signal);
+}
+
+/** A plan with the number of members that scaling has arrived at. */
+type SizedPlan = MembersPlan & Pick<Scaled, 'replicas'>;
+
+async function objectsOfMembers(
+  ctx: ClusterContext,
+  { secrets, setUp }: ObservedRunning,
+  { upgrade: { image }, secondSet, replicas }: SizedPlan,
+): Promise<Desired[]> {
+  const { names, sets } = ctx;
+  return [
+    ...commonObjects(ctx, secondSet ? [names.members, secondSet.names.members] : [names.members]),
+    // Before the first member, which reads it only when it starts.
+    ...(setUp.done ? [] : [desired(Secret, await bootstrapSecret(ctx))]),
+    ...memberObjects(ctx, names, { secrets, now: { replicas, image, turn: sets.turn } }),
+    ...(secondSet ? memberObjects(ctx, secondSet.names, { secrets, now: secondSet.now }) : []),
+  ];
+}
+
+/** Marks the volumes of ready members with the version of their data, and all volumes with the seal keys that it needs. */
+async function markData(
+  ctx: ClusterContext,
+  members: readonly Member[],
+  secrets: ClusterSecrets,
+): Promise<void> {
+  const ready = members.filter((member) => member.ready).map(({ pod }) => pod);
+  const version = members.find(({ active }) => active)?.version;
+  await markVolumes(ctx, ctx.names, ready, { version });
+  await markSealKeys(ctx, members, secrets);
+}
+
+/** Starts the pre-upgrade backup, replaces one outdated member, or advances the incoming members by one step. */
+async function changeMembers(
+  ctx: ClusterContext,
+  members: readonly Member[],
+  { upgrade, secondSet, replicas }: SizedPlan,
+): Promise<Pick<MembersDone, 'phase' | 'wait'>> {
+  const { image, obstacle, backup, runs } = upgrade;
+  const target = ctx.spec.backup;
+  if (obstacle?.does === 'snapshot' && target !== undefined)
+    await takeSnapshot(ctx, target, { given: image, runs });
+  const input = { members, replicas, backup };
+  if (secondSet !== undefined) {
+    // Members that are all down have nothing to wait for.
+    if (members.every(({ idle }) => idle)) await replaceOutdated(ctx, input);
+    return secondSet.isIncoming ? { phase: await advanceIncomingSet(ctx, secondSet, backup) } : {};
+  }
+  return obstacle === undefined || obstacle.does === 'replace'
+    ? { wait: await replaceOutdated(ctx, input) }
+    : {};
+}
+
+/** Returns whether a replacement has made no progress for longer than any step takes. */
+function trackProgress(
+  { operator, cluster }: ClusterContext,
+  members: readonly Member[],
+  wait: Wait | undefined,
+): boolean {
+  const { metadata, status } = cluster;
+  if (wait?.fix === undefined) {
+    operator.progressDeadline.reset(metadata);
+    return false;
+  }
+  const stuck = status?.conditions?.find(
+    ({ type, reason }) => type === 'Stalled' && reason === 'MemberStuck',
+  );
+  const isReported = stuck?.status === 'True' && stuck.observedGeneration === metadata.generation;
+  return (
+    operator.progressDeadline.elapsed(metadata, members, { now: operator.now(), isReported }) > STEP_TIMEOUT
+  );
+}

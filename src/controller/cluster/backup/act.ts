@@ -1,0 +1,94 @@
+import { isRefusal } from '../../../kube/failure.ts';
+import { CronJob, Job, Pod } from '../../../kube/kinds.ts';
+import { jobFromCronJob } from '../../../model/backup/job-from-cron-job.ts';
+import { SUSPENDED_BY_OPERATOR } from '../../manifests/backup-cron-job.ts';
+import type { ClusterContext } from '../../model/context.ts';
+import { createJob, endSidecars, replaceJob } from '../write-jobs.ts';
+import type { BackupPlan } from './plan.ts';
+import type { Refusal } from './refusals.ts';
+import { resumeCronJob, resumeJob } from './resume.ts';
+import type { Step } from './steps.ts';
+
+const SUSPEND = { metadata: { annotations: { [SUSPENDED_BY_OPERATOR]: 'true' } }, spec: { suspend: true } };
+
+/**
+ * Performs the steps of a plan in order. One that Kubernetes refuses stops no other, so that the status is still written.
+ * @returns what Kubernetes has refused
+ */
+export async function actOnBackups(
+  ctx: ClusterContext,
+  { backupSteps, rehearsalSteps }: Pick<BackupPlan, 'backupSteps' | 'rehearsalSteps'>,
+): Promise<Refusal[]> {
+  return [
+    ...(await performAll(ctx, backupSteps, 'BackupReady')),
+    ...(await performAll(ctx, rehearsalSteps, 'BackupRestorable')),
+  ];
+}
+
+async function performAll(
+  ctx: ClusterContext,
+  steps: readonly Step[],
+  type: Refusal['type'],
+): Promise<Refusal[]> {
+  const refused: Refusal[] = [];
+  for (const step of steps) {
+    try {
+      await perform(ctx, step);
+    } catch (error) {
+      // The object was deleted after it was observed, which triggers another reconcile.
+      if (isRefusal(error, 'NotFound')) continue;
+      if (!isRefusal(error, 'Invalid', 'BadRequest', 'Forbidden')) throw error;
+      refused.push({ type, failure: error });
+    }
+  }
+  return refused;
+}
+
+async function perform(ctx: ClusterContext, step: Step): Promise<unknown> {
+  const { operator, signal } = ctx;
+  const { client, jobs } = operator;
+  switch (step.action) {
+    case 'resumeBackupCronJob':
+      return resumeCronJob(ctx);
+    case 'suspendRehearsalCronJob':
+      return suspendRehearsalCronJob(ctx);
+    case 'resumeJob':
+      return resumeJob(ctx, step.job);
+    case 'suspendJob':
+      return jobs.learn(await client.patch(Job, step.job.metadata, SUSPEND, signal));
+    case 'deleteJob':
+      return client.delete(Job, step.job.metadata, { uid: step.job.metadata.uid }, signal);
+    case 'endSidecars':
+      return endSidecars(ctx, [step.run]);
+    case 'forceDeletePod':
+      return client.delete(
+        Pod,
+        step.pod.metadata,
+        { uid: step.pod.metadata.uid, gracePeriodSeconds: 0 },
+        signal,
+      );
+    case 'startRehearsal':
+      return startRehearsal(ctx, step.name);
+    case 'startInventory':
+      return replaceJob(ctx, step.job, step.previous);
+  }
+}
+
+/** The CronJob is read now, since this reconcile may have just changed its template. */
+async function startRehearsal(ctx: ClusterContext, name: string): Promise<void> {
+  const { operator, names, signal } = ctx;
+  const cronJob = await operator.client.get(
+    CronJob,
+    { namespace: names.namespace, name: names.rehearsal },
+    signal,
+  );
+  if (cronJob !== undefined) await createJob(ctx, jobFromCronJob(cronJob, name, false));
+}
+
+/** The next apply of the cluster's objects restores the schedule. */
+async function suspendRehearsalCronJob({ operator, names, signal }: ClusterContext): Promise<void> {
+  const ref = { namespace: names.namespace, name: names.rehearsal };
+  const cronJob = await operator.client.get(CronJob, ref, signal);
+  if (cronJob?.spec.suspend === false)
+    await operator.client.patch(CronJob, ref, { spec: { suspend: true } }, signal);
+}

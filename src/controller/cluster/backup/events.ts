@@ -1,0 +1,43 @@
+import { sentence } from '../../../base/failure.ts';
+import type { EventDetails } from '../../../kube/events.ts';
+import { hasBackup, type BackupStatus } from '../../../model/backup/history.ts';
+import type { Outcome } from '../../../model/backup/job-outcome.ts';
+
+const action = 'Backup';
+
+/** The events for a backup run that has ended, given the status that includes it. */
+export function runEvents(outcome: Outcome, { retentionHeld }: BackupStatus): EventDetails[] {
+  const { job, report, failure } = outcome;
+  const { key = '' } = report?.backup ?? {};
+  const events: EventDetails[] = [];
+  if (hasBackup(outcome)) {
+    const note = `${job}: created verified backup ${key}`.trimEnd();
+    events.push({ type: 'Normal', reason: 'BackupSucceeded', action, note });
+  }
+  if (failure !== undefined)
+    events.push({ type: 'Warning', reason: 'BackupFailed', action, note: `${job}: ${sentence(failure)}` });
+  if (retentionHeld?.backup === key) {
+    const note = `${job}: retention is held: ${retentionHeld.message}`;
+    events.push({ type: 'Warning', reason: 'RetentionHeld', action, note });
+  }
+  return events;
+}
+
+/** The event for `count` backups that are gone although retention did not delete them. */
+export function vanishedEvents(before: BackupStatus, count: number): EventDetails[] {
+  if (count === 0) return [];
+  const { count: stored = count, target = 'the bucket' } = before;
+  const note =
+    `${count} of ${stored} backups are gone from ${target}, and retention did not delete them. Unless you pruned them, check the ` +
+    'lifecycle rules of the bucket and who has its credentials';
+  return [{ type: 'Warning', reason: 'BackupsVanished', action, note }];
+}
+
+/** The event for backups of an earlier cluster, when they are first found. */
+export function predecessorEvents(before: BackupStatus, { predecessor }: BackupStatus): EventDetails[] {
+  if (predecessor === undefined || before.predecessor !== undefined) return [];
+  const note =
+    `the bucket has ${predecessor.count} backup(s) of an earlier cluster with this name and other data, the latest is ` +
+    `${predecessor.backup}. Restore it or accept the present data: see the condition PredecessorBackups`;
+  return [{ type: 'Warning', reason: 'PredecessorFound', action, note }];
+}

@@ -1,0 +1,135 @@
+import type { Finding } from '../../../kube/conditions.ts';
+import type { Job } from '../../../kube/kinds.ts';
+import type { KubeManifest } from '../../../kube/object.ts';
+import { uncountedOutcomes, type BackupStatus } from '../../../model/backup/history.ts';
+import { isLoginTried } from '../../../model/backup/login.ts';
+import { isListingDue, LIST_BACKUPS } from '../../../model/backup/losses.ts';
+import { TARGET, targetUrl } from '../../../model/backup/target.ts';
+import { labelsOf } from '../../../model/names.ts';
+import { executorJob } from '../../manifests/executor-pod.ts';
+import { storageBlocked } from '../../manifests/network-policies.ts';
+import { isRunning, outcomesOf } from '../../model/backup-runs.ts';
+import type { ReadContext } from '../../model/context.ts';
+import { hasSameDigest, withDigest } from '../../model/job-digest.ts';
+import { BACKUP_LOGIN } from '../../openbao/backup-role.ts';
+import { failedAtServer, loginFinding } from './login.ts';
+import { executorInput } from './objects.ts';
+import type { ObservedBackups } from './observe.ts';
+import type { Step } from './steps.ts';
+
+/** Milliseconds after which a login that OpenBao has refused is tried again. */
+const LOGIN_RETRY_INTERVAL = 30_000;
+
+/** Seconds for which a finished inventory Job stays. One that failed at the store is repeated only after that. */
+const INVENTORY_TTL = 300;
+
+interface InventoryPlan {
+  readonly triedLogin: Finding | undefined;
+  readonly steps: readonly Step[];
+}
+
+/** Decides whether to start the Job that lists the bucket. It also tries the login where the operator cannot check it. */
+export function planInventory(
+  ctx: ReadContext,
+  observed: ObservedBackups,
+  status: BackupStatus,
+): InventoryPlan {
+  const isTried = isLoginTried(ctx.spec);
+  const firstCheck = inventoryJob(ctx, observed, isTried ? 'check' : 'list');
+  const triedLogin = isTried ? lastLogin(ctx, observed, firstCheck) : undefined;
+  if (observed.secrets.problem !== undefined || storageBlocked(ctx.spec) !== undefined)
+    return { triedLogin, steps: [] };
+  const isChecked = isListed(status) && (!isTried || triedLogin?.status === 'True');
+  const job = isChecked ? dueListing(ctx, observed, status) : dueCheck(ctx, observed, firstCheck);
+  return {
+    triedLogin,
+    steps: job ? [{ action: 'startInventory', job, previous: observed.inventories[0]?.job }] : [],
+  };
+}
+
+function isListed({ target, targetFailure }: BackupStatus): boolean {
+  return target !== undefined && targetFailure === undefined;
+}
+
+/** The Job that notices deleted backups between runs, if it is due. It neither logs in nor writes. */
+function dueListing(
+  ctx: ReadContext,
+  observed: ObservedBackups,
+  status: BackupStatus,
+): KubeManifest<Job> | undefined {
+  const { metadata, status: stored } = ctx.cluster;
+  const isDue = isListingDue(status, ctx.operator.now(), metadata.annotations?.[LIST_BACKUPS]);
+  if (!isDue || observed.backups.some(isRunning)) return undefined;
+  const job = inventoryJob(ctx, observed, 'list');
+  const previous = observed.inventories.at(0)?.job;
+  if (previous === undefined || !hasSameDigest(previous, job)) return job;
+  // The previous Job stays until the stored status has its result.
+  return stored?.backup?.countedJobs?.includes(previous.metadata.uid) === true ? job : undefined;
+}
+
+/** `job`, unless one with the same settings and credentials exists. A failed login is retried soon: the role may be on its way. */
+function dueCheck(
+  ctx: ReadContext,
+  { inventories: [previous] }: ObservedBackups,
+  job: KubeManifest<Job>,
+): KubeManifest<Job> | undefined {
+  if (!hasSameDigest(previous?.job, job)) return job;
+  const { outcome } = previous ?? {};
+  if (outcome === undefined || !failedAtServer(outcome)) return undefined;
+  return ctx.operator.now().getTime() - outcome.ended.getTime() > retryInterval(ctx) ? job : undefined;
+}
+
+/** Milliseconds between attempts to log in: short at first, longer once the login has been refused for an hour. */
+function retryInterval({ operator, cluster }: ReadContext): number {
+  const { lastTransitionTime = '' } =
+    cluster.status?.conditions?.find(({ type, status }) => type === BACKUP_LOGIN && status === 'False') ?? {};
+  const isOld = operator.now().getTime() - Date.parse(lastTransitionTime) > 3_600_000;
+  return isOld ? INVENTORY_TTL * 1_000 : LOGIN_RETRY_INTERVAL;
+}
+
+/** @param command `check` also tries the login */
+function inventoryJob(
+  ctx: ReadContext,
+  { spec, secrets }: ObservedBackups,
+  command: 'check' | 'list',
+): KubeManifest<Job> {
+  const { names } = ctx;
+  const job = {
+    metadata: {
+      name: names.inventory,
+      namespace: names.namespace,
+      labels: labelsOf(names.cluster, 'inventory'),
+      annotations: { [TARGET]: targetUrl(spec.target) },
+    },
+    spec: { ...executorJob(executorInput(ctx, spec), command), ttlSecondsAfterFinished: INVENTORY_TTL },
+  };
+  return withDigest(job, secrets.version);
+}
+
+/** Results of a backup that show whether its login works. Other failures, such as a missing leader, are temporary. */
+const ABOUT_LOGIN: ReadonlySet<string | undefined> = new Set([
+  'login-refused',
+  'server-forbidden',
+  undefined,
+]);
+
+/**
+ * The state of the login, according to the last Job that tried it with the current settings.
+ * @param check the Job that would try it now
+ */
+function lastLogin(
+  ctx: ReadContext,
+  { spec, backups, inventories }: ObservedBackups,
+  check: KubeManifest<Job>,
+): Finding | undefined {
+  const { status = {}, metadata } = ctx.cluster;
+  const before = status.conditions?.find(({ type }) => type === BACKUP_LOGIN);
+  const isCurrent = before?.observedGeneration === metadata.generation;
+  const checks = outcomesOf(inventories.filter((run) => hasSameDigest(run.job, check)));
+  const logins = outcomesOf(backups).filter(({ failure }) => ABOUT_LOGIN.has(failure?.code));
+  const uncounted = uncountedOutcomes(status.backup ?? {}, [...checks, ...logins]);
+  const found = [...(isCurrent ? [] : checks), ...uncounted].map((outcome) =>
+    loginFinding(ctx, spec, outcome),
+  );
+  return found.findLast((finding) => finding !== undefined) ?? (isCurrent ? (before as Finding) : undefined);
+}

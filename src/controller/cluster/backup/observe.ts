@@ -1,0 +1,53 @@
+import type { BackupSpec } from '../../../api/cluster/backup.ts';
+import type { Job, Pod } from '../../../kube/kinds.ts';
+import type { Stored } from '../../../kube/object.ts';
+import {
+  jobsOf,
+  lostRehearsalPods,
+  readStuck,
+  runsOf,
+  isRunning,
+  type Run,
+} from '../../model/backup-runs.ts';
+import type { ReadContext } from '../../model/context.ts';
+import { checkSecrets, type SecretsCheck } from './check-secrets.ts';
+
+/** The Jobs and Secrets of a cluster's backups. */
+export interface ObservedBackups {
+  readonly spec: BackupSpec;
+  readonly secrets: SecretsCheck;
+  /** All backup Jobs, including those of an earlier cluster with this name. */
+  readonly jobs: readonly Stored<Job>[];
+  readonly backups: readonly Run[];
+  /** Runs that list the bucket. */
+  readonly inventories: readonly Run[];
+  /** Empty without `spec.backup.rehearsal`. */
+  readonly rehearsals: readonly Run[];
+  /** Runs of OpenBaoRestores that read the bucket. */
+  readonly restores: readonly Run[];
+  /** Rehearsal pods on lost nodes whose Job is gone. */
+  readonly lostPods: readonly Stored<Pod>[];
+  /** Why a run that should have started has not. */
+  readonly stuck: Readonly<Record<'backup' | 'inventory' | 'rehearsal', string | undefined>>;
+}
+
+/** Reads everything that the backups and rehearsals of a cluster depend on. */
+export async function observeBackups(ctx: ReadContext, spec: BackupSpec): Promise<ObservedBackups> {
+  const secrets = await checkSecrets(ctx, spec);
+  const isRehearsed = spec.rehearsal !== undefined;
+  const found = {
+    jobs: jobsOf(ctx, 'backup'),
+    backups: runsOf(ctx, 'backup'),
+    inventories: runsOf(ctx, 'inventory'),
+    rehearsals: isRehearsed ? runsOf(ctx, 'rehearsal') : [],
+    restores: runsOf(ctx, 'restore'),
+    lostPods: isRehearsed ? lostRehearsalPods(ctx) : [],
+  };
+  const stuck = {
+    backup: await readStuck(ctx, found.backups, secrets.problem),
+    inventory: await readStuck(ctx, found.inventories),
+    // Rehearsals run one at a time, so one that waits for another is not stuck.
+    rehearsal: found.rehearsals.some(isRunning) ? undefined : await readStuck(ctx, found.rehearsals),
+  };
+  return { spec, secrets, ...found, stuck };
+}

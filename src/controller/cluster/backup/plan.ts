@@ -1,0 +1,46 @@
+import type { Finding } from '../../../kube/conditions.ts';
+import type { SealKeys } from '../../../model/seal-keys.ts';
+import type { ReadContext } from '../../model/context.ts';
+import { appliesObjects, type Mode } from '../mode.ts';
+import { updateHistory, type History } from './history.ts';
+import { planInventory } from './inventory.ts';
+import type { ObservedBackups } from './observe.ts';
+import { addRehearsals, planRehearsals } from './rehearsals.ts';
+import { cleanUpSteps, resumeSteps, type Step } from './steps.ts';
+
+/** What the plan for backups needs to know about the cluster. */
+export interface BackupFacts {
+  readonly mode: Mode;
+  /** Whether backups have to wait, because members change or a restore is pending. */
+  readonly backupsSuspended: boolean;
+  /** Whether OpenBao cannot accept any login now. */
+  readonly isClosed: boolean;
+  readonly sealKeys: SealKeys;
+}
+
+/** The next `status.backup` with its events, and the changes to make. */
+export interface BackupPlan extends History {
+  /** The result of the last Job that tried the login; undefined if the operator checks the role itself. */
+  readonly triedLogin: Finding | undefined;
+  readonly backupSteps: readonly Step[];
+  readonly rehearsalSteps: readonly Step[];
+}
+
+/** Counts the runs that have ended, and decides which Jobs to resume, end and start. */
+export function planBackups(ctx: ReadContext, observed: ObservedBackups, facts: BackupFacts): BackupPlan {
+  const { mode, backupsSuspended, isClosed, sealKeys } = facts;
+  const history = addRehearsals(ctx, observed, updateHistory(ctx, observed), sealKeys);
+  const inventory = planInventory(ctx, observed, history.status);
+  // The CronJob may have been suspended for a change that does not continue in this mode.
+  const resumeCronJob: Step[] = appliesObjects(mode) ? [] : [{ action: 'resumeBackupCronJob' }];
+  return {
+    ...history,
+    triedLogin: inventory.triedLogin,
+    backupSteps: [
+      ...(backupsSuspended ? [] : [...resumeCronJob, ...resumeSteps(observed.jobs)]),
+      ...cleanUpSteps(ctx, [...observed.backups, ...observed.inventories]),
+      ...(backupsSuspended || isClosed ? [] : inventory.steps),
+    ],
+    rehearsalSteps: planRehearsals(ctx, observed, history.status, mode),
+  };
+}

@@ -1,0 +1,129 @@
+import { sentence } from '../../../base/failure.ts';
+import type { EventDetails } from '../../../kube/events.ts';
+import { hasBackup, uncountedOutcomes, type BackupStatus } from '../../../model/backup/history.ts';
+import type { Outcome } from '../../../model/backup/job-outcome.ts';
+import { afterFindings } from '../../../model/backup/losses.ts';
+import { afterRehearsal, summaryOf, type RehearsalStatus } from '../../../model/backup/rehearsals.ts';
+import { timesOf } from '../../../model/backup/schedule.ts';
+import { digestOf, type SealKeys } from '../../../model/seal-keys.ts';
+import { isActive, isOverlapped, isRunning, outcomesOf, waitsForRoom } from '../../model/backup-runs.ts';
+import type { ReadContext } from '../../model/context.ts';
+import type { Mode } from '../mode.ts';
+import { withLoss, type History } from './history.ts';
+import type { ObservedBackups } from './observe.ts';
+import { cleanUpSteps, resumeSteps, type Step } from './steps.ts';
+
+/** The history plus all rehearsals that have ended since the status was written. */
+export function addRehearsals(
+  ctx: ReadContext,
+  observed: ObservedBackups,
+  before: History,
+  sealKeys: SealKeys,
+): History {
+  const { spec, backups, rehearsals } = observed;
+  if (spec.rehearsal === undefined) return { ...before, status: { ...before.status, rehearsal: undefined } };
+  const stored = ctx.cluster.status?.backup ?? {};
+  const newBackups = uncountedOutcomes(stored, outcomesOf(backups)).filter(hasBackup).length;
+  const outcomes = outcomesOf(rehearsals);
+  let history = { ...before, status: withNewBackups(before.status, newBackups) };
+  for (const outcome of uncountedOutcomes(stored, outcomes)) {
+    const { status } = history;
+    const isCurrent = rehearsals.some(
+      (run) => run.outcome === outcome && !isOverlapped(run, backups, status),
+    );
+    const rehearsal = afterRehearsal(status, outcome, sealKeys);
+    const after = withLoss(ctx, history, { ...afterFindings(status, outcome, isCurrent), rehearsal });
+    history = { ...after, events: [...after.events, eventOf(outcome, rehearsal)] };
+  }
+  const { status, events } = history;
+  const countedJobs = [...(status.countedJobs ?? []), ...outcomes.map(({ uid }) => uid)].sort();
+  return {
+    status: { ...status, rehearsal: withTimes(ctx, observed, status.rehearsal), countedJobs },
+    events,
+  };
+}
+
+function withNewBackups(status: BackupStatus, count: number): BackupStatus {
+  const { backupsSince = 0 } = status.rehearsal ?? {};
+  return { ...status, rehearsal: { ...status.rehearsal, backupsSince: backupsSince + count } };
+}
+
+function withTimes(
+  ctx: ReadContext,
+  { spec }: ObservedBackups,
+  { nextRun, dueSince, ...rest }: RehearsalStatus = {},
+): RehearsalStatus {
+  const schedule = { schedule: spec.rehearsal?.schedule, timeZone: spec.timeZone, suspend: ctx.spec.paused };
+  const lastSuccess = rest.time === undefined ? undefined : { time: rest.time };
+  return { ...rest, ...timesOf(schedule, { nextRun, dueSince, lastSuccess }, ctx.operator.now()) };
+}
+
+function eventOf({ job, failure }: Outcome, status: RehearsalStatus): EventDetails {
+  const action = 'Rehearse';
+  return failure === undefined
+    ? {
+        type: 'Normal',
+        reason: 'RehearsalSucceeded',
+        action,
+        note: `${job}: ${summaryOf(status) || 'completed'}`,
+      }
+    : { type: 'Warning', reason: 'RehearsalFailed', action, note: `${job}: ${sentence(failure)}` };
+}
+
+/** Decides which rehearsals to end, suspend, resume and start. */
+export function planRehearsals(
+  ctx: ReadContext,
+  observed: ObservedBackups,
+  status: BackupStatus,
+  mode: Mode,
+): Step[] {
+  if (observed.spec.rehearsal === undefined) return [];
+  const steps: Step[] = [
+    ...cleanUpSteps(ctx, observed.rehearsals),
+    // The scheduler counts a terminating pod for anti-affinity, so it would block every later rehearsal and `recover`. Deleting it
+    // is safe even if it still runs: it writes only to its own volume.
+    ...observed.lostPods.map((pod) => ({ action: 'forceDeletePod', pod }) as const),
+    ...yieldSteps(ctx, observed),
+  ];
+  if (ctx.spec.paused) return [{ action: 'suspendRehearsalCronJob' }, ...steps];
+  const key = mode.name === 'restoring' ? undefined : dueBackup(observed, status);
+  // One name per backup, so a reconcile that has not seen the Job yet cannot start a second one.
+  return key === undefined
+    ? steps
+    : [...steps, { action: 'startRehearsal', name: `${ctx.names.rehearsal}-${digestOf(key)}` }];
+}
+
+/** Suspends rehearsals while a backup has no room beside them, and resumes them when no backup is active. */
+function yieldSteps({ operator }: ReadContext, { backups, rehearsals }: ObservedBackups): Step[] {
+  if (!backups.some(isActive)) return resumeSteps(rehearsals.map(({ job }) => job));
+  if (!backups.some((run) => waitsForRoom(run, operator.now()))) return [];
+  return rehearsals.filter(isActive).map(({ job }) => ({ action: 'suspendJob', job }));
+}
+
+/** Key of the latest backup, if `afterBackups` is reached and all earlier rehearsals have ended. */
+function dueBackup(
+  { spec, rehearsals }: ObservedBackups,
+  { rehearsal, lastSuccess }: BackupStatus,
+): string | undefined {
+  const isReached = (rehearsal?.backupsSince ?? 0) >= (spec.rehearsal?.afterBackups ?? Infinity);
+  return isReached && rehearsals.every(({ outcome }) => outcome !== undefined) ? lastSuccess?.key : undefined;
+}
+
+/** Milliseconds for which a rehearsal may yield to a backup that cannot start, before that is reported. */
+const YIELD_GRACE = 2 * 60_000;
+
+/** Why a rehearsal has not started, or does not resume. */
+export function stuckRehearsal(
+  { backups, rehearsals, stuck }: ObservedBackups,
+  now: Date,
+): string | undefined {
+  if (stuck.rehearsal !== undefined || rehearsals.some(isRunning)) return stuck.rehearsal;
+  const suspended = rehearsals.find(
+    ({ job, outcome }) => outcome === undefined && job.spec?.suspend === true,
+  );
+  const isLong = backups.some(
+    (run) => isActive(run) && now.getTime() - Date.parse(run.job.status?.startTime ?? '') > YIELD_GRACE,
+  );
+  if (suspended === undefined || stuck.backup === undefined || !isLong) return undefined;
+  return `Job ${suspended.job.metadata.name} is suspended to make room for a backup. ${stuck.backup}`;
+}

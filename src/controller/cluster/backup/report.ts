@@ -1,0 +1,117 @@
+import type { Finding } from '../../../kube/conditions.ts';
+import { ACCEPTED, type BackupStatus } from '../../../model/backup/history.ts';
+import { isLoginTried } from '../../../model/backup/login.ts';
+import { restorableFinding } from '../../../model/backup/rehearsals.ts';
+import type { SealKeys } from '../../../model/seal-keys.ts';
+import { storageBlocked, storageHint } from '../../manifests/network-policies.ts';
+import { isActive } from '../../model/backup-runs.ts';
+import type { ReadContext } from '../../model/context.ts';
+import {
+  healthFinding,
+  predecessorFinding,
+  readyFinding,
+  retentionFinding,
+  unwantedFindings,
+} from './conditions.ts';
+import type { History } from './history.ts';
+import type { ObservedBackups } from './observe.ts';
+import type { BackupPlan } from './plan.ts';
+import { refusedFindings, type Refusal } from './refusals.ts';
+import { stuckRehearsal } from './rehearsals.ts';
+
+/** The part of a cluster's report that is about backups and rehearsals. */
+export interface BackupReport extends Pick<History, 'events'> {
+  /** Undefined leaves the stored one unchanged. */
+  readonly status: BackupStatus | undefined;
+  readonly findings: readonly Finding[];
+  /** Whether something may change without an event: Secrets and quotas are not watched. */
+  readonly needsPolling: boolean;
+}
+
+/** For a cluster whose backups were not looked at. */
+export const NO_BACKUP_REPORT: BackupReport = {
+  status: undefined,
+  findings: [],
+  events: [],
+  needsPolling: false,
+};
+
+/** For a cluster without `spec.backup`, whose status may still have a history. */
+export function unwantedReport({ cluster }: Pick<ReadContext, 'cluster'>): BackupReport {
+  const { backup: before, conditions } = cluster.status ?? {};
+  if (before === undefined) return NO_BACKUP_REPORT;
+  // Otherwise backups that are turned on again would be late from the start.
+  const status = { ...before, nextRun: undefined, dueSince: undefined, rehearsal: undefined };
+  return { ...NO_BACKUP_REPORT, status, findings: unwantedFindings(conditions) };
+}
+
+/** What the rest of the reconcile has found out. */
+interface Surroundings {
+  readonly sealKeys: SealKeys;
+  /** The result of the operator's last check of the role in OpenBao. */
+  readonly checkedLogin: Finding | undefined;
+  readonly refused: readonly Refusal[];
+}
+
+/** The status, conditions and events of backups and rehearsals. They are the same in every mode. */
+export function backupReport(
+  ctx: ReadContext,
+  observed: ObservedBackups,
+  plan: BackupPlan,
+  around: Surroundings,
+): BackupReport {
+  const { operator, cluster, names } = ctx;
+  const { spec, stuck, backups, inventories, rehearsals } = observed;
+  const { status, events, triedLogin } = plan;
+  const { sealKeys, checkedLogin, refused } = around;
+  const hint = storageHint(ctx.spec);
+  const ready = readyFinding(spec, status, {
+    secrets: observed.secrets.problem,
+    isLoginTried: isLoginTried(ctx.spec),
+    login: isLoginTried(ctx.spec) ? triedLogin : checkedLogin,
+    stuck: stuck.backup ?? stuck.inventory,
+    storageBlocked: storageBlocked(ctx.spec),
+    storageHint: hint,
+  });
+  const health = {
+    stuck: stuck.backup,
+    storageHint: hint,
+    cronJob: names.backup,
+    sealKeys,
+    now: operator.now(),
+  };
+  const findings = [
+    ...(triedLogin ? [triedLogin] : []),
+    ready,
+    healthFinding(spec, status, health),
+    ...retentionFinding(status, names, cluster.metadata.annotations?.[ACCEPTED]),
+    ...predecessorFinding(status, names, cluster.status?.conditions),
+    ...rehearsalFindings(ctx, observed, status, sealKeys),
+    ...refusedFindings(refused),
+  ];
+  const isBlocked = ready.status === 'False' || refused.length > 0;
+  return {
+    status,
+    events,
+    findings,
+    needsPolling: isBlocked || [...backups, ...inventories, ...rehearsals].some(isActive),
+  };
+}
+
+function rehearsalFindings(
+  ctx: ReadContext,
+  observed: ObservedBackups,
+  status: BackupStatus,
+  sealKeys: SealKeys,
+): Finding[] {
+  const { spec } = observed;
+  const now = ctx.operator.now();
+  if (spec.rehearsal !== undefined) {
+    const evidence = { stuck: stuckRehearsal(observed, now), isPaused: ctx.spec.paused, sealKeys, now };
+    return [restorableFinding(spec, spec.rehearsal, status, evidence)];
+  }
+  const type = 'BackupRestorable';
+  const message = 'no restore is rehearsed: spec.backup.rehearsal is not set';
+  const wasWanted = ctx.cluster.status?.conditions?.some((condition) => condition.type === type) === true;
+  return wasWanted ? [{ type, status: 'Unknown', reason: 'NotWanted', message }] : [];
+}

@@ -1,0 +1,44 @@
+import type { Job, Pod } from '../../../kube/kinds.ts';
+import type { KubeManifest, Stored } from '../../../kube/object.ts';
+import { isLeftToSidecars, lossOf } from '../../../model/backup/job-failure.ts';
+import { SUSPENDED_BY_OPERATOR } from '../../manifests/backup-cron-job.ts';
+import type { Run } from '../../model/backup-runs.ts';
+import type { ReadContext } from '../../model/context.ts';
+
+/** One change that a plan for backups or rehearsals requests. `act.ts` performs it. */
+export type Step =
+  | { readonly action: 'resumeBackupCronJob' | 'suspendRehearsalCronJob' }
+  | { readonly action: 'resumeJob' | 'suspendJob' | 'deleteJob'; readonly job: Stored<Job> }
+  | { readonly action: 'endSidecars'; readonly run: Run }
+  | { readonly action: 'forceDeletePod'; readonly pod: Stored<Pod> }
+  | { readonly action: 'startRehearsal'; readonly name: string }
+  | {
+      readonly action: 'startInventory';
+      readonly job: KubeManifest<Job>;
+      readonly previous: Stored<Job> | undefined;
+    };
+
+/** Whether the operator has suspended a Job. One that a user has suspended is left alone. */
+export function isSuspendedByOperator({ metadata, spec }: Stored<Job>): boolean {
+  return spec?.suspend === true && metadata.annotations?.[SUSPENDED_BY_OPERATOR] !== undefined;
+}
+
+/** Resumes the Jobs that the operator has suspended. */
+export function resumeSteps(jobs: readonly Stored<Job>[]): Step[] {
+  return jobs.filter(isSuspendedByOperator).map((job) => ({ action: 'resumeJob', job }));
+}
+
+/**
+ * Ends runs that are over but still active for Kubernetes, and so block the next one: those in which only sidecars run, and those
+ * on a lost node. The latter are deleted only once the stored status has their outcome.
+ */
+export function cleanUpSteps({ operator, cluster }: ReadContext, runs: readonly Run[]): Step[] {
+  const counted = new Set(cluster.status?.backup?.countedJobs);
+  return runs.flatMap((run): Step[] => {
+    const { job, pod } = run;
+    if (pod === undefined) return [];
+    if (isLeftToSidecars(pod)) return [{ action: 'endSidecars', run }];
+    const isLost = lossOf(pod, operator.now()) !== undefined;
+    return isLost && counted.has(job.metadata.uid) ? [{ action: 'deleteJob', job }] : [];
+  });
+}

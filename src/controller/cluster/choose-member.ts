@@ -1,0 +1,182 @@
+import { isAboutCertificate } from '../../base/network.ts';
+import { haveCompatibleHeartbeats } from '../model/image-version.ts';
+import type { Member } from '../../model/members.ts';
+import { memberNames, type ClusterNames } from '../../model/names.ts';
+import type { ServerState } from '../../openbao/state.ts';
+import type { Replication } from '../model/openbao.ts';
+import { STEP_TIMEOUT } from '../model/rollout.ts';
+
+/**
+ * The next member to replace because it runs something older, or undefined while none may go.
+ *
+ * One that has not served for long goes at once, and next to no other: what was wrong with it may be right now. Of the others
+ * one goes at a time, and only while all are well, so that a majority always leads. The leader goes last: it steps
+ * down once, and a member that is new already takes over.
+ */
+export function nextToReplace(members: readonly Member[], replicas: number, now: Date): Member | undefined {
+  const old = members.filter(({ current }) => !current);
+  // One that does not come up with the new spec suggests that this is wrong: the others may come
+  // back as they are, for some time.
+  const isDoubtful = members.some(
+    ({ current, ready, leaving, empty }) => current && !(ready || leaving || empty),
+  );
+  const idle = old
+    .filter((member) => member.idle && !member.leaving)
+    .find(({ since }) => !isDoubtful || now.getTime() - since.getTime() > STEP_TIMEOUT);
+  if (idle !== undefined) return idle;
+  const broken = old.find(({ ready }) => !ready);
+  const well = members.filter(({ ready, leaving }) => ready && !leaving).length;
+  // One that does not come up as it is may go at once: replacing it takes nothing from the others.
+  if (broken !== undefined && well >= replicas - 1) return broken.leaving ? undefined : broken;
+  if (well < replicas) return undefined;
+  return old.find(({ active }) => !active) ?? old[0];
+}
+
+/** What the replacement of members waits for. */
+export interface Wait {
+  readonly reason: string;
+  /** What to do where it lasts; undefined for what surely ends by itself. */
+  readonly fix?: string;
+  /** Whether to check again soon, since nothing in Kubernetes changes when it is over. */
+  readonly isPolled: boolean;
+  /** Whether it is for the only copy of the data, which the status says at once. */
+  readonly isLastCopy?: true;
+}
+
+/** Which member is replaced next. */
+export interface MemberChoice {
+  readonly member?: Member;
+  /** Whether the leader has to step down before that. */
+  readonly stepsDown?: boolean;
+  readonly wait?: Wait | undefined;
+}
+
+/**
+ * Chooses the next one to replace of members that are all ready. One can be spared when all others have the data and may vote:
+ * how it is itself does not matter, since it starts again. Only one that is about to get its vote is left that time. The leader
+ * goes last, and steps down before that, which takes clients less time than its end would.
+ */
+export function chooseMember(members: readonly Member[], copies: Replication): MemberChoice {
+  const { lagging, peers } = copies;
+  const leader = leaderOf(members, peers);
+  const leading = members.find(({ pod }) => pod === leader);
+  const old = members.filter(({ current }) => !current);
+  const followers = old.filter(({ pod }) => pod !== leader);
+  const candidates = (followers.length > 0 ? followers : old).map((member) => {
+    const others = members.filter(({ pod }) => pod !== member.pod);
+    const voteless = [...others, ...(isJoining(member, leading, copies) ? [member] : [])];
+    return { member, wait: whoLags(others, lagging) ?? whoCannotVote(voteless, leading, peers) };
+  });
+  const next = candidates.find(({ wait }) => wait === undefined);
+  if (next === undefined) return { wait: candidates[0]?.wait };
+  // Where the operator may not ask, the leader steps down by itself when its pod is deleted.
+  if (peers === undefined || next.member.pod !== leader) return { member: next.member };
+  const fix = `If it becomes the leader again each time, see its log. To replace it anyway: kubectl delete pod ${leader}`;
+  return {
+    stepsDown: true,
+    wait: { reason: `${leader} has to step down as leader first`, fix, isPolled: true },
+  };
+}
+
+/** By the word of OpenBao if there is one: what the labels of a pod say may be a moment old, or missing. */
+function leaderOf(members: readonly Member[], peers: Replication['peers']): string | undefined {
+  return peers?.find((peer) => peer.leader)?.node_id ?? members.find(({ active }) => active)?.pod;
+}
+
+function whoLags(others: readonly Member[], lagging: Replication['lagging']): Wait | undefined {
+  for (const member of others) {
+    const state = lagging.get(member.pod);
+    if (state === undefined || awaitsCertificate(member, state)) continue;
+    return {
+      reason: lagOf(state),
+      fix: `See the log of ${member.pod}. To restart it: kubectl delete pod ${member.pod}`,
+      isPolled: true,
+    };
+  }
+  return undefined;
+}
+
+/** Whether a member that follows the leader gets its vote within seconds. */
+function isJoining(member: Member, leading: Member | undefined, { lagging, peers }: Replication): boolean {
+  if (leading === undefined) return false;
+  const peer = peers?.find(({ node_id: id }) => id === member.pod);
+  return (
+    peer?.voter === false &&
+    !lagging.has(member.pod) &&
+    haveCompatibleHeartbeats(member.version, leading.version)
+  );
+}
+
+function whoCannotVote(
+  members: readonly Member[],
+  leading: Member | undefined,
+  peers: Replication['peers'],
+): Wait | undefined {
+  if (peers === undefined) return undefined;
+  const silent = members.find(({ pod }) => !peers.some(({ node_id: id, voter }) => voter && id === pod));
+  if (silent === undefined) return undefined;
+  const { pod, version = '' } = silent;
+  const given = leading?.version ?? '';
+  const fix = haveCompatibleHeartbeats(given, version)
+    ? `See the log of the leader. To restart ${pod}: kubectl delete pod ${pod}`
+    : `The leader runs OpenBao ${given} and does not receive heartbeats of ${version}. Set spec.version back to ${given} until ` +
+      `${pod} is a voter, then to ${version} again`;
+  return { reason: `${pod} is not a voter yet`, fix, isPolled: true };
+}
+
+/** What there is to say of a member that is behind. */
+export function lagOf({ address, appliedIndex, description }: ServerState): string {
+  return `${address} ${appliedIndex === undefined ? description : 'is catching up'}`;
+}
+
+/**
+ * Whether a member cannot be asked only because of its certificate, and gets another one when it is replaced. Where one with
+ * the new certificate is not trusted either, that would help none of them.
+ */
+function awaitsCertificate({ current }: Member, { failure }: ServerState): boolean {
+  return !current && isAboutCertificate(failure);
+}
+
+/** What has to come first where members are not all there and ready, so that none of them can be spared. */
+export function whatIsMissing(
+  { members: set }: Pick<ClusterNames, 'members'>,
+  members: readonly Member[],
+  replicas: number,
+): Wait {
+  const leaving = members.find((member) => member.leaving);
+  if (leaving !== undefined) {
+    return {
+      reason: `${leaving.pod} is still terminating`,
+      fix: `If its node is lost, make sure that the node is off. Then run kubectl delete pod ${leaving.pod} --force`,
+      isPolled: false,
+    };
+  }
+  const unready = members.find(({ ready }) => !ready);
+  if (unready !== undefined) {
+    const why = unready.problem ?? 'see its log';
+    return {
+      reason: `${unready.pod} is not ready: ${why}`,
+      fix: 'Fix that, or undo the last change of the spec',
+      isPolled: false,
+    };
+  }
+  const absent = memberNames(set, replicas).find((name) => !members.some(({ pod }) => pod === name)) ?? set;
+  return {
+    reason: `${absent} has no pod`,
+    fix: `See kubectl describe statefulset ${set}`,
+    isPolled: false,
+  };
+}
+
+/** Whether a cluster keeps its data and its majority when a member goes together with its volume. */
+export function canLose(
+  pod: string,
+  members: readonly string[],
+  { lagging, peers = [] }: Replication,
+): boolean {
+  const voters = peers.filter(({ voter }) => voter).map(({ node_id: id }) => id);
+  const holders = voters.filter((id) => id !== pod && members.includes(id) && !lagging.has(id));
+  if (peers.some(({ node_id: id }) => id === pod)) return holders.length > voters.length / 2;
+  // One that is no peer may hold the data of another cluster, unless it says that it has none.
+  return peers.length > 0 && lagging.get(pod)?.role === 'uninitialized';
+}

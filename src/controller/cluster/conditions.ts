@@ -1,0 +1,115 @@
+import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import { sentence, type Failure } from '../../base/failure.ts';
+import type { Finding } from '../../kube/conditions.ts';
+import type { ReadContext } from '../model/context.ts';
+import { isObserved } from '../model/rollout.ts';
+import { waitingFinding } from '../openbao/maintenance.ts';
+import { MEMBERS_JOINED } from '../openbao/raft.ts';
+import type { Done } from './act.ts';
+import type { BackupReport } from './backup/report.ts';
+import { externalFindings } from './external/findings.ts';
+import { apartFindings, clusterFindings } from './member-findings.ts';
+import type { Mode } from './mode.ts';
+import type { Observed } from './observe.ts';
+import { productionFinding } from './production.ts';
+import { shrinkFinding } from './volumes.ts';
+
+/** The findings of the parts that also contribute other fields of the status. */
+interface Parts {
+  readonly backups: BackupReport;
+  readonly upgrade: readonly Finding[];
+  readonly certificates: readonly Finding[];
+}
+
+/** All conditions of a cluster, in every mode. Of several findings of one type, the last one counts. */
+export function conditionsOf(
+  ctx: ReadContext,
+  observed: Observed,
+  done: Done,
+  parts: Parts,
+): readonly Finding[] {
+  const { backups } = parts;
+  const findings = [
+    ...serverFindings(ctx, observed, done, parts),
+    ...backups.findings,
+    productionFinding(ctx.spec, backups.findings),
+    ...parts.certificates,
+    ...modeFindings(observed.mode),
+  ];
+  return consistent(findings, observed.running?.setUp.done);
+}
+
+/** The conditions of a cluster in a namespace where the operator has no permissions. */
+export function unservedConditions({ metadata }: OpenBaoCluster): readonly Finding[] {
+  const message =
+    `the operator has no permissions in namespace ${metadata.namespace}. Create an OpenBaoTenant there, or see the Ready condition ` +
+    'of the existing one';
+  return consistent([{ type: 'Stalled', status: 'True', reason: 'NoTenant', message }], false);
+}
+
+/** The conditions of a stalled cluster that cannot be observed. */
+export function unobservedConditions(failure: Failure): readonly Finding[] {
+  return consistent(modeFindings({ name: 'stalled', failure }), false);
+}
+
+/** A finding from inside OpenBao. That is checked only now and then, so the stored condition counts in between. */
+export function lastFinding(
+  wanted: string,
+  { cluster }: ReadContext,
+  { members }: Done,
+): Finding | undefined {
+  const stored = (cluster.status?.conditions ?? []) as readonly Finding[];
+  return [...(members?.maintenance.findings ?? []), ...stored].find(({ type }) => type === wanted);
+}
+
+function serverFindings(ctx: ReadContext, observed: Observed, done: Done, parts: Parts): Finding[] {
+  const { operator, names, spec } = ctx;
+  const { members, isSetUp, externalServers, running } = observed;
+  if (externalServers !== undefined) return externalFindings(ctx, externalServers, parts.backups);
+  if (running === undefined || done.members === undefined) return clusterFindings(members, spec, isSetUp);
+  // Not `ctx.sets`: this reconcile may have just changed it.
+  const set = operator.statefulSets.get(`${names.namespace}/${names.members}`);
+  return [
+    ...clusterFindings(members, spec, isSetUp, {
+      podless: running.missingPods.why,
+      notice: shrinkFinding(ctx),
+    }),
+    ...parts.upgrade,
+    ...(isObserved(set)
+      ? []
+      : [waitingFinding('waiting for Kubernetes to process the last change of members')]),
+    ...apartFindings(lastFinding(MEMBERS_JOINED, ctx, done)),
+    ...running.splitBrain,
+    ...done.members.volumes,
+    ...running.setUp.findings,
+    ...done.members.maintenance.findings,
+  ];
+}
+
+function modeFindings(mode: Mode): Finding[] {
+  if (mode.name === 'stalled')
+    return [{ type: 'Stalled', status: 'True', reason: 'NeedsAttention', message: sentence(mode.failure) }];
+  const message = 'spec.paused is true: reconciliation is paused';
+  return mode.name === 'paused' ? [{ type: 'Reconciling', status: 'False', reason: 'Paused', message }] : [];
+}
+
+/**
+ * A stalled cluster is not reconciling: tools that watch conditions would keep waiting.
+ * @param mayBeReady false if it is not ready either, although its members may respond
+ */
+function consistent(found: readonly Finding[], mayBeReady = true): readonly Finding[] {
+  const findings = quorumFirst(found);
+  const stalled = findings.findLast(({ type }) => type === 'Stalled');
+  if (stalled?.status !== 'True') return findings;
+  const types = mayBeReady ? ['Reconciling'] : ['Reconciling', 'Ready'];
+  return [...findings, ...types.map((type): Finding => ({ ...stalled, type, status: 'False' }))];
+}
+
+/** A lost quorum causes other findings, whose advice may be to delete a volume. Only a risk to key or volume is more urgent. */
+function quorumFirst(findings: readonly Finding[]): readonly Finding[] {
+  const lost = findings.find(({ reason }) => reason === 'QuorumLost');
+  if (lost === undefined) return findings;
+  const urgent = findings.filter(({ reason }) => reason === 'NeedsAttention' || reason === 'LastCopy');
+  const ready = findings.filter(({ type }) => type === 'Ready').slice(0, 1);
+  return [...findings, ...ready, lost, ...urgent];
+}

@@ -1,0 +1,38 @@
+import { randomBytes } from 'node:crypto';
+import { Failure } from '../../base/failure.ts';
+import { digestOf, keyIn } from '../../model/seal-keys.ts';
+import { UNSEAL_KEY_FILE } from '../../model/server-pod.ts';
+import type { ClusterContext } from '../model/context.ts';
+import type { ClusterSecrets } from '../model/secrets.ts';
+import { adoptSecret, createSecret } from './kept-secrets.ts';
+import { hasData, lostKeyFailure, requireSealKey } from './seal-key.ts';
+
+/**
+ * The key that unseals every member, and without which no backup can be read. It is made once and never again: a
+ * cluster that has data and lost its key must get the old one back.
+ */
+export async function ensureSealKey(
+  ctx: ClusterContext,
+): Promise<Pick<ClusterSecrets, 'unsealKeyId' | 'dataKeyIds'>> {
+  const { names } = ctx;
+  const ref = { namespace: names.namespace, name: names.unsealKey };
+  let secret = await adoptSecret(ctx, ref);
+  const isInitialized = hasData(ctx);
+  if (secret === undefined && isInitialized) throw lostKeyFailure(ctx);
+  secret ??= await createSecret(ctx, {
+    metadata: ref,
+    immutable: true,
+    data: { [UNSEAL_KEY_FILE]: randomBytes(32).toString('base64') },
+  });
+  const key = keyIn(secret);
+  if (key === undefined) {
+    throw new Failure('config', `Secret ${names.unsealKey}: ${UNSEAL_KEY_FILE} is missing or empty`, {
+      hint: isInitialized
+        ? 'Delete the Secret, and create it again from your copy of the key.'
+        : 'Delete the Secret to let the operator create a key, or create it again with your own.',
+    });
+  }
+  const unsealKeyId = digestOf(key);
+  const dataKeyIds = isInitialized ? await requireSealKey(ctx, secret, unsealKeyId) : undefined;
+  return { unsealKeyId, dataKeyIds };
+}

@@ -1,0 +1,109 @@
+import type { ClusterSpec } from '../../api/cluster/spec.ts';
+import type { Finding } from '../../kube/conditions.ts';
+import type { Member } from '../../model/members.ts';
+import { quorumFinding } from './quorum.ts';
+
+/** What is known of a cluster besides its members. */
+interface Remarks {
+  /** Why members have no pod. */
+  readonly podless?: string | undefined;
+  /** What the user may want to change, although nothing waits for it. */
+  readonly notice?: Finding | undefined;
+}
+
+/** Ready, Reconciling and Stalled, as everything that watches Kubernetes objects understands them. */
+export function clusterFindings(
+  members: readonly Member[],
+  spec: ClusterSpec,
+  isSetUp: boolean,
+  { podless, notice = NOT_STALLED }: Remarks = {},
+): Finding[] {
+  const ready = members.filter((member) => member.ready).length;
+  const left = members.length !== spec.replicas || members.some((member) => !member.ready || !member.current);
+  const idle = ready < spec.replicas ? undefined : whyIdle(members, isSetUp);
+  const well = ready >= spec.replicas && idle === undefined;
+  // Those that are too many are members until they are gone.
+  const state = `${ready} of ${Math.max(members.length, spec.replicas)} members are ready`;
+  const loss = isSetUp ? findLoss(members) : undefined;
+  const problem = loss?.reason === 'QuorumLost' ? loss.message : problemIn(members, spec);
+  const message = [state, [problem, podless, idle].find(Boolean)].filter(Boolean).join('; ');
+  const finding = (
+    type: string,
+    is: boolean,
+    [yes, no]: readonly [Finding['reason'], Finding['reason']],
+  ): Finding =>
+    is ? { type, status: 'True', reason: yes, message } : { type, status: 'False', reason: no, message };
+  return [
+    finding('Ready', well, ['Serving', 'MembersMissing']),
+    finding('Reconciling', left, ['Progressing', 'UpToDate']),
+    loss ?? notice,
+  ];
+}
+
+/** Why members that are all ready do not serve yet. */
+function whyIdle(members: readonly Member[], isSetUp: boolean): string | undefined {
+  if (!isSetUp) return 'the operator has not logged in to OpenBao yet';
+  if (members.some(({ active }) => active)) return undefined;
+  return (
+    `no member is the leader. If this lasts, run kubectl logs ${members[0]?.pod ?? ''}: a common cause is a full volume ` +
+    '("no space left on device")'
+  );
+}
+
+/** Members that stay sealed: at its start each one is for a moment. */
+function sealProblem(members: readonly Member[], { unseal }: ClusterSpec): string | undefined {
+  const sealed = members.filter(({ idle, empty, sealed: isSealed }) => idle && !empty && isSealed === true);
+  if (sealed.length === 0) return undefined;
+  const pods = sealed.map(({ pod }) => pod);
+  const needed =
+    unseal.type === 'static' ? 'the Secret with the seal key exists' : 'the service of the seal responds';
+  return (
+    `${pods.join(', ')}: sealed. Members unseal themselves when they start: check that ${needed} and no volume is full, then run ` +
+    `kubectl delete pod ${pods.join(' ')}`
+  );
+}
+
+function problemIn(members: readonly Member[], spec: ClusterSpec): string | undefined {
+  const problems = members.map(({ pod, problem }) => problem && `${pod}: ${problem}`);
+  return (
+    problems.find((problem) => problem !== undefined) ?? sealProblem(members, spec) ?? joinProblem(members)
+  );
+}
+
+/** Members without data report themselves as sealed too, but a restart does not help them. */
+function joinProblem(members: readonly Member[]): string | undefined {
+  const pods = members.filter(({ empty }) => empty).map(({ pod }) => pod);
+  if (pods.length === 0) return undefined;
+  return `${pods.join(', ')}: not initialized. An empty member gets its data from the leader: see kubectl logs ${pods[0] ?? ''}`;
+}
+
+/** For a cluster of which nothing has to be corrected. */
+export const NOT_STALLED: Finding = {
+  type: 'Stalled',
+  status: 'False',
+  reason: 'Progressing',
+  message: 'the operator is not blocked',
+};
+
+function findLoss(members: readonly Member[]): Finding | undefined {
+  return members.length > 0 && members.every(({ empty }) => empty) ? DATA_MISSING : quorumFinding(members);
+}
+
+/** The operator does not start over by itself: the volumes may be found again, and what is in them would be lost. */
+const DATA_MISSING: Finding = {
+  type: 'Stalled',
+  status: 'True',
+  reason: 'DataMissing',
+  message:
+    'all members are empty although the cluster was initialized: their volumes were lost. Recover the volumes, or restore the ' +
+    'latest backup as the manual shows under "The cluster does not come back". Save the seal key before you delete anything',
+};
+
+/** For a cluster some of whose members only look as if they belonged to it. */
+export function apartFindings(joined: Finding | undefined): Finding[] {
+  if (joined?.status !== 'False') return [];
+  return [
+    { ...joined, type: 'Stalled', status: 'True' },
+    { ...joined, type: 'Ready' },
+  ];
+}

@@ -1,0 +1,141 @@
+import { lookup } from 'node:dns/promises';
+import type { UnusableSecret } from '../../api/cluster/status.ts';
+import type { Finding } from '../../kube/conditions.ts';
+import { EndpointSlice } from '../../kube/kinds.ts';
+import { observeMembers, type Member } from '../../model/members.ts';
+import type { SealKeys } from '../../model/seal-keys.ts';
+import { UNSEAL_KEY_FILE } from '../../model/server-pod.ts';
+import type { ServerState } from '../../openbao/state.ts';
+import { hasPolicies, type networkObjects } from '../manifests/network-policies.ts';
+import type { ReadContext } from '../model/context.ts';
+import { readSealKeys, type ClusterSecrets } from '../model/secrets.ts';
+import { membersLosingVolume } from '../model/volumes.ts';
+import { findSplitBrain } from '../openbao/raft.ts';
+import { observeBackups, type ObservedBackups } from './backup/observe.ts';
+import { readCertificates, type Certificates } from './certificate-expiry.ts';
+import { readServerStates } from './external/servers.ts';
+import { checkMissingPods, type MissingPods } from './missing-pods.ts';
+import type { Mode } from './mode.ts';
+import { withRaftIndexes } from './quorum.ts';
+import { hasData } from './seal-key.ts';
+import { checkCertificates } from './served-certificate.ts';
+import { observeSetUp, type SetUp } from './set-up.ts';
+
+/** Where members reach the API server. */
+type KubernetesApi = Parameters<typeof networkObjects>[0]['kubernetes'];
+
+/** Everything that a reconcile has read. */
+export interface Observed extends ObservedServers {
+  readonly mode: Mode;
+  /** Set in the modes that apply the members' objects. */
+  readonly secrets: ClusterSecrets | undefined;
+  readonly sealKeys: SealKeys;
+  readonly unusableSecrets: readonly UnusableSecret[];
+  /** Undefined without `spec.backup`, and for a paused or stalled cluster that has no data yet. */
+  readonly backups: ObservedBackups | undefined;
+}
+
+interface ObservedServers {
+  /** Whether OpenBao is initialized. External servers count as such. */
+  readonly isSetUp: boolean;
+  /** Empty with `spec.external`. */
+  readonly members: readonly Member[];
+  /** Only with `spec.external`. */
+  readonly externalServers?: readonly ServerState[];
+  /** Only without `spec.external`. */
+  readonly certificates?: Certificates;
+  /** Only if network policies are applied. */
+  readonly kubernetesApi?: KubernetesApi | undefined;
+  /** Only in the mode `running`. */
+  readonly running?: ObservedRunning;
+}
+
+/** What changes of members depend on. */
+export interface ObservedRunning {
+  readonly secrets: ClusterSecrets;
+  readonly setUp: SetUp;
+  /** Set if several members lead different Raft clusters. */
+  readonly splitBrain: readonly Finding[];
+  readonly missingPods: MissingPods;
+}
+
+/** Reads the state of a cluster from Kubernetes and OpenBao. */
+export async function observe(
+  ctx: ReadContext,
+  mode: Mode,
+  secrets: ClusterSecrets | undefined,
+): Promise<Observed> {
+  const servers = await observeServers(ctx, mode, secrets);
+  const sealKeys = await readSealKeys(ctx);
+  const { backup } = ctx.spec;
+  const hasBackups = backup !== undefined && (servers.isSetUp || mode.name === 'running');
+  const backups = hasBackups ? await observeBackups(ctx, backup) : undefined;
+  const unusableSecrets = [...(backups?.secrets.unusable ?? []), ...(await unusableSealKey(ctx, sealKeys))];
+  return { ...servers, mode, secrets, sealKeys, unusableSecrets, backups };
+}
+
+async function observeServers(
+  ctx: ReadContext,
+  mode: Mode,
+  secrets: ClusterSecrets | undefined,
+): Promise<ObservedServers> {
+  if (ctx.spec.external !== undefined)
+    return { isSetUp: true, members: [], externalServers: await readServerStates(ctx) };
+  const pods = await withRaftIndexes(ctx, readMembers(ctx));
+  if (secrets === undefined) {
+    return {
+      isSetUp: ctx.cluster.status?.initialized === true,
+      members: pods,
+      certificates: await readCertificates(ctx),
+    };
+  }
+  const common = { certificates: secrets, kubernetesApi: await readKubernetesApi(ctx) };
+  if (mode.name === 'restoring') return { ...common, isSetUp: true, members: pods };
+  const members = await checkCertificates(ctx, pods, secrets);
+  const setUp = await observeSetUp(ctx);
+  const running = {
+    secrets,
+    setUp,
+    splitBrain: await findSplitBrain(ctx, members),
+    missingPods: await checkMissingPods(ctx),
+  };
+  return { ...common, isSetUp: setUp.done, members, running };
+}
+
+/** The members of the active set, as their pods show them. */
+function readMembers({ operator, names, sets }: ReadContext): Member[] {
+  const updateRevision = sets.active?.status?.updateRevision;
+  const losing = membersLosingVolume(operator, names);
+  return observeMembers(names, operator.pods.list(names.namespace), {
+    updateRevision,
+    losing,
+    now: operator.now(),
+  });
+}
+
+async function readKubernetesApi({
+  operator,
+  spec,
+  signal,
+}: ReadContext): Promise<KubernetesApi | undefined> {
+  if (!hasPolicies(spec)) return undefined;
+  const endpoints = await operator.client.get(
+    EndpointSlice,
+    { namespace: 'default', name: 'kubernetes' },
+    signal,
+  );
+  const { kubernetesApi } = operator.settings;
+  const called = kubernetesApi && {
+    // Gardener gives pods a public name instead of the address of the Service.
+    addresses: (await lookup(kubernetesApi.host, { all: true })).map(({ address }) => address),
+    port: kubernetesApi.port,
+  };
+  return { called, endpoints };
+}
+
+async function unusableSealKey(ctx: ReadContext, { state }: SealKeys): Promise<UnusableSecret[]> {
+  if (state !== 'missing' || !hasData(ctx)) return [];
+  const name = ctx.names.unsealKey;
+  const exists = (await ctx.secrets.get(name)) !== undefined;
+  return [{ field: 'spec.unseal', name, exists, missingKeys: [UNSEAL_KEY_FILE] }];
+}

@@ -1,0 +1,23 @@
+import type { ClusterContext } from '../model/context.ts';
+import { act } from './act.ts';
+import { ensureSecrets } from './ensure-secrets.ts';
+import { appliesMembers, type Mode } from './mode.ts';
+import { observe } from './observe.ts';
+import { planFor } from './plan.ts';
+import { reportOf } from './report.ts';
+import { requeueAfter } from './requeue.ts';
+import { writeStatus } from './status.ts';
+
+/**
+ * One pass over a cluster, the same in every mode: observe, plan, act, report. Only `ensureSecrets`, `act` and `writeStatus` get a
+ * context that can write. Secrets come first, since nothing about members can be decided without the seal key.
+ * @returns milliseconds after which to reconcile again
+ */
+export async function runPipeline(ctx: ClusterContext, mode: Mode): Promise<number> {
+  const secrets = appliesMembers(mode) ? await ensureSecrets(ctx) : undefined;
+  const observed = await observe(ctx, mode, secrets);
+  const plan = planFor(ctx, observed);
+  const reconciled = { observed, plan, done: await act(ctx, observed, plan) };
+  const report = reportOf(ctx, reconciled);
+  return requeueAfter(reconciled, report, await writeStatus(ctx, report));
+}

@@ -1,0 +1,79 @@
+import type { Member } from '../../model/members.ts';
+import { restoresOf } from '../../model/restores.ts';
+import type { ReadContext } from '../model/context.ts';
+import { isProgressing, isRollingOut } from '../model/rollout.ts';
+import { planBackups, type BackupPlan } from './backup/plan.ts';
+import { isClosed } from './external/servers.ts';
+import type { Observed } from './observe.ts';
+import { planScale, type ScalePlan } from './scale.ts';
+import { planUpgrade, type UpgradePlan } from './upgrade/plan.ts';
+import { planSecondSet, type SecondSet } from './upgrade/second-set.ts';
+
+/** What a reconcile is going to do. */
+export interface Plan {
+  /** Only in the mode `running`. */
+  readonly members: MembersPlan | undefined;
+  /** Whether backups have to wait, because members change or a restore is pending. */
+  readonly backupsSuspended: boolean;
+  readonly backups: BackupPlan | undefined;
+}
+
+/** How the members change. */
+export interface MembersPlan {
+  readonly upgrade: UpgradePlan;
+  /** The incoming or outgoing members of a blue/green upgrade. */
+  readonly secondSet: SecondSet | undefined;
+  /** Undefined until the first member is initialized: others that started with it would each form their own cluster. */
+  readonly scale: ScalePlan | undefined;
+}
+
+/** Decides what to do. It sends no request. */
+export function planFor(ctx: ReadContext, observed: Observed): Plan {
+  const { mode, sealKeys, externalServers } = observed;
+  const members = observed.running && planMembers(ctx, observed);
+  // A backup of the data that a restore is about to replace would become the latest one.
+  const isRestorePending = mode.name === 'restoring' || restoresOf(ctx.operator, ctx.names).length > 0;
+  const backupsSuspended =
+    isRestorePending ||
+    (members !== undefined && (isChanging(ctx, observed) || isTurnover(ctx, observed.members, members)));
+  const facts = {
+    mode,
+    backupsSuspended,
+    sealKeys,
+    isClosed: externalServers !== undefined && isClosed(externalServers),
+  };
+  return {
+    members,
+    backupsSuspended,
+    backups: observed.backups && planBackups(ctx, observed.backups, facts),
+  };
+}
+
+function planMembers(ctx: ReadContext, { members, isSetUp }: Observed): MembersPlan {
+  const upgrade = planUpgrade(ctx, members, isSetUp);
+  if (!isSetUp) return { upgrade, secondSet: undefined, scale: undefined };
+  return { upgrade, secondSet: planSecondSet(ctx, upgrade), scale: planScale(ctx, members) };
+}
+
+/** Whether members are being initialized, added, removed or replaced. */
+function isChanging({ operator, cluster, sets, spec }: ReadContext, { members, isSetUp }: Observed): boolean {
+  const { conditions } = cluster.status ?? {};
+  return (
+    !isSetUp ||
+    isRollingOut({ members, set: sets.active, replicas: spec.replicas, conditions, now: operator.now() })
+  );
+}
+
+/** Whether an upgrade changes members next. Incoming members suspend backups only once they may take over; outgoing ones always do. */
+function isTurnover(
+  { operator, cluster }: ReadContext,
+  members: readonly Member[],
+  { upgrade, secondSet }: MembersPlan,
+): boolean {
+  if (secondSet === undefined) return upgrade.pausesBackups;
+  const all = [...members, ...secondSet.members];
+  return (
+    (upgrade.pausesBackups || !secondSet.isIncoming) &&
+    isProgressing({ members: all, conditions: cluster.status?.conditions, now: operator.now() })
+  );
+}

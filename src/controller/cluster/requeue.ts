@@ -1,0 +1,56 @@
+import type { ClusterStatus } from '../../api/cluster/status.ts';
+import { isTrue } from '../../kube/conditions.ts';
+import { RESYNC_INTERVAL } from '../model/maintenance-schedule.ts';
+import type { MembersDone } from './act.ts';
+import type { ObservedRunning } from './observe.ts';
+import type { Reconciled, Report } from './report.ts';
+import { UPGRADED } from './upgrade/phases.ts';
+
+/** Milliseconds between reconciles while OpenBao has not yet done what was requested. */
+const POLL_INTERVAL = 2_000;
+/** The same while something that is not watched may change, such as a Secret, a quota or a sealed member. */
+export const RECHECK_INTERVAL = 15_000;
+/** The same for external servers, whose changes cause no event. */
+const EXTERNAL_INTERVAL = 60_000;
+
+/**
+ * Milliseconds after which to reconcile a cluster again although nothing has changed.
+ * @param status as it was just stored
+ */
+export function requeueAfter(
+  { observed, done }: Reconciled,
+  { backups }: Report,
+  status: ClusterStatus,
+): number {
+  return Math.min(
+    observed.externalServers ? EXTERNAL_INTERVAL : RESYNC_INTERVAL,
+    backups.needsPolling ? RECHECK_INTERVAL : RESYNC_INTERVAL,
+    observed.running && done.members ? forMembers(observed.running, done.members, status) : RESYNC_INTERVAL,
+  );
+}
+
+function forMembers(
+  { setUp, missingPods }: ObservedRunning,
+  done: MembersDone,
+  status: ClusterStatus,
+): number {
+  return Math.min(
+    setUp.needsPolling || waitsForOpenBao(done) ? POLL_INTERVAL : RESYNC_INTERVAL,
+    isSettled(status) ? RESYNC_INTERVAL : RECHECK_INTERVAL,
+    missingPods.requeueAfter ?? RESYNC_INTERVAL,
+    done.maintenance.requeueAfter ?? RESYNC_INTERVAL,
+  );
+}
+
+function waitsForOpenBao({ phase, wait, isStuck }: MembersDone): boolean {
+  return !isStuck && (phase === undefined ? wait?.isPolled === true : phase.until !== 'Kubernetes');
+}
+
+/** A cluster that is not initialized counts as settled: it waits for its first member, whose pod is watched. */
+function isSettled({ conditions, initialized = false }: ClusterStatus): boolean {
+  return (
+    (isTrue(conditions, 'Ready') || !initialized) &&
+    !isTrue(conditions, 'Stalled') &&
+    isTrue(conditions, UPGRADED)
+  );
+}

@@ -1,0 +1,59 @@
+import { observeMembers, type Member } from '../../../model/members.ts';
+import { memberNames, memberSets, namesOf, volumeOf, type ClusterNames } from '../../../model/names.ts';
+import { imageIn } from '../../../model/server-pod.ts';
+import type { MembersNow } from '../../manifests/objects.ts';
+import type { ReadContext } from '../../model/context.ts';
+
+/** A second set of members during a blue/green upgrade: the incoming one, which is to take over, or the outgoing one. */
+export interface SecondSet {
+  readonly names: ClusterNames;
+  readonly now: MembersNow;
+  readonly members: readonly Member[];
+  readonly isIncoming: boolean;
+}
+
+/** The names of the set that comes next. */
+export function nextSetNames({ cluster, names }: ReadContext): ClusterNames {
+  return namesOf(
+    cluster,
+    memberSets(names.cluster).find((set) => set !== names.members),
+  );
+}
+
+/** The second set of members, while there is to be one, or anything is left of it. */
+export function planSecondSet(
+  ctx: ReadContext,
+  { bringsNewSet, wanted }: { readonly bringsNewSet: boolean; readonly wanted: string },
+): SecondSet | undefined {
+  return bringsNewSet ? incomingSet(ctx, wanted) : outgoingSet(ctx);
+}
+
+/**
+ * The set that comes: as many members as there are to be, without a vote. It keeps its size until it serves: its members may
+ * be the majority already, and only those that serve are taken out of the Raft cluster before they go.
+ */
+function incomingSet(ctx: ReadContext, image: string): SecondSet {
+  const { names, spec, sets } = ctx;
+  const others = nextSetNames(ctx);
+  const now = { replicas: sets.other?.spec?.replicas ?? spec.replicas, image, joins: names };
+  return { names: others, now, members: membersOf(ctx, others), isIncoming: true };
+}
+
+function outgoingSet(ctx: ReadContext): SecondSet | undefined {
+  const { operator, cluster, names, sets } = ctx;
+  if (sets.other === undefined) return undefined;
+  const others = namesOf(cluster, sets.other.metadata.name);
+  const now = { replicas: sets.other.spec?.replicas ?? 0, image: imageIn(sets.other) ?? '' };
+  const isGone = memberNames(others.members).every(
+    (member) =>
+      operator.pods.get(`${names.namespace}/${member}`) === undefined &&
+      operator.claims.get(`${names.namespace}/${volumeOf(member)}`) === undefined,
+  );
+  if (now.replicas === 0 && isGone) return undefined;
+  return { names: others, now, members: membersOf(ctx, others), isIncoming: false };
+}
+
+function membersOf({ operator, names, sets }: ReadContext, others: ClusterNames): Member[] {
+  const updateRevision = sets.other?.status?.updateRevision;
+  return observeMembers(others, operator.pods.list(names.namespace), { updateRevision, now: operator.now() });
+}
