@@ -1,6 +1,6 @@
 import semver from 'semver';
 import { isOlder } from '../src/base/version.ts';
-import { versionOf } from '../src/controller/model/image-version.ts';
+import { versionOf } from '../src/model/image-version.ts';
 import { IMAGES } from './images.ts';
 import { OPENBAO_VARIABLES } from './openbao.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { versionOf } from '../../src/controller/model/image-version.ts';
+import { versionOf } from '../../src/model/image-version.ts';
 import { latestNightly } from './nightly.ts';
 
 test('the latest nightly build is that of the highest version, and its tag is a version', () => {

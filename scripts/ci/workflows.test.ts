@@ -4,7 +4,7 @@ import { describe, expect, test } from '@jest/globals';
 import semver from 'semver';
 import { parse } from 'yaml';
 import { isOlder } from '../../src/base/version.ts';
-import { haveCompatibleHeartbeats } from '../../src/controller/model/image-version.ts';
+import { haveCompatibleHeartbeats } from '../../src/model/image-version.ts';
 
 interface Step {
   readonly uses?: string;

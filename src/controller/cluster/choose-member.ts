@@ -1,5 +1,5 @@
 import { isAboutCertificate } from '../../base/network.ts';
-import { haveCompatibleHeartbeats } from '../model/image-version.ts';
+import { haveCompatibleHeartbeats } from '../../model/image-version.ts';
 import type { Member } from '../../model/members.ts';
 import { memberNames, type ClusterNames } from '../../model/names.ts';
 import type { ServerState } from '../../openbao/state.ts';

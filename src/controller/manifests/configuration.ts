@@ -1,10 +1,10 @@
 import type { SelfInitRequest } from '../../api/cluster/self-init.ts';
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import { isOlder } from '../../base/version.ts';
-import { versionOf } from '../model/image-version.ts';
+import { versionOf } from '../../model/image-version.ts';
 import { API_PORT, memberAddresses, RAFT_PORT, type ClusterNames } from '../../model/names.ts';
 import { PATHS, UNSEAL_KEY_FILE } from '../../model/server-pod.ts';
-import { pluginSettings } from './seal-plugin.ts';
+import { pluginSettings } from '../../model/seal-plugin.ts';
 
 /** File name of the configuration: in its ConfigMap, in the Secret that takes its place during the set-up, and in the members. */
 export const CONFIGURATION_FILE = 'server.json';

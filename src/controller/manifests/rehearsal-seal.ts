@@ -4,7 +4,7 @@ import type { Pod } from '../../kube/kinds.ts';
 import { certificateOf, type ClusterNames } from '../../model/names.ts';
 import { PATHS } from '../../model/server-pod.ts';
 import { CONFIGURATION_FILE } from './configuration.ts';
-import { sealPluginOf } from './seal-plugin.ts';
+import { sealPluginOf } from '../../model/seal-plugin.ts';
 import { sidecarOf, registryVolumes } from './stateful-set.ts';
 
 type PodSpec = NonNullable<Pod['spec']>;

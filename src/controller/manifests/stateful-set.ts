@@ -11,7 +11,7 @@ import {
 } from '../../model/names.ts';
 import { CERTIFICATE, GROUP, IMAGE, PATHS, RESTART_ON, SERVER, TURN, USER } from '../../model/server-pod.ts';
 import { CONFIGURATION_FILE } from './configuration.ts';
-import { sealPluginOf } from './seal-plugin.ts';
+import { sealPluginOf } from '../../model/seal-plugin.ts';
 
 type PodSpec = NonNullable<NonNullable<StatefulSet['spec']>['template']['spec']>;
 type Container = PodSpec['containers'][number];

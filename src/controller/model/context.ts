@@ -1,7 +1,7 @@
 import { specOf, type OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import type { Stored } from '../../kube/object.ts';
-import { versionOf } from './image-version.ts';
+import { versionOf } from '../../model/image-version.ts';
 import { findMemberSets, type MemberSets } from './member-sets.ts';
 import { memberAddresses, namesOf, type ClusterNames } from '../../model/names.ts';
 import type { OpenBao, OpenBaoReader } from './openbao.ts';

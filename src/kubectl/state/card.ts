@@ -9,7 +9,7 @@ import { settingsFrom, TARGET_SETTINGS } from '../../api/target-settings.ts';
 import type { Target } from '../../api/target.ts';
 import { Failure } from '../../base/failure.ts';
 import { parseJson } from '../../base/json.ts';
-import { pluginSettings } from '../../controller/manifests/seal-plugin.ts';
+import { pluginSettings } from '../../model/seal-plugin.ts';
 import { ACCEPTED, type BackupMade } from '../../model/backup/history.ts';
 import { targetUrl } from '../../model/backup/target.ts';
 import { EXECUTOR } from '../../model/backup/job-failure.ts';

@@ -1,7 +1,7 @@
 import type { ClusterStatus } from '../../../api/cluster/status.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { Finding } from '../../../kube/conditions.ts';
-import { isSameRelease, versionOf } from '../../model/image-version.ts';
+import { isSameRelease, versionOf } from '../../../model/image-version.ts';
 import type { Member } from '../../../model/members.ts';
 import { STEP_TIMEOUT } from '../../model/rollout.ts';
 import type { Wait } from '../choose-member.ts';

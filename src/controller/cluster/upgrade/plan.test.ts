@@ -4,7 +4,7 @@ import { clusterSpecSchema } from '../../../api/cluster/spec.ts';
 import { merge, SMALLEST } from '../../../api/testing/examples.ts';
 import { Job, Pod, StatefulSet } from '../../../kube/kinds.ts';
 import type { ClusterContext } from '../../model/context.ts';
-import { HEARTBEATS_DIFFER } from '../../model/image-version.ts';
+import { HEARTBEATS_DIFFER } from '../../../model/image-version.ts';
 import { labelsOf, namesOf } from '../../../model/names.ts';
 import { member } from '../../testing/member.ts';
 import { MemoryKube } from '../../testing/memory-kube.ts';

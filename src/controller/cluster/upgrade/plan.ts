@@ -9,7 +9,7 @@ import {
   HEARTBEATS_DIFFER,
   isSameRelease,
   versionOf,
-} from '../../model/image-version.ts';
+} from '../../../model/image-version.ts';
 import type { Member } from '../../../model/members.ts';
 import { imageIn } from '../../../model/server-pod.ts';
 import { wantedImage } from '../../model/settings.ts';

@@ -1,8 +1,8 @@
 import { posix } from 'node:path';
 import type { ClusterSpec } from '../../../api/cluster/spec.ts';
 import { isOlder, minorOf } from '../../../base/version.ts';
-import { MOVED_OUT, sealPluginOf, WITHOUT_SEALS, type Plugin } from '../../manifests/seal-plugin.ts';
-import { versionOf } from '../../model/image-version.ts';
+import { MOVED_OUT, sealPluginOf, WITHOUT_SEALS, type Plugin } from '../../../model/seal-plugin.ts';
+import { versionOf } from '../../../model/image-version.ts';
 import type { Member } from '../../../model/members.ts';
 
 /**

@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals';
-import { API_VERSION } from '../api/cluster/resource.ts';
-import type { OpenBaoRestore, RestoreStatus } from '../api/restore.ts';
-import type { Stored } from '../kube/object.ts';
-import { statusAfter } from '../controller/restore/reconcile.ts';
-import { isBeingRestored, restoresOf } from './restores.ts';
+import { API_VERSION } from '../../api/cluster/resource.ts';
+import type { OpenBaoRestore, RestoreStatus } from '../../api/restore.ts';
+import type { Stored } from '../../kube/object.ts';
+import { statusAfter } from '../restore/reconcile.ts';
+import { isBeingRestored, restoresOf } from '../../model/restores.ts';
 
 const NOW = new Date('2026-12-18T09:30:00Z');
 

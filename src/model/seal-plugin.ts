@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
-import type { ClusterSpec } from '../../api/cluster/spec.ts';
-import { isOlder } from '../../base/version.ts';
-import { versionOf } from '../model/image-version.ts';
+import type { ClusterSpec } from '../api/cluster/spec.ts';
+import { isOlder } from '../base/version.ts';
+import { versionOf } from './image-version.ts';
 
 /** What a spec says of the plugin for its seal. */
 export type Plugin = NonNullable<ClusterSpec['unseal']['plugin']>;

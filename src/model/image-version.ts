@@ -1,5 +1,5 @@
 import semver from 'semver';
-import { isOlder } from '../../base/version.ts';
+import { isOlder } from '../base/version.ts';
 
 /** The version that the tag of an image names; undefined where it names none, as `latest` and a digest do. */
 export function versionOf(image: string): string | undefined {
