@@ -67,7 +67,14 @@ function download({ source, env }: Setup): Promise<Usage> {
 /** One PUT or GET of the snapshot file. */
 function curlS3(setup: Setup, direction: '--upload-file' | '--output'): Promise<Usage> {
   return measure([
-    ...['curl', '-sSf', '--cacert', join(setup.folder, 'caCert'), '--aws-sigv4', 'aws:amz:us-east-1:s3'],
+    ...[
+      'curl',
+      '-sSf',
+      '--cacert',
+      join(setup.folder, 'store/caCert'),
+      '--aws-sigv4',
+      'aws:amz:us-east-1:s3',
+    ],
     ...['--user', `${KEYS.accessKeyId}:${KEYS.secretAccessKey}`],
     ...['--header', 'x-amz-content-sha256: UNSIGNED-PAYLOAD'],
     ...[direction, snapshotFile(setup), `${setup.store.address}/${setup.bucket}/plain.snap`],

@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
+import { text } from 'node:stream/consumers';
 
 /** The resources that a program used. */
 export interface Usage {
@@ -24,15 +25,17 @@ export async function measure(
   const [start, cpuBefore] = [performance.now(), childrenCpuSeconds()];
   const child = spawn(program, args, {
     env: { PATH: process.env.PATH, ...env },
-    stdio: ['ignore', 'ignore', 'inherit'],
+    stdio: ['ignore', 'ignore', 'pipe'],
   });
+  const errors = text(child.stderr);
   let peakBytes = 0;
   const sampler = setInterval(
     () => (peakBytes = Math.max(peakBytes, peakOf(`${child.pid}`))),
     SAMPLE_INTERVAL,
   );
   const [code] = (await once(child, 'close').finally(() => clearInterval(sampler))) as [number | null];
-  if (code !== 0) throw new Error(`${program} ${args[0] ?? ''} ended with ${code ?? 'a signal'}`);
+  if (code !== 0)
+    throw new Error(`${program} ${args[0] ?? ''} ended with ${code ?? 'a signal'}\n${await errors}`);
   const seconds = (performance.now() - start) / 1_000;
   return { seconds, cpuSeconds: childrenCpuSeconds() - cpuBefore, peakBytes };
 }

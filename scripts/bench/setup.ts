@@ -1,4 +1,4 @@
-import { mkdtemp, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { targetEnv } from '../../integration/executor/program.ts';
 import type { StoreServer } from '../../integration/servers/store-server.ts';
@@ -31,7 +31,7 @@ export interface Setup {
   readonly source: Source;
   readonly store: StoreServer;
   readonly bucket: string;
-  /** Has the store's credentials, each in a file. */
+  /** For temporary files. Its folder `store` has the store's credentials. */
   readonly folder: string;
   /** For the executor and `bao`. */
   readonly env: Readonly<Record<string, string> & { BAO_CACERT: string }>;
@@ -42,11 +42,12 @@ export async function createSetup(bench: Bench, source: Source, store: StoreServ
   const folder = await mkdtemp(join(bench.folder, 'setup-'));
   const bucket = await store.newBucket();
   const credentials = Object.entries(store.credentials);
-  for (const [name, value] of credentials) await writeFile(join(folder, name), value);
+  await mkdir(join(folder, 'store'));
+  for (const [name, value] of credentials) await writeFile(join(folder, 'store', name), value);
   await writeFile(join(folder, 'openbao.pem'), source.ca);
   const env = {
     ...targetEnv(store.target(bucket)),
-    ...(credentials.length > 0 && { BACKUP_CREDENTIALS_DIR: folder }),
+    ...(credentials.length > 0 && { BACKUP_CREDENTIALS_DIR: join(folder, 'store') }),
     BACKUP_CLUSTER: CLUSTER,
     BAO_ADDR: source.address,
     BAO_CACERT: join(folder, 'openbao.pem'),
