@@ -1,7 +1,8 @@
 import { Failure } from '../base/failure.ts';
 import { trimSlashes } from '../base/paths.ts';
 import { withPlainScheme } from '../base/urls.ts';
-import { KEY_WITHOUT_KMS, targetSchema, withoutSecrets, type Target } from './target.ts';
+import { conflictIn, type TargetProblem } from './target-rules.ts';
+import { targetSchema, withoutSecrets, type Target } from './target.ts';
 
 /**
  * Checks a target and fills in its defaults.
@@ -26,24 +27,6 @@ export function parseTarget(
   const { endpoint } = target;
   if (endpoint === undefined) return target;
   return { ...target, endpoint: withPlainScheme(withoutSecrets(endpoint)).replace(/\/+$/, '') };
-}
-
-/** A field that is wrong, why, and what to write instead. */
-interface TargetProblem {
-  readonly field: string;
-  readonly description: string;
-  readonly hint?: string;
-}
-
-/** Fields that do not fit each other. */
-function conflictIn(target: Target): TargetProblem | undefined {
-  if (target.provider === 'azure' && target.azure.storageAccount === undefined) {
-    return { field: 'azure.storageAccount', description: 'is required for provider azure' };
-  }
-  if (target.kmsKey !== undefined && target.serverSideEncryption === 'AES256') {
-    return { field: 'kmsKey', description: KEY_WITHOUT_KMS };
-  }
-  return undefined;
 }
 
 /** The fields of a target that lead to its bucket. */

@@ -14,7 +14,7 @@ import type { Failure } from '../base/failure.ts';
  *
  * A new provider has a folder with four files: `store.ts` implements this interface with the `Requests` of `common/`, which
  * retry and explain errors; `failure.ts` says what the provider's errors mean; `upload.ts` has the steps of an upload, for
- * the `PartUpload` of `common/`; `credentials.ts` finds the login. `open.ts` lists the options that it supports.
+ * the `PartUpload` of `common/`; `credentials.ts` finds the login. `api/target-fields.ts` lists the fields that it supports.
  */
 export interface ObjectStore extends AsyncDisposable {
   readonly provider: Provider;

@@ -1,15 +1,8 @@
 import * as z from 'zod';
-import {
-  duration,
-  resources,
-  secretRef,
-  shaped,
-  textMap,
-  withRules,
-  nonEmptyText,
-  type CelRule,
-} from '../schema.ts';
-import { KEY_WITHOUT_KMS, targetSchema } from '../target.ts';
+import { duration, resources, secretRef, shaped, textMap, withRules, nonEmptyText } from '../schema.ts';
+import { CLOUD_PROVIDERS } from '../target-fields.ts';
+import { targetRules } from '../target-rules.ts';
+import { targetSchema } from '../target.ts';
 import { rehearsalSchema } from './rehearsal.ts';
 import { schedule } from './schedule.ts';
 import { variablesSchema } from './variables.ts';
@@ -21,20 +14,10 @@ const retention = z.object({
   ).optional(),
 });
 
-/** Refuses a field that only one provider has a use for. */
-function onlyFor(provider: string, field: string): CelRule {
-  return {
-    rule: `self.provider == '${provider}' || !has(self.${field})`,
-    message: `${field} is only for provider ${provider}: leave it out`,
-    fieldPath: `.${field}`,
-  };
-}
-
 /** A bucket that pods reach, with the Secret that opens it. */
 export const bucketSchema = withRules(
   targetSchema.extend({
-    // No file: the pod of a backup has no folder that outlives it.
-    provider: z.enum(['s3', 'gcs', 'azure']).default('s3').describe('Kind of store.'),
+    provider: z.enum(CLOUD_PROVIDERS).default('s3').describe('Kind of store.'),
     bucket: nonEmptyText('Bucket (s3, gcs) or container (azure).'),
     credentialsSecretRef: secretRef(
       'Secret with the credentials of the store: accessKeyId, secretAccessKey, sessionToken, region (s3); credentials.json ' +
@@ -42,36 +25,7 @@ export const bucketSchema = withRules(
         'CA; proxy for a proxy URL with a password. The default is the identity of the pod.',
     ).optional(),
   }),
-  {
-    rule: "self.provider != 'azure' || has(self.azure.storageAccount)",
-    message: 'azure.storageAccount is required for provider azure',
-    fieldPath: '.azure.storageAccount',
-  },
-  {
-    rule: "self.provider == 'azure' || !has(self.azure.storageAccount)",
-    message: 'azure.storageAccount is only for provider azure: set provider to azure, or leave it out',
-    fieldPath: '.provider',
-  },
-  {
-    rule: "self.provider == 'gcs' || !has(self.gcs.project)",
-    message: 'gcs.project is only for provider gcs: set provider to gcs, or leave it out',
-    fieldPath: '.provider',
-  },
-  onlyFor('gcs', 'gcs.impersonateServiceAccount'),
-  onlyFor('azure', 'azure.encryptionScope'),
-  onlyFor('s3', 'roleArn'),
-  onlyFor('s3', 'assumeRole'),
-  onlyFor('s3', 'serverSideEncryption'),
-  {
-    rule: "self.provider != 'azure' || !has(self.kmsKey)",
-    message: 'kmsKey is not for provider azure: set azure.encryptionScope to a scope with that key',
-    fieldPath: '.kmsKey',
-  },
-  {
-    rule: "!has(self.kmsKey) || !has(self.serverSideEncryption) || self.serverSideEncryption != 'AES256'",
-    message: KEY_WITHOUT_KMS,
-    fieldPath: '.kmsKey',
-  },
+  ...targetRules(),
 );
 
 const toleration = withRules(

@@ -1,0 +1,96 @@
+/** Which fields of a target go together: as CEL rules for the API server, and as checks for the executor. */
+import type { CelRule } from './schema.ts';
+import { CLOUD_PROVIDERS, TARGET_ROWS, valueAt, type Provider, type TargetRow } from './target-fields.ts';
+import type { Target } from './target.ts';
+
+/** A field that is wrong, why, and what to write instead. */
+export interface TargetProblem {
+  readonly field: string;
+  readonly description: string;
+  readonly hint?: string;
+}
+
+/** The first field that is missing for the provider, or that contradicts another one. */
+export function conflictIn(target: Target): TargetProblem | undefined {
+  for (const { path: field, providers, required, excludes } of TARGET_ROWS) {
+    const isSet = valueAt(target, field) !== undefined;
+    if (!isSet && required && providers?.includes(target.provider)) {
+      return { field, description: `is required for provider ${target.provider}` };
+    }
+    if (isSet && isExcludedIn(target, excludes)) return { field, description: excludes.message };
+  }
+  return undefined;
+}
+
+function isExcludedIn(
+  target: Target,
+  excludes: TargetRow['excludes'],
+): excludes is NonNullable<TargetRow['excludes']> {
+  return excludes !== undefined && valueAt(target, excludes.path) === excludes.value;
+}
+
+/** The first field that is set although the provider does not support it. */
+export function unsupportedIn(target: Target): Required<TargetProblem> | undefined {
+  const { provider } = target;
+  const row = TARGET_ROWS.find(
+    (each) => each.providers?.includes(provider) === false && valueAt(target, each.path) !== each.default,
+  );
+  if (row === undefined) return undefined;
+  const instead = row.instead?.[provider];
+  return {
+    field: subjectOf(row),
+    description: `has no effect with provider ${provider}`,
+    hint: instead
+      ? `Set target.${instead.path} to ${instead.to}.`
+      : `Remove it, or set target.provider to ${row.providers?.join(' or ')}.`,
+  };
+}
+
+/** The CEL rules for a target with these fields. */
+export function targetRules(rows = TARGET_ROWS): CelRule[] {
+  const rules = rows.flatMap((row) => [...requiredRules(row), ...providerRules(row), ...exclusionRules(row)]);
+  // The fields of an optional group have the same rule.
+  return [...new Map(rules.map((each) => [each.rule, each])).values()];
+}
+
+/** The path that rules and messages name. `assumeRole` has no default, so CEL cannot look into it; it counts as a whole. */
+function subjectOf({ path }: TargetRow): string {
+  return path.replace(/^(assumeRole)\..*/, '$1');
+}
+
+function requiredRules({ path, providers = [], required }: TargetRow): CelRule[] {
+  return (required ? providers : []).map((provider) => ({
+    rule: `self.provider != '${provider}' || has(self.${path})`,
+    message: `${path} is required for provider ${provider}`,
+    fieldPath: `.${path}`,
+  }));
+}
+
+function providerRules(row: TargetRow): CelRule[] {
+  const { providers = CLOUD_PROVIDERS, withoutCelRule } = row;
+  const supported: readonly Provider[] = providers;
+  const [other, ...others] = CLOUD_PROVIDERS.filter((provider) => !supported.includes(provider));
+  if (other === undefined || withoutCelRule) return [];
+  const path = subjectOf(row);
+  // The API server fills in defaults before it checks rules.
+  const isUnset =
+    row.default === undefined ? `!has(self.${path})` : `self.${path} == ${JSON.stringify(row.default)}`;
+  const names = providers.join(' or ');
+  const instead = others.length === 0 ? row.instead?.[other] : undefined;
+  return [
+    {
+      rule: [...providers.map((provider) => `self.provider == '${provider}'`), isUnset].join(' || '),
+      message: instead
+        ? `${path} is not for provider ${other}: set ${instead.path} to ${instead.to}`
+        : `${path} is only for provider ${names}: set provider to ${names}, or leave it out`,
+      fieldPath: `.${path}`,
+    },
+  ];
+}
+
+function exclusionRules({ path, excludes }: TargetRow): CelRule[] {
+  if (excludes === undefined) return [];
+  const other = `self.${excludes.path}`;
+  const rule = `!has(self.${path}) || !has(${other}) || ${other} != '${excludes.value}'`;
+  return [{ rule, message: excludes.message, fieldPath: `.${path}` }];
+}
