@@ -26,7 +26,7 @@ async function halfSetUp(prepare: (kube: MemoryKube) => void): Promise<MemoryKub
 const isThere = (kube: MemoryKube) =>
   [kube.get(PersistentVolumeClaim, 'data-bao-0'), kube.get(Pod, 'bao-0')].map((one) => one !== undefined);
 
-/** Has Kubernetes say something about objects of a kind that has not reached the operator's own view of them. */
+/** Makes the API server return newer objects of a kind than the operator's cache has. */
 const learnsLate = (changed: object, now: object) => (kube: MemoryKube) => {
   const { client } = kube.operator;
   const get = client.get.bind(client) as (kind: object, ref: object) => Promise<object>;
@@ -35,7 +35,7 @@ const learnsLate = (changed: object, now: object) => (kube: MemoryKube) => {
   });
 };
 
-test('a set-up that was interrupted begins again with a new volume', async () => {
+test('a set-up that was interrupted starts over with a new volume', async () => {
   expect(isThere(await halfSetUp(() => undefined))).toEqual([false, false]);
 });
 
@@ -50,7 +50,7 @@ test.each([
       `${log}\n2026-12-20T23:31:31.001Z [ERROR] failed to initialize:\n  error=\n  | ${FAILED_REQUEST}: 1 error occurred:\n` +
       `  | \\t* no such path\n  | \n  \n${FAILED_REQUEST}: 1 error occurred:`,
   ],
-])('what the log says %s the cause of a failure is no part of it', async (_where, output) => {
+])('log lines %s the cause of a failure are left out of it', async (_where, output) => {
   const log = '2026-12-20T08:55:34.021Z [ERROR] core: failed to unlock initialization lock: error="no peer"';
   const kube = await halfSetUp((there) => {
     const pod = there.get(Pod, 'bao-0');
@@ -65,7 +65,7 @@ test.each([
 
 test.each([
   ['stops before it begins', {}, undefined],
-  ['continues where OpenBao was told to accept it', { unsafe_allow_api_audit_creation: true }, 'bao'],
+  ['continues if OpenBao is configured to accept it', { unsafe_allow_api_audit_creation: true }, 'bao'],
 ])('a set-up with an audit device %s', async (_how, configuration, expected) => {
   const kube = new MemoryKube();
   const request = {
@@ -104,14 +104,14 @@ test.each<[string, (kube: MemoryKube) => void]>([
   ],
   ['the cluster was set up a moment ago', learnsLate(OpenBaoClusters, { status: { initialized: true } })],
   ['its volume was marked a moment ago', learnsLate(PersistentVolumeClaim, { metadata: { labels: SET_UP } })],
-])('a set-up does not begin again where %s', async (_where, prepare) => {
+])('a set-up does not start over if %s', async (_where, prepare) => {
   expect(isThere(await halfSetUp(prepare))).toEqual([true, true]);
 });
 
 test.each([
   ['09:00:01', false],
   ['09:00:09', true],
-])('whether a pod of %s is another one than the first of a volume of 09:00:00', (time, expected) => {
+])('a pod of %s on a volume of 09:00:00 has restarted: %s', (time, expected) => {
   const made = (at: string) => ({
     metadata: { name: 'bao-0', uid: '1', resourceVersion: '1', creationTimestamp: `2026-12-18T${at}Z` },
   });
@@ -145,7 +145,7 @@ describe('a first member that is ready', () => {
   const stalledIn = (kube: MemoryKube) =>
     kube.get(OpenBaoClusters, 'bao')?.status?.conditions?.find(({ type }) => type === 'Stalled');
 
-  test('is marked before others join it, and they find nothing to set up, wherever a reconcile is cut off', async () => {
+  test('is marked before others join it, and they find nothing to set up, wherever a reconcile is interrupted', async () => {
     const scenes = await afterEachWrite(firstReady, look);
     expect(scenes[0]).toEqual({ members: 1, setsUp: true, isMarked: false });
     expect(scenes.at(-1)).toEqual({ members: 3, setsUp: false, isMarked: true });
@@ -154,7 +154,7 @@ describe('a first member that is ready', () => {
     );
   });
 
-  test('is asked again soon while it has no leader', async () => {
+  test('is checked again soon while it has no leader', async () => {
     const kube = await firstReady(({ openbao }) => {
       openbao.peers = [{ node_id: 'bao-0', leader: false, voter: true }];
     });
@@ -162,7 +162,7 @@ describe('a first member that is ready', () => {
     expect(look(kube)).toEqual({ members: 1, setsUp: true, isMarked: false });
   });
 
-  test('is left alone where it does not know the operator', async () => {
+  test('is left alone if it does not know the operator', async () => {
     const kube = await firstReady(({ openbao }) => {
       openbao.roles = [];
     });
@@ -171,7 +171,7 @@ describe('a first member that is ready', () => {
     expect(isThere(kube)).toEqual([true, true]);
   });
 
-  test('starts over where it does not know the operator since it was interrupted', async () => {
+  test('starts over if it does not know the operator since it was interrupted', async () => {
     const kube = await firstReady((there) => {
       there.openbao.roles = [];
       const pod = there.get(Pod, 'bao-0');
@@ -207,3 +207,59 @@ test.each(['OpenBao initialization failed: ', 'OpenBao was not set up to its end
     expect(stalled?.message).toBe('OpenBao initialization failed: no such path');
   },
 );
+
+describe('a first member that does not become ready after a restart', () => {
+  const REFUSAL = '[ERROR] error unsealing core: error="self-initialization failed: refusing to unseal"';
+
+  /** The volume is from 09:00:00, and it is 10:00:00 now. */
+  function restarted({ version = '2.6.2', startedAt = '09:59:30', created = '09:00:05' } = {}) {
+    return (kube: MemoryKube): void => {
+      kube.putMember('bao', 'bao-0', { ready: false, labels: { 'openbao-version': version } });
+      const pod = kube.get(Pod, 'bao-0');
+      const metadata = { ...pod?.metadata, creationTimestamp: `2026-12-18T${created}Z` };
+      const state = { running: { startedAt: `2026-12-18T${startedAt}Z` } };
+      const containerStatuses = [{ name: 'openbao', restartCount: 0, state }];
+      kube.put(Pod, { metadata, status: { ...pod?.status, containerStatuses } } as never);
+    };
+  }
+
+  /** Its pod is being deleted, and the server has exited with this output. */
+  const exited = (message: string) => (kube: MemoryKube) => {
+    const metadata = { ...kube.get(Pod, 'bao-0')?.metadata, deletionTimestamp: '2026-12-18T10:01:00Z' };
+    const containerStatuses = [{ name: 'openbao', state: { terminated: { exitCode: 1, message } } }];
+    kube.put(Pod, { metadata, status: { containerStatuses } } as never);
+  };
+
+  test('is stopped, and keeps its volume', async () => {
+    expect(isThere(await halfSetUp(restarted()))).toEqual([true, false]);
+  });
+
+  test.each([
+    [REFUSAL, [false, false]],
+    ['[ERROR] failed to reach the KMS', [true, true]],
+  ])('loses its volume only if it then reports an incomplete set-up: %s', async (output, expected) => {
+    expect(isThere(await halfSetUp(exited(output)))).toEqual(expected);
+  });
+
+  test('is checked again soon while it may still be starting', async () => {
+    const kube = await halfSetUp(restarted({ startedAt: '09:59:55' }));
+    expect([await kube.reconcile('bao'), ...isThere(kube)]).toEqual([2_000, true, true]);
+  });
+
+  test.each([
+    ['is the first on its volume', { created: '09:00:01' }],
+    ['has a version that does not hang', { version: '2.4.0' }],
+    ['was created minutes after its volume, so that a slow start can finish', { created: '09:04:00' }],
+  ])('is left alone if it %s', async (_case, facts) => {
+    expect(isThere(await halfSetUp(restarted(facts)))).toEqual([true, true]);
+  });
+
+  test('is deleted if it waits for a volume that is being deleted', async () => {
+    const kube = await halfSetUp((there) => {
+      there.putVolume('bao', 'bao-0', {}, { deletionTimestamp: '2026-12-18T09:59:59Z' });
+      there.putMember('bao', 'bao-0', { ready: false });
+      there.put(Pod, { ...there.get(Pod, 'bao-0'), spec: { nodeName: 'node' } } as never);
+    });
+    expect(isThere(kube)).toEqual([true, false]);
+  });
+});

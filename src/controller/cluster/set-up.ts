@@ -9,21 +9,28 @@ import { isReady, serverOf } from '../../model/members.ts';
 import { memberNames, volumeOf } from '../../model/names.ts';
 import { isSetUp, volumesOf } from '../model/volumes.ts';
 import { accessFinding } from '../openbao/maintenance.ts';
+import { failureOf, isPartiallyInitialized, mayHangSince } from './set-up-failure.ts';
 import { markVolumes } from './volumes.ts';
 
-/** Milliseconds after which a set-up that failed is tried again although the cluster was not changed. */
+/** Milliseconds after which a failed set-up is retried although the spec is unchanged. */
 const RETRY_INTERVAL = 5 * 60_000;
 
-/** How far the first set-up of a cluster is. */
+/** Milliseconds that a restarted first member gets to become ready before it counts as hanging. */
+const START_TIMEOUT = 20_000;
+/** Milliseconds after the creation of the volume in which new pods are stopped for that. Later ones may just be slow to start. */
+const STOP_PERIOD = 3 * 60_000;
+
+/** The state of a cluster's initial set-up. */
 export interface SetUp {
   readonly done: boolean;
   /** Why it is not done yet. */
   readonly findings: readonly Finding[];
   /** Whether to check again soon, though nothing may change in Kubernetes. */
   readonly needsPolling: boolean;
-  /** What is to be written for it: see {@link continueSetUp}. */
+  /** The next write: see {@link continueSetUp}. */
   readonly next?:
     | { readonly action: 'mark'; readonly member: string }
+    | { readonly action: 'stop'; readonly pod: Stored<Pod> }
     | { readonly action: 'restart'; readonly first: First; readonly message: string };
 }
 
@@ -31,29 +38,59 @@ const DONE: SetUp = { done: true, findings: [], needsPolling: false };
 const UNDER_WAY: SetUp = { done: false, findings: [], needsPolling: false };
 
 /**
- * Finds out how far the set-up of OpenBao is. It is done when OpenBao lets the operator in, whose role is made last. One that
- * failed half-way comes up all the same after a restart, with some of its requests undone, so it has to start over.
+ * Reads the state of OpenBao's set-up. It is done when the operator can log in, since its role is created last. After a partial
+ * set-up a server may still come up, with some requests missing, so the set-up has to start over.
  */
 export async function observeSetUp(ctx: ReadContext): Promise<SetUp> {
   const { operator, cluster, names } = ctx;
   if (cluster.status?.initialized === true) return DONE;
-  // The cluster was deleted and made again, and its volumes were kept. The first one may have been lost since.
+  // The cluster was recreated with its old volumes. The first volume may have been lost since.
   if (volumesOf(operator, names).some(isSetUp)) return DONE;
   return observeFirstMember(ctx);
 }
 
 async function observeFirstMember(ctx: ReadContext): Promise<SetUp> {
-  const { operator, cluster, names } = ctx;
+  const { operator, names } = ctx;
   const [member = ''] = memberNames(names.members, 1);
   const volume = operator.claims.get(`${names.namespace}/${volumeOf(member)}`);
   const pod = operator.pods.get(`${names.namespace}/${member}`);
-  if (volume === undefined || pod === undefined || pod.metadata.deletionTimestamp) return UNDER_WAY;
+  if (volume === undefined || pod === undefined) return UNDER_WAY;
   const first = { pod, volume };
-  // From 2.5.3 on, a server does not say at its next start why the set-up failed.
-  if (isHalfBorn(pod)) return failedSetUp(ctx, first, lastFailure(cluster)?.message.replace(FAILED, ''));
-  const failure = failureOf(pod);
-  if (failure !== undefined) return failedSetUp(ctx, first, failure);
-  return isReady(pod) ? observeLogin(ctx, first) : UNDER_WAY;
+  // A hanging server reports its failure only while its pod terminates.
+  if (isDeleted(pod) && (isDeleted(volume) || !isPartiallyInitialized(pod))) return UNDER_WAY;
+  return observeFailure(ctx, first) ?? (isReady(pod) ? observeLogin(ctx, first) : observeStart(ctx, first));
+}
+
+const isDeleted = ({ metadata }: First['pod' | 'volume']): boolean =>
+  metadata.deletionTimestamp !== undefined;
+
+function observeFailure(ctx: ReadContext, first: First): SetUp | undefined {
+  // From 2.5.3 on, the next start does not repeat why the set-up failed.
+  if (isPartiallyInitialized(first.pod))
+    return failedSetUp(ctx, first, lastFailure(ctx.cluster)?.message.replace(FAILED, ''));
+  const failure = failureOf(first.pod);
+  return failure === undefined ? undefined : failedSetUp(ctx, first, failure);
+}
+
+/**
+ * A first member that is not ready may hang after an interrupted set-up. Its pod is deleted, so that it exits and reports the cause.
+ * The volume is never deleted on this suspicion alone.
+ */
+function observeStart({ operator, cluster }: ReadContext, first: First): SetUp {
+  const { pod, volume } = first;
+  if (isOlderThanCluster(volume, cluster)) return UNDER_WAY;
+  const stop: SetUp = { ...UNDER_WAY, next: { action: 'stop', pod } };
+  // The next pod was scheduled just before its volume was deleted. Each now waits for the other.
+  if (isDeleted(volume) && pod.spec?.nodeName !== undefined && !serverOf(pod)?.state?.running) return stop;
+  const since = mayHangSince(pod);
+  if (since === undefined || !hasRestarted(first) || podDelay(first) > STOP_PERIOD) return UNDER_WAY;
+  return operator.now().getTime() - since.getTime() > START_TIMEOUT
+    ? stop
+    : { ...UNDER_WAY, needsPolling: true };
+}
+
+function isOlderThanCluster({ metadata }: First['volume'], cluster: ReadContext['cluster']): boolean {
+  return metadata.creationTimestamp < cluster.metadata.creationTimestamp;
 }
 
 /** The first member: its pod and its volume. */
@@ -71,24 +108,24 @@ async function observeLogin(ctx: ReadContext, first: First): Promise<SetUp> {
     return { ...UNDER_WAY, needsPolling: true, findings: [accessFinding(asFailure(error))] };
   }
   if (known) return { ...DONE, next: { action: 'mark', member: first.pod.metadata.name } };
-  // A server that does not get to the end of its set-up exits. So one that has never restarted was set up elsewhere.
+  // A server exits if its set-up fails, so one that never restarted was set up elsewhere.
   return hasRestarted(first)
     ? failedSetUp(ctx, first, undefined)
     : foreign(first, 'OpenBao is running, but does not know the operator');
 }
 
-/** How the message of a set-up that failed begins, also as earlier releases have written it. */
+/** The prefix of a failed set-up's message, in this and earlier releases. */
 const FAILED = /^OpenBao (initialization failed|was not set up to its end): /;
 
-/** What the status says of a set-up that failed. */
+/** The condition that reports a failed set-up. */
 function lastFailure({ status }: ClusterContext['cluster']): Condition | undefined {
   return status?.conditions?.find(({ type, reason }) => type === 'Stalled' && reason === 'SetUpFailed');
 }
 
 function failedSetUp({ cluster, operator }: ReadContext, first: First, failure: string | undefined): SetUp {
   const message = `OpenBao initialization failed: ${failure ?? 'it was interrupted'}`;
-  const { name, creationTimestamp } = first.volume.metadata;
-  if (creationTimestamp < cluster.metadata.creationTimestamp)
+  const { name } = first.volume.metadata;
+  if (isOlderThanCluster(first.volume, cluster))
     return foreign(first, `${message}. Volume ${name} is older than this OpenBaoCluster`);
   const isRetried = failure === undefined || isDue(cluster, operator.now());
   return {
@@ -97,20 +134,28 @@ function failedSetUp({ cluster, operator }: ReadContext, first: First, failure: 
   };
 }
 
-/** Marks the volume of a cluster that is set up, or deletes what a set-up that failed has left, so that it starts over. */
+/** Marks the volume of a finished set-up, stops a hanging server, or deletes the remains of a failed set-up. */
 export async function continueSetUp(ctx: ClusterContext, { next }: SetUp): Promise<void> {
   if (next?.action === 'mark') await markVolumes(ctx, ctx.names, [next.member]);
+  if (next?.action === 'stop') {
+    const { metadata } = next.pod;
+    await ctx.operator.client.delete(Pod, metadata, { uid: metadata.uid }, ctx.signal);
+    ctx.operator.log.info({ pod: metadata.name }, 'restarting the first member, which does not start');
+  }
   if (next?.action === 'restart') await deleteFailedSetUp(ctx, next.first, next.message);
 }
 
-/** Milliseconds between a volume and its first pod, at most: Kubernetes makes one after the other, and their times have whole seconds. */
+/** Most milliseconds between the creation of a volume and of its first pod. Their timestamps have whole seconds. */
 const AT_ONCE = 2_000;
 
-/** Whether the first server of a volume was ended. */
-export function hasRestarted({ pod, volume }: First): boolean {
-  const restarts = serverOf(pod)?.restartCount ?? 0;
-  const [made, start] = [volume, pod].map(({ metadata }) => Date.parse(metadata.creationTimestamp));
-  return restarts > 0 || (start ?? 0) - (made ?? 0) > AT_ONCE;
+/** Whether this is not the first server process on the volume. */
+export function hasRestarted(first: First): boolean {
+  return (serverOf(first.pod)?.restartCount ?? 0) > 0 || podDelay(first) > AT_ONCE;
+}
+
+/** Milliseconds from the creation of the volume to that of the pod. */
+function podDelay({ pod, volume }: First): number {
+  return Date.parse(pod.metadata.creationTimestamp) - Date.parse(volume.metadata.creationTimestamp);
 }
 
 function foreign({ volume }: First, why: string): SetUp {
@@ -118,7 +163,7 @@ function foreign({ volume }: First, why: string): SetUp {
   return stalled('ForeignData', `${why}, so it was not touched. ${fix}`);
 }
 
-/** Deletes what a set-up has left. Nothing else may be there: that is asked again, since what is known may be old. */
+/** Deletes the volume and pod of a failed set-up. Checks again that there is no other data, since the cache may be stale. */
 async function deleteFailedSetUp(
   ctx: ClusterContext,
   { pod, volume }: First,
@@ -133,13 +178,13 @@ async function deleteFailedSetUp(
   if (isKept || volumesOf(operator, names).length > 1) return;
   const note = `${message}. Starting over with a new volume`;
   operator.events.record(cluster, { type: 'Warning', reason: 'SetUpFailed', action: 'SetUp', note });
-  // The claim goes once its pod is gone, and both are made again.
+  // The claim is removed once its pod is gone, and both are recreated.
   for (const [kind, { metadata }] of [[PersistentVolumeClaim, volume] as const, [Pod, pod] as const]) {
     await operator.client.delete(kind, metadata, { uid: metadata.uid }, signal);
   }
 }
 
-/** Whether a request that failed is worth another try: the spec has changed since, or some time has passed. */
+/** Whether to retry a failed request: the spec has changed, or some time has passed. */
 function isDue(cluster: ClusterContext['cluster'], now: Date): boolean {
   const before = lastFailure(cluster);
   if (before === undefined) return false;
@@ -151,39 +196,4 @@ function isDue(cluster: ClusterContext['cluster'], now: Date): boolean {
 
 function stalled(reason: Finding['reason'], message: string): SetUp {
   return { ...UNDER_WAY, findings: [{ type: 'Stalled', status: 'True', reason, message }] };
-}
-
-/** Lines of OpenBao's log, which may come between other words. */
-const LOG_LINES = /\s\d{4}-\d\d-\d\dT\S+ \[.*/g;
-
-/** The request that failed and why, as OpenBao said before it exited. */
-function failureOf(pod: Stored<Pod>): string | undefined {
-  const [words] =
-    /^(initialize\.\[|.*self-initialization failed)[^]*?(?=\n\s*\n|$(?![^]))/m.exec(quoted(lastWords(pod))) ??
-    [];
-  return words
-    ?.replace(LOG_LINES, '')
-    .replace(/\d+ errors? occurred:/g, '')
-    .replace(/\s+(\* )?/g, ' ')
-    .trim();
-}
-
-/**
- * A text with the messages of several lines that the log quotes as they are. From 2.6 on OpenBao also prints the failure there, and
- * Kubernetes may miss the last line of the output, which has no end.
- */
-function quoted(output: string): string {
-  return output.replaceAll(/^ {2}\| ?/gm, '').replaceAll('\\t', '\t');
-}
-
-/** Whether OpenBao can never start, since it was stopped in the moment in which it wrote its first data. */
-function isHalfBorn(pod: Stored<Pod>): boolean {
-  return /initialized but no seal configuration|cluster already has state|refusing to unseal/.test(
-    lastWords(pod),
-  );
-}
-
-function lastWords(pod: Stored<Pod>): string {
-  const { state, lastState } = serverOf(pod) ?? {};
-  return [state, lastState].map((one) => one?.terminated?.message ?? '').join('\n\n');
 }
