@@ -6,13 +6,20 @@ import { settingsFrom } from '../../api/target-settings.ts';
 import { parseDuration } from '../../base/units.ts';
 import type { Job } from '../../kube/kinds.ts';
 import { EXECUTOR } from '../../model/backup/job-failure.ts';
-import { caSecretOf, labelsOf, serverAddresses, type ClusterNames } from '../../model/names.ts';
+import {
+  caSecretOf,
+  labelsOf,
+  serverAddresses,
+  type ClusterNames,
+  type Component,
+} from '../../model/names.ts';
 import { backupResources } from './job-resources.ts';
 
 type JobSpec = NonNullable<Job['spec']>;
 type PodSpec = NonNullable<JobSpec['template']['spec']>;
 type Volume = NonNullable<PodSpec['volumes']>[number];
-type Env = NonNullable<PodSpec['containers'][number]['env']>[number];
+type Container = PodSpec['containers'][number];
+type Env = NonNullable<Container['env']>[number];
 
 /** What the pods of the executor are made of. */
 export interface ExecutorInput {
@@ -30,10 +37,17 @@ export interface ExecutorInput {
   readonly account?: string;
   /** Whether the pod needs no OpenBao: it then gets neither its addresses nor a login. */
   readonly isOffline?: boolean;
+  /** The component label of the pod, which selects its network policy; `backup` by default. */
+  readonly component?: Component;
+  readonly extras?: PodExtras;
 }
 
+/** What a pod needs beyond the executor's own settings. Lists are appended, and `resources` replace those of a backup. */
+export type PodExtras = Pick<PodSpec, 'affinity' | 'initContainers' | 'volumes'> &
+  Pick<Container, 'resources' | 'env' | 'envFrom' | 'volumeMounts'>;
+
 /** Time that a run has to end in order and to write its report after its own deadline. */
-const FAREWELL = 60_000;
+const SHUTDOWN_GRACE_MS = 60_000;
 
 /** Where volumes are mounted, by their names. */
 const FOLDERS = {
@@ -53,8 +67,10 @@ const NOT_EVICTED = {
 
 /** A Job that runs the executor for a cluster once: a command, and what follows it. */
 export function executorJob(input: ExecutorInput, ...args: readonly string[]): JobSpec {
-  const { names, backup } = input;
-  const seconds = Math.ceil((parseDuration(backup.timeout, 'spec.backup.timeout') + FAREWELL) / 1_000);
+  const { names, backup, component = 'backup' } = input;
+  const seconds = Math.ceil(
+    (parseDuration(backup.timeout, 'spec.backup.timeout') + SHUTDOWN_GRACE_MS) / 1_000,
+  );
   return {
     backoffLimit: 0,
     // A pod that no node has room for must not hold up all runs to come. It waits as long as it may run.
@@ -65,7 +81,7 @@ export function executorJob(input: ExecutorInput, ...args: readonly string[]): J
     },
     template: {
       metadata: podMetadata(backup, {
-        labels: labelsOf(names.cluster, 'backup'),
+        labels: labelsOf(names.cluster, component),
         annotations: membersFor(input),
       }),
       spec: {
@@ -110,35 +126,42 @@ export const UNPRIVILEGED = {
 } as const;
 
 function podSpec(input: ExecutorInput, args: readonly string[]): PodSpec {
-  const { names, spec, backup, image, account = names.backupAccount } = input;
+  const { names, spec, backup, account = names.backupAccount, extras = {} } = input;
   return {
     serviceAccountName: account,
     automountServiceAccountToken: false,
     restartPolicy: 'Never',
     securityContext: UNPRIVILEGED,
-    containers: [
-      {
-        name: EXECUTOR,
-        image,
-        args,
-        env: environment(input),
-        resources: backupResources(spec, backup),
-        securityContext: {
-          allowPrivilegeEscalation: false,
-          readOnlyRootFilesystem: true,
-          capabilities: { drop: ['ALL'] },
-        },
-        terminationMessagePolicy: 'FallbackToLogsOnError',
-        volumeMounts: volumes(input).map(({ name }) => ({
-          name,
-          mountPath: FOLDERS[name as keyof typeof FOLDERS],
-          readOnly: true,
-        })),
-      },
-    ],
-    volumes: volumes(input),
+    initContainers: extras.initContainers,
+    containers: [executorContainer(input, args)],
+    volumes: [...volumes(input), ...(extras.volumes ?? [])],
+    affinity: extras.affinity,
     ...placementOf(spec, backup),
     imagePullSecrets: spec.imagePullSecrets,
+  };
+}
+
+function executorContainer(input: ExecutorInput, args: readonly string[]): Container {
+  const { spec, backup, image, extras = {} } = input;
+  const mounts = volumes(input).map(({ name }) => ({
+    name,
+    mountPath: FOLDERS[name as keyof typeof FOLDERS],
+    readOnly: true,
+  }));
+  return {
+    name: EXECUTOR,
+    image,
+    args,
+    env: [...environment(input), ...(extras.env ?? [])],
+    envFrom: extras.envFrom,
+    resources: extras.resources ?? backupResources(spec, backup),
+    securityContext: {
+      allowPrivilegeEscalation: false,
+      readOnlyRootFilesystem: true,
+      capabilities: { drop: ['ALL'] },
+    },
+    terminationMessagePolicy: 'FallbackToLogsOnError',
+    volumeMounts: [...mounts, ...(extras.volumeMounts ?? [])],
   };
 }
 

@@ -7,7 +7,7 @@ import { targetUrl, TARGET } from '../../model/backup/target.ts';
 import { PROGRAM_COPIER } from '../../model/backup/job-failure.ts';
 import { labelsOf, selectorOf } from '../../model/names.ts';
 import { NEVER } from './backup-cron-job.ts';
-import { executorJob, type ExecutorInput } from './executor-pod.ts';
+import { executorJob, type ExecutorInput, type PodExtras } from './executor-pod.ts';
 import { rehearsalResources } from './job-resources.ts';
 import { rehearsalSeal, type RehearsalSeal, type SealInput } from './rehearsal-seal.ts';
 import { CONFINED, registryVariables } from './stateful-set.ts';
@@ -75,51 +75,47 @@ export function rehearsalAccount({
 }
 
 function rehearsalJob(input: RehearsalInput): NonNullable<Job['spec']> {
-  const { names, backup, rehearsal, server } = input;
-  const { timeout } = rehearsal;
-  const account = rehearsal.serviceAccountTemplate ? names.rehearsalAccount : names.backupAccount;
-  const job = executorJob(
-    { ...input, backup: { ...backup, timeout, retention: {} }, account, isOffline: true },
+  const { names, backup, rehearsal } = input;
+  return executorJob(
+    {
+      ...input,
+      backup: { ...backup, timeout: rehearsal.timeout, retention: {} },
+      account: rehearsal.serviceAccountTemplate ? names.rehearsalAccount : names.backupAccount,
+      isOffline: true,
+      component: 'rehearsal',
+      extras: sandboxExtras(input),
+    },
     'rehearse',
   );
-  const { metadata, spec } = job.template;
-  const { containers = [], volumes = [] } = spec ?? {};
+}
+
+/** What the pod needs to run the sandbox: OpenBao's program, a work folder and the seal. */
+function sandboxExtras(input: RehearsalInput): PodExtras {
   const seal = rehearsalSeal(input);
   const resources = rehearsalResources(input);
   const work: Mount = { name: 'work', mountPath: WORK };
   return {
-    ...job,
-    template: {
-      metadata: { ...metadata, labels: { ...metadata?.labels, ...labelsOf(names.cluster, 'rehearsal') } },
-      spec: {
-        ...spec,
-        affinity: oneAtATime(input),
-        initContainers: [
-          ...seal.initContainers.map((one) => ({ resources, ...one })),
-          {
-            name: PROGRAM_COPIER,
-            image: server,
-            command: copyPrograms(seal.plugin),
-            resources,
-            securityContext: { ...CONFINED, readOnlyRootFilesystem: true },
-            terminationMessagePolicy: 'FallbackToLogsOnError',
-            volumeMounts: [work, ...(seal.plugin === undefined ? [] : seal.mounts)],
-          },
-        ],
-        containers: containers.map((executor) => ({
-          ...executor,
-          resources,
-          env: [...(executor.env ?? []), ...settingsOf(rehearsal, seal), ...serverVariables(input)],
-          envFrom: credentialsOf(input),
-          volumeMounts: [...(executor.volumeMounts ?? []), work, ...seal.mounts],
-        })),
-        volumes: [
-          ...volumes,
-          { name: 'work', emptyDir: { sizeLimit: resources.limits?.['ephemeral-storage'] } },
-          ...seal.volumes,
-        ],
+    affinity: oneAtATime(input),
+    initContainers: [
+      ...seal.initContainers.map((one) => ({ resources, ...one })),
+      {
+        name: PROGRAM_COPIER,
+        image: input.server,
+        command: copyPrograms(seal.plugin),
+        resources,
+        securityContext: { ...CONFINED, readOnlyRootFilesystem: true },
+        terminationMessagePolicy: 'FallbackToLogsOnError',
+        volumeMounts: [work, ...(seal.plugin === undefined ? [] : seal.mounts)],
       },
-    },
+    ],
+    resources,
+    env: [...settingsOf(input.rehearsal, seal), ...serverVariables(input)],
+    envFrom: credentialsOf(input),
+    volumeMounts: [work, ...seal.mounts],
+    volumes: [
+      { name: 'work', emptyDir: { sizeLimit: resources.limits?.['ephemeral-storage'] } },
+      ...seal.volumes,
+    ],
   };
 }
 

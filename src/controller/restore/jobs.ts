@@ -46,11 +46,8 @@ export function checkJob(ctx: RestoreContext): KubeManifest<Job> {
 
 /** The Job that checks whether members can reach the store. It runs with a member's network policies. */
 export function isolationJob(ctx: RestoreContext): KubeManifest<Job> {
-  const spec = executorJob(sourceOf(ctx, {}), 'check-isolation');
-  const { metadata } = spec.template;
-  const labels = { ...metadata?.labels, ...labelsOf(ctx.names.cluster, 'isolation') };
-  const template = { ...spec.template, metadata: { ...metadata, labels } };
-  return jobOf(ctx, 'isolation', { spec: { ...spec, template } });
+  const spec = executorJob({ ...sourceOf(ctx, {}), component: 'isolation' }, 'check-isolation');
+  return jobOf(ctx, 'isolation', { spec });
 }
 
 /**
