@@ -16,7 +16,7 @@ const s3 = shared(() => StoreInCluster.open('s3'));
 /** Milliseconds, only spent when something is wrong or the machine is busy. */
 const TIMEOUT = 900_000;
 
-/** Stores a token under the name of a Secret that may do no more than the manual says. */
+/** Stores a token under the name of a Secret with only the rights that the manual lists. */
 async function storeToken(
   name: string,
   openbao: ForeignOpenBao,

@@ -23,7 +23,7 @@ beforeAll(async () => {
 const GREETING = ['kv', 'get', '-field=value', 'secret/greeting'];
 const CA = '-ca-cert=/openbao/tls/ca.crt';
 
-test('an OpenBao with a Shamir seal moves into a cluster, as the manual says', async () => {
+test('an OpenBao with a Shamir seal moves into a cluster, as the manual describes', async () => {
   await space().apply(store().secret('bucket'));
   const bucket = await store().newBucket();
   const target = { ...store().target(bucket), credentialsSecretRef: { name: 'bucket' } };

@@ -18,7 +18,7 @@ const userpass: SelfInitRequest[] = [
   { name: 'user', operation: 'update', path: 'auth/userpass/users/ada', data: { password: 'lovelace' } },
 ];
 
-test('a request that fails is named in a condition, and the set-up begins anew once it is corrected', async () => {
+test('a request that fails is named in a condition, and the set-up starts over once it is corrected', async () => {
   const [login, user] = userpass as [SelfInitRequest, SelfInitRequest];
   const wrong = { ...user, path: 'auth/nowhere/users/ada' };
   await applyCluster(space(), 'typo', { replicas: 1, selfInit: { requests: [login, wrong] } });
@@ -33,7 +33,7 @@ test('a request that fails is named in a condition, and the set-up begins anew o
   await untilCondition(space(), 'typo', SERVING);
 });
 
-test('a quota that lets no member in is named in the status, until the cluster fits into it', async () => {
+test('a quota that admits no member is named in the status, until the cluster fits into it', async () => {
   await using team = await TestNamespace.create('quota');
   const spec = { hard: { 'limits.cpu': '4' } };
   await team.client.create(ResourceQuota, { metadata: { namespace: team.name, name: 'team' }, spec });
@@ -47,7 +47,7 @@ test('a quota that lets no member in is named in the status, until the cluster f
   await untilCondition(team, 'bao', SERVING);
 });
 
-test('a set-up that is interrupted ends in a whole cluster', async () => {
+test('a set-up that is interrupted ends in a working cluster', async () => {
   const started = ManagedCluster.start(space(), 'shaken');
   const running = await space().until(
     Pod,
@@ -76,9 +76,9 @@ test('data that was there before the cluster is never thrown away', async () => 
     ['Secret', 'stranger-bootstrap'],
     ['ConfigMap', 'stranger-config'],
   ] as const) {
-    const words = `${kind} ${name} already exists, and was not created by the operator`;
-    await space().until(OpenBaoClusters, 'stranger', `says that ${words}`, ({ status }) =>
-      (status?.conditions ?? []).some((one) => one.type === 'Stalled' && one.message.startsWith(words)),
+    const expected = `${kind} ${name} already exists, and was not created by the operator`;
+    await space().until(OpenBaoClusters, 'stranger', `reports that ${expected}`, ({ status }) =>
+      (status?.conditions ?? []).some((one) => one.type === 'Stalled' && one.message.startsWith(expected)),
     );
     await space().kubectl('delete', kind, name);
     await space().kubectl('annotate', 'obc', 'stranger', `test=without-${name}`, '--overwrite');

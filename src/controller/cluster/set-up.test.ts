@@ -45,7 +45,7 @@ test.each([
   ['after', (log: string) => `${FAILED_REQUEST}: no such path\n${log}\n${log}\n`],
   ['within', (log: string) => `${FAILED_REQUEST}:\n${log}\n1 error occurred:\n\t* no such path\n\n`],
   [
-    'in other words before',
+    'in another format before',
     (log: string) =>
       `${log}\n2026-12-20T23:31:31.001Z [ERROR] failed to initialize:\n  error=\n  | ${FAILED_REQUEST}: 1 error occurred:\n` +
       `  | \\t* no such path\n  | \n  \n${FAILED_REQUEST}: 1 error occurred:`,

@@ -44,14 +44,14 @@ export function certificateHosts(names: ClusterNames, { tls, network }: ClusterS
   ];
 }
 
-/** Labels that OpenBao itself puts on the members that a Service leads to. */
+/** Labels that OpenBao itself puts on the members that a Service selects. */
 const LED_TO = {
   Leader: { 'openbao-active': 'true' },
   Standbys: { 'openbao-active': 'false' },
   All: {},
 } as const;
 
-/** The Services that the spec describes. The first one leads to the leader, and is named like the cluster. */
+/** The Services that the spec describes. The first one selects the leader, and is named like the cluster. */
 export function clientServices(names: ClusterNames, { network }: ClusterSpec): KubeManifest<Service>[] {
   const { service, services = [] } = network;
   return [
@@ -83,7 +83,7 @@ function clientService(
 }
 
 /**
- * Lets node drains take one member at a time; none for a single member, which would block drains for ever. Members that are not
+ * Lets node drains take one member at a time; none for a single member, which would block drains forever. Members that are not
  * ready, such as sealed ones, serve no requests and may always go. But while data is being restored the leader is silent: it keeps its
  * protection then.
  */

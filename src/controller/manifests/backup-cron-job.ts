@@ -9,7 +9,7 @@ import { executorJob, type ExecutorInput } from './executor-pod.ts';
 /** A date that no year has: a CronJob needs a schedule, and one without a schedule of its own must never fire. */
 export const NEVER = '0 0 31 2 *';
 
-/** Marks Jobs that were created while backups were paused, to tell them from those that a user suspended. */
+/** Marks Jobs that were created while backups were paused, to distinguish them from those that a user suspended. */
 export const SUSPENDED_BY_OPERATOR = 'openbao.org/held';
 
 /** The identity of backup Jobs. Its name is part of the contract: roles in OpenBao are bound to it. */
@@ -27,13 +27,13 @@ export function backupAccount(names: ClusterNames, backup: BackupSpec): KubeMani
 
 /**
  * The CronJob that makes backups; `kubectl create job --from=cronjob/<cluster>-backup` makes one on demand.
- * @param input its `held` holds new runs back, scheduled and manual ones, while members change: a leader that has to go
+ * @param input its `backupsSuspended` suspends new runs, scheduled and manual, while members change: replacing a leader
  *   while it sends a snapshot would freeze the cluster. CronJob.suspend would not do, since it stops only the schedule.
  */
 export function backupCronJob(
   input: ExecutorInput & { readonly backupsSuspended: boolean },
 ): KubeManifest<CronJob> {
-  const { names, backup, backupsSuspended: held } = input;
+  const { names, backup, backupsSuspended } = input;
   const labels = labelsOf(names.cluster, 'backup');
   const schedule = scheduleProblem(backup) === undefined ? backup.schedule : undefined;
   return {
@@ -43,7 +43,7 @@ export function backupCronJob(
       timeZone: schedule && backup.timeZone,
       suspend: backup.suspend || schedule === undefined,
       concurrencyPolicy: 'Forbid',
-      // A run that could not start for an hour is made up for once, not a hundred times.
+      // A run that could not start for an hour is caught up once, not a hundred times.
       startingDeadlineSeconds: 3_600,
       successfulJobsHistoryLimit: 3,
       failedJobsHistoryLimit: 3,
@@ -52,10 +52,10 @@ export function backupCronJob(
           labels,
           annotations: {
             [TARGET]: targetUrl(backup.target),
-            ...(held && { [SUSPENDED_BY_OPERATOR]: 'true' }),
+            ...(backupsSuspended && { [SUSPENDED_BY_OPERATOR]: 'true' }),
           },
         },
-        spec: { ...executorJob(input, 'backup'), suspend: held },
+        spec: { ...executorJob(input, 'backup'), suspend: backupsSuspended },
       },
     },
   };

@@ -27,7 +27,7 @@ test.each([
   // As the first release took them: no client asks for such names, and the rest of the certificate is good.
   ['https://bao.example.com', 'DNS:https://bao.example.com'],
   ['bäo.example.com:8200', undefined],
-])('%s stands in a certificate as %s', async (host, name) => {
+])('%s is written in a certificate as %s', async (host, name) => {
   const authority = await makeAuthority('prod/bao', NOW);
   const pair = await issueCertificate(authority, ['localhost', host], NOW);
   const names = ['DNS:localhost', name].filter(Boolean).join(', ');

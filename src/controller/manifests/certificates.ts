@@ -122,7 +122,7 @@ export function isPair({ certificate, key }: KeyPair): boolean {
   }
 }
 
-/** Hosts as they stand in a certificate, each once. One that cannot stand there would keep OpenBao from starting. */
+/** The distinct hosts in certificate form. Invalid ones are dropped: they would keep OpenBao from starting. */
 function namesIn(hosts: readonly string[]): ReadonlySet<string> {
   return new Set(hosts.map(nameOf).filter((name) => /^[!-~]+$/.test(name)));
 }

@@ -12,7 +12,7 @@ export const CONFIGURATION_FILE = 'server.json';
 /** The first version that reads a new certificate while it runs. */
 const RELOADING = '2.7.0';
 
-/** Whether members of an image read a new certificate while they run. One whose tag tells no version may not. */
+/** Whether members of an image read a new certificate while they run. Assume not if the tag has no version. */
 export function reloadsCertificate(image: string): boolean {
   const version = versionOf(image);
   return version !== undefined && !isOlder(version, RELOADING);
@@ -26,7 +26,7 @@ export interface ConfigurationInput {
   readonly readsFolders?: boolean;
   /** Members that there are to be. */
   readonly members: number;
-  /** Names the static key; it stands in every manifest of a backup. */
+  /** Names the static key; it is in every manifest of a backup. */
   readonly unsealKeyId: string;
   /** Members of another set that these follow without a vote. */
   readonly joins?: ClusterNames | undefined;

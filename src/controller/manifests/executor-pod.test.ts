@@ -41,11 +41,11 @@ test('with a role of AWS the pod has a token for it beside the one for OpenBao, 
   });
 });
 
-test('backups tell which OpenBaoCluster has made them', () => {
+test('backups record which OpenBaoCluster has made them', () => {
   expect(podOf({}).values).toMatchObject({ BACKUP_ORIGIN: 'uid-of-prod' });
 });
 
-test('labels for workload identity stand beside ours, and cannot replace them', () => {
+test('labels for workload identity are added to ours, and cannot replace them', () => {
   const podLabels = { 'azure.workload.identity/use': 'true', 'app.kubernetes.io/name': 'other' };
   expect(podOf({ podLabels }).labels).toMatchObject({
     'azure.workload.identity/use': 'true',
@@ -89,7 +89,7 @@ test('the pod is where spec.backup wants it, or else where the members are', () 
   expect(podOf(own, members).pod).toMatchObject(own);
 });
 
-test('autoscalers leave a run alone unless annotations say otherwise, and annotations cannot hide the members', () => {
+test('autoscalers leave a run alone unless annotations override that, and annotations cannot hide the members', () => {
   const MEMBERS = 'openbao.org/members';
   const podAnnotations = {
     'linkerd.io/inject': 'disabled',
@@ -108,7 +108,7 @@ test('autoscalers leave a run alone unless annotations say otherwise, and annota
   expect(annotations?.[MEMBERS]).toContain('https://prod-0.');
 });
 
-test('variables of a user stand beside those of the operator', () => {
+test('variables of a user are added to those of the operator', () => {
   const env = [{ name: 'BACKUP_MIN_RATE', valueFrom: { configMapKeyRef: { name: 'slow', key: 'rate' } } }];
   expect(podOf({ env }).env).toEqual([...podOf({}).env, ...env]);
 });

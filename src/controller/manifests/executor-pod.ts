@@ -21,7 +21,7 @@ type Volume = NonNullable<PodSpec['volumes']>[number];
 type Container = PodSpec['containers'][number];
 type Env = NonNullable<Container['env']>[number];
 
-/** What the pods of the executor are made of. */
+/** The input for an executor pod. */
 export interface ExecutorInput {
   readonly names: ClusterNames;
   readonly spec: ClusterSpec;
@@ -31,7 +31,7 @@ export interface ExecutorInput {
   readonly audience: string;
   /** UID of the OpenBaoCluster. */
   readonly origin?: string;
-  /** Key of a backup that a person has accepted although it has other data than those before it. */
+  /** Key of a backup that the user has accepted despite a suspected data loss. */
   readonly accepted?: string | undefined;
   /** ServiceAccount of the pod; that of the cluster's backups when left out. */
   readonly account?: string;
@@ -46,7 +46,7 @@ export interface ExecutorInput {
 export type PodExtras = Pick<PodSpec, 'affinity' | 'initContainers' | 'volumes'> &
   Pick<Container, 'resources' | 'env' | 'envFrom' | 'volumeMounts'>;
 
-/** Time that a run has to end in order and to write its report after its own deadline. */
+/** Time for a run to shut down and write its report after its own deadline. */
 const SHUTDOWN_GRACE_MS = 60_000;
 
 /** Where volumes are mounted, by their names. */
@@ -59,13 +59,13 @@ const FOLDERS = {
   aws: '/var/run/secrets/aws',
 } as const;
 
-/** Autoscalers leave the node of a run alone, which would have to begin again. `spec.backup.podAnnotations` may say otherwise. */
+/** Keeps autoscalers from evicting a run. `spec.backup.podAnnotations` can override it. */
 const NOT_EVICTED = {
   'cluster-autoscaler.kubernetes.io/safe-to-evict': 'false',
   'karpenter.sh/do-not-disrupt': 'true',
 } as const;
 
-/** A Job that runs the executor for a cluster once: a command, and what follows it. */
+/** A Job that runs the executor once, with these arguments. */
 export function executorJob(input: ExecutorInput, ...args: readonly string[]): JobSpec {
   const { names, backup, component = 'backup' } = input;
   const seconds = Math.ceil(
@@ -73,9 +73,9 @@ export function executorJob(input: ExecutorInput, ...args: readonly string[]): J
   );
   return {
     backoffLimit: 0,
-    // A pod that no node has room for must not hold up all runs to come. It waits as long as it may run.
+    // A pod that no node has room for must not block later runs. It may wait as long as it may run.
     activeDeadlineSeconds: 2 * seconds,
-    // A drained node is no failure of the backup: it begins again on another one.
+    // A drained node does not fail the backup: it is retried on another one.
     podFailurePolicy: {
       rules: [{ action: 'Ignore', onPodConditions: [{ type: 'DisruptionTarget', status: 'True' }] }],
     },
@@ -104,7 +104,7 @@ export function podMetadata(
   };
 }
 
-/** Where the pod of a Job runs: as `spec.backup` says, or else where the members do. Images are for Linux only. */
+/** Where the pod of a Job runs: as set in `spec.backup`, or else like the members. Images are for Linux only. */
 export function placementOf(
   spec: ClusterSpec,
   backup: Pick<BackupSpec, 'tolerations' | 'nodeSelector' | 'priorityClassName'> | undefined = spec.backup,
@@ -116,7 +116,7 @@ export function placementOf(
   };
 }
 
-/** For pods whose image names no user of its own. Namespaces that enforce the level `restricted` let them in. */
+/** For pods whose image names no user of its own. It satisfies the Pod Security level `restricted`. */
 export const UNPRIVILEGED = {
   runAsNonRoot: true,
   runAsUser: 65532,
@@ -200,7 +200,7 @@ function identity(name: keyof typeof FOLDERS, audience: string): Volume {
 /** Annotation of pods with the addresses of the servers. */
 const MEMBERS = 'openbao.org/members';
 
-/** Tells pods where the servers are. Members may have changed by the time that a paused Job begins. */
+/** The annotation with the servers' addresses. It can be updated before a suspended Job starts. */
 export function membersFor({
   names,
   spec,

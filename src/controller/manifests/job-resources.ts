@@ -12,9 +12,9 @@ const DISK = 'ephemeral-storage';
 const CPU_REQUEST = '100m';
 /** MiB that the executor requests for itself. */
 const EXECUTOR_MEMORY = 192;
-/** MiB that a copy requests if the members name none. */
+/** MiB that a sandbox requests if the members set no request. */
 const SERVER_MEMORY = 256;
-/** Bytes of memory that a copy needs for each byte of a backup: see docs/performance.md. */
+/** Bytes of memory that a sandbox needs for each byte of a backup: see docs/performance.md. */
 const MEMORY_FACTOR = 4;
 /** MiB of that which are requested at most, so that the pod still finds a node. The limit covers all of it. */
 const MAX_DATA_REQUEST = 2_048;
@@ -34,7 +34,7 @@ export function backupResources(spec: ClusterSpec, backup: BackupSpec): Resource
   };
 }
 
-/** What the resources of a rehearsal follow from. */
+/** What determines the resources of a rehearsal. */
 export interface RehearsalSize {
   readonly spec: ClusterSpec;
   readonly backup: BackupSpec;

@@ -66,7 +66,7 @@ function configurationOf(listener: object, configuration?: object) {
   return { ...written, tcp: written.listener[0].tcp };
 }
 
-test('Prometheus may read metrics without a token where the spec says so', () => {
+test('Prometheus may read metrics without a token if the spec allows it', () => {
   expect(configurationOf({})).not.toHaveProperty('telemetry');
   expect(configurationOf({}).tcp).not.toHaveProperty('telemetry');
   const open = { unauthenticatedMetricsAccess: true };
@@ -78,7 +78,7 @@ test('Prometheus may read metrics without a token where the spec says so', () =>
   expect(configurationOf(open, { telemetry: own }).telemetry).toEqual(own);
 });
 
-test('addresses of clients come from the proxies that are listed, and everybody else still gets in', () => {
+test('addresses of clients come from the proxies that are listed, and other clients can still connect', () => {
   const addresses = ['10.0.0.0/8'];
   const { tcp } = configurationOf({
     proxyProtocolAuthorizedAddrs: addresses,

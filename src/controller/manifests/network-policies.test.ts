@@ -62,7 +62,7 @@ test('members of an isolated cluster reach no database, whatever the spec allows
   const hardened = policiesOf({ ...HARDENED, network });
   expect(Object.keys(hardened)).toEqual(['bao', 'bao-backup', 'bao-rehearsal', 'bao-isolated']);
   for (const name of ['bao', 'bao-isolated']) expect(hardened[name]?.egress).not.toContainEqual(database);
-  // The pod that tries the network must have the policy of members alone.
+  // The pod that checks the network must have the policy of members alone.
   const components = (operator: string, ...values: string[]) => ({
     podSelector: {
       matchExpressions: [{ key: 'app.kubernetes.io/component', operator, values }],

@@ -23,9 +23,9 @@ export interface NetworkInput {
  * the VPC CNI of AWS, and others after it, such as Calico: both have to be allowed, each with its port.
  */
 export interface KubernetesApi {
-  /** What pods are told to call: its Service, or what the platform has put in its place. */
+  /** The address that pods use: its Service, or what the platform has put in its place. */
   readonly called?: { readonly addresses: readonly string[]; readonly port: number } | undefined;
-  /** Where the Service leads. */
+  /** The endpoints of the Service. */
   readonly endpoints: Stored<EndpointSlice> | undefined;
 }
 
@@ -41,7 +41,7 @@ const DNS: Egress = {
 
 /**
  * With profile Hardened the network of a cluster is closed but for what it needs and `spec.network.allow` lists. Three
- * policies hold that: one for members, one for the pods of backups and restores, and one for rehearsals.
+ * policies enforce that: one for members, one for the pods of backups and restores, and one for rehearsals.
  */
 function networkPolicies(input: NetworkInput): KubeManifest<NetworkPolicy>[] {
   const { names, spec, home } = input;
@@ -109,8 +109,8 @@ function networkPolicies(input: NetworkInput): KubeManifest<NetworkPolicy>[] {
 }
 
 /**
- * Lets the members of an isolated cluster reach only each other, DNS and the Kubernetes API. It holds for a pod that tries whether that
- * is so, too.
+ * Lets the members of an isolated cluster reach only each other, DNS and the Kubernetes API. It also applies to the pod that checks whether that
+ * is enforced.
  */
 function isolationPolicy(input: NetworkInput): KubeManifest<NetworkPolicy> {
   const { names } = input;
@@ -140,7 +140,7 @@ export function hasPolicies({ profile, network }: ClusterSpec): boolean {
   return profile === 'Hardened' || network.isolated;
 }
 
-/** What closes the network of a cluster. */
+/** The network policies of a cluster. */
 export function networkObjects(input: NetworkInput): Desired[] {
   const { profile, network } = input.spec;
   return [
@@ -163,7 +163,7 @@ function egressTo(addresses: readonly string[], ports: readonly number[]): Egres
   return to.length === 0 ? [] : [{ to, ports: tcp(...ports) }];
 }
 
-/** Why backups can reach no store whatever; undefined where they may. */
+/** Why backups cannot reach any store; undefined if they can. */
 export function storageBlocked({ profile, network }: ClusterSpec): string | undefined {
   if (profile !== 'Hardened' || network.allow?.storage?.length) return undefined;
   return (
@@ -172,7 +172,7 @@ export function storageBlocked({ profile, network }: ClusterSpec): string | unde
   );
 }
 
-/** What to say when a store cannot be reached: a network policy may block egress from backups. */
+/** The hint for an unreachable store: a network policy may block egress from backups. */
 export function storageHint(spec: ClusterSpec): string | undefined {
   if (spec.profile !== 'Hardened') return undefined;
   return (

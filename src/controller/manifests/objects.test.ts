@@ -15,7 +15,7 @@ const RELEASED_SPEC = { replicas: 3, serviceName: 'bao-internal', selector: {}, 
 
 const ONE_FILE = ['bao', 'server', '-config=/openbao/config/server.json'];
 
-/** A cluster of the first release, after the operator was upgraded and has looked at it. */
+/** A cluster of the first release, after the operator was upgraded and has reconciled it. */
 async function afterUpgrade(changes: object = {}): Promise<MemoryKube> {
   const kube = new MemoryKube();
   kube.putSealKey('bao');
@@ -100,7 +100,7 @@ test('an audit device with options only is one that OpenBao can read', async () 
   });
 });
 
-test('a new cluster is set up with one file that holds all of its configuration', async () => {
+test('a new cluster is set up with one file that contains all of its configuration', async () => {
   const kube = new MemoryKube();
   kube.putCluster('bao', { configuration: { disable_standby_reads: true } });
   await kube.reconcile('bao');

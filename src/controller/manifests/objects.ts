@@ -19,7 +19,7 @@ import { clientServices, disruptionBudget, internalService, memberAccount } from
 import { CONFIGURATION_FILE, reloadsCertificate, serverConfiguration } from './configuration.ts';
 import { readsFolders, statefulSet, type MembersInput } from './stateful-set.ts';
 
-/** What a set of members is to be now, on its way to what the spec asks for. */
+/** The desired state of a set of members in this step, which may still differ from the spec. */
 export interface MembersNow {
   readonly replicas: number;
   readonly image: string;
@@ -83,7 +83,7 @@ export function memberObjects(
   ];
 }
 
-/** What members read when they start, and what makes them start again. */
+/** What members read when they start, and what makes them restart. */
 interface Start extends Pick<MembersInput, 'restartOn' | 'readsFolders'> {
   readonly configuration: string;
 }
@@ -108,7 +108,7 @@ function startOf(
   return {
     readsFolders,
     configuration: configurationFor(now.replicas, now.joins),
-    // A member that runs has found the others: who they are is no reason to restart it.
+    // A running member has found its peers, so a changed peer list needs no restart.
     restartOn: digestOf(
       [
         readsCertificateOnce ? secrets.certificateDigest : '',

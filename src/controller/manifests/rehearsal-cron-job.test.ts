@@ -36,7 +36,7 @@ test('REH-2: a rehearsal has neither a login to the cluster, nor its addresses, 
   expect(container?.args).toEqual(['rehearse']);
 });
 
-test('the copy finds configuration, seal key and files of the members where they have them', () => {
+test('the sandbox finds configuration, seal key and files of the members where they have them', () => {
   const volumes = [
     { name: 'credentials', secret: { secretName: 'gcp' } },
     { name: 'disk', persistentVolumeClaim: { claimName: 'disk' } },
@@ -55,7 +55,7 @@ test('the copy finds configuration, seal key and files of the members where they
   expect(pod?.volumes).toContainEqual({ name: 'member-0', secret: { secretName: 'gcp' } });
 });
 
-test('the copy gets the variables of the members, and those for rehearsals take precedence', () => {
+test('the sandbox gets the variables of the members, and those for rehearsals take precedence', () => {
   const unseal = { type: 'transit', credentialsSecretRef: { name: 'transit' } };
   const env = [
     { name: 'VAULT_ADDR', value: 'https://a' },
@@ -136,7 +136,7 @@ test('rehearsals have the identity of backups, unless they are given their own',
   expect(pod?.serviceAccountName).toBe('bao-rehearsal-serviceaccount');
 });
 
-test('a copy of external servers has the seal that the user gives, or none', () => {
+test('a sandbox for external servers has the seal that the user gives, or none', () => {
   const spec = { external: { addresses: ['https://vault:8200'] } };
   expect(rehearsalOf(spec).variables).not.toHaveProperty('REHEARSAL_SEAL_FILE');
   const { pod, variables } = rehearsalOf(spec, { sealSecretRef: { name: 'seal' } });

@@ -16,13 +16,13 @@ type PodSpec = NonNullable<NonNullable<Job['spec']>['template']['spec']>;
 type Container = PodSpec['containers'][number];
 type Mount = NonNullable<Container['volumeMounts']>[number];
 
-/** What a rehearsal is made of. */
+/** The input for a rehearsal. */
 export interface RehearsalInput extends ExecutorInput, SealInput {
   /** Size of the latest backup, as far as it is known. */
   readonly bytes?: number | undefined;
 }
 
-/** The folder that the copy writes to; OpenBao spools what it restores there as well. */
+/** The sandbox's folder. OpenBao also spools the snapshot there. */
 const WORK = '/tmp';
 const PROGRAM = `${WORK}/server`;
 const PLUGINS = `${WORK}/plugins`;
@@ -127,7 +127,7 @@ function copyPrograms(plugin: string | undefined): string[] {
 }
 
 /**
- * Keeps a pod waiting while another rehearsal of the cluster runs, whatever has started that. All nodes have this label with the same
+ * Keeps a pod waiting while another rehearsal of the cluster runs, however it was started. All nodes have this label with the same
  * value, since images are for Linux only.
  */
 function oneAtATime({ names }: RehearsalInput): PodSpec['affinity'] {

@@ -15,7 +15,7 @@ type Mount = NonNullable<Container['volumeMounts']>[number];
 /** File with the seal stanza in the Secret of `sealSecretRef`. */
 const SEAL_FILE = 'seal.json';
 
-/** Whose seal a rehearsal uses. */
+/** The cluster whose seal a rehearsal uses. */
 export interface SealInput {
   readonly names: ClusterNames;
   readonly spec: ClusterSpec;
@@ -26,13 +26,13 @@ export interface SealInput {
 
 /** What the pod of a rehearsal needs to use the seal. Files are where the members have them. */
 export interface RehearsalSeal {
-  /** The file with the seal stanza; none where the copy has to stay sealed. */
+  /** The file with the seal stanza; none if the sandbox has to stay sealed. */
   readonly file?: string;
   /** Path of its plugin, in the image of the server or in one of the mounts. */
   readonly plugin?: string | undefined;
   readonly volumes: readonly Volume[];
   readonly mounts: readonly Mount[];
-  /** Those of the members that put the plugin into a volume. */
+  /** The members' init containers that put the plugin into a volume. */
   readonly initContainers: readonly Container[];
 }
 

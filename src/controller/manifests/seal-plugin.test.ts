@@ -8,7 +8,7 @@ const sha256 = '0123456789abcdef'.repeat(4);
 const plugin = { image: 'ghcr.io/openbao/openbao-plugin-kms-aws', version: 'v0.1.0', sha256 };
 const awskms = { type: 'awskms', config: { kms_key_id: 'alias/openbao' } };
 
-/** A cluster with a seal of AWS that runs 2.6.2, after a look at it with other wishes. */
+/** A cluster with a seal of AWS that runs 2.6.2, after a reconcile with a changed spec. */
 async function from26(spec: object): Promise<MemoryKube> {
   const kube = new MemoryKube();
   const before = { version: '2.6.2', unseal: awskms };
@@ -32,7 +32,7 @@ const configurationIn = (kube: MemoryKube): Record<string, unknown> =>
 const stalledIn = (kube: MemoryKube) =>
   kube.get(OpenBaoClusters, 'bao')?.status?.conditions?.find(({ type }) => type === 'Stalled');
 
-test('no member gets a version that does not bring its seal any more', async () => {
+test('no member gets a version that no longer includes its seal', async () => {
   const kube = await from26({ version: '2.7.0' });
   expect(imageIn(kube)).toBe('openbao:2.6.2');
   expect(stalledIn(kube)).toMatchObject({
@@ -54,7 +54,7 @@ test.each([
   expect(imageIn(await from26(spec))).toBe(`openbao:${version}`);
 });
 
-test('a cluster goes on whose image has tags that count something else than versions of OpenBao', async () => {
+test('a cluster keeps running if its image tags are not OpenBao versions', async () => {
   const image = 'registry.example.com/bao:12.0';
   const kube = new MemoryKube();
   const spec = { image: `${image}.0`, unseal: { ...awskms } };
@@ -66,7 +66,7 @@ test('a cluster goes on whose image has tags that count something else than vers
   expect(stalledIn(kube)).toMatchObject({ status: 'False' });
 });
 
-test('an image that does not tell its version is taken as it is', async () => {
+test('an image without a version in its tag is accepted', async () => {
   expect(imageIn(await from26({ image: 'registry.example.com/bao:stable' }))).toBe(
     'registry.example.com/bao:stable',
   );
@@ -82,14 +82,14 @@ test('a plugin that members need stays in their configuration when it is taken o
   expect(stalledIn(kube)).toMatchObject({ status: 'True', reason: 'NeedsAttention' });
 });
 
-test('a new cluster is begun with an image whose tags count something else than versions of OpenBao', async () => {
+test('a new cluster starts with an image whose tags are not OpenBao versions', async () => {
   const kube = new MemoryKube();
   kube.putCluster('bao', { image: 'registry.example.com/bao:12.0.0', unseal: awskms });
   await kube.reconcile('bao');
   expect(imageIn(kube)).toBe('registry.example.com/bao:12.0.0');
 });
 
-test('a new cluster whose members could not unseal is not begun', async () => {
+test('a new cluster whose members could not unseal is not started', async () => {
   const kube = new MemoryKube();
   kube.putCluster('bao', { version: '2.7.0', unseal: awskms });
   await kube.reconcile('bao');
@@ -121,7 +121,7 @@ test('OpenBao learns of the plugin beside those that the user declares', async (
   expect(pod?.volumes).toContainEqual({ name: 'registry', secret: { secretName: 'registry', items } });
 });
 
-test('a plugin that the image of the members holds is run from there', async () => {
+test('a plugin in the image of the members is run from there', async () => {
   const file = '/usr/lib/openbao/openbao-plugin-kms-pkcs11';
   const configuration = { plugin_directory: '/usr/lib/openbao/' };
   const unseal = { ...awskms, plugin: { file, sha256 } };
@@ -147,7 +147,7 @@ test('a plugin in a folder where OpenBao does not look is refused before a membe
   expect(configurationIn(kube)).not.toHaveProperty('plugin');
 });
 
-test('a version that brings the seal itself is not told of a plugin', async () => {
+test('a version with a built-in seal gets no plugin', async () => {
   const kube = await from26({ unseal: { ...awskms, plugin } });
   expect(configurationIn(kube)).not.toHaveProperty('plugin');
 });

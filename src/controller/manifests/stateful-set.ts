@@ -16,9 +16,9 @@ import { sealPluginOf } from '../../model/seal-plugin.ts';
 type PodSpec = NonNullable<NonNullable<StatefulSet['spec']>['template']['spec']>;
 type Container = PodSpec['containers'][number];
 /** A container as a spec describes it: Kubernetes checks the rest of its fields. */
-type Beside = NonNullable<ClusterSpec['sidecars']>[number];
+type UserContainer = NonNullable<ClusterSpec['sidecars']>[number];
 
-/** What a StatefulSet is made of besides the spec. */
+/** The input for the members' StatefulSet. */
 export interface MembersInput {
   readonly names: ClusterNames;
   readonly spec: ClusterSpec;
@@ -29,7 +29,7 @@ export interface MembersInput {
   readonly volumeSize?: string | undefined;
   /** See {@link TURN}; 0 unless given. */
   readonly turn?: number;
-  /** Changes when members have to start again, since they read their configuration only then, and some their certificate. */
+  /** Changes when members have to restart: they read their configuration, and in some versions their certificate, only at startup. */
   readonly restartOn: string;
   /** Digest of the certificate that members are to have, and since when. */
   readonly certificate?: readonly [digest: string, since: string];
@@ -42,7 +42,7 @@ export interface MembersInput {
 
 /** While a snapshot blocks a cluster, reads and writes hang for seconds: no reason to kill a member. */
 const HEALTH = '/v1/sys/health?standbyok=true';
-/** The same for a member that runs, whatever it does. */
+/** The same, but also for a sealed or uninitialized member. */
 const ALIVE = `${HEALTH}&uninitcode=200&sealedcode=200`;
 
 /** The StatefulSet of a cluster's members. The operator decides which member is replaced when, hence OnDelete. */
@@ -97,7 +97,7 @@ export function statefulSet(input: MembersInput): KubeManifest<StatefulSet> {
   };
 }
 
-/** The arguments that tell OpenBao to read {@link PATHS.config} and {@link PATHS.bootstrap} as folders. */
+/** The arguments that make OpenBao read {@link PATHS.config} and {@link PATHS.bootstrap} as folders. */
 const FOLDERS = [PATHS.config, PATHS.bootstrap].map((folder) => `-config=${folder}`);
 
 /** See {@link MembersInput.readsFolders}. */
@@ -136,7 +136,7 @@ export function registryVolumes(spec: ClusterSpec, image: string): NonNullable<P
   return secretName === undefined ? [] : [{ name: 'registry', secret: { secretName, items } }];
 }
 
-/** What leads OpenBao to {@link registryVolumes}. */
+/** The variables that point OpenBao to {@link registryVolumes}. */
 export function registryVariables(spec: ClusterSpec, image: string): NonNullable<Container['env']> {
   return registryVolumes(spec, image).map(() => ({ name: 'DOCKER_CONFIG', value: PATHS.registry }));
 }
@@ -177,11 +177,11 @@ function podSpec({ names, spec, image, readsFolders = false }: MembersInput): Po
   };
 }
 
-/** For containers that namespaces with the level `restricted` let in. */
+/** A container's security context for the Pod Security level `restricted`. */
 export const CONFINED = { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } };
 
-/** A container of the user's. Without a `securityContext` of its own it has one that the level `restricted` lets in. */
-export function sidecarOf(container: Beside): Container {
+/** A user's container, with {@link CONFINED} as its default `securityContext`. */
+export function sidecarOf(container: UserContainer): Container {
   return { securityContext: CONFINED, ...container };
 }
 
@@ -219,21 +219,21 @@ function server(
       { name: 'api', containerPort: API_PORT },
       { name: 'raft', containerPort: RAFT_PORT },
     ],
-    // Self-initialization ends before the first answer and may wait for leadership.
+    // Self-initialization ends before the first response and may wait for leadership.
     startupProbe: {
       httpGet: { ...probe, path: ALIVE },
       periodSeconds: 1,
       failureThreshold: 300,
     },
     readinessProbe: { httpGet: { ...probe, path: HEALTH }, periodSeconds: 3, timeoutSeconds: 3 },
-    // While a restore writes the data of a large backup, the leader is silent for many minutes: to end it then would be the harm.
+    // While a restore writes the data of a large backup, the leader does not respond for many minutes, and must not be killed.
     livenessProbe: {
       httpGet: { ...probe, path: ALIVE },
       periodSeconds: 10,
       timeoutSeconds: 10,
       failureThreshold: 360,
     },
-    // OpenBao says why its first set-up failed, and exits.
+    // OpenBao prints why its set-up failed, and exits.
     terminationMessagePolicy: 'FallbackToLogsOnError',
     resources: spec.resources,
     securityContext: {

@@ -63,7 +63,7 @@ describe('an operator that restored data does not know', () => {
     expect(writes.filter((write) => /sys\/auth\/(jwt|openbao-operator)$|auth\/jwt/.test(write))).toEqual([]);
   });
 
-  test('says so when the token may not do that, and keeps it', async () => {
+  test('reports when the token may not do that, and keeps it', async () => {
     const { kube, ctx } = moved([]);
     give(kube, 's.reader');
     const refuse = kube.openbao.intercept;

@@ -21,7 +21,7 @@ export function adminTokenRef({ namespace, cluster }: Pick<ClusterNames, 'namesp
   return { namespace, name: `${cluster}-admin-token` };
 }
 
-/** How to let the operator in, in words for people. */
+/** The hint on how to give the operator access. */
 export function adminTokenHint(names: Pick<ClusterNames, 'namespace' | 'cluster'>): string {
   const { namespace, name } = adminTokenRef(names);
   return (
@@ -33,7 +33,7 @@ export function adminTokenHint(names: Pick<ClusterNames, 'namespace' | 'cluster'
 /** For whom logins are created. */
 export interface LoginPlan {
   readonly operator: OperatorIdentity;
-  /** Undefined where the seal keeps it elsewhere. */
+  /** Undefined for an external seal. */
   readonly sealKey: Buffer | undefined;
   /** Undefined where backups do not log in with a role. */
   readonly backups: (BackupIdentity & { readonly role: string }) | undefined;
@@ -87,7 +87,7 @@ function backupRequests({ backups, issuer }: LoginPlan): SelfInitRequest[] {
   ];
 }
 
-/** Says of a failure that it is about the token which was given. */
+/** Attributes a failure to the administrator's token. */
 export function aboutAdminToken(
   failure: Failure,
   names: Pick<ClusterNames, 'namespace' | 'cluster'>,

@@ -14,10 +14,10 @@ const roleSchema = z.object({
 });
 type Role = z.output<typeof roleSchema>['data'];
 
-/** Condition that says whether backups can log in to OpenBao. It is one part of what makes them ready. */
+/** Condition for whether backups can log in to OpenBao. It is one part of what makes them ready. */
 export const BACKUP_LOGIN = 'BackupLogin';
 
-/** As whom backups log in. */
+/** The identity with which backups log in. */
 export interface BackupIdentity {
   readonly audience: string;
   readonly namespace: string;
@@ -27,21 +27,21 @@ export interface BackupIdentity {
 
 /** Whether the role that backups log in with exists and takes their tokens. */
 export async function checkBackupRole(send: Send, role: string, backups: BackupIdentity): Promise<Finding> {
-  const answer = roleSchema.safeParse(await send('GET', `auth/jwt/role/${role}`));
+  const response = roleSchema.safeParse(await send('GET', `auth/jwt/role/${role}`));
   const type = BACKUP_LOGIN;
-  if (!answer.success) {
+  if (!response.success) {
     const message = `spec.backup.jwtAuthRole: OpenBao has no role ${role} at auth/jwt. Create it as the manual shows under "The login of backups"`;
     return { type, status: 'False', reason: 'RoleMissing', message };
   }
   const { audience } = backups;
-  const audiences = answer.data.data.bound_audiences ?? [];
+  const audiences = response.data.data.bound_audiences ?? [];
   if (audiences.length > 0 && !audiences.includes(audience)) {
     const message =
       `role ${role} accepts the audience ${audiences.join(', ')}, but backup tokens have ${audience}. Add ${audience} to its ` +
       `bound_audiences, or set OPENBAO_JWT_AUDIENCE on the operator to ${audiences[0] ?? ''}`;
     return { type, status: 'False', reason: 'AudienceMismatch', message };
   }
-  const other = whoElse(answer.data.data, backups);
+  const other = otherBinding(response.data.data, backups);
   if (other !== undefined) {
     const message =
       `role ${role} is bound to ${other}, but backups log in as ${subjectOf(backups)}. Bind it to that subject. This happens after ` +
@@ -51,8 +51,8 @@ export async function checkBackupRole(send: Send, role: string, backups: BackupI
   return { type, status: 'True', reason: 'RoleFits', message: `backups can log in as ${role}` };
 }
 
-/** Whom a role lets in if not backups, as far as it is bound to one name; undefined when they may. */
-function whoElse(role: Role, backups: BackupIdentity): string | undefined {
+/** The other identity that a role is bound to; undefined if backups can log in. */
+function otherBinding(role: Role, backups: BackupIdentity): string | undefined {
   const { bound_subject: subject, bound_claims: claims, bound_claims_type: comparison } = role;
   if (subject && subject !== subjectOf(backups)) return subject;
   if (comparison === 'glob') return undefined;

@@ -95,7 +95,7 @@ describe('completeRequest', () => {
   });
 });
 
-test('where Kubernetes does not tell its keys, only a placeholder for them is refused', () => {
+test('where Kubernetes does not publish its keys, only a placeholder for them is refused', () => {
   const configure = (key: string) => {
     const data = { bound_issuer: 'https://kubernetes.default.svc', jwt_validation_pubkeys: [key] };
     const request = { name: 'config', operation: 'update' as const, path: 'auth/jwt/config', data };

@@ -52,7 +52,7 @@ export async function bootstrapSecret(ctx: ClusterContext): Promise<KubeManifest
   };
   const configuration = {
     ...serverConfiguration(names, spec, first),
-    // Why a request failed is printed before the log, which OpenBao holds back until then, and Kubernetes keeps no more
+    // Why a request failed is printed before the log, which OpenBao buffers until then, and Kubernetes keeps no more
     // than the last 2 KiB of both.
     log_level: 'error',
     ...initializeStanza({
@@ -74,7 +74,7 @@ export async function bootstrapSecret(ctx: ClusterContext): Promise<KubeManifest
   };
 }
 
-/** OpenBao takes audit devices from its configuration only, and answers a request for one with no more than "invalid request". */
+/** OpenBao takes audit devices from its configuration only, and rejects a request for one with just "invalid request". */
 function refuseAuditDevices({ selfInit, configuration }: ClusterSpec): void {
   if (configuration?.unsafe_allow_api_audit_creation !== undefined) return;
   const request = selfInit.requests.find(

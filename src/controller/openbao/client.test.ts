@@ -49,23 +49,23 @@ describe('a session', () => {
     ['each time', undefined, 3],
     ['each time, though the server fails', refusal(500, 'internal error'), 3],
     ['once, where its policy does not allow that', refusal(403, 'permission denied'), 1],
-  ])('revokes its token %s', async (_when, answer, count) => {
+  ])('revokes its token %s', async (_when, response, count) => {
     const { kube, openbao } = serving();
-    kube.openbao.intercept = ({ path }) => (path.endsWith('revoke-self') ? answer : undefined);
+    kube.openbao.intercept = ({ path }) => (path.endsWith('revoke-self') ? response : undefined);
     for (let sessions = 0; sessions < 3; sessions += 1) await openbao.withSession(nothing);
     expect(kube.openbao.writes.filter((write) => write === LOGOUT)).toHaveLength(count);
   });
 });
 
 describe('whether OpenBao was set up for the operator', () => {
-  const asked = (roles: readonly string[], answer?: CannedResponse) => {
+  const asked = (roles: readonly string[], response?: CannedResponse) => {
     const { kube, openbao } = serving();
     kube.openbao.roles = roles;
-    kube.openbao.intercept = ({ body }) => (body.role === 'operator' ? answer : undefined);
+    kube.openbao.intercept = ({ body }) => (body.role === 'operator' ? response : undefined);
     return openbao.knowsOperator();
   };
 
-  test('is told by its login, and by the role that it lacks', async () => {
+  test('is detected by its login, and by the role that it lacks', async () => {
     expect(await asked(['operator'])).toBe(true);
     expect(await asked(['restore'])).toBe(false);
     expect(await asked([])).toBe(false);
@@ -86,7 +86,7 @@ test('the token of a restore is known until the data is replaced, and ends when 
   expect(kube.openbao.writes.at(-1)).toBe(LOGOUT);
 });
 
-test('after a restore the operator renews its login by the one that hangs on the seal key', async () => {
+test('after a restore the operator renews its login by the one derived from the seal key', async () => {
   const { kube, openbao } = serving();
   await expect(openbao.regainAccess()).rejects.toMatchObject({ code: 'login-refused' });
   expect(await openbao.knowsSealKey()).toBe(false);
@@ -119,7 +119,7 @@ describe('replication', () => {
     ]);
   });
 
-  test('the leader vouches for a member that cannot be asked, and tells who may vote', async () => {
+  test('the leader vouches for an unreachable member, and reports the voters', async () => {
     const { kube, openbao } = serving();
     kube.openbao.intercept = ({ server }) => (server === 'bao-1' ? refusal(502, 'a proxy') : undefined);
     const lagging = await openbao.findLagging(['bao-1', 'bao-2']);
@@ -128,7 +128,7 @@ describe('replication', () => {
     expect(replication).toEqual({ lagging: new Map(), peers: kube.openbao.peers });
   });
 
-  test('where the operator is not let in, only members themselves can tell', async () => {
+  test('without a login, only the states of the members count', async () => {
     const { kube, openbao } = serving();
     kube.openbao.roles = [];
     const lagging = await openbao.findLagging(['bao-1']);
@@ -136,8 +136,8 @@ describe('replication', () => {
   });
 });
 
-describe.each(recordings())('the OpenBao in memory, by answers of %s', (_version, recording) => {
-  /** The same cluster with the answers of that version. */
+describe.each(recordings())('the OpenBao in memory, with responses of %s', (_version, recording) => {
+  /** The same cluster with the responses of that version. */
   function recorded(): { memory: MemoryOpenBao; openbao: OpenBao } {
     const kube = new MemoryKube();
     const { operator, cluster, names, spec, secrets, signal } = contextOf(
@@ -152,7 +152,7 @@ describe.each(recordings())('the OpenBao in memory, by answers of %s', (_version
     return { memory, openbao: new OpenBaoClient(operator, target, memory.standIn) };
   }
 
-  test('tells what a server is as that server did', async () => {
+  test('reports server states as recorded', async () => {
     const { memory, openbao } = recorded();
     const roles = async () => (await openbao.readStates()).map(({ role }) => role);
     expect(await roles()).toEqual(['active', 'standby', 'standby']);
@@ -162,15 +162,15 @@ describe.each(recordings())('the OpenBao in memory, by answers of %s', (_version
     expect(await roles()).toEqual(['uninitialized', 'sealed', 'unknown']);
   });
 
-  test('gives servers of Raft in the form that was recorded, and refuses votes in the same words', async () => {
+  test('gives servers of Raft in the form that was recorded, and refuses votes with the same message', async () => {
     const { memory, openbao } = recorded();
     const ask = (send: Send) => send('GET', 'sys/storage/raft/configuration');
-    const answer = (await openbao.withSession(ask)) as { data: { config: { servers: object[] } } };
+    const response = (await openbao.withSession(ask)) as { data: { config: { servers: object[] } } };
     const { body } = recording.answers.active?.['GET sys/storage/raft/configuration'] ?? {};
-    const there = (body as typeof answer).data.config;
-    expect(Object.keys(there)).toEqual(expect.arrayContaining(Object.keys(answer.data.config)));
+    const there = (body as typeof response).data.config;
+    expect(Object.keys(there)).toEqual(expect.arrayContaining(Object.keys(response.data.config)));
     expect(Object.keys(there.servers[0] ?? {})).toEqual(
-      expect.arrayContaining(Object.keys(answer.data.config.servers[0] ?? {})),
+      expect.arrayContaining(Object.keys(response.data.config.servers[0] ?? {})),
     );
     const promote = (send: Send) => send('POST', 'sys/storage/raft/promote', { server_id: 'bao-1' });
     const refused = recording.answers.active?.['POST sys/storage/raft/promote']?.body;

@@ -33,7 +33,7 @@ import { readPeers } from './raft.ts';
 const REQUEST_TIMEOUT = 10_000;
 /** Milliseconds for a whole session. Other clusters wait for their turn meanwhile. */
 const SESSION_TIMEOUT = 120_000;
-/** Seconds that a token for the login lives: the least that Kubernetes gives. */
+/** Lifetime of the login token in seconds: the minimum that Kubernetes allows. */
 const TOKEN_LIFE = 600;
 
 /** The OpenBao of a cluster, over the network. */
@@ -89,7 +89,7 @@ export class OpenBaoClient implements OpenBao {
     const refused = await refusalOf(this.withSession(nothing));
     if (refused === undefined) return true;
     if (NO_ROLE.test(refused.message)) return false;
-    // A missing login refuses every role in the same words; an existing one says that it lacks this role.
+    // A missing login refuses every role with the same message; an existing one reports the missing role.
     const unknown = await refusalOf(this.#withSessionAs('nobody', nothing));
     if (unknown !== undefined && NO_ROLE.test(unknown.message)) throw refused;
     return false;
@@ -208,13 +208,13 @@ export class OpenBaoClient implements OpenBao {
       if (!end.aborted) throw error;
       throw new Failure(
         'server-unreachable',
-        `${names.cluster}: OpenBao did not answer all requests within two minutes`,
+        `${names.cluster}: OpenBao did not respond to all requests within two minutes`,
       );
     }
   }
 
   /**
-   * Revokes the operator's token when its work is done. In clusters from before, its policy does not allow that, and it may not
+   * Revokes the operator's token when its work is done. In clusters of earlier releases, its policy does not allow that, and it may not
    * change policies: there the token expires after ten minutes, and the audit log is spared a refusal for each of them.
    */
   async #revoke(send: Send): Promise<void> {
@@ -279,7 +279,7 @@ async function refusalOf(attempt: Promise<void>): Promise<Failure | undefined> {
   }
 }
 
-/** What a cluster answers that was not set up by this operator. */
+/** The failures from a cluster that this operator did not set up. */
 const REFUSALS: ReadonlySet<string> = new Set(['login-refused', 'server-forbidden']);
 
 function isLockedOut(error: unknown): error is Failure {
@@ -290,10 +290,10 @@ const autopilotSchema = z.object({
   data: z.object({ servers: z.record(z.string(), z.object({ healthy: z.boolean().default(false) })) }),
 });
 
-/** Members from which the leader has heard lately that they follow closely. */
+/** Members that autopilot reports as healthy. */
 async function readHealthy(send: Send): Promise<string[]> {
-  const answer = autopilotSchema.safeParse(await send('GET', 'sys/storage/raft/autopilot/state'));
-  return Object.entries(answer.data?.data.servers ?? {})
+  const response = autopilotSchema.safeParse(await send('GET', 'sys/storage/raft/autopilot/state'));
+  return Object.entries(response.data?.data.servers ?? {})
     .filter(([, { healthy }]) => healthy)
     .map(([id]) => id);
 }

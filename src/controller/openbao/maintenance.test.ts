@@ -12,7 +12,7 @@ function aContext(kube: MemoryKube): ClusterContext {
   return contextOf(operator, cluster, new AbortController().signal);
 }
 
-test('the condition says whether the operator is refused, or does not reach a leader', () => {
+test('the condition reports whether the operator is refused, or does not reach a leader', () => {
   const hint = 'Give it a token.';
   expect(accessFinding(new Failure('login-refused', 'invalid audience', { hint }))).toMatchObject({
     reason: 'LoginRefused',

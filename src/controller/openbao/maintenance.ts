@@ -19,9 +19,9 @@ const SHRINK_POLL_INTERVAL = 2_000;
 /** The result of the maintenance of a cluster inside OpenBao. */
 export interface Maintenance {
   readonly findings: readonly Finding[];
-  /** Whether members that are to go are peers no more, so that their pods may go. */
+  /** Whether surplus members have left the Raft cluster, so that their pods can be deleted. */
   readonly mayShrink: boolean;
-  /** Fingerprints of all keys of Kubernetes that logins may hold. */
+  /** Fingerprints of all keys of Kubernetes that logins may have. */
   readonly tokenKeys?: readonly string[];
   /** OpenBao's own id of the cluster. */
   readonly clusterId?: string | undefined;
@@ -34,7 +34,7 @@ export const NOTHING_DUE: Maintenance = { findings: [], mayShrink: false };
 
 /** What maintenance has to know of a cluster. */
 interface MaintenanceInput {
-  /** Members that are to stay and are well. */
+  /** Ready members that stay. */
   readonly ready: readonly string[];
   /** Whether surplus members are taken out of the Raft cluster. */
   readonly shrinks: boolean;
@@ -64,11 +64,11 @@ export async function maintainRaft(ctx: ClusterContext, input: MaintenanceInput)
 }
 
 function lockedOut(error: unknown): Maintenance {
-  if (!(error instanceof Failure) || !PASSING.has(error.code)) throw error;
+  if (!(error instanceof Failure) || !TRANSIENT.has(error.code)) throw error;
   return { ...NOTHING_DUE, findings: [accessFinding(error)] };
 }
 
-const PASSING: ReadonlySet<string> = new Set([
+const TRANSIENT: ReadonlySet<string> = new Set([
   'server-unreachable',
   'server-sealed',
   'no-leader',
@@ -87,7 +87,7 @@ async function maintain(
     ? await removePeers(send, names, spec.replicas, (time) => openbao.wait(time))
     : undefined;
   if (shrinks && waits === undefined) {
-    // They are members no more and have to go, whatever comes of the rest: that is for the next session.
+    // Their pods must be deleted even if the remaining steps fail, so leave those to the next session.
     return { findings: [accessFinding(undefined)], mayShrink: true, requeueAfter: SHRINK_POLL_INTERVAL };
   }
   const peers = await readPeers(send);
@@ -141,10 +141,10 @@ export function waitingFinding(message: string): Finding {
   return { type: 'Reconciling', status: 'True', reason: 'Progressing', message };
 }
 
-/** Condition that says whether the operator can log in. */
+/** Condition for whether the operator can log in. */
 export const OPERATOR_ACCESS = 'OperatorAccess';
 
-/** Whether the operator gets in. Without that the cluster serves, but is not maintained. */
+/** Whether the operator can log in. Without that the cluster serves, but is not maintained. */
 export function accessFinding(failure: Failure | undefined): Finding {
   const type = OPERATOR_ACCESS;
   if (failure === undefined)
@@ -159,7 +159,7 @@ export function accessFinding(failure: Failure | undefined): Finding {
 
 /** OpenBao's own id of the cluster: it goes with the data, also into backups. */
 export async function readClusterId(send: Send): Promise<string | undefined> {
-  // A leader that has just stepped down would answer with an error otherwise.
+  // A leader that has just stepped down would respond with an error otherwise.
   const health = await send('GET', 'sys/health', undefined, { standbyok: 'true' });
   return healthSchema.safeParse(health).data?.clusterId;
 }

@@ -31,7 +31,7 @@ test.each([
   expect(identityIn('copy').audience).not.toBe(identityIn('bao').audience);
 });
 
-test('the root token is given back last of all, whatever version the spec names', () => {
+test('the root token is revoked last, whatever version the spec names', () => {
   expect(closingRequests(identityIn('bao')).at(-1)?.path).toBe('auth/token/revoke-self');
 });
 
@@ -56,7 +56,7 @@ test('a token made from a seal key is good for the login that was made from it, 
   await expect(verify(30, createPublicKey(recoveryKey(Buffer.alloc(32, 8))))).rejects.toThrow(/signature/);
 });
 
-test('the key never becomes another one: backups hold its public half', () => {
+test('the derived key never changes: backups contain its public half', () => {
   expect(recoveryKey(sealKey).export({ format: 'jwk' })).toMatchObject({
     x: 'WWESxkcB08IFjeh8aQBCv2Qg4bDeLNB8L_Efg8Wk0Oc',
     y: 'KoreCbjCXrgdO9HBZ5GjSqgm46-UNdyLjMn9H-J515M',

@@ -44,7 +44,7 @@ path "sys/auth" { capabilities = ["read"] }
 path "auth/token/revoke-self" { capabilities = ["update"] }
 `.trim();
 
-/** What a token for a restore may do: replace the data, after a copy of it was made. */
+/** What a token for a restore may do: replace the data, after backing it up. */
 const RESTORE_POLICY = `
 path "sys/storage/raft/snapshot" { capabilities = ["read", "update"] }
 path "sys/storage/raft/snapshot-force" { capabilities = ["update"] }
@@ -106,7 +106,7 @@ export function adoptingRequests(identity: OperatorIdentity): SelfInitRequest[] 
 
 /**
  * Requests that give the operator its logins in data that never had them, or has them for another seal key.
- * @param sealKey undefined where the seal keeps it elsewhere
+ * @param sealKey undefined for an external seal
  */
 export function firstLoginRequests(
   identity: OperatorIdentity,
@@ -146,8 +146,8 @@ function roleRequest(
 
 /**
  * The last requests of all. They let the operator in, which shows that everything before was done, and revoke the
- * root token. OpenBao before 2.6 leaves that valid for ever; a later one takes it back itself, and accepts that it is gone. So no
- * version is asked for: an image may hold another one than the spec says.
+ * root token. OpenBao before 2.6 leaves that valid forever; a later one revokes it itself, and accepts that it is gone. So no
+ * version check is made: an image may have another version than the spec.
  */
 export function closingRequests(identity: OperatorIdentity): SelfInitRequest[] {
   return [
@@ -171,7 +171,7 @@ export const RECOVERY_MOUNT = `${OPERATOR_MOUNT}-recovery`;
 export const RECOVERY_ROLE = 'recovery';
 
 const RECOVERY_ISSUER = 'openbao-operator';
-/** Seconds that a token for that login is good. */
+/** Lifetime of a token for that login in seconds. */
 const RECOVERY_LIFE = 60;
 /** Order of the curve P-256. */
 const ORDER = 0xffffffff00000000ffffffffffffffffbce6faada7179e84f3b9cac2fc632551n;

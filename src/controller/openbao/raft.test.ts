@@ -23,7 +23,7 @@ interface Scene {
   readonly back?: string;
 }
 
-/** Scales five members down to three, and tells what came of it. */
+/** Scales five members down to three, and returns the result. */
 async function shrink({ leader, silent, back }: Scene) {
   const asked: string[] = [];
   let servers = [0, 1, 2, 3, 4].map((ordinal) => ({
@@ -61,7 +61,7 @@ test.each([0, 4])(
   },
 );
 
-test('a member that was taken out and came back is told with the way to make it join', () => {
+test('a member that was taken out and came back is reported with the command to make it join', () => {
   const peers = [{ node_id: 'bao-0', leader: true, voter: true }];
   expect(joinedFinding(['bao-0'], peers)).toMatchObject({ status: 'True' });
   expect(joinedFinding(['other-0'], peers)).toMatchObject({ status: 'True' });
@@ -97,7 +97,7 @@ function after(peers: readonly Peer[], { action, ids }: RaftStep): Peer[] {
   return peers.map((peer) => ({ ...peer, leader: peer === next }));
 }
 
-/** Takes steps until there is none, and tells them and where they have led. */
+/** Takes steps until there is none, and returns them with the final state. */
 function walk(
   peers: Peer[],
   next: (peers: Peer[]) => RaftStep | undefined,
@@ -125,7 +125,7 @@ test('new members lead after one election, and the old ones leave then', () => {
   expect(left.end.map(({ node_id: id, voter }) => [id, voter])).toEqual(NEW.map((id) => [id, true]));
 });
 
-test('old members that only follow have no say in whether new ones may lead: they may be down', () => {
+test('old members that only follow do not affect whether new ones may lead: they may be down', () => {
   expect(decidingPeers(NEW, start()).map(({ node_id: id }) => id)).toEqual(['bao-0', ...NEW]);
 });
 

@@ -45,15 +45,15 @@ export async function giveVotes(
   }
 }
 
-/** Condition that says whether all running members belong to one Raft cluster. */
+/** Condition for whether all running members belong to one Raft cluster. */
 export const MEMBERS_JOINED = 'MembersJoined';
 
 /** Whether members that are ready belong to the Raft cluster. One that was taken out looks ready, and never joins again. */
 export function joinedFinding(ready: readonly string[], peers: readonly Peer[]): Finding {
   const type = MEMBERS_JOINED;
-  const strangers = ready.filter((member) => !peers.some(({ node_id: id }) => id === member));
+  const outsiders = ready.filter((member) => !peers.some(({ node_id: id }) => id === member));
   // Peers that have none of these names do not show which member is missing.
-  if (strangers.length === 0 || strangers.length === ready.length) {
+  if (outsiders.length === 0 || outsiders.length === ready.length) {
     return {
       type,
       status: 'True',
@@ -61,9 +61,9 @@ export function joinedFinding(ready: readonly string[], peers: readonly Peer[]):
       message: 'all members that are ready belong to the Raft cluster',
     };
   }
-  const objects = strangers.map((member) => `pvc/${volumeOf(member)} pod/${member}`).join(' ');
+  const objects = outsiders.map((member) => `pvc/${volumeOf(member)} pod/${member}`).join(' ');
   const message =
-    `${strangers.join(' and ')}: removed from the Raft cluster, and running again with stale data. Delete their volumes, so that ` +
+    `${outsiders.join(' and ')}: removed from the Raft cluster, and running again with stale data. Delete their volumes, so that ` +
     `they rejoin: kubectl delete ${objects}`;
   return { type, status: 'False', reason: 'NotJoined', message };
 }
@@ -92,8 +92,8 @@ export async function removePeers(
   const leaving = peers.filter(isLeaving);
   if (leaving.length === 0) return undefined;
   const voters = new Set(peers.filter(({ voter }) => voter).map(({ node_id: id }) => id));
-  const silent = memberNames(names.members, replicas).find((member) => !voters.has(member));
-  if (silent !== undefined) return `${silent} to become a voter`;
+  const nonVoter = memberNames(names.members, replicas).find((member) => !voters.has(member));
+  if (nonVoter !== undefined) return `${nonVoter} to become a voter`;
   const leader = leaving.find((peer) => peer.leader);
   if (leader !== undefined) {
     await send('PUT', 'sys/step-down');
@@ -112,7 +112,7 @@ function ordinalOf({ members }: ClusterNames, id: string): number {
   return /^\d+$/.test(ordinal) ? Number(ordinal) : -1;
 }
 
-/** What is to be asked of the Raft cluster next. */
+/** The next request to the Raft cluster. */
 export interface RaftStep {
   readonly action: 'promote' | 'demote' | 'step-down' | 'remove-peer';
   /** The members concerned; none for a step-down, which the leader is asked for. */
@@ -120,7 +120,7 @@ export interface RaftStep {
 }
 
 /**
- * The next step on the way of some members to lead in place of others; undefined when one of them does.
+ * The next step of handing the leadership to the members `to`; undefined when one of them leads.
  *
  * First all of them may vote, then the others may not any more but the leader, so that none but the new ones can succeed it.
  * Until then the others could continue as if nothing had happened.
@@ -130,8 +130,8 @@ export function stepToLead(to: readonly string[], peers: readonly Peer[]): RaftS
   if (leader !== undefined && to.includes(leader.node_id)) return undefined;
   const pick = (wanted: (peer: Peer) => boolean): string[] =>
     peers.filter(wanted).map(({ node_id: id }) => id);
-  const silent = pick(({ node_id: id, voter }) => to.includes(id) && !voter);
-  if (silent.length > 0) return { action: 'promote', ids: silent };
+  const nonVoters = pick(({ node_id: id, voter }) => to.includes(id) && !voter);
+  if (nonVoters.length > 0) return { action: 'promote', ids: nonVoters };
   const rivals = pick(({ node_id: id, voter, leader: leads }) => !to.includes(id) && voter && !leads);
   return rivals.length > 0 ? { action: 'demote', ids: rivals } : { action: 'step-down', ids: [] };
 }
@@ -141,7 +141,7 @@ export function decidingPeers(to: readonly string[], peers: readonly Peer[]): Pe
   return peers.filter(({ node_id: id, leader }) => leader || to.includes(id));
 }
 
-/** The next step on the way of members out of the cluster; undefined when none of them is in it. */
+/** The next step of removing the members `from`; undefined when none of them is a peer. */
 export function stepToLeave(
   from: readonly string[],
   to: readonly string[],
@@ -152,10 +152,10 @@ export function stepToLeave(
   const leader = peers.find((peer) => peer.leader);
   const leads = leader !== undefined && from.includes(leader.node_id);
   // Those that stay may have lost their votes to the ones that go.
-  const silent = peers
+  const nonVoters = peers
     .filter(({ node_id: id, voter }) => to.includes(id) && !voter)
     .map(({ node_id: id }) => id);
-  if (!leads && silent.length > 0) return { action: 'promote', ids: silent };
+  if (!leads && nonVoters.length > 0) return { action: 'promote', ids: nonVoters };
   return leads ? stepToLead(to, peers) : { action: 'remove-peer', ids };
 }
 
@@ -171,16 +171,16 @@ export async function takeStep(
     try {
       await send('POST', `sys/storage/raft/${step.action}`, { server_id: id });
     } catch (error) {
-      if (!(error instanceof Failure && ASKED_BEFORE.test(error.message))) throw error;
+      if (!(error instanceof Failure && ALREADY_REQUESTED.test(error.message))) throw error;
     }
   }
-  return WORDS[step.action];
+  return DESCRIPTIONS[step.action];
 }
 
 /** Autopilot has noted it, and has not done it yet. */
-const ASKED_BEFORE = /server is (not|already) a non-voter/;
+const ALREADY_REQUESTED = /server is (not|already) a non-voter/;
 
-const WORDS: Readonly<Record<RaftStep['action'], string>> = {
+const DESCRIPTIONS: Readonly<Record<RaftStep['action'], string>> = {
   promote: 'promoting members to voters',
   demote: 'demoting the other members to non-voters',
   'step-down': 'the leader is stepping down',
@@ -188,15 +188,15 @@ const WORDS: Readonly<Record<RaftStep['action'], string>> = {
 };
 
 /**
- * Says so when members lead clusters of their own, as those do that were set up apart from each other. Clients would read
- * now from one and now from the other.
+ * Reports members that lead separate clusters, which happens if they were set up separately. Clients would read
+ * from either at random.
  */
 export async function findSplitBrain(ctx: ReadContext, members: readonly Member[]): Promise<Finding[]> {
   if (members.filter(({ active }) => active).length < 2) return [];
   return splitFindings(await ctx.openbao.readStates());
 }
 
-/** The same from what servers say. Two that lead one cluster are none: one of them is stepping down. */
+/** The same from server states. Two leaders of one cluster do not count: one is stepping down. */
 export function splitFindings(states: readonly ServerState[]): Finding[] {
   const leaders = states.filter(({ role, clusterId }) => role === 'active' && clusterId !== undefined);
   if (new Set(leaders.map(({ clusterId }) => clusterId)).size < 2) return [];

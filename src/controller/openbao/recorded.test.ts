@@ -11,7 +11,7 @@ import type { Send } from '../model/openbao.ts';
 import { updateTokenKeys } from './token-keys.ts';
 
 const signal = AbortSignal.timeout(300_000);
-/** As whom the recorded role `backup` lets in. */
+/** The identity that the recorded role `backup` accepts. */
 const BACKUPS = {
   audience: 'openbao-internal',
   namespace: 'openbao',
@@ -42,7 +42,7 @@ describe.each(recordings())('OpenBao %s', (_version, recording) => {
     await at(['active'], (send) => giveVotes(send, ['node-1'], silent));
   });
 
-  test('the active server tells the id of its cluster', async () => {
+  test('the active server reports the id of its cluster', async () => {
     expect(await at(['active'], readClusterId)).toBe(ID);
   });
 
@@ -72,7 +72,7 @@ describe.each(recordings())('OpenBao %s', (_version, recording) => {
     ]);
   });
 
-  test('the operator logs in, and a role that is not there is told from a login that is not', async () => {
+  test('the operator logs in, and a missing role is distinguished from a missing login', async () => {
     const logIn = (situation: string): Promise<unknown> =>
       at([situation], (_ask, node) =>
         login(node, { kind: 'jwt', mount: OPERATOR_MOUNT, role: OPERATOR_ROLE, jwt: 'a.b.c' }, signal),

@@ -4,7 +4,7 @@ import { StatefulSet } from '../../kube/kinds.ts';
 import { MemoryKube } from '../testing/memory-kube.ts';
 import { updateOwnLogin, updateTokenKeys } from './token-keys.ts';
 
-test('a cluster is made where the issuer of Kubernetes is no https URL, and its keys are not to be had', async () => {
+test('a cluster is made where the issuer of Kubernetes is no https URL, and its keys are unavailable', async () => {
   const kube = new MemoryKube();
   const read = (path: string) =>
     Promise.reject(KubeFailure.refused(`get ${path}`, { code: 404, reason: 'NotFound' }));
@@ -14,7 +14,7 @@ test('a cluster is made where the issuer of Kubernetes is no https URL, and its 
   expect(kube.get(StatefulSet, 'bao')).toBeDefined();
 });
 
-test('keys that Kubernetes does not tell leave those of a login as they are', async () => {
+test('keys that Kubernetes does not publish leave those of a login as they are', async () => {
   const send = () => Promise.reject(new Error('nothing is to be asked'));
   await expect(updateTokenKeys(send, { issuer: '', keys: [] }, ['known'])).resolves.toEqual([]);
 });

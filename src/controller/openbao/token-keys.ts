@@ -21,7 +21,7 @@ const ownSchema = z.object({
 const CANARY_AGE = 60 * 60_000;
 
 /**
- * Tells the operator's own login of a new CA of Kubernetes, and keeps the canary there. OpenBao asks the API server whose a token is, and
+ * Updates the Kubernetes CA in the operator's own login, and keeps the canary there. OpenBao asks the API server whose a token is, and
  * would not trust it any longer; while the CA is changed Kubernetes names both, so there is time.
  */
 export async function updateOwnLogin(send: Send, identity: OperatorIdentity, now: Date): Promise<void> {
@@ -41,7 +41,7 @@ export function fingerprint(pem: string): string {
 
 /**
  * Keeps the keys with which JWT logins check tokens of this Kubernetes cluster those that it signs with. Only methods
- * that are bound to its issuer and hold keys are touched, and of their keys none that Kubernetes never had.
+ * that are bound to its issuer and have keys are touched, and of their keys none that Kubernetes never had.
  * @param known fingerprints of all keys that Kubernetes has had as far as we know; those that it has no more are removed
  * @returns the methods whose keys were changed
  */
@@ -56,11 +56,11 @@ export async function updateTokenKeys(
   for (const [mount, { type }] of Object.entries(mounts)) {
     if (type !== 'jwt') continue;
     const path = `auth/${mount}config`;
-    const answer = configSchema.safeParse(await send('GET', path));
-    if (answer.data?.data.bound_issuer !== tokens.issuer) continue;
-    const keys = newKeys(answer.data.data.jwt_validation_pubkeys ?? [], tokens.keys, known);
+    const response = configSchema.safeParse(await send('GET', path));
+    if (response.data?.data.bound_issuer !== tokens.issuer) continue;
+    const keys = newKeys(response.data.data.jwt_validation_pubkeys ?? [], tokens.keys, known);
     if (keys === undefined) continue;
-    const given = Object.entries(answer.data.data).filter(([, value]) => value !== null && value !== '');
+    const given = Object.entries(response.data.data).filter(([, value]) => value !== null && value !== '');
     await send('POST', path, { ...Object.fromEntries(given), jwt_validation_pubkeys: keys });
     changed.push(mount.replace(/\/$/, ''));
   }

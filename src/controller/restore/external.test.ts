@@ -7,7 +7,7 @@ import { aContext, METADATA } from './testing/context.ts';
 const SERVERS = ['bao-0', 'bao-1', 'bao-2'];
 const RESTORED = '2026-12-18T10:00:00Z';
 
-/** A restore that waits for servers of others, and their pods with the time when each has started. */
+/** A restore that waits for external servers, and their pods with the time when each has started. */
 function scene(pods: Readonly<Record<string, string>>): { ctx: RestoreContext; openbao: MemoryOpenBao } {
   const openbao = new MemoryOpenBao();
   openbao.serve(...SERVERS);
@@ -41,15 +41,15 @@ test('sealed servers are named with the command for each, and by their address w
   );
 });
 
-test('standbys restart one after the other, and the restore is complete when each was away since', async () => {
+test('standbys restart one after the other, and the restore is complete when each has restarted', async () => {
   const before = '2026-12-18T09:00:00Z';
   const later = '2026-12-18T10:04:00Z';
   const taskWith = async (pods: Record<string, string>) => {
     const { ctx, openbao } = scene(pods);
     const marker = await EXTERNAL.mark(ctx);
     openbao.replaceData();
-    const { isVerified: isProven, userTask } = await EXTERNAL.observe(ctx, marker);
-    expect(isProven).toBe(true);
+    const { isVerified, userTask } = await EXTERNAL.observe(ctx, marker);
+    expect(isVerified).toBe(true);
     return userTask?.replace(/.*: /, '');
   };
   expect(await taskWith({ 'bao-0': before, 'bao-1': before, 'bao-2': before })).toBe(
@@ -62,7 +62,7 @@ test('standbys restart one after the other, and the restore is complete when eac
   expect(await taskWith({})).toBeUndefined();
 });
 
-test('of a restore that has changed nothing no mark stays, and the token of the user is not revoked', async () => {
+test('a restore that has changed nothing leaves no marker, and the token of the user is not revoked', async () => {
   const { ctx, openbao } = scene({});
   const marker = await EXTERNAL.mark(ctx);
   expect(marker?.token).toBe('s.user');

@@ -2,7 +2,7 @@ import type { OpenBaoRestore } from '../../api/restore.ts';
 import type { Stored } from '../../kube/object.ts';
 
 /**
- * The message of a restore that has changed nothing. Backups resume then, and the latest one may hold the data that was to be
+ * The message of a restore that has changed nothing. Backups resume then, and the latest one may contain the data that was to be
  * replaced, so a retry needs `source.before`.
  * @param isDamaged whether the backup is damaged: the same source would fail again
  */

@@ -7,7 +7,7 @@ import { aContext, BACKUP } from './testing/context.ts';
 const containerOf = ({ spec }: KubeManifest<Job>) => spec?.template.spec?.containers[0];
 const variables = (job: KubeManifest<Job>): string[] => (containerOf(job)?.env ?? []).map(({ name }) => name);
 
-test('the Job that replaces the data waits to be released, and its pod never begins again', () => {
+test('the Job that replaces the data waits to be released, and its pod is never retried', () => {
   const ctx = aContext({});
   const { spec } = restoreJob(ctx, 'a.snap', loginOf(ctx));
   expect(spec).toMatchObject({
@@ -27,7 +27,7 @@ test('after a forced restore nothing waits long for members that stay sealed unt
   expect(argsWith(false)).toEqual(['restore', 'a.snap']);
 });
 
-test('the copy of the present data deletes no other backup: one of them is to be restored', () => {
+test('the backup of the current data deletes no other backup: one of them is to be restored', () => {
   const job = snapshotJob(aContext({}), BACKUP, { name: 'token' });
   expect(containerOf(job)?.args).toEqual(['backup', '--kind=pre-restore']);
   expect(variables(job).filter((name) => name.includes('RETENTION'))).toEqual([]);

@@ -10,7 +10,7 @@ import { aContext } from './testing/context.ts';
 
 const MINUTE = 60_000;
 
-/** What follows in a phase from what is seen: the act, if there is one, the phase, and what the user is told. */
+/** What follows in a phase from what is seen: the act, if there is one, the phase, and the message. */
 function next(phase: RestoreStatus['phase'], seen: Partial<Observed>): string {
   const { restore, wanted } = aContext({ status: { phase, key: 'a.snap' } });
   const { act, progress } = decide({ restore, wanted, cluster: 'bao', elapsed: 0, ...seen });

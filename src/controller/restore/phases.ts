@@ -13,7 +13,7 @@ import { whyKeyIsMissing } from './seal-key.ts';
  * - `create`: create the Job that replaces the data, suspended
  * - `release`: let that Job run
  * - `cancel`: delete it
- * - `restart`: delete the pod of a member, unless it may hold the only copy of the data
+ * - `restart`: delete the pod of a member, unless it may have the only copy of the data
  * - `log in`: check that the operator can log in, and repair its login if it cannot
  */
 export type Act = 'run' | 'create' | 'release' | 'cancel' | 'restart' | 'log in';

@@ -18,9 +18,9 @@ test('the token of a restore is kept in a Secret, and made once', async () => {
 });
 
 test.each([
-  ['somebody has to take away', undefined, 'config'],
+  ['the user has to delete', undefined, 'config'],
   ['goes with an earlier restore of that name', { kind: 'OpenBaoRestore', uid: 'old' }, 'kubernetes-refused'],
-])('no token is made while its Secret is one that %s', async (_says, owner, code) => {
+])('no token is made while its Secret is one that %s', async (_case, owner, code) => {
   const ctx = contextFor(owner);
   await expect(ensureToken(ctx)).rejects.toMatchObject({
     code,

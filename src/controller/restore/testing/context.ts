@@ -35,7 +35,7 @@ interface Changes {
   readonly status?: RestoreStatus;
   /** What of the operator is used. */
   readonly operator?: object;
-  /** The OpenBao of the cluster; none of its members answers unless it is given. */
+  /** The OpenBao of the cluster; none of its members responds unless it is given. */
   readonly openbao?: MemoryOpenBao;
 }
 
