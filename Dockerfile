@@ -27,7 +27,8 @@ LABEL org.opencontainers.image.version=${VERSION} \
 FROM base AS backup-executor
 LABEL org.opencontainers.image.title=backup-executor \
   org.opencontainers.image.description="Backups of OpenBao that are verified before they exist"
-ENTRYPOINT ["/app/node", "/app/backup-executor.mjs"]
+# Stores read the proxy variables themselves. With NODE_USE_ENV_PROXY, the AWS SDK would ask the proxy for the identity of the node.
+ENTRYPOINT ["/app/node", "--no-use-env-proxy", "/app/backup-executor.mjs"]
 
 FROM base AS openbao-operator
 LABEL org.opencontainers.image.title=openbao-operator \

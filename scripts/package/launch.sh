@@ -8,6 +8,8 @@ if [ "$name" = kubectl_complete-openbao ]; then
   name=kubectl-openbao
   set -- complete -- "$@"
 fi
+# Stores read the proxy variables themselves. With this one, the AWS SDK would ask the proxy for the identity of the machine.
+if [ "$name" = backup-executor ]; then unset NODE_USE_ENV_PROXY; fi
 node=node
 for own in "$package"/node_modules/node-linux-*/bin/node; do
   if [ -x "$own" ]; then node=$own; fi

@@ -21,8 +21,8 @@ const START_TIMEOUT = 120_000;
 /** Seconds that the pod lives at most. */
 const SECONDS = 1_800;
 
-/** Where the images have the program. */
-const PROGRAM = ['/app/node', '/app/backup-executor.mjs'];
+/** The entrypoint of the image. */
+const PROGRAM = ['/app/node', '--no-use-env-proxy', '/app/backup-executor.mjs'];
 /** Idles until SIGTERM. */
 const IDLE = [
   '/app/node',
