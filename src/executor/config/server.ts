@@ -7,6 +7,7 @@ import type { Credentials } from '../../openbao/login.ts';
 import type { ClusterAccess } from '../../openbao/node.ts';
 import { missingSetting, requireSetting } from './settings.ts';
 import { readNamedFile } from './named-file.ts';
+import { readSecretFolder } from './secret-folder.ts';
 
 const REQUEST_TIMEOUT = 10_000;
 
@@ -17,8 +18,18 @@ export function clusterAccess(settings: Settings): ClusterAccess {
   return {
     addresses,
     timeout: REQUEST_TIMEOUT,
-    ...(caFile === undefined ? {} : { ca: authoritiesIn(caFile) }),
+    ...(caFile === undefined ? storeCas(settings) : { ca: authoritiesIn(caFile) }),
   };
+}
+
+/** Without a CA of its own, OpenBao may have a certificate from the store's `caCert`: one company CA often signs both. */
+function storeCas({ credentialsDir }: Settings): Pick<ClusterAccess, 'extraCas'> {
+  try {
+    const pem = credentialsDir === undefined ? undefined : readSecretFolder(credentialsDir)['caCert'];
+    return pem ? { extraCas: readCertificates(pem, 'caCert') } : {};
+  } catch {
+    return {}; // Opening the store reports it.
+  }
 }
 
 function serverUrl(given: string): string {
