@@ -170,7 +170,7 @@ function nextStep(states: readonly ServerState[], missing: string): string {
     return 'Run the commands above, each as often as there are keys needed. The data is restored once every server is unsealed.';
   }
   if (states.some(({ role }) => role === 'sealed')) {
-    return 'A server that is sealed after a restore lacks the seal key of the snapshot. Configure that key and restart it.';
+    return 'Restart each sealed server: a leader seals itself if it loses its leadership during a restore. If it stays sealed, check that it has the seal key of the backup.';
   }
   if (states.every(({ role }) => role === 'standby')) {
     return "Check the servers' logs. A common cause: the audit devices in their configuration differ from those in the snapshot.";

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { Failure } from '../../base/failure.ts';
 import { MemoryOpenBao } from '../testing/memory-openbao.ts';
-import { MEMBERS } from './members.ts';
+import { isReplaced, MEMBERS } from './members.ts';
 import { aContext } from './testing/context.ts';
 
 test('a member with the data of a Shamir seal asks for the old unseal keys, with the command', async () => {
@@ -27,4 +27,16 @@ test('a member with the data of a Shamir seal asks for the old unseal keys, with
       'each run: kubectl exec -it bao-0 --namespace=team -- bao operator unseal -migrate -ca-cert=/openbao/tls/ca.crt',
   );
   expect(await taskWith(false)).toBeUndefined();
+});
+
+test('the first advice for a sealed member is a restart, since its seal key may fit', async () => {
+  const openbao = new MemoryOpenBao();
+  openbao.serve('bao-0', 'bao-1', 'bao-2');
+  openbao.set('bao-2', { state: 'sealed' });
+  const operator = { client: { get: () => Promise.resolve(undefined) }, now: () => new Date() };
+  const ctx = aContext({ status: { phase: 'Settling' }, operator, openbao });
+  await expect(isReplaced(ctx, undefined)).rejects.toMatchObject({
+    code: 'restore-unsettled',
+    hint: expect.stringMatching(/^Restart each sealed server: .* If it stays sealed, /),
+  });
 });
