@@ -24,8 +24,12 @@ const ROOMS = {
   kubectl: ['base', 'api', 'recovery', 'snapshot', 'openbao', 'kube', 'model', 'telemetry'],
 };
 
-/** The rooms of src/controller, of which each may import those before it. Tests may import all. */
-const LAYERS = ['model', 'manifests', 'openbao', 'cluster', 'restore', 'run'];
+/** The folders inside a room. Each may import those before it; tests may import all. */
+const LAYERS = {
+  controller: ['model', 'manifests', 'openbao', 'cluster', 'restore', 'run'],
+  executor: ['repository', 'maintenance', 'inspect', 'operations', 'config', 'cli'],
+  kubectl: ['connection', 'redaction', 'state', 'diagnosis', 'jobs', 'live', 'render', 'commands'],
+};
 
 const closedTo = (room) => [
   ...Object.keys(ROOMS).filter((other) => other !== room && !ROOMS[room].includes(other)),
@@ -39,18 +43,21 @@ const roomWall = (room) => ({
 
 const wall = (files, ...patterns) => ({ files, rules: { 'no-restricted-imports': ['error', { patterns }] } });
 
-const walls = [
-  ...Object.keys(ROOMS).map((room) => wall([`src/${room}/**/*.ts`], roomWall(room))),
-  // By their depth: src/openbao is open to all of them, and src/controller/openbao is not.
-  ...LAYERS.flatMap((layer, index) =>
+// One wall per depth: src/openbao is open to all layers, and src/controller/openbao is not.
+const layerWalls = (room, layers) =>
+  layers.flatMap((layer, index) =>
     [1, 2].map((depth) => ({
-      ...wall([`src/controller/${layer}/${'*/'.repeat(depth - 1)}*.ts`], roomWall('controller'), {
-        regex: `^(\\.\\./){${depth}}(${[...LAYERS.slice(index + 1), 'testing'].join('|')})/`,
-        message: `src/controller/${layer} may import ${['itself', ...LAYERS.slice(0, index)].join(', ')} and nothing else of the controller.`,
+      ...wall([`src/${room}/${layer}/${'*/'.repeat(depth - 1)}*.ts`], roomWall(room), {
+        regex: `^(\\.\\./){${depth}}(${[...layers.slice(index + 1), 'testing'].join('|')})/`,
+        message: `src/${room}/${layer} may import ${['itself', ...layers.slice(0, index)].join(', ')} and nothing else of src/${room}.`,
       }),
       ignores: ['**/*.test.ts', '**/testing/*.ts'],
     })),
-  ),
+  );
+
+const walls = [
+  ...Object.keys(ROOMS).map((room) => wall([`src/${room}/**/*.ts`], roomWall(room))),
+  ...Object.entries(LAYERS).flatMap(([room, layers]) => layerWalls(room, layers)),
 ];
 
 export default tseslint.config(
