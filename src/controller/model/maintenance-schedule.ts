@@ -4,8 +4,8 @@ import type { Stored } from '../../kube/object.ts';
 type Metadata = Stored<OpenBaoCluster>['metadata'];
 
 /**
- * Milliseconds after which a cluster is reconciled and maintained although nothing changed: certificates end, schedules pass. Each time
- * takes some eight requests, which leaves room for watches within one request a minute.
+ * Milliseconds after which a cluster is reconciled and maintained although nothing has changed: certificates expire, and backups become
+ * late. Each time takes about eight requests.
  */
 export const RESYNC_INTERVAL = 10 * 60_000;
 

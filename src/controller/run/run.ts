@@ -37,6 +37,7 @@ import { TokenIssuerReader } from '../model/token-issuer.ts';
 import { OpenBaoClient } from '../openbao/client.ts';
 import { reconcileRestore } from '../restore/reconcile.ts';
 import { registerClusterMetrics } from './metrics.ts';
+import { clusterSource } from './sources.ts';
 
 const OURS = 'app.kubernetes.io/managed-by=openbao-operator';
 /** What clusters are made of besides StatefulSets. */
@@ -69,7 +70,8 @@ export async function runOperator(env: NodeJS.ProcessEnv, log: Logger, signal: A
   const pods = watch(Pod, 'app.kubernetes.io/name=openbao');
   const claims = watch(PersistentVolumeClaim, 'app.kubernetes.io/name=openbao');
   const jobs = watch(Job, OURS);
-  const applied: Informer<KubeObject>[] = [...APPLIED.map((kind) => watch(kind, OURS)), statefulSets];
+  const owned = APPLIED.map((kind) => watch(kind, OURS));
+  const applied: Informer<KubeObject>[] = [...owned, statefulSets];
   const events = new EventRecorder({ client, controller: 'openbao.org/operator', instance, log });
   const applier = new Applier({
     client,
@@ -77,7 +79,7 @@ export async function runOperator(env: NodeJS.ProcessEnv, log: Logger, signal: A
     annotation: 'openbao.org/applied',
     informers: applied,
   });
-  // What is known is needed until the last backup was released.
+  // The informers are needed until the last backup is resumed.
   const ended = new AbortController();
   const watched = new WatchedNamespaces({
     client,
@@ -123,12 +125,7 @@ export async function runOperator(env: NodeJS.ProcessEnv, log: Logger, signal: A
             {
               name: 'cluster',
               ...common,
-              sources: [
-                reconciles(clusters),
-                ...applied.map((informer) => owns(informer, OpenBaoClusters)),
-                ...[pods, jobs].map((informer) => watches<KubeObject>(informer, clusterOf)),
-                watches(restores, ({ metadata, spec }) => [`${metadata.namespace}/${spec?.cluster ?? ''}`]),
-              ],
+              sources: [clusterSource(operator, owned)],
               reconcile: (key, stopped) => reconcileCluster(operator, key, stopped),
             },
             leading,
@@ -161,10 +158,4 @@ export async function runOperator(env: NodeJS.ProcessEnv, log: Logger, signal: A
     server.close();
     client.close();
   }
-}
-
-/** The cluster that a pod or a Job says it belongs to: the StatefulSet and the CronJob stand between them. */
-function clusterOf({ metadata }: KubeObject): string[] {
-  const name = metadata?.labels?.['app.kubernetes.io/instance'];
-  return name === undefined ? [] : [`${metadata?.namespace ?? ''}/${name}`];
 }

@@ -1,0 +1,69 @@
+import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import type { OpenBaoRestore } from '../../api/restore.ts';
+import { isTrue } from '../../kube/conditions.ts';
+import type { Job, Pod, StatefulSet } from '../../kube/kinds.ts';
+import type { KubeObject, Stored } from '../../kube/object.ts';
+import { isReady, startProblemOf } from '../../model/members.ts';
+
+// The parts of watched objects that the reconcile of a cluster reads. Other changes start none: most updates of a pod or Job that
+// starts or ends change only counters and addresses. A reconcile that begins to read another field needs it here too.
+
+/** Everything that was applied. Kubernetes owns the rest. */
+export function ofApplied(object: Stored<KubeObject>): object {
+  const metadata = {
+    ...object.metadata,
+    resourceVersion: undefined,
+    managedFields: undefined,
+    finalizers: undefined,
+  };
+  return { ...object, metadata, status: undefined };
+}
+
+/** Much of the stored status is input for the next reconcile. Messages and the summary of the members are not. */
+export function ofCluster(cluster: Stored<OpenBaoCluster>): object {
+  const { status = {} } = cluster;
+  const summary = { members: undefined, replicas: undefined, leader: undefined, sealed: undefined };
+  const conditions = status.conditions?.map((condition) => ({ ...condition, message: undefined }));
+  return { ...ofApplied(cluster), status: { ...status, ...summary, conditions } };
+}
+
+/** Readiness is read from the pods themselves. */
+export function ofStatefulSet(set: Stored<StatefulSet>): object {
+  const { observedGeneration, updateRevision, replicas } = set.status ?? {};
+  return { ...ofApplied(set), observedGeneration, updateRevision, replicas };
+}
+
+/** The progress of a Job is read from its pod. */
+export function ofJob({ metadata, spec, status }: Stored<Job>): object {
+  const { uid, labels, annotations } = metadata;
+  const conditions = ['Complete', 'Failed', 'Suspended'].filter((type) => isTrue(status?.conditions, type));
+  return { uid, labels, annotations, suspend: spec?.suspend, startTime: status?.startTime, conditions };
+}
+
+/** A container that waits matters only if it has a problem. */
+export function ofPod(pod: Stored<Pod>): object {
+  const { uid, labels, annotations, deletionTimestamp } = pod.metadata;
+  const { phase, reason, conditions, containerStatuses = [] } = pod.status ?? {};
+  const containers = containerStatuses
+    .filter(({ state }) => state?.waiting === undefined)
+    .map(({ name, ready, state, restartCount }) => ({ name, ready, state, restartCount }));
+  const problem = startProblemOf(pod);
+  const isDisrupted = isTrue(conditions, 'DisruptionTarget');
+  return {
+    uid,
+    labels,
+    annotations,
+    deletionTimestamp,
+    phase,
+    reason,
+    containers,
+    problem,
+    isDisrupted,
+    ready: isReady(pod),
+  };
+}
+
+/** A cluster waits for a restore, but does not follow its progress. */
+export function ofRestore({ spec, status }: Stored<OpenBaoRestore>): object {
+  return { cluster: spec?.cluster, phase: status?.phase };
+}

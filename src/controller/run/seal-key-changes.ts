@@ -1,0 +1,66 @@
+import { isExternal, specOf, type OpenBaoCluster } from '../../api/cluster/resource.ts';
+import type { Source } from '../../kube/controller.ts';
+import { Secret } from '../../kube/kinds.ts';
+import { keyOf, type Key, type Stored } from '../../kube/object.ts';
+import { namesOf } from '../../model/names.ts';
+import type { Operator } from '../model/operator.ts';
+
+/** Milliseconds between two reads of a seal key's Secret: the time for which conditions may miss its loss. */
+const POLL_INTERVAL = 60_000;
+
+type Poller = Pick<Operator, 'client' | 'clusters' | 'log'>;
+
+/**
+ * Reports clusters whose static seal key was deleted, replaced or put back. It polls, since a watch would need the permission to
+ * list all Secrets. The first poll of a cluster reports it too: the Secret may have changed since its last reconcile.
+ */
+export function sealKeyChanges(operator: Poller): Source {
+  return {
+    synced: operator.clusters.synced,
+    feed(add) {
+      const stopped = new AbortController();
+      let versions: ReadonlyMap<Key, string> = new Map();
+      const timer = setTimeout(() => {
+        void poll(operator, versions, add, stopped.signal).then((read) => {
+          versions = read;
+          if (!stopped.signal.aborted) timer.refresh();
+        });
+      }, POLL_INTERVAL);
+      return () => {
+        stopped.abort();
+        clearTimeout(timer);
+      };
+    },
+  };
+}
+
+/** Reads one Secret after the other, and returns their resource versions by cluster. Never rejects. */
+async function poll(
+  { client, clusters, log }: Poller,
+  before: ReadonlyMap<Key, string>,
+  add: (key: Key) => void,
+  signal: AbortSignal,
+): Promise<Map<Key, string>> {
+  const versions = new Map<Key, string>();
+  for (const cluster of clusters.list()) {
+    const key = keyOf(cluster.metadata);
+    try {
+      if (!needsSealKey(cluster)) continue;
+      const { namespace, unsealKey: name } = namesOf(cluster);
+      const secret = await client.get(Secret, { namespace, name }, signal);
+      versions.set(key, secret?.metadata.resourceVersion ?? '');
+      if (versions.get(key) !== before.get(key)) add(key);
+    } catch (error) {
+      if (signal.aborted) break;
+      // The reconcile reports an invalid spec or a missing permission.
+      log.debug({ err: error, key }, 'cannot check the seal key');
+    }
+  }
+  return versions;
+}
+
+function needsSealKey(cluster: Stored<OpenBaoCluster>): boolean {
+  return (
+    cluster.status?.initialized === true && !isExternal(cluster) && specOf(cluster).unseal.type === 'static'
+  );
+}

@@ -1,0 +1,56 @@
+import { owns, reconciles, watches, type Source } from '../../kube/controller.ts';
+import type { Informer } from '../../kube/informer.ts';
+import type { Key, KubeObject } from '../../kube/object.ts';
+import { OpenBaoClusters } from '../../model/clusters.ts';
+import type { Operator } from '../model/operator.ts';
+import { ofApplied, ofCluster, ofJob, ofPod, ofRestore, ofStatefulSet } from './relevant.ts';
+import { sealKeyChanges } from './seal-key-changes.ts';
+
+/** Milliseconds for which changes are collected: a pod, its Job and its StatefulSet change together. */
+const BATCH_WINDOW = 250;
+
+/**
+ * The changes that start the reconcile of a cluster.
+ * @param applied informers for the objects that clusters own, except StatefulSets
+ */
+export function clusterSource(operator: Operator, applied: readonly Informer<KubeObject>[]): Source {
+  const { clusters, statefulSets, pods, jobs, claims, restores } = operator;
+  return batched([
+    reconciles(clusters, ofCluster),
+    ...applied.map((informer) => owns(informer, OpenBaoClusters, ofApplied)),
+    owns(statefulSets, OpenBaoClusters, ofStatefulSet),
+    watches(pods, clusterOf, ofPod),
+    watches(jobs, clusterOf, ofJob),
+    watches(claims, clusterOf, ({ metadata }) => metadata.uid),
+    watches(restores, ({ metadata, spec }) => [`${metadata.namespace}/${spec?.cluster ?? ''}`], ofRestore),
+    sealKeyChanges(operator),
+  ]);
+}
+
+/** Joins sources into one that reports a key {@link BATCH_WINDOW} after its first change, once for all changes until then. */
+export function batched(sources: readonly Source[]): Source {
+  return {
+    synced: Promise.all(sources.map(({ synced }) => synced)).then(() => undefined),
+    feed(add) {
+      const timers = new Map<Key, NodeJS.Timeout>();
+      const flush = (key: Key): void => {
+        timers.delete(key);
+        add(key);
+      };
+      const collect = (key: Key): void => {
+        if (!timers.has(key)) timers.set(key, setTimeout(flush, BATCH_WINDOW, key));
+      };
+      const stops = sources.map(({ feed }) => feed(collect));
+      return () => {
+        for (const stop of stops) stop();
+        for (const timer of timers.values()) clearTimeout(timer);
+      };
+    },
+  };
+}
+
+/** The cluster that an object belongs to, by its label: its owner is a StatefulSet, Job or CronJob. */
+function clusterOf({ metadata }: KubeObject): Key[] {
+  const name = metadata?.labels?.['app.kubernetes.io/instance'];
+  return name === undefined ? [] : [`${metadata?.namespace ?? ''}/${name}`];
+}
