@@ -174,7 +174,7 @@ const unusableSecret = z.object({
   missingKeys: z.array(z.string()).optional().describe('Keys that it lacks.'),
 });
 
-/** A Secret that is missing or has the wrong keys. */
+/** A Secret that is missing or has the wrong content. */
 export type UnusableSecret = z.output<typeof unusableSecret>;
 
 /** `status` of an OpenBaoCluster. */
@@ -198,7 +198,7 @@ export const clusterStatusSchema = z.object({
   unusableSecrets: z
     .array(unusableSecret)
     .optional()
-    .describe('Secrets of backups or of the seal key that are missing or have the wrong keys.'),
+    .describe('Secrets of backups or of the seal key that are missing or have the wrong content.'),
   backup: backup.optional().describe('State of the backups.'),
   upgrade: upgrade.optional().describe('Current or last upgrade.'),
 });

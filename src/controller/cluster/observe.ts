@@ -17,7 +17,7 @@ import { readServerStates } from './external/servers.ts';
 import { checkMissingPods, type MissingPods } from './missing-pods.ts';
 import type { Mode } from './mode.ts';
 import { withRaftIndexes } from './quorum.ts';
-import { hasData } from './seal-key.ts';
+import { hasData, SealKeyFailure } from './seal-key.ts';
 import { checkCertificates } from './served-certificate.ts';
 import { observeSetUp, type SetUp } from './set-up.ts';
 
@@ -70,7 +70,10 @@ export async function observe(
   const { backup } = ctx.spec;
   const hasBackups = backup !== undefined && (servers.isSetUp || mode.name === 'running');
   const backups = hasBackups ? await observeBackups(ctx, backup) : undefined;
-  const unusableSecrets = [...(backups?.secrets.unusable ?? []), ...(await unusableSealKey(ctx, sealKeys))];
+  const unusableSecrets = [
+    ...(backups?.secrets.unusable ?? []),
+    ...(await unusableSealKey(ctx, mode, sealKeys)),
+  ];
   return { ...servers, mode, secrets, sealKeys, unusableSecrets, backups };
 }
 
@@ -133,9 +136,11 @@ async function readKubernetesApi({
   return { called, endpoints };
 }
 
-async function unusableSealKey(ctx: ReadContext, { state }: SealKeys): Promise<UnusableSecret[]> {
-  if (state !== 'missing' || !hasData(ctx)) return [];
+async function unusableSealKey(ctx: ReadContext, mode: Mode, { state }: SealKeys): Promise<UnusableSecret[]> {
+  const isMissing = state === 'missing' && hasData(ctx);
+  const isWrong = mode.name === 'stalled' && mode.failure instanceof SealKeyFailure;
+  if (!isMissing && !isWrong) return [];
   const name = ctx.names.unsealKey;
   const exists = (await ctx.secrets.get(name)) !== undefined;
-  return [{ field: 'spec.unseal', name, exists, missingKeys: [UNSEAL_KEY_FILE] }];
+  return [{ field: 'spec.unseal', name, exists, ...(isMissing && { missingKeys: [UNSEAL_KEY_FILE] }) }];
 }

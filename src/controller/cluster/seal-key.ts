@@ -16,6 +16,13 @@ import { PATHS, RESTART_ON, restartOnIn } from '../../model/server-pod.ts';
 
 const GUIDE = 'The manual shows how under "The Secret holds another seal key"';
 
+/** The Secret does not have a seal key that the data needs. */
+export class SealKeyFailure extends Failure {
+  constructor(message: string, details: { readonly hint: string }) {
+    super('config', message, details);
+  }
+}
+
 /**
  * Verifies that members which start from now on can open the data. It only reads.
  * @param id of the key in the Secret
@@ -55,8 +62,7 @@ export function hasData(ctx: ReadContext): boolean {
 
 /** The error for a cluster that has data and no seal key. */
 export function lostKeyFailure({ names }: ReadContext): Failure {
-  return new Failure(
-    'config',
+  return new SealKeyFailure(
     `Secret ${names.unsealKey} with the seal key is missing, and members cannot unseal without it`,
     {
       hint:
@@ -91,7 +97,7 @@ function missingKeyFailure(
   const missing = needed.filter((key) => !ids.includes(key)).join(' and ');
   const verb = needed.length === 1 ? 'needs' : 'may need';
   const message = `Secret ${names.unsealKey} holds the key ${ids.join(' and ')}, and the data ${verb} ${missing}`;
-  return new Failure('config', message, {
+  return new SealKeyFailure(message, {
     hint:
       `Restore ${missing}, and restart no member before that: running members may have the only copy. ${GUIDE}. If you are changing ` +
       `the key, keep ${missing} as previous_key in spec.unseal.config until a backup shows that the data does not need it: see ` +
@@ -149,8 +155,7 @@ async function keysOfMembers(ctx: ReadContext, secret: Stored<Secret>, id: strin
     return withPrevious(id);
   if (configured.length > 0 && serving.some((pod) => isConfigured(ctx, pod))) return configured.toReversed();
   if (current === id && (await ctx.openbao.knowsSealKey())) return withPrevious(id);
-  throw new Failure(
-    'config',
+  throw new SealKeyFailure(
     `Secret ${ctx.names.unsealKey} has changed, and OpenBao cannot confirm that its key ${id} is the right one`,
     { hint: `Compare it with the key of the running members before you restart any. ${GUIDE}` },
   );

@@ -2,6 +2,7 @@ import pino from 'pino';
 import { API_VERSION, type OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { DEFAULT_OPENBAO_VERSION } from '../../api/cluster/spec.ts';
 import { Applier } from '../../kube/apply.ts';
+import type { EventDetails } from '../../kube/events.ts';
 import { KubeFailure } from '../../kube/failure.ts';
 import { Job, PersistentVolumeClaim, Pod, Secret, StatefulSet } from '../../kube/kinds.ts';
 import {
@@ -35,6 +36,8 @@ const EARLIER = '2026-12-18T09:00:00Z';
 export class MemoryKube {
   /** Writes that succeed from now on; those after them are refused. */
   writesLeft = Infinity;
+  /** The events that the operator has recorded. */
+  readonly events: EventDetails[] = [];
   readonly operator: Operator;
   /** The OpenBao of the cluster, whose members do not answer unless a test puts them there. */
   readonly openbao = new MemoryOpenBao();
@@ -71,7 +74,7 @@ export class MemoryKube {
       claims: informer(PersistentVolumeClaim),
       restores: informer(OpenBaoRestores),
       jobs: informer(Job),
-      events: { record: () => undefined },
+      events: { record: (_object: unknown, event: EventDetails) => this.events.push(event) },
       connect: (target: OpenBaoTarget) => new OpenBaoClient(this.operator, target, this.openbao.standIn),
       maintenanceSchedule: new MaintenanceSchedule(),
       progressDeadline: new ProgressDeadline(),
@@ -187,7 +190,13 @@ export class MemoryKube {
       patch: write,
       applyFinalizers: (kind: Kind<KubeObject>, { metadata }: Stored<KubeObject>, finalizers: string[]) =>
         write(kind, metadata, { metadata: { finalizers } }),
-      applyStatus: (kind: Kind<KubeObject>, ref: Ref, status: object) => write(kind, ref, { status }),
+      // An apply removes the fields that it leaves out.
+      applyStatus: (kind: Kind<KubeObject>, ref: Ref, status: object) => {
+        this.#count();
+        return Promise.resolve(
+          this.put(kind, { metadata: ref, ...find(kind, ref), status } as KubeManifest<KubeObject>),
+        );
+      },
       delete: (kind: Kind<KubeObject>, ref: Ref) => {
         this.#count();
         return Promise.resolve(this.#objects.delete(`${kind.kind} ${keyOf(ref)}`));

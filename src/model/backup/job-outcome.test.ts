@@ -130,3 +130,22 @@ test('a failed init container is quoted, and a native sidecar is not blamed', ()
     hint: expect.stringContaining('spec.backup.rehearsal.image'),
   });
 });
+
+test.each([
+  ['before its Job was resumed has no outcome', '2026-01-02T03:00:07Z', undefined],
+  ['after that has failed', '2026-01-02T02:59:00Z', false],
+])('a run whose pod was deleted %s', (_when, startTime, succeeded) => {
+  const ended = pod('Failed', INTERRUPTED);
+  const deletion = { deletionTimestamp: '2026-01-02T03:00:30Z', deletionGracePeriodSeconds: 30 };
+  const resumed = { ...job({}), status: { startTime, conditions: [{ type: 'Suspended', status: 'False' }] } };
+  const outcome = outcomeOf(resumed, [{ ...ended, metadata: { ...ended.metadata, ...deletion } }], NOW);
+  expect(outcome?.succeeded).toBe(succeeded);
+});
+
+test('a report that the kubelet has truncated is named as such, and not quoted', () => {
+  const message = INTERRUPTED.message.slice(20);
+  expect(outcomeOf(job(FAILED), [pod('Failed', { exitCode: 3, message })], NOW)?.failure).toEqual({
+    code: 'no-report',
+    message: 'the program exited with code 3, and the kubelet truncated its report. See the log of the pod',
+  });
+});

@@ -2,11 +2,12 @@ import { describe, expect, test } from '@jest/globals';
 import { merge, SMALLEST } from '../../../api/testing/examples.ts';
 import { Job, KubeEvent, Pod, Secret } from '../../../kube/kinds.ts';
 import type { BackupStatus } from '../../../model/backup/history.ts';
+import { LIST_BACKUPS } from '../../../model/backup/losses.ts';
 import { targetUrl, TARGET } from '../../../model/backup/target.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { digestOf } from '../../../model/seal-keys.ts';
 import { contextOf } from '../../model/context.ts';
-import { labelsOf } from '../../../model/names.ts';
+import { labelsOf, type Component } from '../../../model/names.ts';
 import { endJob } from '../../testing/end-job.ts';
 import { MemoryKube } from '../../testing/memory-kube.ts';
 
@@ -58,13 +59,10 @@ class Fixture {
     return `${status} ${reason}: ${message}`;
   }
 
-  /** Reconciles after some minutes. The status is replaced, as the API server does, where MemoryKube would merge it. */
+  /** Reconciles after some minutes. */
   async after(minutes: number): Promise<void> {
     const { kube } = this;
     this.#now = new Date(this.#now.getTime() + minutes * 60_000);
-    const applyStatus = (_kind: unknown, _ref: unknown, status: object) =>
-      Promise.resolve(kube.put(OpenBaoClusters, { ...kube.get(OpenBaoClusters, 'bao'), status } as never));
-    Object.assign(kube.operator.client, { applyStatus });
     const { metadata } = kube.get(OpenBaoClusters, 'bao') ?? {};
     if (metadata !== undefined) kube.operator.maintenanceSchedule.record(metadata, this.#now, 3_600_000);
     await kube.reconcile('bao');
@@ -76,7 +74,7 @@ class Fixture {
   }
 
   /** Starts a Job now, as a CronJob does. */
-  begin(component: 'backup' | 'rehearsal'): string {
+  begin(component: Component): string {
     const name = `job-${(this.#jobs += 1)}`;
     const cluster = this.kube.get(OpenBaoClusters, 'bao') as never;
     const { backup } = contextOf(this.kube.operator, cluster, new AbortController().signal).spec;
@@ -90,14 +88,14 @@ class Fixture {
     return name;
   }
 
-  async run(component: 'backup' | 'rehearsal', report: object): Promise<void> {
+  async run(component: Component, report: object): Promise<void> {
     endJob(this.kube, this.begin(component), report);
     await this.after(1);
   }
 
   /** Waits for the next listing, and ends it with a report. */
-  async list(report: object, meanwhile?: () => Promise<void>): Promise<void> {
-    await this.after(66);
+  async list(report: object, meanwhile?: () => Promise<void>, minutes = 66): Promise<void> {
+    await this.after(minutes);
     const job = this.kube.get(Job, 'bao-inventory');
     expect(job?.spec?.template.spec?.containers[0]?.args).toEqual(['list']);
     const metadata = {
@@ -146,6 +144,57 @@ describe.each([
     expect(bao.condition('BackupHealthy')).toMatch(/^False SealKeyMissing/);
     expect(bao.condition('BackupHealthy')).toMatch(message);
     expect(bao.condition('BackupRestorable')).toBe(bao.condition('BackupHealthy'));
+  });
+});
+
+test('the status names the Secrets that are unusable, until they are fixed', async () => {
+  const bao = await Fixture.start();
+  const unusable = async () => {
+    await bao.after(1);
+    return bao.kube.get(OpenBaoClusters, 'bao')?.status?.unusableSecrets;
+  };
+  const sealKey = { field: 'spec.unseal', name: 'bao-unseal-key' };
+  bao.kube.delete(Secret, sealKey.name);
+  expect(await unusable()).toEqual([{ ...sealKey, exists: false, missingKeys: ['key'] }]);
+  bao.kube.putSealKey('bao', 'other');
+  expect(await unusable()).toEqual([{ ...sealKey, exists: true }]);
+  bao.kube.putSealKey('bao');
+  expect(await unusable()).toBeUndefined();
+  bao.kube.put(Secret, { metadata: { name: 's3' }, stringData: { accessKeyId: 'id' } });
+  await bao.change({ spec: { backup: { target: { credentialsSecretRef: { name: 's3' } } } } });
+  const field = 'spec.backup.target.credentialsSecretRef';
+  expect(await unusable()).toEqual([{ field, name: 's3', exists: true, missingKeys: ['secretAccessKey'] }]);
+});
+
+describe('a listing starts at once, and only once,', () => {
+  const failed = (code: string) => (bao: Fixture) =>
+    bao.run('restore', { failure: { code, exitCode: 25, message: 'no' } });
+  const requested = (minutes: number) => (bao: Fixture) => {
+    const time = new Date(bao.kube.operator.now().getTime() + minutes * 60_000).toISOString();
+    return bao.change({ metadata: { annotations: { [LIST_BACKUPS]: time } } });
+  };
+
+  test.each([
+    ['a restore finds no backup', failed('object-missing')],
+    ['a restore finds no bucket', failed('bucket-missing')],
+    ['the annotation requests it', requested(0)],
+  ])('when %s', async (_what, find) => {
+    const bao = await Fixture.start();
+    await find(bao);
+    expect(bao.kube.get(Job, 'bao-inventory')).toBeDefined();
+    await bao.list(bucket([]), undefined, 0);
+    expect(bao.condition('BackupHealthy')).toMatch(/^False BackupMissing/);
+    await bao.after(1);
+    expect(bao.kube.get(Job, 'bao-inventory')).toBeUndefined();
+  });
+
+  test.each([
+    ['a restore fails for another reason', failed('login-refused')],
+    ['the annotation has a time in the future', requested(60)],
+  ])('but not when %s', async (_what, find) => {
+    const bao = await Fixture.start();
+    await find(bao);
+    expect(bao.kube.get(Job, 'bao-inventory')).toBeUndefined();
   });
 });
 
