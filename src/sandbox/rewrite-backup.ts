@@ -3,7 +3,7 @@ import { Failure } from '../base/failure.ts';
 import { parseJson } from '../base/json.ts';
 import { ArchiveVerifier, type VerifiedArchive } from '../snapshot/archive.ts';
 import { StateReader } from '../snapshot/state.ts';
-import { TAR_BLOCK, tarHeader } from '../snapshot/tar-header.ts';
+import { TAR_BLOCK, tarFile, tarHeader } from '../snapshot/tar-header.ts';
 import type { TarListener } from '../snapshot/tar.ts';
 import { EntryPicker, KEY_ENTRIES } from './core-entries.ts';
 
@@ -60,10 +60,6 @@ export function snapshotOf(state: Buffer): Buffer[] {
     ...tarFile('SHA256SUMS', sums),
     Buffer.alloc(2 * TAR_BLOCK),
   ];
-}
-
-function tarFile(name: string, content: Buffer): Buffer[] {
-  return [tarHeader(name, content.length), content, Buffer.alloc(-content.length & (TAR_BLOCK - 1))];
 }
 
 function sumsFile(sums: Iterable<readonly [name: string, sum: string]>): Buffer {

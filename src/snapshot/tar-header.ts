@@ -12,6 +12,11 @@ export function tarHeader(name: string, size: number): Buffer {
   return Buffer.concat([tarBlock(`PaxHeaders.0/${name}`, recordBytes, 'x'), record, tarBlock(name, 0, '0')]);
 }
 
+/** A whole file: header, content and padding. */
+export function tarFile(name: string, content: Buffer): Buffer[] {
+  return [tarHeader(name, content.length), content, Buffer.alloc(-content.length & (TAR_BLOCK - 1))];
+}
+
 /** One tar header; `type` is 0 for a plain file. */
 export function tarBlock(name: string, size: number, type: string): Buffer {
   const block = Buffer.alloc(TAR_BLOCK);
