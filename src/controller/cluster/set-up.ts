@@ -80,13 +80,17 @@ function observeStart({ operator, cluster }: ReadContext, first: First): SetUp {
   const { pod, volume } = first;
   if (isOlderThanCluster(volume, cluster)) return UNDER_WAY;
   const stop: SetUp = { ...UNDER_WAY, next: { action: 'stop', pod } };
-  // The next pod was scheduled just before its volume was deleted. Each now waits for the other.
-  if (isDeleted(volume) && pod.spec?.nodeName !== undefined && !serverOf(pod)?.state?.running) return stop;
+  if (waitsForDeletedVolume(first)) return stop;
   const since = mayHangSince(pod);
   if (since === undefined || !hasRestarted(first) || podDelay(first) > STOP_PERIOD) return UNDER_WAY;
   return operator.now().getTime() - since.getTime() > START_TIMEOUT
     ? stop
     : { ...UNDER_WAY, needsPolling: true };
+}
+
+/** Whether a pod was scheduled just before its volume was deleted. Each then waits for the other. */
+function waitsForDeletedVolume({ pod, volume }: First): boolean {
+  return isDeleted(volume) && pod.spec?.nodeName !== undefined && serverOf(pod)?.state?.running === undefined;
 }
 
 function isOlderThanCluster({ metadata }: First['volume'], cluster: ReadContext['cluster']): boolean {

@@ -57,16 +57,19 @@ export class Scene {
     kube.put(OpenBaoRestores, { ...object, spec: { cluster: 'bao', ...wanted } } as OpenBaoRestore);
   }
 
+  /** The restore as it is stored now. */
   get restore(): Stored<OpenBaoRestore> {
     const restore = this.kube.get(OpenBaoRestores, 'undo');
     if (restore === undefined) throw new Error('the restore is gone');
     return restore;
   }
 
+  /** Its status. */
   get status(): RestoreStatus {
     return this.restore.status ?? {};
   }
 
+  /** The operator's clock, `minutes` after the start. */
   get now(): Date {
     return new Date(this.kube.operator.now().getTime() + this.minutes * 60_000);
   }
