@@ -74,7 +74,7 @@ async function overview(name: string): Promise<Overview> {
   return JSON.parse(stdout) as Overview;
 }
 
-test('backs up, waits for the proof, and then shows a healthy cluster', async () => {
+test('backs up, waits for the verification, and then shows a healthy cluster', async () => {
   await untilCondition(space(), 'bao', { type: 'BackupReady', status: 'True' });
   const { code, stdout, stderr } = await plugin('backup', '--wait', '--output=json');
   expect({ code, stderr }).toEqual({ code: 0, stderr: expect.stringMatching(/: verified, .* in /) });
@@ -83,7 +83,12 @@ test('backs up, waits for the proof, and then shows a healthy cluster', async ()
   expect(status?.backup?.lastSuccess?.kind).toBe('manual');
   await untilCondition(space(), 'bao', { type: 'BackupHealthy', status: 'True' });
 
-  expect(await overview('bao')).toMatchObject({ state: 'healthy', leader: 'bao-0', attention: [] });
+  expect(await overview('bao')).toMatchObject({
+    state: 'healthy',
+    leader: 'bao-0',
+    attention: [],
+    unchecked: [],
+  });
   const shown = await plugin('status');
   expect(shown.stdout).toMatch(/^bao in the namespace \S+: healthy\n/);
   expect(shown.stdout).toContain(key);
@@ -149,14 +154,14 @@ test(
   TIMEOUT,
 );
 
-test('names what differs between two backups', async () => {
+test('shows the differences between two backups', async () => {
   const { status } = await bao().until('has two backups', ({ backup }) => (backup?.count ?? 0) >= 2);
   const first = status?.backup?.recent?.at(-1)?.key ?? '';
   const { stdout } = await pluginAs(await bao().adminToken(), 'compare', first, 'latest');
   expect(stdout).toContain('  + versioned/app/db');
 });
 
-test('examines login and bucket from inside the cluster, prints the policy, and leaves no Job', async () => {
+test('tests login and bucket from inside the cluster, prints the policy, and leaves no Job', async () => {
   const { code, stdout } = await plugin('doctor', 'bao');
   expect({ code, stdout }).toEqual({ code: 0, stdout: expect.stringContaining('"s3:PutObject"') });
   expect(stdout.match(/^ok .*$/gm)).toHaveLength(8);
@@ -164,7 +169,7 @@ test('examines login and bucket from inside the cluster, prints the policy, and 
   expect(jobs.filter(({ metadata }) => metadata.name.includes('doctor'))).toEqual([]);
 });
 
-test('what only reads works for those who may only read, and no Secrets; all else says what is missing', async () => {
+test('read-only commands work for a reader without Secrets; the others name the missing permission', async () => {
   await space().client.create(ServiceAccount, { metadata: { name: 'reader', namespace: space().name } });
   const resources = 'openbaoclusters.openbao.org,openbaorestores.openbao.org,pods,pods/log';
   await space().kubectl('create', 'role', 'reader', '--verb=get,list', `--resource=${resources}`);
@@ -186,7 +191,11 @@ test('what only reads works for those who may only read, and no Secrets; all els
   );
 
   const reader = `--kubeconfig=${kubeconfig}`;
-  expect(await plugin('status', 'bao', reader)).toMatchObject({ code: 0, stderr: '' });
+  expect(await plugin('status', 'bao', reader)).toMatchObject({
+    code: 0,
+    stderr: '',
+    stdout: expect.stringMatching(/Unchecked whether the operator runs[^]*the seal key: you may not read/),
+  });
   expect((await plugin('logs', 'bao', '--from=members', reader)).stdout).toContain('[pod/bao-0/openbao]');
   expect(await plugin('report', 'bao', reader)).toMatchObject({ code: 0, stderr: '' });
   expect(await plugin('backup', 'bao', reader)).toMatchObject({
@@ -202,7 +211,7 @@ test('what only reads works for those who may only read, and no Secrets; all els
 });
 
 test('a report has objects, events and logs, and none of the secrets that were planted', async () => {
-  // What it is set up with counts only at first, and stays readable.
+  // selfInit runs only once, but stays readable in the spec.
   const admin = { name: 'admin', path: 'auth/userpass/users/admin', data: { password: PLANTED.password } };
   await bao().change({ selfInit: { requests: [{ ...admin, operation: 'update' }] } });
   const { code } = await plugin('report', 'bao', '--file=report.tar.gz');
@@ -224,7 +233,7 @@ test('a report has objects, events and logs, and none of the secrets that were p
   for (const secret of secrets) expect(texts.join('\n')).not.toContain(secret);
 });
 
-test('restores the latest backup when --yes says so, and not without a terminal to ask on', async () => {
+test('restores the latest backup with --yes, and refuses without it when there is no terminal', async () => {
   await bao().setSecret('greeting', 'after the backup');
   expect(await plugin('restore', 'bao')).toMatchObject({ code: 2, stderr: expect.stringContaining('--yes') });
   const { code, stderr } = await plugin('restore', 'bao', '--yes', '--wait');
@@ -237,7 +246,7 @@ test('restores the latest backup when --yes says so, and not without a terminal 
   ).not.toBe('after the backup');
 });
 
-test('says what is wrong with a broken cluster, with the command for it', async () => {
+test('shows the problem of a broken cluster, with the command for it', async () => {
   const backup = await s3().backupFrom(space());
   const target = { ...backup.target, credentialsSecretRef: { name: 'nowhere' } };
   await applyCluster(space(), 'secretless', { replicas: 1, backup: { ...backup, target } });

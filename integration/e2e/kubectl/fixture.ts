@@ -124,7 +124,7 @@ function bodyFor(path: string): object {
   }
   if (path.endsWith('/openbaoclusters')) return list(cluster);
   if (path.includes('/cronjobs/')) return { metadata, spec: { jobTemplate } };
-  return /\/(pods|events)$/.test(path) || path.endsWith('/openbaorestores')
+  return /\/(pods|events|deployments)$/.test(path) || path.endsWith('/openbaorestores')
     ? { ...list(), metadata }
     : cluster;
 }

@@ -1,54 +1,65 @@
+import type { Command } from 'commander';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { formatBytes, formatDuration } from '../../base/units.ts';
-import { hasBackup } from '../../model/backup/history.ts';
 import { Job } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
+import { hasBackup } from '../../model/backup/history.ts';
+import { jobFromCronJob } from '../../model/backup/job-from-cron-job.ts';
 import { kubectlCommand, type Access } from '../connection/access.ts';
-import { failureOf, findBackupCronJob, jobFrom, untilEnded } from '../jobs/wait-for-job.ts';
-import { stampOf } from '../render/text.ts';
+import { stampOf } from '../jobs/ad-hoc-job.ts';
+import { failureOf, untilEnded, type Progress } from '../jobs/wait-for-job.ts';
+import { findBackupCronJob } from '../state/cron-jobs.ts';
+import { findCluster } from '../state/find-cluster.ts';
+import { clusterCommand, type Context } from './context.ts';
 
-/** How `backup` is to work. */
-export interface BackupOptions {
-  /** Whether to stay until the backup is verified. */
-  readonly wait: boolean;
-  readonly log: (line: string) => void;
-  readonly signal: AbortSignal;
+/** `kubectl openbao backup`. */
+export function backupCommand({ connect, output, log, signal }: Context): Command {
+  return clusterCommand('backup', 'back up now')
+    .option('--wait', 'wait until the backup is verified, and fail if it is not')
+    .addHelpText(
+      'after',
+      '\nCreates a Job from the CronJob of the cluster. It continues if you stop waiting.',
+    )
+    .action(async (name: string | undefined, { wait = false }: { readonly wait?: boolean }) => {
+      const access = await connect('change');
+      output(await backUpNow(access, await findCluster(access, name), { wait, log, signal }));
+    });
 }
 
-/** What came out of `backup`, for programs. */
-export interface BackupResult {
+/** The JSON output of `backup`. */
+interface BackupResult {
   readonly job: string;
   /** Key of the backup, once it is verified. */
   readonly key?: string;
 }
 
 /**
- * Has the cluster backed up now, by the Job that the schedule would make.
- * @throws {Failure} with the code of the executor when it was waited for and failed
+ * Starts the Job that the schedule would start.
+ * @throws {Failure} with `wait`: that of the executor
  */
-export async function backUpNow(
+async function backUpNow(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
-  { wait, log: tell, signal }: BackupOptions,
+  { wait, log, signal }: Progress & { readonly wait: boolean },
 ): Promise<BackupResult> {
   const cronJob = await findBackupCronJob(access, cluster);
   const { name } = cluster.metadata;
   const job = await access.client.create(
     Job,
-    jobFrom(cronJob, `${name}-manual-${stampOf(new Date())}`),
+    jobFromCronJob(cronJob, `${name}-manual-${stampOf(new Date())}`),
     signal,
   );
   const { name: jobName } = job.metadata;
-  tell(`Job ${jobName}: created`);
+  log(`Job ${jobName}: created`);
   if (!wait) {
-    tell(`Follow it: ${kubectlCommand(access, `openbao logs ${name} --from=backups --follow`)}`);
+    log(`Follow it: ${kubectlCommand(access, `openbao logs ${name} --from=backups --follow`)}`);
     return { job: jobName };
   }
-  const outcome = await untilEnded(access, job, { log: (line) => tell(`Job ${jobName}: ${line}`), signal });
+  const outcome = await untilEnded(access, job, { log, signal });
   const { backup } = outcome.report ?? {};
   if (backup !== undefined) {
     const took = formatDuration(Date.parse(backup.finished) - Date.parse(backup.started));
-    tell(`${backup.key}: verified, ${formatBytes(backup.bytes)} in ${took}`);
+    log(`${backup.key}: verified, ${formatBytes(backup.bytes)} in ${took}`);
   }
   const failure = failureOf(outcome);
   if (failure !== undefined) throw failure;

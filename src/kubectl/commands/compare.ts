@@ -1,26 +1,47 @@
+import { Command } from 'commander';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { readCompared, type Compared } from '../../api/difference.ts';
 import { Failure } from '../../base/failure.ts';
 import type { Stored } from '../../kube/object.ts';
+import { describeCompared } from '../../recovery/describe-compared.ts';
 import type { Access } from '../connection/access.ts';
-import { execInSandboxPod, type Progress } from '../jobs/exec-executor.ts';
-import { withLiveServer } from '../live/session.ts';
+import { execInSandboxPod } from '../jobs/exec-executor.ts';
 import { readPermissions } from '../live/permissions.ts';
+import { withLiveServer } from '../live/session.ts';
+import { findCluster } from '../state/find-cluster.ts';
+import { clusterArgument, type Context } from './context.ts';
 
-/** Who may read this may read all data, so also its names. */
+/** A token that may read snapshots can read all data, and so may see all names. */
 const SNAPSHOT = 'sys/storage/raft/snapshot';
 
+/** `kubectl openbao compare`. */
+export function compareCommand(context: Context): Command {
+  return new Command('compare')
+    .description('show the differences between two backups')
+    .argument('<KEY>', 'key of a backup, or latest')
+    .argument('<KEY>', 'key of the other backup')
+    .addArgument(clusterArgument())
+    .addHelpText(
+      'after',
+      `\nLists the secrets engines, auth methods, policies and secrets that were added (+), removed (-) or changed (~). Values are never shown. Your token needs read on ${SNAPSHOT}.`,
+    )
+    .action(async (one: string, other: string, name: string | undefined) => {
+      const access = await context.connect('change');
+      const compared = await compare(access, await findCluster(access, name), [one, other], context);
+      context.output(compared, () => describeCompared(compared));
+    });
+}
+
 /**
- * Compares two backups by what is in them.
+ * Compares two backups by their contents.
  * @throws {Failure} `server-forbidden` for users who may not see all names
  */
-export async function compare(
+async function compare(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
   keys: readonly [string, string],
-  { process, ...waiting }: Progress & { readonly process: Pick<NodeJS.Process, 'env'> },
+  { process, log, signal }: Context,
 ): Promise<Compared> {
-  const { signal } = waiting;
   await withLiveServer(access, cluster, { env: process.env, signal }, async (live) => {
     const permissions = await readPermissions(live);
     if (await permissions.allow('read', SNAPSHOT)) return;
@@ -28,10 +49,10 @@ export async function compare(
       hint: `Its policy needs: path "${SNAPSHOT}" { capabilities = ["read"] }`,
     });
   });
-  const { compared } = await execInSandboxPod(access, cluster, ['compare', '--', ...keys], waiting);
+  const { compared } = await execInSandboxPod(access, cluster, ['compare', '--', ...keys], { log, signal });
   const found = readCompared(compared);
   if (found !== undefined) return found;
-  throw new Failure('config', 'the backup executor did not send what it found', {
+  throw new Failure('config', 'the backup executor sent no result that this plugin can read', {
     hint: 'It has another version than this plugin: upgrade the older one.',
   });
 }

@@ -1,65 +1,116 @@
 import { expect, test } from '@jest/globals';
-import type { CronJob } from '../../kube/kinds.ts';
-import type { Stored } from '../../kube/object.ts';
-import { adviceOnBucket, checkJob, findingsIn } from './doctor.ts';
+import type { KubeClient } from '../../kube/client.ts';
+import type { Outcome } from '../../model/backup/job-outcome.ts';
+import { overviewOf } from '../diagnosis/overview.ts';
+import type { ClusterState } from '../state/cluster-state.ts';
+import { changedCluster, forbidden, stateOf } from '../testing/states.ts';
+import { describeDoctorResult, doctorResult, requestListing } from './doctor.ts';
 
-const BACKUP = { 'app.kubernetes.io/component': 'backup' };
-const cronJob = {
-  apiVersion: 'batch/v1',
-  kind: 'CronJob',
-  metadata: { name: 'bao-backup', namespace: 'prod', uid: 'cron-1' },
-  spec: {
-    schedule: '0 3 * * *',
-    jobTemplate: {
-      metadata: { labels: BACKUP },
-      spec: {
-        suspend: true,
-        template: {
-          metadata: { labels: BACKUP },
-          spec: {
-            containers: [
-              { name: 'proxy', args: ['serve'] },
-              { name: 'backup', args: ['backup'], env: [{ name: 'BACKUP_BUCKET', value: 'b' }] },
-            ],
-          },
-        },
-      },
-    },
-  },
-} as unknown as Stored<CronJob>;
+const ENDED = '2026-12-20T18:30:00.000Z';
+const lastSuccess = { key: 'b', kind: 'manual', time: '2026-12-20T18:00:00Z', bytes: 1 };
+const backup = { count: 2, lastSuccess, listedTime: lastSuccess.time };
+const cluster = changedCluster({ backup });
 
-test('the Job of a check has the settings of backups, is none of them, and ends by itself', () => {
-  const { metadata, spec } = checkJob(cronJob, 'bao', false);
-  expect(metadata).toMatchObject({
-    namespace: 'prod',
-    name: expect.stringMatching(/^bao-doctor-\d{10}$/),
-    labels: { 'app.kubernetes.io/component': 'by-hand' },
-    ownerReferences: [{ kind: 'CronJob', uid: 'cron-1' }],
-  });
-  expect(spec).toMatchObject({ suspend: false, ttlSecondsAfterFinished: 300, activeDeadlineSeconds: 300 });
-  // Policies of the network know its pod by the label that backups have.
-  expect(spec?.template.metadata?.labels).toEqual(BACKUP);
-  expect(spec?.template.spec?.containers).toMatchObject([
-    { args: ['serve'] },
-    { args: ['check'], env: [{ value: 'b' }] },
-  ]);
+const listing = (...keys: string[]): object => ({
+  findings: [],
+  inventory: { count: keys.length, bytes: 0, newest: keys[0] },
+  recent: keys.map((key) => ({ key })),
 });
+const outcomeOf = (report: object | undefined, failure?: object): Outcome =>
+  ({ job: 'job', ended: new Date(ENDED), report: report && { ...report, failure }, failure }) as Outcome;
+const resultOf = (outcome: Outcome | undefined, more: Partial<ClusterState> = {}) =>
+  doctorResult(stateOf('prod', { cluster, ...more }), outcome);
 
-test('an error is told once, with the findings, or alone where there are none', () => {
-  const error = 'error (store-login): s3://b: wrong key\nCompare it.\n';
-  const findings = 'ok      OpenBao: login: works\nFAILED  store: write: s3://b: wrong key';
-  expect(findingsIn(`${error}${findings}\n`)).toBe(findings);
-  expect(findingsIn(error)).toBe(error.trimEnd());
+test('an error is shown once: with the findings, or alone if there are none', () => {
+  const failure = { code: 'store-login', message: 's3://b: wrong key', hint: 'Compare it.' };
+  // As an older executor reports them: without hints.
+  const findings = [
+    { what: 'OpenBao: login', ok: true, optional: false, says: 'works' },
+    { what: 'store: write', ok: false, optional: false, says: failure.message },
+  ];
+  const result = resultOf(outcomeOf({ findings, policy: 'the policy' }, failure));
+  expect(result.exitCode).toBe(21);
+  const text = describeDoctorResult(result);
+  expect(text).toMatch(
+    /^ok {6}OpenBao: login: works\nFAILED {2}store: write: s3:\/\/b: wrong key\n +Compare it.\n[^]*the policy$/,
+  );
+  expect(text.match(/wrong key/g)).toHaveLength(1);
+  for (const report of [{}, undefined])
+    expect(describeDoctorResult(resultOf(outcomeOf(report, failure)))).toBe(
+      'FAILED  s3://b: wrong key (store-login). Compare it.',
+    );
 });
 
 test('the latest backup of the status has to be in the bucket, if that may be listed', () => {
-  const cluster = { metadata: { name: 'bao' }, status: { backup: { count: 3, lastSuccess: { key: 'b' } } } };
-  const listing = (...keys: string[]) => ({
-    inventory: { count: keys.length, bytes: 0, newest: keys[0] },
-    recent: keys.map((key) => ({ key })),
-  });
-  const adviceFor = (report: object) => adviceOnBucket({ typed: [] }, cluster as never, report as never);
   for (const report of [listing(), listing('a')])
-    expect(adviceFor(report)).toMatchObject([{ commands: ['kubectl openbao backup bao --wait'] }]);
-  for (const report of [listing('b', 'a'), listing('c'), {}]) expect(adviceFor(report)).toEqual([]);
+    expect(resultOf(outcomeOf(report))).toMatchObject({
+      exitCode: 25,
+      attention: [{ commands: ['kubectl openbao backup prod --wait'] }],
+    });
+  for (const report of [listing('b', 'a'), listing('c'), {}])
+    expect(resultOf(outcomeOf(report))).toMatchObject({ exitCode: 0, attention: [] });
+  expect(describeDoctorResult(resultOf(outcomeOf({ findings: [] })))).toContain('not compared');
+});
+
+test('keeps failing after the operator has noticed the loss, until there is a newer backup', () => {
+  const unusable = { reason: 'BackupMissing', backup: 'b' };
+  const noticed = { cluster: changedCluster({ backup: { count: 0, lastSuccess: undefined, unusable } }) };
+  expect(resultOf(outcomeOf(listing()), noticed).exitCode).toBe(25);
+  expect(resultOf(outcomeOf(listing('c')), noticed).exitCode).toBe(0);
+});
+
+test('fails without the seal key, and names a key that it may not read', () => {
+  const outcome = outcomeOf(listing('b', 'a'));
+  expect(resultOf(outcome, { sealKeys: { state: 'missing' } })).toMatchObject({
+    exitCode: 2,
+    attention: [{ says: expect.stringContaining('seal key') }],
+  });
+  const blind = resultOf(outcome, { sealKeys: 'forbidden' });
+  expect(blind.exitCode).toBe(0);
+  expect(describeDoctorResult(blind)).toContain('Unchecked: the seal key');
+});
+
+test('keeps advice that has no command', () => {
+  expect(resultOf(undefined, { operator: { state: 'absent' } }).attention).toHaveLength(1);
+});
+
+/** The patches of the cluster and the log after a check. */
+async function request(outcome: Outcome, respond: () => Promise<unknown> = () => Promise.resolve()) {
+  const patches: { metadata: object }[] = [];
+  const lines: string[] = [];
+  const patch = (_kind: unknown, _ref: unknown, body: { metadata: object }) => (
+    patches.push(body),
+    respond()
+  );
+  const progress = { log: (line: string) => lines.push(line), signal: new AbortController().signal };
+  await requestListing({ client: { patch } as unknown as KubeClient }, cluster, outcome, progress);
+  return { patches, lines };
+}
+
+test.each([
+  ['is empty', outcomeOf(listing())],
+  ['lacks an older backup', outcomeOf(listing('b'))],
+  ['has as many backups, but not the latest', outcomeOf(listing('a', '0'))],
+  ['is gone', outcomeOf({}, { code: 'bucket-missing' })],
+])('if the bucket %s, status is not healthy until the operator has listed it', async (_what, outcome) => {
+  const { patches } = await request(outcome);
+  expect(patches).toEqual([
+    { metadata: { uid: cluster.metadata.uid, annotations: { 'openbao.org/list-backups': ENDED } } },
+  ]);
+  const stateWith = (listedTime: string): string =>
+    overviewOf(
+      stateOf('prod', {
+        cluster: changedCluster({ backup: { ...backup, listedTime } }, patches[0]?.metadata),
+      }),
+    ).state;
+  expect(stateWith(backup.listedTime)).toBe('needs attention');
+  expect(stateWith(ENDED)).toBe('healthy');
+});
+
+test('requests no listing if the status is right, and warns if it may not request one', async () => {
+  for (const report of [listing('b', 'a'), {}])
+    expect((await request(outcomeOf(report))).patches).toEqual([]);
+  expect((await request(outcomeOf(listing()), forbidden)).lines).toEqual([
+    expect.stringContaining('you may not patch'),
+  ]);
 });

@@ -1,122 +1,139 @@
+import type { Command } from 'commander';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { ReportedResult } from '../../api/report.ts';
-import { FAILURES } from '../../base/failure.ts';
-import { parseJson } from '../../base/json.ts';
-import { isMissingFrom } from '../../model/backup/losses.ts';
-import { EXECUTOR } from '../../model/backup/job-failure.ts';
-import { Job, type CronJob } from '../../kube/kinds.ts';
-import type { KubeManifest, Stored } from '../../kube/object.ts';
-import { kubectlCommand, type Access } from '../connection/access.ts';
-import type { Advice } from '../diagnosis/commands-by-reason.ts';
-import { readKubectl } from '../connection/kubectl.ts';
-import { overviewOf } from '../diagnosis/overview.ts';
-import { failureOf, findBackupCronJob, adHocJob, untilEnded } from '../jobs/wait-for-job.ts';
-import { readClusterState, shownSpecOf } from '../state/cluster-state.ts';
-import { describeAdvice } from '../render/status.ts';
-import { stampOf } from '../render/text.ts';
+import { FAILURES, sentence } from '../../base/failure.ts';
+import { isRefusal } from '../../kube/failure.ts';
+import type { Stored } from '../../kube/object.ts';
+import type { Outcome } from '../../model/backup/job-outcome.ts';
+import { LIST_BACKUPS } from '../../model/backup/losses.ts';
+import { OpenBaoClusters } from '../../model/clusters.ts';
+import type { Access } from '../connection/access.ts';
+import { sealKeyProblem } from '../diagnosis/advice-on-data.ts';
+import { adviceOnBucket, contradictsStatus, missingBackup } from '../diagnosis/bucket.ts';
+import { overviewOf, type Unchecked } from '../diagnosis/overview.ts';
+import { adviceSubject, type Advice } from '../diagnosis/subject.ts';
+import { checkJob, runCheck } from '../jobs/check.ts';
+import { failureOf, type Progress } from '../jobs/wait-for-job.ts';
+import { describeAttention, describeUnchecked } from '../render/attention.ts';
+import { describeCheck } from '../render/check.ts';
+import { wrap } from '../render/text.ts';
+import { readClusterState, type ClusterState } from '../state/cluster-state.ts';
+import { findBackupCronJob } from '../state/cron-jobs.ts';
+import { findCluster } from '../state/find-cluster.ts';
+import { shownSpecOf } from '../state/shown-spec.ts';
+import { clusterCommand, operatorNamespaceOption, type Context, type OperatorFlags } from './context.ts';
 
-/** How `doctor` is to work. */
-export interface DoctorOptions {
-  /** Whether the answer is for programs. */
-  readonly json: boolean;
-  readonly log: (line: string) => void;
-  readonly signal: AbortSignal;
-}
-
-/** What `doctor` has found. */
+/** The JSON output of `doctor`. */
 export interface DoctorResult {
-  /** What `backup-executor check` says: its text, or with `json` its report. Undefined where it could not run. */
-  readonly check: unknown;
+  /** The report of `backup-executor check`; undefined if there is none. */
+  readonly check: ReportedResult | undefined;
+  /** Why the Job failed, if it did. */
+  readonly failure: Outcome['failure'];
   readonly exitCode: number;
   readonly attention: readonly Advice[];
+  readonly unchecked: readonly Unchecked[];
 }
 
-/** Milliseconds after which a pod that cannot start is given up. */
-const PATIENCE = 60_000;
-/** Seconds that the check may take, and after which Kubernetes deletes it should we be killed before we do. */
-const SECONDS = 300;
+/** `kubectl openbao doctor`. */
+export function doctorCommand({ connect, output, process, log, signal }: Context): Command {
+  return clusterCommand(
+    'doctor',
+    'test the login, bucket and seal key of backups, and print the smallest policy',
+  )
+    .addOption(operatorNamespaceOption())
+    .addHelpText(
+      'after',
+      '\nRuns a temporary Job, which writes a small object to the bucket and deletes it. Fails if the latest backup or its seal key is gone. If the bucket differs from the status, it annotates the cluster so that the operator lists the bucket again.',
+    )
+    .action(async (name: string | undefined, { operatorNamespace }: OperatorFlags) => {
+      const access = await connect('change');
+      const cluster = await findCluster(access, name);
+      const state = await readClusterState(access, cluster, { operatorNamespace, now: new Date() });
+      const outcome = await checkBackups(access, cluster, { log, signal });
+      const result = doctorResult(state, outcome);
+      output(result, () => describeDoctorResult(result));
+      process.exitCode = result.exitCode;
+      if (outcome !== undefined) await requestListing(access, cluster, outcome, { log, signal });
+    });
+}
 
-/**
- * Tries what backups need from where they run: the login to OpenBao, and each right at the store. It needs a Job for that, which
- * it deletes again.
- * @throws {Failure} when the Job cannot run
- */
-export async function runDoctor(
+/** Undefined without `spec.backup`, and if the pod would wait for a Secret forever. */
+async function checkBackups(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
-  { json, log: tell, signal }: DoctorOptions,
-): Promise<DoctorResult> {
-  const overview = overviewOf(await readClusterState(access, cluster, new Date()));
-  // What only leads here is what follows.
-  const attention = overview.attention.filter(({ commands }) => !commands.every(isDoctor));
-  if (cannotStart(cluster)) return { check: undefined, exitCode: 2, attention };
-  const cronJob = await findBackupCronJob(access, cluster);
-  const { client } = access;
-  const job = await client.create(Job, checkJob(cronJob, cluster.metadata.name, json), signal);
-  const { name, namespace, uid } = job.metadata;
-  try {
-    const outcome = await untilEnded(access, job, {
-      log: (line) => tell(`Job ${name}: ${line}`),
-      signal,
-      startTimeout: PATIENCE,
-    });
-    const log = await readKubectl(
-      ['logs', `job/${name}`, `--container=${EXECUTOR}`, ...access.flags],
-      signal,
-    );
-    const check = json ? parseJson(/^\{$.*?^\}$/ms.exec(log)?.[0] ?? '') : findingsIn(log);
-    const missing = adviceOnBucket(access, cluster, outcome.report ?? {});
-    const exitCode =
-      failureOf(outcome)?.exitCode ?? (missing.length > 0 ? FAILURES['object-missing'].exit : 0);
-    return { check, exitCode, attention: [...missing, ...attention] };
-  } finally {
-    await client.delete(Job, { namespace, name }, { uid });
-  }
-}
-
-/** Compares what the check has listed with the status. */
-export function adviceOnBucket(
-  access: Pick<Access, 'typed'>,
-  { metadata, status }: Stored<OpenBaoCluster>,
-  report: ReportedResult,
-): Advice[] {
-  const { lastSuccess, count = 0 } = status?.backup ?? {};
-  const { count: found = 0, newest = '' } = report.inventory ?? {};
-  // The status does not know a backup that has just replaced it.
-  if (lastSuccess === undefined || newest > lastSuccess.key || !isMissingFrom(report, lastSuccess.key))
-    return [];
-  const says = `The latest backup, ${lastSuccess.key}, is not in the bucket, which has ${found} of ${count}. Back up now, and find out who deleted it.`;
-  return [{ says, commands: [kubectlCommand(access, `openbao backup ${metadata.name} --wait`)] }];
-}
-
-const isDoctor = (command: string): boolean => command.startsWith('kubectl openbao doctor ');
-
-/** The log without the error that its first lines repeat, unless it has nothing else. */
-export function findingsIn(log: string): string {
-  const start = log.search(/^(ok|FAILED) /m);
-  return log.slice(Math.max(0, start)).trimEnd();
-}
-
-/** Whether there is no backup to take the settings from, or its pod would wait for a Secret for ever. */
-function cannotStart(cluster: Stored<OpenBaoCluster>): boolean {
+  progress: Progress,
+): Promise<Outcome | undefined> {
   const { conditions = [] } = cluster.status ?? {};
-  return (
-    shownSpecOf(cluster).backup === undefined || conditions.some(({ reason }) => reason === 'SecretNotUsable')
+  const lacksSecret = conditions.some(({ reason }) => reason === 'SecretNotUsable');
+  if (shownSpecOf(cluster).backup === undefined || lacksSecret) return undefined;
+  return runCheck(
+    access,
+    checkJob(await findBackupCronJob(access, cluster), cluster.metadata.name),
+    progress,
   );
 }
 
-/** The Job of a backup that only tries what backups need. */
-export function checkJob(cronJob: Stored<CronJob>, cluster: string, json: boolean): KubeManifest<Job> {
-  const args = ['check', ...(json ? ['--output=json'] : [])];
-  return adHocJob(cronJob, `${cluster}-doctor-${stampOf(new Date())}`, SECONDS, { args });
+/** Combines the state of a cluster with the outcome of its check. */
+export function doctorResult(state: ClusterState, outcome: Outcome | undefined): DoctorResult {
+  const { attention, unchecked } = overviewOf(state);
+  const { report, failure } = outcome ?? {};
+  return {
+    check: report,
+    failure,
+    exitCode: exitCodeOf(state, outcome),
+    attention: [
+      ...adviceOnBucket(state.cluster, report ?? {}, adviceSubject(state)),
+      ...attention.filter((advice) => !onlySuggestsDoctor(advice)),
+    ],
+    unchecked,
+  };
 }
 
-/** What `doctor` has found, for people. */
-export function describeDoctorResult({ check, attention }: DoctorResult): string {
+function onlySuggestsDoctor({ commands }: Advice): boolean {
+  return commands.length > 0 && commands.every((command) => command.startsWith('kubectl openbao doctor '));
+}
+
+function exitCodeOf(state: ClusterState, outcome: Outcome | undefined): number {
+  if (outcome === undefined) return FAILURES.config.exit;
+  const failure = failureOf(outcome);
+  if (failure !== undefined) return failure.exitCode;
+  if (missingBackup(state.cluster, outcome.report ?? {}) !== undefined)
+    return FAILURES['object-missing'].exit;
+  return sealKeyProblem(state) === undefined ? 0 : FAILURES.config.exit;
+}
+
+/** Has the operator list the bucket now, if the check contradicts the status. `status` is not healthy until it has. */
+export async function requestListing(
+  { client }: Pick<Access, 'client'>,
+  cluster: Stored<OpenBaoCluster>,
+  { report = {}, ended }: Outcome,
+  { log, signal }: Progress,
+): Promise<void> {
+  if (!contradictsStatus(cluster, report)) return;
+  const { namespace, name, uid } = cluster.metadata;
+  // The Job's end is a time of the cluster's clock, like the one that it is compared with.
+  const metadata = { uid, annotations: { [LIST_BACKUPS]: ended.toISOString() } };
+  try {
+    await client.patch(OpenBaoClusters, { namespace, name }, { metadata }, signal);
+    log('The bucket differs from the status: the operator was asked to list it again.');
+  } catch (error) {
+    if (!isRefusal(error, 'Forbidden')) throw error;
+    log(
+      `warning: you may not patch the OpenBaoCluster ${name}, so its status stays wrong until the operator's next listing.`,
+    );
+  }
+}
+
+/** Formats the result for a terminal. */
+export function describeDoctorResult({ check, failure, attention, unchecked }: DoctorResult): string {
+  const withoutFindings =
+    failure === undefined
+      ? 'Login and bucket were not tested: spec.backup is not set, or a Secret that it names is not usable.'
+      : `FAILED  ${sentence(failure)}`;
+  const hasFindings = check !== undefined && (check.findings !== undefined || failure === undefined);
   return [
-    typeof check === 'string'
-      ? check
-      : 'Login and bucket were not tried: spec.backup is not set, or lacks a Secret.',
-    ...(attention.length === 0 ? [] : ['', 'What needs attention', ...attention.map(describeAdvice)]),
+    ...(hasFindings ? describeCheck(check) : [withoutFindings]),
+    ...unchecked.flatMap((what) => ['', wrap(describeUnchecked(what), 11, 'Unchecked:')]),
+    ...describeAttention(attention),
   ].join('\n');
 }

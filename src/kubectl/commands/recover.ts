@@ -1,21 +1,21 @@
-import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
-import { createOneTimeKey } from '../../recovery/envelope.ts';
-import { apiPath, folderPath, secretPath } from '../../recovery/kv-path.ts';
-import { type Miss, type RecoveredSecret, type RecoveredVersion } from '../../api/recovered.ts';
-import { chooseVersion, describeKeys, describeSecret } from '../../recovery/versions.ts';
+import { Command } from 'commander';
+import type { Miss, RecoveredSecret, RecoveredVersion } from '../../api/recovered.ts';
 import { Failure } from '../../base/failure.ts';
 import { parseTime } from '../../base/parse-time.ts';
 import { writePrivateFile } from '../../base/private-file.ts';
 import { confirm } from '../../base/prompt.ts';
-import type { Stored } from '../../kube/object.ts';
-import type { Access } from '../connection/access.ts';
-import { execInSandboxPod, type Progress } from '../jobs/exec-executor.ts';
+import { createOneTimeKey } from '../../recovery/envelope.ts';
+import { apiPath, folderPath, secretPath } from '../../recovery/kv-path.ts';
+import { chooseVersion, describeKeys, describeSecret } from '../../recovery/versions.ts';
+import { execInSandboxPod } from '../jobs/exec-executor.ts';
+import { failureFrom, type Progress } from '../jobs/wait-for-job.ts';
 import { liveLocation, readCurrent, writeBack, writeMetadata, type CurrentSecret } from '../live/kv.ts';
-import { withLiveServer, type LiveServer } from '../live/session.ts';
 import { readPermissions, type Permissions } from '../live/permissions.ts';
-import { failureFrom } from '../jobs/wait-for-job.ts';
+import { withLiveServer, type LiveServer } from '../live/session.ts';
+import { findCluster } from '../state/find-cluster.ts';
+import { clusterArgument, type Context } from './context.ts';
 
-/** What is to be brought back, and where to. */
+/** The flags of `recover`. */
 export interface RecoverOptions {
   readonly before?: string;
   readonly backup?: string;
@@ -24,7 +24,7 @@ export interface RecoverOptions {
   readonly yes?: boolean;
 }
 
-/** What came out of `recover`, for programs: no values. */
+/** The JSON output of `recover`. It has no values. */
 export interface Recovered extends Omit<
   RecoveredSecret,
   'versions' | 'metadata' | 'mountId' | 'mountRequiresCas' | 'name'
@@ -47,25 +47,40 @@ export interface BackupSource {
   readonly lastGood?: string | undefined;
 }
 
-/** Brings one secret back from a backup, with the user's own token. The token goes to the live server only. */
-export function recover(
-  access: Access,
-  cluster: Stored<OpenBaoCluster>,
-  options: RecoverOptions & { readonly path: string },
-  terminal: Terminal,
-): Promise<Recovered> {
-  const { process, signal } = terminal;
-  const source: BackupSource = {
-    runExecutor: (args) => execInSandboxPod(access, cluster, args, terminal),
-    lastGood: cluster.status?.backup?.retentionHeld?.lastGood,
-  };
-  return withLiveServer(access, cluster, { env: process.env, signal }, (live) =>
-    recoverInto(live, source, options, terminal),
-  );
+/** `kubectl openbao recover`. The user's token goes to the live server only. */
+export function recoverCommand({ connect, output, process, log, signal }: Context): Command {
+  return new Command('recover')
+    .description('recover one secret from a backup')
+    .argument('<PATH>', 'path of the secret, as for bao kv get')
+    .addArgument(clusterArgument())
+    .option(
+      '--before <time>',
+      'use a backup from before a time, such as 2026-12-18T09:30:00Z; default: the latest',
+    )
+    .option('--backup <key>', 'use this backup')
+    .option('--secret-version <number>', 'version to recover; default: the latest in the backup')
+    .option('--file <path>', 'write its values to a new JSON file instead of OpenBao')
+    .option('--yes', 'do not ask for confirmation')
+    .addHelpText(
+      'after',
+      '\nShows the versions in the backup, without their values, and asks before it writes one to the running OpenBao. Uses your own token: that of bao login, or BAO_TOKEN. Needs spec.backup.rehearsal, which defines the pod that opens a backup.',
+    )
+    .action(async (path: string, name: string | undefined, options: RecoverOptions) => {
+      const access = await connect('change');
+      const cluster = await findCluster(access, name);
+      const source: BackupSource = {
+        runExecutor: (args) => execInSandboxPod(access, cluster, args, { log, signal }),
+        lastGood: cluster.status?.backup?.retentionHeld?.lastGood,
+      };
+      const result = await withLiveServer(access, cluster, { env: process.env, signal }, (live) =>
+        recoverInto(live, source, { ...options, path }, { process, log, signal }),
+      );
+      output(result);
+    });
 }
 
 /**
- * The work of {@link recover}. Nothing of the backup is shown before the live server has said that the token may read it.
+ * Recovers one secret. Nothing of the backup is shown until the live server confirms that the token may read it.
  * @throws {Failure} `server-forbidden` if it may not, whether or not the backup has the secret
  */
 export async function recoverInto(
@@ -93,7 +108,7 @@ export async function recoverInto(
   await permissions.requireRead(apiPath(await liveLocation(live, secret), 'data'), path);
   terminal.log(`\n${describeSecret(secret)}`);
   const version = chooseVersion(secret, options.secretVersion);
-  const written = await bringBack({ live, permissions }, secret, version, { ...options, ...terminal });
+  const written = await writeVersion({ live, permissions }, secret, version, { ...options, ...terminal });
   const { namespace, mount, engine, backup, made, damaged, destroyedVersion } = secret;
   const versions = secret.versions.map(({ data, ...one }) => ({ ...one, keys: Object.keys(data) }));
   return { path, namespace, mount, engine, backup, made, damaged, destroyedVersion, versions, written };
@@ -116,7 +131,7 @@ async function withLivePaths(live: LiveServer, miss: Miss): Promise<Miss> {
   return { ...miss, readPath: apiPath(location, 'data'), listPath };
 }
 
-/** As much of a miss as the token may know. */
+/** The failure for a miss, with only the details that the token may see. */
 async function failureFor(
   { failure, readPath, listPath }: Miss,
   path: string,
@@ -135,39 +150,39 @@ interface Session {
   readonly permissions: Permissions;
 }
 
-async function bringBack(
+async function writeVersion(
   session: Session,
   secret: RecoveredSecret,
   version: RecoveredVersion,
-  { file, yes, process, log: tell, signal }: RecoverOptions & Terminal,
+  { file, yes, process, log, signal }: RecoverOptions & Terminal,
 ): Promise<boolean> {
   const { live } = session;
   const name = version.version === undefined ? 'the value in the backup' : `version ${version.version}`;
   const settings = Object.keys(secret.metadata).join(', ');
   if (file !== undefined) {
     writePrivateFile(file, version.data);
-    tell(`\n${file}: has ${name}${settings && `, but not its metadata (${settings})`}`);
+    log(`\n${file}: has ${name}${settings && `, but not its metadata (${settings})`}`);
     return true;
   }
   const current = await readCurrent(live, secret);
-  tell(`\nOpenBao: ${live.node.address}\n${describeCurrent(current)}`);
+  log(`\nOpenBao: ${live.node.address}\n${describeCurrent(current)}`);
   if (yes !== true) {
     if (!process.stdin.isTTY) {
-      tell(`Nothing was written. To bring ${name} back, add --yes; to get its values, --file.`);
+      log(`Nothing was written. To bring ${name} back, add --yes; to get its values, --file.`);
       return false;
     }
     const asks = `Type yes to make ${name} the latest one there`;
     await confirm({ prompt: asks, expected: 'yes', otherwise: 'nothing was written' }, process, signal);
   }
   if (current.version === 0 && settings !== '')
-    tell(`Its metadata (${settings}) ${await bringMetadataBack(session, secret)}`);
+    log(`Its metadata (${settings}) ${await restoreMetadata(session, secret)}`);
   const made = await writeBack(live, secret, version, current);
-  tell(`${secret.path}: ${name} is back${made === undefined ? '' : ` as version ${made}`}`);
+  log(`${secret.path}: ${name} is back${made === undefined ? '' : ` as version ${made}`}`);
   return true;
 }
 
-/** @returns what became of the metadata, as the end of a sentence */
-async function bringMetadataBack({ live, permissions }: Session, secret: RecoveredSecret): Promise<string> {
+/** @returns the result, as the end of a sentence */
+async function restoreMetadata({ live, permissions }: Session, secret: RecoveredSecret): Promise<string> {
   const dataPath = apiPath(secret, 'data');
   // Do not leave metadata behind for a secret that cannot be written.
   if (!(await permissions.allow('create', dataPath)))

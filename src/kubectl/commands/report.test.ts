@@ -1,8 +1,12 @@
+import { execFileSync } from 'node:child_process';
+import { mkdtempDisposableSync, readFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { Stored } from '../../kube/object.ts';
 import type { Reader } from '../connection/access.ts';
-import { collectReport } from './report.ts';
+import { collectReport, writeReport } from './report.ts';
 
 const metadata = (name: string, labels = {}): object => ({
   ...{ name, namespace: 'prod', labels, creationTimestamp: '2026-12-18T09:00:00Z' },
@@ -39,9 +43,22 @@ test('has the events of its cluster, and not those of other programs in the name
   expect(events.match(/about \S+/g)).toEqual(['about bao', 'about bao-0', 'about data-bao-0']);
 });
 
-test('has no logs of servers that others run, whose pods are not known', async () => {
+test('has no logs of external servers, whose pods are unknown', async () => {
   expect(await reportOn({})).toHaveProperty(['members.log']);
   const files = await reportOn({ external: { addresses: ['http://openbao-internal:8200'] } });
   expect(files).not.toHaveProperty(['members.log']);
   expect(files).toHaveProperty(['backups.log']);
+});
+
+test('tar reads the archive, and a missing folder is reported', async () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'report-'));
+  const files = { 'empty.log': '', 'block.txt': 'x'.repeat(512), 'status.txt': 'ü🔑\n'.repeat(100) };
+  await writeReport(join(folder.path, 'report.tar.gz'), files);
+  execFileSync('tar', ['-xzf', 'report.tar.gz'], { cwd: folder.path });
+  for (const [name, text] of Object.entries(files))
+    expect(readFileSync(join(folder.path, 'openbao-report', name), 'utf8')).toBe(text);
+  await expect(writeReport(join(folder.path, 'nowhere/a'), files)).rejects.toMatchObject({
+    code: 'config',
+    hint: expect.stringContaining('--file'),
+  });
 });

@@ -1,12 +1,8 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { dirname, join, resolve } from 'node:path';
+import { writeFile } from 'node:fs/promises';
 import type { CoreV1Event } from '@kubernetes/client-node';
+import type { Command } from 'commander';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { Failure, messageOf } from '../../base/failure.ts';
-import { OpenBaoRestores } from '../../model/restores.ts';
 import {
   CronJob,
   Deployment,
@@ -19,14 +15,57 @@ import {
   StatefulSet,
 } from '../../kube/kinds.ts';
 import type { Kind, KubeObject, Stored, Wire } from '../../kube/object.ts';
-import { CoreEvent, listIfAllowed, type Access, type Reader } from '../connection/access.ts';
-import { logCommand, sourcesOf } from '../state/log-selection.ts';
+import { OpenBaoRestores } from '../../model/restores.ts';
+import type { Access, Reader } from '../connection/access.ts';
+import { readKubectl } from '../connection/kubectl.ts';
 import { overviewOf } from '../diagnosis/overview.ts';
 import { Redactor } from '../redaction/redact.ts';
-import { readClusterState } from '../state/cluster-state.ts';
+import { archiveOf } from '../render/archive.ts';
 import { describeCluster } from '../render/status.ts';
+import { readClusterState } from '../state/cluster-state.ts';
+import { findCluster } from '../state/find-cluster.ts';
+import { CoreEvent, listIfAllowed } from '../state/if-allowed.ts';
+import { logCommand, sourcesOf } from '../state/log-selection.ts';
+import { clusterCommand, operatorNamespaceOption, type Context, type OperatorFlags } from './context.ts';
 
-/** What a report has of the namespace. Never Secrets, nor ConfigMaps, whose texts may hold anything. */
+/** `kubectl openbao report`. */
+export function reportCommand({ connect, print, version, signal }: Context): Command {
+  return clusterCommand('report', 'collect an archive for a bug report, without secrets')
+    .option('--file <path>', 'archive to write; default: openbao-report-CLUSTER.tar.gz')
+    .addOption(operatorNamespaceOption())
+    .addHelpText(
+      'after',
+      '\nContains specs, statuses, events and logs. Secrets are left out, and values that look like one are redacted. Review it before you publish it.',
+    )
+    .action(async (name: string | undefined, options: OperatorFlags & { readonly file?: string }) => {
+      const access = await connect('read');
+      const cluster = await findCluster(access, name);
+      const { file = `openbao-report-${cluster.metadata.name}.tar.gz`, operatorNamespace } = options;
+      const files = await collectReport({
+        ...{ access, cluster, operatorNamespace, version, now: new Date() },
+        kubectl: (args) => readKubectl(args, signal),
+      });
+      await writeReport(file, files);
+      print(`${file}: ${Object.keys(files).join(', ')}`);
+    });
+}
+
+/**
+ * Writes the files of a report as a tar.gz.
+ * @throws {Failure} `config` if the file cannot be written
+ */
+export async function writeReport(path: string, files: Readonly<Record<string, string>>): Promise<void> {
+  try {
+    await writeFile(path, archiveOf('openbao-report', files));
+  } catch (error) {
+    throw new Failure('config', `${path}: the archive could not be written: ${messageOf(error)}`, {
+      hint: 'Use --file to choose a path in an existing folder that you may write to.',
+      cause: error,
+    });
+  }
+}
+
+/** The kinds in a report. Never Secrets, nor ConfigMaps, which may contain anything. */
 const KINDS: readonly Kind<KubeObject>[] = [
   OpenBaoRestores,
   StatefulSet,
@@ -42,36 +81,36 @@ const KINDS: readonly Kind<KubeObject>[] = [
 /** Lines of each log. */
 const LINES = '5000';
 
-/** What a report is made with. */
+/** The input of {@link collectReport}. */
 export interface ReportInput {
   readonly access: Access<Reader>;
   readonly cluster: Stored<OpenBaoCluster>;
   readonly operatorNamespace: string;
   readonly version: string;
   readonly now: Date;
-  /** Runs kubectl and gives what it prints. */
+  /** Runs kubectl and returns its output. */
   readonly kubectl: (args: readonly string[]) => Promise<string>;
 }
 
-/** The files of a report by their names: what the cluster is, what has happened, and logs, all without secrets. */
+/** Collects the files of a report by name: objects, events and logs, all redacted. */
 export async function collectReport(input: ReportInput): Promise<Record<string, string>> {
   const { access, cluster, operatorNamespace, version, now, kubectl } = input;
   const { name, namespace } = cluster.metadata;
-  const there = { client: access.client, namespace };
+  const scope = { client: access.client, namespace };
   const missing: string[] = [];
   const objects = await Promise.all(
     KINDS.map(
       async (kind) =>
         [
           kind.plural,
-          (await listIfAllowed(there, kind, missing)).filter((object) => concerns(object, name)),
+          (await listIfAllowed(scope, kind, missing)).filter((object) => concerns(object, name)),
         ] as const,
     ),
   );
-  const operator = await listIfAllowed({ ...there, namespace: operatorNamespace }, Deployment, missing);
+  const operator = await listIfAllowed({ ...scope, namespace: operatorNamespace }, Deployment, missing);
   const known = new Set(objects.flatMap(([, items]) => items.map((item) => item.metadata.name)));
   // Pods that are gone have events too: their names begin with that of the cluster.
-  const events = (await listIfAllowed(there, CoreEvent, missing)).filter(
+  const events = (await listIfAllowed(scope, CoreEvent, missing)).filter(
     ({ involvedObject: { name: about = '' } }) =>
       about === name || about.startsWith(`${name}-`) || known.has(about),
   );
@@ -86,7 +125,7 @@ export async function collectReport(input: ReportInput): Promise<Record<string, 
 
   const redactor = new Redactor();
   redactor.learn([cluster, objects, operator]);
-  const overview = overviewOf(await readClusterState(access, cluster, now));
+  const overview = overviewOf(await readClusterState(access, cluster, { operatorNamespace, now }));
   const files = [
     ['status.txt', redactor.text(describeCluster(overview, now))],
     ['versions.json', redactor.json({ plugin: version, kubernetes })],
@@ -119,31 +158,4 @@ function describeEvents(events: readonly Stored<Wire<CoreV1Event>>[]): string {
     })
     .toSorted()
     .join('\n');
-}
-
-/**
- * Writes files as one archive that `tar` reads.
- * @param path of the archive; its folder has to be there
- * @throws {Failure} `config` when it cannot be written
- */
-export async function writeArchive(path: string, files: Readonly<Record<string, string>>): Promise<void> {
-  const folder = 'openbao-report';
-  const scratch = await mkdtemp(join(tmpdir(), 'openbao-'));
-  try {
-    await mkdir(join(scratch, folder));
-    for (const [name, text] of Object.entries(files)) await writeFile(join(scratch, folder, name), text);
-    const tar = spawn('tar', ['-czf', resolve(path), '-C', scratch, folder], {
-      stdio: ['ignore', 'ignore', 'pipe'],
-    });
-    const errors: Buffer[] = [];
-    tar.stderr.on('data', (chunk: Buffer) => errors.push(chunk));
-    const [code] = (await once(tar, 'close')) as [number];
-    if (code !== 0) throw new Error(Buffer.concat(errors).toString().trim());
-  } catch (error) {
-    throw new Failure('config', `${path}: the archive could not be written: ${messageOf(error)}`, {
-      hint: `Choose a file in a folder that you may write with --file; ${dirname(resolve(path))} has to be there, and the program tar.`,
-    });
-  } finally {
-    await rm(scratch, { recursive: true });
-  }
 }

@@ -1,7 +1,8 @@
 import { expect, test } from '@jest/globals';
 import type { BackupMade } from '../../model/backup/history.ts';
 import { chooseBackup } from '../state/choose-backup.ts';
-import { describeRestore, requireLogin } from './restore.ts';
+import { describeRestore } from '../render/restore.ts';
+import { requireLogin } from './restore.ts';
 
 const made = (day: number): BackupMade => ({
   key: `prod/bao/${day}.snap`,
@@ -26,8 +27,8 @@ test.each([
     { before: '2026-12-01' },
     { source: { before: '2026-12-01T00:00:00.000Z' }, known: undefined },
   ],
-])('takes %s', (_what, wish, choice) => {
-  expect(chooseBackup({ status }, wish)).toEqual(choice);
+])('takes %s', (_what, selector, choice) => {
+  expect(chooseBackup({ status }, selector)).toEqual(choice);
 });
 
 test('never takes what was saved before a restore, unless it is named', () => {
@@ -38,7 +39,7 @@ test('never takes what was saved before a restore, unless it is named', () => {
   expect(chooseBackup({ status: after }, { backup: replaced.key }).known).toBe(replaced);
 });
 
-test('refuses a key together with a time, which would count for nothing', () => {
+test('refuses a key together with a time, which would have no effect', () => {
   expect(() => chooseBackup({ status }, { backup: older.key, before: '2026-12-18' })).toThrow('--before');
 });
 
@@ -46,7 +47,7 @@ test('leaves the choice to the operator where the status knows no backup', () =>
   expect(chooseBackup({ status: {} }, {})).toEqual({ source: {}, known: undefined });
 });
 
-test('refuses what is no time', () => {
+test('refuses an invalid time', () => {
   expect(() => chooseBackup({ status }, { before: 'friday' })).toThrow('--before: "friday" is not a time');
 });
 
@@ -97,4 +98,32 @@ test("takes the predecessor's latest backup while the cluster has none of its ow
   expect(chooseBackup({ status: { backup: { predecessor } } }, {}).source).toEqual({
     key: predecessor.backup,
   });
+});
+
+test.each([
+  ['an empty bucket', { count: 0, recent: [] }, {}],
+  ['an empty bucket and a time', { count: 0 }, { before: '2026-12-18' }],
+  ['only a backup from before a restore', { count: 1, recent: [{ ...newest, kind: 'pre-restore' }] }, {}],
+  ['a time before all backups', { count: 2, ...status.backup }, { before: '2026-12-01' }],
+])('with %s, refuses unless a key is given', (_what, backup, selector) => {
+  const cluster = { status: { backup } };
+  expect(() => chooseBackup(cluster, selector)).toThrow(
+    expect.objectContaining({ code: 'config', message: expect.stringContaining('the bucket had no backup') }),
+  );
+  expect(chooseBackup(cluster, { backup: 'x' }).source).toEqual({ key: 'x' });
+});
+
+test('leaves the choice to the operator if the bucket has more backups than the status lists', () => {
+  expect(chooseBackup(withStatus({ count: 3 }), { before: '2026-12-01' }).source).toHaveProperty('before');
+});
+
+test.each([
+  [{}, 'a newer backup, lost.snap, is gone from the bucket'],
+  [{ backup: 'lost.snap' }, 'it is gone from the bucket'],
+])('with %j, warns that the latest backup is missing', (selector, warning) => {
+  const unusable = { reason: 'BackupMissing', backup: 'lost.snap' };
+  const cluster = { metadata: { name: 'bao', namespace: 'prod' }, ...withStatus({ unusable }) };
+  expect(describeRestore(cluster as never, chooseBackup(cluster, selector), new Date())).toContain(
+    `Warning   ${warning}`,
+  );
 });

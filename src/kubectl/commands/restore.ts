@@ -1,16 +1,50 @@
+import type { Command } from 'commander';
 import { isExternal, type OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { OpenBaoRestore } from '../../api/restore.ts';
 import { Failure } from '../../base/failure.ts';
-import type { Question } from '../../base/prompt.ts';
+import { confirm, type Question } from '../../base/prompt.ts';
 import { sleep } from '../../base/time.ts';
-import { formatBytes } from '../../base/units.ts';
+import type { Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { hasEnded, OpenBaoRestores } from '../../model/restores.ts';
-import type { Stored } from '../../kube/object.ts';
 import type { Access } from '../connection/access.ts';
-import { warningsAbout, type SelectedBackup } from '../state/choose-backup.ts';
-import { shownSpecOf } from '../state/cluster-state.ts';
-import { ageOf, stampOf, wrap } from '../render/text.ts';
+import { stampOf } from '../jobs/ad-hoc-job.ts';
+import type { Progress } from '../jobs/wait-for-job.ts';
+import { describeRestore } from '../render/restore.ts';
+import { chooseBackup, type BackupSelector, type SelectedBackup } from '../state/choose-backup.ts';
+import { findCluster } from '../state/find-cluster.ts';
+import { clusterCommand, type Context } from './context.ts';
+
+interface RestoreFlags extends BackupSelector, Login {
+  readonly yes?: boolean;
+  readonly wait?: boolean;
+}
+
+/** `kubectl openbao restore`. */
+export function restoreCommand({ connect, output, process, log, signal }: Context): Command {
+  return clusterCommand('restore', 'replace all data of a cluster with a backup')
+    .option('--backup <key>', 'key of the backup; default: the latest')
+    .option('--before <time>', 'use the latest backup before a time, such as 2026-12-18T09:30:00Z')
+    .option(
+      '--token-secret <name>',
+      'Secret with an OpenBao token that may restore; needed for external servers',
+    )
+    .option('--yes', 'do not ask for confirmation')
+    .option('--wait', 'wait until the cluster serves the data of the backup')
+    .addHelpText('after', '\nShows what will be replaced and asks first. Then it creates an OpenBaoRestore.')
+    .action(async (name: string | undefined, options: RestoreFlags) => {
+      const access = await connect('change');
+      const cluster = await findCluster(access, name);
+      requireLogin(cluster, options);
+      const selected = chooseBackup(cluster, options);
+      log(describeRestore(cluster, selected, new Date()));
+      if (options.yes !== true) await confirm(restoreQuestion(cluster), process, signal);
+      const created = await createRestore(access, cluster, selected, { ...options, signal });
+      log(`\nOpenBaoRestore ${created.metadata.name}: created`);
+      const restore = options.wait === true ? await untilRestored(access, created, { log, signal }) : created;
+      output({ restore: restore.metadata.name, ...restore.status });
+    });
+}
 
 /** What a restore logs in with. */
 export interface Login {
@@ -19,7 +53,7 @@ export interface Login {
 }
 
 /**
- * Makes sure that a restore can log in.
+ * Verifies that a restore can log in.
  * @throws {Failure} `config` for external servers without a token, to which the operator has no login
  */
 export function requireLogin(cluster: Pick<OpenBaoCluster, 'spec'>, { tokenSecret }: Login): void {
@@ -33,45 +67,8 @@ export function requireLogin(cluster: Pick<OpenBaoCluster, 'spec'>, { tokenSecre
   );
 }
 
-/** What a restore would do, to read before one agrees. */
-export function describeRestore(
-  cluster: Stored<OpenBaoCluster>,
-  { source, known }: SelectedBackup,
-  now: Date,
-): string {
-  const { name, namespace } = cluster.metadata;
-  const hasBackups = shownSpecOf(cluster).backup !== undefined;
-  const which =
-    source.key ??
-    (source.before === undefined ? 'the latest in the bucket' : `the latest before ${source.before}`);
-  const details =
-    known && `made ${ageOf(known.time, now)} ago (${known.time}), ${known.kind}, ${formatBytes(known.bytes)}`;
-  return [
-    wrap(
-      `This replaces ALL data of the cluster ${name} in the namespace ${namespace}: secrets, policies, auth methods, tokens.`,
-      0,
-    ),
-    '',
-    wrap(which, 10, 'Backup'),
-    ...(details === undefined ? [] : [wrap(details, 10)]),
-    ...warningsOf(cluster, source).map((warning) => wrap(warning, 10, 'Warning')),
-    wrap(`everything written since ${known?.time ?? 'that backup'}`, 10, 'Lost'),
-    wrap(
-      hasBackups
-        ? 'the present data is backed up first: restore that backup to return to it'
-        : 'not possible: without spec.backup the present data is not backed up first',
-      10,
-      'Undo',
-    ),
-  ].join('\n');
-}
-
-function warningsOf({ status }: Stored<OpenBaoCluster>, { key }: SelectedBackup['source']): string[] {
-  return key === undefined ? [] : warningsAbout(key, status?.backup);
-}
-
-/** Asks for the name of the cluster, so that an answer out of habit replaces nothing. */
-export function restoreQuestion({ metadata: { name } }: Stored<OpenBaoCluster>): Question {
+/** Asks for the name of the cluster, so that a habitual yes replaces nothing. */
+function restoreQuestion({ metadata: { name } }: Stored<OpenBaoCluster>): Question {
   return {
     prompt: 'Type the name of the cluster to restore it',
     expected: name,
@@ -80,10 +77,10 @@ export function restoreQuestion({ metadata: { name } }: Stored<OpenBaoCluster>):
 }
 
 /**
- * Has the operator restore a cluster.
+ * Creates the OpenBaoRestore.
  * @throws {Failure} `config` when it is no longer the cluster that was shown
  */
-export async function createRestore(
+async function createRestore(
   { client }: Pick<Access, 'client'>,
   { metadata }: Stored<OpenBaoCluster>,
   { source }: SelectedBackup,
@@ -93,7 +90,7 @@ export async function createRestore(
   const present = await client.get(OpenBaoClusters, { name, namespace }, signal);
   if (present?.metadata.uid !== uid) {
     throw new Failure('config', `the cluster ${name} was deleted or replaced in the meantime`, {
-      hint: 'Look at it again before you restore.',
+      hint: 'Check its status before you restore.',
     });
   }
   const { apiVersion, kind } = OpenBaoRestores;
@@ -109,30 +106,25 @@ export async function createRestore(
   return client.create(OpenBaoRestores, restore, signal);
 }
 
-/** What has to be another for users to be told: within a phase that is only what they are asked to do, which has a command. */
-function newsIn({ status }: Stored<OpenBaoRestore>): string | undefined {
-  const { phase, message = '' } = status ?? {};
-  return /bao operator unseal|kubectl delete pod/.test(message) ? message : phase;
-}
-
 /**
  * Waits until a restore has ended.
- * @throws {Failure} `restore-refused` or `restore-unsettled` when it did not end well
+ * @throws {Failure} `restore-refused` or `restore-unsettled` unless it has completed
  */
 export async function untilRestored(
   { client }: Pick<Access, 'client'>,
   { metadata }: Stored<OpenBaoRestore>,
-  { tell, signal }: { readonly tell: (line: string) => void; readonly signal: AbortSignal },
+  { log, signal }: Progress,
 ): Promise<Stored<OpenBaoRestore>> {
-  let told: string | undefined;
+  let logged: string | undefined;
   for (;;) {
     const restore = await client.get(OpenBaoRestores, metadata, signal);
     if (restore === undefined)
       throw new Failure('interrupted', `the OpenBaoRestore ${metadata.name} was deleted`);
-    const { phase, message } = restore.status ?? {};
-    const news = newsIn(restore);
-    if (news !== told) tell([phase, message].filter(Boolean).join(': '));
-    told = news;
+    const { phase, message, waitingForUser } = restore.status ?? {};
+    // Within a phase, only instructions for the user are worth another line.
+    const step = waitingForUser === true ? message : phase;
+    if (step !== logged) log([phase, message].filter(Boolean).join(': '));
+    logged = step;
     if (phase === 'Completed') return restore;
     if (hasEnded(restore)) {
       const code = phase === 'Failed' ? 'restore-refused' : 'restore-unsettled';

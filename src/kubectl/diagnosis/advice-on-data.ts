@@ -1,29 +1,31 @@
+import type { UnusableSecret } from '../../api/cluster/status.ts';
 import type { Condition } from '../../api/condition.ts';
 import { shellWord } from '../../base/shell.ts';
 import { acceptCommand } from '../../model/backup/history.ts';
 import { partsOf } from '../../model/backup/login.ts';
 import type { Member } from '../../model/members.ts';
+import { namesOf } from '../../model/names.ts';
 import { missingSealKey } from '../../model/seal-keys.ts';
 import { PATHS, UNSEAL_KEY_FILE } from '../../model/server-pod.ts';
-import type { Advice, Subject } from './commands-by-reason.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
+import { SEAL_KEY_FIELD, type Advice, type Subject } from './subject.ts';
 
 /** File for a seal key that is copied from a member. */
 const RESCUED = 'rescued-seal-key';
 
-/** How to save a seal key that is gone or wrong. What the Secret holds now comes first: the operator does not watch it. */
+/** Advice on saving a seal key that is gone or wrong. */
 export function adviceOnSealKey(
-  scene: ClusterState,
+  state: ClusterState,
   members: readonly Member[],
   { kubectl, names }: Subject,
 ): Advice[] {
-  const says = sealKeyProblem(scene, names.unsealKey);
+  const says = sealKeyProblem(state);
   if (says === undefined) return [];
   const { pod = `${names.members}-0` } = members.find(({ ready }) => ready) ?? {};
   const exec = `${kubectl(`exec ${pod}`)} --`;
   // noclobber: a second attempt must not overwrite the key that the first one saved.
   const save = (command: string, file: string): string => `(umask 077; set -C; ${exec} ${command} > ${file})`;
-  if (scene.sealKeys?.state === 'present') {
+  if (hasSealSecret(state)) {
     // During a change of the key, the one that is needed may be in any file. Its SHA-256 begins with its ID.
     const all = save(`tar -chf - -C ${PATHS.unseal} .`, `${RESCUED}s.tar`);
     return [{ says, commands: [all, `${exec} sh -c 'sha256sum ${PATHS.unseal}/*'`] }];
@@ -35,22 +37,38 @@ export function adviceOnSealKey(
   return [{ says, commands: [copy, `test -s ${RESCUED} && ${create}`] }];
 }
 
-function sealKeyProblem(
-  { cluster: { status = {} }, sealKeys }: ClusterState,
-  secret: string,
-): string | undefined {
-  const { conditions = [], backup } = status;
-  const reported = conditions.find(({ reason }) => reason === 'SealKeyMissing');
-  const lack = sealKeys === undefined ? reported?.message : missingSealKey(sealKeys, backup?.lastSuccess);
-  return lack ?? conditions.find((condition) => isStalledByKey(condition, secret))?.message;
+/** Why the seal key is gone or wrong. The Secret takes precedence over the conditions, which may lag. */
+export function sealKeyProblem(state: ClusterState): string | undefined {
+  const { cluster, sealKeys } = state;
+  const { conditions = [], backup } = cluster.status ?? {};
+  const problem =
+    typeof sealKeys === 'object'
+      ? missingSealKey(sealKeys, backup?.lastSuccess)
+      : conditions.find(({ reason }) => reason === 'SealKeyMissing')?.message;
+  return problem ?? stalledByKey(state)?.message;
 }
 
-/** Whether a condition is `Stalled` and names the Secret of the seal key. */
-export function isStalledByKey({ type, reason, message }: Condition, secret: string): boolean {
-  return type === 'Stalled' && reason === 'NeedsAttention' && message.includes(secret);
+/** The condition `Stalled`, if the Secret of the seal key causes it. */
+export function stalledByKey(state: ClusterState): Condition | undefined {
+  const { conditions = [] } = state.cluster.status ?? {};
+  const stalled = conditions.find(({ type, reason }) => type === 'Stalled' && reason === 'NeedsAttention');
+  // The field covers only a missing key, and older operators do not set it. Otherwise the name of the Secret identifies the cause.
+  const namesSecret = stalled?.message.includes(namesOf(state.cluster).unsealKey) === true;
+  return namesSecret || unusableSealSecret(state) !== undefined ? stalled : undefined;
 }
 
-/** Where retention is held: the ways to get the data back come before the command that accepts its loss. */
+function unusableSealSecret({ cluster }: ClusterState): UnusableSecret | undefined {
+  return cluster.status?.unusableSecrets?.find(({ field }) => field === SEAL_KEY_FIELD);
+}
+
+/** Whether the Secret has a key, although not the right one. */
+function hasSealSecret(state: ClusterState): boolean {
+  if (typeof state.sealKeys === 'object') return state.sealKeys.state === 'present';
+  const { exists = false, missingKeys = [] } = unusableSealSecret(state) ?? {};
+  return exists && missingKeys.length === 0;
+}
+
+/** Advice on held retention. The commands that recover the data come before the one that accepts its loss. */
 export function adviceOnRetention(
   { cluster: { status } }: ClusterState,
   held: Condition | undefined,
@@ -71,7 +89,7 @@ export function adviceOnRetention(
   return [{ says, commands: commands.map(kubectl) }];
 }
 
-/** Where the bucket has backups of an earlier cluster with the same name. */
+/** Advice on backups of an earlier cluster with the same name. */
 export function adviceOnPredecessor(
   { cluster: { status } }: ClusterState,
   found: Condition | undefined,

@@ -1,25 +1,9 @@
 import { DEFAULT_AUDIENCE } from '../../api/audience.ts';
+import type { UnusableSecret } from '../../api/cluster/status.ts';
 import { shellWord } from '../../base/shell.ts';
 import { loginCommands } from '../../model/backup/login.ts';
-import type { ClusterNames, Component } from '../../model/names.ts';
-import type { ShownSpec } from '../state/cluster-state.ts';
-
-/** Something that people have to do. */
-export interface Advice {
-  /** What is wrong, as the operator or Kubernetes says it. */
-  readonly says: string;
-  /** The fix, or a command that shows more. */
-  readonly commands: readonly string[];
-}
-
-/** What a command is made from. */
-export interface Subject {
-  readonly names: ClusterNames;
-  readonly spec: ShownSpec;
-  readonly message: string;
-  /** A command of kubectl with the flags that lead to the cluster. */
-  readonly kubectl: (command: string) => string;
-}
+import type { Component } from '../../model/names.ts';
+import { SEAL_KEY_FIELD, type Subject } from './subject.ts';
 
 type Commands = (subject: Subject) => readonly string[];
 
@@ -38,48 +22,48 @@ const describeAll =
     ),
   ];
 
-/** How a Secret is made, by the provider of the store that it opens. */
-const SECRET_DATA: Record<string, string> = {
+/** Arguments of `kubectl create secret` for the credentials of a store, by provider. */
+const STORE_DATA: Readonly<Record<string, string>> = {
   s3: '--from-literal=accessKeyId=… --from-literal=secretAccessKey=…',
   gcs: '--from-file=credentials.json',
   azure: '--from-literal=accountKey=…',
 };
 
-/** The same by the field that refers to a Secret for OpenBao. */
-const LOGIN_DATA: Record<string, string> = {
-  tokenSecretRef: '--from-literal=token=…',
-  appRoleSecretRef: '--from-literal=roleId=… --from-literal=secretId=…',
-  caSecretRef: '--from-file=ca.crt',
+/** The same for OpenBao, by the field that names the Secret. */
+const LOGIN_DATA: Readonly<Record<string, string>> = {
+  'spec.backup.tokenSecretRef': '--from-literal=token=…',
+  'spec.backup.appRoleSecretRef': '--from-literal=roleId=… --from-literal=secretId=…',
+  'spec.external.caSecretRef': '--from-file=ca.crt',
 };
 
-/** Creates the Secret in the message, or gives it what it lacks. */
-const completeSecret: Commands = ({ kubectl, spec, message }) => {
-  const [, field = '', name = 'NAME'] = /(\w+): (?:the )?Secret (\S+) /.exec(message) ?? [];
-  if (message.includes('does not exist')) {
-    const data = LOGIN_DATA[field] ?? SECRET_DATA[spec.backup?.target?.provider ?? 's3'];
-    return [kubectl(`create secret generic ${shellWord(name)} ${data ?? ''}`)];
+/** Creates or completes the Secrets that the status lists. Older operators list none. */
+const fixSecrets: Commands = (subject) => {
+  const secrets = subject.unusableSecrets.filter(({ field }) => field !== SEAL_KEY_FIELD);
+  if (secrets.length === 0) return describe(subject);
+  return secrets.map((secret) => subject.kubectl(fixSecret(secret, subject)));
+};
+
+function fixSecret({ field, name, exists, missingKeys = [] }: UnusableSecret, { spec }: Subject): string {
+  if (!exists) {
+    const data = LOGIN_DATA[field] ?? STORE_DATA[spec.backup?.target?.provider ?? 's3'];
+    return `create secret generic ${shellWord(name)} ${data ?? ''}`;
   }
-  return [kubectl(changeSecret(shellWord(name), message))];
-};
-
-function changeSecret(name: string, message: string): string {
-  const missing = / lacks the key (.+?) \(/.exec(message)?.[1]?.split(' and ');
-  if (missing === undefined) return `edit secret ${name}`;
-  const stringData = Object.fromEntries(missing.map((key) => [key, '…']));
-  return `patch secret ${name} --patch ${shellWord(JSON.stringify({ stringData }))}`;
+  if (missingKeys.length === 0) return `edit secret ${shellWord(name)}`;
+  const stringData = Object.fromEntries(missingKeys.map((key) => [key, '…']));
+  return `patch secret ${shellWord(name)} --patch ${shellWord(JSON.stringify({ stringData }))}`;
 }
 
 const writeRole: Commands = ({ names, spec }) =>
   loginCommands({ names, backup: spec.backup ?? {}, audience: DEFAULT_AUDIENCE });
 
-/** What helps, by the reason of a condition. */
+/** Suggested commands by the reason of a condition. */
 const COMMANDS: Readonly<Record<string, Commands>> = {
   NeedsAttention: edit,
   ScheduleNotValid: edit,
   StorageCannotGrow: edit,
   MemberStuck: edit,
   NetworkClosed: edit,
-  SecretNotUsable: completeSecret,
+  SecretNotUsable: fixSecrets,
   RoleMissing: writeRole,
   SubjectMismatch: writeRole,
   AudienceMismatch: ({ spec }) => [
@@ -99,7 +83,7 @@ const COMMANDS: Readonly<Record<string, Commands>> = {
   LoginRefused: ({ kubectl }) => [kubectl('openbao logs --from=operator')],
 };
 
-/** The same for servers that others run, where it differs. */
+/** Overrides for external servers. */
 const EXTERNAL_COMMANDS: Readonly<Record<string, Commands>> = {
   NoLeader: edit,
   NotOpenBao: edit,
@@ -113,7 +97,7 @@ const EXTERNAL_COMMANDS: Readonly<Record<string, Commands>> = {
   Sealed: () => ['bao operator unseal'],
 };
 
-/** What helps, by the reason why backups are not known to be restorable. */
+/** Suggested commands by the reason of `BackupRestorable`. */
 const REHEARSAL_COMMANDS: Readonly<Record<string, Commands>> = {
   BackupDamaged: (subject) => [...backUp(subject), ...rehearse(subject)],
   RehearsalFailed: rehearse,

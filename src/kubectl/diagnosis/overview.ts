@@ -1,17 +1,18 @@
-import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { ClusterStatus } from '../../api/cluster/status.ts';
 import type { OpenBaoRestore, RestoreStatus } from '../../api/restore.ts';
+import { isTrue } from '../../kube/conditions.ts';
+import type { Stored } from '../../kube/object.ts';
 import { failedRuns } from '../../model/backup/history.ts';
 import { observeMembers, type Member } from '../../model/members.ts';
 import { memberSets, namesOf } from '../../model/names.ts';
-import { hasEnded } from '../../model/restores.ts';
-import { isTrue } from '../../kube/conditions.ts';
-import type { Stored } from '../../kube/object.ts';
+import type { ClusterState } from '../state/cluster-state.ts';
+import { shownSpecOf, type ShownSpec } from '../state/shown-spec.ts';
 import { adviceFor } from './advice.ts';
-import type { Advice } from './commands-by-reason.ts';
-import { shownSpecOf, type ClusterState, type ShownSpec } from '../state/cluster-state.ts';
+import { recentRestores } from './restores.ts';
+import { stalenessOf, type Staleness } from './staleness.ts';
+import type { Advice } from './subject.ts';
 
-/** A cluster in short: what `status` prints, and `--output json` has. Times are as in the API. */
+/** The summary of a cluster that `status` prints, also as JSON. Times are as in the API. */
 export interface Overview {
   readonly namespace: string;
   readonly name: string;
@@ -20,9 +21,9 @@ export interface Overview {
   readonly leader: string | undefined;
   readonly wanted: number;
   readonly members: readonly ShownMember[];
-  /** Type of the seal; `external` for servers that others run. */
+  /** Type of the seal; `external` for external servers. */
   readonly seal: string;
-  /** Servers that others run, in place of members. */
+  /** External servers, in place of members. */
   readonly servers?: {
     readonly addresses: readonly string[];
     /** How many of them are unsealed, such as 3/3; undefined while the operator does not reach them. */
@@ -32,20 +33,33 @@ export interface Overview {
   readonly certificateExpiry: string | undefined;
   readonly backups: Backups | undefined;
   readonly upgrade: ClusterStatus['upgrade'];
-  /** The restore that is under way, or has ended within a day. */
+  /** The restore that is running, or has ended within a day. */
   readonly restore:
     (Pick<RestoreStatus, 'phase' | 'phaseTime' | 'key' | 'message'> & { readonly name: string }) | undefined;
   readonly attention: readonly Advice[];
+  /** Kinds that the user may not list. */
   readonly unseen: readonly string[];
+  readonly unchecked: readonly Unchecked[];
+  /** Why the operator's status may not describe the present. */
+  readonly stale: Staleness | undefined;
 }
 
-/** How a cluster is, in a word or two. One that is `not ready yet` starts, or gets ready again by itself. */
+/** The overall state. `not ready yet` needs no action: the cluster is starting, recovering, or was just changed. */
 export type State = 'healthy' | 'not ready yet' | 'needs attention';
 
 /** What is shown of a member. */
-export type ShownMember = Pick<Member, 'pod' | 'ready' | 'active' | 'sealed' | 'version'> & {
-  readonly trouble: Member['problem'];
-};
+export interface ShownMember extends Pick<
+  Member,
+  'pod' | 'ready' | 'active' | 'sealed' | 'version' | 'waitingReason'
+> {
+  /** Undefined until OpenBao has labelled the pod. An uninitialized member also reports `sealed`. */
+  readonly initialized: boolean | undefined;
+  /** Why the pod cannot start. */
+  readonly trouble: string | undefined;
+}
+
+/** What the user's permissions did not allow to check. */
+export type Unchecked = 'operator' | 'sealKey';
 
 type BackupStatus = NonNullable<ClusterStatus['backup']>;
 
@@ -59,13 +73,13 @@ export interface Backups extends Pick<
   readonly failure: BackupStatus['lastFailure'];
   readonly schedule: string | undefined;
   readonly suspended: boolean;
-  /** Undefined where none are wanted. */
+  /** Undefined without `spec.backup.rehearsal`. */
   readonly rehearsal: BackupStatus['rehearsal'];
 }
 
-/** A cluster in short, with what needs attention. */
-export function overviewOf(scene: ClusterState): Overview {
-  const { cluster, pods, now, unseen } = scene;
+/** Summarizes a cluster, with what needs attention. */
+export function overviewOf(state: ClusterState): Overview {
+  const { cluster, pods, now, unseen } = state;
   const { name, namespace } = cluster.metadata;
   const { status = {} } = cluster;
   const { backup, external } = shownSpecOf(cluster);
@@ -73,45 +87,59 @@ export function overviewOf(scene: ClusterState): Overview {
   const members = sets.flatMap((set) =>
     observeMembers(namesOf(cluster, set), pods, { updateRevision: undefined, now }),
   );
-  const restore = latestRestore(scene);
-  const attention = adviceFor(scene, members, restore);
+  const restore = recentRestores(state).at(-1);
+  const attention = adviceFor(state, members);
+  const stale = stalenessOf(state);
+  const isReady = stale === undefined && isTrue(status.conditions, 'Ready');
   return {
     namespace,
     name,
-    state:
-      attention.length > 0
-        ? 'needs attention'
-        : isTrue(cluster.status?.conditions, 'Ready')
-          ? 'healthy'
-          : 'not ready yet',
+    state: attention.length > 0 ? 'needs attention' : isReady ? 'healthy' : 'not ready yet',
     version: status.version,
-    ...serversOf(cluster, members),
+    ...serversOf(state, members),
     certificateExpiry: status.certificateExpiry,
     backups: backup && backupsOf(backup, status.backup ?? {}),
     upgrade: status.upgrade,
     restore: restore && restoreOf(restore),
     attention,
     unseen,
+    unchecked: uncheckedIn(state),
+    stale,
   };
 }
 
-/** The servers of a cluster: its members, or those that others run. */
+function uncheckedIn({ operator, sealKeys }: ClusterState): Unchecked[] {
+  return [
+    ...(operator.state === 'unknown' ? (['operator'] as const) : []),
+    ...(sealKeys === 'forbidden' ? (['sealKey'] as const) : []),
+  ];
+}
+
+/** The servers of a cluster: its members, or the external ones. */
 function serversOf(
-  cluster: Stored<OpenBaoCluster>,
+  { cluster, pods }: ClusterState,
   members: readonly Member[],
 ): Pick<Overview, 'leader' | 'wanted' | 'members' | 'seal' | 'servers'> {
   const { replicas, unseal, external } = shownSpecOf(cluster);
   if (external === undefined) {
     const leader = members.find(({ active }) => active)?.pod;
-    return { leader, wanted: replicas, members: members.map(shownMember), seal: unseal.type };
+    return {
+      leader,
+      wanted: replicas,
+      members: members.map((member) => shownMember(member, pods)),
+      seal: unseal.type,
+    };
   }
   const { leader, members: unsealed } = cluster.status ?? {};
   const servers = { addresses: external.addresses ?? [], unsealed };
   return { leader, wanted: 0, members: [], seal: 'external', servers };
 }
 
-function shownMember({ pod, ready, active, sealed, version, problem: trouble }: Member): ShownMember {
-  return { pod, ready, active, sealed, version, trouble };
+function shownMember(member: Member, pods: ClusterState['pods']): ShownMember {
+  const { pod, ready, active, sealed, version, problem, waitingReason } = member;
+  const label = pods.find(({ metadata }) => metadata.name === pod)?.metadata.labels?.['openbao-initialized'];
+  const initialized = label === undefined ? undefined : label === 'true';
+  return { pod, ready, active, sealed, initialized, version, trouble: problem, waitingReason };
 }
 
 function backupsOf(spec: NonNullable<ShownSpec['backup']>, status: BackupStatus): Backups {
@@ -130,21 +158,6 @@ function backupsOf(spec: NonNullable<ShownSpec['backup']>, status: BackupStatus)
     unusable,
     lastLoss,
   };
-}
-
-/** Milliseconds for which a restore that has ended is told of. */
-const NEWS = 24 * 3_600_000;
-
-/** The restore that is under way, or has ended a short time ago. */
-function latestRestore({ cluster, restores, now }: ClusterState): Stored<OpenBaoRestore> | undefined {
-  return restores
-    .filter(({ spec }) => spec?.cluster === cluster.metadata.name)
-    .filter((restore) => {
-      const { completionTime = restore.metadata.creationTimestamp } = restore.status ?? {};
-      return !hasEnded(restore) || now.getTime() - Date.parse(completionTime) < NEWS;
-    })
-    .toSorted((a, b) => a.metadata.creationTimestamp.localeCompare(b.metadata.creationTimestamp))
-    .at(-1);
 }
 
 function restoreOf({ metadata: { name }, status = {} }: Stored<OpenBaoRestore>): Overview['restore'] {

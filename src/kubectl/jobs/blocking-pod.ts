@@ -2,11 +2,10 @@ import { hasEnded, lossOf } from '../../model/backup/job-failure.ts';
 import { Job, Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { kubectlCommand, type Access, type Reader } from '../connection/access.ts';
+import { AD_HOC } from './ad-hoc-job.ts';
 
 const COMPONENT = 'app.kubernetes.io/component';
 const INSTANCE = 'app.kubernetes.io/instance';
-/** The component of Jobs that the plugin creates for itself. */
-export const AD_HOC = 'by-hand';
 
 /** Why a pod waits for another one. */
 export interface Blocker {
@@ -53,6 +52,9 @@ async function describeBlocker(
   if (job === undefined) return blocker(`the pod ${name} is running. To remove it`, `delete pod ${name}`);
   const remove = `delete job ${job.metadata.name}`;
   return job.metadata.labels?.[COMPONENT] === AD_HOC
-    ? blocker(`the Job ${jobName} of another recover or compare is running. If nobody uses it`, remove)
+    ? blocker(
+        `the Job ${jobName} of another recover or compare is running. If it is no longer in use`,
+        remove,
+      )
     : blocker(`the rehearsal ${jobName} is running. To go first`, remove, true);
 }

@@ -52,7 +52,9 @@ test('names the Job that another recover left behind, and the command that delet
 });
 
 test('keeps waiting behind a running rehearsal', async () => {
-  expect(await waitBehind('rehearsal')).toMatch(/^waits: .*rehearsal other .*: kubectl delete job other /);
+  expect(await waitBehind('rehearsal')).toMatch(
+    /^Job own: waits: .*rehearsal other .*: kubectl delete job other /,
+  );
 });
 
 test('names the pod on a lost node, which deleting its Job would not remove', async () => {

@@ -19,14 +19,16 @@ const SECRET: RecoveredSecret = {
 };
 const [VERSION] = SECRET.versions as [RecoveredSecret['versions'][number]];
 
-/** An OpenBao that answers so, and what was written to it. Its failures are answers too. */
-function serverWith(answers: Readonly<Record<string, unknown>>): LiveServer & { readonly writes: unknown[] } {
+/** An OpenBao with fixed responses, which records writes. A Failure is thrown. */
+function serverWith(
+  responses: Readonly<Record<string, unknown>>,
+): LiveServer & { readonly writes: unknown[] } {
   const writes: unknown[] = [];
   const request: LiveServer['node']['request'] = (method, path, options) => {
-    const answer = answers[`${method} ${path}`];
-    if (answer instanceof Failure) return Promise.reject(answer);
+    const response = responses[`${method} ${path}`];
+    if (response instanceof Failure) return Promise.reject(response);
     if (method === 'POST') writes.push({ path, body: options?.body });
-    return Promise.resolve(answer);
+    return Promise.resolve(response);
   };
   return {
     writes,
@@ -52,11 +54,11 @@ test.each([
     'GET auth/token/lookup-self': { data: { namespace_path: 'team/' } },
     'POST team/sys/capabilities-self': { data: { capabilities } },
   });
-  const asked = (await readPermissions(live)).requireRead('team/secret/data/app/db', SECRET.path).then(
+  const allowed = (await readPermissions(live)).requireRead('team/secret/data/app/db', SECRET.path).then(
     () => true,
     (error: unknown) => (error as Failure).code !== 'server-forbidden',
   );
-  expect(await asked).toBe(may);
+  expect(await allowed).toBe(may);
   expect(live.writes.at(-1)).toEqual({
     path: 'team/sys/capabilities-self',
     body: { paths: ['secret/data/app/db'] },
@@ -103,7 +105,7 @@ test('a secret of an engine without versions is written only if it is as it was 
   expect(live.writes).toEqual([{ path: 'team/secret/app/db', body: { password: 'two' } }]);
 });
 
-test('an engine that is gone, or has another version, is told with the fix', async () => {
+test('an engine that is gone, or has another version, is reported with the fix', async () => {
   const path = 'GET team/sys/internal/ui/mounts/secret/app/db';
   await expect(readCurrent(serverWith({ [path]: forbidden }), SECRET)).rejects.toMatchObject({
     message: expect.stringContaining('team/secret/: the secrets engine was deleted') as unknown,

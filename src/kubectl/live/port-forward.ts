@@ -19,7 +19,7 @@ export interface Endpoint {
 
 /**
  * Forwards a local port to the Service of a cluster.
- * @throws {Failure} `config` if that fails, or others run the servers
+ * @throws {Failure} `config` if that fails, or the servers are external
  */
 export async function forwardTo(
   access: Access,
@@ -29,7 +29,7 @@ export async function forwardTo(
   const spec = specOf(cluster, cluster.status?.version);
   const { name } = cluster.metadata;
   if (spec.external !== undefined) {
-    throw new Failure('config', `BAO_ADDR is not set, and others run the servers of ${name}`, {
+    throw new Failure('config', `BAO_ADDR is not set, and the servers of ${name} are external`, {
       hint: 'Set BAO_ADDR to an address at which you reach them, such as that of a port-forward.',
     });
   }

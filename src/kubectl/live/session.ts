@@ -34,7 +34,7 @@ export async function withLiveServer<T>(
 ): Promise<T> {
   const token = baoVariable(env, 'TOKEN') ?? savedToken();
   if (token === undefined) {
-    throw new Failure('config', 'there is no token of yours for OpenBao', {
+    throw new Failure('config', 'you have no token for OpenBao', {
       hint: 'Run bao login, or set BAO_TOKEN.',
     });
   }
@@ -53,7 +53,7 @@ export async function withLiveServer<T>(
   }
 }
 
-/** The token that `bao login` has left. */
+/** The token that `bao login` has saved. */
 function savedToken(): string | undefined {
   try {
     return readFileSync(join(homedir(), '.vault-token'), 'utf8').trim() || undefined;

@@ -1,4 +1,4 @@
-/** What reports and cards may show of fields in which users write anything. All else there counts as a secret. */
+/** What reports and cards may show of free-form fields. Everything else in them counts as a secret. */
 import { SETTINGS } from '../../api/settings.ts';
 
 /** Options of seals that locate a key, and do not open it. */

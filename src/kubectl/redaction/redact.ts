@@ -1,10 +1,10 @@
 import { SECRET_FIELD } from '../../telemetry/log.ts';
 import { harmlessPartOf, isHarmlessSealOption, isHarmlessVariable } from './harmless.ts';
 
-/** Stands where a secret was. */
+/** Replaces a secret. */
 export const REDACTED = '[redacted]';
 
-/** Names of fields and variables with a secret beside those that never reach a log: here are also those of other programs. */
+/** Names of secret fields and variables, beyond those that our logs hide: reports include other programs too. */
 const SECRET_NAME =
   /(secret|secret_?id|(api|private|account|access|sas|shared|encryption)[-_]?key|signature|(^|[-_])(pin|pass|passwd|pwd))$/i;
 
@@ -13,7 +13,7 @@ const ASSIGNED =
   '[\\w-]*(?:password|passwd|passphrase|secret|secret[-_]?id|token|sharedaccesssignature|' +
   '(?:api|private|account|access|secret|sas|shared|encryption)[-_]?key)';
 
-/** Texts that are secrets by their form, wherever they stand. What is in the first group stays. */
+/** Patterns of secrets in any text. The first group is kept. */
 const FORMS: readonly RegExp[] = [
   // Before the host of a URL, and in its query.
   /(\b[a-z][a-z0-9+.-]*:\/\/)[^\s/@"']*:[^\s/"']*(?=@)/gi,
@@ -31,13 +31,13 @@ const FORMS: readonly RegExp[] = [
   /()-----BEGIN [A-Z ]*PRIVATE KEY-----[^"]*?(?:-----END [A-Z ]*PRIVATE KEY-----|(?=")|$)/g,
 ];
 
-/** Has the whole manifest in it, with what `data` of `selfInit` holds. */
-const COPY = 'kubectl.kubernetes.io/last-applied-configuration';
+/** Contains the whole manifest, including `data` of `selfInit`. */
+const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 
 /** Requests of `selfInit` that set up logins and policies: only fields with the name of a secret hold one. */
 const SET_UP = /^(sys\/|auth\/[^/]+\/(role|config)\b)/;
 
-/** Shorter values of unknown variables are hidden where they are set, but not looked for in logs, which they would shred. */
+/** Shorter values of unknown variables are hidden where they are set, but not looked for in logs, where they would match ordinary words. */
 const MIN_UNKNOWN_LENGTH = 12;
 
 /** The options of a seal, without those that may open it. */
@@ -50,7 +50,7 @@ export function redactSealOptions(options: object): Record<string, unknown> {
   );
 }
 
-/** Takes secrets out of all that goes into a report. It learns those that manifests hold, to find them in logs too. */
+/** Removes secrets from a report. It learns those in manifests, to find them in logs too. */
 export class Redactor {
   readonly #known = new Set<string>();
 
@@ -71,8 +71,8 @@ export class Redactor {
     const text = JSON.stringify(
       value,
       (name, inner: unknown) => {
-        if (name === COPY || name === 'managedFields') return undefined;
-        if (holdsSecret(name, inner)) return REDACTED;
+        if (name === LAST_APPLIED || name === 'managedFields') return undefined;
+        if (isSecretField(name, inner)) return REDACTED;
         return redactFreeForm(name, inner);
       },
       2,
@@ -94,7 +94,7 @@ export class Redactor {
     if (isSecretVariable(fields)) this.learn(fields.value, true);
     for (const [name, inner] of Object.entries(fields)) {
       this.learn(freeFormSecrets(name, inner), true);
-      if (inner !== data) this.learn(inner, isSecret || holdsSecret(name, inner));
+      if (inner !== data) this.learn(inner, isSecret || isSecretField(name, inner));
     }
   }
 }
@@ -105,11 +105,11 @@ function formsOf(text: string): string[] {
   return [text, inJson, encodeURIComponent(text), Buffer.from(text).toString('base64')];
 }
 
-/** Volumes of pods, which only name what they hold. */
+/** Volumes of pods, which only name their contents. */
 const VOLUMES: ReadonlySet<string> = new Set(['secret', 'serviceAccountToken']);
 
-/** Whether all that a field has is secret. */
-function holdsSecret(name: string, value: unknown): boolean {
+/** Whether the whole value of a field is secret. */
+function isSecretField(name: string, value: unknown): boolean {
   const isHarmless = typeof value === 'boolean' || (typeof value === 'object' && VOLUMES.has(name));
   return value !== undefined && !isHarmless && isSecretName(name);
 }
@@ -118,7 +118,7 @@ function isSecretName(name: string): boolean {
   return SECRET_FIELD.test(name) || SECRET_NAME.test(name);
 }
 
-/** A variable of a container whose name says that its value is a secret. */
+/** A variable of a container whose name marks its value as secret. */
 function isSecretVariable(value: unknown): value is { readonly name: string; readonly value: unknown } {
   if (typeof value !== 'object' || value === null) return false;
   const { name, value: inner } = value as { readonly name?: unknown; readonly value?: unknown };
@@ -128,7 +128,7 @@ function isSecretVariable(value: unknown): value is { readonly name: string; rea
 /** Fields of a container with its command line. */
 const COMMAND_LINES: ReadonlySet<string> = new Set(['args', 'command']);
 
-/** A field in which users write anything, reduced to what is known to be harmless. Other fields stay as they are. */
+/** A free-form field, reduced to what is known to be harmless. Other fields stay as they are. */
 function redactFreeForm(name: string, value: unknown): unknown {
   const options = sealOptionsIn(name, value);
   if (options !== undefined) return { ...(value as object), config: redactSealOptions(options) };

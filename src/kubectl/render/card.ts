@@ -1,11 +1,10 @@
-import { stringify } from 'yaml';
-import { shellWord } from '../../base/shell.ts';
 import { formatDuration } from '../../base/units.ts';
 import type { RehearsalStatus } from '../../model/backup/rehearsals.ts';
 import type { Card, CardSeal } from '../state/card.ts';
+import { stepsOf } from './card-steps.ts';
 import { breakCommand, WIDTH, wrap } from './text.ts';
 
-/** Columns before what is said about each part. */
+/** Width of the label column. */
 const LABEL = 12;
 
 /** The card as one page of text, with commands that can be copied. */
@@ -36,7 +35,7 @@ export function describeCard(card: Card, now: Date): string {
     '',
     'WHEN KUBERNETES IS GONE: keep the manifest for a new one (manual: Restore).',
     'Until then, on a machine with Docker, in an empty folder. Replace each … first.',
-    // From the first column on: an indented END would not end what is in between.
+    // Not indented: an indented END would not close its here-document.
     ...stepsOf(card).flatMap(({ title, commands }, at) => ['', `# ${at + 1}. ${title}`, ...commands]),
   ].join('\n');
 }
@@ -86,134 +85,17 @@ function previousKeyIn({ previousKeyId }: CardSeal): string | undefined {
   return previousKeyId && `Keep the earlier key ${previousKeyId} too: a restore needs both.`;
 }
 
-const LEVELS = ['', 'the backup is complete', 'a server took it', 'it was opened', 'a known secret was read'];
+const LEVELS = [
+  '',
+  'the backup is complete',
+  'a server accepted it',
+  'it was opened',
+  'a known secret was read',
+];
 
 function rehearsalIn({ time = '', level = 0, recoverySeconds }: Partial<RehearsalStatus> = {}): string {
   if (time === '') return 'never: this restore was not tried yet';
   const took =
     recoverySeconds === undefined ? '' : `, recovery time ${formatDuration(recoverySeconds * 1_000)}`;
   return `${minuteOf(time)}: ${LEVELS[level] ?? ''}${took}`;
-}
-
-/** Commands for the day when Kubernetes is gone. */
-export interface Step {
-  readonly title: string;
-  readonly commands: readonly string[];
-}
-
-const ADDRESS = 'http://127.0.0.1:8200';
-
-/** The way from an empty folder to a server with the data of the latest backup. */
-export function stepsOf(card: Card): Step[] {
-  const { settings, seal, images, credentials } = card;
-  const executor = `run --rm --network container:bao ${shellWord(images.executor)}`;
-  const isShamir = seal.type === 'shamir';
-  const folder = credentials.keys.length > 0 && { 'credentials-dir': 'credentials' };
-  return [
-    {
-      title:
-        credentials.secret === undefined
-          ? 'Keys: those of a user who may read the bucket'
-          : `Keys: for the bucket those of the Secret ${credentials.secret}`,
-      commands: keysFor(card),
-    },
-    {
-      title: 'Settings',
-      commands: [
-        "cat > backups.yaml <<'END'",
-        ...stringify({ ...settings, ...folder }, { lineWidth: 0 })
-          .trimEnd()
-          .split('\n'),
-        'END',
-        "cat > server.json <<'END'",
-        ...serverJson(seal),
-        'END',
-      ],
-    },
-    {
-      title: 'A new server, and its first token. If it exits, see: docker logs bao',
-      commands: startOf(card, isShamir ? 'key' : 'recovery'),
-    },
-    {
-      title: 'Restore. If the latest is from after the loss, add --before TIME',
-      commands: [
-        ...linesOf(`executor() { ${executor} "$@" --config backups.yaml; }`),
-        `executor list && executor restore${isShamir ? ' --force --wait 1h' : ''}`,
-      ],
-    },
-    ...(isShamir ? [UNSEAL] : []),
-    {
-      title: 'Log in as a user from before, and read a secret that you know',
-      commands: ['docker exec -it bao bao login -method=userpass username=…', 'docker exec bao bao kv get …'],
-    },
-  ];
-}
-
-const UNSEAL: Step = {
-  title: 'When it says "is sealed": in another terminal, once for each key needed',
-  commands: ['docker exec -it bao bao operator unseal'],
-};
-
-const linesOf = (command: string): string[] => breakCommand(command, '').split('\n');
-
-/** Credentials that are files of their own, and not a line to type. */
-const FILES: ReadonlySet<string> = new Set(['credentials.json', 'caCert']);
-
-function keysFor({ credentials: { keys }, seal }: Card): string[] {
-  return [
-    `mkdir data${keys.length > 0 ? ' credentials' : ''}`,
-    ...keys.map((key) => (FILES.has(key) ? `cp … credentials/${key}` : `printf %s '…' > credentials/${key}`)),
-    ...(seal.type === 'static' ? ["echo '…' | base64 -d > seal.key; sha256sum seal.key"] : []),
-    ...(seal.type === 'static' && seal.previousKeyId !== undefined
-      ? ["echo '…' | base64 -d > previous.key"]
-      : []),
-    ...(hasVariables(seal) ? [`cp … seal.env`] : []),
-  ];
-}
-
-/** Whether OpenBao reaches its seal with variables from a Secret. */
-function hasVariables({ type, secret }: CardSeal): boolean {
-  return type !== 'static' && secret !== undefined;
-}
-
-/** @param shares what `bao operator init` makes: keys for Shamir, and recovery keys for all other seals */
-function startOf({ seal, images }: Card, shares: 'key' | 'recovery'): string[] {
-  const variables = hasVariables(seal) ? '--env-file seal.env ' : '';
-  return [
-    `export BAO_ADDR=${ADDRESS}`,
-    'run() { docker run -u 0 -v "$PWD:/w" -w /w -e BAO_ADDR -e BAO_TOKEN "$@"; }',
-    ...linesOf(
-      `run -d --name bao -p 127.0.0.1:8200:8200 ${variables}--entrypoint bao ${shellWord(images.openbao)} server -config server.json`,
-    ),
-    // It does not respond at once, and never if it has exited.
-    ...linesOf(
-      `until docker exec bao bao operator init -${shares}-shares=1 -${shares}-threshold=1 > new.txt; do sleep 1; docker top bao > /dev/null || break; done`,
-    ),
-    ...(shares === 'key'
-      ? ["docker exec bao bao operator unseal $(sed -n 's/^Unseal Key 1: //p' new.txt)"]
-      : []),
-    "export BAO_TOKEN=$(sed -n 's/^Initial Root Token: //p' new.txt)",
-  ];
-}
-
-/** The configuration of a server that can open the backup. */
-function serverJson({ type, configuration }: CardSeal): string[] {
-  const missing = type === undefined ? ['  "seal": PUT THE STANZA "seal" OF YOUR SERVERS HERE,'] : [];
-  return [
-    '{ "storage": [{ "raft": { "path": "data" } }],',
-    '  "listener": [{ "tcp": { "address": "0.0.0.0:8200", "tls_disable": true,',
-    '    "http_read_timeout": "60m" } }],',
-    ...Object.entries(configuration).flatMap(([name, value]) => jsonLines(`  "${name}": `, value)),
-    ...missing,
-    `  "api_addr": "${ADDRESS}",`,
-    '  "cluster_addr": "http://127.0.0.1:8201" }',
-  ];
-}
-
-/** A field of a JSON object in lines that fit, as far as no text in it has a space. */
-function jsonLines(name: string, value: unknown): string[] {
-  const plain = JSON.stringify(value);
-  if (/\s/.test(plain)) return [`${name}${plain},`];
-  const [first = '', ...others] = wrap(`${JSON.stringify(value, undefined, 1)},`, 4).split('\n');
-  return [name + first.trimStart(), ...others];
 }

@@ -1,35 +1,18 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
-import { KubeFailure } from '../../kube/failure.ts';
-import type { Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
-import type { Reader } from '../connection/access.ts';
 import { overviewOf, type Overview } from '../diagnosis/overview.ts';
 import { readClusterStates, type ClusterState } from '../state/cluster-state.ts';
-import { describeCluster, describeClusters } from './status.ts';
+import { changedCluster, forbidden, readerOf, RECORDED, stateOf } from '../testing/states.ts';
+import { describeClusters } from './cluster-table.ts';
+import { describeCluster } from './status.ts';
 import { WIDTH } from './text.ts';
 
-/** Clusters of a real operator, as they were at a time. */
-interface Recorded {
-  readonly now: string;
-  readonly cluster: Stored<OpenBaoCluster>;
-  readonly pods: readonly Stored<Pod>[];
-}
-
-const SCENES = JSON.parse(
-  readFileSync(join(import.meta.dirname, '../testing/scenes.json'), 'utf8'),
-) as Record<string, Recorded>;
-
-function sceneOf(name: string, more: Partial<ClusterState> = {}): ClusterState {
-  const { now, ...recorded } = SCENES[name] as Recorded;
-  return { ...recorded, restores: [], unseen: [], typed: [], now: new Date(now), ...more };
-}
+const operatorNamespace = 'openbao-system';
 
 function shown(name: string, more?: Partial<ClusterState>): string {
-  const scene = sceneOf(name, more);
-  return describeCluster(overviewOf(scene), scene.now);
+  const given = stateOf(name, more);
+  return describeCluster(overviewOf(given), given.now);
 }
 
 test('a healthy cluster', () => {
@@ -75,32 +58,32 @@ describe.each([
     'upgrade-1 does not get ready',
     'kubectl describe pod upgrade-1',
   ],
-])('%s', (name, state, trouble, command) => {
+])('%s', (name, state, problem, command) => {
   test('is shown with what is wrong, and the command for it', () => {
     const text = shown(name);
     expect(text).toContain(`${name} in the namespace prod: needs attention`);
     expect(text).toContain(state);
     const [, first = ''] = text.split('What needs attention');
-    expect(first.replace(/\s+/g, ' ')).toContain(trouble);
+    expect(first.replace(/\s+/g, ' ')).toContain(problem);
     expect(first).toContain(`\n     ${command}\n`.trimEnd());
   });
 
-  test('names each trouble once, in lines that fit a terminal', () => {
-    const { attention } = overviewOf(sceneOf(name));
+  test('names each problem once, in lines that fit a terminal', () => {
+    const { attention } = overviewOf(stateOf(name));
     expect(attention).toHaveLength(name === 'upgrade' ? 2 : 1);
     const isText = (line: string): boolean => !line.trim().includes(' ') || line.length <= WIDTH;
     expect(shown(name).split('\n').every(isText)).toBe(true);
   });
 });
 
-test('a first backup is not asked for while there is no leader', () => {
-  const { cluster, ...scene } = sceneOf('stuck');
+test('a first backup is not suggested while there is no leader', () => {
+  const { cluster, ...given } = stateOf('stuck');
   const condition = { type: 'BackupHealthy', status: 'Unknown', reason: 'NoBackupYet', message: 'no backup' };
   const lastTransitionTime = '2026-12-18T09:00:00Z';
   const conditions = [...(cluster.status?.conditions ?? []), { ...condition, lastTransitionTime }];
   const spec = { ...(cluster.spec as object), backup: { schedule: '0 3 * * *' } };
   const asked = { ...cluster, spec, status: { ...cluster.status, conditions } } as typeof cluster;
-  const { attention } = overviewOf({ ...scene, cluster: asked });
+  const { attention } = overviewOf({ ...given, cluster: asked });
   expect(attention.map(({ says }) => says.split(':')[0])).toEqual(['stuck-0']);
 });
 
@@ -110,7 +93,7 @@ function withConditions(
   rehearsal?: object,
   more: object = {},
 ): Partial<ClusterState> {
-  const { cluster } = sceneOf('prod');
+  const { cluster } = stateOf('prod');
   const { backup, ...spec } = cluster.spec as { readonly backup: object };
   const status = {
     ...cluster.status,
@@ -126,12 +109,12 @@ function withConditions(
   };
 }
 
-test('a first backup is not asked for while Kubernetes creates no member', () => {
-  const scene = withConditions([
+test('a first backup is not suggested while Kubernetes creates no member', () => {
+  const given = withConditions([
     { type: 'Ready', status: 'False', reason: 'MembersMissing', message: 'exceeded quota' },
     { type: 'BackupHealthy', status: 'Unknown', reason: 'NoBackupYet', message: 'no backup' },
   ]);
-  expect(overviewOf(sceneOf('prod', { ...scene, pods: [] })).attention).toMatchObject([
+  expect(overviewOf(stateOf('prod', { ...given, pods: [] })).attention).toMatchObject([
     { says: 'exceeded quota' },
   ]);
 });
@@ -152,13 +135,13 @@ test.each([
   ['TooOld', UNHEALTHY, /^kubectl openbao backup prod --wait/],
   ['Expired', { ...UNHEALTHY, type: 'CertificatesValid' }, /^kubectl describe openbaocluster prod$/],
 ])('REH-4: a cluster is not healthy with the reason %s', (reason, condition, command) => {
-  const { state, attention } = overviewOf(sceneOf('prod', withConditions([{ ...condition, reason }])));
+  const { state, attention } = overviewOf(stateOf('prod', withConditions([{ ...condition, reason }])));
   expect(state).toBe('needs attention');
   expect(attention.flatMap(({ commands }) => commands).join('\n')).toMatch(command);
 });
 
 const commandsIn = (name: string, more: Partial<ClusterState>): string[] =>
-  overviewOf(sceneOf(name, more)).attention.flatMap(({ commands }) => commands);
+  overviewOf(stateOf(name, more)).attention.flatMap(({ commands }) => commands);
 
 test('held retention offers recover and restore before accepting the loss', () => {
   const held = { type: 'RetentionHeld', status: 'True', reason: 'EntriesLost', message: 'lost' };
@@ -184,23 +167,103 @@ test('the lines of a message that quotes a server are no commands', () => {
   expect(shown('prod', withConditions([ready]))).not.toContain('\u001b');
 });
 
-test('a deleted seal key is noticed before the operator reports it', async () => {
-  const { cluster, pods, now } = sceneOf('prod');
-  const list = ({ kind }: { readonly kind: string }) => Promise.resolve(kind === 'Pod' ? pods : []);
-  const stateWith = async (get: () => Promise<undefined>): Promise<string | undefined> => {
-    const access = { client: { list, get } as unknown as Reader, typed: [] };
-    return (await readClusterStates(access, [cluster], { namespace: 'prod', now })).map(overviewOf)[0]?.state;
+test('a deleted seal key is noticed before the operator reports it, and one that may not be read is named', async () => {
+  const { cluster, pods, now } = stateOf('prod');
+  const overviewWith = async (get: () => Promise<undefined>): Promise<Overview> => {
+    const access = { client: readerOf(pods, get), typed: [] };
+    const states = await readClusterStates(access, [cluster], { namespace: 'prod', operatorNamespace, now });
+    return states.map(overviewOf)[0] as Overview;
   };
-  expect(await stateWith(() => Promise.resolve(undefined))).toBe('needs attention');
-  const forbidden = KubeFailure.refused('get', { code: 403, reason: 'Forbidden' });
-  expect(await stateWith(() => Promise.reject(forbidden))).toBe('healthy');
+  expect(await overviewWith(() => Promise.resolve(undefined))).toMatchObject({
+    state: 'needs attention',
+    unchecked: [],
+  });
+  const blind = await overviewWith(forbidden);
+  expect(blind).toMatchObject({ state: 'healthy', unchecked: ['sealKey'] });
+  for (const text of [describeCluster(blind, now), describeClusters([blind, blind], now)])
+    expect(text).toMatch(/^Unchecked:? the seal key: you may not read its Secret$/m);
+});
+
+test.each([
+  [{ exists: false }, 'create secret generic prod-unseal-key'],
+  [{ exists: true }, 'rescued-seal-keys.tar'],
+])('a stall by the seal key is recognized by the field %j, whatever its message', (secret, command) => {
+  const stalled = {
+    type: 'Stalled',
+    status: 'True',
+    reason: 'NeedsAttention',
+    message: 'why',
+    lastTransitionTime: '',
+  } as const;
+  const unusableSecrets = [{ field: 'spec.unseal', name: 'prod-unseal-key', ...secret }];
+  const cluster = changedCluster({ conditions: [stalled], unusableSecrets });
+  const { attention } = overviewOf(stateOf('prod', { cluster, sealKeys: 'forbidden' }));
+  expect(attention).toEqual([
+    { says: 'why', commands: expect.arrayContaining([expect.stringContaining(command)]) },
+  ]);
+});
+
+test('a stall that names the Secret of the seal key leads to saving the keys of a member', () => {
+  const stalled = { type: 'Stalled', status: 'True', reason: 'NeedsAttention', message: 'prod-unseal-key' };
+  const sealKeys = { state: 'present', ids: ['0ther000'] } as const;
+  const withoutBackup = withConditions([stalled], undefined, { lastSuccess: undefined });
+  expect(commandsIn('prod', { ...withoutBackup, sealKeys })[0]).toContain('rescued-seal-keys.tar');
+});
+
+test('an uninitialized member is shown as empty, and no restart is suggested', () => {
+  const pods = stateOf('sealed').pods.map((pod) => {
+    const labels = { ...pod.metadata.labels, 'openbao-initialized': 'false' };
+    return { ...pod, metadata: { ...pod.metadata, labels } };
+  });
+  const text = shown('sealed', { pods });
+  expect(text).toMatch(/ sealed-0: empty\nSeal +static; empty: sealed-0\n[^]*1\. sealed-0: is empty/);
+  expect(text).not.toMatch(/: sealed\b(?!-)|sealed: |delete pod/);
+  expect(overviewOf(stateOf('sealed', { pods })).members).toMatchObject([{ initialized: false }]);
+});
+
+describe('restores', () => {
+  const { now } = stateOf('prod');
+  const withRestores = (...statuses: object[]): Partial<ClusterState> => ({
+    restores: statuses.map((status, index) => ({
+      metadata: {
+        name: `r${index}`,
+        creationTimestamp: new Date(now.getTime() - 9_000 + index * 1_000).toISOString(),
+      },
+      spec: { cluster: 'prod' },
+      status: { message: 'the cause', ...status },
+    })) as never,
+  });
+
+  test('a failed one is shown with its cause, and leaves the cluster healthy', () => {
+    expect(shown('prod', withRestores({ phase: 'Failed' }))).toMatch(
+      /: healthy\n[^]*Restore +r0: Failed\n +the cause$/,
+    );
+  });
+
+  test.each([
+    [[{ phase: 'Unknown' }], 1],
+    [[{ phase: 'Unknown' }, { phase: 'Failed' }], 1],
+    [[{ phase: 'Unknown' }, { phase: 'Completed' }], 0],
+    [[{ phase: 'Settling' }], 0],
+    [[{ phase: 'Settling', waitingForUser: true }], 1],
+  ])('%j needs attention %i time(s)', (statuses, count) => {
+    expect(commandsIn('prod', withRestores(...statuses))).toEqual(
+      Array(count).fill('kubectl describe openbaorestore r0'),
+    );
+  });
 });
 
 test('nothing is restarted or deleted without the seal key, or without a quorum', () => {
-  const { cluster } = sceneOf('sealed');
+  const { cluster } = stateOf('sealed');
   const lost = { type: 'Stalled', status: 'True', reason: 'QuorumLost', message: 'sealed-1 has the data' };
   const noQuorum = { ...cluster, status: { ...cluster.status, conditions: [lost] } } as typeof cluster;
-  for (const more of [{ cluster: noQuorum }, { sealKeys: { state: 'missing' } }] as const) {
+  const conditions = [{ ...lost, reason: 'NeedsAttention' }];
+  const stalled = { ...cluster, status: { ...cluster.status, conditions } } as typeof cluster;
+  for (const more of [
+    { cluster: noQuorum },
+    { cluster: stalled },
+    { sealKeys: { state: 'missing' } },
+  ] as const) {
     expect(commandsIn('sealed', more)).not.toHaveLength(0);
     expect(commandsIn('sealed', more).join()).not.toContain('delete');
   }
@@ -214,14 +277,14 @@ test.each([
   const containerStatuses = [
     { name: 'openbao', state: { waiting: { reason: 'CrashLoopBackOff' } }, lastState },
   ];
-  const pods = sceneOf('prod').pods.map((pod) =>
+  const pods = stateOf('prod').pods.map((pod) =>
     corrupt.includes(pod.metadata.name) ? { ...pod, status: { containerStatuses } } : pod,
   ) as ClusterState['pods'];
-  expect(overviewOf(sceneOf('prod', { pods })).attention[0]?.says).toContain(advice);
+  expect(overviewOf(stateOf('prod', { pods })).attention[0]?.says).toContain(advice);
 });
 
 test('the expiry of certificates and what a rehearsal did not try are shown', () => {
-  const { cluster } = sceneOf(
+  const { cluster } = stateOf(
     'prod',
     withConditions([], { time: '2026-12-20T18:00:00Z', notTried: ['plugins'] }),
   );
@@ -233,7 +296,7 @@ test('the expiry of certificates and what a rehearsal did not try are shown', ()
 
 test('the last rehearsal is shown, and a failure since then', () => {
   expect(shown('prod', withConditions([]))).toContain('Rehearsal no restore has been rehearsed yet');
-  const time = sceneOf('prod').now.toISOString();
+  const time = stateOf('prod').now.toISOString();
   const rehearsal = {
     time,
     level: 4,
@@ -245,69 +308,69 @@ test('the last rehearsal is shown, and a failure since then', () => {
   );
 });
 
-test('commands lead to the cluster that was asked for', () => {
+test('commands lead to the selected cluster', () => {
   const typed = ['--context=east', '--namespace=prod'];
   expect(shown('stuck', { typed })).toContain('kubectl describe pod stuck-0 --context=east --namespace=prod');
 });
 
-test('several clusters are a table, which says how to see more', () => {
-  const overviews = Object.keys(SCENES).map((name): Overview => overviewOf(sceneOf(name)));
-  const text = describeClusters(overviews, sceneOf('prod').now);
+test('several clusters are a table, with the command for details', () => {
+  const overviews = Object.keys(RECORDED).map((name): Overview => overviewOf(stateOf(name)));
+  const text = describeClusters(overviews, stateOf('prod').now);
   expect(text).toMatch(/^NAMESPACE +NAME +READY +VERSION +BACKUP +STATE\n/);
   expect(text).toMatch(/prod +prod +3\/3 +2\.4\.0 +\d+ min +healthy\n/);
   expect(text).toContain('What to do: kubectl openbao status stuck --namespace=prod');
 });
 
 test('commands lead to the namespace of each cluster where those of all are shown', async () => {
-  const { cluster, pods } = sceneOf('stuck');
-  const list = (kind: { readonly kind: string }): Promise<unknown> =>
-    Promise.resolve(kind.kind === 'Pod' ? pods : []);
+  const { cluster, pods } = stateOf('stuck');
   const access = {
-    client: { list, get: () => Promise.resolve({ data: { key: 'a2V5' } }) } as unknown as Reader,
+    client: readerOf(pods, () => Promise.resolve({ data: { key: 'a2V5' } })),
     typed: ['--context=east', '--namespace=other'],
   };
-  const scenes = await readClusterStates(access, [cluster], {
-    namespace: undefined,
-    now: sceneOf('stuck').now,
-  });
-  const [command] = scenes.flatMap((scene) =>
-    overviewOf(scene).attention.flatMap(({ commands }) => commands),
+  const scope = { namespace: undefined, operatorNamespace, now: stateOf('stuck').now };
+  const states = await readClusterStates(access, [cluster], scope);
+  const [command] = states.flatMap((given) =>
+    overviewOf(given).attention.flatMap(({ commands }) => commands),
   );
   expect(command).toBe('kubectl describe pod stuck-0 --context=east --namespace=prod');
-  const overviews = ['prod', 'stuck'].map((name) => overviewOf(sceneOf(name)));
-  expect(describeClusters(overviews, sceneOf('prod').now, access.typed)).toContain(
+  const overviews = ['prod', 'stuck'].map((name) => overviewOf(stateOf(name)));
+  expect(describeClusters(overviews, stateOf('prod').now, access.typed)).toContain(
     'What to do: kubectl openbao status stuck --context=east --namespace=prod',
   );
 });
 
 test.each([
   [
-    'lacks the key secretAccessKey (it has accessKeyId). It needs accessKeyId and secretAccessKey',
+    [{ exists: true, missingKeys: ['secretAccessKey'] }],
     `kubectl patch secret bucket --patch '{"stringData":{"secretAccessKey":"…"}}'`,
   ],
-  ['has both accountKey and connectionString. Keep one of them', 'kubectl edit secret bucket'],
-])('a Secret that exists is not created again: it %s', (trouble, command) => {
-  const scene = sceneOf('secretless');
-  const { status } = scene.cluster;
-  const conditions = status?.conditions?.map((condition) =>
-    condition.reason === 'SecretNotUsable'
-      ? { ...condition, message: `spec.backup.target.credentialsSecretRef: Secret bucket ${trouble}` }
-      : condition,
-  );
-  const cluster = { ...scene.cluster, status: { ...status, conditions } } as Stored<OpenBaoCluster>;
-  const { attention } = overviewOf({ ...scene, cluster });
-  expect(attention.flatMap(({ commands }) => commands)).toContain(command);
+  [[{ exists: true }], 'kubectl edit secret bucket'],
+  [
+    [{ exists: false, field: 'spec.backup.tokenSecretRef' }],
+    'kubectl create secret generic bucket --from-literal=token=…',
+  ],
+  [[], 'kubectl describe openbaocluster secretless'],
+])('the command for an unusable Secret comes from the fields %j', (secrets, command) => {
+  const { cluster } = stateOf('secretless');
+  const unusableSecrets = secrets.map((one) => ({
+    field: 'spec.backup.target.credentialsSecretRef',
+    name: 'bucket',
+    ...one,
+  }));
+  expect(
+    commandsIn('secretless', { cluster: { ...cluster, status: { ...cluster.status, unusableSecrets } } }),
+  ).toEqual([command]);
 });
 
-test('what may not be listed is told, and not taken for missing', () => {
+test('kinds that may not be listed are named, and not treated as missing', () => {
   const blind = shown('prod', { pods: [], unseen: ['pods'] });
   expect(blind).toContain('you may not list pods');
   expect(blind).not.toMatch(/0 of 3|no leader|no member/);
   expect(shown('prod', { unseen: ['openbaorestores'] })).toContain('you may not list openbaorestores');
 });
 
-test('servers that others run are shown with what they say, and with the commands for a login that is refused', () => {
-  const { cluster } = sceneOf('prod');
+test('external servers are shown with their state, and with the commands for a refused login', () => {
+  const { cluster } = stateOf('prod');
   const commands = [
     "echo 'path' | bao policy write backup -",
     'bao write auth/kubernetes/role/backup audience=a',

@@ -1,20 +1,27 @@
-import type { Advice } from '../diagnosis/commands-by-reason.ts';
-import type { Backups, Overview } from '../diagnosis/overview.ts';
 import { formatBytes } from '../../base/units.ts';
-import { flagsTo } from '../state/cluster-state.ts';
-import { ageOf, breakCommand, table, wrap } from './text.ts';
+import type { Backups, Overview, ShownMember } from '../diagnosis/overview.ts';
+import { describeAttention, describeUnchecked } from './attention.ts';
+import { ageOf, printable, wrap } from './text.ts';
 
-/** Columns before what is said about each part. */
+/** Width of the label column. */
 const LABEL = 10;
 
-/** All there is to say of a cluster, in lines that fit a terminal. */
+const STALE: Readonly<Record<NonNullable<Overview['stale']>, string>> = {
+  OperatorDown: 'stale: the operator is down',
+  OperatorAbsent: 'stale: no operator is installed for this namespace',
+  GenerationNotObserved: 'stale: the operator has not processed the current spec yet',
+  NotUpdated: 'stale: the operator has stopped updating it',
+};
+
+/** Formats the status of a cluster for a terminal. */
 export function describeCluster(overview: Overview, now: Date): string {
-  const { name, namespace, state, attention, unseen } = overview;
+  const { name, namespace, state, attention, unseen, unchecked, stale } = overview;
   const part = (label: string, lines: readonly string[]): string[] =>
     lines.map((line, index) => wrap(printable(line), LABEL, index === 0 ? label : ''));
   return [
     `${name} in the namespace ${namespace}: ${state}`,
     '',
+    ...part('Status', stale === undefined ? [] : [STALE[stale]]),
     ...(overview.servers
       ? part('Servers', serversIn(overview, overview.servers))
       : [...part('Members', membersIn(overview)), ...part('Seal', [sealIn(overview)])]),
@@ -24,49 +31,11 @@ export function describeCluster(overview: Overview, now: Date): string {
     ...part('Upgrade', upgradeIn(overview, now)),
     ...part('Restore', restoreIn(overview, now)),
     ...(unseen.length === 0 ? [] : part('Not shown', [`you may not list ${unseen.join(' and ')}`])),
-    ...(attention.length === 0 ? [] : ['', 'What needs attention', ...attention.map(describeAdvice)]),
+    ...part('Unchecked', unchecked.map(describeUnchecked)),
+    ...describeAttention(attention),
   ].join('\n');
 }
 
-/** Messages quote servers, whose control characters must not reach the terminal. */
-const printable = (text: string): string => text.replace(/\p{Cc}/gu, ' ');
-
-/** One thing to do: what is wrong, then commands that can be copied. */
-export function describeAdvice({ says, commands }: Advice, index: number): string {
-  const lines = commands.map((command) => breakCommand(command, '     '));
-  return ['', wrap(printable(says), 3, `${index + 1}.`), ...lines].join('\n');
-}
-
-/** Several clusters, one on each line. `typed` are the flags that led to them. */
-export function describeClusters(
-  overviews: readonly Overview[],
-  now: Date,
-  typed: readonly string[] = [],
-): string {
-  const readyIn = ({ servers, members, wanted, unseen }: Overview): string =>
-    servers
-      ? (servers.unsealed ?? '?')
-      : `${unseen.includes('pods') ? '?' : members.filter(({ ready }) => ready).length}/${Math.max(wanted, members.length)}`;
-  const rows = overviews.map((overview) => {
-    const { namespace, name, version, backups, state } = overview;
-    return [
-      namespace,
-      name,
-      readyIn(overview),
-      version ?? '-',
-      backups?.latest === undefined ? 'none' : ageOf(backups.latest.time, now),
-      state,
-    ];
-  });
-  const heads = ['NAMESPACE', 'NAME', 'READY', 'VERSION', 'BACKUP', 'STATE'];
-  const troubled = overviews.find(({ state }) => state === 'needs attention');
-  const { name = '', namespace = '' } = troubled ?? {};
-  const more =
-    troubled && `What to do: kubectl openbao status ${name} ${flagsTo(namespace, typed).join(' ')}`;
-  return [table([heads, ...rows]), ...(more === undefined ? [] : ['', more])].join('\n');
-}
-
-/** Servers that others run. */
 function serversIn(
   { version, leader }: Overview,
   { addresses, unsealed }: NonNullable<Overview['servers']>,
@@ -95,27 +64,31 @@ function membersIn({ members, wanted, version, leader, unseen }: Overview): stri
   ];
 }
 
-function memberLine(
-  { pod, ready, active, sealed, version, trouble }: Overview['members'][number],
-  common: string | undefined,
-): string {
-  const state = sealed === true ? 'sealed' : ready ? 'ready' : 'not ready';
-  const reason = trouble?.split(':')[0];
-  const parts = [state, active && 'leader', version !== common && version, !ready && reason];
+/** OpenBao reports an uninitialized member as sealed, although it has no data to unseal. */
+function sealStateOf({
+  initialized,
+  sealed,
+}: ShownMember): 'empty' | 'sealed' | 'unsealed' | 'not known yet' {
+  if (sealed === undefined) return 'not known yet';
+  if (!sealed) return 'unsealed';
+  return initialized === false ? 'empty' : 'sealed';
+}
+
+function memberLine(member: ShownMember, common: string | undefined): string {
+  const { pod, ready, active, sealed, version, waitingReason } = member;
+  const state = sealed === true ? sealStateOf(member) : ready ? 'ready' : 'not ready';
+  const parts = [state, active && 'leader', version !== common && version, !ready && waitingReason];
   return `${pod}: ${parts.filter(Boolean).join(', ')}`;
 }
 
 function sealIn({ seal, members, unseen }: Overview): string {
   if (unseen.includes('pods')) return seal;
-  const namesOf = (state: boolean | undefined): string =>
-    members
-      .filter(({ sealed }) => sealed === state)
-      .map(({ pod }) => pod)
-      .join(', ');
-  const [sealed, unknown] = [namesOf(true), namesOf(undefined)];
   if (members.length === 0) return `${seal}; no member runs`;
-  if (sealed !== '') return `${seal}; sealed: ${sealed}`;
-  return unknown === '' ? `${seal}, unsealed` : `${seal}; not known yet: ${unknown}`;
+  const exceptions = (['sealed', 'empty', 'not known yet'] as const).flatMap((state) => {
+    const pods = members.filter((member) => sealStateOf(member) === state).map(({ pod }) => pod);
+    return pods.length === 0 ? [] : [`${state}: ${pods.join(', ')}`];
+  });
+  return exceptions.length === 0 ? `${seal}, unsealed` : [seal, ...exceptions].join('; ');
 }
 
 function certificateIn({ certificateExpiry: time }: Overview, now: Date): string[] {
@@ -188,20 +161,23 @@ function scheduleIn({ schedule, suspended, nextRun, dueSince }: Backups, now: Da
 function upgradeIn({ upgrade }: Overview, now: Date): string[] {
   if (upgrade === undefined || upgrade.phase === 'Complete') return [];
   const { phase, from, to, members = [], failure, started } = upgrade;
-  const way = `${from === undefined ? '' : `from ${from} `}to ${to}`;
-  if (phase === 'RolledBack') return [`${way} was rolled back: ${failure?.message ?? 'new members failed'}`];
+  const versions = `${from === undefined ? '' : `from ${from} `}to ${to}`;
+  if (phase === 'RolledBack')
+    return [`${versions} was rolled back: ${failure?.message ?? 'new members failed'}`];
   const done = members.filter(({ version, ready }) => ready && version === to).length;
   const state = {
     Waiting: 'waits',
     Snapshot: 'backs up first',
     Members: `${done} of ${members.length} members run it`,
   }[phase];
-  return [`${way}: ${state}, for ${ageOf(started, now)}`];
+  return [`${versions}: ${state}, for ${ageOf(started, now)}`];
 }
 
 function restoreIn({ restore }: Overview, now: Date): string[] {
   if (restore === undefined) return [];
-  const { phase = 'Pending', phaseTime, key } = restore;
+  const { phase = 'Pending', phaseTime, key, message } = restore;
   const since = phaseTime === undefined ? '' : ` for ${ageOf(phaseTime, now)}`;
-  return [`${restore.name}: ${phase}${since}`, ...(key === undefined ? [] : [key])];
+  // A failed restore is not listed under "What needs attention", so its cause is shown here.
+  const lines = [`${restore.name}: ${phase}${since}`, key, phase === 'Failed' ? message : undefined];
+  return lines.filter((line) => line !== undefined);
 }

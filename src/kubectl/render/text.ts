@@ -10,17 +10,12 @@ const UNITS: readonly (readonly [name: string, milliseconds: number])[] = [
 /** How long ago a time is, in one unit: `3 h`, `12 min`, `5 s`. */
 export function ageOf(time: string, now: Date): string {
   const age = Math.max(0, now.getTime() - Date.parse(time));
-  // From two on: `1 h` might be nearly two.
+  // Use a unit only from two on: `1 h` could mean almost two.
   const [name, length] = UNITS.find(([, unit]) => age >= 2 * unit) ?? ['s', 1_000];
   return `${Math.floor(age / length)} ${name}`;
 }
 
-/** A moment as the end of a name: `1218093000` for 18 December, 09:30:00 UTC. */
-export function stampOf(time: Date): string {
-  return time.toISOString().slice(5, 19).replace(/\D/g, '');
-}
-
-/** A text in lines of {@link WIDTH}, all of them indented; `label` stands before the first one. Words are never cut. */
+/** Wraps and indents a text to {@link WIDTH}, with `label` before the first line. Words are never cut. */
 export function wrap(text: string, indent: number, label = ''): string {
   const lines = [''];
   for (const word of text.split(/\s+/)) {
@@ -31,10 +26,10 @@ export function wrap(text: string, indent: number, label = ''): string {
   return lines.map((line, index) => (index === 0 ? label : '').padEnd(indent) + line).join('\n');
 }
 
-/** A command in lines of {@link WIDTH} that a shell puts together again. */
+/** Wraps a shell command to {@link WIDTH} with line continuations. */
 export function breakCommand(command: string, indent: string): string {
   const lines = [''];
-  // What is in quotes stays in one piece.
+  // Never break inside quotes.
   for (const word of command.match(/(?:'[^']*'|"[^"]*"|\S)+/g) ?? []) {
     const line = lines.at(-1) ?? '';
     if (line !== '' && indent.length + line.length + word.length + 5 > WIDTH) lines.push(`  ${word}`);
@@ -56,4 +51,9 @@ export function table(rows: readonly (readonly string[])[]): string {
         .trimEnd(),
     )
     .join('\n');
+}
+
+/** Replaces control characters: messages quote servers, which must not control the terminal. */
+export function printable(text: string): string {
+  return text.replace(/\p{Cc}/gu, ' ');
 }

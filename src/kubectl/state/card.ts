@@ -17,21 +17,21 @@ import { namesOf } from '../../model/names.ts';
 import type { RehearsalStatus } from '../../model/backup/rehearsals.ts';
 import { digestOf, keyIn } from '../../model/seal-keys.ts';
 import { imageIn } from '../../model/server-pod.ts';
-import { isRefusal } from '../../kube/failure.ts';
-import { Secret } from '../../kube/kinds.ts';
+import { Pod, type Secret } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { kubectlCommand, type Access, type Reader } from '../connection/access.ts';
 import { Redactor, redactSealOptions } from '../redaction/redact.ts';
-import { findBackupCronJob } from '../jobs/wait-for-job.ts';
-import { readClusterState } from './cluster-state.ts';
+import { MEMBER_PODS } from './cluster-state.ts';
+import { findBackupCronJob } from './cron-jobs.ts';
+import { listIfAllowed, readSecretIfAllowed } from './if-allowed.ts';
 
-/** What is needed on the day when Kubernetes is gone, without any secret. */
+/** What a restore without Kubernetes needs. It has no secrets. */
 export interface Card {
   readonly namespace: string;
   readonly cluster: string;
   /** OpenBao's own ID of the cluster. */
   readonly clusterId: string | undefined;
-  /** The bucket with prefix and endpoint, in words. */
+  /** The bucket with prefix and endpoint. */
   readonly target: string;
   /** What `backup-executor` needs to find the backups, as in its configuration file. */
   readonly settings: Readonly<Record<string, string>>;
@@ -47,7 +47,7 @@ export interface Card {
 
 /** The seal that the backup needs, and where its key is. */
 export interface CardSeal {
-  /** `static`, `transit`, …; of servers that others run only `shamir` is known. */
+  /** `static`, `transit`, …; of external servers only `shamir` is known. */
   readonly type: string | undefined;
   readonly keyId: string | undefined;
   /** An earlier key that the backup needs too, since it encrypts the root key. */
@@ -58,12 +58,12 @@ export interface CardSeal {
   readonly keyMissing?: true;
   /** The Secret with the static key, or with the variables that OpenBao reaches the seal with. */
   readonly secret?: string | undefined;
-  /** What the configuration of a server needs for it. */
+  /** The seal's part of a server configuration. */
   readonly configuration: Readonly<Record<string, unknown>>;
 }
 
 /**
- * Reads what a recovery card says.
+ * Reads the contents of a recovery card.
  * @throws {Failure} `config` where there is no backup to recover from
  */
 export async function readCard(access: Access<Reader>, cluster: Stored<OpenBaoCluster>): Promise<Card> {
@@ -96,7 +96,7 @@ function acceptedIn({ metadata }: Stored<OpenBaoCluster>): Record<string, string
   return accepted === undefined ? {} : { [SETTINGS.acceptedBackup.flag]: accepted };
 }
 
-/** The backup that `latest` means: what was saved before a restore is the data that was replaced. */
+/** The latest backup. One made before a restore does not count: it has the data that was replaced. */
 function latestIn(
   { lastSuccess, recent = [] }: NonNullable<ClusterStatus['backup']>,
   access: Access<Reader>,
@@ -106,7 +106,7 @@ function latestIn(
   if (latest !== undefined) return latest;
   throw new Failure(
     'config',
-    `the cluster ${cluster} has no verified backup yet, so a card has nothing to lead to`,
+    `the cluster ${cluster} has no verified backup yet, so there is nothing to put on a card`,
     {
       hint: `Back up first: ${kubectlCommand(access, `openbao backup ${cluster} --wait`)}`,
     },
@@ -123,13 +123,13 @@ async function executorImage(access: Access<Reader>, cluster: Stored<OpenBaoClus
   return containers.find(({ name }) => name === EXECUTOR)?.image ?? '';
 }
 
-/** The image that the members run, or of the version that servers of others have. */
+/** The image that the members run, or one with the version of the external servers. */
 async function openbaoImage(
   access: Access<Reader>,
   cluster: Stored<OpenBaoCluster>,
   { image, version }: ClusterSpec,
 ): Promise<string> {
-  const { pods } = await readClusterState(access, cluster, new Date());
+  const pods = await listIfAllowed(access, Pod, [], MEMBER_PODS);
   const running = pods
     .filter(({ metadata }) => metadata.labels?.['app.kubernetes.io/instance'] === cluster.metadata.name)
     .map(imageIn);
@@ -149,7 +149,7 @@ const ONLY_HERE: ReadonlySet<string> = new Set<keyof typeof TARGET_SETTINGS>([
   'concurrency',
 ]);
 
-/** The settings that reading a target takes, without those that have their default. */
+/** The settings needed to read a target, without defaults. */
 function settingsFor(target: Target): Record<string, string> {
   const settings = Object.entries(settingsFrom(target)).flatMap(([name, value]) => {
     const { flag, ...setting } = TARGET_SETTINGS[name as keyof typeof TARGET_SETTINGS];
@@ -158,20 +158,6 @@ function settingsFor(target: Target): Record<string, string> {
     return isDefault || ONLY_HERE.has(name) ? [] : [[flag, value] as const];
   });
   return Object.fromEntries(settings);
-}
-
-/** A Secret: null if it does not exist, undefined if we may not read it. Its values never leave this file. */
-async function readSecret(
-  { client }: Pick<Access<Reader>, 'client'>,
-  namespace: string,
-  name: string,
-): Promise<Stored<Secret> | null | undefined> {
-  try {
-    return (await client.get(Secret, { namespace, name })) ?? null;
-  } catch (error) {
-    if (isRefusal(error, 'Forbidden')) return undefined;
-    throw error;
-  }
 }
 
 async function credentialsOf(
@@ -184,7 +170,8 @@ async function credentialsOf(
 ): Promise<Card['credentials']> {
   if (provider === 'file') return { secret: undefined, keys: [] };
   const secret = credentialsSecretRef?.name;
-  const found = secret === undefined ? undefined : await readSecret(access, namespace, secret);
+  const found =
+    secret === undefined ? undefined : await readSecretIfAllowed(access.client, { namespace, name: secret });
   const [usual = []] = PROVIDER_KEYS[provider].logins;
   return { secret, keys: Object.keys(found?.data ?? Object.fromEntries(usual.map((key) => [key, '']))) };
 }
@@ -213,7 +200,7 @@ async function sealOf(access: Access<Reader>, sealed: Sealed): Promise<CardSeal>
 
 async function staticSealOf(access: Access<Reader>, { cluster, spec, backup }: Sealed): Promise<CardSeal> {
   const { namespace, unsealKey: secret } = namesOf(cluster);
-  const found = await readSecret(access, namespace, secret);
+  const found = await readSecretIfAllowed(access.client, { namespace, name: secret });
   const key = keyWithId(found, spec, backup.sealKeyId);
   const keyId = backup.sealKeyId ?? (key && digestOf(key));
   const previousKeyId = previousKeyOf(spec, backup);

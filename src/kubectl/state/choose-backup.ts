@@ -6,13 +6,13 @@ import type { BackupMade } from '../../model/backup/history.ts';
 
 type BackupStatus = NonNullable<NonNullable<OpenBaoCluster['status']>['backup']>;
 
-/** Which backup is asked for. */
+/** The flags that select a backup. */
 export interface BackupSelector {
   readonly backup?: string | undefined;
   readonly before?: string | undefined;
 }
 
-/** `spec.source` of an OpenBaoRestore, and what is known of the backup that it means. */
+/** `spec.source` of an OpenBaoRestore, and the status entry of that backup. */
 export interface SelectedBackup {
   readonly source: { readonly key?: string; readonly before?: string };
   readonly known: BackupMade | undefined;
@@ -21,7 +21,8 @@ export interface SelectedBackup {
 /**
  * The backup to restore. One that the status knows is named by its key, so a backup made while the user reads the question does not
  * replace it. As for the operator, a backup made before a restore is never the latest: it has the data that was replaced.
- * @throws {Failure} `config` for an invalid time, for a time with a key, and with the candidates where the latest backup is in doubt
+ * @throws {Failure} `config` for an invalid time, for a time with a key, if the status shows that no backup matches, and with the
+ * candidates if the latest backup is in doubt
  */
 export function chooseBackup(
   cluster: Pick<OpenBaoCluster, 'status'>,
@@ -56,25 +57,35 @@ function latest(status: BackupStatus): SelectedBackup {
     return { source: { key: requireUndamaged(lastSuccess.key, status) }, known: lastSuccess };
   }
   const [newest] = regular(status);
-  if (newest !== undefined) requireUndamaged(newest.key, status);
+  if (newest === undefined) requireOlderBackups(status, 'no backup to restore');
+  else requireUndamaged(newest.key, status);
   return { source: {}, known: undefined };
 }
 
 function latestBefore(before: string, status: BackupStatus): SelectedBackup {
   const time = parseTime(before, '--before').getTime();
   const known = regular(status).find((made) => Date.parse(made.time) < time);
-  // Older ones are in the bucket, where the operator finds them.
+  if (known === undefined) requireOlderBackups(status, `no backup from before ${before}`);
   return known === undefined
     ? { source: { before: new Date(time).toISOString() }, known }
     : { source: { key: requireUndamaged(known.key, status) }, known };
+}
+
+/** The status has only the newest backups. The operator can find a match only if the bucket has more. */
+function requireOlderBackups({ count, recent = [], listedTime }: BackupStatus, missing: string): void {
+  if (count === undefined || count > recent.length) return;
+  const listed = listedTime === undefined ? '' : ` when it was listed at ${listedTime}`;
+  throw new Failure('config', `nothing was restored, because the bucket had ${missing}${listed}`, {
+    hint: 'If backups were put there since, name one with --backup, or run kubectl openbao doctor to have the bucket listed again.',
+  });
 }
 
 function regular({ recent = [] }: BackupStatus): BackupMade[] {
   return recent.filter(({ kind }) => kind !== 'pre-restore');
 }
 
-function isDamaged(key: string, { rehearsal }: BackupStatus): boolean {
-  return rehearsal?.lastFailure?.damaged?.includes(key) === true;
+function isDamaged(key: string, { rehearsal, damaged = [] }: BackupStatus): boolean {
+  return [...damaged, ...(rehearsal?.lastFailure?.damaged ?? [])].includes(key);
 }
 
 function requireUndamaged(key: string, status: BackupStatus): string {
@@ -113,7 +124,7 @@ function factsAbout(key: string, status: BackupStatus): string[] {
   ];
 }
 
-/** What speaks against restoring a backup, as far as the status knows. */
+/** The warnings that the status has about restoring a backup. */
 export function warningsAbout(key: string, status: BackupStatus = {}): string[] {
   const { predecessor, retentionHeld } = status;
   const made = Date.parse(byKey(key, status).known?.time ?? '');
@@ -123,5 +134,14 @@ export function warningsAbout(key: string, status: BackupStatus = {}): string[] 
     ...(isDamaged(key, status) ? ['a rehearsal found it damaged'] : []),
     ...(key === retentionHeld?.backup ? ['it may lack data that earlier backups have'] : []),
     ...(isOfSuccessor ? ['it was made after the cluster was created again'] : []),
+    ...unusableWarnings(key, status),
   ];
+}
+
+function unusableWarnings(key: string, status: BackupStatus): string[] {
+  const { unusable, lastSuccess } = status;
+  if (unusable === undefined) return [];
+  const problem = unusable.reason === 'BackupMissing' ? 'is gone from the bucket' : 'is damaged';
+  if (key === lastSuccess?.key) return [`a newer backup, ${unusable.backup}, ${problem}`];
+  return key === unusable.backup && !isDamaged(key, status) ? [`it ${problem}`] : [];
 }

@@ -18,7 +18,7 @@ function selectorFor(source: 'members' | 'backups'): string {
   return `app.kubernetes.io/component in (${components.join(', ')})`;
 }
 
-/** Whose logs can be shown, with the labels of their pods. */
+/** The sources of logs, with the label selectors of their pods. */
 export const LOG_SOURCES = {
   members: selectorFor('members'),
   backups: selectorFor('backups'),
@@ -27,13 +27,13 @@ export const LOG_SOURCES = {
 /** One of {@link LOG_SOURCES}. */
 export type LogSource = keyof typeof LOG_SOURCES;
 
-/** The logs that a cluster has: the operator does not know the pods of servers that others run. */
+/** The log sources of a cluster. The pods of external servers are unknown. */
 export function sourcesOf(cluster: Pick<OpenBaoCluster, 'spec'> | undefined): LogSource[] {
   const all = Object.keys(LOG_SOURCES) as LogSource[];
   return cluster !== undefined && isExternal(cluster) ? all.filter((source) => source !== 'members') : all;
 }
 
-/** Which lines of a log. */
+/** Selects lines of a log. */
 export interface LogSelection {
   /** Lines of each container. */
   readonly tail: string;
@@ -43,10 +43,10 @@ export interface LogSelection {
   readonly operatorNamespace: string;
 }
 
-/** Containers that are followed at most: members, sidecars and Jobs of one cluster stay below it. */
-const MOST = 50;
+/** Limit on followed containers, enough for the members, sidecars and Jobs of one cluster. */
+const MAX_CONTAINERS = 50;
 
-/** The command of kubectl that prints these logs, each line with its pod before it. */
+/** The kubectl arguments that print these logs, each line prefixed with its pod. */
 export function logCommand(
   { flags }: Pick<Access, 'flags'>,
   cluster: string,
@@ -59,13 +59,13 @@ export function logCommand(
   return [
     'logs',
     ...flags,
-    // Of a flag that is there twice kubectl takes the last one.
+    // For a repeated flag, kubectl takes the last value.
     ...(isOperator ? [`--namespace=${operatorNamespace}`] : []),
     `--selector=${labels.join()}`,
     '--all-containers',
     '--prefix',
     '--ignore-errors',
-    `--max-log-requests=${MOST}`,
+    `--max-log-requests=${MAX_CONTAINERS}`,
     `--tail=${tail}`,
     ...(since === undefined ? [] : [`--since=${since}`]),
     ...(follow ? ['--follow'] : []),

@@ -1,17 +1,15 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { Stored } from '../../kube/object.ts';
 import type { Access, Reader } from '../connection/access.ts';
-import { describeCard, stepsOf } from '../render/card.ts';
-import { readCard, type Card } from './card.ts';
-import { WIDTH } from '../render/text.ts';
+import { readCard, type Card } from '../state/card.ts';
+import { stateOf } from '../testing/states.ts';
+import { stepsOf } from './card-steps.ts';
+import { describeCard } from './card.ts';
+import { WIDTH } from './text.ts';
 
-const SCENES = JSON.parse(
-  readFileSync(join(import.meta.dirname, '../testing/scenes.json'), 'utf8'),
-) as Record<string, { readonly cluster: Stored<OpenBaoCluster>; readonly pods: readonly unknown[] }>;
-const { cluster: recorded, pods } = SCENES.prod as (typeof SCENES)[string];
+const { cluster: recorded, pods } = stateOf('prod');
+
 /** The ID of the key in SECRETS. */
 const KEY_ID = '4bb06f8e';
 const cluster = structuredClone(recorded);
@@ -29,7 +27,7 @@ const SECRETS: Record<string, Record<string, string>> = {
   },
 };
 
-/** What the API server of this cluster says. */
+/** A client for this cluster. */
 function accessTo(secrets: typeof SECRETS = SECRETS): Access<Reader> {
   const containers = [{ name: 'backup', image: 'ghcr.io/example/backup-executor:0.2.0' }];
   const cronJob = { spec: { jobTemplate: { spec: { template: { spec: { containers } } } } } };
@@ -99,7 +97,7 @@ test('without the right to read Secrets the usual keys are named', async () => {
   expect(text).toContain(`key ID ${KEY_ID}`);
 });
 
-test('the configuration of another seal is on the card, without a token that stands in it', async () => {
+test('the configuration of another seal is on the card, without its token', async () => {
   const config = { address: 'https://kms.example.com:8200', key_name: 'unseal', token: 's.planted-token' };
   const unseal = { type: 'transit', config, credentialsSecretRef: { name: 'kms-login' } };
   const { card, commands, text } = await cardOf(changed({ unseal }));
@@ -112,7 +110,7 @@ test('the configuration of another seal is on the card, without a token that sta
   expect(JSON.parse(json)).toMatchObject({ seal: [{ transit: { key_name: 'unseal' } }] });
 });
 
-test('servers that others run with unseal keys get them back', async () => {
+test('external servers with a Shamir seal get the steps to unseal', async () => {
   const { lastSuccess } = cluster.status?.backup ?? {};
   const external = { external: { addresses: ['http://openbao-internal:8200'] } };
   const shamir = changed(external, { lastSuccess: { ...lastSuccess, sealKeyId: undefined } });

@@ -1,0 +1,20 @@
+import type { Command } from 'commander';
+import { stepsOf } from '../render/card-steps.ts';
+import { describeCard } from '../render/card.ts';
+import { readCard } from '../state/card.ts';
+import { findCluster } from '../state/find-cluster.ts';
+import { clusterCommand, type Context } from './context.ts';
+
+/** `kubectl openbao card`. */
+export function cardCommand({ connect, output }: Context): Command {
+  return clusterCommand('card', 'print instructions for a restore without Kubernetes')
+    .addHelpText(
+      'after',
+      '\nOne page for the safe, without secrets: where the backups are, which seal key they need, and the commands that restore them on a machine with Docker. Print it again after you change the bucket or the seal.',
+    )
+    .action(async (name: string | undefined) => {
+      const access = await connect('read');
+      const card = await readCard(access, await findCluster(access, name));
+      output({ ...card, steps: stepsOf(card) }, () => describeCard(card, new Date()));
+    });
+}

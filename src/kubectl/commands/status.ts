@@ -1,0 +1,44 @@
+import type { Command } from 'commander';
+import { overviewOf } from '../diagnosis/overview.ts';
+import { describeClusters } from '../render/cluster-table.ts';
+import { describeCluster } from '../render/status.ts';
+import { readClusterStates } from '../state/cluster-state.ts';
+import { findCluster, listClusters, OTHER_NAMESPACES_HINT } from '../state/find-cluster.ts';
+import { clusterCommand, operatorNamespaceOption, type Context, type OperatorFlags } from './context.ts';
+
+interface StatusFlags extends OperatorFlags {
+  readonly allNamespaces?: boolean;
+}
+
+/** `kubectl openbao status`. */
+export function statusCommand({ connect, output }: Context): Command {
+  return clusterCommand('status', 'show members, seal, backups, and what needs attention')
+    .option('-A, --all-namespaces', 'list the clusters of all namespaces')
+    .addOption(operatorNamespaceOption())
+    .addHelpText(
+      'after',
+      '\nChanges nothing. Also checks the Secret of the seal key and whether the operator runs, if you may read them. With --output json and without CLUSTER it prints a list.',
+    )
+    .action(async (name: string | undefined, { allNamespaces = false, operatorNamespace }: StatusFlags) => {
+      const access = await connect('read');
+      const namespace = allNamespaces ? undefined : access.namespace;
+      const clusters =
+        name === undefined ? await listClusters(access, namespace) : [await findCluster(access, name)];
+      const now = new Date();
+      const states = await readClusterStates(access, clusters, { namespace, operatorNamespace, now });
+      const overviews = states.map(overviewOf);
+      const [first] = overviews;
+      output(name === undefined ? overviews : first, () => {
+        if (first === undefined) return describeEmpty(namespace);
+        return overviews.length === 1
+          ? describeCluster(first, now)
+          : describeClusters(overviews, now, access.typed);
+      });
+    });
+}
+
+function describeEmpty(namespace: string | undefined): string {
+  return namespace === undefined
+    ? 'There is no OpenBaoCluster.'
+    : `There is no OpenBaoCluster in the namespace ${namespace}. ${OTHER_NAMESPACES_HINT}`;
+}

@@ -1,0 +1,48 @@
+import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import type { ReportedResult } from '../../api/report.ts';
+import type { Stored } from '../../kube/object.ts';
+import { isMissingFrom, LIST_BACKUPS } from '../../model/backup/losses.ts';
+import type { Advice, Subject } from './subject.ts';
+
+type Cluster = Pick<Stored<OpenBaoCluster>, 'metadata' | 'status'>;
+
+/** Key of the latest backup of the status, if a listing shows that it is gone. */
+export function missingBackup({ status }: Cluster, report: ReportedResult): string | undefined {
+  const { lastSuccess, unusable } = status?.backup ?? {};
+  const { newest = '' } = report.inventory ?? {};
+  const latest = [unusable?.reason === 'BackupMissing' ? unusable.backup : undefined, lastSuccess?.key];
+  // Retention may have deleted it after a newer backup that the status does not have yet.
+  return latest.findLast((key) => key !== undefined && newest <= key && isMissingFrom(report, key));
+}
+
+/** Whether a listing contradicts the status, so that the operator has to list the bucket again. */
+export function contradictsStatus(cluster: Cluster, report: ReportedResult): boolean {
+  const { count, lastSuccess } = cluster.status?.backup ?? {};
+  if (lastSuccess !== undefined && missingBackup(cluster, report) === lastSuccess.key) return true;
+  const found = report.failure?.code === 'bucket-missing' ? 0 : report.inventory?.count;
+  return count !== undefined && found !== undefined && found !== count;
+}
+
+/** Advice on a missing backup that the status still counts as the latest. */
+export function adviceOnBucket(
+  cluster: Cluster,
+  report: ReportedResult,
+  { kubectl }: Pick<Subject, 'kubectl'>,
+): Advice[] {
+  const { lastSuccess, count = 0 } = cluster.status?.backup ?? {};
+  if (lastSuccess === undefined || missingBackup(cluster, report) !== lastSuccess.key) return [];
+  const says = `The latest backup, ${lastSuccess.key}, is not in the bucket, which has ${report.inventory?.count ?? 0} of ${count}. Back up now, and find out who deleted it.`;
+  return [{ says, commands: [kubectl(`openbao backup ${cluster.metadata.name} --wait`)] }];
+}
+
+/** Advice for the time between a listing that `doctor` has requested and its result in the status. */
+export function adviceOnListing({ metadata, status }: Cluster, { kubectl, spec }: Subject): Advice[] {
+  const requested = Date.parse(metadata.annotations?.[LIST_BACKUPS] ?? '');
+  const { listedTime, count } = status?.backup ?? {};
+  // Without a count, the status claims nothing about the bucket.
+  if (spec.backup === undefined || count === undefined || Number.isNaN(requested)) return [];
+  if (listedTime !== undefined && Date.parse(listedTime) >= requested) return [];
+  const says =
+    'The bucket has other backups than this status shows. The operator has not listed it again yet.';
+  return [{ says, commands: [kubectl(`openbao doctor ${metadata.name}`)] }];
+}

@@ -1,0 +1,34 @@
+import type { OpenBaoRestore } from '../../api/restore.ts';
+import type { Stored } from '../../kube/object.ts';
+import { hasEnded } from '../../model/restores.ts';
+import type { ClusterState } from '../state/cluster-state.ts';
+import type { Advice, Subject } from './subject.ts';
+
+/** Milliseconds for which a restore is shown after it has ended. */
+const SHOWN_FOR = 24 * 3_600_000;
+
+/** The restores of a cluster that are running or have ended recently, the oldest first. */
+export function recentRestores({ cluster, restores, now }: ClusterState): Stored<OpenBaoRestore>[] {
+  return restores
+    .filter(({ spec }) => spec?.cluster === cluster.metadata.name)
+    .filter((restore) => {
+      const { completionTime = restore.metadata.creationTimestamp } = restore.status ?? {};
+      return !hasEnded(restore) || now.getTime() - Date.parse(completionTime) < SHOWN_FOR;
+    })
+    .toSorted((a, b) => a.metadata.creationTimestamp.localeCompare(b.metadata.creationTimestamp));
+}
+
+/** Advice on a restore that waits for the user, or whose result is unknown. A failed one has changed nothing, and needs none. */
+export function adviceOnRestores(state: ClusterState, { kubectl }: Subject): Advice[] {
+  const restore = recentRestores(state).findLast(({ status }) => status?.phase !== 'Failed');
+  const { phase, message = '', waitingForUser } = restore?.status ?? {};
+  if (restore === undefined || (phase !== 'Unknown' && waitingForUser !== true)) return [];
+  const { name } = restore.metadata;
+  const problem = phase === 'Unknown' ? 'may not have succeeded' : 'is waiting for you';
+  return [
+    {
+      says: `The restore ${name} ${problem}: ${message}`,
+      commands: [kubectl(`describe openbaorestore ${name}`)],
+    },
+  ];
+}

@@ -1,0 +1,66 @@
+import type { V1ObjectMeta } from '@kubernetes/client-node';
+import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import type { Stored, Wire } from '../../kube/object.ts';
+import { flagsTo, kubectlCommand } from '../connection/access.ts';
+import type { ClusterState } from '../state/cluster-state.ts';
+import { GRACE_PERIOD, type Advice, type Subject } from './subject.ts';
+
+/** Why the status of a cluster may not describe the present. */
+export type Staleness = 'OperatorDown' | 'OperatorAbsent' | 'GenerationNotObserved' | 'NotUpdated';
+
+/** Milliseconds after a scheduled backup by which a running operator has moved `nextRun`: it resyncs every ten minutes. */
+const UPDATE_TIMEOUT = 15 * 60_000;
+
+/** Why the status is stale; undefined if nothing shows that it is. */
+export function stalenessOf({ cluster, operator, now }: ClusterState): Staleness | undefined {
+  if (operator.state === 'down') return 'OperatorDown';
+  if (operator.state === 'absent') return 'OperatorAbsent';
+  const { observedGeneration = -1, backup } = cluster.status ?? {};
+  if (observedGeneration < (cluster.metadata.generation ?? 0)) return 'GenerationNotObserved';
+  // The only sign of a stopped operator for users who may not see its Deployment.
+  const isOverdue = now.getTime() - Date.parse(backup?.nextRun ?? '') > UPDATE_TIMEOUT;
+  return isOverdue && operator.state === 'unknown' ? 'NotUpdated' : undefined;
+}
+
+/** Advice on a stale status. A change within the grace period needs none. */
+export function adviceOnStaleness(state: ClusterState, { kubectl }: Subject): Advice[] {
+  const { cluster, operator, typed, now } = state;
+  const logs = [kubectl('openbao logs --from=operator')];
+  const effect = 'This status is stale, and no change or restore is processed.';
+  if (operator.state === 'down') {
+    const { namespace, name } = operator;
+    return [
+      {
+        says: `The operator is down: the Deployment ${name} in the namespace ${namespace} has no available pod. ${effect}`,
+        commands: [
+          kubectlCommand({ typed: flagsTo(namespace, typed) }, `describe deployment ${name}`),
+          kubectl(`openbao logs --from=operator --operator-namespace=${namespace}`),
+        ],
+      },
+    ];
+  }
+  const staleness = stalenessOf(state);
+  if (staleness === 'OperatorAbsent') {
+    const says = `No operator is installed for this namespace. ${effect} Install its Helm chart, or add the namespace to watchNamespaces.`;
+    return [{ says, commands: [] }];
+  }
+  if (staleness === 'NotUpdated') {
+    const says = 'The operator has not updated this status since the last scheduled backup: it may be down.';
+    return [{ says, commands: logs }];
+  }
+  if (staleness === undefined || now.getTime() - lastChange(cluster) < GRACE_PERIOD) return [];
+  const says =
+    'The operator has not processed the current spec: it does not run, or serves other namespaces.';
+  return [{ says, commands: logs }];
+}
+
+/** When the spec was last written, in milliseconds since the epoch. */
+function lastChange({ metadata }: Stored<OpenBaoCluster>): number {
+  const { creationTimestamp } = metadata;
+  const { managedFields = [] } = metadata as Wire<V1ObjectMeta>;
+  const writes = managedFields.filter(({ fieldsV1 = {} }) => 'f:spec' in fieldsV1);
+  return Math.max(
+    Date.parse(creationTimestamp),
+    ...writes.map(({ time = creationTimestamp }) => Date.parse(time)),
+  );
+}

@@ -1,0 +1,60 @@
+import type { V1Container } from '@kubernetes/client-node';
+import { Job, type CronJob } from '../../kube/kinds.ts';
+import type { KubeManifest, Stored } from '../../kube/object.ts';
+import { EXECUTOR } from '../../model/backup/job-failure.ts';
+import { jobFromCronJob } from '../../model/backup/job-from-cron-job.ts';
+import type { Access } from '../connection/access.ts';
+
+/** The component label of the plugin's own Jobs. The operator neither counts nor waits for them. */
+export const AD_HOC = 'by-hand';
+
+/** A time as the suffix of a name: `1218093000` for 18 December, 09:30:00 UTC. */
+export function stampOf(time: Date): string {
+  return time.toISOString().slice(5, 19).replace(/\D/g, '');
+}
+
+/**
+ * A Job from a CronJob, with another command for the executor.
+ * @param seconds its deadline, and the time after which Kubernetes deletes it if the plugin was killed
+ */
+export function adHocJob(
+  cronJob: Stored<CronJob>,
+  name: string,
+  seconds: number,
+  command: Pick<V1Container, 'command' | 'args'>,
+): KubeManifest<Job> {
+  const job = jobFromCronJob(cronJob, name);
+  const { template } = job.spec ?? {};
+  const containers = template?.spec?.containers.map((container) =>
+    container.name === EXECUTOR ? { ...container, ...command } : container,
+  );
+  return {
+    metadata: {
+      ...job.metadata,
+      labels: { ...job.metadata.labels, 'app.kubernetes.io/component': AD_HOC },
+    },
+    spec: {
+      ...job.spec,
+      suspend: false,
+      activeDeadlineSeconds: seconds,
+      ttlSecondsAfterFinished: seconds,
+      template: { ...template, spec: { ...template?.spec, containers: containers ?? [] } },
+    },
+  };
+}
+
+/** Creates a Job, and deletes it when `work` ends, even after `signal` was aborted. */
+export async function withJob<T>(
+  { client }: Pick<Access, 'client'>,
+  manifest: KubeManifest<Job>,
+  signal: AbortSignal,
+  work: (job: Stored<Job>) => Promise<T>,
+): Promise<T> {
+  const job = await client.create(Job, manifest, signal);
+  const { namespace, name, uid } = job.metadata;
+  try {
+    return await work(job);
+  } finally {
+    await client.delete(Job, { namespace, name }, { uid });
+  }
+}

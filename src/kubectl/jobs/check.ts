@@ -1,0 +1,43 @@
+import { readReport, type ReportedResult } from '../../api/report.ts';
+import type { CronJob, Job } from '../../kube/kinds.ts';
+import type { KubeManifest, Stored } from '../../kube/object.ts';
+import { EXECUTOR } from '../../model/backup/job-failure.ts';
+import type { Outcome } from '../../model/backup/job-outcome.ts';
+import type { Access } from '../connection/access.ts';
+import { readKubectl } from '../connection/kubectl.ts';
+import { adHocJob, stampOf, withJob } from './ad-hoc-job.ts';
+import { untilEnded, type Progress } from './wait-for-job.ts';
+
+/** Milliseconds to wait for the pod to start. */
+const START_TIMEOUT = 60_000;
+/** The check's deadline. */
+const DEADLINE_SECONDS = 300;
+
+/** A Job that runs `backup-executor check` with the settings of backups. */
+export function checkJob(cronJob: Stored<CronJob>, cluster: string): KubeManifest<Job> {
+  const name = `${cluster}-doctor-${stampOf(new Date())}`;
+  return adHocJob(cronJob, name, DEADLINE_SECONDS, { args: ['check', '--output=json'] });
+}
+
+/**
+ * Runs a {@link checkJob}, and deletes it afterwards.
+ * @throws {Failure} if its pod cannot start
+ */
+export function runCheck(
+  access: Access,
+  manifest: KubeManifest<Job>,
+  { log, signal }: Progress,
+): Promise<Outcome> {
+  return withJob(access, manifest, signal, async (job) => {
+    const outcome = await untilEnded(access, job, { log, signal, startTimeout: START_TIMEOUT });
+    const logs = ['logs', `job/${job.metadata.name}`, `--container=${EXECUTOR}`, ...access.flags];
+    // The termination message is too small for the whole report.
+    return { ...outcome, report: reportInLog(await readKubectl(logs, signal)) ?? outcome.report };
+  });
+}
+
+/** Extracts the indented JSON report from a log, in which the lines of stderr may be anywhere. */
+export function reportInLog(log: string): ReportedResult | undefined {
+  const lines = log.split('\n').filter((line) => /^([{}]$| {2,}["[\]{}])/.test(line));
+  return readReport(lines.join('\n'));
+}

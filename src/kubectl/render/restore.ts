@@ -1,0 +1,43 @@
+import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import { formatBytes } from '../../base/units.ts';
+import type { Stored } from '../../kube/object.ts';
+import { warningsAbout, type SelectedBackup } from '../state/choose-backup.ts';
+import { shownSpecOf } from '../state/shown-spec.ts';
+import { ageOf, wrap } from './text.ts';
+
+/** Describes what a restore will do, before the user confirms it. */
+export function describeRestore(
+  cluster: Stored<OpenBaoCluster>,
+  { source, known }: SelectedBackup,
+  now: Date,
+): string {
+  const { name, namespace } = cluster.metadata;
+  const hasBackups = shownSpecOf(cluster).backup !== undefined;
+  const which =
+    source.key ??
+    (source.before === undefined ? 'the latest in the bucket' : `the latest before ${source.before}`);
+  const details =
+    known && `made ${ageOf(known.time, now)} ago (${known.time}), ${known.kind}, ${formatBytes(known.bytes)}`;
+  return [
+    wrap(
+      `This replaces ALL data of the cluster ${name} in the namespace ${namespace}: secrets, policies, auth methods, tokens.`,
+      0,
+    ),
+    '',
+    wrap(which, 10, 'Backup'),
+    ...(details === undefined ? [] : [wrap(details, 10)]),
+    ...warningsOf(cluster, source).map((warning) => wrap(warning, 10, 'Warning')),
+    wrap(`everything written since ${known?.time ?? 'that backup'}`, 10, 'Lost'),
+    wrap(
+      hasBackups
+        ? 'the present data is backed up first: restore that backup to return to it'
+        : 'not possible: without spec.backup the present data is not backed up first',
+      10,
+      'Undo',
+    ),
+  ].join('\n');
+}
+
+function warningsOf({ status }: Stored<OpenBaoCluster>, { key }: SelectedBackup['source']): string[] {
+  return key === undefined ? [] : warningsAbout(key, status?.backup);
+}

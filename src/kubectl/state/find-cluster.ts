@@ -1,0 +1,60 @@
+import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import { Failure } from '../../base/failure.ts';
+import { isRefusal } from '../../kube/failure.ts';
+import type { Stored } from '../../kube/object.ts';
+import { OpenBaoClusters } from '../../model/clusters.ts';
+import type { Access, Reader } from '../connection/access.ts';
+
+/**
+ * The clusters of a namespace, or of all.
+ * @throws {Failure} if the CRD is not installed, or the user may not list them
+ */
+export async function listClusters(
+  { client }: Pick<Access<Reader>, 'client'>,
+  namespace: string | undefined,
+): Promise<Stored<OpenBaoCluster>[]> {
+  try {
+    return await client.list(OpenBaoClusters, { namespace });
+  } catch (error) {
+    if (isRefusal(error, 'NotFound')) {
+      throw new Failure('config', 'this Kubernetes cluster does not know OpenBaoClusters', {
+        hint: 'Install the operator with its Helm chart, or choose another cluster with --context.',
+        cause: error,
+      });
+    }
+    if (!isRefusal(error, 'Forbidden')) throw error;
+    const where = namespace === undefined ? 'in all namespaces' : `in the namespace ${namespace}`;
+    throw new Failure('kubernetes-refused', `you may not list OpenBaoClusters ${where}`, {
+      hint:
+        namespace === undefined
+          ? 'Choose one with --namespace.'
+          : 'Choose another one with --namespace, or ask for the role edit in it.',
+      cause: error,
+    });
+  }
+}
+
+/**
+ * Finds a cluster by name. Without a name, the namespace must have exactly one.
+ * @throws {Failure} `config` if there is no match, or more than one
+ */
+export async function findCluster(
+  access: Pick<Access<Reader>, 'client' | 'namespace'>,
+  name: string | undefined,
+): Promise<Stored<OpenBaoCluster>> {
+  const clusters = await listClusters(access, access.namespace);
+  const [only, ...others] = clusters.filter(({ metadata }) => name === undefined || metadata.name === name);
+  if (only !== undefined && others.length === 0) return only;
+  const names = clusters.map(({ metadata }) => metadata.name).join(', ');
+  const where = `the namespace ${access.namespace}`;
+  if (clusters.length === 0) {
+    throw new Failure('config', `${where} has no OpenBaoCluster`, { hint: OTHER_NAMESPACES_HINT });
+  }
+  throw name === undefined
+    ? new Failure('config', `${where} has several OpenBaoClusters`, { hint: `Name one of them: ${names}.` })
+    : new Failure('config', `${where} has no OpenBaoCluster ${name}`, { hint: `It has ${names}.` });
+}
+
+/** The hint for a namespace without clusters. */
+export const OTHER_NAMESPACES_HINT =
+  'kubectl openbao status --all-namespaces finds those of other namespaces; choose one with --namespace.';

@@ -1,0 +1,42 @@
+import type { CoreV1Event } from '@kubernetes/client-node';
+import { isRefusal } from '../../kube/failure.ts';
+import { Secret } from '../../kube/kinds.ts';
+import type { Kind, KubeObject, Ref, Stored, Wire } from '../../kube/object.ts';
+import type { Reader } from '../connection/access.ts';
+
+/** Events by their older API: the role `view` of Kubernetes has no right to the newer one. */
+export const CoreEvent: Kind<Wire<CoreV1Event>> = {
+  apiVersion: 'v1',
+  kind: 'Event',
+  plural: 'events',
+  namespaced: true,
+};
+
+/** Lists a kind. If the user may not, adds it to `missing` and returns nothing. */
+export async function listIfAllowed<T extends KubeObject>(
+  { client, namespace }: { readonly client: Reader; readonly namespace: string | undefined },
+  kind: Kind<T>,
+  missing: string[],
+  labels?: string,
+): Promise<Stored<T>[]> {
+  try {
+    return await client.list(kind, { namespace, labels });
+  } catch (error) {
+    if (!isRefusal(error, 'Forbidden', 'NotFound')) throw error;
+    missing.push(kind.plural);
+    return [];
+  }
+}
+
+/** Reads a Secret: null if it does not exist, undefined if the user may not read it. */
+export async function readSecretIfAllowed(
+  client: Reader,
+  ref: Ref,
+): Promise<Stored<Secret> | null | undefined> {
+  try {
+    return (await client.get(Secret, ref)) ?? null;
+  } catch (error) {
+    if (isRefusal(error, 'Forbidden')) return undefined;
+    throw error;
+  }
+}

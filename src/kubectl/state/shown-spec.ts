@@ -1,0 +1,26 @@
+import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+
+/** The fields of a spec that are shown. */
+export interface ShownSpec {
+  readonly replicas: number;
+  readonly unseal: { readonly type: string };
+  readonly external?: {
+    readonly addresses?: readonly string[];
+    readonly caSecretRef?: { readonly name: string };
+  };
+  readonly backup?: {
+    readonly schedule?: string;
+    readonly suspend?: boolean;
+    readonly rehearsal?: object;
+    readonly authPath?: string;
+    readonly jwtAuthRole?: string;
+    readonly tokenSecretRef?: { readonly name: string };
+    readonly appRoleSecretRef?: { readonly name: string };
+    readonly target?: { readonly provider?: string };
+  };
+}
+
+/** Reads those fields without validation, so that an invalid cluster is shown too. An older CRD may not have set the defaults. */
+export function shownSpecOf({ spec }: Pick<OpenBaoCluster, 'spec'>): ShownSpec {
+  return { replicas: 3, unseal: { type: 'static' }, ...(spec as Partial<ShownSpec> | undefined) };
+}

@@ -1,0 +1,68 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { ClusterStatus } from '../../api/cluster/status.ts';
+import { KubeFailure } from '../../kube/failure.ts';
+import type { Reader } from '../connection/access.ts';
+import type { ClusterState } from '../state/cluster-state.ts';
+
+type Recorded = Pick<ClusterState, 'cluster' | 'pods'> & { readonly now: string };
+
+/** Clusters that were recorded under a real operator, by name. */
+export const RECORDED = JSON.parse(
+  readFileSync(join(import.meta.dirname, 'clusters.json'), 'utf8'),
+) as Record<string, Recorded>;
+
+/** The state of a recorded cluster, with a running operator. */
+export function stateOf(name: string, more: Partial<ClusterState> = {}): ClusterState {
+  const { now, ...recorded } = RECORDED[name] as Recorded;
+  return {
+    ...recorded,
+    restores: [],
+    operator: { state: 'running' },
+    unseen: [],
+    typed: [],
+    now: new Date(now),
+    ...more,
+  };
+}
+
+/** The healthy recorded cluster, with changes to its status and metadata. */
+export function changedCluster(status: ClusterStatus, metadata: object = {}): ClusterState['cluster'] {
+  const { cluster } = stateOf('prod');
+  const backup = { ...cluster.status?.backup, ...status.backup };
+  return {
+    ...cluster,
+    metadata: { ...cluster.metadata, ...metadata },
+    status: { ...cluster.status, ...status, backup },
+  };
+}
+
+/** A Deployment of the operator. */
+export function operatorDeployment(
+  availableReplicas: number,
+  namespace = 'openbao-system',
+  watched?: string,
+): object {
+  const env = [
+    { name: 'OPERATOR_EXECUTOR_IMAGE', value: 'localhost/executor' },
+    ...(watched === undefined ? [] : [{ name: 'WATCH_NAMESPACES', value: watched }]),
+  ];
+  return {
+    metadata: { name: 'operator', namespace },
+    spec: { template: { spec: { containers: [{ env }] } } },
+    status: { availableReplicas },
+  };
+}
+
+/** Rejects as the API server does without a permission. */
+export function forbidden(): Promise<never> {
+  return Promise.reject(KubeFailure.refused('get', { code: 403, reason: 'Forbidden' }));
+}
+
+/** A client that lists these pods and a running operator. */
+export function readerOf(pods: ClusterState['pods'], get: () => Promise<unknown>): Reader {
+  const objects: Record<string, readonly object[]> = { Pod: pods, Deployment: [operatorDeployment(1)] };
+  const list = ({ kind }: { readonly kind: string }): Promise<unknown> =>
+    Promise.resolve(objects[kind] ?? []);
+  return { list, get } as unknown as Reader;
+}
