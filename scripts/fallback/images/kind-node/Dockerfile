@@ -3,7 +3,7 @@ FROM debian:bookworm-slim
 RUN echo force-unsafe-io >/etc/dpkg/dpkg.cfg.d/speed \
  && apt-get update \
  && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \
-    catatonit ca-certificates conntrack containerd containernetworking-plugins ethtool iproute2 iptables jq kmod \
+    catatonit ca-certificates conntrack containerd containernetworking-plugins crun ethtool iproute2 iptables jq kmod \
     nftables procps runc systemd systemd-sysv \
  && rm -r /var/cache/apt/* /var/lib/apt/lists/*
 # images/base/files of the kind module, as Go has fetched it

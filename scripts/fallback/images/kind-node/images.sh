@@ -33,7 +33,7 @@ for name in $names; do
   jq --null-input --arg program "/usr/local/bin/$program" --argjson flags "$flags" --arg digest "sha256:$digest" \
     --arg architecture "$(dpkg --print-architecture)" '{
       $architecture, os: "linux",
-      config: {Env: ["PATH=/usr/local/bin:/usr/sbin"], Entrypoint: ([$program] + $flags)},
+      config: {Env: ["PATH=/usr/local/bin:/usr/sbin", "GOGC=400"], Entrypoint: ([$program] + $flags)},
       rootfs: {type: "layers", diff_ids: [$digest]}
     }' >"$work/$program.json"
   jq --null-input --arg name "$name" --arg config "$program.json" \

@@ -28,20 +28,33 @@ UMask=0000
 [Install]
 WantedBy=multi-user.target
 END
+# One rule for all pods: the network plugin would run iptables twenty times for each.
+cat >/etc/systemd/system/kubelet.service.d/13-masquerade.conf <<'END'
+[Service]
+ExecStartPre=/bin/sh -c 'for op in -C -A; do iptables -t nat $$op POSTROUTING -s 10.244.0.0/16 ! -d 10.244.0.0/16 -j MASQUERADE && break; done'
+END
 systemctl enable kubelet.service containerd.service undo-mount-hacks.service volume-provisioner.service
 systemctl mask systemd-binfmt.service
 
-# With cgroup v1 the kubelet wants its slice under this controller too. kind prepares only what the machine has mounted,
+# The node shares its cores with the tests. On a second thread, idle Go programs spend much of their time looking for work.
+mkdir -p /etc/systemd/system.conf.d
+cat >/etc/systemd/system.conf.d/go.conf <<END
+[Manager]
+DefaultEnvironment=GOMAXPROCS=1 GOGC=400
+END
+# Containers start for less with crun and without systemd's units, and no test reads their statistics.
+sed -i 's#SystemdCgroup = true#BinaryName = "/usr/bin/crun"#' /etc/containerd/config.toml
+sed -i 's/^KUBELET_EXTRA_ARGS=.*/& --cgroup-driver=cgroupfs --housekeeping-interval=10m/' /etc/default/kubelet
+
+# With cgroup v1 the kubelet wants its root under this controller too. kind prepares only what the machine has mounted,
 # and systemd mounts the rest. Elsewhere this fails, which the dash allows.
 cat >/etc/systemd/system/kubelet.service.d/12-hugetlb.conf <<END
 [Service]
-ExecStartPre=-/usr/bin/mkdir /sys/fs/cgroup/hugetlb/kubelet.slice
+ExecStartPre=-/usr/bin/mkdir /sys/fs/cgroup/hugetlb/kubelet
 END
 
-# Every container sees the node's product name, and not the machine's.
-ctr oci spec |
-  jq 'del(.process.rlimits) | .hooks.createContainer += [{"path": "/kind/bin/mount-product-files.sh"}]' \
-    >/etc/containerd/cri-base.json
+# One thread for Go programs in pods too. kind's hook that hides the machine's product name is left out: it runs for each container.
+ctr oci spec | jq 'del(.process.rlimits) | .process.env += ["GOMAXPROCS=1"]' >/etc/containerd/cri-base.json
 
 # Without CAP_SYS_RESOURCE nothing may be made less likely to be killed than containerd is.
 sed -i 's/restrict_oom_score_adj = false/restrict_oom_score_adj = true/' /etc/containerd/config.toml
