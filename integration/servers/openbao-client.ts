@@ -17,7 +17,7 @@ export const STATES: Readonly<Record<number, NodeState>> = {
 /** What a node says it is; `down` when it gives no answer within 3 s. */
 export async function stateOf(address: string, ca: string | undefined): Promise<NodeState> {
   try {
-    const answer = await send(`${address}/v1/sys/health`, { ca, timeout: 3_000 });
+    const answer = await send(`${address}/v1/sys/health`, { ca, timeout: 3_000, keepAlive: true });
     return STATES[answer.status] ?? 'down';
   } catch {
     return 'down';
@@ -53,6 +53,7 @@ export class OpenBaoClient {
   readonly ca: string | undefined;
   readonly #adminJwt: () => Promise<string>;
   #token: string | undefined;
+  #lastLeader: string | undefined;
 
   constructor({ addresses, ca, adminJwt }: OpenBaoAccess) {
     this.addresses = addresses;
@@ -75,7 +76,11 @@ export class OpenBaoClient {
 
   /** Asks the leader as whom the headers say, and again if it has lost its office by then. */
   async sendToLeader(path: string, request: HttpRequest, tries = 10): Promise<HttpResponse> {
-    const answer = await send(`${await this.#leader()}/v1/${path}`, { ...request, ca: this.ca });
+    const answer = await send(`${await this.#leader()}/v1/${path}`, {
+      ...request,
+      ca: this.ca,
+      keepAlive: true,
+    });
     const hasLost =
       answer.status === 307 || (answer.status === 500 && NO_LEADER.test(answer.body.toString()));
     if (!hasLost || tries === 1) return answer;
@@ -134,11 +139,14 @@ export class OpenBaoClient {
   }
 
   /** The address of the active node; waits while there is none. */
-  #leader(): Promise<string> {
-    return until('the cluster has a leader', async () => {
+  async #leader(): Promise<string> {
+    const last = this.#lastLeader;
+    if (last !== undefined && (await stateOf(last, this.ca)) === 'active') return last;
+    this.#lastLeader = await until('the cluster has a leader', async () => {
       const states = await Promise.all(this.addresses.map((address) => stateOf(address, this.ca)));
       return this.addresses[states.indexOf('active')];
     });
+    return this.#lastLeader;
   }
 }
 

@@ -14,6 +14,7 @@ export async function until<T>(
   const end = Date.now() + within;
   let last: string;
   do {
+    const started = Date.now();
     try {
       const result = await check();
       if (result !== undefined && result !== false) return result;
@@ -21,7 +22,8 @@ export async function until<T>(
     } catch (error) {
       last = messageOf(error);
     }
-    await sleep(100);
+    // An expensive check must leave the processor to what it waits for.
+    await sleep(Math.min(100 + 4 * (Date.now() - started), 600));
   } while (Date.now() < end);
   throw new Error(`waited ${within / 1_000} s until ${what}: ${last}`);
 }
