@@ -19,3 +19,11 @@ test('an error names its field', () => {
   const spec = merge(SMALLEST.spec, { backup: { retention: { maxAge: '7d' } } });
   expect(() => specOf({ spec })).toThrow('spec.backup.retention.maxAge: is not a duration');
 });
+
+test.each(['http://bao:8200/some/path', 'http://bao:8200\\some\\path'])(
+  'the external address %s is refused, since it has a path',
+  (address) => {
+    const spec = merge(SMALLEST.spec, { external: { addresses: [address] } });
+    expect(() => specOf({ spec })).toThrow(/spec\.external\.addresses.*is not the address of a server/);
+  },
+);

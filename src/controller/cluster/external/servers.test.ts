@@ -1,4 +1,4 @@
-import { describe, expect, test } from '@jest/globals';
+import { describe, expect, jest, test } from '@jest/globals';
 import type { Condition } from '../../../api/condition.ts';
 import { CronJob, Job, Secret } from '../../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
@@ -231,4 +231,16 @@ test('a CronJob of others that has the name of ours is left alone, and named', a
   await kube.reconcile('backups');
   expect(kube.get(CronJob, 'backups-backup')).toEqual(theirs);
   expect(conditionOf(kube, 'BackupReady')).toMatchObject({ reason: 'Refused' });
+});
+
+test.each([
+  [0, 10],
+  [450, 3],
+])('a standby that takes %i ms for each response is probed in %i rounds', async (delay, rounds) => {
+  const kube = external({ external: { addresses: [addressOf('openbao-1')] } });
+  const paths: string[] = [];
+  kube.openbao.intercept = ({ path }) => void paths.push(path);
+  const clock = jest.spyOn(performance, 'now').mockImplementation(() => delay * paths.length);
+  await kube.reconcile('backups').finally(() => clock.mockRestore());
+  expect(paths.filter((path) => path === 'sys/health')).toHaveLength(rounds);
 });
