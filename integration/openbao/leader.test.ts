@@ -1,11 +1,33 @@
 import { describe, expect, test } from '@jest/globals';
+import { sleep } from '../../src/base/time.ts';
+import type { Peer } from '../../src/controller/model/openbao.ts';
+import { stepToLead, stepToLeave, takeStep, type RaftStep } from '../../src/controller/openbao/raft.ts';
 import { findLeader } from '../../src/openbao/leader.ts';
 import { OpenBaoNode } from '../../src/openbao/node.ts';
 import { DEFAULT_SNAPSHOT_LIMITS, readSnapshot } from '../../src/openbao/snapshot.ts';
 import { authority } from '../servers/certificates.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
-import { accessTo, testTimeout } from './access.ts';
+import { until } from '../servers/until.ts';
+import { accessTo, lead, testTimeout } from './access.ts';
+
+/** Takes steps until there is none, as the operator does: one at a time, each with a new look at who leads. */
+async function walk(
+  server: OpenBaoServer,
+  next: (peers: readonly Peer[]) => RaftStep | undefined,
+): Promise<void> {
+  const signal = testTimeout();
+  for (;;) {
+    using active = await lead(server);
+    const { leader, token } = active;
+    const step = await takeStep(
+      (method, path, body) => leader.request(method, path, { token, body, signal }),
+      next,
+    );
+    if (step === undefined) return;
+    await sleep(200, signal);
+  }
+}
 
 describe('the active server among three', () => {
   // From 2.5 on a standby answers reads itself, and points to its leader only where that is off.
@@ -75,6 +97,20 @@ describe('the active server among three', () => {
       hint: 'Provide the CA certificate that signed it.',
     });
     expect((await authority()).pem).toBe(cluster().ca);
+  });
+
+  // Last, because it leaves one member.
+  test('can be a former non-voter, after which the others leave', async () => {
+    const server = cluster();
+    await server.setSecret('kept', 'through all of this');
+    await server.write('sys/storage/raft/demote', { server_id: 'node-2' });
+    await until('node-2 has no vote', async () => !(await server.voters()).includes('node-2'));
+    const [to, from] = [['node-2'], ['node-0', 'node-1']];
+    await walk(server, (peers) => stepToLead(to, peers));
+    expect((await server.leader()).name).toBe('node-2');
+    await walk(server, (peers) => stepToLeave(from, to, peers));
+    expect(await server.voters()).toEqual(to);
+    expect(await server.secret('kept')).toBe('through all of this');
   });
 });
 

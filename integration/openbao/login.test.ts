@@ -1,7 +1,6 @@
 import { text } from 'node:stream/consumers';
 import { describe, expect, test } from '@jest/globals';
 import { decodeJwt } from 'jose';
-import { sleep } from '../../src/base/time.ts';
 import { login, type Credentials, type Session } from '../../src/openbao/login.ts';
 import { OpenBaoNode } from '../../src/openbao/node.ts';
 import { DEFAULT_SNAPSHOT_LIMITS, readSnapshot } from '../../src/openbao/snapshot.ts';
@@ -11,6 +10,7 @@ import { serviceAccount, tokenIssuer } from '../servers/identities.ts';
 import { BACKUP_ACCOUNT } from '../servers/openbao-config.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
+import { until } from '../servers/until.ts';
 import { accessTo, testTimeout } from './access.ts';
 
 const server = shared(() => OpenBaoServer.start({ tls: true }));
@@ -191,7 +191,7 @@ describe('a token that is used again and again', () => {
 
   test('lives on when it is periodic, since each login renews it', async () => {
     const { token, left } = await make({ policies: ['backup'], no_parent: true, period: '1h' });
-    await sleep(3_000);
+    await until('the token has aged', async () => (await left()) < 3_599);
     expect(await left()).toBeLessThan(3_599);
     const { warning } = await login(node(), { kind: 'token', token }, testTimeout());
     expect(await left()).toBeGreaterThanOrEqual(3_599);

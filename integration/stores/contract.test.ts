@@ -1,5 +1,5 @@
-import { PutObjectCommand } from '@aws-sdk/client-s3';
-import { describe, expect, test } from '@jest/globals';
+import { ListObjectsV2Command, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
+import { describe, expect, jest, test } from '@jest/globals';
 import { randomBytes } from 'node:crypto';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -20,6 +20,7 @@ import type { StoreServer } from '../servers/store-server.ts';
 import { until } from '../servers/until.ts';
 import { anyKey, openFor, openWithFastRetries, neverAborted, upload, without } from './backups.ts';
 import { signatureFor } from './sas.ts';
+import { testUploadsWithoutStartTime } from './seaweedfs-uploads.ts';
 import { watched } from './watched.ts';
 
 const MIB = 2 ** 20;
@@ -38,38 +39,49 @@ interface Kind {
   readonly sweeps: boolean;
   /** Whether an administrator's write creates a bucket that is missing. */
   readonly createsBuckets?: boolean;
-  /** For servers whose pages have no limit, or a high one: the query that sets it to 10, and credentials that allow adding that. */
-  readonly paging?: {
-    readonly query: Readonly<Record<string, string>>;
-    readonly credentials: (server: StoreServer) => Readonly<Record<string, string>>;
-  };
+  /** Lists `ns/cluster/` in pages of 10, and counts the requests. Without it, the server's own pages of 1,000 are filled. */
+  readonly inSmallPages?: (server: StoreServer, bucket: string) => Promise<Pages>;
+}
+
+interface Pages {
+  readonly found: ObjectInfo[];
+  readonly requests: number;
 }
 
 const S3 = { stranger: { secretAccessKey: 'of somebody else' }, sweeps: true };
-const GCS = { sweeps: false, paging: { query: { maxResults: '10' }, credentials: () => ({}) } };
+const GCS = { sweeps: false, inSmallPages: listThroughProxy({ maxResults: '10' }, () => ({})) };
 const AZURE = {
   stranger: { accountKey: randomBytes(64).toString('base64') },
   sweeps: true,
-  paging: {
-    query: { maxresults: '10' },
-    credentials: (server: StoreServer) => ({ sasToken: signatureFor(server, 'rl', 'co') }),
-  },
+  // Unlike the key, a SAS does not sign the query.
+  inSmallPages: listThroughProxy({ maxresults: '10' }, (server) => ({
+    sasToken: signatureFor(server, 'rl', 'co'),
+  })),
 };
 
 const KINDS: readonly Kind[] = [
   { name: 's3 over http', start: () => MinioServer.start(), ...S3 },
   { name: 's3 over https', start: () => MinioServer.start({ tls: true }), ...S3 },
-  { name: 'SeaweedFS over http', start: startSeaweedFs, ...S3, createsBuckets: true },
   { name: 'gcs over http', start: () => FakeGcsServer.start(), ...GCS },
   { name: 'gcs over https', start: () => FakeGcsServer.start({ tls: true }), ...GCS },
   { name: 'azure over http', start: () => AzuriteServer.start(), ...AZURE },
   { name: 'azure over https', start: () => AzuriteServer.start({ tls: true }), ...AZURE },
   { name: 'file', start: () => Folder.start(), sweeps: true },
+  {
+    name: 'SeaweedFS over http',
+    start: startSeaweedFs,
+    ...S3,
+    createsBuckets: true,
+    inSmallPages: listWithMaxKeys,
+  },
 ];
 
+// It accepts writes only some seconds after its start, so it starts first and is tested last.
+const seaweedFs = shared(startSeaweedFs);
+
 describe.each(KINDS)('ObjectStore: $name', (kind) => {
-  const { name, start, stranger, sweeps, createsBuckets, paging } = kind;
-  const server = shared(start);
+  const { name, start, stranger, sweeps, createsBuckets, inSmallPages } = kind;
+  const server = start === startSeaweedFs ? seaweedFs : shared(start);
 
   /** A store with a bucket of its own. */
   async function fresh(overrides: Partial<TargetInput> = {}): Promise<ObjectStore> {
@@ -258,12 +270,14 @@ describe.each(KINDS)('ObjectStore: $name', (kind) => {
   if (!name.endsWith('https')) {
     test('lists three pages of objects in order, and none from beside the prefix', async () => {
       const bucket = await server().newBucket();
-      const length = 2 * (paging ? 10 : 1_000) + 1;
+      const length = 2 * (inSmallPages ? 10 : 1_000) + 1;
       const wanted = Array.from({ length }, (_, i) => `ns/cluster/${String(i).padStart(5, '0')}.json`);
       const foreign = ['a', 'ns/cluste', 'ns/cluster-2/1.json', 'ns/cluster.json', 'ns/clusters/1.json', 'z'];
       const before = Date.now();
       await all([...foreign, ...wanted].reverse(), await fastWriter(server(), bucket));
-      const found = await listInPages(server(), bucket, kind);
+      const pages = await inSmallPages?.(server(), bucket);
+      if (pages) expect(pages.requests).toBe(3);
+      const found = pages?.found ?? (await listCluster(server().target(bucket), server().credentials));
       expect(found.map(({ key }) => key)).toEqual(wanted);
       expect(found.every(({ key, bytes }) => bytes === key.length)).toBe(true);
       // The store's clock is this machine's here; some report full seconds only.
@@ -294,6 +308,10 @@ describe.each(KINDS)('ObjectStore: $name', (kind) => {
       expect(behind.proxy.requests.filter(({ received }) => received === MIB).length).toBeGreaterThan(1);
     });
   }
+});
+
+describe('SeaweedFS, which lists uploads without their start time', () => {
+  testUploadsWithoutStartTime(seaweedFs);
 });
 
 test('says that nobody listens there, for every store that has an address', async () => {
@@ -340,18 +358,33 @@ async function fastWriter(server: StoreServer, bucket: string): Promise<(key: st
   return (key) => store.putNew(key, Buffer.from(key), neverAborted);
 }
 
-/** The objects below `ns/cluster/`. With `paging`, it verifies that they came in three pages. */
-async function listInPages(server: StoreServer, bucket: string, { paging }: Kind): Promise<ObjectInfo[]> {
-  const list = (store: ObjectStore): Promise<ObjectInfo[]> =>
-    Array.fromAsync(store.list('ns/cluster/', neverAborted));
-  if (paging === undefined) return list(await openFor(server.target(bucket), server.credentials));
-  await using proxy = await FaultProxy.start(server.address);
-  proxy.inject({ query: paging.query });
-  const found = await list(
-    await openFor(server.target(bucket, { endpoint: proxy.address }), paging.credentials(server)),
-  );
-  expect(proxy.requests).toHaveLength(3);
-  return found;
+async function listCluster(...access: Parameters<typeof openFor>): Promise<ObjectInfo[]> {
+  await using store = await openFor(...access);
+  return await Array.fromAsync(store.list('ns/cluster/', neverAborted));
+}
+
+/** A proxy adds the page size to the query. */
+function listThroughProxy(
+  query: Record<string, string>,
+  credentials: (server: StoreServer) => Record<string, string>,
+): NonNullable<Kind['inSmallPages']> {
+  return async (server, bucket) => {
+    await using proxy = await FaultProxy.start(server.address);
+    proxy.inject({ query });
+    const found = await listCluster(server.target(bucket, { endpoint: proxy.address }), credentials(server));
+    return { found, requests: proxy.requests.length };
+  };
+}
+
+/** S3 signs the query, so the page size is added before that. */
+async function listWithMaxKeys(server: StoreServer, bucket: string): Promise<Pages> {
+  const send = Reflect.get(S3Client.prototype, 'send') as (...args: unknown[]) => Promise<unknown>;
+  function withMaxKeys(this: S3Client, { input }: ListObjectsV2Command, options: unknown): Promise<unknown> {
+    return send.call(this, new ListObjectsV2Command({ ...input, MaxKeys: 10 }), options);
+  }
+  using spy = jest.spyOn(S3Client.prototype, 'send').mockImplementation(withMaxKeys as never);
+  const found = await listCluster(server.target(bucket), server.credentials);
+  return { found, requests: spy.mock.calls.length };
 }
 
 async function content(store: ObjectStore, key: string): Promise<Buffer> {

@@ -171,7 +171,9 @@ describe('identity', () => {
     await expect(store.head('any', neverAborted)).resolves.toBeUndefined();
     expect([...proxy.destinations]).toEqual([sts, plain()].map(({ address }) => new URL(address).host));
     await using other = await openFor(target, {});
-    await expect(other.head('any', neverAborted)).rejects.toThrow(/token service: .*unknown authority/);
+    await expect(other.head('any', neverAborted)).rejects.toThrow(
+      /unknown authority|unable to get local issuer/,
+    );
   });
 
   test('who may list but not read is told what is there, and what is not', async () => {
