@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { sleep } from '../../src/base/time.ts';
 
-/** The bytes of a request or an answer on their way. */
+/** The bytes of a request or a response on their way. */
 export type Body = AsyncIterable<Buffer>;
 
 /** Something that happens to a body between its two ends. */
@@ -33,7 +33,7 @@ export function stallAfter(bytes: number): BodyFault {
     async *apply(body, signal) {
       yield* first(bytes, body);
       if (!signal.aborted) await once(signal, 'abort');
-      throw new Error('the receiver has given up');
+      throw new Error('the receiver has disconnected');
     },
   };
 }

@@ -28,18 +28,18 @@ async function post(body: string, path = '/'): Promise<HttpResponse> {
   return send(`${proxy().address}${path}`, { method: 'POST', body, ca: (await authority()).pem });
 }
 
-test('what is not harmed goes through whole, and is written down', async () => {
+test('what is not harmed goes through whole, and is recorded', async () => {
   const body = 'x'.repeat(3_000_000);
-  const answer = await post(body, '/bucket/key?partNumber=1');
-  expect(answer.body.toString()).toBe(body);
-  expect(answer.headers['content-length']).toBe('3000000');
+  const response = await post(body, '/bucket/key?partNumber=1');
+  expect(response.body.toString()).toBe(body);
+  expect(response.headers['content-length']).toBe('3000000');
   const seen = proxy().requests.at(-1);
   expect(seen).toMatchObject({ method: 'POST', path: '/bucket/key', sent: 3_000_000, received: 3_000_000 });
   expect(seen?.query.get('partNumber')).toBe('1');
   await until('the request is over', async () => Promise.resolve(seen?.status === 200 && seen.ended));
 });
 
-test('an answer that is cut breaks off; one that ends early looks whole', async () => {
+test('a response that is cut breaks off; one that ends early looks whole', async () => {
   proxy().inject({ response: cutAfter(2), times: 1 });
   await expect(post('hello')).rejects.toThrow('aborted');
   proxy().inject({ response: endAfter(2), times: 1 });
@@ -47,14 +47,14 @@ test('an answer that is cut breaks off; one that ends early looks whole', async 
   expect((await post('hello')).body.toString()).toBe('hello');
 });
 
-test('an answer that is cut before its first byte is lost, although the server has done the work', async () => {
+test('a response that is cut before its first byte is lost, although the server has done the work', async () => {
   proxy().inject({ response: cutAfter(0) });
   await expect(post('hello')).rejects.toThrow('socket hang up');
   expect(proxy().requests.at(-1)).toMatchObject({ sent: 5, received: 0 });
   expect(proxy().requests.at(-1)?.status).toBeUndefined();
 });
 
-test('a request that is cut reaches the server in part, and its client gets no answer', async () => {
+test('a request that is cut reaches the server in part, and its client gets no response', async () => {
   proxy().inject({ request: cutAfter(2) });
   await expect(post('hello')).rejects.toThrow('socket hang up');
   expect(proxy().requests.at(-1)).toMatchObject({ sent: 2 });
@@ -65,7 +65,7 @@ test('bytes are flipped and added', async () => {
   expect((await post('hello')).body).toEqual(Buffer.from([0x68, 0x65 ^ 0xff, 0x6c, 0x6c, 0x6f, 0x21]));
 });
 
-test('a stalled answer stays open until the client gives up', async () => {
+test('a stalled response stays open until the client disconnects', async () => {
   proxy().inject({ response: stallAfter(2) });
   const options = { method: 'POST', body: 'hello', ca: (await authority()).pem, timeout: 3_000 };
   await expect(send(proxy().address, options)).rejects.toThrow();
@@ -74,14 +74,14 @@ test('a stalled answer stays open until the client gives up', async () => {
   expect(seen?.received).toBe(2);
 });
 
-test('a rate is held', async () => {
+test('a rate is kept', async () => {
   proxy().inject({ response: throttle(100_000) });
   const start = Date.now();
   await post('x'.repeat(50_000));
   expect(Date.now() - start).toBeGreaterThan(450);
 });
 
-test('an answer is given in place of the server, only to the requests that are meant', async () => {
+test('a canned response replaces that of the server, only for matching requests', async () => {
   proxy().inject({ when: ({ path }) => path === '/a', respondWith: { status: 200, body: '<html>' } });
   expect((await post('hello', '/a')).body.toString()).toBe('<html>');
   expect((await post('hello', '/b')).body.toString()).toBe('hello');

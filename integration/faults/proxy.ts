@@ -17,9 +17,9 @@ export interface SeenRequest {
   readonly atOnce: number;
   /** Bytes of the body that went on to the server. */
   sent: number;
-  /** Bytes of the answer's body that went back to the client. */
+  /** Bytes of the response's body that went back to the client. */
   received: number;
-  /** The status that the client was told; undefined until it is over, and when it was told none. */
+  /** The status that the client got; undefined until it is over, and if it got none. */
   status?: number;
   /** Whether it is over, one way or another. */
   ended: boolean;
@@ -35,9 +35,9 @@ export interface Fault {
   readonly query?: Readonly<Record<string, string>>;
   /** Happens to what the client sends. */
   readonly request?: BodyFault;
-  /** Happens to what the server answers. */
+  /** Happens to the server's response. */
   readonly response?: BodyFault;
-  /** Is answered in place of the server, which never sees the request. */
+  /** Is sent instead of the response of the server, which never sees the request. */
   readonly respondWith?: {
     readonly status: number;
     readonly body?: string | Buffer;
@@ -46,11 +46,11 @@ export interface Fault {
 }
 
 /**
- * Stands between a real client and a real server, writes down what passes, and does harm when asked to.
+ * Stands between a real client and a real server, records the requests, and injects faults.
  *
  * It speaks https when the server does, with a certificate of the same authority, so the client's settings stay as they
  * are but for the address. Each request has a connection of its own to the server: a kept one that the server closes
- * just then would be a fault that nobody asked for.
+ * just then would be an unintended fault.
  */
 export class FaultProxy implements AsyncDisposable {
   /** All requests so far, in the order in which they came. */
@@ -75,7 +75,7 @@ export class FaultProxy implements AsyncDisposable {
     return proxy;
   }
 
-  /** To be used in place of the server's address. */
+  /** To be used instead of the server's address. */
   get address(): string {
     return this.#server?.address ?? '';
   }
@@ -85,7 +85,7 @@ export class FaultProxy implements AsyncDisposable {
     this.#faults.push({ fault, left: fault.times ?? Infinity });
   }
 
-  /** No more faults; requests that suffer from one already go on suffering. */
+  /** No more faults; requests that have one keep it. */
   heal(): void {
     this.#faults = [];
   }
@@ -111,8 +111,8 @@ export class FaultProxy implements AsyncDisposable {
         return;
       }
       if (fault.query) request.url = withQuery(request.url ?? '/', fault.query);
-      const respondWith = await this.#pass(request, seen, { fault: fault.request, signal: gone.signal });
-      await giveBack(respondWith, response, { seen, fault: fault.response, signal: gone.signal });
+      const upstream = await this.#pass(request, seen, { fault: fault.request, signal: gone.signal });
+      await giveBack(upstream, response, { seen, fault: fault.response, signal: gone.signal });
     } catch {
       response.destroy();
     }
@@ -141,24 +141,24 @@ export class FaultProxy implements AsyncDisposable {
     return hit.fault;
   }
 
-  /** Sends the request on and gives the answer as soon as its head is there. */
+  /** Sends the request on and gives the response as soon as its head is there. */
   async #pass(request: http.IncomingMessage, seen: SeenRequest, harm: Harm): Promise<http.IncomingMessage> {
     const headers = { ...request.headers };
-    // The client was told to continue already, and this connection is for one request.
+    // The client got 100 Continue already, and this connection is for one request.
     delete headers.expect;
     delete headers.connection;
     const options = { method: seen.method, headers, agent: false as const, signal: harm.signal };
     const url = new URL(request.url ?? '/', this.#upstream);
     const sent = this.#ca ? https.request(url, { ...options, ca: this.#ca }) : http.request(url, options);
-    const answered = new Promise<http.IncomingMessage>((resolve, reject) => {
+    const responded = new Promise<http.IncomingMessage>((resolve, reject) => {
       sent.on('response', resolve);
       sent.on('error', reject);
     });
-    // The request outlives this iterator: a server may refuse early, and the client is to read that answer.
+    // The request outlives this iterator: a server may refuse early, and the client is to read that response.
     const body = request.iterator({ destroyOnReturn: false }) as Body;
     const count = (bytes: number): number => (seen.sent += bytes);
     pipeline(Readable.from(counted(suffer(body, harm), count)), sent).catch(() => request.resume());
-    return answered;
+    return responded;
   }
 }
 
@@ -174,19 +174,19 @@ interface Harm {
 }
 
 async function giveBack(
-  respondWith: http.IncomingMessage,
+  upstream: http.IncomingMessage,
   response: http.ServerResponse,
   { seen, ...harm }: Harm & { readonly seen: SeenRequest },
 ): Promise<void> {
-  if (harm.fault?.changesLength) delete respondWith.headers['content-length'];
-  // Goes off with the first bytes of the body: a fault before them loses the whole answer.
-  response.statusCode = respondWith.statusCode ?? 502;
-  for (const [name, value] of Object.entries(respondWith.headers)) {
+  if (harm.fault?.changesLength) delete upstream.headers['content-length'];
+  // Goes off with the first bytes of the body: a fault before them loses the whole response.
+  response.statusCode = upstream.statusCode ?? 502;
+  for (const [name, value] of Object.entries(upstream.headers)) {
     // That connection is for one request; the client keeps its own.
     if (value !== undefined && name !== 'connection') response.setHeader(name, value);
   }
   const count = (bytes: number): number => (seen.received += bytes);
-  await pipeline(Readable.from(counted(suffer(respondWith as Body, harm), count)), response);
+  await pipeline(Readable.from(counted(suffer(upstream as Body, harm), count)), response);
 }
 
 function suffer(body: Body, { fault, signal }: Harm): Body {

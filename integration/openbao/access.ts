@@ -4,7 +4,7 @@ import type { ClusterAccess, OpenBaoNode } from '../../src/openbao/node.ts';
 import { DEFAULT_SNAPSHOT_LIMITS, readSnapshot } from '../../src/openbao/snapshot.ts';
 import type { OpenBaoServer } from '../servers/openbao.ts';
 
-/** Ends what a test waits for well before Jest gives up on it. */
+/** Ends what a test waits for well before Jest's timeout. */
 export const testTimeout = (): AbortSignal => AbortSignal.timeout(100_000);
 
 /** How the product reaches a test cluster, or some of its nodes. */

@@ -30,7 +30,7 @@ async function walk(
 }
 
 describe('the active server among three', () => {
-  // From 2.5 on a standby answers reads itself, and points to its leader only where that is off.
+  // From 2.5 on a standby serves reads itself, and points to its leader only where that is off.
   const config = { disable_standby_reads: true };
   const cluster = shared(() => OpenBaoServer.start({ nodes: 3, tls: true, config }));
   const standby = async (): Promise<string> => {
@@ -76,17 +76,17 @@ describe('the active server among three', () => {
     node.close();
   });
 
-  test('is reached at one of several IP addresses, and still has to prove its name', async () => {
+  test('is reached at one of several IP addresses, and its name is still verified', async () => {
     const port = new URL((await cluster().leader()).address).port;
     const named = new OpenBaoNode(accessTo(cluster()), `https://localhost:${port}`, { ip: '127.0.0.1' });
     expect(await named.leadership()).toMatchObject({ isSelf: true });
     named.close();
-    const stranger = new OpenBaoNode(accessTo(cluster()), `https://example.org:${port}`, { ip: '127.0.0.1' });
-    await expect(stranger.leadership()).rejects.toMatchObject({
+    const misnamed = new OpenBaoNode(accessTo(cluster()), `https://example.org:${port}`, { ip: '127.0.0.1' });
+    await expect(misnamed.leadership()).rejects.toMatchObject({
       code: 'server-unreachable',
       message: expect.stringMatching(/example\.org/),
     });
-    stranger.close();
+    misnamed.close();
   });
 
   test('is not talked to when its certificate is of another authority', async () => {
@@ -114,7 +114,7 @@ describe('the active server among three', () => {
   });
 });
 
-test('a sealed server is told from one that does not answer', async () => {
+test('distinguishes a sealed server from an unreachable one', async () => {
   await using server = await OpenBaoServer.start();
   await server.seal();
   const [address = ''] = server.addresses;
@@ -122,8 +122,8 @@ test('a sealed server is told from one that does not answer', async () => {
     code: 'server-sealed',
     message: `${address}: is sealed`,
   });
-  const nobody = accessTo(server, ['http://127.0.0.1:1']);
-  await expect(findLeader(nobody, { signal: testTimeout() })).rejects.toMatchObject({
+  const closed = accessTo(server, ['http://127.0.0.1:1']);
+  await expect(findLeader(closed, { signal: testTimeout() })).rejects.toMatchObject({
     code: 'server-unreachable',
     message: 'http://127.0.0.1:1: connection refused',
   });

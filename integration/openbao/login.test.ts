@@ -79,16 +79,16 @@ test.each([
     /permission denied/,
     /auth\/missing\/login/,
   ],
-])('a token %s is refused in the words of the server', async (_what, credentials, words, hint) => {
+])('a token %s is refused with the message of the server', async (_what, credentials, message, hint) => {
   await expect(login(node(), await credentials(), testTimeout())).rejects.toMatchObject({
     code: 'login-refused',
-    message: expect.stringMatching(words),
+    message: expect.stringMatching(message),
     hint: expect.stringMatching(hint),
   });
 });
 
 describe('the Kubernetes auth method', () => {
-  /** The API server, which is asked whose a token is. */
+  /** The API server, which reviews tokens. */
   const kubernetes = shared(async () => {
     const api = await serveContainers((request, response) => {
       void text(request).then((body) => {
@@ -175,12 +175,12 @@ test('AUTH-4: a static token is used as it is and outlives the run', async () =>
 });
 
 describe('a token that is used again and again', () => {
-  /** Makes one, and tells how many seconds it has left. */
+  /** Makes one, with a function for how many seconds it has left. */
   async function make(
     options: object,
   ): Promise<{ readonly token: string; readonly left: () => Promise<number> }> {
-    const answer = await server().request('POST', 'auth/token/create', options);
-    const { auth } = JSON.parse(answer.body.toString()) as { auth: { client_token: string } };
+    const response = await server().request('POST', 'auth/token/create', options);
+    const { auth } = JSON.parse(response.body.toString()) as { auth: { client_token: string } };
     const token = auth.client_token;
     const left = async (): Promise<number> => {
       const found = await server().request('POST', 'auth/token/lookup', { token });
@@ -221,7 +221,7 @@ describe('a token that is used again and again', () => {
   });
 });
 
-test('a token without the right to read a snapshot is told what its policy lacks', async () => {
+test('a token that may not read a snapshot gets a hint about its policy', async () => {
   const made = await server().request('POST', 'auth/token/create', { policies: ['default'] });
   const { auth } = JSON.parse(made.body.toString()) as { auth: { client_token: string } };
   const session = await login(node(), { kind: 'token', token: auth.client_token }, testTimeout());

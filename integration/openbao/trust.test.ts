@@ -27,14 +27,14 @@ const AUTHORITIES: [string, () => Promise<string>, number | undefined][] = [
   ['another CA', async () => (await Authority.create('other')).pem, undefined],
 ];
 
-/** The status of an answer; undefined where the connection was refused. */
+/** The status of a response; undefined where the connection was refused. */
 const statusOf = (request: ReturnType<typeof https.request>): Promise<number | undefined> =>
   responseTo(request.end()).then(
     ({ statusCode }) => statusCode,
     () => undefined,
   );
 
-test.each(AUTHORITIES)('OpenBao is asked with %s as its CA', async (_what, pem, expected) => {
+test.each(AUTHORITIES)('OpenBao is reached with %s as its CA', async (_what, pem, expected) => {
   const connection = new Connection({ url: server().address, ca: await pem() }, false);
   const signal = AbortSignal.timeout(5_000);
   const call = { method: 'GET', path: 'sys/health', headers: {}, signal };
@@ -62,7 +62,7 @@ describe.each(['ca', 'extraCas'])('with %s', (option) => {
   });
 });
 
-test.each(AUTHORITIES)('a store is asked with %s as its CA', async (_what, pem, expected) => {
+test.each(AUTHORITIES)('a store is reached with %s as its CA', async (_what, pem, expected) => {
   const transport = new Transport({}, { credentials: { caCert: await pem() }, timeout: 5_000 }, {});
   const agent = transport.agentFor({ protocol: 'https:' });
   expect(await statusOf(https.request(server().address, { agent }))).toBe(expected);

@@ -18,7 +18,7 @@ test.each([
   ['steps down', () => cluster().stepDown()],
   ['is stopped', async () => (await cluster().leader()).stop()],
 ])(
-  'a slow reader lets go when the server %s, so that clients go on within seconds',
+  'a slow reader aborts when the server %s, so that clients are served again within seconds',
   async (_what, disturb) => {
     using active = await lead(cluster());
     await using clients = new Clients(cluster(), active.token);

@@ -25,7 +25,7 @@ freshEnvironment();
 const plain = shared(() => AzuriteServer.start());
 const secure = shared(() => AzuriteServer.start({ tls: true }));
 
-/** What the server has under this key, asked without our own code; undefined when there is nothing. */
+/** What the server has under this key, read without our own code; undefined when there is nothing. */
 async function stored(server: AzuriteServer, container: string, key: string): Promise<Buffer | undefined> {
   const { status, body } = await server.request('GET', `${container}/${key}`);
   return status === 200 ? body : undefined;
@@ -41,8 +41,10 @@ const schemes = ({ requests }: FaultProxy): string[] => [
 
 describe('identity', () => {
   // One for all tests: the library keeps to the address that it found first, as long as the process lives.
-  let answerMetadata: RequestListener;
-  const metadata = shared(() => LocalServer.start((request, response) => answerMetadata(request, response)));
+  let metadataListener: RequestListener;
+  const metadata = shared(() =>
+    LocalServer.start((request, response) => metadataListener(request, response)),
+  );
 
   test('AZ-1: accountKey signs every request', async () => {
     await using behind = await watched(plain());
@@ -61,8 +63,8 @@ describe('identity', () => {
   });
 
   test("AZ-3: without a key the pod's federated token is exchanged for one of the store", async () => {
-    const asked: string[] = [];
-    await using authority = await entraId(asked);
+    const received: string[] = [];
+    await using authority = await entraId(received);
     Object.assign(process.env, {
       AZURE_AUTHORITY_HOST: authority.address,
       AZURE_TENANT_ID: 'tenant',
@@ -70,15 +72,15 @@ describe('identity', () => {
       AZURE_FEDERATED_TOKEN_FILE: await temporaryFile('token', 'of-the-service-account'),
     });
     await expectUploadWithToken();
-    expect(new URLSearchParams(asked[0]).get('client_assertion')).toBe('of-the-service-account');
+    expect(new URLSearchParams(received[0]).get('client_assertion')).toBe('of-the-service-account');
   });
 
   test('a service principal logs in with its secret', async () => {
-    const asked: string[] = [];
-    await using authority = await entraId(asked);
+    const received: string[] = [];
+    await using authority = await entraId(received);
     process.env['AZURE_AUTHORITY_HOST'] = authority.address;
     await expectUploadWithToken({ tenantId: 'tenant', clientId: 'application', clientSecret: 'its-secret' });
-    const login = new URLSearchParams(asked[0]);
+    const login = new URLSearchParams(received[0]);
     expect([login.get('client_id'), login.get('client_secret')]).toEqual(['application', 'its-secret']);
   });
 
@@ -98,8 +100,8 @@ describe('identity', () => {
     await expect(other.head('any', neverAborted)).rejects.toMatchObject({ code: 'store-login' });
   });
 
-  test('AZ-3: without either, the managed identity of the node is asked for', async () => {
-    answerMetadata = (_request, response) => {
+  test('AZ-3: without either, the managed identity of the node is used', async () => {
+    metadataListener = (_request, response) => {
       response.setHeader('content-type', 'application/json');
       void storeToken().then((token) => response.end(JSON.stringify(token)));
     };
@@ -107,16 +109,16 @@ describe('identity', () => {
     await expectUploadWithToken();
   });
 
-  test('a metadata server that is silent holds nobody up: neither after the timeout, nor after an abort', async () => {
+  test('a metadata server that is silent blocks neither beyond the timeout nor after an abort', async () => {
     const controller = new AbortController();
-    const reason = new Error('told to stop');
-    answerMetadata = () => controller.abort(reason);
+    const reason = new Error('interrupted by the test');
+    metadataListener = () => controller.abort(reason);
     process.env['AZURE_POD_IDENTITY_AUTHORITY_HOST'] = metadata().address;
     // Tokens are kept for each client in the whole process.
-    process.env['AZURE_CLIENT_ID'] = 'somebody-else';
+    process.env['AZURE_CLIENT_ID'] = 'another-client';
     const { caCert = '' } = secure().credentials;
-    const patientStore = await openFor(secure().target('any'), { caCert }, 3_600_000);
-    await expect(patientStore.head('any', controller.signal)).rejects.toBe(reason);
+    const withLongTimeout = await openFor(secure().target('any'), { caCert }, 3_600_000);
+    await expect(withLongTimeout.head('any', controller.signal)).rejects.toBe(reason);
     const store = await openFor(secure().target('any'), { caCert }, 500);
     await expect(store.head('any', neverAborted)).rejects.toMatchObject({
       code: 'store-login',
@@ -132,12 +134,12 @@ describe('identity', () => {
     return { access_token, token_type: 'Bearer', expires_in: 600, expires_on };
   }
 
-  /** Gives a token to whoever asks, and writes down what was sent for it. */
-  function entraId(asked: string[]): Promise<LocalServer> {
+  /** Issues a token for every request, and records the bodies. */
+  function entraId(received: string[]): Promise<LocalServer> {
     return LocalServer.start(
       (request, response) => {
         void text(request).then(async (body) => {
-          if (request.method === 'POST') asked.push(body);
+          if (request.method === 'POST') received.push(body);
           const address = `https://${request.headers.host}/tenant`;
           const known = {
             issuer: `${address}/v2.0`,
@@ -213,7 +215,7 @@ test('a tier whose blobs cannot be compared is refused', async () => {
   });
 });
 
-test('AZ-5: azure.container is used in place of bucket', async () => {
+test('AZ-5: azure.container is used instead of bucket', async () => {
   const container = await plain().newBucket();
   const target = plain().target('not-there', { azure: { storageAccount: plain().account, container } });
   await upload(await openFor(target, plain().credentials), 'one.snap', small);
@@ -233,7 +235,7 @@ test.each([
   expect(sizes).toEqual([5 * MIB, 5 * MIB, 2 * MIB + 5]);
 });
 
-test('TUNE-2: as many blocks are on their way as concurrency says', async () => {
+test('TUNE-2: as many blocks are on their way as concurrency allows', async () => {
   await using behind = await watched(plain());
   const { proxy, target } = behind;
   const isBlock = is('PUT', 'block');
@@ -259,7 +261,7 @@ test('AZ-7: a private authority is trusted when caCert names it, and only then',
 });
 
 test.each(['sasToken', 'connectionString'])(
-  'credentials in %s that may only write make a proven backup all the same',
+  'credentials in %s that may only write still make a verified backup',
   async (field) => {
     const target = plain().target(await plain().newBucket());
     const signature = signatureFor(plain(), 'wc', 'o');
@@ -274,7 +276,7 @@ test.each(['sasToken', 'connectionString'])(
   },
 );
 
-test('an object in the archive tier is told from one that is broken', async () => {
+test('distinguishes an archived object from a broken one', async () => {
   const target = plain().target(await plain().newBucket());
   const store = await openFor(target, plain().credentials);
   await upload(store, 'one.snap', small);
@@ -294,7 +296,7 @@ describe('faults', () => {
     expect(await stored(plain(), target.bucket, 'one.snap')).toEqual(content);
   });
 
-  test('a lost answer to the commit does not make a backup fail', async () => {
+  test('a lost response to the commit does not make a backup fail', async () => {
     await using behind = await watched(plain());
     const { proxy, target } = behind;
     proxy.inject({ when: is('PUT', 'blocklist'), response: cutAfter(0), times: 1 });

@@ -3,7 +3,7 @@ import { parseTarget } from '../../src/api/parse-target.ts';
 import { openStore } from '../../src/stores/open.ts';
 import type { ObjectStore, StoredObject } from '../../src/stores/store.ts';
 
-/** A signal that nobody aborts. */
+/** A signal that is never aborted. */
 export const neverAborted = new AbortController().signal;
 
 /** A key filter that accepts all keys. */
@@ -36,7 +36,7 @@ export async function upload(store: ObjectStore, key: string, content: Buffer): 
   }
 }
 
-/** The same without one of its values, as somebody gives it who forgot it. */
+/** A copy of an object without one of its properties. */
 export function without<T extends object>(whole: T, name: string): T {
   return Object.fromEntries(Object.entries(whole).filter(([key]) => key !== name)) as T;
 }

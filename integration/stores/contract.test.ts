@@ -34,9 +34,9 @@ interface Kind {
   readonly name: string;
   readonly start: () => Promise<StoreServer>;
   /** Credentials of the right form that the server does not know; without them it checks none. */
-  readonly stranger?: Readonly<Record<string, string>>;
+  readonly wrongCredentials?: Readonly<Record<string, string>>;
   /** Whether abandoned uploads can be seen and ended. */
-  readonly sweeps: boolean;
+  readonly listsUploads: boolean;
   /** Whether an administrator's write creates a bucket that is missing. */
   readonly createsBuckets?: boolean;
   /** Lists `ns/cluster/` in pages of 10, and counts the requests. Without it, the server's own pages of 1,000 are filled. */
@@ -48,11 +48,11 @@ interface Pages {
   readonly requests: number;
 }
 
-const S3 = { stranger: { secretAccessKey: 'of somebody else' }, sweeps: true };
-const GCS = { sweeps: false, inSmallPages: listThroughProxy({ maxResults: '10' }, () => ({})) };
+const S3 = { wrongCredentials: { secretAccessKey: 'of another user' }, listsUploads: true };
+const GCS = { listsUploads: false, inSmallPages: listThroughProxy({ maxResults: '10' }, () => ({})) };
 const AZURE = {
-  stranger: { accountKey: randomBytes(64).toString('base64') },
-  sweeps: true,
+  wrongCredentials: { accountKey: randomBytes(64).toString('base64') },
+  listsUploads: true,
   // Unlike the key, a SAS does not sign the query.
   inSmallPages: listThroughProxy({ maxresults: '10' }, (server) => ({
     sasToken: signatureFor(server, 'rl', 'co'),
@@ -66,7 +66,7 @@ const KINDS: readonly Kind[] = [
   { name: 'gcs over https', start: () => FakeGcsServer.start({ tls: true }), ...GCS },
   { name: 'azure over http', start: () => AzuriteServer.start(), ...AZURE },
   { name: 'azure over https', start: () => AzuriteServer.start({ tls: true }), ...AZURE },
-  { name: 'file', start: () => Folder.start(), sweeps: true },
+  { name: 'file', start: () => Folder.start(), listsUploads: true },
   {
     name: 'SeaweedFS over http',
     start: startSeaweedFs,
@@ -80,7 +80,7 @@ const KINDS: readonly Kind[] = [
 const seaweedFs = shared(startSeaweedFs);
 
 describe.each(KINDS)('ObjectStore: $name', (kind) => {
-  const { name, start, stranger, sweeps, createsBuckets, inSmallPages } = kind;
+  const { name, start, wrongCredentials, listsUploads, createsBuckets, inSmallPages } = kind;
   const server = start === startSeaweedFs ? seaweedFs : shared(start);
 
   /** A store with a bucket of its own. */
@@ -119,7 +119,7 @@ describe.each(KINDS)('ObjectStore: $name', (kind) => {
     expect((await content(store, 'one.snap')).equals(ONE_PART)).toBe(true);
   });
 
-  test('leaves nothing of an upload that was given up', async () => {
+  test('leaves nothing of an aborted upload', async () => {
     const store = await fresh();
     const begun = await store.begin('ns/one.snap', neverAborted);
     await begun.write(ONE_PART);
@@ -132,7 +132,7 @@ describe.each(KINDS)('ObjectStore: $name', (kind) => {
     const controller = new AbortController();
     const begun = await store.begin('ns/one.snap', controller.signal);
     const writing = fill(begun);
-    const reason = new Error('told to stop');
+    const reason = new Error('interrupted by the test');
     setImmediate(() => controller.abort(reason));
     await expect(writing).rejects.toBe(reason);
     await expect(begun.abort()).resolves.toBeUndefined();
@@ -198,13 +198,13 @@ describe.each(KINDS)('ObjectStore: $name', (kind) => {
     expect(await keys(store)).toEqual(['a.json', 'b']);
   });
 
-  test('lists nothing in an empty bucket and below a prefix that nobody uses', async () => {
+  test('lists nothing in an empty bucket and below an unused prefix', async () => {
     const store = await fresh();
     expect(await keys(store)).toEqual([]);
-    expect(await keys(store, 'nobody/here/')).toEqual([]);
+    expect(await keys(store, 'unused/prefix/')).toEqual([]);
   });
 
-  test('sweeps old uploads below the prefix, and leaves young ones and those of others', async () => {
+  test('aborts old uploads below the prefix, and leaves young ones and those of others', async () => {
     const store = await fresh();
     const left = await store.begin('ours/left.snap', neverAborted);
     const others = await store.begin('others/busy.snap', neverAborted);
@@ -215,15 +215,15 @@ describe.each(KINDS)('ObjectStore: $name', (kind) => {
       finished: [],
     });
     // Azure knows of an upload, and SeaweedFS of its age, only when its first part has arrived.
-    const swept = async (): Promise<readonly string[] | false> => {
+    const aborted = async (): Promise<readonly string[] | false> => {
       const { ended } = await store.abortStaleUploads('ours/', future, neverAborted, (key) =>
         key.endsWith('.snap'),
       );
-      return (!sweeps || ended.length > 0) && ended;
+      return (!listsUploads || ended.length > 0) && ended;
     };
     const foreign = await store.begin('ours/foreign.tar', neverAborted);
     await foreign.write(ONE_PART);
-    expect(await until('the upload is swept', swept)).toEqual(sweeps ? ['ours/left.snap'] : []);
+    expect(await until('the upload is aborted', aborted)).toEqual(listsUploads ? ['ours/left.snap'] : []);
     await others.commit();
     expect(await content(store, 'others/busy.snap')).toEqual(ONE_PART);
     await left.abort();
@@ -233,7 +233,7 @@ describe.each(KINDS)('ObjectStore: $name', (kind) => {
     expect(await keys(store)).toEqual(['others/busy.snap']);
   });
 
-  test('says that an object or a bucket is missing', async () => {
+  test('reports a missing object or bucket', async () => {
     const store = await fresh();
     await expect(content(store, 'none.snap')).rejects.toMatchObject({ code: 'object-missing' });
     const nowhere = await toMissingBucket();
@@ -255,10 +255,10 @@ describe.each(KINDS)('ObjectStore: $name', (kind) => {
     });
   }
 
-  if (stranger) {
-    test('says that the store refuses the credentials', async () => {
+  if (wrongCredentials) {
+    test('reports refused credentials', async () => {
       const target = server().target(await server().newBucket());
-      const store = await openFor(target, { ...server().credentials, ...stranger });
+      const store = await openFor(target, { ...server().credentials, ...wrongCredentials });
       const refused = { code: 'store-login' };
       await expect(keys(store)).rejects.toMatchObject(refused);
       await expect(store.begin('one.snap', neverAborted)).rejects.toMatchObject(refused);
@@ -314,7 +314,7 @@ describe('SeaweedFS, which lists uploads without their start time', () => {
   testUploadsWithoutStartTime(seaweedFs);
 });
 
-test('says that nobody listens there, for every store that has an address', async () => {
+test('reports a refused connection, for every store that has an address', async () => {
   const gone = await LocalServer.start(() => undefined);
   await gone[Symbol.asyncDispose]();
   const endpoint = gone.address;
@@ -326,7 +326,7 @@ test('says that nobody listens there, for every store that has an address', asyn
     openWithFastRetries({ provider: 'gcs', bucket: 'any', endpoint }, {}),
     openWithFastRetries(
       { provider: 'azure', bucket: 'any', endpoint, azure: { storageAccount: 'a' } },
-      AZURE.stranger,
+      AZURE.wrongCredentials,
     ),
   ];
   await all(await Promise.all(stores), async (store) => {
@@ -394,7 +394,7 @@ async function content(store: ObjectStore, key: string): Promise<Buffer> {
   return read;
 }
 
-/** Writes until somebody stops it. */
+/** Writes until it is aborted. */
 async function fill(begun: Upload): Promise<never> {
   for (;;) await begun.write(CONTENT);
 }

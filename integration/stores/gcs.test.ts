@@ -27,13 +27,13 @@ const content = randomBytes(12 * MIB + 5);
 /** For tests in which the number of parts does not matter. */
 const small = content.subarray(0, 20_000);
 const account = googleAccount();
-/** The credentials Secret of somebody with a service account's key. */
+/** The credentials Secret with a service account's key. */
 const withKey = { 'credentials.json': account.keyFile };
 
 freshEnvironment();
 const plain = shared(() => FakeGcsServer.start());
 const secure = shared(() => FakeGcsServer.start({ tls: true }));
-/** Stands for everything outside: whatever Google's library would ask of its own accord ends here. */
+/** Stands for everything outside: whatever Google's library would request on its own ends here. */
 const outside = shared(() => LocalServer.start((_request, response) => response.writeHead(404).end()));
 
 beforeEach(() => {
@@ -43,7 +43,7 @@ beforeEach(() => {
   process.env['NO_PROXY'] = '127.0.0.1';
 });
 
-/** What the server has under this key, asked without our own code; undefined when there is nothing. */
+/** What the server has under this key, read without our own code; undefined when there is nothing. */
 async function stored(
   server: FakeGcsServer,
   { bucket }: TargetInput,
@@ -54,11 +54,11 @@ async function stored(
   return status === 200 ? body : undefined;
 }
 
-/** A proxy all of whose tunnels end at `address`, whoever they are meant for, and what they were meant for. */
-async function tunnelTo(address: string): Promise<{ address: string; asked: string[] } & AsyncDisposable> {
-  const asked: string[] = [];
+/** A proxy all of whose tunnels end at `address`, and the destinations that were requested. */
+async function tunnelTo(address: string): Promise<{ address: string; received: string[] } & AsyncDisposable> {
+  const received: string[] = [];
   const server = http.createServer().on('connect', (request: IncomingMessage, socket: Duplex) => {
-    asked.push(request.url ?? '');
+    received.push(request.url ?? '');
     const end = net.connect(Number(new URL(address).port), '127.0.0.1');
     socket.write('HTTP/1.1 200 Connection Established\r\n\r\n');
     pipeline(socket, end, socket).catch(() => undefined);
@@ -68,7 +68,7 @@ async function tunnelTo(address: string): Promise<{ address: string; asked: stri
   const { port } = server.address() as net.AddressInfo;
   return {
     address: `http://127.0.0.1:${port}`,
-    asked,
+    received,
     [Symbol.asyncDispose]: async () => {
       server.close();
       server.closeAllConnections();
@@ -77,7 +77,7 @@ async function tunnelTo(address: string): Promise<{ address: string; asked: stri
   };
 }
 
-/** The credentials Secret of somebody who leaves the identity to the environment. */
+/** The credentials Secret that leaves the identity to the environment. */
 const onlyCa = async (): Promise<{ caCert: string }> => ({ caCert: (await authority()).pem });
 const isChunk = ({ method }: SeenRequest): boolean => method === 'PUT';
 const isLastChunk = (request: SeenRequest): boolean => /\/\d+$/.test(request.headers['content-range'] ?? '');
@@ -100,8 +100,8 @@ describe('identity', () => {
 
   describe('credentials.json of a user', () => {
     const path = `/v1/projects/-/serviceAccounts/${account.email}:generateAccessToken`;
-    let asked: { path: string | undefined; authorization: string | undefined; body: string }[] = [];
-    /** Gives tokens as Google's services do, for whom they are asked. */
+    let received: { path: string | undefined; authorization: string | undefined; body: string }[] = [];
+    /** Issues tokens as Google's services do. */
     const google = shared(() =>
       LocalServer.start(giveToken, { tls: true, names: ['iamcredentials.googleapis.com'] }),
     );
@@ -114,13 +114,13 @@ describe('identity', () => {
     });
 
     beforeEach(() => {
-      asked = [];
+      received = [];
     });
 
     function giveToken(request: IncomingMessage, response: ServerResponse): void {
       text(request).then(
         (body) => {
-          asked.push({ path: request.url, authorization: request.headers.authorization, body });
+          received.push({ path: request.url, authorization: request.headers.authorization, body });
           const expireTime = new Date(Date.now() + 3_600_000).toISOString();
           const ofUser = { access_token: 'of-the-user', expires_in: 3_600, token_type: 'Bearer' };
           const token = request.url === '/token' ? ofUser : { accessToken: 'of-the-account', expireTime };
@@ -140,7 +140,9 @@ describe('identity', () => {
 
     test('GCS-1: is exchanged for a token', async () => {
       expect(await seenWith(user())).toEqual(['Bearer of-the-user']);
-      expect(asked.map(({ body }) => body)).toEqual([expect.stringContaining('refresh_token=of-the-login')]);
+      expect(received.map(({ body }) => body)).toEqual([
+        expect.stringContaining('refresh_token=of-the-login'),
+      ]);
     });
 
     test('reaches the token service through the proxy and with the CA of the store', async () => {
@@ -180,8 +182,8 @@ describe('identity', () => {
         source_credentials: user(),
       };
       expect(await seenWith(impersonated)).toEqual(['Bearer of-the-account']);
-      expect(asked.at(-1)).toMatchObject({ path, authorization: 'Bearer of-the-user' });
-      expect(asked.at(-1)?.body).toContain('devstorage.full_control');
+      expect(received.at(-1)).toMatchObject({ path, authorization: 'Bearer of-the-user' });
+      expect(received.at(-1)?.body).toContain('devstorage.full_control');
     });
 
     test('acts as gcs.impersonateServiceAccount, with tokens of the service that Google has for that', async () => {
@@ -190,12 +192,12 @@ describe('identity', () => {
       expect(await seenWith(user(), { impersonateServiceAccount: account.email })).toEqual([
         'Bearer of-the-account',
       ]);
-      expect(proxy.asked).toEqual(['iamcredentials.googleapis.com:443']);
-      expect(asked.at(-1)).toMatchObject({ path, authorization: 'Bearer of-the-user' });
+      expect(proxy.received).toEqual(['iamcredentials.googleapis.com:443']);
+      expect(received.at(-1)).toMatchObject({ path, authorization: 'Bearer of-the-user' });
     });
   });
 
-  test("GCS-2: without a key the pod's identity is asked for at the metadata server", async () => {
+  test("GCS-2: without a key the pod's identity is received for at the metadata server", async () => {
     await using metadata = await LocalServer.start((request, response) => {
       response.setHeader('metadata-flavor', 'Google');
       response.setHeader('content-type', 'application/json');
@@ -227,7 +229,7 @@ describe('identity', () => {
     expect([...proxy.destinations]).toEqual([new URL(secure().address).host]);
   });
 
-  test('GCS-2: a projected token is exchanged where GOOGLE_APPLICATION_CREDENTIALS says so', async () => {
+  test('GCS-2: a projected token is exchanged as configured in GOOGLE_APPLICATION_CREDENTIALS', async () => {
     const exchanged: string[] = [];
     await using sts = await LocalServer.start((request, response) => {
       request.setEncoding('utf8').on('data', (body: string) => exchanged.push(body));
@@ -252,11 +254,11 @@ describe('identity', () => {
   });
 
   test('a metadata server that starts after the pod is waited for', async () => {
-    let asked = 0;
+    let received = 0;
     await using metadata = await LocalServer.start((_request, response) => {
       response.setHeader('metadata-flavor', 'Google').setHeader('content-type', 'application/json');
-      // The library itself asks four times in one go.
-      if ((asked += 1) <= 6) response.writeHead(503);
+      // The library itself tries four times in a row.
+      if ((received += 1) <= 6) response.writeHead(503);
       response.end(JSON.stringify({ access_token: 'of-the-pod', expires_in: 3_600 }));
     });
     process.env['GCE_METADATA_HOST'] = new URL(metadata.address).host;
@@ -320,7 +322,7 @@ describe('GCS-3: gcs.project', () => {
 test.each([
   ['http', plain],
   ['https', secure],
-])('GCS-4: an emulator over %s holds what was sent, in chunks of partSize', async (_scheme, server) => {
+])('GCS-4: an emulator over %s stores what was sent, in chunks of partSize', async (_scheme, server) => {
   await using behind = await watched(server());
   const { proxy, target } = behind;
   const store = await openFor(target, server().credentials);
@@ -342,7 +344,7 @@ test('an object is read with one request, or with its metadata if the response d
   expect(await read()).toBe('{}');
 });
 
-test('all requests go to the endpoint of the target, whatever the variable of the library says', async () => {
+test('all requests go to the endpoint of the target, regardless of STORAGE_EMULATOR_HOST', async () => {
   process.env['STORAGE_EMULATOR_HOST'] = outside().address;
   const target = plain().target(await plain().newBucket());
   const store = await openFor(target, {});
@@ -360,7 +362,7 @@ test('GCS-5: a private authority is trusted when caCert names it, and only then'
     hint: expect.stringContaining('caCert'),
   });
   const ca = await onlyCa();
-  // An emulator asks nobody who they are.
+  // An emulator needs no login.
   for (const credentials of [{ ...withKey, ...ca }, ca]) {
     const store = await openFor(target, credentials);
     await expect(store.head('any', neverAborted)).resolves.toBeUndefined();
@@ -376,7 +378,7 @@ describe('faults', () => {
     expect(await stored(plain(), target, 'one.snap')).toEqual(content);
   });
 
-  test('a store that falls silent in the middle of an object is asked for the rest', async () => {
+  test('a read that stalls in the middle of an object is resumed', async () => {
     await using behind = await watched(plain());
     const { proxy, target } = behind;
     const store = await openWithFastRetries(target, {}, 1_000);
@@ -385,7 +387,7 @@ describe('faults', () => {
     expect(await buffer((await store.read('one.snap', neverAborted)).chunks)).toEqual(content);
   });
 
-  test('a web page in place of a list is told, and not taken for an empty bucket', async () => {
+  test('a web page instead of a list is reported, and not taken for an empty bucket', async () => {
     await using behind = await watched(plain());
     const page = '<html><title>Sign in</title></html>';
     behind.proxy.inject({ respondWith: { status: 200, body: page } });
@@ -396,7 +398,7 @@ describe('faults', () => {
     });
   });
 
-  test.each([404, 410])('a session that the store has forgotten (%i) is told as such', async (status) => {
+  test.each([404, 410])('a session that the store has forgotten (%i) is reported as such', async (status) => {
     await using behind = await watched(plain());
     behind.proxy.inject({ when: isLastChunk, respondWith: { status }, times: 1 });
     const attempt = upload(await openFor(behind.target, {}), 'one.snap', content);
@@ -404,7 +406,7 @@ describe('faults', () => {
     expect(await stored(plain(), behind.target, 'one.snap')).toBeUndefined();
   });
 
-  test('an upload goes on at the path that the store names, where that lacks the host', async () => {
+  test('an upload continues at the path that the store names, where that lacks the host', async () => {
     await using behind = await watched(plain());
     const location = '/upload/storage/v1/b/bucket/o?uploadType=resumable&upload_id=here';
     behind.proxy.inject({
@@ -416,7 +418,7 @@ describe('faults', () => {
     expect(behind.proxy.requests.filter(isChunk)[0]?.query.get('upload_id')).toBe('here');
   });
 
-  test('a lost answer to the last chunk does not make a backup fail, nor a second one', async () => {
+  test('a lost response to the last chunk does not make a backup fail, nor a second one', async () => {
     await using behind = await watched(plain());
     const { proxy, target } = behind;
     proxy.inject({ when: isLastChunk, response: cutAfter(0), times: 1 });

@@ -28,7 +28,7 @@ const minio = shared(() => MinioServer.start());
 const azurite = shared(() => AzuriteServer.start({ tls: true }));
 const gcs = shared(() => FakeGcsServer.start({ tls: true }));
 
-/** The host and port of a store, as a proxy is asked for them. */
+/** The host and port of a store, as a proxy sees them. */
 const hostOf = ({ endpoint = '' }: TargetInput): string => new URL(endpoint).host;
 
 describe.each<[string, () => StoreServer]>([
@@ -128,7 +128,7 @@ test.each([
   },
 );
 
-describe('a proxy that asks for a password', () => {
+describe('a proxy that requires a password', () => {
   const server = secureMinio;
 
   test('gets it from the credentials Secret, which wins over the target', async () => {

@@ -18,7 +18,7 @@ import { anyKey, openFor, neverAborted, upload } from './backups.ts';
 import { freshEnvironment } from './environment.ts';
 import { watched } from './watched.ts';
 
-/** What a target may ask of S3 besides the place of its objects. */
+/** The options of a target for S3. */
 
 /** One part: S3 gets every snapshot as a multipart upload. */
 const content = randomBytes(20_000);
@@ -26,7 +26,7 @@ const content = randomBytes(20_000);
 freshEnvironment();
 const server = shared(() => MinioServer.start());
 
-/** Writes a snapshot and a manifest as a backup does, and tells their bucket. */
+/** Writes a snapshot and a manifest as a backup does, and returns their bucket. */
 async function written(options: Partial<TargetInput>): Promise<string> {
   const target = server().target(await server().newBucket(), options);
   const store = await openFor(target, server().credentials);
@@ -45,7 +45,7 @@ test.each<[Partial<TargetInput>, object]>([
     { ServerSideEncryption: 'aws:kms', SSEKMSKeyId: expect.stringContaining(KMS_KEY) },
   ],
   [{ kmsKey: KMS_KEY }, { ServerSideEncryption: 'aws:kms' }],
-])('snapshot and manifest are encrypted as asked for: %j', async (options, encryption) => {
+])('snapshot and manifest are encrypted as requested: %j', async (options, encryption) => {
   const bucket = await written(options);
   expect(await found(bucket, 'one.snap')).toMatchObject(encryption);
   expect(await found(bucket, 'one.snap.json')).toMatchObject(encryption);
@@ -94,16 +94,16 @@ test.each<Partial<TargetInput>>([{ serverSideEncryption: 'AES256' }, { kmsKey: K
   },
 );
 
-test('a bucket whose policy demands encryption says so, and takes backups with it', async () => {
+test('a bucket whose policy demands encryption gives a hint, and accepts backups with it', async () => {
   await using behind = await watched(server());
   const isNew = ({ method, query }: SeenRequest): boolean =>
     query.has('uploads') || (method === 'PUT' && !query.has('partNumber'));
   const lacks = (seen: SeenRequest): boolean =>
     isNew(seen) && seen.headers['x-amz-server-side-encryption'] !== 'AES256';
-  const says =
+  const message =
     'User: arn:aws:iam::1:user/a is not authorized to perform: s3:PutObject on resource: "arn:aws:s3:::b/one.snap" ' +
     'with an explicit deny in a resource-based policy';
-  const body = `<Error><Code>AccessDenied</Code><Message>${says}</Message></Error>`;
+  const body = `<Error><Code>AccessDenied</Code><Message>${message}</Message></Error>`;
   behind.proxy.inject({ when: lacks, respondWith: { status: 403, body } });
   const refused = await openFor(behind.target, server().credentials);
   await expect(refused.begin('one.snap', neverAborted)).rejects.toMatchObject({
@@ -132,7 +132,7 @@ test('snapshots and manifests are tagged', async () => {
   }
 });
 
-test('who agrees to pay says so with every request', async () => {
+test('requesterPays is sent with every request', async () => {
   await using behind = await watched(server());
   behind.proxy.inject({
     when: (seen) => !('x-amz-request-payer' in seen.headers),
@@ -155,8 +155,8 @@ test('who agrees to pay says so with every request', async () => {
 test('MD5 is for stores that fail on the checksum of the whole object', async () => {
   await using behind = await watched(server());
   const body = '<Error><Code>SomethingOdd</Code></Error>';
-  const asks = ({ headers }: SeenRequest): boolean => 'x-amz-checksum-algorithm' in headers;
-  behind.proxy.inject({ when: asks, respondWith: { status: 400, body } });
+  const hasChecksum = ({ headers }: SeenRequest): boolean => 'x-amz-checksum-algorithm' in headers;
+  behind.proxy.inject({ when: hasChecksum, respondWith: { status: 400, body } });
   const failing = await openFor(behind.target, server().credentials);
   await expect(failing.begin('one.snap', neverAborted)).rejects.toMatchObject({ code: 'store-failed' });
   const store = await openFor({ ...behind.target, checksum: 'MD5' }, server().credentials);
@@ -179,10 +179,10 @@ describe('assumeRole', () => {
       '<ErrorResponse><Error><Code>AccessDenied</Code><Message>not authorized to perform: sts:AssumeRole</Message></Error></ErrorResponse>';
     return LocalServer.start((request, response) => {
       void text(request).then((body) => {
-        const asked = new URLSearchParams(body);
+        const form = new URLSearchParams(body);
         const isGood =
-          asked.get('RoleArn') === assumeRole.roleArn &&
-          asked.get('ExternalId') === assumeRole.externalId &&
+          form.get('RoleArn') === assumeRole.roleArn &&
+          form.get('ExternalId') === assumeRole.externalId &&
           request.headers.authorization?.includes(`Credential=${who}/`);
         response.writeHead(isGood ? 200 : 403, { 'content-type': 'text/xml' }).end(isGood ? good : bad);
       });

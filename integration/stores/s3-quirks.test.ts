@@ -13,7 +13,7 @@ import { anyKey, openFor, openWithFastRetries, neverAborted, upload } from './ba
 import { freshEnvironment } from './environment.ts';
 import { watched, type Watched } from './watched.ts';
 
-/** What other stores than AWS and MinIO do: a proxy before a real MinIO answers as they would. */
+/** What other stores than AWS and MinIO do: a proxy before a real MinIO responds as they would. */
 
 /** One part: S3 gets every snapshot as a multipart upload. */
 const content = randomBytes(20_000);
@@ -25,14 +25,14 @@ const isPut = ({ method }: SeenRequest): boolean => method === 'PUT';
 const isCompletion = ({ method, query }: SeenRequest): boolean => method === 'POST' && query.has('uploadId');
 const isHead = ({ method }: SeenRequest): boolean => method === 'HEAD';
 const isListOfUploads = ({ method, query }: SeenRequest): boolean => method === 'GET' && query.has('uploads');
-/** Requests that delete, in words: `object` or `upload`. */
+/** What the requests deleted: `object` or `upload`. */
 const deletions = (requests: readonly SeenRequest[]): string[] =>
   requests
     .filter(({ method }) => method === 'DELETE')
     .map(({ query }) => (query.has('uploadId') ? 'upload' : 'object'));
 
 describe('Ceph: an upload that is still there after its object was made', () => {
-  test('is not aborted by a sweep, which would delete the data of the object', async () => {
+  test('is not aborted as stale, which would delete the data of the object', async () => {
     await using behind = await watched(server());
     const { proxy, target } = behind;
     const store = await openFor(target, server().credentials);
@@ -47,7 +47,7 @@ describe('Ceph: an upload that is still there after its object was made', () => 
     expect(deletions(proxy.requests)).toEqual([]);
   });
 
-  test('is ended only after its object was removed, by a run that has to give up', async () => {
+  test('is ended only after its object was removed, by a run that aborts', async () => {
     await using behind = await watched(server());
     const begun = await interruptedCompletion(behind);
     await expect(begun.abort()).resolves.toBeUndefined();
@@ -56,7 +56,7 @@ describe('Ceph: an upload that is still there after its object was made', () => 
     expect(await store.head('one.snap', neverAborted)).toBeUndefined();
   });
 
-  test('stays with its object where nothing tells whose object that is', async () => {
+  test('stays with its object if the owner of the object is unknown', async () => {
     await using behind = await watched(server());
     const begun = await interruptedCompletion(behind);
     behind.proxy.inject({ when: isHead, respondWith: { status: 200, headers: { etag: '"odd"' } } });
@@ -64,22 +64,22 @@ describe('Ceph: an upload that is still there after its object was made', () => 
     expect(deletions(behind.proxy.requests)).toEqual([]);
   });
 
-  /** An upload whose run was told to stop when the object was made, before the answer came. */
+  /** An upload whose run was interrupted when the object was made, before the response came. */
   async function interruptedCompletion({ proxy, target }: Watched): Promise<Upload> {
     const controller = new AbortController();
     const store = await openFor(target, server().credentials);
     const begun = await store.begin('one.snap', controller.signal);
     await begun.write(content);
     proxy.inject({ when: isCompletion, response: stallAfter(0) });
-    const committing = expect(begun.commit()).rejects.toThrow('told to stop');
+    const committing = expect(begun.commit()).rejects.toThrow('interrupted by the test');
     await until('the object is made', () => store.head('one.snap', neverAborted));
-    controller.abort(new Error('told to stop'));
+    controller.abort(new Error('interrupted by the test'));
     await committing;
     return begun;
   }
 });
 
-test('an upload that is listed and gone keeps no other from being swept', async () => {
+test('an upload that is listed and gone keeps no other from being aborted', async () => {
   await using behind = await watched(server());
   const store = await openFor(behind.target, server().credentials);
   const left = await store.begin('ns/left.snap', neverAborted);
@@ -95,10 +95,10 @@ test('an upload that is listed and gone keeps no other from being swept', async 
 });
 
 describe('Backblaze B2 and Cloudflare R2', () => {
-  test.each([400, 501])('may refuse to be asked for checksums (%i)', async (status) => {
+  test.each([400, 501])('may refuse requests for checksums (%i)', async (status) => {
     await using behind = await watched(server());
-    const asks = ({ headers }: SeenRequest): boolean => 'x-amz-checksum-mode' in headers;
-    behind.proxy.inject({ when: asks, respondWith: { status } });
+    const wantsChecksum = ({ headers }: SeenRequest): boolean => 'x-amz-checksum-mode' in headers;
+    behind.proxy.inject({ when: wantsChecksum, respondWith: { status } });
     const store = await openFor(behind.target, server().credentials);
     await store.putNew('one.json', Buffer.from('{}'), neverAborted);
     await expect(upload(store, 'one.snap', content)).resolves.toMatchObject({ bytes: content.length });
@@ -219,7 +219,7 @@ describe('an endpoint whose host name begins with the bucket', () => {
   );
 });
 
-test("a slow line is no timeout while the kernel's buffer drains", async () => {
+test("a slow network is no timeout while the kernel's buffer drains", async () => {
   await using behind = await watched(server());
   // The kernel accepts most of the part at once, and needs more than twice the timeout to deliver it.
   behind.proxy.inject({ when: isPut, request: throttle(450_000) });
@@ -228,7 +228,7 @@ test("a slow line is no timeout while the kernel's buffer drains", async () => {
   expect(behind.proxy.requests.filter(isPut)).toHaveLength(1);
 });
 
-test('Google Cloud Storage calls its empty answers to uploads web pages', async () => {
+test('Google Cloud Storage calls its empty responses to uploads web pages', async () => {
   await using behind = await watched(server());
   const headers = { 'content-type': 'text/html; charset=UTF-8', etag: '"any"' };
   behind.proxy.inject({ when: isPut, respondWith: { status: 200, headers } });
@@ -236,7 +236,7 @@ test('Google Cloud Storage calls its empty answers to uploads web pages', async 
   await expect(store.putNew('one.json', Buffer.from('{}'), neverAborted)).resolves.toBeUndefined();
 });
 
-test('AWS answers 409 while another write of the key is under way, which passes', async () => {
+test('the 409 of AWS during another write of the key is retried', async () => {
   await using behind = await watched(server());
   const body = '<Error><Code>ConditionalRequestConflict</Code></Error>';
   behind.proxy.inject({ when: isPut, respondWith: { status: 409, body }, times: 1 });
@@ -246,10 +246,10 @@ test('AWS answers 409 while another write of the key is under way, which passes'
 });
 
 test('the agent of EKS Pod Identity, which starts after the first pods of a node, is waited for', async () => {
-  let asked = 0;
+  let requests = 0;
   await using agent = await LocalServer.start((_request, response) => {
-    // The SDK itself asks four times in one go.
-    if ((asked += 1) <= 6) response.writeHead(503).end();
+    // The SDK itself tries four times in a row.
+    if ((requests += 1) <= 6) response.writeHead(503).end();
     else response.end(JSON.stringify({ ...keys, Expiration: new Date(Date.now() + 3_600_000) }));
   });
   const { accessKeyId: AccessKeyId, secretAccessKey: SecretAccessKey } = server().credentials;
@@ -262,5 +262,5 @@ test('the agent of EKS Pod Identity, which starts after the first pods of a node
   });
   const store = await openWithFastRetries(server().target(await server().newBucket()), {});
   await store.putNew('one.json', Buffer.from('{}'), neverAborted);
-  expect(asked).toBe(7);
+  expect(requests).toBe(7);
 });

@@ -25,7 +25,7 @@ freshEnvironment();
 const plain = shared(() => MinioServer.start({ webIdentity: true }));
 const secure = shared(() => MinioServer.start({ tls: true }));
 
-/** What the server has under this key, asked without our own code; undefined when there is nothing. */
+/** What the server has under this key, read without our own code; undefined when there is nothing. */
 async function stored({ client }: MinioServer, Bucket: string, Key: string): Promise<Buffer | undefined> {
   try {
     const { Body } = await client.send(new GetObjectCommand({ Bucket, Key }));
@@ -80,8 +80,8 @@ describe('target', () => {
       await upload(store, `${usePathStyle}.snap`, small);
       expect(await stored(plain(), target.bucket, `${usePathStyle}.snap`)).toEqual(small);
     }
-    const places = proxy.requests.map(({ headers, path }) => `${headers.host?.split(':')[0]}${path}`);
-    expect([...new Set(places)].sort()).toEqual(
+    const urls = proxy.requests.map(({ headers, path }) => `${headers.host?.split(':')[0]}${path}`);
+    expect([...new Set(urls)].sort()).toEqual(
       [`${target.bucket}.${host}/false.snap`, `${host}/${target.bucket}/true.snap`].sort(),
     );
   });
@@ -176,7 +176,7 @@ describe('identity', () => {
     );
   });
 
-  test('who may list but not read is told what is there, and what is not', async () => {
+  test('head works with permission to list but not to read', async () => {
     const server = plain();
     const target = server.target(await server.newBucket());
     await upload(await openFor(target, server.credentials), 'one.snap.more', small);
@@ -185,7 +185,7 @@ describe('identity', () => {
     await expect(store.head('one.snap.more', neverAborted)).resolves.toMatchObject({ bytes: small.length });
   });
 
-  test('who may only write makes a proven backup', async () => {
+  test('permission to write is enough for a verified backup', async () => {
     const server = plain();
     const target = server.target(await server.newBucket());
     const store = await openFor(target, await server.temporaryCredentials('s3:PutObject'));
@@ -208,16 +208,18 @@ describe('identity', () => {
 
   test('ends soon after an abort while credentials are being fetched', async () => {
     const controller = new AbortController();
-    await using silent = await LocalServer.start(() => controller.abort(new Error('told to stop')));
+    await using silent = await LocalServer.start(() =>
+      controller.abort(new Error('interrupted by the test')),
+    );
     process.env['AWS_WEB_IDENTITY_TOKEN_FILE'] = await temporaryFile('token', 'any');
     process.env['AWS_ENDPOINT_URL_STS'] = silent.address;
     const store = await openFor(plain().target('any', { roleArn: 'arn:any' }), {});
-    await expect(store.begin('one.snap', controller.signal)).rejects.toThrow('told to stop');
+    await expect(store.begin('one.snap', controller.signal)).rejects.toThrow('interrupted by the test');
   });
 });
 
 describe('faults', () => {
-  test('a part that breaks off, is damaged, turned away or never answered is sent again', async () => {
+  test('a part that breaks off, is damaged, refused or left without a response is sent again', async () => {
     await using behind = await watched(plain());
     const { proxy, target } = behind;
     proxy.inject({ when: isPart, request: cutAfter(3 * MIB), times: 1 });
@@ -228,14 +230,14 @@ describe('faults', () => {
     expect(await stored(plain(), target.bucket, 'one.snap')).toEqual(content);
   });
 
-  test('a lost answer to the completion does not make a backup fail, nor a second one', async () => {
+  test('a lost response to the completion does not make a backup fail, nor a second one', async () => {
     await using behind = await watched(plain());
     behind.proxy.inject({ when: isCompletion, response: cutAfter(0), times: 1 });
     const store = await openWithFastRetries(behind.target, plain().credentials);
     await expect(upload(store, 'one.snap', content)).resolves.toMatchObject({ parts: 3 });
   });
 
-  test('a lost answer to a small object is settled by its content', async () => {
+  test('a lost response to a small object is settled by its content', async () => {
     await using behind = await watched(plain());
     const store = await openWithFastRetries(behind.target, plain().credentials);
     behind.proxy.inject({ when: ({ method }) => method === 'PUT', response: cutAfter(0), times: 1 });
@@ -252,9 +254,9 @@ describe('faults', () => {
     await begun.write(content);
     const committing = begun.commit();
     void until('a part is on its way', () => behind.proxy.requests.some(isPart)).then(() =>
-      controller.abort(new Error('told to stop')),
+      controller.abort(new Error('interrupted by the test')),
     );
-    await expect(committing).rejects.toThrow('told to stop');
+    await expect(committing).rejects.toThrow('interrupted by the test');
     await expect(begun.abort()).resolves.toBeUndefined();
     const all = new ListMultipartUploadsCommand({ Bucket: behind.target.bucket });
     // MinIO may show one for a moment that it has just removed.
@@ -264,7 +266,7 @@ describe('faults', () => {
   test.each([
     ['http', plain],
     ['https', secure],
-  ])('a slow line over %s is not taken for silence', async (_scheme, server) => {
+  ])('a slow network over %s is not taken for silence', async (_scheme, server) => {
     await using behind = await watched(server());
     behind.proxy.inject({ when: isPart, request: throttle(1.5 * MIB) });
     const target = { ...behind.target, partSize: 12 * MIB };
@@ -278,7 +280,7 @@ describe('faults', () => {
 describe('other stores than AWS', () => {
   const notImplemented = { status: 501, body: '<Error><Code>NotImplemented</Code></Error>' };
 
-  test('without a checksum of the whole object the parts are proven by MD5', async () => {
+  test('without a checksum of the whole object the parts are verified by MD5', async () => {
     await using behind = await watched(plain());
     const knowsChecksum = ({ headers }: SeenRequest): boolean => 'x-amz-checksum-algorithm' in headers;
     behind.proxy.inject({ when: knowsChecksum, respondWith: notImplemented });

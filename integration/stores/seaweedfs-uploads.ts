@@ -14,7 +14,7 @@ const isListOfParts = ({ method, query }: SeenRequest): boolean => method === 'G
 
 /** Declares the tests of stale uploads on SeaweedFS. They share the server of the contract, because it starts slowly. */
 export function testUploadsWithoutStartTime(server: () => S3Server): void {
-  test('a sweep leaves the running copy of an old backup, and an upload that has no part yet', async () => {
+  test('aborting stale uploads leaves the running copy of an old backup, and an upload that has no part yet', async () => {
     const Bucket = await server().newBucket();
     const store = await openFor(server().target(Bucket, { partSize: PART }), server().credentials);
     const empty = await store.begin('ns/new/one.snap', neverAborted);
@@ -30,7 +30,7 @@ export function testUploadsWithoutStartTime(server: () => S3Server): void {
     expect(await copy.commit()).toMatchObject({ bytes: PART + 1 });
   });
 
-  test('a sweep aborts no upload whose age it cannot read, and names the missing permission', async () => {
+  test('an upload whose age cannot be read is not aborted, and the missing permission is named', async () => {
     await using behind = await watched(server());
     const store = await openFor({ ...behind.target, partSize: PART }, server().credentials);
     const left = await store.begin('ns/left.snap', neverAborted);
@@ -48,7 +48,7 @@ export function testUploadsWithoutStartTime(server: () => S3Server): void {
     await expect(store.abortStaleUploads('ns/', inHours(1), neverAborted, anyKey)).rejects.toThrow(
       's3:ListMultipartUploadParts',
     );
-    await until('the upload is swept', async () => {
+    await until('the upload is aborted', async () => {
       const { ended } = await store.abortStaleUploads('ns/', inHours(1), neverAborted, anyKey);
       return ended.includes('ns/left.snap');
     });

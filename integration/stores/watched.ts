@@ -9,7 +9,7 @@ export interface Watched extends AsyncDisposable {
   readonly target: TargetInput;
 }
 
-/** Makes a bucket behind a proxy that writes down what is asked of it. */
+/** Makes a bucket behind a proxy that records its requests. */
 export async function watched(server: StoreServer): Promise<Watched> {
   const proxy = await FaultProxy.start(server.address);
   const target = server.target(await server.newBucket(), { endpoint: proxy.address, partSize: 5 * 2 ** 20 });

@@ -39,7 +39,7 @@ export interface NamingProblem extends TargetProblem {
 }
 
 /**
- * Why a target does not lead to the intended bucket; undefined if it does, or if only the store can tell.
+ * Why a target does not lead to the intended bucket; undefined if it does, or if only the store can know.
  *
  * Some stores accept such a target and write the backup to another location, where no list shows it.
  */

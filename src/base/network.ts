@@ -1,7 +1,7 @@
 import tls from 'node:tls';
 import { messageOf } from './failure.ts';
 
-/** Why a connection could not be made or broke, in words, and the fix where there is one. */
+/** Why a connection could not be made or broke, and the fix where there is one. */
 export interface NetworkProblem {
   readonly description: string;
   readonly hint?: string;
@@ -13,7 +13,7 @@ export interface NetworkProblem {
   readonly host?: string;
 }
 
-const TROUBLE: Record<string, NetworkProblem> = {
+const PROBLEMS: Record<string, NetworkProblem> = {
   ECONNREFUSED: {
     retryable: true,
     description: 'connection refused',
@@ -69,7 +69,7 @@ function codeOf(error: unknown): string | undefined {
   // Not `instanceof`: where code runs in a context of its own, as in tests, Node's errors are of another class.
   if (!Error.isError(error)) return undefined;
   const { code } = error as NodeJS.ErrnoException;
-  if (typeof code === 'string' && (code in TROUBLE || isAboutTrust(code) || code.startsWith('ERR_SSL_')))
+  if (typeof code === 'string' && (code in PROBLEMS || isAboutTrust(code) || code.startsWith('ERR_SSL_')))
     return code;
   return codeOf((error as Partial<AggregateError>).errors?.[0] ?? error.cause);
 }
@@ -78,7 +78,7 @@ function isAboutTrust(code: string): boolean {
   return UNKNOWN_AUTHORITY.has(code) || code.startsWith('ERR_TLS_CERT_');
 }
 
-/** Whether `error` is about a certificate that does not hold, so that another one is the fix. */
+/** Whether `error` is about an invalid certificate, so that another one is the fix. */
 export function isAboutCertificate(error: unknown): boolean {
   const code = codeOf(error) ?? '';
   return code === 'CERT_HAS_EXPIRED' || isAboutTrust(code);
@@ -96,9 +96,9 @@ export function networkProblem(error: unknown): NetworkProblem | undefined {
       untrusted: true,
     };
   }
-  const trouble = TROUBLE[code] ?? { description: messageOf(error), retryable: false };
+  const problem = PROBLEMS[code] ?? { description: messageOf(error), retryable: false };
   const host = UNRESOLVED.has(code) ? hostIn(error) : undefined;
-  return host === undefined ? trouble : { ...trouble, description: `${trouble.description} (${host})`, host };
+  return host === undefined ? problem : { ...problem, description: `${problem.description} (${host})`, host };
 }
 
 const UNRESOLVED = new Set(['ENOTFOUND', 'EAI_AGAIN']);

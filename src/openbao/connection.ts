@@ -12,13 +12,13 @@ import { withoutPassword } from '../base/urls.ts';
 export interface Route {
   /** Such as `https://bao-0.bao:8200`, without a slash at its end. */
   readonly url: string;
-  /** The IP address to connect to, in place of what the name resolves to. Certificates are still checked against the name. */
+  /** The IP address to connect to, instead of what the name resolves to. Certificates are still checked against the name. */
   readonly ip?: string | undefined;
   /** PEM of the only authorities to trust; without it the public ones are trusted. */
   readonly ca?: string | undefined;
   /** PEM certificates to trust in addition to the public ones. Ignored with `ca`. */
   readonly extraCas?: readonly string[] | undefined;
-  /** Unix socket to connect to, in place of the host and port of `url`. */
+  /** Unix socket to connect to, instead of the host and port of `url`. */
   readonly socketPath?: string | undefined;
 }
 
@@ -86,7 +86,7 @@ export class Connection {
     const url = `${this.#url}/v1/${requestTarget(path, query)}`;
     const options = { method, headers, signal, agent: this.#agent };
     const request = url.startsWith('https:') ? https.request(url, options) : http.request(url, options);
-    // An error after the answer has begun is told by the answer too. Without a listener it would end the process.
+    // Once the response has begun, it emits errors too. Without a listener it would end the process.
     request.on('error', () => undefined);
     if (sameConnection) {
       request.on('socket', () => {
@@ -108,7 +108,7 @@ function requestTarget(path: string, query: Call['query']): string {
   return query === undefined ? escaped : `${escaped}?${new URLSearchParams(query).toString()}`;
 }
 
-/** The beginning of the answer to a request. */
+/** The beginning of the response to a request. */
 export async function responseTo(request: http.ClientRequest): Promise<http.IncomingMessage> {
   const [response] = (await once(request, 'response')) as [http.IncomingMessage];
   return response;
@@ -117,9 +117,9 @@ export async function responseTo(request: http.ClientRequest): Promise<http.Inco
 function connectionLost(url: string): Failure {
   return new Failure(
     'no-leader',
-    `${withoutPassword(url)}: closed the connection on which it had said that it is the active server`,
+    `${withoutPassword(url)}: closed the connection on which it had reported being the active server`,
     {
-      hint: 'If a proxy answers there, give the addresses of the servers behind it.',
+      hint: 'If a proxy responds there, give the addresses of the servers behind it.',
     },
   );
 }

@@ -22,7 +22,7 @@ const POLL_INTERVAL = 500;
 /**
  * The active server among the given addresses. Close it when done.
  *
- * Every server says for itself whether it is active. That of a name which stands for several servers is found by
+ * Every server reports whether it is active. That of a name which stands for several servers is found by
  * asking each IP address; behind a load balancer, by asking again over new connections.
  * @throws {Failure} `server-unreachable`, `server-sealed` or `no-leader`, with one line for each address
  */
@@ -30,19 +30,19 @@ export async function findLeader(cluster: ClusterAccess, search: LeaderSearch): 
   const end = performance.now() + (search.timeout ?? ELECTION_TIMEOUT);
   for (;;) {
     const nodes = await nodesOf(cluster);
-    const asked = await askNodes(cluster, nodes, search.signal);
-    const active = nodes[asked.findIndex(({ role }) => role === 'active')];
+    const states = await statesOf(cluster, nodes, search.signal);
+    const active = nodes[states.findIndex(({ role }) => role === 'active')];
     for (const node of nodes) if (node !== active) node.close();
     if (active) return active;
     search.signal.throwIfAborted();
-    const failure = noLeader(cluster.addresses, asked);
+    const failure = noLeader(cluster.addresses, states);
     if (failure.code !== 'no-leader' || performance.now() > end) throw failure;
     await sleep(POLL_INTERVAL, search.signal);
   }
 }
 
 /**
- * A connection on which the active server itself, or one of another role, has just said that it is that. What must reach
+ * A connection on which the active server itself, or one of another role, has just confirmed its role. What must reach
  * this server and no other goes over it.
  * @throws {Failure} `no-leader` when it has that role no more
  */
@@ -51,29 +51,33 @@ export async function pinConnection(
   signal: AbortSignal,
   role = LEADER,
 ): Promise<OpenBaoNode> {
-  return (await askOnLine(server, signal, role)).connection;
+  return (await readLeadershipPinned(server, signal, role)).connection;
 }
 
 /**
- * What the active server says of itself. A proxy may send the next question to another server, even on the same
- * connection, so this is the very answer by which the server was recognized.
+ * The active server's own `sys/leader`. A proxy may send the next request to another server, even on the same
+ * connection, so this is the response by which the server was recognized.
  * @throws {Failure} `no-leader` when it is not active any more
  */
 export async function leadershipOf(leader: OpenBaoNode, signal: AbortSignal): Promise<Leadership> {
-  const { connection, said } = await askOnLine(leader, signal, LEADER);
+  const { connection, leadership } = await readLeadershipPinned(leader, signal, LEADER);
   connection.close();
-  return said;
+  return leadership;
 }
 
-function askOnLine(server: OpenBaoNode, signal: AbortSignal, role: Role): Promise<Fitting<OpenBaoNode>> {
+function readLeadershipPinned(
+  server: OpenBaoNode,
+  signal: AbortSignal,
+  role: Role,
+): Promise<Fitting<OpenBaoNode>> {
   return firstToFit(
     { server, role },
     () => server.pinned(),
-    (line) => line.leadership(signal),
+    (connection) => connection.leadership(signal),
   );
 }
 
-/** The same for large answers. */
+/** {@link pinConnection} for a snapshot. */
 export async function connectForSnapshot(
   server: OpenBaoNode,
   signal: AbortSignal,
@@ -82,9 +86,9 @@ export async function connectForSnapshot(
   const { connection } = await firstToFit(
     { server, role },
     () => server.snapshotConnection(signal),
-    async (wire) => {
-      const { body } = await wire.get('sys/leader');
-      // A server that is sealed or in trouble says something else, and has no role.
+    async (connection) => {
+      const { body } = await connection.get('sys/leader');
+      // A sealed or failing server responds with an error, and has no role.
       return leadershipSchema.safeParse(parseJson(await shortText(body, STATE_LIMIT))).data;
     },
   );
@@ -94,22 +98,22 @@ export async function connectForSnapshot(
 /** Connections that are tried until one leads to a server that fits: enough for a balancer before a handful of them. */
 const TRIES = 20;
 
-/** A connection to a server of the wanted role, and the answer that showed it. */
+/** A connection to a server of the wanted role, and the response that showed it. */
 interface Fitting<T> {
   readonly connection: T;
-  readonly said: Leadership;
+  readonly leadership: Leadership;
 }
 
 async function firstToFit<T extends { close(): void }>(
   { server, role }: { readonly server: OpenBaoNode; readonly role: Role },
   open: () => T,
-  ask: (connection: T) => Promise<Leadership | undefined>,
+  readLeadership: (connection: T) => Promise<Leadership | undefined>,
 ): Promise<Fitting<T>> {
   for (let tries = 0; tries < TRIES; tries += 1) {
     const connection = open();
     try {
-      const said = await ask(connection);
-      if (said && role.fits(said)) return { connection, said };
+      const leadership = await readLeadership(connection);
+      if (leadership && role.fits(leadership)) return { connection, leadership };
     } catch (error) {
       connection.close();
       throw error;
@@ -166,12 +170,12 @@ export async function withNodes<T>(
   }
 }
 
-/** What each server of a cluster says of itself. Never rejects for what they say. */
+/** The state of each server of a cluster. Errors become part of the states. */
 export function readStates(cluster: ClusterAccess, signal: AbortSignal): Promise<ServerState[]> {
-  return withNodes(cluster, (nodes) => askNodes(cluster, nodes, signal));
+  return withNodes(cluster, (nodes) => statesOf(cluster, nodes, signal));
 }
 
-async function askNodes(
+async function statesOf(
   cluster: ClusterAccess,
   nodes: readonly OpenBaoNode[],
   signal: AbortSignal,
@@ -205,14 +209,14 @@ async function ipsOf(host: string): Promise<string[]> {
     const family = found.some((one) => one.family === 4) ? 4 : 6;
     return found.filter((one) => one.family === family).map(({ address }) => address);
   } catch {
-    return []; // The request to it will fail as well, and say why.
+    return []; // The request to it will fail as well, and report why.
   }
 }
 
-/** Why there is no active server among those that were asked. */
-export function noLeader(given: readonly string[], asked: readonly ServerState[]): Failure {
-  const { code, hint } = diagnose(given, asked);
-  const lines = asked.map(({ address, description }) => `${address}: ${description}`);
+/** Why there is no active server among these. */
+export function noLeader(given: readonly string[], states: readonly ServerState[]): Failure {
+  const { code, hint } = diagnose(given, states);
+  const lines = states.map(({ address, description }) => `${address}: ${description}`);
   const message =
     lines.length === 1 ? lines.join() : ['none of these addresses is the leader', ...lines].join('\n  ');
   return new Failure(code, message, hint === undefined ? {} : { hint });
@@ -220,23 +224,23 @@ export function noLeader(given: readonly string[], asked: readonly ServerState[]
 
 function diagnose(
   given: readonly string[],
-  asked: readonly ServerState[],
+  states: readonly ServerState[],
 ): { code: FailureCode; hint?: string | undefined } {
-  const standbys = asked.filter(({ role }) => role === 'standby');
+  const standbys = states.filter(({ role }) => role === 'standby');
   if (standbys.length > 0) return { code: 'no-leader', hint: whereToLook(given, standbys) };
-  if (asked.some(({ role }) => role === 'sealed')) {
+  if (states.some(({ role }) => role === 'sealed')) {
     return {
       code: 'server-sealed',
       hint: 'Unseal it, or check its log for why it does not unseal itself.',
     };
   }
-  if (asked.some(({ role }) => role === 'uninitialized')) {
+  if (states.some(({ role }) => role === 'uninitialized')) {
     return {
       code: 'server-sealed',
       hint: 'Initialize it only if it is new. If it had data, its volume was lost: recover the volume, or restore a backup.',
     };
   }
-  const failures = asked.flatMap(({ failure: each }) => each ?? []);
+  const failures = states.flatMap(({ failure: each }) => each ?? []);
   // What is wrong with a server that responds will not pass.
   const failure = failures.find(({ code }) => code === 'config') ?? failures[0];
   return { code: failure?.code ?? 'server-unreachable', hint: failure?.hint };

@@ -9,8 +9,8 @@ const limits: SnapshotLimits = {
   budget: 600_000,
 };
 
-/** A snapshot that has come along well for `now` milliseconds, but for what `course` says. */
-const at = (now: number, course: Partial<SnapshotProgress> = {}): ReturnType<typeof exceededLimit> => {
+/** A snapshot that has come along well for `now` milliseconds, but for `progress`. */
+const at = (now: number, progress: Partial<SnapshotProgress> = {}): ReturnType<typeof exceededLimit> => {
   const well = {
     begun: 0,
     firstByte: 0,
@@ -20,7 +20,7 @@ const at = (now: number, course: Partial<SnapshotProgress> = {}): ReturnType<typ
     readerIsBehind: false,
     isFromStandby: false,
   };
-  return exceededLimit('https://bao', limits, { ...well, ...course }, now);
+  return exceededLimit('https://bao', limits, { ...well, ...progress }, now);
 };
 
 test('a snapshot that comes along may be read until the budget is spent', () => {
@@ -67,6 +67,6 @@ test.each<[string, Partial<SnapshotProgress>, string]>([
   ['a standby that sends nothing', { lastByte: 0 }, 'server-failed'],
   ['a standby that sends slowly', { bytes: 1 }, 'server-failed'],
   ['a store that takes nothing', { lastByte: 0, readerIsBehind: true }, 'yielded'],
-])('the leader is asked after %s: %o is %s', (_what, course, code) => {
-  expect(at(30_001, { ...course, isFromStandby: true })).toMatchObject({ code });
+])('the next try goes to the leader after %s: %o is %s', (_what, progress, code) => {
+  expect(at(30_001, { ...progress, isFromStandby: true })).toMatchObject({ code });
 });

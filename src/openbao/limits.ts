@@ -5,7 +5,7 @@ import { formatBytes, formatDuration } from '../base/units.ts';
  * How long a backup may block a leader change.
  *
  * While a snapshot is read, its server can neither step down nor seal nor stop, nor become leader when it is elected. The
- * cluster would wait for the reader, so the reader gives up first.
+ * cluster would wait for the reader, so the reader aborts first.
  */
 export interface SnapshotLimits {
   /** Milliseconds after which a server that does not confirm its role counts as silent. */
@@ -36,7 +36,7 @@ export interface SnapshotProgress {
   readonly firstByte: number | undefined;
   readonly lastByte: number;
   readonly bytes: number;
-  /** When servers last said that they have the role that they need to have. */
+  /** When servers last confirmed their role. */
   readonly signs: readonly { readonly of: string; readonly at: number }[];
   /** Whether the reader has bytes that it is still working on. */
   readonly readerIsBehind: boolean;
@@ -44,15 +44,15 @@ export interface SnapshotProgress {
   readonly isFromStandby: boolean;
 }
 
-/** The first limit that is exceeded at the time `now`, as a failure that says how to set it. */
+/** The first limit that is exceeded at the time `now`, as a failure that names its setting. */
 export function exceededLimit(
   server: string,
   limits: SnapshotLimits,
-  course: SnapshotProgress,
+  progress: SnapshotProgress,
   now: number,
 ): Failure | undefined {
-  const { begun, firstByte, lastByte, bytes, signs, readerIsBehind } = course;
-  const serverIsSlow = course.isFromStandby ? 'server-failed' : 'yielded';
+  const { begun, firstByte, lastByte, bytes, signs, readerIsBehind } = progress;
+  const serverIsSlow = progress.isFromStandby ? 'server-failed' : 'yielded';
   const silent = signs.find(({ at }) => now - at > limits.healthSilence);
   if (silent) {
     return abortedRead(

@@ -32,8 +32,8 @@ export interface Session {
 }
 
 /**
- * Logs in, or proves that a given token is good and renews it.
- * @throws {Failure} `login-refused` with the server's own words
+ * Logs in, or verifies a given token and renews it.
+ * @throws {Failure} `login-refused` with the server's message
  */
 export function login(node: OpenBaoNode, credentials: Credentials, signal: AbortSignal): Promise<Session> {
   switch (credentials.kind) {
@@ -121,16 +121,16 @@ async function useMethod(
   signal: AbortSignal,
 ): Promise<Session> {
   const { path, role } = attempt;
-  let answer: unknown;
+  let response: unknown;
   try {
-    answer = await node.request('POST', path, { body, signal });
+    response = await node.request('POST', path, { body, signal });
   } catch (error) {
     if (!(error instanceof Failure) || !REFUSALS.has(error.code) || UNDECIDED.test(error.message))
       throw error;
     const hint = hintFor(error.message, attempt);
     throw new Failure('login-refused', `${error.message} (${role})`, { cause: error, ...hint });
   }
-  const token = (answer as { auth?: { client_token?: string } } | undefined)?.auth?.client_token;
+  const token = (response as { auth?: { client_token?: string } } | undefined)?.auth?.client_token;
   if (!token) throw new Failure('login-refused', `${node.address}: POST ${path}: gave no token`);
   return {
     token,
@@ -143,22 +143,22 @@ async function useMethod(
 const REFUSALS: ReadonlySet<string> = new Set(['server-failed', 'server-forbidden']);
 
 /**
- * What a server says that had accepted a login and could not write it down, since it has just lost the lead; and what a proxy
- * says that reaches none.
+ * Errors that do not refuse a login: a server that has just lost the leadership could not store it, or a proxy
+ * reaches no server.
  */
 const UNDECIDED = /: 500 internal error|: 50[234] |leadership lost|not the leader/;
 
 /** A login that was refused. */
 interface Attempt {
-  /** The auth method, for people. */
+  /** The auth method, for messages. */
   readonly method: string;
   readonly path: string;
-  /** For people, such as `role "backup"`. */
+  /** For messages, such as `role "backup"`. */
   readonly role: string;
   readonly jwt?: string;
 }
 
-/** The fix for common refusals, by the server's words. */
+/** The fix for common refusals, by the server's message. */
 const FIXES: readonly [RegExp, (attempt: Attempt) => string][] = [
   [
     /audience|\baud\b/i,
@@ -196,13 +196,13 @@ const FIXES: readonly [RegExp, (attempt: Attempt) => string][] = [
       `There seems to be no ${method} login at ${path}: enable it in the root namespace, or name its path.` +
       (jwt === undefined
         ? ''
-        : ' A Kubernetes auth method says the same when it may not review tokens: its ServiceAccount needs the ClusterRole system:auth-delegator.'),
+        : ' A Kubernetes auth method gives the same error when it may not review tokens: its ServiceAccount needs the ClusterRole system:auth-delegator.'),
   ],
 ];
 
-function hintFor(words: string, attempt: Attempt): { hint?: string } {
-  const way = FIXES.find(([pattern]) => pattern.test(words));
-  return way ? { hint: way[1](attempt) } : {};
+function hintFor(message: string, attempt: Attempt): { hint?: string } {
+  const fix = FIXES.find(([pattern]) => pattern.test(message));
+  return fix ? { hint: fix[1](attempt) } : {};
 }
 
 /** The audience of a token, as it claims: only for messages. */

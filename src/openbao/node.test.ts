@@ -9,10 +9,10 @@ import { ReplayServer } from './testing/replay-server.ts';
 
 const signal = AbortSignal.timeout(60_000);
 
-/** Asks a server that gives these answers to `sys/health` and `sys/leader` what it is. */
+/** Reads the state of a server with these responses to `sys/health` and `sys/leader`. */
 async function stateOf(health: unknown, leader: unknown = {}): Promise<ServerState> {
-  const answers: Record<string, unknown> = { 'sys/health': health, 'sys/leader': leader };
-  await using server = await ReplayServer.start((_method, path) => ({ body: answers[path] }));
+  const bodies: Record<string, unknown> = { 'sys/health': health, 'sys/leader': leader };
+  await using server = await ReplayServer.start((_method, path) => ({ body: bodies[path] }));
   const node = new OpenBaoNode({ timeout: 5_000 }, server.address);
   try {
     return await readState(node, signal);
@@ -58,14 +58,14 @@ test.each([
   ['nothing', ''],
   ['null', 'null'],
   ['the version of something else', { version: '1.2.3' }],
-])('%s is not an answer of OpenBao', async (_what, answer) => {
-  const stranger = { role: 'unknown', failure: { code: 'server-failed' } };
-  expect(await stateOf(answer)).toMatchObject({
-    ...stranger,
+])('%s is not a response of OpenBao', async (_what, body) => {
+  const notOpenBao = { role: 'unknown', failure: { code: 'server-failed' } };
+  expect(await stateOf(body)).toMatchObject({
+    ...notOpenBao,
     description: 'its response to sys/health is not from OpenBao',
   });
-  expect(await stateOf({ initialized: true, version }, answer)).toMatchObject({
-    ...stranger,
+  expect(await stateOf({ initialized: true, version }, body)).toMatchObject({
+    ...notOpenBao,
     description: 'its response to sys/leader is not from OpenBao',
   });
 });

@@ -19,11 +19,11 @@ export interface ClusterAccess {
   readonly ca?: string;
   /** PEM certificates to trust in addition to the public ones. Ignored with `ca`. */
   readonly extraCas?: readonly string[];
-  /** Unix socket to connect to, in place of the host and port of an address. */
+  /** Unix socket to connect to, instead of the host and port of an address. */
   readonly socketPath?: string;
-  /** Milliseconds after which a request without an answer has failed. */
+  /** Milliseconds after which a request without a response has failed. */
   readonly timeout: number;
-  /** Takes the place of the network and of waiting in unit tests. */
+  /** Replaces the network and waiting in unit tests. */
   readonly standIn?: StandIn;
 }
 
@@ -33,22 +33,22 @@ export interface StandIn {
   readonly sleep: (milliseconds: number, signal?: AbortSignal) => Promise<void>;
 }
 
-/** The whole answer to a request. */
+/** The whole response to a request. */
 export interface RawResponse {
   readonly status: number;
   readonly location?: string | undefined;
   readonly body: string;
 }
 
-// Go leaves a field out whenever somebody marks it `omitempty`: then it has its zero value. So these schemas demand only what
-// is never zero in a real answer, which is what tells OpenBao from another service.
+// Go leaves a field out if it is marked `omitempty`: then it has its zero value. So these schemas demand only what
+// is never zero in a real response, which distinguishes OpenBao from another service.
 
 // These texts end up in status fields, image names and printed commands, so a server must not be able to send just anything.
 const versionSchema = z.string().regex(/^[\w.+~-]{1,64}$/);
 const addressSchema = z.string().regex(/^[^\s\p{C}]{0,512}$/u);
 const labelSchema = z.string().regex(/^\P{Cc}{0,256}$/u);
 
-/** Reads the answer to `sys/health`. */
+/** Reads the response to `sys/health`. */
 export const healthSchema = z
   .object({
     initialized: z.boolean().default(false),
@@ -57,10 +57,10 @@ export const healthSchema = z
     version: versionSchema,
     cluster_id: labelSchema.optional(),
     cluster_name: labelSchema.optional(),
-    /** Only Vault says whether it is that edition, from 1.16 on. */
+    /** Only Vault reports whether it is that edition, from 1.16 on. */
     enterprise: z.boolean().optional(),
   })
-  .refine(({ initialized, sealed }) => initialized || sealed) // One that is not initialized says that it is sealed.
+  .refine(({ initialized, sealed }) => initialized || sealed) // One that is not initialized reports being sealed.
   .transform(({ cluster_id: clusterId, cluster_name: clusterName, enterprise, ...health }) => ({
     ...health,
     // The first release of OpenBao was 2.0.
@@ -70,10 +70,10 @@ export const healthSchema = z
     ...(clusterName !== undefined && { clusterName }),
   }));
 
-/** What `sys/health` says about the server that was asked. A sealed one tells neither id nor name of its cluster. */
+/** A server's `sys/health`. A sealed one reports neither id nor name of its cluster. */
 export type Health = Readonly<z.output<typeof healthSchema>>;
 
-/** Reads the answer to `sys/leader`. */
+/** Reads the response to `sys/leader`. */
 export const leadershipSchema = z
   .object({
     /** True wherever there can be a leader. */
@@ -82,16 +82,16 @@ export const leadershipSchema = z
     leader_address: addressSchema.default(''),
     raft_applied_index: z.number().default(0),
   })
-  .transform((said) => ({
-    /** Whether the server that was asked is the active one. */
-    isSelf: said.is_self,
-    /** URL of the active server as the asked one knows it; empty when it knows none. */
-    leaderAddress: said.leader_address,
-    /** How far the asked server has come in the Raft log. */
-    appliedIndex: said.raft_applied_index,
+  .transform((body) => ({
+    /** Whether this server is the active one. */
+    isSelf: body.is_self,
+    /** URL of the active server as this one knows it; empty when it knows none. */
+    leaderAddress: body.leader_address,
+    /** The last Raft index that this server has applied. */
+    appliedIndex: body.raft_applied_index,
   }));
 
-/** What `sys/leader` says. */
+/** A server's `sys/leader`. */
 export type Leadership = Readonly<z.output<typeof leadershipSchema>>;
 
 const sealSchema = z
@@ -104,13 +104,13 @@ const sealSchema = z
     version: versionSchema,
     storage_type: labelSchema.optional(),
   })
-  .transform(({ storage_type: storage, ...said }) => ({
-    ...said,
+  .transform(({ storage_type: storage, ...body }) => ({
+    ...body,
     /** Where the data is: `raft`, `file`, `postgresql`, … */
     storage,
   }));
 
-/** What `sys/seal-status` says; its `type` is the kind of seal: `static`, `transit`, `shamir`, … */
+/** A server's `sys/seal-status`; its `type` is the kind of seal: `static`, `transit`, `shamir`, … */
 export type SealStatus = Readonly<z.output<typeof sealSchema>>;
 
 /** What goes with a request. */
@@ -128,7 +128,7 @@ export interface RequestOptions {
   readonly signal?: AbortSignal;
 }
 
-/** Answers 200 in every state, so that the state is read from the body alone. The last two states are known to Vault from 1.19 on. */
+/** Gives status 200 in every state, so that the state is read from the body alone. The last two states are known to Vault from 1.19 on. */
 const HEALTH_QUERY = {
   standbyok: 'true',
   perfstandbyok: 'true',
@@ -163,24 +163,24 @@ export class OpenBaoNode {
 
   /** State of this server; needs no token. */
   health(signal?: AbortSignal): Promise<Health> {
-    return this.#ask('sys/health', healthSchema, signal, HEALTH_QUERY);
+    return this.#read('sys/health', healthSchema, signal, HEALTH_QUERY);
   }
 
   /** Who leads, as this server sees it; needs no token. */
   leadership(signal?: AbortSignal): Promise<Leadership> {
-    return this.#ask('sys/leader', leadershipSchema, signal);
+    return this.#read('sys/leader', leadershipSchema, signal);
   }
 
   /** Kind and state of the seal; needs no token. */
   sealStatus(signal?: AbortSignal): Promise<SealStatus> {
-    return this.#ask('sys/seal-status', sealSchema, signal);
+    return this.#read('sys/seal-status', sealSchema, signal);
   }
 
   /**
-   * Sends one request to `/v1/<path>` and tells the JSON of the answer; undefined for an empty one, and
+   * Sends one request to `/v1/<path>` and returns the JSON of the response; undefined for an empty one, and
    * when there is nothing to read at that path.
-   * @throws {Failure} `server-forbidden` for 403, `server-failed` for most other refusals, with the server's own words;
-   *   `server-unreachable` when there is no answer in time
+   * @throws {Failure} `server-forbidden` for 403, `server-failed` for most other refusals, with the server's message;
+   *   `server-unreachable` when there is no response in time
    */
   async request(method: string, path: string, options: RequestOptions = {}): Promise<unknown> {
     const { timeout } = this.#access;
@@ -193,12 +193,12 @@ export class OpenBaoNode {
       if (!deadline.aborted) throw error;
       throw new Failure(
         'server-unreachable',
-        `${this.address}: no answer to ${method} ${path} within ${timeout / 1_000} s`,
+        `${this.address}: no response to ${method} ${path} within ${timeout / 1_000} s`,
       );
     }
   }
 
-  /** Begins a request whose body or answer is a stream. The caller ends it, and owns its errors. */
+  /** Begins a request whose body or response is a stream. The caller ends it, and owns its errors. */
   begin(call: Call): ClientRequest {
     return this.#connection.begin(call);
   }
@@ -208,7 +208,7 @@ export class OpenBaoNode {
     return new OpenBaoNode(this.#access, this.#route.url, { ip: this.#route.ip, single: true });
   }
 
-  /** One new connection for large answers. */
+  /** One new connection for large responses. */
   snapshotConnection(signal: AbortSignal): SnapshotConnection {
     return new SnapshotConnection(this.#route, signal);
   }
@@ -228,10 +228,15 @@ export class OpenBaoNode {
     });
   }
 
-  async #ask<T>(path: string, schema: z.ZodType<T>, signal?: AbortSignal, query?: Call['query']): Promise<T> {
-    const answer = schema.safeParse(await this.request('GET', path, { query, ...(signal && { signal }) }));
-    if (!answer.success) throw notOpenBao(this.address, path);
-    return answer.data;
+  async #read<T>(
+    path: string,
+    schema: z.ZodType<T>,
+    signal?: AbortSignal,
+    query?: Call['query'],
+  ): Promise<T> {
+    const response = schema.safeParse(await this.request('GET', path, { query, ...(signal && { signal }) }));
+    if (!response.success) throw notOpenBao(this.address, path);
+    return response.data;
   }
 
   async #exchange(
@@ -246,26 +251,26 @@ export class OpenBaoNode {
       ...(content && { 'content-type': 'application/json', 'content-length': content.length }),
     };
     const limit = maxBytes ?? (STATE_PATH.test(path) ? STATE_LIMIT : undefined);
-    const answer = await this.send({ method, path, query, headers, signal }, content, limit);
-    return this.#parse(method, path, answer, reading);
+    const response = await this.send({ method, path, query, headers, signal }, content, limit);
+    return this.#parse(method, path, response, reading);
   }
 
   #parse(
     method: string,
     path: string,
-    answer: RawResponse,
+    response: RawResponse,
     { exact, readNotFound }: RequestOptions,
   ): unknown {
     const parse = exact ? parseExactJson : parseJson;
-    if (isNotFound({ method, ...answer })) return readNotFound ? parse(answer.body) : undefined;
-    if (answer.status >= 300) throw refused({ server: this.address, method, path, ...answer });
-    if (answer.body === '') return undefined;
-    const json = parse(answer.body);
+    if (isNotFound({ method, ...response })) return readNotFound ? parse(response.body) : undefined;
+    if (response.status >= 300) throw refused({ server: this.address, method, path, ...response });
+    if (response.body === '') return undefined;
+    const json = parse(response.body);
     if (json === undefined) throw notOpenBao(this.address, path);
     return json;
   }
 
-  /** Sends one request as it is, and reads the whole answer. */
+  /** Sends one request as it is, and reads the whole response. */
   protected async send(call: Call, content: Buffer | undefined, limit?: number): Promise<RawResponse> {
     try {
       const request = this.begin(call);

@@ -6,7 +6,7 @@ import { ReplayServer } from './testing/replay-server.ts';
 
 const signal = AbortSignal.timeout(60_000);
 
-/** Lets `work` ask an active server behind a proxy that itself answers one request. */
+/** Runs `work` with an active server behind a proxy that responds to one request itself. */
 async function behindProxy<T>(
   request: string,
   status: number,
@@ -34,7 +34,7 @@ test('a login that a proxy could not pass on is not refused', async () => {
 test.each([
   [413, 'restore-refused', /raise its limits/],
   [504, 'server-failed', /the server may have applied the snapshot/],
-])('a restore to which a proxy answers %i is %s', async (status, code, hint) => {
+])('a restore to which a proxy responds with %i is %s', async (status, code, hint) => {
   const chunks = (async function* () {
     yield await Promise.resolve(Buffer.from('a snapshot'));
   })();

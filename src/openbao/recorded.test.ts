@@ -14,7 +14,7 @@ const signal = AbortSignal.timeout(300_000);
 const jwt: Credentials = { kind: 'jwt', role: 'backup', jwt: 'a.b.c' };
 
 describe.each(recordings())('OpenBao %s', (version, recording) => {
-  /** Lets `work` ask a server in this situation. */
+  /** Runs `work` with a server in this situation. */
   async function at<T>(situations: string[], work: (node: OpenBaoNode) => Promise<T>): Promise<T> {
     await using server = await replay(recording, ...situations);
     const node = new OpenBaoNode({ timeout: 5_000 }, server.address);
@@ -66,7 +66,7 @@ describe.each(recordings())('OpenBao %s', (version, recording) => {
     ['token of another ServiceAccount', jwt, /another namespace or ServiceAccount/],
     ['unknown role', jwt, /Create the role/],
     ['missing login', { ...jwt, mount: 'missing' }, /enable it/],
-  ])('a login is refused with a way out: %s', async (situation, credentials, hint) => {
+  ])('a login is refused with a hint: %s', async (situation, credentials, hint) => {
     const refused = at(['active', situation], (node) => login(node, credentials, signal));
     await expect(refused).rejects.toMatchObject({ code: 'login-refused', hint: expect.stringMatching(hint) });
   });
@@ -78,7 +78,7 @@ describe.each(recordings())('OpenBao %s', (version, recording) => {
     await expect(at([situation], (node) => login(node, jwt, signal))).rejects.toMatchObject({ code });
   });
 
-  test('what is not there is told from what may not be read', async () => {
+  test('distinguishes a missing path from a forbidden one', async () => {
     const read = (node: OpenBaoNode): Promise<unknown> =>
       node.request('GET', 'auth/missing/role/backup', { signal });
     expect(await at(['missing login'], read)).toBeUndefined();
@@ -99,7 +99,7 @@ describe.each(recordings())('OpenBao %s', (version, recording) => {
       const { chunks } = await readSnapshot(server, 's.token', options, signal);
       return (await Array.fromAsync(chunks, String)).join('');
     });
-    // Up to 2.4 a standby answers no reads.
+    // Up to 2.4 a standby serves no reads.
     if (/^2\.[0-4]\./.test(version)) await expect(sent).rejects.toMatchObject({ code: 'no-leader' });
     else expect(await sent).toBe('a snapshot');
   });

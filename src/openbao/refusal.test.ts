@@ -7,18 +7,18 @@ test.each([
   ['{"errors":[]}', ''],
   ['null', ''],
   ['<html>\n<b>Bad</b> Gateway</html>', 'Bad Gateway'],
-])('the words of %s', (body, words) => expect(errorTextOf(body)).toBe(words));
+])('the error text of %s', (body, text) => expect(errorTextOf(body)).toBe(text));
 
 const refusal = { server: 'https://bao', method: 'GET', path: 'sys/x', body: '' };
 
-test('a redirect is told and not followed', () => {
+test('reports a redirect without following it', () => {
   expect(refused({ ...refusal, status: 307, location: 'https://other/v1/sys/x' })).toMatchObject({
     code: 'no-leader',
     message: 'https://bao: is not the leader and redirects to https://other/v1/sys/x',
   });
 });
 
-test('a proxy that redirects questions for the state is told from a standby', () => {
+test('distinguishes a redirecting proxy from a standby', () => {
   const state = { ...refusal, path: 'sys/health', status: 301, location: 'https://bao/v1/x' };
   expect(refused(state)).toMatchObject({
     code: 'server-failed',
@@ -30,7 +30,7 @@ test.each([
   ['<h1>Forbidden</h1>', 403, /Check the address \(--address\)/],
   ['{"kind":"Status","code":403}', 403, /Check the address \(--address\)/],
   ['Client sent an HTTP request to an HTTPS server.\n', 400, /^Begin the address with https:/],
-])('a refusal that OpenBao does not write says nothing of rights: %s', (body, status, hint) => {
+])('a refusal that is not from OpenBao does not blame the policy: %s', (body, status, hint) => {
   expect(refused({ ...refusal, status, body })).toMatchObject({
     code: 'server-failed',
     hint: expect.stringMatching(hint),
@@ -54,11 +54,11 @@ test.each<[string, number, string[], boolean]>([
   ['POST', 404, ['enterprise-only feature'], false],
   ['GET', 404, ['unsupported path'], false],
   ['GET', 400, [], false],
-])('whether %s with the answer %i %j finds nothing', (method, status, errors, expected) => {
+])('whether %s with the response %i %j finds nothing', (method, status, errors, expected) => {
   expect(isNotFound({ method, status, body: JSON.stringify({ errors }) })).toBe(expected);
 });
 
-test('a missing right comes with the line that the policy lacks', () => {
+test('a missing permission comes with the line that the policy lacks', () => {
   expect(refused({ ...refusal, status: 403 }).hint).toContain('path "sys/x" { capabilities = ["read"] }');
   expect(refused({ ...refusal, method: 'POST', status: 403 }).hint).toContain('["update"]');
 });

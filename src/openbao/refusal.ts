@@ -1,9 +1,9 @@
 import { Failure } from '../base/failure.ts';
 import { parseJson } from '../base/json.ts';
 
-/** A request and the answer that refused it. */
+/** A request and the response that refused it. */
 export interface Refusal {
-  /** The server, for people. */
+  /** The server, for messages. */
   readonly server: string;
   readonly method: string;
   /** Below `/v1/`. */
@@ -15,11 +15,11 @@ export interface Refusal {
 }
 
 /**
- * The server's own words in an answer: its `errors`, without the decoration that OpenBao puts around lists; or the
+ * The error text of a response: its `errors`, without the decoration that OpenBao puts around lists; or the
  * beginning of the body if that is not from OpenBao at all.
  */
-export function errorTextOf(answer: string): string {
-  return printable(rawWordsOf(answer));
+export function errorTextOf(body: string): string {
+  return printable(rawErrorTextOf(body));
 }
 
 /** Text of a server, made safe for a terminal and a status field. */
@@ -27,11 +27,11 @@ function printable(text: string): string {
   return text.slice(0, 2_000).replace(/\p{Cc}/gu, ' ');
 }
 
-function rawWordsOf(answer: string): string {
-  const json = parseJson(answer);
+function rawErrorTextOf(body: string): string {
+  const json = parseJson(body);
   if (json === undefined) {
     // It is shown to people, who need only its beginning.
-    const text = answer.slice(0, 8_192).replace(/<[^>]*>/g, ' ');
+    const text = body.slice(0, 8_192).replace(/<[^>]*>/g, ' ');
     return text.replace(/\s+/g, ' ').trim().slice(0, 200);
   }
   return (errorsOf(json) ?? [])
@@ -48,49 +48,49 @@ function errorsOf(json: unknown): readonly unknown[] | undefined {
 }
 
 /**
- * Whether an answer only says that there is nothing at a path, be it that nothing is mounted there. What was to be written to
- * such a place is refused: it would be lost in silence.
+ * Whether a response only means that nothing is stored or mounted at a path. A write to
+ * such a path fails: it would be lost silently.
  */
 export function isNotFound({ method, status, body }: Pick<Refusal, 'method' | 'status' | 'body'>): boolean {
   if (status !== 404) return false;
-  const words = errorTextOf(body);
+  const reason = errorTextOf(body);
   // Vault Community has nothing at the paths of Vault Enterprise, such as sys/namespaces.
-  if (words === 'enterprise-only feature') return method === 'GET' || method === 'LIST';
-  return words === '' || (method === 'GET' && words.startsWith('no handler for route'));
+  if (reason === 'enterprise-only feature') return method === 'GET' || method === 'LIST';
+  return reason === '' || (method === 'GET' && reason.startsWith('no handler for route'));
 }
 
 /** What a policy calls the right that a request needs. */
 const CAPABILITIES: Record<string, string> = { GET: 'read', LIST: 'list', DELETE: 'delete' };
 
-/** What to do where something answers that is not OpenBao. */
-const CHECK_ADDRESS = 'Check the address (--address): a proxy or another service seems to answer there.';
+/** The hint for a response that is not from OpenBao. */
+const CHECK_ADDRESS = 'Check the address (--address): a proxy or another service seems to respond there.';
 
-/** The failure of a server whose good answer is not one that OpenBao gives. */
+/** The failure of a server whose successful response is not from OpenBao. */
 export function notOpenBao(server: string, path: string): Failure {
   const message = `${server}: its response to ${path} is not from OpenBao`;
   return new Failure('server-failed', message, { hint: CHECK_ADDRESS });
 }
 
-/** Whether a refusal is in no words of OpenBao, but of a proxy before it or of another service. */
+/** Whether a refusal comes from a proxy or another service, not from OpenBao. */
 export function isForeign({ body }: Pick<Refusal, 'body'>): boolean {
   return body !== '' && errorsOf(parseJson(body)) === undefined;
 }
 
-/** The failure that an answer stands for. */
+/** The failure that a response stands for. */
 export function refused(refusal: Refusal): Failure {
   const { server, method, path, status } = refusal;
   if (status >= 300 && status < 400) return redirected(refusal);
-  const words = errorTextOf(refusal.body);
-  const description = `${server}: ${method} ${path}: ${status} ${words || 'without a reason'}`;
-  if (isForeign(refusal)) return new Failure('server-failed', description, { hint: addressHint(words) });
+  const reason = errorTextOf(refusal.body);
+  const description = `${server}: ${method} ${path}: ${status} ${reason || 'without a reason'}`;
+  if (isForeign(refusal)) return new Failure('server-failed', description, { hint: addressHint(reason) });
   if (status === 403) {
-    return new Failure('server-forbidden', `${server}: ${method} ${path}: ${words || 'forbidden'}`, {
+    return new Failure('server-forbidden', `${server}: ${method} ${path}: ${reason || 'forbidden'}`, {
       hint: `The token's policy needs: path "${path}" { capabilities = ["${CAPABILITIES[method] ?? 'update'}"] }`,
     });
   }
-  if (/\bis sealed\b/i.test(words)) return new Failure('server-sealed', `${server}: ${words}`);
-  if (/active (cluster )?node not found|no active/i.test(words)) {
-    return new Failure('no-leader', `${server}: ${words}`);
+  if (/\bis sealed\b/i.test(reason)) return new Failure('server-sealed', `${server}: ${reason}`);
+  if (/active (cluster )?node not found|no active/i.test(reason)) {
+    return new Failure('no-leader', `${server}: ${reason}`);
   }
   return new Failure('server-failed', description);
 }
@@ -108,11 +108,11 @@ export function hideSecretValue(error: unknown): never {
   });
 }
 
-function addressHint(words: string): string {
-  return /HTTP request .*HTTPS/i.test(words) ? 'Begin the address with https://.' : CHECK_ADDRESS;
+function addressHint(reason: string): string {
+  return /HTTP request .*HTTPS/i.test(reason) ? 'Begin the address with https://.' : CHECK_ADDRESS;
 }
 
-/** Every server tells its state itself. All else standbys may leave to the active one. */
+/** Every server reports its own state. Standbys may forward all other requests. */
 export const STATE_PATH = /^sys\/(health|leader|seal-status)\b/;
 
 function redirected({ server, path, location: given = 'none' }: Refusal): Failure {

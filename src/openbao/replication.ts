@@ -7,14 +7,14 @@ import { readState, type ServerState } from './state.ts';
 const HEARTBEAT = 500;
 
 /**
- * Servers that do not have all data yet, or do not say so. All are asked twice: by the second time each must have applied what
+ * Servers that do not have all data yet, or do not report it. All are read twice: by the second time each must have applied what
  * any of them had at the first.
  */
 export function readLagging(cluster: ClusterAccess, signal: AbortSignal): Promise<ServerState[]> {
   return withNodes(cluster, async (nodes) => {
-    const ask = () => Promise.all(nodes.map((node) => readState(node, signal)));
-    const newest = Math.max(...(await ask()).map(({ appliedIndex = 0 }) => appliedIndex));
+    const readAll = () => Promise.all(nodes.map((node) => readState(node, signal)));
+    const newest = Math.max(...(await readAll()).map(({ appliedIndex = 0 }) => appliedIndex));
     await (cluster.standIn?.sleep ?? sleep)(HEARTBEAT, signal);
-    return (await ask()).filter(({ appliedIndex = -1 }) => appliedIndex < newest);
+    return (await readAll()).filter(({ appliedIndex = -1 }) => appliedIndex < newest);
   });
 }

@@ -3,20 +3,20 @@ import { Failure } from '../base/failure.ts';
 import type { OpenBaoNode } from './node.ts';
 
 /**
- * A mark in the data that a restore replaces. OpenBao answers that it took a snapshot before it applies it, and one that
- * crashes in between comes back healthy, with the old data. Only the mark tells.
+ * A mark in the data that a restore replaces. OpenBao accepts a snapshot before it applies it, and one that
+ * crashes in between comes back healthy, with the old data. Only the mark shows that.
  */
 export interface RestoreMarker {
   readonly token: string;
   readonly mark: string;
 }
 
-/** Every token has a place of its own, which most may write. Several marks may be left with one token. */
-const placeOf = (mark: string): string => `cubbyhole/openbao-operator-restore/${mark}`;
+/** Every token has its own cubbyhole, which most may write. Several marks may be left with one token. */
+const pathOf = (mark: string): string => `cubbyhole/openbao-operator-restore/${mark}`;
 
 /**
  * Leaves a mark; undefined when the token may not.
- * @throws {Failure} what else kept the server from it, which may pass
+ * @throws {Failure} any other error, which may be transient
  */
 export async function leaveMarker(
   leader: OpenBaoNode,
@@ -25,7 +25,7 @@ export async function leaveMarker(
 ): Promise<RestoreMarker | undefined> {
   const mark = randomUUID();
   try {
-    await leader.request('POST', placeOf(mark), { token, body: { mark }, signal });
+    await leader.request('POST', pathOf(mark), { token, body: { mark }, signal });
     return { token, mark };
   } catch (error) {
     signal.throwIfAborted();
@@ -36,19 +36,19 @@ export async function leaveMarker(
 
 /**
  * Whether the mark is still there: `gone` means that the data is another, `there` that it is that of before. `silent` when
- * there is no clear answer yet.
+ * there is no clear response yet.
  */
 export type MarkerState = 'gone' | 'there' | 'silent';
 
-/** Asks the active server for the mark. */
+/** Reads the mark from the active server. */
 export async function readMarker(
   marker: RestoreMarker,
   leader: OpenBaoNode,
   signal: AbortSignal,
 ): Promise<MarkerState> {
   try {
-    const answer = await leader.request('GET', placeOf(marker.mark), { token: marker.token, signal });
-    return (answer as { data?: { mark?: string } } | undefined)?.data?.mark === marker.mark
+    const response = await leader.request('GET', pathOf(marker.mark), { token: marker.token, signal });
+    return (response as { data?: { mark?: string } } | undefined)?.data?.mark === marker.mark
       ? 'there'
       : 'gone';
   } catch (error) {
@@ -64,5 +64,5 @@ export async function eraseMarker(
   leader: OpenBaoNode,
   signal: AbortSignal,
 ): Promise<void> {
-  await leader.request('DELETE', placeOf(mark), { token, signal });
+  await leader.request('DELETE', pathOf(mark), { token, signal });
 }

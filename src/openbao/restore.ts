@@ -11,7 +11,7 @@ import type { OpenBaoNode } from './node.ts';
 import { isForeign, refused, errorTextOf } from './refusal.ts';
 import { leaveMarker, type RestoreMarker } from './restore-marker.ts';
 
-/** A proven snapshot to send. */
+/** A verified snapshot to send. */
 export interface SnapshotUpload {
   readonly bytes: number;
   /** Sent only if it comes to its end: when it fails, the server gets no whole snapshot and keeps its data. */
@@ -27,13 +27,13 @@ export interface PostOptions {
   readonly signal: AbortSignal;
 }
 
-/** A snapshot that the server took, but may not have applied yet: `settle` tells. */
+/** A snapshot that the server took, but may not have applied yet: see `waitUntilRestored`. */
 export interface PostedSnapshot {
   /** A mark made just before, which is gone when the data is the snapshot's; undefined if none could be made. */
   readonly marker: RestoreMarker | undefined;
 }
 
-/** What OpenBao gives a request to arrive, unless its listener says otherwise. */
+/** What OpenBao gives a request to arrive, unless its listener sets another timeout. */
 export const DEFAULT_READ_TIMEOUT = 30_000;
 
 const configSchema = z.object({
@@ -56,8 +56,8 @@ export async function readTimeoutOf(
   signal: AbortSignal,
 ): Promise<number | undefined> {
   try {
-    const answer = await node.request('GET', 'sys/config/state/sanitized', { token, signal });
-    const { listeners } = configSchema.parse(answer).data;
+    const response = await node.request('GET', 'sys/config/state/sanitized', { token, signal });
+    const { listeners } = configSchema.parse(response).data;
     const timeouts = listeners.map(({ config }) => durationOf(config?.http_read_timeout ?? 0));
     return Math.min(...timeouts.map((timeout) => timeout || DEFAULT_READ_TIMEOUT));
   } catch {
@@ -114,9 +114,9 @@ export async function postSnapshot(
   const { force, sealType, signal } = options;
   const path = restorePath(force);
   const marker = await leaveMarker(leader, token, signal).catch(withoutMarker);
-  const line = await pinConnection(leader, signal);
+  const connection = await pinConnection(leader, signal);
   try {
-    const response = await upload(line, { path, token, snapshot, signal });
+    const response = await upload(connection, { path, token, snapshot, signal });
     const { statusCode: status = 0, headers } = response;
     const body = await shortText(response);
     if (status >= 300) {
@@ -140,7 +140,7 @@ export async function postSnapshot(
       { cause: error, hint: LOOK_FIRST },
     );
   } finally {
-    line.close();
+    connection.close();
   }
 }
 
@@ -148,7 +148,7 @@ const LOOK_FIRST = 'Check the data before you try again: the server may have app
 
 /**
  * Milliseconds to wait for the server's consent, which keeps a large snapshot from being sent in vain. A proxy may not
- * pass on the question, and a server that refuses a small one says so only after it has come.
+ * forward the Expect header, and a server refuses a small one only after it has arrived.
  */
 const CONSENT = 1_000;
 
@@ -159,27 +159,30 @@ interface Post {
   readonly signal: AbortSignal;
 }
 
-async function upload(line: OpenBaoNode, { path, token, snapshot, signal }: Post): Promise<IncomingMessage> {
-  const request = line.begin({
+async function upload(
+  connection: OpenBaoNode,
+  { path, token, snapshot, signal }: Post,
+): Promise<IncomingMessage> {
+  const request = connection.begin({
     method: 'POST',
     path,
     headers: { 'x-vault-token': token, 'content-length': snapshot.bytes, expect: '100-continue' },
     signal,
     sameConnection: true,
   });
-  const answer = responseTo(request);
+  const response = responseTo(request);
   const consent = once(request, 'continue', { signal: AbortSignal.timeout(CONSENT) }).catch(() => undefined);
-  const early = await Promise.race([answer, consent.then(() => undefined)]);
+  const early = await Promise.race([response, consent.then(() => undefined)]);
   if (early) return early;
   const sent = pipeline(snapshot.chunks, request).then(
-    () => answer,
+    () => response,
     (error: unknown) => {
-      // The server may have closed the connection because it has answered already.
+      // The server may have closed the connection because it has responded already.
       if (error instanceof Failure) throw error;
-      return answer;
+      return response;
     },
   );
-  return Promise.race([answer, sent]);
+  return Promise.race([response, sent]);
 }
 
 /** A restore can do without its mark, unless nothing reaches the server. */
@@ -215,16 +218,16 @@ const FIXES: readonly [RegExp, string][] = [
 function restoreRefused(refusal: Parameters<typeof refused>[0], sealType: string | undefined): Failure {
   const failure = refused(refusal);
   if (failure.code !== 'server-failed') return failure;
-  // After these words it may have begun all the same, and only its answer could not be written into an audit log.
+  // After this error the restore may still have begun: perhaps only its response could not be written to an audit log.
   if (/: 500 internal error/.test(failure.message)) return failure;
   if (isForeign(refusal)) return refusedByProxy(failure, refusal.status);
-  const words = errorTextOf(refusal.body);
-  const isOfShamir = sealType === 'shamir' && OTHER_SEAL.test(words);
-  const hint = isOfShamir ? SHAMIR_FIX : FIXES.find(([pattern]) => pattern.test(words))?.[1];
+  const reason = errorTextOf(refusal.body);
+  const isOfShamir = sealType === 'shamir' && OTHER_SEAL.test(reason);
+  const hint = isOfShamir ? SHAMIR_FIX : FIXES.find(([pattern]) => pattern.test(reason))?.[1];
   return new Failure('restore-refused', failure.message, hint === undefined ? {} : { hint });
 }
 
-/** A proxy that gives up on a server does not know whether that has got the whole snapshot. */
+/** A proxy that times out does not know whether the server has received the whole snapshot. */
 function refusedByProxy({ message }: Failure, status: number): Failure {
   if (status >= 500) return new Failure('server-failed', message, { hint: LOOK_FIRST });
   return new Failure('restore-refused', message, {

@@ -1,9 +1,9 @@
 import type { Leadership } from './node.ts';
 
-/** What a server has to be for what is asked of it. It is judged by its own words on the same connection. */
+/** The role that a request needs. The server confirms it on the same connection. */
 export interface Role {
   readonly name: 'leader' | 'standby';
-  readonly fits: (said: Leadership) => boolean;
+  readonly fits: (leadership: Leadership) => boolean;
 }
 
 /** The active server. */
@@ -15,13 +15,13 @@ export const STANDBY: Role = {
   fits: ({ isSelf, leaderAddress }) => !isSelf && leaderAddress !== '',
 };
 
-/** A standby that follows the given leader and has all that the leader had when it said this. */
+/** A standby that follows the given leader and has all that the leader had at that time. */
 export function caughtUpWith(leader: Leadership): Role {
   return {
     name: 'standby',
-    fits: (said) =>
-      STANDBY.fits(said) &&
-      said.leaderAddress === leader.leaderAddress &&
-      said.appliedIndex >= leader.appliedIndex,
+    fits: (leadership) =>
+      STANDBY.fits(leadership) &&
+      leadership.leaderAddress === leader.leaderAddress &&
+      leadership.appliedIndex >= leader.appliedIndex,
   };
 }

@@ -9,14 +9,14 @@ const READ = 2 ** 16;
 /** Bytes that are handed on at a time, but for the last. */
 const BATCH = 2 ** 17;
 
-/** An answer whose body is read through {@link SnapshotConnection}. */
+/** A response whose body is read through {@link SnapshotConnection}. */
 export interface StreamedResponse extends ResponseHead {
-  /** Each chunk is valid only until the next one is asked for. */
+  /** Each chunk is valid only until the next one is requested. */
   readonly body: AsyncIterable<Buffer>;
 }
 
 /**
- * One connection for large answers, which asks one question after the other.
+ * One connection for large responses, one request at a time.
  *
  * It reads into memory that it uses again and again. Node's HTTP client takes fresh memory for each of the 16 KB that TLS
  * gives at a time, which costs more than all decryption.
@@ -26,7 +26,7 @@ export class SnapshotConnection {
   readonly #socket: Socket;
   #reader = new ResponseParser(() => undefined);
   #failure: Error | undefined;
-  #news = Promise.withResolvers<undefined>();
+  #data = Promise.withResolvers<undefined>();
   #filling = Buffer.allocUnsafeSlow(BATCH);
   #filled = 0;
   #received = 0;
@@ -47,7 +47,7 @@ export class SnapshotConnection {
     addAbortSignal(signal, this.#socket);
   }
 
-  /** Asks for `/v1/<path>`. The body of the answer before has to be read to its end. */
+  /** Requests `/v1/<path>`. The body of the previous response has to be read to its end. */
   async get(path: string, headers: Readonly<Record<string, string>> = {}): Promise<StreamedResponse> {
     for (const [name, value] of Object.entries(headers)) validateHeaderValue(name, value);
     const reader = new ResponseParser((from, start, end) => this.#keep(from, start, end));
@@ -57,16 +57,16 @@ export class SnapshotConnection {
       ([name, value]) => `${name}: ${value}`,
     );
     this.#socket.write([`GET /v1/${path} HTTP/1.1`, ...lines, '', ''].join('\r\n'));
-    while (!reader.head) await this.#whatIsNew();
+    while (!reader.head) await this.#waitForData();
     return { ...reader.head, body: this.#bodyOf(reader) };
   }
 
-  /** Bytes that have arrived of the last answer's body. */
+  /** Bytes that have arrived of the last response's body. */
   get received(): number {
     return this.#received;
   }
 
-  /** Whether the last answer has arrived whole, so that the server is done with it. */
+  /** Whether the last response has arrived whole, so that the server is done with it. */
   get isComplete(): boolean {
     return this.#reader.done;
   }
@@ -89,7 +89,7 @@ export class SnapshotConnection {
         if (rest.length > 0) yield rest;
         return;
       } else {
-        await this.#whatIsNew();
+        await this.#waitForData();
       }
     }
   }
@@ -102,7 +102,7 @@ export class SnapshotConnection {
     } catch (error) {
       this.#socket.destroy(error as Error);
     }
-    if (this.#reader.done || !hadHead) this.#tell();
+    if (this.#reader.done || !hadHead) this.#wakeReader();
     return this.#full.length === 0;
   }
 
@@ -117,22 +117,22 @@ export class SnapshotConnection {
       this.#full.push(this.#filling);
       this.#filling = this.#free.pop() ?? Buffer.allocUnsafeSlow(BATCH);
       this.#filled = 0;
-      this.#tell();
+      this.#wakeReader();
     }
   }
 
   #end(error: Error): void {
     this.#failure ??= error;
-    this.#tell();
+    this.#wakeReader();
   }
 
-  #tell(): void {
-    this.#news.resolve(undefined);
-    this.#news = Promise.withResolvers();
+  #wakeReader(): void {
+    this.#data.resolve(undefined);
+    this.#data = Promise.withResolvers();
   }
 
-  async #whatIsNew(): Promise<void> {
+  async #waitForData(): Promise<void> {
     if (this.#failure) throw this.#failure;
-    await this.#news.promise;
+    await this.#data.promise;
   }
 }

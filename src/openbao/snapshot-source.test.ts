@@ -10,7 +10,7 @@ import { ReplayServer, type CannedResponse } from './testing/replay-server.ts';
 const leaderAddress = 'https://bao-1:8200';
 const leader = { isSelf: true, leaderAddress, appliedIndex: 100, clusterId: 'c-1' };
 
-/** A standby that could give the snapshot, but for what `changes` say. */
+/** A standby that could give the snapshot, except for `changes`. */
 const standby = (changes: Partial<ServerState> = {}): ServerState => ({
   address: 'https://bao-0:8200',
   role: 'standby',
@@ -24,11 +24,11 @@ const standby = (changes: Partial<ServerState> = {}): ServerState => ({
 test.each<[string, Partial<ServerState>]>([
   ['lacks the last entry of the leader', { appliedIndex: 99 }],
   ['is of another cluster', { clusterId: 'c-2' }],
-  ['tells no cluster, as a sealed one', { role: 'sealed', clusterId: undefined }],
+  ['reports no cluster, as a sealed one', { role: 'sealed', clusterId: undefined }],
   ['follows another leader', { leaderAddress: 'https://bao-2:8200' }],
   ['knows no leader, as during an election', { leaderAddress: '' }],
   ['has been elected meanwhile', { role: 'active' }],
-  ['does not answer', { role: 'unknown' }],
+  ['does not respond', { role: 'unknown' }],
 ])('a server gives no snapshot that %s', (_what, changes) => {
   expect(lastCaughtUp([standby(changes)], leader)).toBe(-1);
   expect(lastCaughtUp([standby(), standby(changes)], leader)).toBe(0);
@@ -38,19 +38,19 @@ test('of several standbys the last one gives it, which is the last to be elected
   expect(lastCaughtUp([standby(), standby({ appliedIndex: 105 }), standby()], leader)).toBe(2);
 });
 
-/** What a server of {@link Cluster} says and does; a test may change it. */
+/** What a server of {@link Cluster} reports and does; a test may change it. */
 interface Member {
   isLeader: boolean;
   appliedIndex: number;
-  /** Its answer when it is asked for a snapshot. */
+  /** Its response to a request for a snapshot. */
   snapshot: CannedResponse;
-  /** How often it was asked who leads. */
+  /** The number of requests for `sys/leader`. */
   questions: number;
 }
 
 const SNAPSHOT: CannedResponse = { headers: { 'content-type': 'application/gzip' }, body: 'a snapshot' };
 
-/** Runs `use` with a leader and a standby that answer as OpenBao does, and with what reads a snapshot from them. */
+/** Runs `use` with a leader and a standby that respond as OpenBao does, and with what reads a snapshot from them. */
 async function withCluster(
   use: (members: { leader: Member; standby: Member }, open: () => Promise<SourcedSnapshot>) => Promise<void>,
   { stall = 60_000, sealType = 'static' } = {},
@@ -75,14 +75,14 @@ async function withCluster(
   const node = new OpenBaoNode(cluster, first.address);
   const limits = { ...DEFAULT_SNAPSHOT_LIMITS, healthSilence: 60_000, stall };
   const request = { cluster, leader: node, clusterId: 'c-1', sealType, token: 't', limits, standbys: true };
-  const tell = (line: string): never => {
+  const log = (line: string): never => {
     throw new Error(line);
   };
-  await use(members, () => openSnapshot({ ...request, log: tell }, AbortSignal.timeout(60_000)));
+  await use(members, () => openSnapshot({ ...request, log }, AbortSignal.timeout(60_000)));
   node.close();
 }
 
-test('a standby gives the snapshot, and the leader is not held up', () =>
+test('a standby gives the snapshot, and the leader is not blocked', () =>
   withCluster(async (_members, open) => {
     const { source, chunks, held, requireRecent } = await open();
     expect(source.role).toBe('standby');
@@ -113,7 +113,7 @@ test('the leader gives it where the seal is of Shamir, whose key standbys may no
     { sealType: 'shamir' },
   ));
 
-test('a standby is let go as soon as the leader goes, since it may have been elected', () =>
+test('reading from a standby is aborted as soon as the leader is lost, since it may have been elected', () =>
   withCluster(async ({ leader, standby }, open) => {
     standby.snapshot = { ...SNAPSHOT, body: 'more than sockets hold'.repeat(2_000_000) };
     const { source, broken, chunks } = await open();
@@ -129,7 +129,7 @@ test('a standby is let go as soon as the leader goes, since it may have been ele
     await expect(Array.fromAsync(chunks, String)).rejects.toBe(broken.reason);
   }));
 
-test('a standby that stops sending is a fault of that server, after which the leader is asked', () =>
+test('a standby that stops sending is a fault of that server, after which the leader is tried', () =>
   withCluster(
     async ({ standby }, open) => {
       standby.snapshot = { ...SNAPSHOT, headers: { ...SNAPSHOT.headers, 'content-length': '1000' } };
@@ -142,7 +142,7 @@ test('a standby that stops sending is a fault of that server, after which the le
     { stall: 300 },
   ));
 
-test('behind a proxy that asks any server, a snapshot is compared with what the leader had', async () => {
+test('behind a proxy that forwards to any server, a snapshot is compared with what the leader had', async () => {
   let questions = 0;
   await using proxy = await ReplayServer.start((_method, path) => {
     if (path === 'sys/storage/raft/snapshot') return SNAPSHOT;

@@ -31,7 +31,7 @@ export interface SnapshotRequest {
   readonly limits: SnapshotLimits;
   /** Whether a standby may give it. */
   readonly standbys: boolean;
-  /** Called with a line for people when a standby fails that should have given it. */
+  /** Gets a log line when a standby fails that should have given it. */
   readonly log: (line: string) => void;
 }
 
@@ -39,7 +39,7 @@ export interface SnapshotRequest {
 export interface SourcedSnapshot extends SnapshotStream {
   readonly source: SnapshotSource;
   /**
-   * Has to be called with what the archive says of itself, before anything is kept of it.
+   * Has to be called with the metadata of the archive, before anything is kept of it.
    * @throws {Failure} `snapshot-unproven` when it is older than what the leader had before the snapshot was begun
    */
   readonly requireRecent: (raft: { readonly index: number }) => void;
@@ -51,7 +51,7 @@ export interface SourcedSnapshot extends SnapshotStream {
  * @throws {Failure} as {@link readSnapshot}
  */
 export async function openSnapshot(request: SnapshotRequest, signal: AbortSignal): Promise<SourcedSnapshot> {
-  const { leader, clusterId, sealType, token, limits, standbys, log: tell } = request;
+  const { leader, clusterId, sealType, token, limits, standbys, log } = request;
   const begun = performance.now();
   const before = { ...(await leadershipOf(leader, signal)), clusterId };
   const read = async (server: OpenBaoNode, standby?: StandbyOptions): Promise<SourcedSnapshot> => {
@@ -72,7 +72,7 @@ export async function openSnapshot(request: SnapshotRequest, signal: AbortSignal
     signal.throwIfAborted();
     if (!(error instanceof Failure) || error.code === 'yielded') throw error;
     // Up to 2.4 a standby points to its leader, as one does whose reads are switched off.
-    if (error.code !== 'no-leader') tell(`${error.message}; reading from the leader instead`);
+    if (error.code !== 'no-leader') log(`${error.message}; reading from the leader instead`);
     return await read(leader);
   } finally {
     standby.close();
@@ -81,7 +81,7 @@ export async function openSnapshot(request: SnapshotRequest, signal: AbortSignal
 
 /**
  * A standby that has all that the leader had. Close it when done. The address at which the leader was found is passed over:
- * if it answers as a standby now, it leads to any server, and no two connections to the same.
+ * if it responds as a standby now, it leads to any server, and no two connections to the same.
  */
 async function findStandby(
   { cluster, leader }: SnapshotRequest,
@@ -95,9 +95,9 @@ async function findStandby(
   try {
     for (;;) {
       const inTime = AbortSignal.any([signal, AbortSignal.timeout(RESPONSE_TIMEOUT)]);
-      const asked = await Promise.all(others.map((node) => readState(node, inTime)));
-      found = others[lastCaughtUp(asked, before)];
-      const mayCatchUp = asked.some(({ role }) => role === 'standby') && performance.now() < end;
+      const states = await Promise.all(others.map((node) => readState(node, inTime)));
+      found = others[lastCaughtUp(states, before)];
+      const mayCatchUp = states.some(({ role }) => role === 'standby') && performance.now() < end;
       if (found !== undefined || !mayCatchUp) return found;
       await sleep(POLL_INTERVAL, signal);
     }
@@ -106,18 +106,18 @@ async function findStandby(
   }
 }
 
-/** What the leader said before a snapshot was begun. */
+/** The state of the leader before a snapshot was begun. */
 type LeaderState = Leadership & { readonly clusterId: string };
 
 /**
- * The place of the last standby that has all that the leader had; -1 if there is none.
+ * The index of the last standby that has all that the leader had; -1 if there is none.
  *
  * Of several the last: a leader that steps down gives the lead to the first that has all data, in the order in which they
  * joined. That one could not take it while it sends a snapshot.
  */
-export function lastCaughtUp(asked: readonly ServerState[], leader: LeaderState): number {
+export function lastCaughtUp(states: readonly ServerState[], leader: LeaderState): number {
   const { fits } = caughtUpWith(leader);
-  return asked.findLastIndex(
+  return states.findLastIndex(
     ({ role, clusterId, leaderAddress = '', appliedIndex = 0 }) =>
       clusterId === leader.clusterId && fits({ isSelf: role !== 'standby', leaderAddress, appliedIndex }),
   );
@@ -125,7 +125,7 @@ export function lastCaughtUp(asked: readonly ServerState[], leader: LeaderState)
 
 /**
  * Refuses a snapshot that lacks something the leader had before. The index is enough: servers of one cluster have the same
- * entry at the same place of their logs, so its term is the same too.
+ * entry at the same index of their logs, so its term is the same too.
  */
 function requireRecent(
   { role, address }: SnapshotSource,

@@ -8,9 +8,9 @@ const leads = { ha_enabled: true, is_self: true, leader_address: 'https://bao-0:
 const follows = { ha_enabled: true, leader_address: 'https://bao-0:8200' };
 const knowsNoLeader = { ha_enabled: true };
 
-/** Watches a server that gives these answers to `sys/leader`, one after the other. Tells how often it had its role. */
-async function watch(role: Role, answers: readonly object[]): Promise<{ yes: number; end: unknown }> {
-  const left = [...answers];
+/** Watches a server that gives these responses to `sys/leader`, one after the other. Returns how often it had its role. */
+async function watch(role: Role, responses: readonly object[]): Promise<{ yes: number; end: unknown }> {
+  const left = [...responses];
   const over = new AbortController();
   await using server = await ReplayServer.start(() => {
     const body = left.shift();
@@ -30,7 +30,7 @@ test('a standby that knows no leader is as good as silent: it may have been elec
 test.each<[string, Role, object[]]>([
   ['lost the leadership', LEADER, [leads, follows, {}]],
   ['became leader', STANDBY, [follows, leads, {}]],
-])('a server that %s is told at once', async (description, role, answers) => {
+])('a server that %s is reported at once', async (description, role, responses) => {
   const end = { code: 'no-leader', message: expect.stringContaining(description) };
-  expect(await watch(role, answers)).toMatchObject({ yes: 1, end });
+  expect(await watch(role, responses)).toMatchObject({ yes: 1, end });
 });

@@ -7,7 +7,7 @@ import type { Role } from './role.ts';
 
 /** Milliseconds between two checks of the limits. */
 const LIMIT_CHECK_INTERVAL = 250;
-/** Milliseconds between two questions for the role of a server. */
+/** Milliseconds between two checks of the role of a server. */
 const ROLE_POLL_INTERVAL = 500;
 
 /** How much of the snapshot has come. */
@@ -22,7 +22,7 @@ export interface Watched {
   readonly role: Role;
 }
 
-/** When a server last said that it has its role. */
+/** When a server last confirmed its role. */
 interface Sign {
   readonly of: string;
   at: number;
@@ -87,7 +87,7 @@ export class SnapshotWatchdog {
   #watch({ server, role }: Watched): Sign {
     const sign = { of: server.address, at: this.#begun };
     const alive = (): void => void (sign.at = performance.now());
-    // Some servers say that their role ends, others only fall silent: either way they wait for us. One that never had it does not.
+    // Some servers report that their role ends, others only fall silent: either way they wait for us. One that never had it does not.
     watchRole(server, role, alive, this.#ended.signal).catch((error: unknown) =>
       this.#break(
         sign.at === this.#begun
@@ -108,7 +108,7 @@ export class SnapshotWatchdog {
     const bytes = this.#arrival.received;
     if (bytes > this.#bytes) this.#lastByte = now;
     this.#bytes = bytes;
-    const course = {
+    const progress = {
       begun: this.#begun,
       firstByte: this.#firstByte,
       lastByte: this.#lastByte,
@@ -117,7 +117,7 @@ export class SnapshotWatchdog {
       readerIsBehind: this.readerIsBehind,
       isFromStandby: this.#isFromStandby,
     };
-    const failure = exceededLimit(this.#server, this.#limits, course, now);
+    const failure = exceededLimit(this.#server, this.#limits, progress, now);
     if (failure) this.#break(failure);
   }
 
@@ -131,12 +131,12 @@ export class SnapshotWatchdog {
 /**
  * Polls a server for its role until `signal` is aborted. Calls `alive` each time it still has it.
  *
- * It asks `sys/leader`, since that needs the lock which a snapshot holds, and for which a server waits that is to step down,
- * to take the lead or to stop. `sys/health` needs it up to OpenBao 2.4 only: later ones say there that all is well while the
+ * It polls `sys/leader`, since that needs the lock which a snapshot holds, and for which a server waits that is to step down,
+ * to take the lead or to stop. `sys/health` needs it up to OpenBao 2.4 only: later ones report good health there while the
  * whole cluster stands still.
  *
  * Silence and network errors do not end it: the caller knows when `alive` was called last.
- * @throws {Failure} `no-leader` when a leader says that it has lost the leadership, or a standby that it has got it
+ * @throws {Failure} `no-leader` when a leader reports that it has lost the leadership, or a standby that it has got it
  */
 export async function watchRole(
   server: OpenBaoNode,
@@ -146,7 +146,7 @@ export async function watchRole(
 ): Promise<void> {
   while (!signal.aborted) {
     try {
-      await watchLine(await pinConnection(server, signal, role), role, alive, signal);
+      await watchConnection(await pinConnection(server, signal, role), role, alive, signal);
     } catch (error) {
       if (error instanceof Failure && error.code === 'no-leader') throw error;
       await sleep(ROLE_POLL_INTERVAL, signal).catch(() => undefined);
@@ -154,9 +154,9 @@ export async function watchRole(
   }
 }
 
-/** Asks over one connection, which leads to the same server each time, until it breaks. */
-async function watchLine(
-  line: OpenBaoNode,
+/** Polls over one connection, which leads to the same server each time, until it breaks. */
+async function watchConnection(
+  connection: OpenBaoNode,
   role: Role,
   alive: () => void,
   signal: AbortSignal,
@@ -166,15 +166,15 @@ async function watchLine(
     alive();
     for (;;) {
       await sleep(ROLE_POLL_INTERVAL, signal);
-      const said = await line.leadership(signal);
-      if (said.isSelf !== isLeader) {
+      const leadership = await connection.leadership(signal);
+      if (leadership.isSelf !== isLeader) {
         const change = isLeader ? 'lost the leadership' : 'became leader';
-        throw new Failure('no-leader', `${line.address}: ${change} while a snapshot was read`);
+        throw new Failure('no-leader', `${connection.address}: ${change} while a snapshot was read`);
       }
       // A standby that knows no leader is as good as silent: it may have been elected, or another one behind its address.
-      if (role.fits(said)) alive();
+      if (role.fits(leadership)) alive();
     }
   } finally {
-    line.close();
+    connection.close();
   }
 }

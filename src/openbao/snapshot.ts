@@ -16,7 +16,7 @@ const PATH = 'sys/storage/raft/snapshot';
 /** A snapshot on its way. */
 export interface SnapshotStream {
   /**
-   * The bytes as sent; each chunk is valid only until the next one is asked for. They have to be read: leaving the loop
+   * The bytes as sent; each chunk is valid only until the next one is requested. They have to be read: leaving the loop
    * early ends the request, and a failure is thrown here.
    */
   readonly chunks: AsyncIterable<Buffer>;
@@ -56,38 +56,38 @@ export async function readSnapshot(
   const watched = standby ? [{ server, role: STANDBY }, leader] : [leader];
   const watchdog = new SnapshotWatchdog(server.address, watched, limits);
   const stop = AbortSignal.any([signal, watchdog.broken]);
-  let wire: SnapshotConnection | undefined;
+  let connection: SnapshotConnection | undefined;
   try {
-    wire = await connectForSnapshot(server, stop, standby?.role);
-    const answer = await wire.get(PATH, { 'x-vault-token': token });
-    await requireSnapshot(answer, server.address);
-    watchdog.begins(wire);
+    connection = await connectForSnapshot(server, stop, standby?.role);
+    const response = await connection.get(PATH, { 'x-vault-token': token });
+    await requireSnapshot(response, server.address);
+    watchdog.begins(connection);
     return {
       broken: watchdog.broken,
       held: () => (standby ? 0 : watchdog.duration),
-      chunks: chunksOf(answer.body, { server: server.address, watchdog, wire, stop }),
+      chunks: chunksOf(response.body, { server: server.address, watchdog, connection, stop }),
     };
   } catch (error) {
     watchdog.end();
-    wire?.close();
+    connection?.close();
     stop.throwIfAborted(); // A broken connection is only the consequence of that.
     throw server.connectionFailure(error);
   }
 }
 
-/** Refuses an answer that cannot be a snapshot, in the words that it holds. */
+/** Refuses a response that cannot be a snapshot, quoting its text. */
 async function requireSnapshot({ status, headers, body }: StreamedResponse, server: string): Promise<void> {
   const type = headers['content-type'] ?? '';
   if (status === 200 && !/html|json|text/.test(type)) return;
-  const words = await shortText(body);
+  const text = await shortText(body);
   if (status >= 300) {
-    throw refused({ server, method: 'GET', path: PATH, status, location: headers.location, body: words });
+    throw refused({ server, method: 'GET', path: PATH, status, location: headers.location, body: text });
   }
   throw new Failure(
     'server-failed',
-    `${server}: returned ${type} instead of a snapshot: ${errorTextOf(words)}`,
+    `${server}: returned ${type} instead of a snapshot: ${errorTextOf(text)}`,
     {
-      hint: 'Check the address: a proxy or another service seems to answer there.',
+      hint: 'Check the address: a proxy or another service seems to respond there.',
     },
   );
 }
@@ -95,12 +95,12 @@ async function requireSnapshot({ status, headers, body }: StreamedResponse, serv
 interface Reading {
   readonly server: string;
   readonly watchdog: SnapshotWatchdog;
-  readonly wire: SnapshotConnection;
+  readonly connection: SnapshotConnection;
   readonly stop: AbortSignal;
 }
 
 async function* chunksOf(body: AsyncIterable<Buffer>, reading: Reading): AsyncGenerator<Buffer> {
-  const { server, watchdog, wire, stop } = reading;
+  const { server, watchdog, connection, stop } = reading;
   try {
     for await (const chunk of body) {
       watchdog.readerIsBehind = true;
@@ -111,12 +111,12 @@ async function* chunksOf(body: AsyncIterable<Buffer>, reading: Reading): AsyncGe
     stop.throwIfAborted();
     throw new Failure(
       'server-failed',
-      `${server}: the snapshot ended early, after ${formatBytes(wire.received)}: ${messageOf(error)}`,
+      `${server}: the snapshot ended early, after ${formatBytes(connection.received)}: ${messageOf(error)}`,
       { cause: error },
     );
   } finally {
     watchdog.end();
-    wire.close();
+    connection.close();
   }
-  if (wire.received === 0) throw new Failure('server-failed', `${server}: sent an empty snapshot`);
+  if (connection.received === 0) throw new Failure('server-failed', `${server}: sent an empty snapshot`);
 }

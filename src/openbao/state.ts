@@ -5,21 +5,21 @@ import type { Health, OpenBaoNode, SealStatus } from './node.ts';
 export interface ServerState {
   readonly address: string;
   readonly role: 'active' | 'standby' | 'sealed' | 'uninitialized' | 'unknown';
-  /** For people, such as `is sealed`. */
+  /** For messages, such as `is sealed`. */
   readonly description: string;
-  /** Where it says that the active server is; only of an active one or a standby, as all below. */
+  /** The active server that it knows; only of an active one or a standby, as all below. */
   readonly leaderAddress?: string;
   readonly product?: Health['product'];
   readonly version?: string;
   readonly clusterId?: string | undefined;
   readonly appliedIndex?: number;
-  /** Only of a sealed one, and undefined if it does not tell. */
+  /** Only of a sealed one, and undefined if it does not report it. */
   readonly seal?: SealStatus | undefined;
   /** Why nothing is known. */
   readonly failure?: Failure;
 }
 
-/** Asks a server what it is. Never rejects. */
+/** Reads the state of a server. Never rejects. */
 export async function readState(node: OpenBaoNode, signal: AbortSignal): Promise<ServerState> {
   const { address } = node;
   try {

@@ -5,7 +5,7 @@ import { OpenBaoNode } from './node.ts';
 import { readState } from './state.ts';
 import { ReplayServer, type CannedResponse } from './testing/replay-server.ts';
 
-// These answers are written after Vault's public API documentation and its client library. They were not recorded from a server.
+// These responses are written after Vault's public API documentation and its client library. They were not recorded from a server.
 
 const clusterId = '00af5aa8-c87d-b5fc-e82e-97cd8dfaf731';
 const leaderAddress = 'https://vault-0.vault-internal:8200';
@@ -21,7 +21,7 @@ const HEALTH: readonly [version: string, more: object][] = [
 ];
 
 /** A Vault with Raft storage and a Shamir seal. */
-function answersOf(version: string, more: object, standby: boolean): Record<string, CannedResponse> {
+function responsesOf(version: string, more: object, standby: boolean): Record<string, CannedResponse> {
   return {
     'GET sys/health': {
       body: {
@@ -55,8 +55,8 @@ function answersOf(version: string, more: object, standby: boolean): Record<stri
 }
 
 function serve(version: string, more: object, standby = false): Promise<ReplayServer> {
-  const answers = answersOf(version, more, standby);
-  return ReplayServer.start((method, path) => answers[`${method} ${path}`] ?? { status: 404 });
+  const responses = responsesOf(version, more, standby);
+  return ReplayServer.start((method, path) => responses[`${method} ${path}`] ?? { status: 404 });
 }
 
 const signal = AbortSignal.timeout(60_000);

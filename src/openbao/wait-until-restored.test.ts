@@ -19,7 +19,7 @@ test.each<[string, ServerState[], RegExp | undefined]>([
   ['two active ones', [server('active'), server('active')], /more than one/],
   ['two clusters', [server('active'), server('standby', { clusterId: 'two' })], /different clusters/],
 ])('%s', (_what, states, missing) => {
-  const said = whatIsMissing(states);
-  if (missing) expect(said).toMatch(missing);
-  else expect(said).toBeUndefined();
+  const problem = whatIsMissing(states);
+  if (missing) expect(problem).toMatch(missing);
+  else expect(problem).toBeUndefined();
 });

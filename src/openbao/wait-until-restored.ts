@@ -15,7 +15,7 @@ export interface RestoreWait {
   readonly timeout?: number;
   /** Milliseconds since the snapshot was sent, if the caller has waited already; they do not count for `timeout`. */
   readonly waited?: number;
-  /** Called with a line for people whenever a server says something new. */
+  /** Gets a log line whenever the state of a server changes. */
   readonly progress?: (line: string) => void;
   readonly signal: AbortSignal;
 }
@@ -24,7 +24,7 @@ export interface RestoreWait {
 export interface RestoredCluster {
   readonly clusterId: string;
   readonly servers: number;
-  /** Whether it is proven that the old data is gone. */
+  /** Whether it is verified that the old data is gone. */
   readonly verified: boolean;
   /** Whether its standbys serve reads, and so need a restart after a restore. */
   readonly hasStandbyReads: boolean;
@@ -36,7 +36,7 @@ const DEFAULT_TIMEOUT = 120_000;
 const POLL_INTERVAL = 500;
 /**
  * Milliseconds after which a server has surely begun to apply the snapshot that it took, which makes it silent for 6 s.
- * Spent only where no marker tells old data from new.
+ * Spent only where no marker distinguishes old data from new.
  */
 const APPLY_STARTED = 10_000;
 
@@ -44,7 +44,7 @@ const APPLY_STARTED = 10_000;
  * Waits until the snapshot is applied and every given server is back: all unsealed, one active, the others its standbys,
  * with the same cluster id and caught up.
  * @throws {Failure} `restore-dropped` when all are well and have the data of before; else `restore-unsettled`, with what
- *   each server last said
+ *   each server last reported
  */
 export async function waitUntilRestored(
   cluster: ClusterAccess,
@@ -52,17 +52,17 @@ export async function waitUntilRestored(
   options: RestoreWait,
 ): Promise<RestoredCluster> {
   const { timeout = DEFAULT_TIMEOUT, waited = 0, signal } = options;
-  const tell = onChange(options.progress);
+  const log = onChange(options.progress);
   const start = performance.now();
   const wereSealed = new Set<string>();
   for (;;) {
     const elapsed = performance.now() - start;
     const hasBegun = waited + elapsed > APPLY_STARTED;
     const { states, markerState } = await observe(cluster, posted.marker, signal);
-    tell(states);
+    log(states);
     states.filter(({ role }) => role === 'sealed').forEach(({ address }) => wereSealed.add(address));
     const missing =
-      whatIsMissing(states) ?? dataTrouble(markerState, hasBegun) ?? (await whoLags(cluster, signal));
+      whatIsMissing(states) ?? dataProblem(markerState, hasBegun) ?? (await findLagging(cluster, signal));
     if (missing === undefined) return settled(states, markerState === 'gone', wereSealed);
     // From then on a server that took the snapshot is silent or has other data, unless it crashed.
     if ((missing === OLD_DATA && hasBegun) || elapsed > timeout) {
@@ -91,12 +91,12 @@ function settled(
   };
 }
 
-/** Passes on what each server says, if it is something else than before. */
-function onChange(tell: (line: string) => void = () => undefined): (states: readonly ServerState[]) => void {
+/** Logs the state of each server when it changes. */
+function onChange(log: (line: string) => void = () => undefined): (states: readonly ServerState[]) => void {
   const last = new Map<string, string>();
   return (states) => {
     for (const { address, description } of states) {
-      if (description !== last.get(address)) tell(`${address}: ${description}`);
+      if (description !== last.get(address)) log(`${address}: ${description}`);
       last.set(address, description);
     }
   };
@@ -105,13 +105,13 @@ function onChange(tell: (line: string) => void = () => undefined): (states: read
 const OLD_DATA = 'the cluster still has the data from before the restore';
 
 /** Why a healthy cluster may not have the data of the snapshot. */
-function dataTrouble(markerState: MarkerState | undefined, hasBegun: boolean): string | undefined {
+function dataProblem(markerState: MarkerState | undefined, hasBegun: boolean): string | undefined {
   if (markerState === 'there') return OLD_DATA;
-  if (markerState === 'silent') return 'the leader does not say which data it has';
+  if (markerState === 'silent') return 'the leader does not report which data it has';
   return markerState === 'gone' || hasBegun ? undefined : 'the servers may not have applied the snapshot yet';
 }
 
-/** What all servers say, and what the marker does, if there is one. */
+/** The states of all servers, and of the marker if there is one. */
 function observe(
   cluster: ClusterAccess,
   marker: RestoreMarker | undefined,
@@ -125,7 +125,7 @@ function observe(
   });
 }
 
-/** The state of a server; one that only people can unseal says how. */
+/** The state of a server; with the command for one that must be unsealed manually. */
 function withCommand(state: ServerState): ServerState {
   if (state.seal?.type !== 'shamir') return state;
   const [url = ''] = state.address.split(' ');
@@ -150,14 +150,14 @@ export function whatIsMissing(states: readonly ServerState[]): string | undefine
 }
 
 /** A standby that has not got the snapshot yet is well, and few entries behind: it lacks all of the new data. */
-async function whoLags(cluster: ClusterAccess, signal: AbortSignal): Promise<string | undefined> {
+async function findLagging(cluster: ClusterAccess, signal: AbortSignal): Promise<string | undefined> {
   const [behind] = await readLagging(cluster, signal);
   return behind && `${behind.address} is not up to date`;
 }
 
 function unsettled(states: readonly ServerState[], missing: string, elapsed: number): Failure {
-  const picture = states.map(({ address, description }) => `  ${address}: ${description}`);
-  const message = [`${missing} after ${formatDuration(elapsed)}`, ...picture].join('\n');
+  const lines = states.map(({ address, description }) => `  ${address}: ${description}`);
+  const message = [`${missing} after ${formatDuration(elapsed)}`, ...lines].join('\n');
   const code = missing === OLD_DATA ? 'restore-dropped' : 'restore-unsettled';
   return new Failure(code, message, { hint: nextStep(states, missing) });
 }

@@ -13,12 +13,12 @@ import type { Failure } from '../base/failure.ts';
  *   rejects with the signal's reason.
  *
  * A new provider has a folder with four files: `store.ts` implements this interface with the `Requests` of `common/`, which
- * retry and explain errors; `failure.ts` says what the provider's errors mean; `upload.ts` has the steps of an upload, for
+ * retry and explain errors; `failure.ts` defines what the provider's errors mean; `upload.ts` has the steps of an upload, for
  * the `PartUpload` of `common/`; `credentials.ts` finds the login. `api/target-fields.ts` lists the fields that it supports.
  */
 export interface ObjectStore extends AsyncDisposable {
   readonly provider: Provider;
-  /** For people: `s3://bucket at https://…`. */
+  /** For messages: `s3://bucket at https://…`. */
   readonly location: string;
   /** How many parts are really sent at the same time, and why if that differs from the target. */
   readonly parallel: { readonly parts: number; readonly because?: string };

@@ -2,10 +2,10 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ReplayServer, type CannedResponse } from './replay-server.ts';
 
-/** Answers of one server in one state, or to one kind of bad request, by method and path. */
+/** Responses of one server in one state, or to one kind of bad request, by method and path. */
 export type Responses = Readonly<Record<string, CannedResponse>>;
 
-/** What the servers of one version of OpenBao answered; `make answers` records it. */
+/** The responses of one version of OpenBao; `make answers` records it. */
 export interface Recording {
   /** What the servers call their version. */
   readonly version: string;
@@ -26,17 +26,17 @@ export function recordings(): [version: string, recording: Recording][] {
   });
 }
 
-/** What stands in recordings in place of every random id. */
+/** What stands in recordings instead of every random id. */
 export const ID = '00000000-0000-0000-0000-000000000000';
 
-/** A text with {@link ID} in place of every other id. */
+/** A text with {@link ID} instead of every other id. */
 export function withoutIds(text: string): string {
   return text.replace(/[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}/g, ID);
 }
 
 /**
- * A server that answers as a recorded one did.
- * @param situations later ones take precedence: `active`, `unknown role` is an active server that is asked for an unknown role
+ * A server that responds as a recorded one did.
+ * @param situations later ones take precedence: `active`, `unknown role` is an active server that gets a login for an unknown role
  */
 export function replay({ answers, version }: Recording, ...situations: string[]): Promise<ReplayServer> {
   const known: Responses = Object.fromEntries(
@@ -44,7 +44,7 @@ export function replay({ answers, version }: Recording, ...situations: string[])
   );
   return ReplayServer.start((method, path) => {
     const request = `${method} ${withoutIds(path)}`;
-    const missing = `${version} ${situations.join(', ')}: no answer to ${request} is recorded`;
+    const missing = `${version} ${situations.join(', ')}: no response to ${request} is recorded`;
     return known[request] ?? { status: 599, body: { errors: [missing] } };
   });
 }

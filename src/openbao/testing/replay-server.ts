@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import http from 'node:http';
 import type { AddressInfo } from 'node:net';
 
-/** What a server answers to one request. */
+/** The response to one request. */
 export interface CannedResponse {
   readonly status?: number;
   readonly headers?: Readonly<Record<string, string>>;
@@ -10,7 +10,7 @@ export interface CannedResponse {
   readonly body?: unknown;
 }
 
-/** A local HTTP server that gives the same answers as an OpenBao did. */
+/** A local HTTP server that gives the same responses as an OpenBao did. */
 export class ReplayServer implements AsyncDisposable {
   /** Without a slash at its end. */
   readonly address: string;
@@ -21,11 +21,11 @@ export class ReplayServer implements AsyncDisposable {
     this.address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   }
 
-  /** @param answer gives the answer to a method and a path below `/v1/`, without its query */
-  static async start(answer: (method: string, path: string) => CannedResponse): Promise<ReplayServer> {
+  /** @param respond returns the response to a method and a path below `/v1/`, without its query */
+  static async start(respond: (method: string, path: string) => CannedResponse): Promise<ReplayServer> {
     const server = http.createServer((request, response) => {
       const path = (request.url ?? '').replace(/^\/v1\/|\?.*$/g, '');
-      const { status = 200, headers = {}, body = '' } = answer(request.method ?? '', path);
+      const { status = 200, headers = {}, body = '' } = respond(request.method ?? '', path);
       request.resume().on('end', () => {
         response.writeHead(status, headers);
         response.end(typeof body === 'string' ? body : JSON.stringify(body));

@@ -19,7 +19,7 @@ describe('accountFor', () => {
     expect(credential).toBeInstanceOf(StorageSharedKeyCredential);
   });
 
-  test('takes a connection string with a signature in place of a key', () => {
+  test('takes a connection string with a signature instead of a key', () => {
     const given = 'BlobEndpoint=https://acct.blob.core.windows.net/;SharedAccessSignature=?sv=2024&sig=a%3D';
     expect(account({ connectionString: given })).toMatchObject({
       service: 'https://acct.blob.core.windows.net',

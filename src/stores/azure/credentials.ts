@@ -126,7 +126,7 @@ export function blobService(endpoint: string | undefined, account: string): stri
   return `${origin}${inPath ? `/${account}` : path}`;
 }
 
-/** Gives tokens for the store, as the storage client asks for them. */
+/** Gives tokens for the store, when the storage client requests them. */
 interface TokenSource {
   getToken(
     scopes: string | string[],
@@ -194,7 +194,7 @@ interface Hints {
   readonly refusal: string;
 }
 
-/** Tokens of a source that is created when the first one is needed, with errors that say what failed. */
+/** Tokens of a source that is created when the first one is needed, with errors that name what failed. */
 function lazyTokenSource(make: () => Promise<TokenSource>, timeout: number, hints: Hints): TokenSource {
   let source: Promise<TokenSource> | undefined;
   const late = (): Failure =>
@@ -208,8 +208,8 @@ function lazyTokenSource(make: () => Promise<TokenSource>, timeout: number, hint
       const chosen = await source;
       try {
         // The library ignores the signal while it looks for the metadata server.
-        const asked = untilAborted(() => chosen.getToken(scopes, options), abortSignal);
-        return await withTimeout(asked, timeout, late);
+        const pending = untilAborted(() => chosen.getToken(scopes, options), abortSignal);
+        return await withTimeout(pending, timeout, late);
       } catch (error) {
         abortSignal.throwIfAborted();
         if (error instanceof Failure) throw error;

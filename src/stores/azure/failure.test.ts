@@ -6,8 +6,8 @@ import { AZURE } from './failure.ts';
 
 const now = Date.parse('2026-12-18T02:00:00Z');
 
-/** An answer of the service as the storage client tells it. */
-function answer(statusCode: number, code: string, date = 'Fri, 18 Dec 2026 02:00:03 GMT'): RestError {
+/** A response of the service as the storage client reports it. */
+function restError(statusCode: number, code: string, date = 'Fri, 18 Dec 2026 02:00:03 GMT'): RestError {
   const headers = new Map([
     ['x-ms-error-code', code],
     ['date', date],
@@ -20,26 +20,30 @@ const about = { location: 'azure://b at https://a.test', subject: 'azure://b/a/o
 const explain = (error: RestError): Failure => storeFailure(error, AZURE, about, now);
 
 test.each([
-  [answer(404, 'ContainerNotFound'), 'bucket-missing', 'azure://b/a/one.snap: there is no such container'],
-  [answer(404, 'BlobNotFound'), 'object-missing', 'azure://b/a/one.snap: there is no such object'],
-  [answer(409, 'BlobArchived'), 'object-archived', 'azure://b/a/one.snap: the object is in the archive tier'],
+  [restError(404, 'ContainerNotFound'), 'bucket-missing', 'azure://b/a/one.snap: there is no such container'],
+  [restError(404, 'BlobNotFound'), 'object-missing', 'azure://b/a/one.snap: there is no such object'],
   [
-    answer(409, 'BlobAlreadyExists'),
+    restError(409, 'BlobArchived'),
+    'object-archived',
+    'azure://b/a/one.snap: the object is in the archive tier',
+  ],
+  [
+    restError(409, 'BlobAlreadyExists'),
     'object-exists',
     'azure://b/a/one.snap: an object with this key already exists',
   ],
-  [answer(403, 'AuthenticationFailed'), 'store-login', 'azure://b/a/one.snap: credentials refused'],
-  [answer(403, 'AuthorizationPermissionMismatch'), 'store-forbidden', 'lack a permission'],
-  [answer(403, 'AuthorizationFailure'), 'store-forbidden', 'does not allow requests from this network'],
-  [answer(401, 'InvalidAuthenticationInfo'), 'store-login', 'the token'],
-  [answer(409, 'BlobImmutableDueToPolicy'), 'store-forbidden', 'a/one.snap is protected from deletion'],
-  [answer(409, 'BlobImmutableDueToLegalHold'), 'store-forbidden', 'a/one.snap is protected from deletion'],
-  [answer(400, 'Crc64Mismatch'), 'store-unproven', 'the bytes were damaged on the way'],
+  [restError(403, 'AuthenticationFailed'), 'store-login', 'azure://b/a/one.snap: credentials refused'],
+  [restError(403, 'AuthorizationPermissionMismatch'), 'store-forbidden', 'lack a permission'],
+  [restError(403, 'AuthorizationFailure'), 'store-forbidden', 'does not allow requests from this network'],
+  [restError(401, 'InvalidAuthenticationInfo'), 'store-login', 'the token'],
+  [restError(409, 'BlobImmutableDueToPolicy'), 'store-forbidden', 'a/one.snap is protected from deletion'],
+  [restError(409, 'BlobImmutableDueToLegalHold'), 'store-forbidden', 'a/one.snap is protected from deletion'],
+  [restError(400, 'Crc64Mismatch'), 'store-unproven', 'the bytes were damaged on the way'],
   // It has nothing to do with the condition that there is no such object yet.
-  [answer(412, 'LeaseIdMissing'), 'store-failed', 'responded with status 412: LeaseIdMissing'],
-  [answer(409, 'SomethingNew'), 'store-failed', 'responded with status 409: SomethingNew'],
+  [restError(412, 'LeaseIdMissing'), 'store-failed', 'responded with status 412: LeaseIdMissing'],
+  [restError(409, 'SomethingNew'), 'store-failed', 'responded with status 409: SomethingNew'],
   [
-    answer(403, 'AuthenticationFailed', 'Fri, 18 Dec 2026 03:00:00 GMT'),
+    restError(403, 'AuthenticationFailed', 'Fri, 18 Dec 2026 03:00:00 GMT'),
     'store-login',
     'the clock of this machine is 1 h 00 min behind',
   ],
@@ -49,7 +53,7 @@ test.each([
   expect(failure.message).toContain(description);
 });
 
-test('a refused login says that a signature may have expired', () => {
-  const { hint } = explain(answer(403, 'AuthenticationFailed'));
+test('a refused login mentions that a signature may have expired', () => {
+  const { hint } = explain(restError(403, 'AuthenticationFailed'));
   expect(hint).toContain('a sasToken has not expired');
 });

@@ -16,7 +16,7 @@ const NO_CONTAINER: Meaning = {
 
 /** How Azure reports errors, and what it calls them. */
 export const AZURE: Dialect = {
-  responseIn: answerIn,
+  responseIn,
   names: {
     AuthenticationFailed: {
       code: 'store-login',
@@ -61,7 +61,7 @@ export const AZURE: Dialect = {
   retryableNames: new Set(['Md5Mismatch', 'Crc64Mismatch']),
 };
 
-function answerIn(error: unknown): ErrorResponse | undefined {
+function responseIn(error: unknown): ErrorResponse | undefined {
   if (!(error instanceof RestError) || error.statusCode === undefined) return undefined;
   const { statusCode: status, message, response } = error;
   return {
@@ -82,20 +82,20 @@ function nameOf({ message, response, code }: RestError): string | undefined {
 
 /** Whether the service refused a request only because the credentials lack the permission. */
 export function lacksPermission(error: unknown): boolean {
-  return answerOf(error)?.name === 'AuthorizationPermissionMismatch';
+  return responseOf(error)?.name === 'AuthorizationPermissionMismatch';
 }
 
 /** Whether the service refused a request for any reason that has to do with the credentials. */
 export function isRefused(error: unknown): boolean {
-  return answerOf(error)?.status === 403;
+  return responseOf(error)?.status === 403;
 }
 
 /** Whether the service refused to write because there is an object with this key. */
 export function isExisting(error: unknown): boolean {
-  return AZURE.names[answerOf(error)?.name ?? ''] === MEANINGS.objectExists;
+  return AZURE.names[responseOf(error)?.name ?? ''] === MEANINGS.objectExists;
 }
 
-/** The answer that an error, or the failure made of it, is about. */
-function answerOf(error: unknown): ErrorResponse | undefined {
-  return answerIn(error instanceof Failure ? error.cause : error);
+/** The response that an error, or the failure made of it, is about. */
+function responseOf(error: unknown): ErrorResponse | undefined {
+  return responseIn(error instanceof Failure ? error.cause : error);
 }

@@ -58,7 +58,7 @@ export class AzureStore implements ObjectStore {
     this.#marks = { ...(tags && { tags }), ...(encryptionScope !== undefined && { encryptionScope }) };
     this.#sending = { partSize, concurrency, timeout };
     this.#requests = new Requests({ uri, location: this.location, dialect: AZURE, transport });
-    // We retry ourselves: the client waits 4 s before its first retry, and repeats what cannot succeed. Its types do not say
+    // We retry ourselves: the client waits 4 s before its first retry, and repeats what cannot succeed. Its types do not show
     // that it accepts an agent.
     const options: StoragePipelineOptions & { agent: Agent } = {
       agent: transport.agentFor(new URL(service)),
@@ -93,19 +93,19 @@ export class AzureStore implements ObjectStore {
       transactionalContentCrc64: await crc64(body),
       ...this.#marks,
     };
-    await this.#requests.ask({ signal, key }, async (attempt) => {
+    await this.#requests.run({ signal, key }, async (attempt) => {
       try {
         await blob.upload(body, body.length, options);
       } catch (error) {
-        // The object may be ours, if the answer to an earlier attempt was lost.
-        if (attempt === 1 || !isExisting(error) || !(await this.#holds(key, body, signal))) throw error;
+        // The object may be ours, if the response to an earlier attempt was lost.
+        if (attempt === 1 || !isExisting(error) || !(await this.#hasContent(key, body, signal))) throw error;
       }
     });
   }
 
   async head(key: string, signal: AbortSignal): Promise<ObjectInfo | undefined> {
     const blob = this.#client.getBlobClient(key);
-    const found = await this.#requests.askUnlessMissing({ signal, key }, () =>
+    const found = await this.#requests.runUnlessMissing({ signal, key }, () =>
       blob.getProperties({ abortSignal: signal }),
     );
     const { contentLength: bytes = 0, lastModified: modified } = found ?? {};
@@ -120,7 +120,7 @@ export class AzureStore implements ObjectStore {
         maxRetryRequests: 0,
         conditions: { ...(ifMatch !== undefined && { ifMatch }) },
       });
-    const first = await this.#requests.ask({ signal, key }, () => download(0));
+    const first = await this.#requests.run({ signal, key }, () => download(0));
     const bytes = first.contentLength ?? 0;
     const chunks = this.#requests.resume(bodyOf(first), {
       signal,
@@ -139,14 +139,14 @@ export class AzureStore implements ObjectStore {
   /** Deletes an object with its snapshots. */
   async delete(key: string, signal: AbortSignal): Promise<void> {
     const blob = this.#client.getBlobClient(key);
-    await this.#requests.askUnlessMissing({ signal, key }, () =>
+    await this.#requests.runUnlessMissing({ signal, key }, () =>
       blob.delete({ abortSignal: signal, deleteSnapshots: 'include' }),
     );
   }
 
   /**
    * Deletes blobs that have blocks but were never committed. The list shows them as empty objects, and only a request for
-   * one tells that it does not exist. If the service does not allow that, it deletes them a week after their last block.
+   * one shows that it does not exist. If the service does not allow that, it deletes them a week after their last block.
    */
   async abortStaleUploads(
     prefix: string,
@@ -162,7 +162,7 @@ export class AzureStore implements ObjectStore {
       const blob = this.#client.getBlobClient(key);
       // If it is committed at this moment, it is no longer that old.
       const old = { abortSignal: signal, conditions: { ifUnmodifiedSince: before } };
-      if (await this.#requests.askUnlessMissing({ signal, key }, () => blob.delete(old))) ended.push(key);
+      if (await this.#requests.runUnlessMissing({ signal, key }, () => blob.delete(old))) ended.push(key);
     }
     return { ended, finished: [] };
   }
@@ -181,7 +181,7 @@ export class AzureStore implements ObjectStore {
     let continuationToken: string | undefined;
     do {
       const position = continuationToken ? { continuationToken } : {};
-      const page = await this.#requests.ask(
+      const page = await this.#requests.run(
         { signal },
         async () => (await blobs.byPage(position).next()).value as Page,
       );
@@ -199,9 +199,9 @@ export class AzureStore implements ObjectStore {
     } catch (error) {
       if (lacksPermission(error)) return false;
       if (!isRefused(error)) throw error;
-      // The answer to HEAD has no room for the reason of a refusal. Another request gets it.
+      // The response to HEAD has no room for the reason of a refusal. Another request gets it.
       const blob = this.#client.getBlockBlobClient(key);
-      await this.#requests.ask({ signal, key }, () =>
+      await this.#requests.run({ signal, key }, () =>
         blob.getBlockList('committed', { abortSignal: signal }),
       );
       throw error;
@@ -209,7 +209,7 @@ export class AzureStore implements ObjectStore {
   }
 
   /** Whether the object exists and has this content; false if it may not be read. */
-  async #holds(key: string, content: Buffer, signal: AbortSignal): Promise<boolean> {
+  async #hasContent(key: string, content: Buffer, signal: AbortSignal): Promise<boolean> {
     try {
       const { chunks } = await this.read(key, signal);
       return content.equals(await buffer(chunks));
@@ -244,7 +244,7 @@ function tierOf(storageClass: string | undefined): string | undefined {
   });
 }
 
-/** The content of an answer. The SDK reports a broken connection without the code by which it is recognized here. */
+/** The content of a response. The SDK reports a broken connection without the code by which it is recognized here. */
 async function* bodyOf({ readableStreamBody }: BlobDownloadResponseParsed): AsyncGenerator<Buffer> {
   try {
     for await (const chunk of readableStreamBody ?? []) yield chunk as Buffer;

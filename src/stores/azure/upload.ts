@@ -26,7 +26,7 @@ export interface AzureUploadOptions {
 /**
  * Writes an object as blocks, which become visible when their list is committed.
  *
- * The names of blocks are unique to an upload (they contain a random number), so a committed list tells whose object it
+ * The names of blocks are unique to an upload (they contain a random number), so a committed list shows whose object it
  * is: only an object that this upload made is ever deleted.
  */
 export class AzureUpload implements UploadSteps<string | undefined> {
@@ -35,7 +35,7 @@ export class AzureUpload implements UploadSteps<string | undefined> {
   readonly #prefix = randomBytes(8).toString('hex');
   /** Size of each block by its name, in their order. */
   readonly #blocks = new Map<string, number>();
-  /** Whether the list was sent, so that the object may exist whatever the answer was. */
+  /** Whether the list was sent, so that the object may exist whatever the response was. */
   #committing = false;
   #etag: string | undefined;
 
@@ -55,7 +55,7 @@ export class AzureUpload implements UploadSteps<string | undefined> {
       transactionalContentCrc64: await crc64(body),
       ...(encryptionScope !== undefined && { encryptionScope }),
     };
-    await this.#ask(signal, () => this.#blob.stageBlock(name, () => sliced(body), body.length, options));
+    await this.#run(signal, () => this.#blob.stageBlock(name, () => sliced(body), body.length, options));
   }
 
   /** Commits the list of blocks, which gives the object its ETag. */
@@ -64,11 +64,11 @@ export class AzureUpload implements UploadSteps<string | undefined> {
     const conditions = { ifNoneMatch: '*' };
     const options = { abortSignal: signal, conditions, ...marks, ...(tier !== undefined && { tier }) };
     this.#committing = true;
-    this.#etag = await this.#ask(signal, async (attempt) => {
+    this.#etag = await this.#run(signal, async (attempt) => {
       try {
         return (await this.#blob.commitBlockList([...this.#blocks.keys()], options)).etag;
       } catch (error) {
-        // The object may be ours, if the answer to an earlier attempt was lost.
+        // The object may be ours, if the response to an earlier attempt was lost.
         const made = attempt > 1 && isExisting(error) ? await this.#findMade(signal) : undefined;
         if (made === undefined) throw error;
         return made;
@@ -78,11 +78,11 @@ export class AzureUpload implements UploadSteps<string | undefined> {
   }
 
   /** Compares names and sizes of the committed blocks with those that were sent, unless the credentials may not read. */
-  async prove(_etag: string | undefined, _bytes: number, signal: AbortSignal): Promise<string> {
+  async verify(_etag: string | undefined, _bytes: number, signal: AbortSignal): Promise<string> {
     const means = 'crc64 of each block, checked by the store';
     let stored;
     try {
-      stored = await this.#ask(signal, () => this.#blob.getBlockList('committed', { abortSignal: signal }));
+      stored = await this.#run(signal, () => this.#blob.getBlockList('committed', { abortSignal: signal }));
     } catch (error) {
       if (lacksPermission(error)) return `${means}; its list of blocks may not be read`;
       throw error;
@@ -99,7 +99,7 @@ export class AzureUpload implements UploadSteps<string | undefined> {
     if (!this.#committing) return;
     const ifMatch = this.#etag ?? (await this.#findMade(signal));
     if (ifMatch === undefined) return;
-    await this.#ask(signal, () =>
+    await this.#run(signal, () =>
       this.#blob.deleteIfExists({ abortSignal: signal, conditions: { ifMatch } }),
     );
   }
@@ -108,15 +108,15 @@ export class AzureUpload implements UploadSteps<string | undefined> {
   async #findMade(signal: AbortSignal): Promise<string | undefined> {
     const [first] = this.#blocks.keys();
     const purpose = { signal, key: this.#blob.name };
-    const list = await this.#options.requests.askUnlessMissing(purpose, () =>
+    const list = await this.#options.requests.runUnlessMissing(purpose, () =>
       this.#blob.getBlockList('committed', { abortSignal: signal }),
     );
     return first !== undefined && list?.committedBlocks?.[0]?.name === first ? list.etag : undefined;
   }
 
-  #ask<T>(signal: AbortSignal, send: (attempt: number) => Promise<T>): Promise<T> {
+  #run<T>(signal: AbortSignal, send: (attempt: number) => Promise<T>): Promise<T> {
     const purpose: Purpose = { signal, key: this.#blob.name };
-    return this.#options.requests.ask(purpose, send);
+    return this.#options.requests.run(purpose, send);
   }
 }
 

@@ -13,7 +13,7 @@ describe('combineCrc32', () => {
     },
   );
 
-  test('holds for parts of 10 MiB', () => {
+  test('is correct for parts of 10 MiB', () => {
     const part = Buffer.alloc(10 * 2 ** 20, 'part');
     expect(combineCrc32(crc32(part), crc32(part), part.length)).toBe(crc32(part, crc32(part)));
   });

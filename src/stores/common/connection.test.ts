@@ -18,7 +18,7 @@ function agentBehind(proxy: net.Server, url: URL, timeout: number): http.Agent {
   return new Transport({ proxy: address }, { credentials: {}, timeout }, {}).agentFor(url);
 }
 
-test('breaks a connection on which nothing moves, and says for how long', async () => {
+test('closes an idle connection and reports the timeout', async () => {
   const server = net.createServer((socket) => socket.on('error', () => undefined).resume());
   servers.push(server);
   await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -32,7 +32,7 @@ test('breaks a connection on which nothing moves, and says for how long', async 
   });
 });
 
-test('breaks a connection to a proxy for http on which nothing moves', async () => {
+test('closes an idle connection to a proxy for http', async () => {
   const proxy = net.createServer((socket) => {
     tunnels.push(socket.on('error', () => undefined).resume());
   });
@@ -44,7 +44,7 @@ test('breaks a connection to a proxy for http on which nothing moves', async () 
   await expect(once(request, 'response')).rejects.toMatchObject({ code: 'ETIMEDOUT' });
 }, 30_000);
 
-test('gives up a TLS handshake behind a proxy on which nothing moves', async () => {
+test('aborts a stalled TLS handshake behind a proxy', async () => {
   const proxy = http.createServer();
   proxy.on('connect', (_request, socket) => {
     tunnels.push(socket.on('error', () => undefined).resume());

@@ -6,7 +6,7 @@ const at = (text: string): number => Date.parse(text);
 describe('clockSkew', () => {
   const date = 'Fri, 18 Dec 2026 02:00:00 GMT';
 
-  test('says how far the clock is off, and in which direction', () => {
+  test('reports how far the clock is off, and in which direction', () => {
     expect(clockSkew(date, at('2026-12-18T02:20:00Z'))).toBe(
       "the clock of this machine is 20 min 00 s ahead of the store's",
     );
@@ -15,19 +15,19 @@ describe('clockSkew', () => {
     );
   });
 
-  test('says nothing about a clock that is good enough, or when the store tells no time', () => {
+  test('reports nothing for a small skew, or without a date', () => {
     expect(clockSkew(date, at('2026-12-18T02:04:59Z'))).toBeUndefined();
     expect(clockSkew(undefined, at('2026-12-18T02:20:00Z'))).toBeUndefined();
   });
 });
 
 describe('webPage', () => {
-  test('knows a page by its head and tells its title', () => {
+  test('recognizes a page and returns its title', () => {
     expect(webPage('<!DOCTYPE html>\n<html><head><title> Sign\n in </title>')).toBe('Sign in');
     expect(webPage('<html><body><h1>Blocked</h1> by policy')).toBe('Blocked by policy');
   });
 
-  test('takes XML and JSON for what they are', () => {
+  test('does not mistake XML or JSON for a page', () => {
     expect(webPage('<?xml version="1.0"?><Error/>')).toBeUndefined();
     expect(webPage('{"error": "<html>"}')).toBeUndefined();
   });
@@ -46,7 +46,7 @@ describe('connectionFailure', () => {
   });
 });
 
-test('an overloaded store may do better, a refusing one will not', () => {
+test('overload is retryable, a refusal is not', () => {
   expect([408, 429, 500, 503].every(isRetryableStatus)).toBe(true);
   expect([400, 403, 404, 412, 501].some(isRetryableStatus)).toBe(false);
 });

@@ -2,7 +2,7 @@ import { Failure, messageOf, type FailureCode, type FailureDetails } from '../..
 import { formatDuration } from '../../base/units.ts';
 import { connectionProblem, type Proxies } from './proxy.ts';
 
-/** What an answer means. */
+/** What a response means. */
 export interface Meaning {
   readonly code: FailureCode;
   /** Follows the name of the bucket or object. */
@@ -13,7 +13,7 @@ export interface Meaning {
 /** A failure by which callers decide what to do next, such as `ObjectProtected`. */
 type OwnFailure = new (subject: string, details: FailureDetails) => Failure;
 
-/** What every store can answer, whatever it calls it. Providers map their own names to these. */
+/** Errors that every store has, whatever it calls them. Providers map their own names to these. */
 export const MEANINGS = {
   bucketMissing: {
     code: 'bucket-missing',
@@ -34,7 +34,7 @@ export const MEANINGS = {
   },
 } as const satisfies Record<string, Meaning>;
 
-/** An answer by which a store refuses a request. */
+/** An error response of a store. */
 export interface ErrorResponse {
   readonly status: number;
   /** The store's own name for the error, such as `NoSuchKey`. */
@@ -60,11 +60,11 @@ export interface Subject {
 
 /** How one provider reports errors. */
 export interface Dialect {
-  /** The answer in an error of the provider's client; undefined if the store did not answer. */
+  /** The response in an error of the provider's client; undefined if the store did not respond. */
   readonly responseIn: (error: unknown) => ErrorResponse | undefined;
   /** What the provider's names for errors, or its statuses, mean. */
   readonly names: Readonly<Record<string, Meaning | OwnFailure>>;
-  /** Names of errors that may pass although their status does not say so. */
+  /** Names of errors that are retryable regardless of their status. */
   readonly retryableNames?: ReadonlySet<string>;
   /** Looked at before everything else: meanings that depend on more than the name. */
   readonly special?: (error: unknown, about: Subject) => Meaning | OwnFailure | undefined;
@@ -77,10 +77,10 @@ export function storeFailure(error: unknown, dialect: Dialect, about: Subject, n
   const special = dialect.special?.(error, about);
   const lost = special ? undefined : connectionFailure(error, location, about.proxies);
   if (lost) return lost;
-  const answer = dialect.responseIn(error);
+  const response = dialect.responseIn(error);
   const meaning =
     special ??
-    (answer ? meaningOf(answer, dialect, now) : { code: 'store-failed', description: messageOf(error) });
+    (response ? meaningOf(response, dialect, now) : { code: 'store-failed', description: messageOf(error) });
   if (typeof meaning === 'function') return new meaning(subject, { cause: error });
   const { code, description, hint } = meaning;
   return new Failure(code, `${subject}: ${description}`, {
@@ -89,16 +89,16 @@ export function storeFailure(error: unknown, dialect: Dialect, about: Subject, n
   });
 }
 
-function meaningOf(answer: ErrorResponse, { names }: Dialect, now: number): Meaning | OwnFailure {
-  const { status, name = '', message, body = '' } = answer;
+function meaningOf(response: ErrorResponse, { names }: Dialect, now: number): Meaning | OwnFailure {
+  const { status, name = '', message, body = '' } = response;
   const page = webPage(body);
   if (page !== undefined)
     return { ...MEANINGS.webPage, description: `${MEANINGS.webPage.description}, "${page}"` };
   const known = (Object.hasOwn(names, name) ? names[name] : undefined) ?? names[status] ?? STATUSES[status];
-  if (known !== undefined) return wrongClock(answer, known, now) ?? known;
-  const words = [name, message].filter((text) => text !== '').join(': ');
+  if (known !== undefined) return wrongClock(response, known, now) ?? known;
+  const text = [name, message].filter((part) => part !== '').join(': ');
   const code = status === 403 ? 'store-forbidden' : 'store-failed';
-  return { code, description: `responded with status ${status}: ${words}` };
+  return { code, description: `responded with status ${status}: ${text}` };
 }
 
 /** Whether valid credentials were refused only because of this machine's clock. */
@@ -125,16 +125,13 @@ export function accessDenied(permission: string): Required<Meaning> {
 }
 
 /** Whether it is worth sending a request again after this error. */
-export function retryable(
-  error: unknown,
-  { responseIn: answerIn, retryableNames: passing }: Dialect,
-): boolean {
-  const answer = error instanceof Failure ? undefined : answerIn(error);
-  if (answer === undefined) return faultMayPass(error);
-  return isRetryableStatus(answer.status) || passing?.has(answer.name ?? '') === true;
+export function isRetryable(error: unknown, { responseIn, retryableNames }: Dialect): boolean {
+  const response = error instanceof Failure ? undefined : responseIn(error);
+  if (response === undefined) return isRetryableFault(error);
+  return isRetryableStatus(response.status) || retryableNames?.has(response.name ?? '') === true;
 }
 
-/** Whether a store that answers with this HTTP status may do better when asked again. */
+/** Whether a request that got this HTTP status is worth retrying. */
 export function isRetryableStatus(status: number): boolean {
   return status === 408 || status === 429 || (status >= 500 && status !== 501);
 }
@@ -144,30 +141,27 @@ export class LoginFailure extends Failure {
   /** Whether it may succeed soon: on a new node, the service that provides identities starts after the first pods. */
   readonly retryable: boolean;
 
-  constructor(
-    message: string,
-    { retryable: mayPass, ...details }: FailureDetails & { readonly retryable: boolean },
-  ) {
+  constructor(message: string, { retryable, ...details }: FailureDetails & { readonly retryable: boolean }) {
     super('store-login', message, details);
-    this.retryable = mayPass;
+    this.retryable = retryable;
   }
 }
 
-function faultMayPass(error: unknown): boolean {
+function isRetryableFault(error: unknown): boolean {
   return error instanceof LoginFailure ? error.retryable : (connectionProblem(error)?.retryable ?? false);
 }
 
 /**
  * The failure for a connection to a store that could not be made or broke; undefined for an error of any other kind.
- * @param location where the store is, for people
+ * @param location where the store is, for messages
  */
 export function connectionFailure(error: unknown, location: string, proxies?: Proxies): Failure | undefined {
-  const trouble = connectionProblem(error, proxies);
-  if (trouble === undefined) return undefined;
-  const hint = trouble.untrusted
+  const problem = connectionProblem(error, proxies);
+  if (problem === undefined) return undefined;
+  const hint = problem.untrusted
     ? 'Add the CA certificate that signed it to the credentials Secret, as caCert.'
-    : trouble.hint;
-  return new Failure('store-unreachable', `${location}: ${trouble.description}`, {
+    : problem.hint;
+  return new Failure('store-unreachable', `${location}: ${problem.description}`, {
     ...(hint !== undefined && { hint }),
     cause: error,
   });
@@ -177,8 +171,8 @@ export function connectionFailure(error: unknown, location: string, proxies?: Pr
 const TOLERATED_SKEW = 5 * 60_000;
 
 /**
- * How far this machine's clock is from a server's, in words, if that is enough for a store to refuse good credentials.
- * @param date the `Date` header of the server's answer
+ * How far this machine's clock is from a server's, as text, if that is enough for a store to refuse good credentials.
+ * @param date the `Date` header of the server's response
  */
 export function clockSkew(date: string | undefined, now: number): string | undefined {
   const off = now - Date.parse(date ?? '');
@@ -186,7 +180,7 @@ export function clockSkew(date: string | undefined, now: number): string | undef
   return `the clock of this machine is ${formatDuration(Math.abs(off))} ${off > 0 ? 'ahead of' : 'behind'} the store's`;
 }
 
-/** The title of a web page, or its first words; undefined if `text` is not one. Proxies and wrong endpoints answer so. */
+/** The title of a web page, or its first words; undefined if `text` is not one. Proxies and wrong endpoints send such pages. */
 export function webPage(text: string): string | undefined {
   if (!/^\s*(<!doctype html|<html)/i.test(text)) return undefined;
   const title = /<title>([^<]*)<\/title>/i.exec(text)?.[1] ?? text.replace(/<[^>]*>/g, ' ');

@@ -67,11 +67,11 @@ describe('proxiesFor', () => {
     );
     const agent = transport.agentFor({ protocol: 'http:' });
     // Nothing is sent: the name is never resolved. A connection to a proxy would not look it up.
-    const asked = await new Promise((resolve) => {
+    const lookedUp = await new Promise((resolve) => {
       const connection = agent.createConnection({ host, port: 9000, lookup: resolve });
       connection?.on('error', resolve);
     });
-    expect(asked).toBe(host);
+    expect(lookedUp).toBe(host);
   });
 });
 

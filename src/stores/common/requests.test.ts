@@ -23,7 +23,7 @@ const refuse = (status: number): Promise<never> =>
 test('a request that is refused is not sent again, and its failure names the object', async () => {
   let sent = 0;
   const send = (): Promise<never> => refuse((sent += 1) && 403);
-  await expect(requests.ask(purpose, send)).rejects.toMatchObject({
+  await expect(requests.run(purpose, send)).rejects.toMatchObject({
     code: 'store-forbidden',
     message: 'x://bucket/one.snap: responded with status 403: words',
   });
@@ -31,13 +31,13 @@ test('a request that is refused is not sent again, and its failure names the obj
 });
 
 test('a missing object is undefined where that is no failure', async () => {
-  await expect(requests.ask(purpose, () => refuse(404))).rejects.toMatchObject({ code: 'object-missing' });
-  await expect(requests.askUnlessMissing(purpose, () => refuse(404))).resolves.toBeUndefined();
+  await expect(requests.run(purpose, () => refuse(404))).rejects.toMatchObject({ code: 'object-missing' });
+  await expect(requests.runUnlessMissing(purpose, () => refuse(404))).resolves.toBeUndefined();
 });
 
 test('a request that ignores its signal is not waited for after an abort', async () => {
   const controller = new AbortController();
-  const asked = requests.ask({ signal: controller.signal }, () => new Promise<never>(() => undefined));
-  controller.abort(new Error('told to stop'));
-  await expect(asked).rejects.toThrow('told to stop');
+  const pending = requests.run({ signal: controller.signal }, () => new Promise<never>(() => undefined));
+  controller.abort(new Error('interrupted by the test'));
+  await expect(pending).rejects.toThrow('interrupted by the test');
 });

@@ -1,6 +1,6 @@
 import { Failure } from '../../base/failure.ts';
 import { retry, sleep, untilAborted } from '../../base/time.ts';
-import { retryable, storeFailure, type Dialect } from './failure.ts';
+import { isRetryable, storeFailure, type Dialect } from './failure.ts';
 import type { Transport } from './transport.ts';
 
 /** How often a request is tried. With the default delay, that takes about 15 s. */
@@ -19,7 +19,7 @@ export interface Purpose {
 export interface Bucket {
   /** `s3://bucket`. */
   readonly uri: string;
-  /** Where the store is, for people: `s3://bucket at https://…`. */
+  /** Where the store is, for messages: `s3://bucket at https://…`. */
   readonly location: string;
   readonly dialect: Dialect;
   readonly transport: Transport;
@@ -34,8 +34,8 @@ export interface Reading extends Purpose {
 }
 
 /**
- * The requests to one bucket, whatever the provider. Those that fail are sent again while the fault may pass. In the end
- * they reject with a `Failure` that says what went wrong, or with the reason of their signal once that is aborted.
+ * The requests to one bucket, whatever the provider. They are retried while the error is retryable. In the end
+ * they reject with a `Failure` that describes the problem, or with the reason of their signal once that is aborted.
  */
 export class Requests {
   readonly location: string;
@@ -55,13 +55,13 @@ export class Requests {
     return key === undefined ? this.#uri : `${this.#uri}/${key}`;
   }
 
-  /** The answer to a request. `send` sends it once, and is told how often that was tried, this time included. */
-  async ask<T>(purpose: Purpose, send: (attempt: number) => Promise<T>): Promise<T> {
+  /** The response to a request. `send` sends it once, and gets the number of the attempt, from 1. */
+  async run<T>(purpose: Purpose, send: (attempt: number) => Promise<T>): Promise<T> {
     const { signal } = purpose;
     try {
       // The SDKs follow the signal only once they have credentials, and fetching those may take long.
       const attempt = (number: number): Promise<T> => untilAborted(() => send(number), signal);
-      const worthwhile = (error: unknown): boolean => retryable(error, this.#dialect);
+      const worthwhile = (error: unknown): boolean => isRetryable(error, this.#dialect);
       return await retry(attempt, {
         attempts: ATTEMPTS,
         firstDelay: this.#transport.retryDelay,
@@ -74,10 +74,10 @@ export class Requests {
     }
   }
 
-  /** {@link ask}, but undefined if the store says that there is no such object. */
-  async askUnlessMissing<T>(purpose: Purpose, send: (attempt: number) => Promise<T>): Promise<T | undefined> {
+  /** {@link run}, but undefined if there is no such object. */
+  async runUnlessMissing<T>(purpose: Purpose, send: (attempt: number) => Promise<T>): Promise<T | undefined> {
     try {
-      return await this.ask(purpose, send);
+      return await this.run(purpose, send);
     } catch (error) {
       if (error instanceof Failure && error.code === 'object-missing') return undefined;
       throw error;
@@ -93,7 +93,7 @@ export class Requests {
     let offset = 0;
     let body: AsyncIterable<Buffer> | undefined = first;
     for (let fruitless = 0; ; fruitless += 1) {
-      let broken: unknown = new Error(`the answer ended after ${offset} of ${bytes} bytes`);
+      let broken: unknown = new Error(`the response ended after ${offset} of ${bytes} bytes`);
       try {
         body ??= await openAt(offset);
         for await (const chunk of body) {
@@ -104,7 +104,7 @@ export class Requests {
         if (offset === bytes) return;
       } catch (error) {
         signal.throwIfAborted();
-        if (!retryable(error, this.#dialect)) throw this.#explain(error, reading);
+        if (!isRetryable(error, this.#dialect)) throw this.#explain(error, reading);
         broken = error;
       }
       if (offset > bytes || fruitless + 1 >= ATTEMPTS) throw this.#explain(broken, reading);

@@ -4,7 +4,7 @@ import type { Socket } from 'node:net';
 /**
  * Restarts the idle timeout of a socket while the kernel is still delivering what was written to it.
  *
- * Node sees progress only when the kernel accepts more bytes. The kernel buffers megabytes, which take a slow line longer
+ * Node sees progress only when the kernel accepts more bytes. The kernel buffers megabytes, which take a slow network longer
  * than the timeout to deliver. Without Linux's `/proc` this does nothing.
  * @param timeout the idle timeout in milliseconds
  */

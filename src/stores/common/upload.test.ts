@@ -20,7 +20,7 @@ function uploadWith(steps: Partial<UploadSteps<string>> = {}): {
       await note(body.toString());
     },
     complete: () => note('complete'),
-    prove: () => note('prove'),
+    verify: () => note('verify'),
     remove: async () => {
       await note('remove');
     },
@@ -35,21 +35,21 @@ describe('PartUpload', () => {
   test('sends all parts before it makes the object visible, and then verifies it', async () => {
     const { upload, done } = uploadWith();
     await upload.write(Buffer.from('abcdef'));
-    expect(await upload.commit()).toEqual({ key: 'one.snap', bytes: 6, parts: 2, provenBy: 'prove' });
-    expect(done).toEqual(['abcd', 'ef', 'complete', 'prove']);
+    expect(await upload.commit()).toEqual({ key: 'one.snap', bytes: 6, parts: 2, provenBy: 'verify' });
+    expect(done).toEqual(['abcd', 'ef', 'complete', 'verify']);
     expect(await upload.abort()).toBeUndefined();
     expect(done).not.toContain('remove');
   });
 
   test('removes an object that cannot be verified', async () => {
-    const { upload, done } = uploadWith({ prove: unproven });
+    const { upload, done } = uploadWith({ verify: unproven });
     await expect(upload.commit()).rejects.toMatchObject({ code: 'store-unproven', hint: undefined });
     expect(done.at(-1)).toBe('remove');
   });
 
-  test('says that such an object could not be removed', async () => {
+  test('reports that such an object could not be removed', async () => {
     const remove = (): Promise<never> => Promise.reject(new Error('access denied'));
-    await expect(uploadWith({ prove: unproven, remove }).upload.commit()).rejects.toMatchObject({
+    await expect(uploadWith({ verify: unproven, remove }).upload.commit()).rejects.toMatchObject({
       code: 'store-unproven',
       hint: 'Delete the object: it could not be removed (access denied).',
     });

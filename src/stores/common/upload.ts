@@ -13,9 +13,9 @@ export interface UploadSteps<Made> {
   send(part: Part, signal: AbortSignal): Promise<void>;
   /** Makes the object visible, unless there is one with this key (`object-exists`). Called once all parts are sent. */
   complete(bytes: number, signal: AbortSignal): Promise<Made>;
-  /** Tells by what means the stored bytes are known to be those that were sent; fails with `store-unproven` if they are not. */
-  prove(made: Made, bytes: number, signal: AbortSignal): Promise<string>;
-  /** Removes what the store has of the upload: parts, and the object if this upload has made it, whatever the answer was. */
+  /** Verifies the stored bytes and returns how; fails with `store-unproven` if they differ from those sent. */
+  verify(made: Made, bytes: number, signal: AbortSignal): Promise<string>;
+  /** Removes what the store has of the upload: parts, and the object if this upload has made it, whatever the response was. */
   remove(signal: AbortSignal): Promise<void>;
 }
 
@@ -37,7 +37,7 @@ export interface PartUploadOptions {
 export class PartUpload<Made> implements Upload {
   readonly #steps: UploadSteps<Made>;
   readonly #options: PartUploadOptions;
-  readonly #givenUp = new AbortController();
+  readonly #aborted = new AbortController();
   readonly #signal: AbortSignal;
   readonly #writer: PartWriter;
   #ended = false;
@@ -45,7 +45,7 @@ export class PartUpload<Made> implements Upload {
   constructor(steps: UploadSteps<Made>, options: PartUploadOptions) {
     this.#steps = steps;
     this.#options = options;
-    this.#signal = AbortSignal.any([options.signal, this.#givenUp.signal]);
+    this.#signal = AbortSignal.any([options.signal, this.#aborted.signal]);
     this.#writer = new PartWriter({ ...options, send: (part) => steps.send(part, this.#signal) });
   }
 
@@ -59,7 +59,7 @@ export class PartUpload<Made> implements Upload {
     const { bytes, parts } = this.#writer;
     const made = await this.#steps.complete(bytes, this.#signal);
     try {
-      const provenBy = await this.#steps.prove(made, bytes, this.#signal);
+      const provenBy = await this.#steps.verify(made, bytes, this.#signal);
       this.#ended = true;
       return { key: this.#options.key, bytes, parts, provenBy };
     } catch (error) {
@@ -73,7 +73,7 @@ export class PartUpload<Made> implements Upload {
   async abort(): Promise<Failure | undefined> {
     if (this.#ended) return undefined;
     this.#ended = true;
-    this.#givenUp.abort(new Error('the upload was aborted'));
+    this.#aborted.abort(new Error('the upload was aborted'));
     // A part that arrives after the end of its upload would stay in the store.
     await this.#writer.settled();
     const { key, timeout } = this.#options;

@@ -12,7 +12,7 @@ import { codeOf, fileFailure, type Folder } from './folder.ts';
 /** Bytes that are read at a time to verify a file. */
 const READ_SIZE = 2 ** 20;
 
-/** How file systems say that a file can have only one name. */
+/** How file systems report that a file can have only one name. */
 const NO_LINKS = new Set(['EPERM', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS', 'EMLINK']);
 
 /** Writes a file under a temporary name next to its own, verifies it there, and gives it its name last. */
@@ -55,7 +55,7 @@ export class FileUpload implements UploadSteps<unknown> {
   }
 
   /** Was done before the file got its name. */
-  prove(): Promise<string> {
+  verify(): Promise<string> {
     return Promise.resolve('crc32 of the file, read again after it was written to disk');
   }
 
@@ -143,7 +143,7 @@ async function nameOnce(partial: string, path: string): Promise<void> {
     await link(partial, path);
   } catch (error) {
     const cause = codeOf(error);
-    // NFS repeats a request whose answer got lost, and then refuses the name that it has just given.
+    // NFS repeats a request whose response got lost, and then refuses the name that it has just given.
     if (cause === 'EEXIST' && (await stat(partial)).nlink === 1) throw error;
     if (cause !== 'EEXIST') return renameOnce(partial, path, error);
   }

@@ -108,8 +108,8 @@ export function accountIn(text: string, store?: URL): AuthClient {
     json = JSON.parse(text);
   } catch (error) {
     // The parser shows the text around the error, which can be a part of the key.
-    const [place] = /at position .*/.exec(messageOf(error)) ?? [];
-    throw unusable(place === undefined ? 'is not JSON' : `is not JSON (${place})`);
+    const [position] = /at position .*/.exec(messageOf(error)) ?? [];
+    throw unusable(position === undefined ? 'is not JSON' : `is not JSON (${position})`);
   }
   return accountOf(new Fields(json), store);
 }
@@ -181,19 +181,19 @@ type Json = Readonly<Record<string, unknown>>;
 /** The fields of a JSON object in the file; each error names the one that is wrong. */
 class Fields {
   readonly json: Json;
-  readonly #place: string;
+  readonly #prefix: string;
 
-  /** @param place path of the object in the file, with a trailing dot; empty for the whole file */
-  constructor(json: unknown, place = '') {
+  /** @param prefix path of the object in the file, with a trailing dot; empty for the whole file */
+  constructor(json: unknown, prefix = '') {
     if (typeof json !== 'object' || json === null) {
-      throw unusable(place === '' ? 'is not a JSON object' : `field ${place.slice(0, -1)} is missing`);
+      throw unusable(prefix === '' ? 'is not a JSON object' : `field ${prefix.slice(0, -1)} is missing`);
     }
     this.json = json as Json;
-    this.#place = place;
+    this.#prefix = prefix;
   }
 
   path(name: string): string {
-    return `${this.#place}${name}`;
+    return `${this.#prefix}${name}`;
   }
 
   /** Whether a field has a value: those that are not needed can be empty. */

@@ -6,7 +6,7 @@ import { buffer } from 'node:stream/consumers';
 import { contextFor } from '../testing/context.ts';
 import { GcsRequests } from './client.ts';
 
-test('objects are asked for as they are stored, never compressed on the way', async () => {
+test('objects are requested as they are stored, never compressed on the way', async () => {
   const seen: IncomingHttpHeaders[] = [];
   const server = http.createServer(({ headers }, response) => {
     seen.push(headers);

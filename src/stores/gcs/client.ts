@@ -11,10 +11,10 @@ import { GOOGLE_CLOUD, readJson, Refusal } from './failure.ts';
 /** Where the API is unless the target names an endpoint. */
 export const GOOGLE = new URL('https://storage.googleapis.com');
 
-/** The API's answer to a part of an upload when more is to come. */
+/** The API's response to a part of an upload when more is to come. */
 export const INCOMPLETE = 308;
 
-/** What the API says of an object, as far as it is used here. Numbers come as text. */
+/** The metadata of an object, as far as it is used here. Numbers come as text. */
 export interface GcsObject {
   readonly name: string;
   readonly size: string;
@@ -78,9 +78,9 @@ export class GcsRequests extends Requests {
       authClient: new Client((request) => this.send(request, signal)),
       // Otherwise uploads to an endpoint that is not Google's would bypass that client.
       useAuthWithCustomEndpoint: true,
-      // Without one the library asks several servers for it, and nothing here needs it.
+      // Without one the library queries several servers for it, and nothing here needs it.
       projectId: 'unused',
-      // `ask` retries, which also covers the service that provides the identity.
+      // `run` retries, which also covers the service that provides the identity.
       retryOptions: { autoRetry: false },
     });
     return storage.bucket(this.#options.bucket);
@@ -139,14 +139,14 @@ export class GcsRequests extends Requests {
   ): Promise<gaxios.GaxiosResponse> {
     const { method = 'GET', url, headers, body, responseType, validateStatus } = request;
     const identity = await this.#identityHeaders(signal);
-    const answer = await exchange(
+    const response = await exchange(
       {
         method,
         // The API does not know the address by which a proxy or a private endpoint makes it available.
         url: new URL(`${url.pathname}${url.search}`, this.#options.endpoint),
         headers: {
           ...Object.fromEntries(headers),
-          // The library asks for compressed content, and a proxy might then compress a backup.
+          // The library requests compressed content, and a proxy might then compress a backup.
           'accept-encoding': 'identity',
           ...identity,
         },
@@ -155,12 +155,12 @@ export class GcsRequests extends Requests {
       },
       signal,
     );
-    const status = answer.statusCode ?? 0;
-    if (!validateStatus?.(status)) throw await Refusal.read(answer);
-    // Objects are described in answers to GET, and to the PUT that ends an upload.
+    const status = response.statusCode ?? 0;
+    if (!validateStatus?.(status)) throw await Refusal.read(response);
+    // Objects are described in responses to GET, and to the PUT that ends an upload.
     const mayBeEmpty = status === INCOMPLETE || !['GET', 'PUT'].includes(method);
-    const data = responseType === 'stream' ? answer : await readJson(answer, mayBeEmpty);
-    const received = Object.entries(answer.headers).map(([name, value]): [string, string] => [
+    const data = responseType === 'stream' ? response : await readJson(response, mayBeEmpty);
+    const received = Object.entries(response.headers).map(([name, value]): [string, string] => [
       name,
       String(value),
     ]);
@@ -178,13 +178,13 @@ interface HttpRequest {
   readonly method: string;
   readonly url: URL;
   readonly headers: http.OutgoingHttpHeaders;
-  /** Is not copied: leave it unchanged until the answer is read or the request has failed. */
+  /** Is not copied: leave it unchanged until the response is read or the request has failed. */
   readonly body?: Buffer;
   readonly agent: http.Agent;
 }
 
 /**
- * Sends a request with node:https, because `fetch` copies each body first. Resolves as soon as the head of the answer has
+ * Sends a request with node:https, because `fetch` copies each body first. Resolves as soon as the head of the response has
  * arrived, whatever its status.
  */
 function exchange(

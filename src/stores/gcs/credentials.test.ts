@@ -14,7 +14,7 @@ const key = {
   client_email: 'backup@p.iam.gserviceaccount.com',
   private_key: privateKey,
 };
-/** The file of somebody who acts as a service account. */
+/** The file of a user who impersonates a service account. */
 const acting = (source: object): object => ({
   type: 'impersonated_service_account',
   service_account_impersonation_url: 'https://iamcredentials.googleapis.com/',
@@ -64,7 +64,7 @@ describe('identityFor', () => {
     expect(claims.aud).toBeUndefined();
   });
 
-  test('is nobody at an http endpoint without credentials', async () => {
+  test('is anonymous at an http endpoint without credentials', async () => {
     await expect(identity()(signal)).resolves.toEqual({});
   });
 

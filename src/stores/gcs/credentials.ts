@@ -51,7 +51,7 @@ function withTransport(client: AuthClient, transport: Transport): AuthClient {
 
 type Source = () => Promise<Headers>;
 
-/** How the library says that it found neither a file nor a metadata server. */
+/** How the library reports that it found neither a file nor a metadata server. */
 const NO_IDENTITY = 'Could not load the default credentials';
 
 function fromEnvironment(find: () => Promise<AuthClient>, mayBeAnonymous: boolean): Source {
@@ -74,7 +74,7 @@ function fromEnvironment(find: () => Promise<AuthClient>, mayBeAnonymous: boolea
 async function defaultAccount(store: URL | undefined): Promise<AuthClient> {
   // Requests to the metadata server take no options, and would use HTTPS_PROXY. Only they use this shared client.
   gaxios.instance.defaults.agent ??= directAgent;
-  // Without a project the library asks several servers for one, and nothing here needs it.
+  // Without a project the library queries several servers for one, and nothing here needs it.
   const auth = new GoogleAuth({ projectId: 'unused', scopes: [...SCOPES] });
   const client = await auth.getClient();
   if (!(client instanceof JWT)) return client;
@@ -91,8 +91,8 @@ function bounded(source: Source, { timeout, transport }: StoreContext): Identity
     });
   return async (signal) => {
     try {
-      const asked = untilAborted(async () => source(), signal);
-      return Object.fromEntries(await withTimeout(asked, timeout, late));
+      const pending = untilAborted(async () => source(), signal);
+      return Object.fromEntries(await withTimeout(pending, timeout, late));
     } catch (error) {
       signal.throwIfAborted();
       throw explain(error, transport.proxies);
@@ -107,7 +107,7 @@ function explain(error: unknown, proxies: Proxies): Failure {
   return (
     connectionFailure(error, `Google's token service${host ? ` at ${host}` : ''}`, proxies) ??
     new LoginFailure(`no Google credentials: ${message}`, {
-      retryable: mayPass(error),
+      retryable: isRetryable(error),
       hint: message.includes('invalid_grant')
         ? 'Check that the key or login in credentials.json was not deleted, disabled or revoked, and that the clock of the node is right.'
         : 'Put credentials.json in the credentials Secret, or bind the ServiceAccount of the pod to a Google service account.',
@@ -116,7 +116,7 @@ function explain(error: unknown, proxies: Proxies): Failure {
   );
 }
 
-function mayPass(error: unknown): boolean {
+function isRetryable(error: unknown): boolean {
   const { status } = error as { readonly status?: unknown };
   return typeof status === 'number' ? isRetryableStatus(status) : messageOf(error).startsWith(NO_IDENTITY);
 }

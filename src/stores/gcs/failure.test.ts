@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { retryable, storeFailure } from '../common/failure.ts';
+import { isRetryable, storeFailure } from '../common/failure.ts';
 import { GOOGLE_CLOUD, Refusal } from './failure.ts';
 
 const location = 'gs://backups';
@@ -73,7 +73,7 @@ describe('a refusal', () => {
       description: 'requester pays',
       hint: 'target.gcs.project',
     },
-  ])('says what to do when $when', ({ refusal, code, description, hint }) => {
+  ])('gives a fix when $when', ({ refusal, code, description, hint }) => {
     const failure = storeFailure(refusal, GOOGLE_CLOUD, { location, subject }, now);
     expect(failure.code).toBe(code);
     expect(failure.message).toContain(description);
@@ -105,7 +105,7 @@ test.each([
   expect(storeFailure(new Refusal(status, message), GOOGLE_CLOUD, about).message).toContain(meaning);
 });
 
-test('a missing object is told from a missing bucket', () => {
+test('distinguishes a missing object from a missing bucket', () => {
   const codeOf = (message: string, permission: string): string =>
     storeFailure(new Refusal(404, message), GOOGLE_CLOUD, { location, subject, permission }).code;
   expect(codeOf('No such object: backups/one.snap', 'storage.objects.get')).toBe('object-missing');
@@ -113,9 +113,9 @@ test('a missing object is told from a missing bucket', () => {
   expect(codeOf('Not Found', 'storage.objects.create')).toBe('bucket-missing');
 });
 
-test('only faults that may pass are worth another try', () => {
+test('only transient errors are retried', () => {
   const broken = Object.assign(new Error('read'), { code: 'ECONNRESET' });
-  const isPassing = (error: Error): boolean => retryable(error, GOOGLE_CLOUD);
+  const isPassing = (error: Error): boolean => isRetryable(error, GOOGLE_CLOUD);
   expect([new Refusal(503, ''), new Refusal(429, ''), broken].every(isPassing)).toBe(true);
   expect([new Refusal(403, ''), new Refusal(412, ''), new Error('anything')].some(isPassing)).toBe(false);
 });

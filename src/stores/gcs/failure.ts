@@ -11,7 +11,7 @@ import {
 } from '../common/failure.ts';
 import { ObjectProtected } from '../failures.ts';
 
-/** An answer by which Google Cloud Storage refuses a request. */
+/** An error response of Google Cloud Storage. */
 export class Refusal extends Error {
   override readonly name = 'Refusal';
   readonly status: number;
@@ -30,27 +30,27 @@ export class Refusal extends Error {
     this.body = body;
   }
 
-  /** Reads an answer to its end: JSON from the API itself, plain text from its uploads, anything from a proxy. */
-  static async read(answer: IncomingMessage): Promise<Refusal> {
-    return refusalOf(answer, await text(answer));
+  /** Reads a response to its end: JSON from the API itself, plain text from its uploads, anything from a proxy. */
+  static async read(response: IncomingMessage): Promise<Refusal> {
+    return refusalOf(response, await text(response));
   }
 }
 
 function refusalOf({ statusCode = 0, headers: { date } }: IncomingMessage, body: string): Refusal {
-  return new Refusal(statusCode, messageIn(body) || 'an empty answer', { date, body });
+  return new Refusal(statusCode, messageIn(body) || 'an empty response', { date, body });
 }
 
 /**
- * The JSON in a good answer; undefined if the answer is empty and `mayBeEmpty`. A web page in its place, as a proxy or a
+ * The JSON in a good response; undefined if the response is empty and `mayBeEmpty`. A web page in its place, as a proxy or a
  * wrong endpoint sends it, is a refusal.
  */
-export async function readJson(answer: IncomingMessage, mayBeEmpty: boolean): Promise<unknown> {
-  const body = await text(answer);
+export async function readJson(response: IncomingMessage, mayBeEmpty: boolean): Promise<unknown> {
+  const body = await text(response);
   if (body === '' && mayBeEmpty) return undefined;
   try {
     return JSON.parse(body);
   } catch {
-    throw refusalOf(answer, body);
+    throw refusalOf(response, body);
   }
 }
 
@@ -104,23 +104,23 @@ function sentenceOf(
       /\.(get|delete)$/.test(permission) && !/^[\w ]*bucket does not exist/i.test(message);
     return isAboutObject ? MEANINGS.objectMissing : MEANINGS.bucketMissing;
   }
-  const words = withoutNames(message);
-  if (/user project|requester pays/i.test(words)) {
+  const anonymous = withoutNames(message);
+  if (/user project|requester pays/i.test(anonymous)) {
     return { code: 'config', description: message, hint: 'Set target.gcs.project to the project that pays.' };
   }
-  if (status === 400 && /\b(crc32c|md5|hash)\b/i.test(words)) {
+  if (status === 400 && /\b(crc32c|md5|hash)\b/i.test(anonymous)) {
     return { ...MEANINGS.damaged, description: `${MEANINGS.damaged.description} (${message})` };
   }
-  return status === 403 ? forbidden(message, words) : undefined;
+  return status === 403 ? forbidden(message, anonymous) : undefined;
 }
 
 const PERMISSION = /(?:^|[\s'"])(storage\.(?:objects|buckets)\.\w+)/;
 const PROTECTION = /\b(?:retention policy|object retention|(?:temporary|event-based) hold)\b/i;
 
-function forbidden(message: string, words: string): Meaning | typeof ObjectProtected {
-  const permission = PERMISSION.exec(words)?.[1];
+function forbidden(message: string, anonymous: string): Meaning | typeof ObjectProtected {
+  const permission = PERMISSION.exec(anonymous)?.[1];
   if (permission === undefined) {
-    return PROTECTION.test(words) ? ObjectProtected : { code: 'store-forbidden', description: message };
+    return PROTECTION.test(anonymous) ? ObjectProtected : { code: 'store-forbidden', description: message };
   }
   const role = ROLES[permission];
   const hint = `Grant ${permission} on the bucket${role ? `, for example with ${role}` : ''}.`;
@@ -132,14 +132,14 @@ export function isExisting(error: unknown): boolean {
   return statusOf(error) === 412;
 }
 
-/** Whether the answer to a chunk says that its upload session no longer exists. */
+/** Whether the response to a chunk means that its upload session no longer exists. */
 export function isSessionGone(error: unknown): boolean {
   const status = statusOf(error);
   return status === 404 || status === 410;
 }
 
-/** The status of the answer that an error, or the failure made of it, is about; undefined if there was none. */
+/** The status of the response that an error, or the failure made of it, is about; undefined if there was none. */
 export function statusOf(error: unknown): number | undefined {
-  const answer = error instanceof Failure ? error.cause : error;
-  return answer instanceof Refusal ? answer.status : undefined;
+  const response = error instanceof Failure ? error.cause : error;
+  return response instanceof Refusal ? response.status : undefined;
 }

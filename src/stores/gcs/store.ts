@@ -63,7 +63,7 @@ export class GcsStore implements ObjectStore {
   async putNew(key: string, body: Buffer, signal: AbortSignal): Promise<void> {
     const file = this.#requests.newFile(key, signal);
     const sum = encodeCrc(crc32c(body));
-    await this.#requests.ask({ permission: 'storage.objects.create', key, signal }, async (attempt) => {
+    await this.#requests.run({ permission: 'storage.objects.create', key, signal }, async (attempt) => {
       try {
         await file.save(body, {
           resumable: false,
@@ -72,7 +72,7 @@ export class GcsStore implements ObjectStore {
           validation: false,
         });
       } catch (error) {
-        // The object may be ours, if the answer to an earlier attempt was lost.
+        // The object may be ours, if the response to an earlier attempt was lost.
         const found = attempt > 1 && isExisting(error) ? this.#describe(key, signal) : undefined;
         if ((await found?.catch(() => undefined))?.crc32c !== sum) throw error;
       }
@@ -87,14 +87,14 @@ export class GcsStore implements ObjectStore {
   async read(key: string, signal: AbortSignal): Promise<ObjectBody> {
     const requests = this.#requests;
     const purpose = { permission: 'storage.objects.get', key, signal };
-    let first = await requests.ask(purpose, () => requests.download(key, signal));
+    let first = await requests.run(purpose, () => requests.download(key, signal));
     const named = versionIn(first);
     if (named === undefined) first.destroy();
     const { generation, size } = named ?? (await this.#require(key, signal));
     // The generation pins the content: a part that is requested later is of the same object.
     const openAt = (offset: number): Promise<IncomingMessage> =>
       requests.download(key, signal, { generation, offset });
-    if (named === undefined) first = await requests.ask(purpose, () => openAt(0));
+    if (named === undefined) first = await requests.run(purpose, () => openAt(0));
     const bytes = Number(size);
     return { bytes, chunks: requests.resume(first, { ...purpose, bytes, openAt }) };
   }
@@ -105,9 +105,9 @@ export class GcsStore implements ObjectStore {
     let query: GetFilesOptions | null = { prefix, fields, autoPaginate: false };
     do {
       const page = (): Promise<unknown> => bucket.getFiles(query ?? {});
-      const answer = await this.#requests.ask({ permission: 'storage.objects.list', signal }, page);
-      // Its types say otherwise, but where fields are named objects come unchanged, and null follows the last page.
-      const [objects, next] = answer as [readonly GcsObject[], GetFilesOptions | null];
+      const response = await this.#requests.run({ permission: 'storage.objects.list', signal }, page);
+      // Contrary to its types, where fields are named objects come unchanged, and null follows the last page.
+      const [objects, next] = response as [readonly GcsObject[], GetFilesOptions | null];
       for (const object of objects) yield infoOf(object);
       query = next;
     } while (query);
@@ -117,7 +117,7 @@ export class GcsStore implements ObjectStore {
   async delete(key: string, signal: AbortSignal): Promise<void> {
     const file = this.#requests.bucket(signal).file(key);
     const purpose = { permission: 'storage.objects.delete', key, signal };
-    await this.#requests.askUnlessMissing(purpose, () => file.delete());
+    await this.#requests.runUnlessMissing(purpose, () => file.delete());
   }
 
   /** Does nothing: sessions cannot be listed. Google deletes them after a week, and they cost nothing until then. */
@@ -144,8 +144,8 @@ export class GcsStore implements ObjectStore {
   async #describe(key: string, signal: AbortSignal): Promise<GcsObject | undefined> {
     const file = this.#requests.bucket(signal).file(key);
     const purpose = { permission: 'storage.objects.get', key, signal };
-    const answer = await this.#requests.askUnlessMissing(purpose, () => file.getMetadata());
-    return answer?.[0] as GcsObject | undefined;
+    const response = await this.#requests.runUnlessMissing(purpose, () => file.getMetadata());
+    return response?.[0] as GcsObject | undefined;
   }
 }
 

@@ -6,7 +6,7 @@ import { UploadLost } from '../failures.ts';
 import { GOOGLE, INCOMPLETE, type GcsObject, type GcsRequests } from './client.ts';
 import { isExisting, isSessionGone, Refusal, statusOf } from './failure.ts';
 
-/** Its answers to a request that ends a session: done, or it was gone already. */
+/** Its responses to a request that ends a session: done, or it was gone already. */
 const ENDED = [499, 200, 204, 404, 410];
 
 /** How far the store is: the bytes that it has saved, and the object once it is complete. */
@@ -19,7 +19,7 @@ interface Progress {
  * One resumable upload: chunks one after the other, of which the last creates the object.
  *
  * Invariants:
- * - After a fault the store is asked how much it has, and only the rest is sent: no byte is lost or doubled.
+ * - After a fault the store's progress is queried, and only the rest is sent: no byte is lost or doubled.
  * - Only the generation that this very session created is ever deleted.
  */
 export class GcsUpload implements UploadSteps<GcsObject | undefined> {
@@ -28,7 +28,7 @@ export class GcsUpload implements UploadSteps<GcsObject | undefined> {
   /** Its address. */
   readonly #session: string;
   #crc = 0;
-  /** Whether the last chunk was sent, so that the object may exist whatever the answer was. */
+  /** Whether the last chunk was sent, so that the object may exist whatever the response was. */
   #finishing = false;
   #stored: GcsObject | undefined;
 
@@ -46,7 +46,7 @@ export class GcsUpload implements UploadSteps<GcsObject | undefined> {
   ): Promise<GcsUpload> {
     const file = requests.newFile(key, signal);
     const metadata = storageClass === undefined ? {} : { storageClass };
-    const session = await requests.ask({ permission: 'storage.objects.create', key, signal }, async () => {
+    const session = await requests.run({ permission: 'storage.objects.create', key, signal }, async () => {
       const [address] = await file.createResumableUpload({ metadata });
       if (!address) throw new Refusal(200, 'no address to send the chunks to');
       // Some emulators, and proxies in front of Google, name only the path.
@@ -61,7 +61,7 @@ export class GcsUpload implements UploadSteps<GcsObject | undefined> {
     this.#finishing = part.last;
     const end = part.offset + part.body.length;
     try {
-      await this.#ask(signal, async (attempt) => {
+      await this.#run(signal, async (attempt) => {
         let progress: Progress = attempt === 1 ? { saved: part.offset } : await this.#askProgress(signal);
         while (!progress.object && (progress.saved < end || part.last)) {
           progress = await this.#put(part, progress.saved, signal);
@@ -80,7 +80,7 @@ export class GcsUpload implements UploadSteps<GcsObject | undefined> {
   }
 
   /** Compares what the store computed of the whole object with what was sent. */
-  prove(made: GcsObject | undefined, sent: number): Promise<string> {
+  verify(made: GcsObject | undefined, sent: number): Promise<string> {
     const expected = encodeCrc(this.#crc);
     const { size = 'unknown', crc32c: actual = 'unknown' } = made ?? {};
     if (Number(size) === sent && actual === expected) {
@@ -95,7 +95,7 @@ export class GcsUpload implements UploadSteps<GcsObject | undefined> {
     const stored = this.#stored ?? (this.#finishing ? await this.#findStored(signal) : undefined);
     if (!stored) {
       const validateStatus = (status: number): boolean => ENDED.includes(status);
-      await this.#ask(signal, () =>
+      await this.#run(signal, () =>
         this.#requests.send({ method: 'DELETE', url: this.#session, validateStatus }, signal),
       );
       return;
@@ -104,7 +104,7 @@ export class GcsUpload implements UploadSteps<GcsObject | undefined> {
     const file = this.#requests.bucket(signal).file(this.#key, { preconditionOpts });
     const purpose = { permission: 'storage.objects.delete', key: this.#key, signal };
     await this.#requests
-      .askUnlessMissing(purpose, () => file.delete())
+      .runUnlessMissing(purpose, () => file.delete())
       .catch((error: unknown) => {
         // Another object is there now.
         if (!isExisting(error)) throw error;
@@ -114,7 +114,7 @@ export class GcsUpload implements UploadSteps<GcsObject | undefined> {
   /** The object if the session has created it; an ended or refused session has not. */
   async #findStored(signal: AbortSignal): Promise<GcsObject | undefined> {
     try {
-      return (await this.#ask(signal, () => this.#askProgress(signal))).object;
+      return (await this.#run(signal, () => this.#askProgress(signal))).object;
     } catch (error) {
       if ((statusOf(error) ?? 500) < 500) return undefined;
       throw error;
@@ -148,13 +148,13 @@ export class GcsUpload implements UploadSteps<GcsObject | undefined> {
   async #exchange(headers: Record<string, string>, signal: AbortSignal, body?: Buffer): Promise<Progress> {
     const validateStatus = (status: number): boolean => [200, 201, INCOMPLETE].includes(status);
     const request = { method: 'PUT', url: this.#session, headers, body: body ?? null, validateStatus };
-    const answer = await this.#requests.send<GcsObject>(request, signal);
-    if (answer.status !== INCOMPLETE) return { saved: Number(answer.data.size), object: answer.data };
-    const last = /^bytes=0-(\d+)$/.exec(answer.headers.get('range') ?? '')?.[1];
+    const response = await this.#requests.send<GcsObject>(request, signal);
+    if (response.status !== INCOMPLETE) return { saved: Number(response.data.size), object: response.data };
+    const last = /^bytes=0-(\d+)$/.exec(response.headers.get('range') ?? '')?.[1];
     return { saved: last === undefined ? 0 : Number(last) + 1 };
   }
 
-  #ask<T>(signal: AbortSignal, send: (attempt: number) => Promise<T>): Promise<T> {
-    return this.#requests.ask({ permission: 'storage.objects.create', key: this.#key, signal }, send);
+  #run<T>(signal: AbortSignal, send: (attempt: number) => Promise<T>): Promise<T> {
+    return this.#requests.run({ permission: 'storage.objects.create', key: this.#key, signal }, send);
   }
 }

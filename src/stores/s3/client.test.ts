@@ -5,7 +5,7 @@ import { S3Requests } from './client.ts';
 
 const signal = new AbortController().signal;
 
-/** Requests that the store answers with this error. */
+/** Requests that the store refuses with this error. */
 function refusedWith(error: object): S3Requests {
   const credentials = { accessKeyId: 'one', secretAccessKey: 'two' };
   const requests = new S3Requests(parseTarget({ bucket: 'backups' }), contextFor(credentials));
@@ -18,8 +18,8 @@ test.each([
     'names a region of its own',
     { name: 'NotFound', $response: { headers: { 'x-amz-bucket-region': 'garage' } } },
   ],
-  ['labels its answer as a web page', { name: 'WebPage' }],
-])('an object does not exist if the store says so, even if it %s', async (_what, error) => {
+  ['labels its response as a web page', { name: 'WebPage' }],
+])('an object does not exist if the status is 404, even if it %s', async (_what, error) => {
   const requests = refusedWith({ ...error, $metadata: { httpStatusCode: 404 } });
   await expect(requests.find('one.snap', signal)).resolves.toBeUndefined();
 });

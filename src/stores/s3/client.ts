@@ -68,22 +68,22 @@ export class S3Requests extends Requests {
   ): Promise<HeadObjectCommandOutput | undefined> {
     const command = { Bucket: this.bucket, Key: key, ...more };
     try {
-      return await this.ask({ permission: 's3:GetObject', key, signal }, () =>
+      return await this.run({ permission: 's3:GetObject', key, signal }, () =>
         this.client.send(new HeadObjectCommand(command), { abortSignal: signal }),
       );
     } catch (error) {
-      // Whatever else such an answer says: it has no body, and stores differ in its headers.
+      // Only the status counts: it has no body, and stores differ in its headers.
       if (statusOf(error) === 404) return undefined;
       throw error;
     }
   }
 
-  /** {@link find} with the checksums of the object, unless the store refuses to be asked for them. */
+  /** {@link find} with the checksums of the object, unless the store refuses that header. */
   async findWithChecksums(key: string, signal: AbortSignal): Promise<HeadObjectCommandOutput | undefined> {
     try {
       return await this.find(key, signal, { ChecksumMode: 'ENABLED' });
     } catch (error) {
-      // The answer to HEAD has no body that could name the header as the cause.
+      // The response to HEAD has no body that could name the header as the cause.
       if (statusOf(error) !== 400 && statusOf(error) !== 501) throw error;
       return this.find(key, signal);
     }
@@ -113,7 +113,7 @@ export class S3Requests extends Requests {
     try {
       if ((await this.find(key, signal)) === undefined) return;
     } catch (error) {
-      // No permission to read, or a refused login: the answer to the write names the reason, which HEAD cannot.
+      // No permission to read, or a refused login: the response to the write names the reason, which HEAD cannot.
       if (statusOf(error) === 403) return;
       throw error;
     }
@@ -122,15 +122,15 @@ export class S3Requests extends Requests {
   }
 
   /**
-   * Makes an object where there is none, even if answers get lost on the way: the store may have made the object
+   * Makes an object where there is none, even if responses get lost on the way: the store may have made the object
    * nevertheless, and would then refuse every further attempt.
    *
-   * A store that does not implement the condition is asked without it. Then only {@link refuseExisting} protects an object
+   * A store that does not implement the condition gets the request without it. Then only {@link refuseExisting} protects an object
    * with the same key.
    */
   async make<T>(purpose: Purpose, { send, findMade }: Making<T>): Promise<T> {
     let condition: { IfNoneMatch?: '*' } = { IfNoneMatch: '*' };
-    let answerLost = false;
+    let responseLost = false;
     const sendOnce = async (): Promise<T> => {
       try {
         return await send(condition);
@@ -140,12 +140,12 @@ export class S3Requests extends Requests {
         return send(condition);
       }
     };
-    return this.ask(purpose, async () => {
+    return this.run(purpose, async () => {
       try {
         return await sendOnce();
       } catch (error) {
-        answerLost ||= (statusOf(error) ?? 500) >= 500;
-        const made = answerLost ? await findMade().catch(() => undefined) : undefined;
+        responseLost ||= (statusOf(error) ?? 500) >= 500;
+        const made = responseLost ? await findMade().catch(() => undefined) : undefined;
         if (made === undefined) throw error;
         return made;
       }
@@ -178,7 +178,7 @@ const tryOnce: Plugin = {
   },
 };
 
-/** Adds what the target says about new objects, and about who pays, to the requests. */
+/** Adds the target's options for new objects and for billing to the requests. */
 function addTargetOptions(target: Target): Plugin {
   const { storageClass: StorageClass, requesterPays } = target;
   const forAll = requesterPays ? { RequestPayer: 'requester' } : {};
@@ -229,8 +229,8 @@ const signPartsWithoutContent: Plugin = {
 };
 
 /**
- * Refuses web pages. A console or a proxy can answer any request with status 200 and a page, which the SDK would read
- * as an empty list or an accepted part. Google labels its answers to uploads as pages too, but they are empty.
+ * Refuses web pages. A console or a proxy can respond to any request with status 200 and a page, which the SDK would read
+ * as an empty list or an accepted part. Google labels its responses to uploads as pages too, but they are empty.
  */
 const refuseWebPages: Plugin = {
   applyToStack: (stack) => {

@@ -55,7 +55,7 @@ async function providerFor(identity: Identity): Promise<CredentialsProvider> {
   return (await import('./ambient.ts')).providerFor(identity);
 }
 
-/** The provider, with errors that say that the login failed, not a request to the store. */
+/** The provider, with errors that report that the login failed, not a request to the store. */
 function explained(identity: Identity): CredentialsProvider {
   let chosen: Promise<CredentialsProvider> | undefined;
   return async (options) => {
@@ -68,7 +68,7 @@ function explained(identity: Identity): CredentialsProvider {
       throw (
         connectionFailure(error, "AWS's token service", identity.transport.proxies) ??
         new LoginFailure(`no AWS credentials: ${messageOf(error)}`, {
-          retryable: mayPass(error),
+          retryable: isRetryable(error),
           hint: hintFor(identity, error),
           cause: error,
         })
@@ -84,9 +84,9 @@ function hintFor({ assumeRole }: Identity, error: unknown): string {
   return `Allow sts:AssumeRole on ${assumeRole.roleArn}, and name the calling identity and the externalId in its trust policy.`;
 }
 
-function mayPass(error: unknown): boolean {
+function isRetryable(error: unknown): boolean {
   const status = statusOf(error);
   if (status !== undefined) return isRetryableStatus(status);
-  // The SDK says this both for an agent that is not listening yet and where there is none.
+  // The SDK reports this both for an agent that is not listening yet and where there is none.
   return messageOf(error).startsWith('Could not load credentials from any providers');
 }

@@ -7,8 +7,8 @@ const about = { permission: 's3:GetObject', subject: 's3://b/one.snap', location
 const explain = (error: Error, subject: Subject = about): Failure =>
   storeFailure(error, s3Dialect('us-east-1'), subject);
 
-/** An answer of the store as the SDK tells it. The clock of that store is far behind ours, which is not why it says no. */
-function answer(httpStatusCode: number, name: string, message = ''): Error {
+/** An error response as the SDK reports it. The store's clock is far behind ours, which is not the cause. */
+function sdkError(httpStatusCode: number, name: string, message = ''): Error {
   const $response = { headers: { date: 'Fri, 18 Dec 2015 02:00:00 GMT' } };
   return Object.assign(new Error(message), { name, $metadata: { httpStatusCode }, $response });
 }
@@ -18,18 +18,18 @@ const NO_KEY =
   'because no identity-based policy allows the kms:Decrypt action';
 
 const denied = (right: string, policy: string): Error =>
-  answer(
+  sdkError(
     403,
     'AccessDenied',
     `User: arn:aws:iam::1:user/a is not authorized to perform: ${right} on resource: "arn:aws:s3:::b/one.snap" with an explicit deny in a ${policy}`,
   );
 
 test.each([
-  [answer(404, 'NoSuchKey'), 'object-missing', 'there is no such object'],
-  [answer(403, 'InvalidObjectState'), 'object-archived', 'the object is in an archive tier'],
-  [answer(403, 'AccessDenied', 'Access Denied'), 'store-forbidden', 'access denied (s3:GetObject)'],
-  [answer(403, 'Unknown', 'UnknownError'), 'store-forbidden', 'access denied (s3:GetObject)'],
-  [answer(403, 'AccessDenied', NO_KEY), 'store-forbidden', 'access denied (kms:Decrypt)'],
+  [sdkError(404, 'NoSuchKey'), 'object-missing', 'there is no such object'],
+  [sdkError(403, 'InvalidObjectState'), 'object-archived', 'the object is in an archive tier'],
+  [sdkError(403, 'AccessDenied', 'Access Denied'), 'store-forbidden', 'access denied (s3:GetObject)'],
+  [sdkError(403, 'Unknown', 'UnknownError'), 'store-forbidden', 'access denied (s3:GetObject)'],
+  [sdkError(403, 'AccessDenied', NO_KEY), 'store-forbidden', 'access denied (kms:Decrypt)'],
   [
     denied('s3:PutObject', 'resource-based policy'),
     'store-forbidden',
@@ -40,14 +40,18 @@ test.each([
     'store-forbidden',
     'a service control policy denies access (s3:GetObject)',
   ],
-  [answer(403, 'QuotaExceeded', 'full'), 'store-forbidden', 'responded with status 403: QuotaExceeded: full'],
+  [
+    sdkError(403, 'QuotaExceeded', 'full'),
+    'store-forbidden',
+    'responded with status 403: QuotaExceeded: full',
+  ],
 ])('%s is explained', (error, code, description) => {
   const failure = explain(error);
   expect(failure.code).toBe(code);
   expect(failure.message).toBe(`s3://b/one.snap: ${description}`);
 });
 
-test.each([denied('s3:PutObject', 'resource-based policy'), answer(403, 'AccessDenied', 'Access Denied')])(
+test.each([denied('s3:PutObject', 'resource-based policy'), sdkError(403, 'AccessDenied', 'Access Denied')])(
   'a refused write names the encryption that policies can require: %s',
   (error) => {
     const { hint } = explain(error, { ...about, permission: 's3:PutObject' });
@@ -63,7 +67,7 @@ const listing = {
 const unresolved = (hostname: string): Error =>
   Object.assign(new Error(`getaddrinfo ENOTFOUND ${hostname}`), { code: 'ENOTFOUND', hostname });
 
-test('a bucket in the host name of a store that has none such is told from a wrong address', () => {
+test('distinguishes unsupported virtual-hosted addressing from a wrong endpoint', () => {
   expect(explain(unresolved('backups.minio.test'), listing)).toMatchObject({
     code: 'store-unreachable',
     message: 's3://backups: the host name backups.minio.test does not resolve',
@@ -74,7 +78,7 @@ test('a bucket in the host name of a store that has none such is told from a wro
   });
 });
 
-test('a name server that does not answer says nothing about the bucket in a host name', () => {
+test('does not blame the bucket in a host name for a DNS timeout', () => {
   const silent = Object.assign(unresolved('backups.minio.test'), { code: 'EAI_AGAIN' });
   expect(explain(silent, listing)).toMatchObject({
     message: expect.stringContaining('the name server does not respond'),
@@ -82,18 +86,20 @@ test('a name server that does not answer says nothing about the bucket in a host
   });
 });
 
-test('a list that the store takes for an object comes of an endpoint with the bucket in it', () => {
-  expect(explain(answer(404, 'NoSuchKey'), listing)).toMatchObject({
+test('blames the endpoint if the store treats a list as a request for an object', () => {
+  expect(explain(sdkError(404, 'NoSuchKey'), listing)).toMatchObject({
     code: 'config',
     hint: expect.stringContaining('Remove the bucket from target.endpoint'),
   });
 });
 
-test('a refusal without words of a name with capitals is about that name', () => {
+test('blames a bucket name with capitals for a 400 without a message', () => {
   const ofHead = { ...listing, permission: 's3:GetObject', subject: 's3://OpenBao/a.snap' };
-  expect(explain(answer(400, 'Unknown'), ofHead)).toMatchObject({
+  expect(explain(sdkError(400, 'Unknown'), ofHead)).toMatchObject({
     code: 'config',
     message: 's3://OpenBao/a.snap: target.bucket is not a valid bucket name',
   });
-  expect(explain(answer(400, 'Unknown'), { ...ofHead, subject: listing.subject }).code).toBe('store-failed');
+  expect(explain(sdkError(400, 'Unknown'), { ...ofHead, subject: listing.subject }).code).toBe(
+    'store-failed',
+  );
 });

@@ -60,7 +60,7 @@ const NAMES: Dialect['names'] = {
   },
   PreconditionFailed: MEANINGS.objectExists,
   NoSuchKey: MEANINGS.objectMissing,
-  // The answer to HEAD, whose body cannot say more.
+  // The response to HEAD, which has no body.
   NotFound: MEANINGS.objectMissing,
   NoSuchUpload: UploadLost,
   InvalidObjectState: {
@@ -81,8 +81,8 @@ const NAMES: Dialect['names'] = {
   XAmzContentChecksumMismatch: MEANINGS.damaged,
 };
 
-/** The third and fourth say that another write of the key is in progress. */
-const PASSING: ReadonlySet<string> = new Set([
+/** The third and fourth mean that another write of the key is in progress. */
+const RETRYABLE: ReadonlySet<string> = new Set([
   'RequestTimeout',
   'SlowDown',
   'ConditionalRequestConflict',
@@ -97,15 +97,15 @@ const PASSING: ReadonlySet<string> = new Set([
  */
 export function s3Dialect(region: string): Dialect {
   return {
-    responseIn: answerIn,
+    responseIn,
     names: NAMES,
-    retryableNames: PASSING,
+    retryableNames: RETRYABLE,
     special: (error, about) =>
       misnamedBucket(error, about) ?? wrongRegion(error as SdkError, region) ?? refusal(error, about),
   };
 }
 
-function answerIn(error: unknown): ErrorResponse | undefined {
+function responseIn(error: unknown): ErrorResponse | undefined {
   const { name, $metadata, $response } = error as SdkError;
   const status = $metadata?.httpStatusCode;
   if (status === undefined) return undefined;
@@ -113,7 +113,7 @@ function answerIn(error: unknown): ErrorResponse | undefined {
   return { status, name, message: messageOf(error), body };
 }
 
-/** The HTTP status of the answer that an error, or the failure made of it, is about; undefined if there was none. */
+/** The HTTP status of the response that an error, or the failure made of it, is about; undefined if there was none. */
 export function statusOf(error: unknown): number | undefined {
   return errorIn(error).$metadata?.httpStatusCode;
 }
@@ -160,19 +160,19 @@ const ENCRYPTION =
 
 /**
  * AWS names the missing permission, which can be one for the key of an encrypted bucket, or the kind of policy that denies
- * the request. An answer to HEAD names nothing.
+ * the request. A response to HEAD names nothing.
  */
-function refusal(error: unknown, { permission: asked = '' }: Subject): Meaning | undefined {
+function refusal(error: unknown, { permission: requested = '' }: Subject): Meaning | undefined {
   const { name = '' } = error as SdkError;
   if (statusOf(error) !== 403 || !['AccessDenied', 'Unknown'].includes(name)) return undefined;
-  const words = messageOf(error);
-  const permission = /not authorized to perform: (\S+)/.exec(words)?.[1] ?? asked;
-  const denied = deniedByPolicy(words, permission) ?? accessDenied(permission);
+  const message = messageOf(error);
+  const permission = /not authorized to perform: (\S+)/.exec(message)?.[1] ?? requested;
+  const denied = deniedByPolicy(message, permission) ?? accessDenied(permission);
   return permission === 's3:PutObject' ? { ...denied, hint: `${denied.hint} ${ENCRYPTION}` } : denied;
 }
 
-function deniedByPolicy(words: string, permission: string): Required<Meaning> | undefined {
-  const policy = /explicit deny in (an? [\w -]+)/.exec(words)?.[1]?.trim();
+function deniedByPolicy(message: string, permission: string): Required<Meaning> | undefined {
+  const policy = /explicit deny in (an? [\w -]+)/.exec(message)?.[1]?.trim();
   if (policy === undefined) return undefined;
   const isBucket = policy === 'a resource-based policy' && permission.startsWith('s3:');
   return {
@@ -198,7 +198,7 @@ function misnamedBucket(error: unknown, about: Subject): Meaning | undefined {
       hint: `Remove the bucket from target.endpoint, which seems to contain it (${about.location}).`,
     };
   }
-  // The answer to HEAD has no words.
+  // The response to HEAD has no message.
   if (name === 'Unknown' && statusOf(error) === 400 && !USUAL_NAME.test(bucket)) {
     return { ...MEANINGS.badName, hint: 'Most stores accept lowercase letters, digits, dots and hyphens.' };
   }
@@ -206,9 +206,9 @@ function misnamedBucket(error: unknown, about: Subject): Meaning | undefined {
 }
 
 function bucketInHost(error: unknown, bucket: string, location: string): Meaning | undefined {
-  const { host, retryable: mayPass } = networkProblem(error) ?? {};
-  // AWS has buckets in host names that resolve. A name server that does not answer says nothing about the name.
-  if (mayPass || !host?.startsWith(`${bucket}.`) || !location.includes(' at ')) return undefined;
+  const { host, retryable } = networkProblem(error) ?? {};
+  // AWS has buckets in host names that resolve. A DNS timeout does not mean that the name is wrong.
+  if (retryable || !host?.startsWith(`${bucket}.`) || !location.includes(' at ')) return undefined;
   return {
     code: 'store-unreachable',
     description: `the host name ${host} does not resolve`,

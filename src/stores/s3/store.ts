@@ -100,7 +100,7 @@ export class S3Store implements ObjectStore {
     } catch (error) {
       if (statusOf(error) !== 403) throw error;
     }
-    // AWS answers 403 instead of 404 to those who may not list the whole bucket. A list has the key before longer ones.
+    // AWS responds with 403 instead of 404 without permission to list the whole bucket. A list has the key before longer ones.
     for await (const first of this.list(key, signal)) return first.key === key ? first : undefined;
     return undefined;
   }
@@ -114,7 +114,7 @@ export class S3Store implements ObjectStore {
         new GetObjectCommand({ Bucket: this.#requests.bucket, Key: key, ...range }),
         { abortSignal: signal },
       );
-    const first = await this.#requests.ask(purpose, () => get());
+    const first = await this.#requests.run(purpose, () => get());
     const bytes = first.ContentLength ?? 0;
     const chunks = this.#requests.resume(first.Body as Readable, {
       ...purpose,
@@ -130,7 +130,7 @@ export class S3Store implements ObjectStore {
     const query = { Bucket: this.#requests.bucket, Prefix: prefix };
     let ContinuationToken: string | undefined;
     do {
-      const page: ListObjectsV2CommandOutput = await this.#requests.ask(
+      const page: ListObjectsV2CommandOutput = await this.#requests.run(
         { permission: 's3:ListBucket', signal },
         () =>
           this.#requests.client.send(new ListObjectsV2Command({ ...query, ContinuationToken }), {
@@ -144,7 +144,7 @@ export class S3Store implements ObjectStore {
 
   async delete(key: string, signal: AbortSignal): Promise<void> {
     const command = { Bucket: this.#requests.bucket, Key: key };
-    await this.#requests.ask({ permission: 's3:DeleteObject', key, signal }, () =>
+    await this.#requests.run({ permission: 's3:DeleteObject', key, signal }, () =>
       this.#requests.client.send(new DeleteObjectCommand(command), { abortSignal: signal }),
     );
   }
@@ -221,7 +221,7 @@ export class S3Store implements ObjectStore {
   async #firstPartTime(multipart: Multipart, signal: AbortSignal): Promise<Date | undefined> {
     const purpose = { permission: 's3:ListMultipartUploadParts', key: multipart.Key, signal };
     try {
-      const { Parts } = await this.#requests.ask(purpose, () =>
+      const { Parts } = await this.#requests.run(purpose, () =>
         this.#requests.client.send(new ListPartsCommand({ ...multipart, MaxParts: 1 }), {
           abortSignal: signal,
         }),
@@ -244,7 +244,7 @@ export class S3Store implements ObjectStore {
     let next: { KeyMarker?: string | undefined; UploadIdMarker?: string | undefined } | undefined = {};
     while (next) {
       const query = { Bucket: this.#requests.bucket, Prefix: prefix, ...next };
-      const page: ListMultipartUploadsCommandOutput = await this.#requests.ask(
+      const page: ListMultipartUploadsCommandOutput = await this.#requests.run(
         { permission: 's3:ListBucketMultipartUploads', signal },
         () => this.#requests.client.send(new ListMultipartUploadsCommand(query), { abortSignal: signal }),
       );

@@ -30,31 +30,31 @@ export interface S3UploadOptions {
   /** For what is done with the object once it exists. */
   readonly store: ObjectStore;
   readonly key: string;
-  /** The best checksum to ask the store for. */
+  /** The best checksum to request. */
   readonly best: 'CRC32' | 'MD5';
   readonly signal: AbortSignal;
 }
 
-/** Writes an object as a multipart upload, and proves what the store made of it. */
+/** Writes an object as a multipart upload, and verifies the result. */
 export class S3Upload implements UploadSteps<StoredChecksums> {
   readonly #requests: S3Requests;
   readonly #store: ObjectStore;
   readonly #key: string;
   readonly #multipart: Multipart;
-  /** The best proof that this store can give. */
-  readonly #proof: Proof;
+  /** The best verification that this store supports. */
+  readonly #verifier: Verifier;
   readonly #parts: CompletedPart[] = [];
   /** The encryption that the store reported for the latest part. */
   #partEncryption: Encryption = {};
   /** `completing`: the object may exist or not. `made`: it exists. */
   #state: 'sending' | 'completing' | 'made' = 'sending';
 
-  private constructor({ requests, store, key }: S3UploadOptions, multipart: Multipart, proof: Proof) {
+  private constructor({ requests, store, key }: S3UploadOptions, multipart: Multipart, verifier: Verifier) {
     this.#requests = requests;
     this.#store = store;
     this.#key = key;
     this.#multipart = multipart;
-    this.#proof = proof;
+    this.#verifier = verifier;
   }
 
   /** Begins an upload, with the checksum of the whole object if that is wanted and the store knows it. */
@@ -65,10 +65,10 @@ export class S3Upload implements UploadSteps<StoredChecksums> {
   }
 
   async send({ number, body }: Part, signal: AbortSignal): Promise<void> {
-    const checksum = this.#proof.add(body);
+    const checksum = this.#verifier.add(body);
     const command = { ...this.#multipart, ...checksum, PartNumber: number, ContentLength: body.length };
     const { client } = this.#requests;
-    const { ETag, ChecksumCRC32, ServerSideEncryption, SSEKMSKeyId } = await this.#requests.ask(
+    const { ETag, ChecksumCRC32, ServerSideEncryption, SSEKMSKeyId } = await this.#requests.run(
       this.#purpose(signal),
       () =>
         client.send(new UploadPartCommand({ ...command, Body: this.#requests.bodyOf(body) }), {
@@ -83,7 +83,7 @@ export class S3Upload implements UploadSteps<StoredChecksums> {
     await this.#requests.refuseExisting(this.#key, signal);
     this.#state = 'completing';
     const MultipartUpload = { Parts: this.#parts };
-    const command = { ...this.#multipart, ...this.#proof.expected(bytes), MultipartUpload };
+    const command = { ...this.#multipart, ...this.#verifier.expected(bytes), MultipartUpload };
     const made = await this.#requests.make<StoredChecksums>(this.#purpose(signal), {
       send: (condition) =>
         this.#requests.client.send(new CompleteMultipartUploadCommand({ ...command, ...condition }), {
@@ -95,16 +95,16 @@ export class S3Upload implements UploadSteps<StoredChecksums> {
     return made;
   }
 
-  async prove(made: StoredChecksums, sent: number, signal: AbortSignal): Promise<string> {
+  async verify(made: StoredChecksums, sent: number, signal: AbortSignal): Promise<string> {
     await this.#requests.verifyEncryption(this.#key, [this.#partEncryption, made], signal);
-    if (this.#proof.confirmedBy(made)) return this.#proof.means;
+    if (this.#verifier.confirmedBy(made)) return this.#verifier.method;
     // Ceph 16 completes an upload with an empty ETag, but has it in HEAD.
     const lacksETag = !made.ETag?.replaceAll('"', '');
-    if (lacksETag && (await this.#findMade(signal).catch(ignoreForbidden))) return this.#proof.means;
+    if (lacksETag && (await this.#findMade(signal).catch(ignoreForbidden))) return this.#verifier.method;
     const { bytes, chunks } = await this.#store.read(this.#key, signal);
     let sum = 0;
     for await (const chunk of chunks) sum = crc32(chunk, sum);
-    if (bytes === sent && encodeCrc(sum) === this.#proof.crc32) return 'crc32 of the object, read back';
+    if (bytes === sent && encodeCrc(sum) === this.#verifier.crc32) return 'crc32 of the object, read back';
     const uri = this.#requests.uriOf(this.#key);
     throw new Failure('store-unproven', `${uri}: the stored bytes differ from those that were sent`);
   }
@@ -138,10 +138,10 @@ export class S3Upload implements UploadSteps<StoredChecksums> {
     if (await this.#findMade(signal)) await this.#store.delete(this.#key, signal);
   }
 
-  /** What the store says of the object, if it exists as this upload makes it. */
+  /** The checksums of the object, if it exists as this upload makes it. */
   async #findMade(signal: AbortSignal): Promise<StoredChecksums | undefined> {
     const found = await this.#requests.findWithChecksums(this.#key, signal);
-    return found && this.#proof.confirmedBy(found) ? found : undefined;
+    return found && this.#verifier.confirmedBy(found) ? found : undefined;
   }
 
   #purpose(signal: AbortSignal): { permission: string; key: string; signal: AbortSignal } {
@@ -155,21 +155,21 @@ async function beginMultipart(
   { requests, key, signal }: S3UploadOptions,
   checksum: { readonly ChecksumAlgorithm?: 'CRC32'; readonly ChecksumType?: 'FULL_OBJECT' } = {},
 ): Promise<Multipart & WithChecksum> {
-  const place = { Bucket: requests.bucket, Key: key };
-  const { UploadId, ChecksumType, Key } = await requests.ask(
+  const object = { Bucket: requests.bucket, Key: key };
+  const { UploadId, ChecksumType, Key } = await requests.run(
     { permission: 's3:PutObject', key, signal },
     () =>
-      requests.client.send(new CreateMultipartUploadCommand({ ...place, ...checksum }), {
+      requests.client.send(new CreateMultipartUploadCommand({ ...object, ...checksum }), {
         abortSignal: signal,
       }),
   );
   if (Key === `${requests.bucket}/${key}`) {
-    await abortMultipart(requests, { ...place, UploadId }, signal).catch(() => signal.throwIfAborted());
+    await abortMultipart(requests, { ...object, UploadId }, signal).catch(() => signal.throwIfAborted());
     throw new Failure('config', `${requests.uriOf(key)}: the store would write it as ${Key}`, {
       hint: `Remove the bucket from target.endpoint, which seems to contain it (${requests.location}).`,
     });
   }
-  if (UploadId) return { ...place, UploadId, ChecksumType };
+  if (UploadId) return { ...object, UploadId, ChecksumType };
   throw new Failure(
     'store-failed',
     `${requests.uriOf(key)}: the store began an upload without giving its id`,
@@ -202,7 +202,7 @@ export async function abortMultipart(
 ): Promise<boolean> {
   const purpose = { permission: 's3:AbortMultipartUpload', key: multipart.Key, signal };
   try {
-    await requests.ask(purpose, () =>
+    await requests.run(purpose, () =>
       requests.client.send(new AbortMultipartUploadCommand(multipart), { abortSignal: signal }),
     );
     return true;
@@ -212,7 +212,7 @@ export async function abortMultipart(
   }
 }
 
-/** What a store says of an object that it has. */
+/** The checksums that a store reports for an object. */
 interface StoredChecksums extends Encryption {
   readonly ChecksumCRC32?: string | undefined;
   readonly ETag?: string | undefined;
@@ -224,10 +224,10 @@ type ExpectedObject = Pick<
   'ChecksumCRC32' | 'ChecksumType' | 'MpuObjectSize'
 >;
 
-/** Compares what was sent with what the store says that it has. */
-interface Proof {
-  /** The means, for people. */
-  readonly means: string;
+/** Compares what was sent with the checksums that the store reports. */
+interface Verifier {
+  /** The method, for reports. */
+  readonly method: string;
   /** The CRC-32 of all parts so far. */
   readonly crc32: string;
   /** Adds the next part, in order, and gives the checksum that is sent with it for the store to compare. */
@@ -238,8 +238,8 @@ interface Proof {
 }
 
 /** The store computes the CRC-32 of the whole object itself. */
-class WholeCrc32 implements Proof {
-  readonly means = 'crc32 of the whole object, checked by the store before it became visible';
+class WholeCrc32 implements Verifier {
+  readonly method = 'crc32 of the whole object, checked by the store before it became visible';
   #value = 0;
 
   get crc32(): string {
@@ -262,8 +262,8 @@ class WholeCrc32 implements Proof {
 }
 
 /** For stores that know nothing newer: the MD5 of every part, and the ETag that S3 makes of all of them. */
-class PartMd5 implements Proof {
-  readonly means = 'md5 of every part, checked by the store, and the ETag that it made of them';
+class PartMd5 implements Verifier {
+  readonly method = 'md5 of every part, checked by the store, and the ETag that it made of them';
   readonly #whole = new WholeCrc32();
   readonly #digests: Buffer[] = [];
 

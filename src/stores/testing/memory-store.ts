@@ -6,7 +6,7 @@ export class MemoryStore implements ObjectStore {
   readonly provider = 'file';
   readonly location = 'memory';
   readonly parallel = { parts: 1 };
-  /** When uploads were begun that nobody ended, by their keys. */
+  /** The start times of unfinished uploads, by their keys. */
   readonly uploads = new Map<string, Date>();
   readonly #objects = new Map<string, { readonly body: Buffer; readonly modified: Date }>();
 
