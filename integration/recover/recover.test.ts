@@ -112,7 +112,7 @@ let sandbox: ExecutorContainer;
 let rig: ExecutorHarness;
 let admin: string;
 /** A server into which the backup was restored. It serves all cases, where each run of the executor would start its own. */
-let copy: UnsealedSandbox;
+let restored: UnsealedSandbox;
 const stored = new Map<Case, string>();
 
 function urlOf({ namespace, mount, name }: Omit<Case, 'json'>, section = 'data/'): string {
@@ -188,7 +188,7 @@ beforeAll(async () => {
     .run(['restore', report?.backup?.key ?? ''], { token: await fresh.adminToken() });
   expect(restore).toMatchObject({ exitCode: 0 });
   liveNode = connect(live);
-  copy = { node: connect(fresh), token: admin, time: new Date(), signal };
+  restored = { node: connect(fresh), token: admin, time: new Date(), signal };
 });
 
 function executor(
@@ -198,7 +198,7 @@ function executor(
 ): ReturnType<typeof runRecover> {
   const backups = [{ manifest: { key: 'the-backup', started: new Date() } as BackupManifest, skipped: [] }];
   return runRecover({ argument, options, env }, (path) =>
-    searchSecret({ backups, withSandbox: (_manifest, read) => read(copy), log: () => undefined }, path),
+    searchSecret({ backups, withSandbox: (_manifest, read) => read(restored), log: () => undefined }, path),
   );
 }
 
@@ -244,8 +244,8 @@ test('compare names edits of the policy default, mounts that were enabled again,
   await live.write('sys/mounts/again', { type: 'kv' });
   await live.write('v1/C%23', { changed: true });
   const { parts, skipped, unreadable } = compareContents(
-    await contentsOf(copy),
-    await contentsOf({ ...copy, node: liveNode }),
+    await contentsOf(restored),
+    await contentsOf({ ...restored, node: liveNode }),
   );
   const changed = (name: string): object => ({ added: [], removed: [], changed: [name] });
   expect(parts).toMatchObject({

@@ -4,7 +4,6 @@ import { shellWord } from '../../base/shell.ts';
 import { acceptCommand } from '../../model/backup/history.ts';
 import { partsOf } from '../../model/backup/login.ts';
 import type { Member } from '../../model/members.ts';
-import { namesOf } from '../../model/names.ts';
 import { missingSealKey } from '../../model/seal-keys.ts';
 import { PATHS, UNSEAL_KEY_FILE } from '../../model/server-pod.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
@@ -50,11 +49,9 @@ export function sealKeyProblem(state: ClusterState): string | undefined {
 
 /** The condition `Stalled`, if the Secret of the seal key causes it. */
 export function stalledByKey(state: ClusterState): Condition | undefined {
+  if (unusableSealSecret(state) === undefined) return undefined;
   const { conditions = [] } = state.cluster.status ?? {};
-  const stalled = conditions.find(({ type, reason }) => type === 'Stalled' && reason === 'NeedsAttention');
-  // The field covers only a missing key, and older operators do not set it. Otherwise the name of the Secret identifies the cause.
-  const namesSecret = stalled?.message.includes(namesOf(state.cluster).unsealKey) === true;
-  return namesSecret || unusableSealSecret(state) !== undefined ? stalled : undefined;
+  return conditions.find(({ type, reason }) => type === 'Stalled' && reason === 'NeedsAttention');
 }
 
 function unusableSealSecret({ cluster }: ClusterState): UnusableSecret | undefined {

@@ -36,7 +36,7 @@ test.each(FORMS)('%s', (text, secret) => {
 
 test.each([
   'default/bao/20261218T030000.123Z-scheduled-1a2b3c4d.snap is proven (12.3 MB)',
-  'https://bao-0.bao-internal.default.svc:8200: no answer',
+  'https://bao-0.bao-internal.default.svc:8200: no response',
   'spec.backup.tokenSecretRef: the Secret token does not exist',
   'the token: it has expired',
   'sha256:4f7a1c0b9d8e7f6a5b4c3d2e1f0a9b8c7d6e5f4a3b2c1d0e9f8a7b6c5d4e3f2a',
@@ -75,7 +75,7 @@ describe('a manifest', () => {
   redactor.learn([manifest, volume]);
   const SECRETS = ['first-one', 'quoted', 'hello from', 'telemetry-one', 'variable-one'];
 
-  test('loses its secrets, and stays JSON with all else', () => {
+  test('loses only its secrets, and stays valid JSON', () => {
     const text = redactor.json(manifest);
     for (const secret of SECRETS) expect(text).not.toContain(secret);
     expect(JSON.parse(text)).toMatchObject({
@@ -93,7 +93,7 @@ describe('a manifest', () => {
     expect(JSON.parse(redactor.json(spec))).toEqual(spec);
   });
 
-  test('tells which texts are secrets elsewhere, however they are written there', () => {
+  test('teaches the redactor its secrets, in all their encodings', () => {
     const log = [
       'refused quoted"word',
       String.raw`sent "quoted\"word"`,

@@ -59,7 +59,7 @@ function sealIn({ seal, namespace }: Card): (string | undefined)[] {
   const id = keyId === undefined ? '' : `, key ID ${keyId}`;
   if (type === undefined) {
     return [
-      `run by others${id}. Keep a copy of the stanza "seal" of their configuration, and access to its key.`,
+      `external${id}. Keep a copy of the stanza "seal" of the servers' configuration, and access to its key.`,
     ];
   }
   if (type !== 'static') {

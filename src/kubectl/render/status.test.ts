@@ -203,13 +203,6 @@ test.each([
   ]);
 });
 
-test('a stall that names the Secret of the seal key leads to saving the keys of a member', () => {
-  const stalled = { type: 'Stalled', status: 'True', reason: 'NeedsAttention', message: 'prod-unseal-key' };
-  const sealKeys = { state: 'present', ids: ['0ther000'] } as const;
-  const withoutBackup = withConditions([stalled], undefined, { lastSuccess: undefined });
-  expect(commandsIn('prod', { ...withoutBackup, sealKeys })[0]).toContain('rescued-seal-keys.tar');
-});
-
 test('an uninitialized member is shown as empty, and no restart is suggested', () => {
   const pods = stateOf('sealed').pods.map((pod) => {
     const labels = { ...pod.metadata.labels, 'openbao-initialized': 'false' };
