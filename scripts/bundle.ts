@@ -38,10 +38,14 @@ export async function bundle(): Promise<BundledPackage[]> {
   return packagesIn(metafile);
 }
 
-/** Replaces a folder by the bundles of all programs. */
-export async function bundlePrograms(outdir: string): Promise<Metafile> {
+/**
+ * Replaces a folder by the bundles of all programs.
+ * @param only name of the one program to bundle
+ */
+export async function bundlePrograms(outdir: string, only?: string): Promise<Metafile> {
   const programs = (await readdir(join(ROOT, 'src/main'))).filter(
-    (name) => name.endsWith('.ts') && !name.endsWith('.test.ts'),
+    (name) =>
+      name.endsWith('.ts') && !name.endsWith('.test.ts') && (only === undefined || name === `${only}.ts`),
   );
   const chunks = join(outdir, 'chunks');
   const { metafile, outputFiles } = await build({

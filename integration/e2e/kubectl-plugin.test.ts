@@ -38,7 +38,7 @@ const folder = shared(async () => {
   const path = await mkdtemp(join(tmpdir(), 'plugin-'));
   const plugin = join(path, 'kubectl-openbao');
   const program = join(path, 'programs/kubectl-openbao.mjs');
-  await bundlePrograms(dirname(program));
+  await bundlePrograms(dirname(program), 'kubectl-openbao');
   await writeFile(plugin, `#!/bin/sh\nexec "${process.execPath}" "${program}" "$@"\n`);
   await chmod(plugin, 0o755);
   return { path, [Symbol.asyncDispose]: () => rm(path, { recursive: true }) };

@@ -55,7 +55,7 @@ export class PluginFixture implements AsyncDisposable {
     await mkdir(join(folder, 'tmp'));
     await fixture.write('ca.crt', (await authority()).pem);
     // The bundle starts several times faster than the sources.
-    await bundlePrograms(join(folder, 'programs'));
+    await bundlePrograms(join(folder, 'programs'), 'kubectl-openbao');
     for (const name of SERVERS) {
       const server = await LocalServer.start((...exchange) => fixture.#respond(name, ...exchange), {
         tls: name === 'staging' || name === 'prod',
