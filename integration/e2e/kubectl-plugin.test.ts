@@ -246,6 +246,21 @@ test('restores the latest backup with --yes, and refuses without it when there i
   ).not.toBe('after the backup');
 });
 
+test('after doctor has found the bucket empty, status is not healthy and restore offers no backup', async () => {
+  const { spec } = await bao().until('has a backup', ({ backup }) => backup?.lastSuccess !== undefined);
+  await s3().empty((spec as SpecInput).backup?.target.bucket ?? '');
+  expect(await plugin('doctor')).toMatchObject({
+    code: 25,
+    stdout: expect.stringContaining('has no backup'),
+  });
+  expect((await overview('bao')).state).toBe('needs attention');
+  await untilCondition(space(), 'bao', { type: 'BackupHealthy', status: 'False', reason: 'BackupMissing' });
+  expect(await plugin('restore', '--yes')).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining('had no backup'),
+  });
+});
+
 test('shows the problem of a broken cluster, with the command for it', async () => {
   const backup = await s3().backupFrom(space());
   const target = { ...backup.target, credentialsSecretRef: { name: 'nowhere' } };

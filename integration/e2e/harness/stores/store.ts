@@ -90,6 +90,14 @@ export class StoreInCluster implements StoreServer {
     return this.#inside(bucket, (store) => Array.fromAsync(store.list('', neverAborted)));
   }
 
+  /** Deletes every object in a bucket. */
+  async empty(bucket: string): Promise<void> {
+    const objects = await this.objects(bucket);
+    await this.#inside(bucket, (store) =>
+      Promise.all(objects.map(({ key }) => store.delete(key, neverAborted))),
+    );
+  }
+
   /** Changes one byte in the middle of an object. */
   damage(bucket: string, key: string): Promise<void> {
     return this.#inside(bucket, async (store) => {
