@@ -7,5 +7,7 @@ ca-file: /etc/ssl/certs/openbao-ca.pem
 bucket: openbao-backups
 region: eu-central-1
 cluster: production
+# Unique to these servers. Change it in any copy of this file, such as on a test server.
+origin: production-1
 max-count: 30
 metrics-file: /var/lib/backup-executor/openbao.prom

@@ -1,0 +1,19 @@
+import { readFileSync } from 'node:fs';
+import { expect, test } from '@jest/globals';
+import { parse } from 'yaml';
+import { describeRelease } from './chart.ts';
+
+/** The kinds of change that Artifact Hub accepts, which are the sections of Keep a Changelog. */
+const KINDS = ['added', 'changed', 'deprecated', 'removed', 'fixed', 'security'];
+
+test('the changelog gives Artifact Hub only kinds of change that it accepts', () => {
+  const chart = describeRelease(readFileSync('chart/Chart.yaml', 'utf8'), {
+    sample: readFileSync('docs/samples/quickstart.yaml', 'utf8'),
+    changelog: readFileSync('CHANGELOG.md', 'utf8'),
+    url: undefined,
+  });
+  const { annotations } = parse(chart) as { annotations: Record<string, string> };
+  const changes = parse(annotations['artifacthub.io/changes'] ?? '') as { kind: string }[];
+  expect(changes).not.toHaveLength(0);
+  expect(changes.filter(({ kind }) => !KINDS.includes(kind))).toEqual([]);
+});
