@@ -19,8 +19,13 @@ export function openFor(
 }
 
 /** {@link openFor} with as many retries, but short pauses between them: for faults that a test injects. */
-export const openWithFastRetries: typeof openFor = (target, credentials, timeout = 30_000) =>
-  openStore(parseTarget(target), { credentials, timeout, retryDelay: 20 });
+export function openWithFastRetries(
+  target: TargetInput,
+  credentials: Readonly<Record<string, string>>,
+  timeout = 30_000,
+): Promise<ObjectStore> {
+  return openStore(parseTarget(target), { credentials, timeout, retryDelay: 20 });
+}
 
 /** Writes a whole object in chunks of the size in which a network delivers them. */
 export async function upload(store: ObjectStore, key: string, content: Buffer): Promise<StoredObject> {

@@ -345,8 +345,9 @@ async function keys(store: ObjectStore, prefix = ''): Promise<string[]> {
 /** Writes objects that contain their own key, with the least work that the server allows. */
 async function fastWriter(server: StoreServer, bucket: string): Promise<(key: string) => Promise<void>> {
   if (server instanceof S3Server) {
-    return async (Key) =>
-      void (await server.client.send(new PutObjectCommand({ Bucket: bucket, Key, Body: Key })));
+    return async (Key) => {
+      await server.client.send(new PutObjectCommand({ Bucket: bucket, Key, Body: Key }));
+    };
   }
   if (server instanceof Folder) {
     return async (key) => {

@@ -1,6 +1,6 @@
 import http from 'node:http';
 import https from 'node:https';
-import tls from 'node:tls';
+import type tls from 'node:tls';
 import type { Target } from '../../api/target.ts';
 import { readCertificates } from '../../base/certificates.ts';
 import { trustAlso } from '../../base/network.ts';
