@@ -149,8 +149,8 @@ async function unlessRefused(
     await act();
   } catch (error) {
     signal.throwIfAborted();
-    const isLasting = error instanceof KubeFailure ? !error.mayPass : error instanceof Failure;
-    if (refused === undefined || !isLasting) throw error;
+    const isPermanent = error instanceof KubeFailure ? !error.retryable : error instanceof Failure;
+    if (refused === undefined || !isPermanent) throw error;
     refused(error as Failure);
   }
 }

@@ -13,7 +13,7 @@ test('delays double up to the maximum, with up to 50% jitter', () => {
 });
 
 describe('a request that failed', () => {
-  const refused = (status: number): Fault => ({ status, mayPass: status >= 429, retryAfter: undefined });
+  const refused = (status: number): Fault => ({ status, retryable: status >= 429, retryAfter: undefined });
 
   test('is retried after a transient error, four attempts in total', () => {
     expect(retryDelay({ verb: 'get' }, refused(503), 1)).toBeGreaterThan(0);

@@ -30,15 +30,15 @@ export class KubeFailure extends Failure {
   /** HTTP status; 0 without a response. */
   readonly status: number;
   /** Whether the same request may succeed a little later. */
-  readonly mayPass: boolean;
+  readonly retryable: boolean;
   /** Retry-After in milliseconds. If set, the server has not applied the request. */
   readonly retryAfter: number | undefined;
 
-  private constructor(message: string, is: Pick<KubeFailure, 'reason' | 'status' | 'mayPass'> & Extra) {
+  private constructor(message: string, is: Pick<KubeFailure, 'reason' | 'status' | 'retryable'> & Extra) {
     super(is.status === 0 ? 'kubernetes-unreachable' : 'kubernetes-refused', message, is.details);
     this.reason = is.reason;
     this.status = is.status;
-    this.mayPass = is.mayPass;
+    this.retryable = is.retryable;
     this.retryAfter = is.retryAfter;
   }
 
@@ -48,7 +48,7 @@ export class KubeFailure extends Failure {
     return new KubeFailure(`${doing}: ${status.message ?? reasonOf(status, code)}`, {
       reason: reasonOf(status, code),
       status: code,
-      mayPass: !isInvalidPatch(status) && (code === 429 || code >= 500),
+      retryable: !isInvalidPatch(status) && (code === 429 || code >= 500),
       retryAfter: seconds === undefined ? undefined : seconds * 1_000,
     });
   }
@@ -59,7 +59,7 @@ export class KubeFailure extends Failure {
     return new KubeFailure(`${doing}: ${server.origin}: ${problem?.description ?? messageOf(error)}`, {
       reason: 'Unreachable',
       status: 0,
-      mayPass: problem?.retryable ?? true,
+      retryable: problem?.retryable ?? true,
       retryAfter: undefined,
       details: problem?.hint === undefined ? { cause: error } : { cause: error, hint: problem.hint },
     });

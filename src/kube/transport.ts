@@ -143,11 +143,11 @@ function statusIn(body: string, retryAfter: string | undefined): Status {
  */
 export function retryDelay(
   { verb }: Pick<ApiRequest, 'verb'>,
-  failure: Pick<KubeFailure, 'status' | 'mayPass' | 'retryAfter'>,
+  failure: Pick<KubeFailure, 'status' | 'retryable' | 'retryAfter'>,
   attempt: number,
 ): number | undefined {
   if (failure.status === 401 && attempt === 1) return 0;
-  if (!failure.mayPass || attempt === ATTEMPTS) return undefined;
+  if (!failure.retryable || attempt === ATTEMPTS) return undefined;
   if (failure.retryAfter !== undefined) return Math.min(failure.retryAfter, LONGEST_RETRY_AFTER);
   return httpMethodOf(verb).once ? undefined : backoffDelay(attempt, PAUSE);
 }

@@ -76,7 +76,7 @@ export async function growVolumes({ operator, names, spec, signal }: ClusterCont
     try {
       await operator.client.patch(PersistentVolumeClaim, claim.metadata, patch, signal);
     } catch (error) {
-      if (!(error instanceof KubeFailure) || error.mayPass) throw error;
+      if (!(error instanceof KubeFailure) || error.retryable) throw error;
       const message = `spec.storage.size: cannot expand ${claim.metadata.name} from ${sizeOf(claim) ?? ''} to ${size}: ${error.message}`;
       return [{ type: 'Stalled', status: 'True', reason: 'StorageCannotGrow', message }];
     }
