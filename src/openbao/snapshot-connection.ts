@@ -7,7 +7,7 @@ import { connect, type Route } from './connection.ts';
 /** Bytes that are read at a time at the most. */
 const READ = 2 ** 16;
 /** Bytes that are handed on at a time, but for the last. */
-const BATCH = 2 ** 17;
+const BATCH = 2 ** 19;
 
 /** A response whose body is read through {@link SnapshotConnection}. */
 export interface StreamedResponse extends ResponseHead {

@@ -50,7 +50,7 @@ export function failWhenIdle<T extends http.Agent>(agent: T, timeout: number): T
 }
 
 /** Bytes passed to a connection at a time. */
-const SLICE = 256 * 1024;
+const SLICE = 2 ** 20;
 
 /**
  * A part as a stream of slices of its own memory. TLS encrypts each buffer as a whole into new memory: with whole
