@@ -6,7 +6,7 @@
 
 // An `import` of these would load everything that they export lazily.
 const { readFileSync } = process.getBuiltinModule('node:fs');
-const { join } = process.getBuiltinModule('node:path');
+const path = process.getBuiltinModule('node:path');
 const vm = process.getBuiltinModule('node:vm');
 
 /** Folder of the bytecode, beside the chunks. Another Node or processor finds none, and compiles the source. */
@@ -19,8 +19,8 @@ type Chunk = (exports: object, require: (name: string) => unknown, filename: str
 export async function runProgram(folder: string, main: string): Promise<void> {
   const loaded = new Map<string, object>();
   const evaluate = (name: string, exports: object): unknown => {
-    const filename = join(folder, name);
-    const cachedData = readCache(join(folder, CACHE_FOLDER, name));
+    const filename = path.join(folder, name);
+    const cachedData = readCache(path.join(folder, CACHE_FOLDER, name));
     const script = new vm.Script(readFileSync(filename, 'utf8'), { filename, cachedData });
     return (script.runInThisContext() as Chunk)(exports, load, filename);
   };
@@ -34,9 +34,9 @@ export async function runProgram(folder: string, main: string): Promise<void> {
   await evaluate(main, {});
 }
 
-function readCache(path: string): Buffer | undefined {
+function readCache(file: string): Buffer | undefined {
   try {
-    return readFileSync(path);
+    return readFileSync(file);
   } catch {
     return undefined;
   }
