@@ -27,7 +27,7 @@ export interface SandboxInput {
   /** The bytes of the backup. For a seal that needs a network, its beginning is read twice. */
   readonly chunks: () => Promise<AsyncIterable<Buffer>>;
   /** Called when the backup is verified, and when OpenBao has accepted it. */
-  readonly onStage: (stage: 'proven' | 'taken') => void;
+  readonly onStage: (stage: 'verified' | 'accepted') => void;
   readonly signal: AbortSignal;
 }
 
@@ -163,11 +163,11 @@ async function sendBackup(
   let sent: Sent | undefined;
   const tar = rewriteBackup(await chunks(), added, (archive, setup) => {
     sent = { archive, setup, added };
-    onStage('proven');
+    onStage('verified');
   });
   await sendSnapshot(node, token, tar, signal);
   if (sent === undefined)
     throw new Failure('internal', 'the sandbox accepted a backup that was not verified');
-  onStage('taken');
+  onStage('accepted');
   return sent;
 }

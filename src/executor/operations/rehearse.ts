@@ -87,7 +87,7 @@ async function tryBackup(input: RehearsalInput, manifest: BackupManifest): Promi
     sandbox = await openSandbox({
       ...input.settingsFor(manifest),
       chunks: async () => counted(await repository.read(key, signal), progress),
-      onStage: (stage) => (level = stage === 'proven' ? 1 : 2),
+      onStage: (stage) => (level = stage === 'verified' ? 1 : 2),
       signal,
     });
     seconds = Math.round(performance.now() - began) / 1_000;
