@@ -14,6 +14,7 @@ test.each<[string, string | undefined, boolean, boolean]>([
   ['an older backup of the predecessor', key(12, 'a'), false, false],
   ['a key after the newest backup', key(21, 'b'), false, false],
   ['a key of another cluster name', key(17, 'b', 'ns/other'), false, false],
+  ['a key with an unknown cluster ID', key(17, '0'), false, false],
   ['a word', 'yes', false, false],
   ['nothing', undefined, false, false],
 ])('accepting %s', (_what, accepted, acceptsLoss, acceptsPredecessor) => {

@@ -6,6 +6,8 @@ export interface Acceptance {
   readonly accepted?: string | undefined;
   /** Key of the newest backup of the cluster. */
   readonly newest: string;
+  /** The IDs that OpenBao has had under this name, or their first eight digits. */
+  readonly clusterIds: readonly string[];
 }
 
 /** A key without its path prefix, which differs in a copied bucket. Within one cluster these sort by time. */
@@ -14,10 +16,12 @@ export function backupName(key: string): string {
 }
 
 /**
- * The name of the accepted backup, which may have been deleted since. A key of another namespace or cluster name, or one after
- * the newest backup, accepts nothing: a typo must not disable the comparison for good.
+ * The name of the accepted backup, which may have been deleted since. A key with another namespace, name or cluster ID, or one
+ * after the newest backup, accepts nothing: a typo must not disable the comparison for good.
  */
-function acceptedName({ accepted = '', newest }: Acceptance): string | undefined {
+function acceptedName({ accepted = '', newest, clusterIds }: Acceptance): string | undefined {
+  const { clusterId } = parseObjectKey(accepted) ?? {};
+  if (clusterId !== undefined && !clusterIds.some((id) => id.startsWith(clusterId))) return undefined;
   const [name, last] = [backupName(accepted), backupName(newest)];
   return name.startsWith(last.slice(0, last.lastIndexOf('/') + 1)) && name <= last ? name : undefined;
 }
@@ -43,7 +47,8 @@ export function isPredecessorAccepted(
 ): boolean {
   const { accepted = '', newest = predecessor, clusterIds } = current;
   const last = backupName(newest) > backupName(predecessor) ? newest : predecessor;
-  const name = acceptedName({ accepted, newest: last });
+  const inKeys = [predecessor, newest].flatMap((key) => parseObjectKey(key)?.clusterId ?? []);
+  const name = acceptedName({ accepted, newest: last, clusterIds: [...clusterIds, ...inKeys] });
   if (name === undefined) return false;
   const { clusterId } = parseObjectKey(accepted) ?? {};
   const isOwn = clusterId !== undefined && clusterIds.some((id) => id.startsWith(clusterId));

@@ -30,6 +30,8 @@ const KEY = /^(?:namespaces\/([^/]+)\/)?(?:([^/]+)\/(?:([^/]+)(\/)?)?)?/;
 const ENGINE_ID = /^[\w-]{1,64}$/;
 /** Cubbyholes are folders named by 24 random letters and digits. Hex IDs of that length are user data. */
 const CUBBYHOLE = /^(?![0-9a-f]{24})[0-9A-Za-z]{24}\//;
+/** A name like `CustomerDatabasesProdEU1`. Fewer than one random ID in 10,000 looks like this. */
+const WORDS = /^[A-Z]{0,3}[a-z]{3,}(?:[A-Z]{1,3}[a-z]{3,})*[A-Z]{0,3}\d{0,4}\//;
 /** The cubbyhole of a token with a custom ID is named by a SHA-1. */
 const HASHED_CUBBYHOLE = /^[0-9a-f]{40}\//;
 /** KV version 2 stores everything below a second UUID. */
@@ -59,6 +61,7 @@ class EngineCounter {
   readonly #isLocal: boolean;
   readonly #counts = { entries: 0, certificates: 0, secrets: 0, versions: 0 };
   #isCubbyhole: boolean;
+  #hasOnlyWords = true;
   #isPki = false;
 
   constructor(name: Pick<EngineContents, 'id' | 'namespace' | 'sealable'>, table: MountTable | undefined) {
@@ -69,14 +72,14 @@ class EngineCounter {
 
   /** Undefined for the cubbyhole engine. */
   get contents(): EngineContents | undefined {
-    if (this.#isCubbyhole) return undefined;
+    if (this.#isCubbyhole && !this.#hasOnlyWords) return undefined;
     return { ...this.#name, ...this.#counts, ...(!this.#isPki && { certificates: 0 }) };
   }
 
   /** @param at where the engine's own part of the key begins */
   add(key: Buffer, at: number): void {
     this.#counts.entries += 1;
-    this.#isCubbyhole &&= this.#isCubbyholeKey(key.toString('latin1', at, at + 41));
+    this.#isCubbyhole &&= this.#addPossibleCubbyhole(key.toString('latin1', at, at + 41));
     const folder = at + UUID_FOLDER_BYTES - 1;
     if (hasAt(key, VERSIONS, folder)) this.#counts.versions += 1;
     else if (hasAt(key, METADATA, folder)) this.#counts.secrets += 1;
@@ -84,7 +87,9 @@ class EngineCounter {
     else if (key.length === at + ISSUERS.length) this.#isPki ||= hasAt(key, ISSUERS, at);
   }
 
-  #isCubbyholeKey(path: string): boolean {
+  /** Returns whether a cubbyhole can have this key. */
+  #addPossibleCubbyhole(path: string): boolean {
+    this.#hasOnlyWords &&= WORDS.test(path);
     return CUBBYHOLE.test(path) || (this.#isLocal && HASHED_CUBBYHOLE.test(path));
   }
 }

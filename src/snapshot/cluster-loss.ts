@@ -1,7 +1,14 @@
 import { parseEngineList } from './engine-list.ts';
 import { LOST, REGAINED } from './engine-loss.ts';
 import type { BackupManifest } from './manifest.ts';
-import { comparableContents, isLegacy, restoresDataOf, type KnownBackup, type Step } from './restores.ts';
+import {
+  comparableContents,
+  isLegacy,
+  restoresDataOf,
+  serverOf,
+  type KnownBackup,
+  type Step,
+} from './restores.ts';
 
 /** The cluster as a whole seems to have lost data, so the older backups may be the good ones. */
 export interface SuspectedDataLoss {
@@ -91,7 +98,7 @@ export function differenceOf(
     };
   }
   if (next.raft.index < good.raft.index) {
-    const message = `${next.key}: has Raft index ${next.raft.index}, but the older ${lastGood} has ${good.raft.index}`;
+    const message = `${next.key}: has Raft index ${next.raft.index}, but the older ${lastGood} has ${good.raft.index}${cloneHint(good, next)}`;
     return { reason: 'LogWentBack', message, lastGood };
   }
   const contents = comparableContents(next, good);
@@ -99,6 +106,13 @@ export function differenceOf(
   if (left >= had * share) return undefined;
   const message = `${next.key}: has ${left} entries, but the older ${lastGood} has ${had}`;
   return { reason: 'EntriesLost', message, lastGood };
+}
+
+/** Without an origin, a clone of the cluster may write to the same location, and its log may be ahead. */
+function cloneHint(good: BackupManifest, next: BackupManifest): string {
+  const [older, newer] = [serverOf(good), serverOf(next)];
+  if (next.origin !== undefined || older === undefined || newer === undefined || older === newer) return '';
+  return `. The older one is from ${older}, the newer from ${newer}: check that neither is a clone`;
 }
 
 /** Issued certificates are left out if both backups count them: a tidy is no loss. */

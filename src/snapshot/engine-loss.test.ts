@@ -97,6 +97,46 @@ test('a pre-restore backup without a restore hides no loss, and holds only itsel
   expect([kept, held?.lastGood]).toEqual([[1, 2, 4, 5], keyOf(1)]);
 });
 
+/** A backup from the server with this address. */
+const from = (address: string, engines: string): Day => ({
+  contents: contentsOf(engines),
+  source: { role: 'leader', address },
+});
+
+test('a drill on other servers hides no loss, although they have the cluster ID', () => {
+  const drill = restore('a:9', 0, { addresses: ['scratch'] });
+  const { kept, held } = run([from('here', 'a:9'), drill, ...times(4, from('here', ''))]);
+  expect([kept[0], held?.lastGood]).toEqual([0, keyOf(0)]);
+});
+
+test('an engine that is lost between a restore and the next backup is held until it is restored or accepted', () => {
+  const days = ['a:9', restore('a:9', 0), '', ...times(3, 'a:9')];
+  expect(run(days)).toMatchObject({ kept: [0, 1, 2, 4, 5], held: { lastGood: keyOf(0) } });
+  expect(run(days, 5).held).toBeUndefined();
+  expect(run([...days, restore('a:9', 0), 'a:9']).held).toBeUndefined();
+});
+
+test.each<[string, Partial<RestoreRecord>]>([
+  ['drills on other servers', { addresses: ['scratch'] }],
+  ['further restores in a row', { repeated: true }],
+])('%s do not displace the backup that undoes the first restore', (_what, record) => {
+  const later = times(4, restore('', 0, record));
+  const { kept } = run([from('here', ''), restore('a:9', 0), ...later, ...times(3, from('here', ''))]);
+  expect(kept).toEqual([1, 3, 4, 5, 7, 8]);
+});
+
+test("a clone without an origin keeps the last backup of the cluster's own server, until that is accepted", () => {
+  const days = [...times(2, from('here', 'a:9')), ...times(3, from('clone', 'a:9'))];
+  expect(run(days)).toEqual({ kept: [1, 3, 4], held: undefined });
+  expect(run(days, 4).kept).toEqual([3, 4]);
+  expect(run(Array.from({ length: 9 }, (_, at) => from(`host-${at}`, 'a:9'))).kept).toEqual([5, 6, 7, 8]);
+});
+
+test('a log that went back names the servers if they differ', () => {
+  const ahead = { ...(from('clone', 'a:9') as object), raft: { index: 99, term: 1 } };
+  expect(run([ahead, from('here', 'a:9')]).held?.message).toContain('from clone, the newer from here');
+});
+
 test('failed restores do not displace the backup that undoes a real one', () => {
   expect(run(['', restore('a:9', 0), ...times(5, attempt('')), ''])).toEqual({
     kept: [0, 1, 4, 5, 6, 7],
@@ -147,7 +187,7 @@ test('secrets that are deleted over several backups are compared with the larges
 
 test.each<[string, Day[]]>([
   ['a PKI tidy', [pki(400), pki(0), pki(0)]],
-  ['a restore of less data', [kv(100), restore(kv(100), 0), '', '']],
+  ['a restore of less data', ['', kv(100), restore(kv(100), 0), '', '']],
   ['a restore of the lost data', ['a:9', '', restore('', 0), refilled]],
   ['a restore into scratch servers', [kv(100), { ...restore('', 0), ...SCRATCH }, kv(100)]],
   [

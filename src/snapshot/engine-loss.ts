@@ -1,3 +1,4 @@
+import { backupName } from './acceptance.ts';
 import { MAX_LISTED_ENGINES, parseEngineList, type EngineCounts } from './engine-list.ts';
 import type { BackupManifest } from './manifest.ts';
 import { comparableContents, restoresDataOf, wasReplaced, type KnownBackup } from './restores.ts';
@@ -38,7 +39,7 @@ interface Drop {
   readonly first: Sample;
   /** The last of the low samples that follow the drop without a break. */
   low: Sample;
-  /** Backups after restores that did not bring the data back. */
+  /** Keys of the backups that show restores which did not bring the data back. */
   readonly restores: string[];
 }
 
@@ -65,13 +66,24 @@ class Trend {
     this.#followDrops(sample, restore);
     // What a restore replaced on purpose is in the backup that was made before it.
     const isDrop = !isRestored && sample.count < this.#peak.count * LOST;
-    if (isDrop) {
-      const drop = this.#dropTo(sample);
-      this.drops.push(drop);
-      this.#ongoing.push(drop);
-    }
+    if (isDrop) this.#begin(this.#dropTo(sample));
     if (isRestored || isDrop || sample.count >= this.#peak.count) this.#peak = sample;
     this.#last = sample;
+  }
+
+  /**
+   * Compares the last sample with the backup that was restored just before it.
+   * @param replaced key of the pre-restore backup, which has the record of that restore
+   */
+  compareWithRestored(good: Sample, replaced: string): void {
+    const first = this.#last;
+    if (first.count < good.count * LOST)
+      this.#begin({ good, last: good, first, low: first, restores: [replaced] });
+  }
+
+  #begin(drop: Drop): void {
+    this.drops.push(drop);
+    this.#ongoing.push(drop);
   }
 
   #followDrops(sample: Sample, restore: Restore | undefined): void {
@@ -116,6 +128,12 @@ class EngineTrend {
     if (isListed && counts.secrets > 0) this.#isVersioned = true;
   }
 
+  /** See {@link Trend.compareWithRestored}. */
+  compareWithRestored(backup: BackupManifest, counts: EngineCounts, replaced: string): void {
+    for (const [measure, trend] of this.#trends)
+      trend.compareWithRestored({ backup, count: counts[measure] }, replaced);
+  }
+
   get losses(): EngineLoss[] {
     return this.#trends.flatMap(([measure, { drops }]) =>
       drops.map(({ good, last, first, low, restores }) => ({
@@ -140,6 +158,7 @@ class EngineTrend {
 export function findEngineLosses(history: readonly KnownBackup[]): EngineLoss[] {
   const engines = new Map<string, EngineTrend>();
   const losses: EngineLoss[] = [];
+  const byName = new Map(history.map((backup) => [backupName(backup.key), backup]));
   let unlisted: BackupManifest | undefined;
   let replaced: KnownBackup | undefined;
   for (const backup of history) {
@@ -147,6 +166,8 @@ export function findEngineLosses(history: readonly KnownBackup[]): EngineLoss[] 
     losses.push(...mountLoss(unlisted, backup));
     if (listed !== undefined) {
       addBackup(engines, backup, listed, restoreBetween(replaced, backup));
+      // A full list leaves out engines, which is no loss.
+      if (listed.size < MAX_LISTED_ENGINES) compareWithRestored(engines, replaced, byName);
       replaced = undefined;
     }
     unlisted = listed === undefined || listed.size >= MAX_LISTED_ENGINES ? backup : undefined;
@@ -157,6 +178,18 @@ export function findEngineLosses(history: readonly KnownBackup[]): EngineLoss[] 
 
 function restoreBetween(previous: KnownBackup | undefined, next: BackupManifest): Restore | undefined {
   return previous && ((last) => restoresDataOf(last, { previous, next }));
+}
+
+/** A restore excuses only what the restored backup lacks, and not what was lost between the restore and the next backup. */
+function compareWithRestored(
+  engines: ReadonlyMap<string, EngineTrend>,
+  replaced: KnownBackup | undefined,
+  byName: ReadonlyMap<string, KnownBackup>,
+): void {
+  const restored = byName.get(backupName(replaced?.replacedBy?.key ?? ''));
+  if (replaced === undefined || restored === undefined) return;
+  for (const [id, counts] of parseEngineList(restored.contents?.engines) ?? [])
+    engines.get(id)?.compareWithRestored(restored, counts, replaced.key);
 }
 
 function addBackup(

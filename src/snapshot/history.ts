@@ -1,4 +1,4 @@
-import { backupName, isAccepted } from './acceptance.ts';
+import { backupName, isAccepted, type Acceptance } from './acceptance.ts';
 import { parseObjectKey } from './keys.ts';
 import type { BackupManifest } from './manifest.ts';
 
@@ -40,6 +40,12 @@ export function byDate(manifests: readonly BackupManifest[], modified?: StoredTi
 /** Milliseconds by which correctly set clocks may differ. */
 export const SKEW = 10 * 60_000;
 
+/** What a person has accepted of a history, which has its oldest backup first. */
+export function acceptanceIn(history: readonly BackupManifest[], accepted: string | undefined): Acceptance {
+  const clusterIds = [...new Set(history.map(({ cluster }) => cluster.id))];
+  return { accepted, newest: history.at(-1)?.key ?? '', clusterIds };
+}
+
 /** The part of a history from the accepted backup on. That backup may have been deleted since. */
 export function sinceAccepted(
   history: readonly BackupManifest[],
@@ -48,10 +54,10 @@ export function sinceAccepted(
 ): readonly BackupManifest[] {
   const at = history.findIndex(({ key }) => backupName(key) === backupName(accepted));
   if (at >= 0) return history.slice(at);
-  const newest = history.at(-1)?.key ?? '';
+  const acceptance = acceptanceIn(history, accepted);
   // A clock that was behind gives a later backup an earlier key.
   const limit = (parseObjectKey(accepted)?.time.getTime() ?? Infinity) + SKEW;
   const isCovered = ({ key, finished }: BackupManifest): boolean =>
-    isAccepted(key, { accepted, newest }) && (modified?.get(key) ?? finished).getTime() <= limit;
+    isAccepted(key, acceptance) && (modified?.get(key) ?? finished).getTime() <= limit;
   return history.slice(history.findIndex((each) => !isCovered(each)));
 }

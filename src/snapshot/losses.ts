@@ -1,7 +1,7 @@
 import { findDisputedRewinds, findUnrecordedRestores } from './possible-losses.ts';
 import { findEngineLosses } from './engine-loss.ts';
 import { isAccepted } from './acceptance.ts';
-import { sinceAccepted, type StoredTimes } from './history.ts';
+import { acceptanceIn, sinceAccepted, type StoredTimes } from './history.ts';
 import type { BackupManifest } from './manifest.ts';
 import { withoutOtherServers } from './restores.ts';
 import { findClusterLoss, type SuspectedDataLoss } from './cluster-loss.ts';
@@ -49,7 +49,7 @@ export function findLosses(ordered: readonly BackupManifest[], options: LossOpti
   const own = views.map((view) => view.filter(({ cluster }) => cluster.id === verified.cluster.id));
   const engines = own.flatMap(findEngineLosses);
   const possible = [...findDisputedRewinds(ordered, options), ...own.flatMap(findUnrecordedRestores)];
-  const marked = options.marked.filter((each) => !isAccepted(each, { accepted, newest: key }));
+  const marked = options.marked.filter((each) => !isAccepted(each, acceptanceIn(history, accepted)));
   const [partial] = [
     ...engines.map(({ message, lastGood }) => ({ message, lastGood: lastGood.key })),
     ...marked.map((lastGood) => ({ message: `${key}: lacks data of the archived ${lastGood}`, lastGood })),

@@ -22,7 +22,7 @@ export const manifestSchema = z.object({
   sha256,
   /** The files in the archive, in their order. */
   entries: z.array(z.object({ name: z.string(), bytes: count, sha256 })),
-  /** The last entry of the Raft log that the snapshot holds. */
+  /** The last entry of the Raft log that the snapshot contains. */
   raft: z.object({ index: count, term: count }),
   /** What OpenBao had stored: absent in backups of earlier releases. */
   contents: z
@@ -47,7 +47,7 @@ export const manifestSchema = z.object({
   origin: z.string().optional(),
   /** Its version when the backup was made; absent where the run was killed before it could write the manifest itself. */
   openbao: z.object({ version: line.optional() }),
-  /** What the server is; absent for OpenBao. Versions of the two say nothing about each other. */
+  /** What the server is; absent for OpenBao. Versions of the two are not comparable. */
   product: productSchema.optional().catch(undefined),
   seal: z.object({
     type: z.string(),
@@ -60,7 +60,7 @@ export const manifestSchema = z.object({
   finished: time,
   /** How long the snapshot blocked the leader; absent where the run was killed before it could write the manifest. */
   leaderSeconds: z.number().min(0).optional(),
-  /** The server that gave the snapshot; absent where the run was killed before it could write the manifest. */
+  /** The server that sent the snapshot; absent where the run was killed before it could write the manifest. */
   source: z
     .object({ role: z.enum(['leader', 'standby']), address: line })
     .optional()
@@ -71,6 +71,9 @@ export const manifestSchema = z.object({
   /** How it was verified that the store has the bytes that were sent. */
   provenBy: line,
 });
+
+/** `provenBy` of a manifest that a later run has written. Its `finished` is only when the store received the snapshot. */
+export const ADOPTED = 'reading the stored object';
 
 /** What is known about a backup, stored beside it. `JSON.stringify` gives its text. */
 export type BackupManifest = z.output<typeof manifestSchema>;
@@ -132,19 +135,19 @@ export function describeArchive(
  * Compares what was just verified about an object with its manifest.
  * @throws {Failure} `not-a-backup`, naming the first thing that differs
  */
-export function requireDescribed(manifest: BackupManifest, proven: VerifiedArchive): void {
+export function requireDescribed(manifest: BackupManifest, archive: VerifiedArchive): void {
   const facts = [
-    ['length', proven.bytes, manifest.bytes],
-    ['SHA-256', proven.sha256, manifest.sha256],
-    ['Raft index', proven.raft.index, manifest.raft.index],
-    ['Raft term', proven.raft.term, manifest.raft.term],
+    ['length', archive.bytes, manifest.bytes],
+    ['SHA-256', archive.sha256, manifest.sha256],
+    ['Raft index', archive.raft.index, manifest.raft.index],
+    ['Raft term', archive.raft.term, manifest.raft.term],
   ] as const;
-  const wrong = facts.find(([, found, said]) => found !== said);
+  const wrong = facts.find(([, found, expected]) => found !== expected);
   if (!wrong) return;
-  const [name, found, said] = wrong;
+  const [name, found, expected] = wrong;
   throw new Failure(
     'not-a-backup',
-    `${manifest.key}: its ${name} is ${found}, but ${said} according to its manifest`,
+    `${manifest.key}: its ${name} is ${found}, but ${expected} according to its manifest`,
     {
       hint: 'The object or its manifest was replaced after the backup was made.',
     },

@@ -1,6 +1,7 @@
 import { posix } from 'node:path';
 import * as z from 'zod';
 import { trimSlashes } from '../base/paths.ts';
+import { withoutPassword, withPlainScheme } from '../base/urls.ts';
 import type { BackupManifest } from './manifest.ts';
 
 /** What `restore` writes next to the last backup of the data that it has replaced. */
@@ -14,6 +15,8 @@ export const restoreRecordSchema = z.object({
   addresses: z.array(z.string()).readonly(),
   /** Whether the run saw that the old data is gone. */
   proven: z.boolean(),
+  /** Set if it followed another restore into these servers, with no ordinary backup between the two. */
+  repeated: z.boolean().optional(),
 });
 
 /** Evidence that a restore happened. */
@@ -49,14 +52,24 @@ export type Step = Readonly<Record<'previous' | 'next', KnownBackup>>;
 export function restoresDataOf(good: BackupManifest, { previous, next }: Step): boolean {
   const { replacedBy: record, kind } = previous;
   if (kind !== 'pre-restore' || !record?.proven || record.clusterId !== good.cluster.id) return false;
-  // A copy of the cluster on other servers has the same ID.
-  if (next.source !== undefined && !record.addresses.map(urlOf).includes(urlOf(next.source.address)))
-    return false;
+  if (isFromElsewhere(next, record.addresses)) return false;
   return record.raftIndex <= good.raft.index && posix.basename(record.key) <= posix.basename(good.key);
 }
 
+/** The URL of the server that sent a backup, if that is known. */
+export function serverOf({ source }: BackupManifest): string | undefined {
+  return source && urlOf(source.address);
+}
+
+/** Whether a backup is known to come from a server that is not among these. A clone of a cluster has the same cluster ID. */
+export function isFromElsewhere(backup: BackupManifest, addresses: readonly string[]): boolean {
+  const server = serverOf(backup);
+  return server !== undefined && !addresses.map(urlOf).includes(server);
+}
+
 /** An address without a trailing slash, and without the IP address that follows a name of several servers. */
-const urlOf = (address: string): string => trimSlashes(address.split(' ')[0] ?? '');
+const urlOf = (address: string): string =>
+  trimSlashes(withPlainScheme(withoutPassword(address.split(' ')[0] ?? '')));
 
 /**
  * A history without the pre-restore backups of other servers, such as scratch servers that a backup was restored into.
@@ -76,8 +89,10 @@ export function withoutOtherServers(history: readonly KnownBackup[]): KnownBacku
 }
 
 /** Whether the cluster continued from one backup to the next, and the backup between them does not fit. */
-function interrupts({ cluster, raft }: BackupManifest, { previous, next }: Step): boolean {
+function interrupts({ cluster, raft, replacedBy }: KnownBackup, { previous, next }: Step): boolean {
   if (previous.cluster.id !== next.cluster.id) return false;
   if (cluster.id !== previous.cluster.id) return true;
+  if (replacedBy && [previous, next].every((each) => isFromElsewhere(each, replacedBy.addresses)))
+    return true;
   return raft.index < previous.raft.index && previous.raft.index <= next.raft.index;
 }

@@ -18,6 +18,8 @@ export interface Candidate {
   readonly kind: BackupKind;
   readonly started: Date;
   readonly manifest?: KnownBackup;
+  /** Whether the restore that followed it went into other servers than the cluster's. */
+  readonly isOfDrill?: boolean;
 }
 
 /** How many pre-upgrade backups are kept, and how many pre-restore ones. */
@@ -64,7 +66,7 @@ function exceededLimit(
 
 /** Archived backups are judged by the time in their keys. They cannot be checked, so they displace no readable one. */
 function displaces(one: Candidate, other: Candidate): boolean {
-  if (certaintyOf(one) < certaintyOf(other)) return false;
+  if (priorityOf(one) < priorityOf(other)) return false;
   if (other.manifest === undefined) return one.started > other.started;
   return one.manifest !== undefined && surpasses(one.manifest, other.manifest);
 }
@@ -72,8 +74,8 @@ function displaces(one: Candidate, other: Candidate): boolean {
 /** For each candidate, how many of the others {@link displaces} it. */
 function countDisplacing(group: readonly Candidate[]): Map<Candidate, number> {
   const counts = new Map<Candidate, number>();
-  for (const [certainty, candidates] of Map.groupBy(group, certaintyOf)) {
-    const rivals = group.filter((each) => certaintyOf(each) >= certainty);
+  for (const [priority, candidates] of Map.groupBy(group, priorityOf)) {
+    const rivals = group.filter((each) => priorityOf(each) >= priority);
     const surpassing = countSurpassing(rivals.flatMap(({ manifest }) => manifest ?? []));
     const starts = rivals.map(({ started }) => started.getTime()).sort((a, b) => b - a);
     for (const candidate of candidates) {
@@ -85,9 +87,13 @@ function countDisplacing(group: readonly Candidate[]): Map<Candidate, number> {
   return counts;
 }
 
-/** How certain it is that a restore followed a pre-restore backup. Failed attempts must not displace the undo of a real one. */
-function certaintyOf({ kind, manifest }: Candidate): number {
+/**
+ * How likely a pre-restore backup is the only one with its data. Failed attempts, drills on other servers, and further restores
+ * in a row must not displace the one that undoes the first real restore.
+ */
+function priorityOf({ kind, manifest, isOfDrill = false }: Candidate): number {
   if (kind !== 'pre-restore') return 0;
-  if (manifest?.replacedBy !== undefined) return 2;
-  return manifest === undefined || isLegacy(manifest) ? 1 : 0;
+  if (manifest === undefined || isOfDrill) return 1;
+  if (manifest.replacedBy !== undefined) return manifest.replacedBy.repeated === true ? 2 : 3;
+  return isLegacy(manifest) ? 1 : 0;
 }

@@ -14,6 +14,8 @@ const KEEP_REASONS = {
   Verified: 'it was verified in this run',
   LostData: 'it has data that newer backups lack',
   ShowsLoss: 'it shows when data was lost or accepted',
+  OtherServer:
+    'it is the last one from a server that --address does not name, which may be a clone of this cluster',
   ShowsRestore: 'it shows that older data was replaced on purpose',
 } as const;
 

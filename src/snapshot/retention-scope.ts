@@ -1,6 +1,6 @@
 import { parseObjectKey } from './keys.ts';
 import type { BackupManifest } from './manifest.ts';
-import type { KnownBackup } from './restores.ts';
+import { isFromElsewhere, type KnownBackup } from './restores.ts';
 import type { Candidate } from './retention-limits.ts';
 import type { Assessment } from './retention-reasons.ts';
 
@@ -23,11 +23,13 @@ export function splitByScope(scope: Scope): {
   const candidates: Candidate[] = [];
   const exempt: Assessment[] = [];
   const older = new Set(history.filter(({ started }) => started <= verified.started).map(({ key }) => key));
+  const current = history.findLast(({ kind }) => kind !== 'pre-restore') ?? verified;
   for (const manifest of manifests) {
-    const { key, kind, started } = manifest;
+    const { key, kind, started, replacedBy } = manifest;
+    const isOfDrill = replacedBy !== undefined && isFromElsewhere(current, replacedBy.addresses);
     const exemption = exemptionOf(manifest, scope);
     if (exemption !== undefined) exempt.push(exemption);
-    else if (older.has(key)) candidates.push({ key, kind, started, manifest });
+    else if (older.has(key)) candidates.push({ key, kind, started, manifest, isOfDrill });
     else exempt.push({ key, reasons: ['AfterVerified'] });
   }
   // A key does not name the origin, so it is not enough where two origins share a cluster ID.

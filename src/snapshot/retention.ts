@@ -1,7 +1,8 @@
-import { inOrder, type StoredTimes } from './history.ts';
+import { isAccepted } from './acceptance.ts';
+import { acceptanceIn, inOrder, type StoredTimes } from './history.ts';
 import { findLosses, type Hold, type Losses } from './losses.ts';
 import type { BackupManifest } from './manifest.ts';
-import type { KnownBackup } from './restores.ts';
+import { isFromElsewhere, serverOf, type KnownBackup } from './restores.ts';
 import { applyLimits, hasLimit, type Limits } from './retention-limits.ts';
 import { explain, type Assessment, type KeepReason } from './retention-reasons.ts';
 import { splitByScope } from './retention-scope.ts';
@@ -26,6 +27,8 @@ export interface StoredBackups {
   /** Key of a backup that a person has accepted. Losses up to it do not count. */
   readonly accepted?: string | undefined;
   readonly modified?: StoredTimes | undefined;
+  /** The addresses of the cluster's servers, as far as this run knows them. */
+  readonly addresses?: readonly string[] | undefined;
 }
 
 /** What happens to one backup, or to a manifest without its snapshot. `because` follows its key in messages. */
@@ -79,11 +82,13 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
   const lossesIn = (backups: readonly BackupManifest[]): Losses =>
     findLosses(backups, { ...stored, verified, failedChecks, marked });
   const { held, isTotal, withData, evidence } = lossesIn(ordered);
+  const ofOtherServers = lastOfOtherServers(history, verified, stored);
   const guarded = addReasons(assessed, [
     ['Held', () => isTotal],
     ['Verified', (key) => key === verified.key],
     ['LostData', (key) => withData.has(key)],
     ['ShowsLoss', (key) => evidence.has(key)],
+    ['OtherServer', (key) => ofOtherServers.has(key)],
   ]);
   // This rule comes last: it depends on what the others keep.
   const restores = neededRestores(guarded, ordered, lossesIn);
@@ -115,6 +120,30 @@ function assessLeftovers({ withoutObject }: StoredBackups, policy: RetentionPoli
 function orderOf({ manifests, modified }: StoredBackups, verified: BackupManifest): BackupManifest[] {
   const others = manifests.filter(({ key, origin }) => origin === verified.origin && key !== verified.key);
   return inOrder([...others, verified], modified);
+}
+
+/** Bounds what is kept where addresses change all the time. */
+const MAX_OTHER_SERVERS = 3;
+
+/**
+ * Keys of the last backups from servers that are not known to be the cluster's, unless a later one is accepted. Without an origin,
+ * only the address distinguishes a cluster from a clone that was given the same configuration.
+ */
+function lastOfOtherServers(
+  history: readonly BackupManifest[],
+  verified: BackupManifest,
+  { addresses = [], accepted }: StoredBackups,
+): Set<string> {
+  const server = serverOf(verified);
+  if (verified.origin !== undefined || server === undefined) return new Set();
+  const own = [server, ...addresses];
+  const others = history.filter(
+    (each) =>
+      each.kind !== 'pre-restore' && each.cluster.id === verified.cluster.id && isFromElsewhere(each, own),
+  );
+  const acceptance = acceptanceIn(history, accepted);
+  const last = [...new Map(others.map((each) => [serverOf(each), each.key])).values()].sort();
+  return new Set(last.slice(-MAX_OTHER_SERVERS).filter((key) => !isAccepted(key, acceptance)));
 }
 
 /** Keys of the pre-restore backups that have no reason yet, and without which the next run would mistake a restore for a loss. */
