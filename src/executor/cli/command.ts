@@ -2,6 +2,7 @@ import type { ReportedResult } from '../../api/report.ts';
 import type { SettingName, Settings } from '../../api/settings.ts';
 import { TARGET_SETTINGS } from '../../api/target-settings.ts';
 import type { Failure } from '../../base/failure.ts';
+import type { GivenFlags } from '../config/settings.ts';
 
 /** A switch or value that belongs to one command alone. */
 export interface CommandOption {
@@ -10,10 +11,12 @@ export interface CommandOption {
   readonly description: string;
 }
 
-/** What a command gets to work with. */
+/** What a command works with. */
 export interface CommandInput {
   readonly settings: Settings;
-  /** What stands behind the command's name. */
+  /** The settings that were given as flags. */
+  readonly flags?: GivenFlags;
+  /** The argument after the command's name. */
   readonly argument: string;
   /** Its own options by their names in camelCase. */
   readonly options: Readonly<Record<string, string | boolean | undefined>>;
@@ -22,12 +25,12 @@ export interface CommandInput {
   readonly now: () => Date;
   /** Shows a line to people during the work. */
   readonly log: (line: string) => void;
-  /** Shows how many bytes have gone by. */
+  /** Shows how many bytes were transferred. */
   readonly progress: (bytes: number) => void;
   readonly signal: AbortSignal;
 }
 
-/** What came out of a command. */
+/** The result of a command. */
 export interface CommandResult {
   /** The report as data; what matters most comes first, since it may be cut to fit a termination message. */
   readonly data: ReportedResult;
@@ -41,7 +44,7 @@ export interface CommandResult {
 export interface Command {
   readonly name: string;
   readonly summary: string;
-  /** What `--help` says below the summary. */
+  /** What `--help` prints below the summary. */
   readonly details?: string;
   readonly argument?: { readonly name: string; readonly description: string; readonly default?: string };
   readonly settings: readonly SettingName[];
@@ -69,7 +72,7 @@ export const STORE_SETTINGS = [
   'storeTimeout',
 ] as const satisfies SettingName[];
 
-/** Settings that name the cluster's place in the store. */
+/** Settings that name the cluster's location in the store. */
 export const LOCATION_SETTINGS = ['namespace', 'cluster'] as const satisfies SettingName[];
 
 /** Settings of every command. */

@@ -1,7 +1,8 @@
 import { formatBytes } from '../../base/units.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { Catalogue, ListedBackup, Unusable } from '../repository/catalogue.ts';
-import { isFuture, latestBackup } from '../repository/latest.ts';
+import { findMisdated, isFuture, latestBackup, misdatedMessage } from '../repository/latest.ts';
+import { backupsWithLostData, lostDataMessage } from '../repository/lost-data.ts';
 import { predecessorBackups, type Successor } from '../repository/predecessor.ts';
 import { findUnusable, futureBackups, mayBeRunning } from '../repository/unusable.ts';
 
@@ -45,11 +46,15 @@ export function listRows(catalogue: Catalogue, viewer: Successor): string[] {
 
 function marker(catalogue: Catalogue, viewer: Successor): (backup: ListedBackup) => string[] {
   const latest = latestBackup(catalogue.backups, viewer.now, viewer);
-  const latestMark = findUnusable(catalogue, viewer) === undefined ? 'latest' : 'latest usable';
+  const isAmbiguous = latest !== undefined && findMisdated(catalogue.backups, latest) !== undefined;
+  const plainMark = isAmbiguous ? 'latest by date' : 'latest';
+  const latestMark = findUnusable(catalogue, viewer) === undefined ? plainMark : 'latest usable';
+  const withLostData = new Set(latest && backupsWithLostData(catalogue, latest, viewer.accepted));
   const earlier = new Set(predecessorBackups(catalogue.backups, viewer));
   return (backup) => [
     ...(backup === latest ? [latestMark] : []),
     ...(backup.archived === true ? [MARKS.archived] : []),
+    ...(withLostData.has(backup) ? ['has data that newer ones lack'] : []),
     ...(earlier.has(backup) ? ['earlier cluster'] : []),
     ...(isFuture(backup.finished, viewer.now) ? [MARKS.future] : []),
   ];
@@ -65,6 +70,7 @@ export function listNotes(catalogue: Catalogue, viewer: Successor): string[] {
       ({ key }) => `${key} has no snapshot: it was deleted, or has not been copied here yet`,
     ),
     ...invalid,
+    ...notesOnLatest(catalogue, viewer),
     ...futureBackups(backups, viewer.now).map(({ failure }) => failure.message),
     ...(earlier === 0
       ? []
@@ -73,4 +79,14 @@ export function listNotes(catalogue: Catalogue, viewer: Successor): string[] {
             'or keep the new data: set --accepted-backup to the key of its latest backup',
         ]),
   ];
+}
+
+function notesOnLatest(catalogue: Catalogue, viewer: Successor): string[] {
+  const latest = latestBackup(catalogue.backups, viewer.now, viewer);
+  if (latest === undefined) return [];
+  const misdated = findMisdated(catalogue.backups, latest);
+  const [kept] = backupsWithLostData(catalogue, latest, viewer.accepted);
+  return [misdated && misdatedMessage(latest, misdated), kept && lostDataMessage(latest, kept)].filter(
+    (note) => note !== undefined,
+  );
 }

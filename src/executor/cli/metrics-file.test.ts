@@ -86,6 +86,7 @@ test('a rehearsal sets BackupRestorable, and nothing that is about backup runs',
   const finished = '2026-12-02T04:00:00Z';
   const rehearsal = { key: 'k', made: backup.started, finished, level: 4, seconds: 9 } as const;
   expect(await added({ rehearsal: { ...rehearsal, made: '2026-12-01T03:00:00Z' } })).toEqual(failed);
+  expect(await added({ rehearsal: { ...rehearsal, level: 2 } })).toEqual(failed);
   expect(await added({ rehearsal })).toEqual([
     'openbao_cluster_condition{type="BackupRestorable",status="True",reason="Opened"} 1',
     `openbao_cluster_rehearsal_last_success_timestamp_seconds{} ${day(finished)}`,

@@ -10,7 +10,7 @@ import { parseDuration } from '../../base/units.ts';
 const METRICS = { ...CLUSTER_METRICS, ...FILE_METRICS };
 type MetricName = keyof typeof METRICS;
 type Labels = Readonly<Record<string, string>>;
-/** What the file says of the cluster: one line for each metric, but for conditions by their type. */
+/** The metrics of the cluster: one line for each metric, but for conditions by their type. */
 type Lines = Map<string, { readonly name: MetricName; readonly labels: Labels; readonly value: number }>;
 
 /** A run that has ended. */
@@ -22,7 +22,7 @@ export interface EndedRun {
   readonly now: Date;
 }
 
-/** Milliseconds after the time of the next run after which that is late. */
+/** Milliseconds after its due time from which a run counts as late. */
 const GRACE = 60 * 60_000;
 
 /**
@@ -59,7 +59,7 @@ function describeBackups(set: Setter, run: EndedRun, settings: Settings, lines: 
   set('openbao_cluster_condition', 1, health(lines));
 }
 
-/** The level from which on the sandbox of a rehearsal was unsealed. */
+/** The lowest level at which the sandbox was unsealed. */
 const OPENED = 3;
 
 /** The condition BackupRestorable and the figures of a rehearsal, as the operator has them. */
@@ -75,8 +75,10 @@ function describeRehearsal(set: Setter, { data, failure }: EndedRun, lines: Line
   const { made, finished, seconds, level } = rehearsal;
   // Rehearsing an older backup must not end an alert about the latest one.
   if (secondsOf(made) < lastBackupStart(lines) - 1) return;
-  if (level < OPENED) restorable('Unknown', 'NotOpened');
-  else restorable('True', 'Opened');
+  if (level >= OPENED) restorable('True', 'Opened');
+  // A sandbox that stayed sealed does not refute an earlier failure.
+  else if (lines.get('BackupRestorable')?.labels.status === 'False') return;
+  else restorable('Unknown', 'NotOpened');
   set('openbao_cluster_rehearsal_last_success_timestamp_seconds', secondsOf(finished));
   set('openbao_cluster_rehearsal_duration_seconds', seconds);
   set('openbao_cluster_rehearsal_data_age_seconds', Math.round(secondsOf(finished) - secondsOf(made)));
@@ -144,7 +146,7 @@ function health(lines: Lines): Labels {
     : { type, status: 'Unknown', reason: 'NoBackupYet' };
 }
 
-/** What the file said before; nothing when there is none, or it is about another cluster. */
+/** The previous content of the file; nothing when there is none, or it is about another cluster. */
 function readLines(path: string, cluster: Labels): Lines {
   const lines: Lines = new Map();
   const text = existsSync(path) ? readFileSync(path, 'utf8') : '';

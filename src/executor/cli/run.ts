@@ -41,6 +41,7 @@ export async function runCommand(command: Command, input: RunInput): Promise<num
     result = await command.run({
       settings,
       env,
+      flags: input.flags,
       argument: input.argument,
       options: input.options,
       version: input.version,

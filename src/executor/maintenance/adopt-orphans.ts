@@ -1,9 +1,10 @@
 import { Failure, messageOf } from '../../base/failure.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
-import { describeArchive, type BackupManifest } from '../../snapshot/manifest.ts';
+import { ADOPTED, describeArchive, type BackupManifest } from '../../snapshot/manifest.ts';
 import type { ObjectInfo } from '../../stores/store.ts';
 import type { Catalogue } from '../repository/catalogue.ts';
 import type { Repository } from '../repository/repository.ts';
+import { LONGEST_RUN } from '../repository/unusable.ts';
 
 /** What became of the snapshots without a manifest. */
 export interface Adoption {
@@ -63,8 +64,9 @@ async function describe(
     openbao: {},
     product: made.product,
     started: parts.time,
-    finished: orphan.modified,
+    // In a copy of the bucket, the store's time is that of the copying.
+    finished: orphan.modified.getTime() - parts.time.getTime() > LONGEST_RUN ? parts.time : orphan.modified,
     executor: made.executor,
-    provenBy: 'reading the stored object',
+    provenBy: ADOPTED,
   };
 }

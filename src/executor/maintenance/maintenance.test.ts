@@ -7,6 +7,7 @@ import { ObjectProtected } from '../../stores/failures.ts';
 import type { MemoryStore } from '../../stores/testing/memory-store.ts';
 import { runMaintenance, type MaintenanceResult, type MaintenanceInput } from './maintenance.ts';
 import { newestOf } from '../repository/inventory.ts';
+import { latestBackup } from '../repository/latest.ts';
 import { ago, backup, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
 
 const HOUR = 3_600_000;
@@ -248,3 +249,29 @@ test('while the newest backup seems to have lost data, nothing is deleted until 
   const deleted = [manifestKey(first.key), second.key, third.key];
   expect(accepted).toMatchObject({ deleted, held: undefined, inventory: { deleted: 2 } });
 });
+
+test('a pre-restore backup deletes nothing: the backup to restore may be too old', async () => {
+  const [old, newer] = [backup(3 * DAY), backup(HOUR)];
+  const made = { ...backup(0), kind: 'pre-restore' } as const;
+  const policy = { maxAge: DAY, abandonedAfter: DAY };
+  expect(await maintain(storeWith(old, newer, made), made, { policy })).toMatchObject({
+    deleted: [],
+    inventory: { count: 3 },
+  });
+});
+
+test.each([HOUR, 3 * DAY])(
+  'an orphan that was copied %i ms after its start is found by a time after its start',
+  async (age) => {
+    const [old, made] = [backup(9 * DAY), backup(0)];
+    const store = storeWith(old, made);
+    const orphan = backup(age).key;
+    store.set(orphan, Buffer.concat([...pack(snapshotFiles({ stateBytes: 9, index: 39 }), 1)]), NOW);
+    await maintain(store, made);
+    const { backups } = await repositoryIn(store).list(new AbortController().signal);
+    expect(latestBackup(backups, NOW, { before: ago(age - 60_000) })).toMatchObject({
+      key: orphan,
+      finished: age > DAY ? ago(age) : NOW,
+    });
+  },
+);

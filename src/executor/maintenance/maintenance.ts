@@ -20,6 +20,8 @@ export interface MaintenanceInput {
   readonly made: BackupManifest;
   /** Key of a backup that is right although it seems to have lost data. */
   readonly accepted?: string | undefined;
+  /** The addresses of the cluster's servers. */
+  readonly addresses?: readonly string[] | undefined;
   readonly now: Date;
   readonly signal: AbortSignal;
 }
@@ -55,7 +57,7 @@ export async function runMaintenance(input: MaintenanceInput): Promise<Maintenan
   const failures: Failure[] = [];
   let catalogue: Catalogue | undefined;
   let plan: RetentionPlan | undefined;
-  const { repository, made, accepted, policy, signal, now } = input;
+  const { repository, made, policy, signal, now } = input;
   /** Does one step. A missing optional permission becomes a note; any other failure is kept, and the next step runs. */
   const step = async (
     name: string,
@@ -84,10 +86,16 @@ export async function runMaintenance(input: MaintenanceInput): Promise<Maintenan
     catalogue = { ...catalogue, backups };
     done.adopted.push(...adopted.map(({ key }) => key));
     done.notes.push(...catalogue.invalid, ...notes);
-    const checked = await planFor({ repository, catalogue, policy, made, accepted, now, signal });
+    const checked = await planFor({ ...input, catalogue });
     ({ plan, catalogue } = checked);
     done.notes.push(...checked.notes);
-    await applyPlan(repository, checked, { deleted: (key) => done.deleted.push(key), signal });
+    // The backup that is about to be restored may exceed the limits.
+    const due = made.kind === 'pre-restore' ? { ...plan, delete: [] } : plan;
+    await applyPlan(
+      repository,
+      { ...checked, plan: due },
+      { deleted: (key) => done.deleted.push(key), signal },
+    );
   };
   await step('retention', retain, isGrowing);
   if (catalogue !== undefined)

@@ -19,6 +19,8 @@ export interface Planning {
   /** The origin of that newest backup; by default, that of the last one. */
   readonly origin?: string | undefined;
   readonly accepted?: string | undefined;
+  /** The addresses of the cluster's servers, if the settings have them. */
+  readonly addresses?: readonly string[] | undefined;
   readonly now: Date;
   readonly signal: AbortSignal;
 }
@@ -53,7 +55,7 @@ export async function planFor(planning: Planning): Promise<CheckedPlan> {
 
 /** Before a plan may delete a backup, those that replace it are checked. One that fails is set aside, and the plan is made again. */
 async function planWithChecks(planning: Planning): Promise<CheckedPlan> {
-  const { repository, catalogue, policy, made, accepted, now, signal } = planning;
+  const { repository, catalogue, policy, made, accepted, addresses, now, signal } = planning;
   const { withoutObject, modified, sidecars } = catalogue;
   const isMarked = (key: string): boolean =>
     hasLimit(policy) && sidecars.has(sidecarKey({ key, kind: 'keep' }));
@@ -65,7 +67,16 @@ async function planWithChecks(planning: Planning): Promise<CheckedPlan> {
   for (;;) {
     const manifests = recounter.apply(catalogue.backups);
     const verified = made ?? newestOfOrigin(manifests, planning, failedChecks);
-    const stored = { verified, manifests, failedChecks, archived, withoutObject, accepted, modified };
+    const stored = {
+      verified,
+      manifests,
+      failedChecks,
+      archived,
+      withoutObject,
+      accepted,
+      modified,
+      addresses,
+    };
     const plan = planRetention(stored, policy, endOfAges(catalogue, now));
     if (verified !== undefined && hasLimit(policy)) {
       const older = olderThan(verified, manifests).filter(({ key }) => !failedChecks.has(key));

@@ -1,6 +1,6 @@
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
-import type { RestoreRecord } from '../../snapshot/restores.ts';
+import { restoreRecordSchema, type RestoreRecord } from '../../snapshot/restores.ts';
 import type { Repository } from '../repository/repository.ts';
 
 /** The cluster whose data a restore has replaced. */
@@ -22,23 +22,45 @@ export async function recordRestore(
   record: RestoreRecord,
   signal: AbortSignal,
 ): Promise<void> {
-  const last = await lastBackupOf(repository, replaced, signal);
+  const backups = backupsOf(repository, replaced, signal);
+  const { value: last } = await backups.next();
   if (last === undefined || (last.kind !== 'pre-restore' && record.clusterId === replaced.clusterId)) return;
+  const repeated = last.kind === 'pre-restore' && (await followsRestore(repository, backups, record, signal));
+  const text = JSON.stringify({ ...record, ...(repeated && { repeated }) });
   // An earlier restore may have followed the same backup, and its record names other data than the cluster has now.
-  await repository.replaceSidecar({ key: last.key, kind: 'replaced' }, JSON.stringify(record), signal);
+  await repository.replaceSidecar({ key: last.key, kind: 'replaced' }, text, signal);
 }
 
-async function lastBackupOf(
+/** The backups of the replaced data, newest first. */
+async function* backupsOf(
   repository: Repository,
   { origin, clusterId, time }: Replaced,
   signal: AbortSignal,
-): Promise<BackupManifest | undefined> {
+): AsyncGenerator<BackupManifest, undefined> {
   const matches = (key: string): boolean => {
     const parts = parseObjectKey(key);
     return parts !== undefined && clusterId.startsWith(parts.clusterId) && parts.time <= time;
   };
   for await (const manifest of repository.newestFirst(matches, time, signal)) {
-    if (manifest.origin === origin) return manifest;
+    if (manifest.origin === origin) yield manifest;
   }
-  return undefined;
+}
+
+/** Whether the same servers were restored before, with no ordinary backup since. If that cannot be read, it counts as no. */
+async function followsRestore(
+  repository: Repository,
+  older: AsyncIterable<BackupManifest>,
+  { addresses }: RestoreRecord,
+  signal: AbortSignal,
+): Promise<boolean> {
+  try {
+    for await (const { key, kind } of older) {
+      if (kind !== 'pre-restore') return false;
+      const earlier = await repository.readSidecar({ key, kind: 'replaced' }, restoreRecordSchema, signal);
+      if (earlier?.addresses.some((address) => addresses.includes(address))) return true;
+    }
+  } catch {
+    signal.throwIfAborted();
+  }
+  return false;
 }

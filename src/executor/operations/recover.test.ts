@@ -7,7 +7,8 @@ import { runRecover } from '../cli/commands/recover.ts';
 import { compareContents, contentsOf } from '../inspect/compare.ts';
 import { findSecret } from '../inspect/find-secret.ts';
 import type { UnsealedSandbox } from '../inspect/kv-reader.ts';
-import { backupsToSearch, searchSecret } from './recover.ts';
+import { searchSecret } from './recover.ts';
+import { backupsToSearch, findPreRestore } from './recover-backups.ts';
 import { backup, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
 
 type Responses = Readonly<Record<string, unknown>>;
@@ -239,6 +240,29 @@ test('--fallback is searched after three backups, and only if they lack the secr
   expect((await result).data).toMatchObject({ recovered: { key: keys[4] } });
   const early = await recoverFrom(contents.with(0, RESPONSES), 'old/thing', 4).result;
   expect(early.data).toEqual({ recovered: { key: keys[0] } });
+});
+
+test('the backup that retention keeps for its data is searched last, and a pre-restore one is named', async () => {
+  const [saved, good] = [{ ...backup(0), kind: 'pre-restore' } as const, backup(9)];
+  const latest = [1, 2, 3, 4].map(backup);
+  const store = storeWith(saved, good, ...latest);
+  store.set(`${good.key}.keep`, Buffer.from('kept'));
+  const { signal } = new AbortController();
+  const [repository, selector] = [repositoryIn(store), { wanted: LATEST, now: NOW, withoutManifest: false }];
+  const search = (path: string) =>
+    searchSecret(
+      {
+        backups: backupsToSearch(repository, selector, undefined, signal),
+        withSandbox: ({ key }, read) => read(sandboxWith(key === good.key ? RESPONSES : WITHOUT)),
+        findReplaced: () => findPreRestore(repository, selector, signal),
+        log: () => undefined,
+      },
+      path,
+    );
+  expect(await search('old/thing')).toMatchObject({ secret: { backup: good.key } });
+  expect(await search('old/other')).toMatchObject({
+    miss: { failure: { hint: expect.stringContaining(`--backup=${saved.key}`) } },
+  });
 });
 
 test('a version that expired after the backup was not deleted in it', async () => {

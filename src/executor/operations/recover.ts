@@ -3,14 +3,15 @@ import { asFailure, Failure } from '../../base/failure.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
 import { findSecret } from '../inspect/find-secret.ts';
 import { isDamage } from '../repository/object-faults.ts';
-import type { Repository } from '../repository/repository.ts';
-import { backupsToTry, type BackupSelector, type Candidate } from '../repository/select.ts';
+import type { Candidate } from '../repository/select.ts';
 import type { WithSandbox } from './open-backup.ts';
 
 /** What a search for a secret works with. */
 export interface SearchInput {
   readonly backups: AsyncIterable<Candidate> | Iterable<Candidate>;
   readonly withSandbox: WithSandbox;
+  /** Finds the key of a pre-restore backup that may have the secret. Called only if no backup has it. */
+  readonly findReplaced?: () => Promise<string | undefined>;
   readonly log: (line: string) => void;
 }
 
@@ -56,7 +57,8 @@ export async function searchSecret(input: SearchInput, path: string): Promise<Se
     });
   }
   const miss = misses.find(({ failure }) => failure) ?? misses.find(({ readPath }) => readPath);
-  return { miss: { failure: notFound(path, searched, [...damaged.keys()]), ...miss } };
+  const failure = notFound(path, searched, [...damaged.keys()], await input.findReplaced?.());
+  return { miss: { failure, ...miss } };
 }
 
 function keepDamage(error: unknown): Failure {
@@ -68,6 +70,7 @@ function notFound(
   path: string,
   searched: readonly BackupManifest[],
   damaged: readonly string[],
+  replaced: string | undefined,
 ): Miss['failure'] {
   const skipped = damaged.length === 0 ? '' : `; damaged and not searched: ${damaged.join(', ')}`;
   const isApiPath = /^v1\/|\/data\//.test(path);
@@ -76,38 +79,9 @@ function notFound(
     message: `${path}: is not in ${searched.map(({ key }) => key).join(', ')}${skipped}`,
     hint:
       `Check the path: write it as for bao kv get at the time of the backup${isApiPath ? ', without the v1/ and data/ of the API' : ''}. ` +
+      (replaced === undefined
+        ? ''
+        : `If a restore has removed the secret, look into the data from before it with --backup=${replaced}. `) +
       `If the secret was deleted earlier, look into older backups with --before=${searched.at(-1)?.started.toISOString() ?? 'TIME'}`,
   };
-}
-
-/** Backups that are opened before the fallback. */
-const TRIES = 3;
-
-/** The selected backup, those before it if that is the latest, and then the one with the key `fallback`. */
-export async function* backupsToSearch(
-  repository: Repository,
-  selector: BackupSelector,
-  fallback: string | undefined,
-  signal: AbortSignal,
-): AsyncGenerator<Candidate> {
-  const seen = new Set<string>();
-  let tries = 0;
-  for await (const candidate of backupsToTry(repository, selector, signal)) {
-    for (const { key } of [candidate.manifest, ...candidate.skipped]) seen.add(key);
-    yield candidate;
-    tries += 1;
-    if (tries === TRIES) break;
-  }
-  if (fallback === undefined || seen.has(fallback)) return;
-  const manifest = await repository.readManifest(fallback, signal);
-  if (manifest === undefined) {
-    throw new Failure(
-      'object-missing',
-      `${fallback}: is not a backup in ${repository.url}, and the latest ones lack the secret`,
-      {
-        hint: 'Name another backup with --backup or --before.',
-      },
-    );
-  }
-  yield { manifest, skipped: [] };
 }

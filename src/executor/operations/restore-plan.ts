@@ -1,5 +1,6 @@
 import { formatBytes, formatDuration } from '../../base/units.ts';
 import type { VerifiedArchive } from '../../snapshot/archive.ts';
+import { isFromElsewhere } from '../../snapshot/restores.ts';
 import type { SelectedBackup } from '../repository/select.ts';
 
 /** The active server of the cluster whose data is replaced. */
@@ -32,9 +33,22 @@ export function describePlan({ target, backup, archive }: RestorePlan, undo: str
     `Server  ${target.address} (version ${target.version}, cluster ${target.clusterId ?? 'unknown'})`,
     `Backup  ${key}`,
     `        ${manifest === undefined ? 'without a manifest' : `made ${age} ago, ${manifest.kind}`}, ${size}`,
+    ...(manifest?.source === undefined ? [] : [`        read from ${manifest.source.address}`]),
     `Lost    ${lossOf(target, backup)}`,
     `Undo    ${undo}`,
   ].join('\n');
+}
+
+/** Warns if a backup with the target's cluster ID may be of a clone. Without an origin, only the address shows that. */
+export function cloneWarning(
+  { target, backup }: RestorePlan,
+  addresses: readonly string[],
+): string | undefined {
+  const { key, manifest } = backup;
+  if (manifest === undefined || manifest.origin !== undefined || manifest.cluster.id !== target.clusterId)
+    return undefined;
+  if (!isFromElsewhere(manifest, addresses)) return undefined;
+  return `${key} was read from ${manifest.source?.address ?? ''}, which --address does not name. If that is a clone of this cluster, more is lost than its age suggests`;
 }
 
 function lossOf({ clusterId }: RestoreTarget, { manifest }: SelectedBackup): string {

@@ -1,4 +1,5 @@
 import { SKEW } from '../../snapshot/history.ts';
+import { ADOPTED } from '../../snapshot/manifest.ts';
 import { countSurpassing } from '../../snapshot/surpass.ts';
 import type { ListedBackup } from './catalogue.ts';
 
@@ -9,7 +10,7 @@ export function isFuture(time: Date, now: Date): boolean {
 
 /** What narrows down the latest backup. */
 export interface LatestFilter {
-  /** Only those that were finished before it count. */
+  /** Only those that were finished before it count. For an adopted one, only its start is known. */
   readonly before?: Date | undefined;
   /** Backups of this origin are preferred, if there are any. Another cluster may use the same location. */
   readonly origin?: string | undefined;
@@ -25,7 +26,9 @@ export function latestBackup(
   { before, origin }: LatestFilter = {},
 ): ListedBackup | undefined {
   const eligible = backups.filter(
-    ({ kind, finished }) => kind !== 'pre-restore' && (before === undefined || finished < before),
+    ({ kind, started, finished, provenBy }) =>
+      kind !== 'pre-restore' &&
+      (before === undefined || (provenBy === ADOPTED ? started : finished) < before),
   );
   const own = eligible.filter((backup) => origin !== undefined && backup.origin === origin);
   return newestBackup(own, now) ?? newestBackup(eligible, now);
@@ -53,4 +56,30 @@ function lastOf(backups: readonly ListedBackup[]): ListedBackup | undefined {
 /** A backup was not made after the store received it. This corrects a clock that was ahead, and holds for copies too. */
 function timeOf({ finished, stored = finished }: ListedBackup): number {
   return Math.min(finished.getTime(), stored.getTime());
+}
+
+/** A backup with an earlier date than the latest that may be the newer one, because its clock was behind. */
+export function findMisdated(
+  backups: readonly ListedBackup[],
+  latest: ListedBackup,
+  before?: Date,
+): ListedBackup | undefined {
+  const { stored, finished } = latest;
+  // The times of a copy of the bucket are those of the copying.
+  if (stored === undefined || stored.getTime() > finished.getTime() + SKEW) return undefined;
+  return backups.findLast(
+    ({ stored: time = stored, ...other }) =>
+      other.kind !== 'pre-restore' &&
+      other.origin === latest.origin &&
+      other.cluster.id === latest.cluster.id &&
+      other.raft.index > latest.raft.index &&
+      other.finished < finished &&
+      time > stored &&
+      (before === undefined || time < before),
+  );
+}
+
+/** Why `latest` is ambiguous if {@link findMisdated} finds a backup. */
+export function misdatedMessage(latest: ListedBackup, misdated: ListedBackup): string {
+  return `latest can mean two backups: ${latest.key} has the later date, but ${misdated.key} was stored later and has a higher Raft index`;
 }

@@ -1,5 +1,6 @@
 import type { Inventory } from '../../api/report.ts';
 import { isPredecessorAccepted } from '../../snapshot/acceptance.ts';
+import { isFromElsewhere, serverOf } from '../../snapshot/restores.ts';
 import type { ListedBackup } from './catalogue.ts';
 import { isFuture, latestBackup, newestBackup } from './latest.ts';
 
@@ -46,13 +47,30 @@ export function predecessorBackups(backups: readonly ListedBackup[], successor: 
     ({ kind, cluster, origin: other }) =>
       kind !== 'pre-restore' && !ids.has(cluster.id) && (other !== undefined || !replaced.has(cluster.id)),
   );
-  // A cluster that began later is no predecessor.
+  // A cluster that began later is no predecessor, unless the two make backups side by side.
   const first = own.reduce((time, { started }) => Math.min(time, started.getTime()), Infinity);
-  const origins = new Set(foreign.filter(({ started }) => started.getTime() < first).map(ownerOf));
+  const rivals = [...foreign.filter(({ started }) => started.getTime() < first), ...sideBySide(foreign, own)];
+  const origins = new Set(rivals.map(ownerOf));
   const earlier = foreign.filter((backup) => origins.has(ownerOf(backup)));
   const newest = newestBackup(earlier, now);
   const current = { accepted: successor.accepted, newest: lastKey(backups, now), clusterIds: [...ids] };
   return newest === undefined || isPredecessorAccepted(newest.key, current) ? [] : earlier;
+}
+
+/**
+ * The last backups of clusters without an origin, if this cluster has since made backups and none was on their server. After a
+ * restore without a record, its backups would come from that server.
+ */
+function sideBySide(foreign: readonly ListedBackup[], own: readonly ListedBackup[]): ListedBackup[] {
+  const last = new Map(
+    foreign.filter(({ origin }) => origin === undefined).map((each) => [each.cluster.id, each]),
+  );
+  return [...last.values()].filter((other) => {
+    const since = own
+      .filter(({ started }) => started > other.started)
+      .flatMap((each) => serverOf(each) ?? []);
+    return since.length > 0 && isFromElsewhere(other, since);
+  });
 }
 
 /** Without an origin, only the cluster ID shows which backups belong together. */

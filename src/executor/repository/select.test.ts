@@ -131,6 +131,18 @@ test('a young snapshot without a manifest is a warning, unless it is the copy of
   expect(await outcome(store)).toContain(`${copied.key} is newer than ${old.key}`);
 });
 
+test('latest warns if retention keeps an older backup for its data', async () => {
+  const [good, latest] = [backup(2 * HOUR), backup(HOUR)];
+  const store = storeWith(good, latest);
+  store.set(`${good.key}.keep`, Buffer.from('kept'));
+  const warn = jest.fn();
+  expect(await outcome(store, { warn })).toBe(latest.key);
+  await outcome(store, { warn, accepted: latest.key });
+  expect(warn.mock.calls).toEqual([
+    [expect.stringContaining(`may lack data that the older ${good.key} has`)],
+  ]);
+});
+
 test('archived backups are known by their keys, and selecting one fails as archived', async () => {
   const [old, newest] = [backup(2 * HOUR), backup(HOUR)];
   const store = storeWith(old, newest);
@@ -245,6 +257,18 @@ describe('a cluster that was created again', () => {
     const record = { key: lost.key, raftIndex: 1, clusterId: lost.cluster.id, addresses: [], proven: true };
     await recordRestore(repositoryIn(pruned), replaced, record, signal);
     expect(await outcome(pruned)).toBe(restored.key);
+  });
+
+  test('without origins stays ambiguous while two clusters make backups in turn', async () => {
+    const on = (hours: number, id: string, address: string): BackupManifest => ({
+      ...made(hours, '', id),
+      origin: undefined,
+      source: { role: 'leader', address },
+    });
+    const before = [on(3, 'b', 'https://b'), on(2, 'a', 'https://a')];
+    expect(await outcome(storeWith(...before, on(1, 'b', 'https://b')))).toContain('two backups');
+    const restored = on(1, 'b', 'https://a');
+    expect(await outcome(storeWith(...before, restored))).toBe(restored.key);
   });
 
   test('is no predecessor of the cluster before it', async () => {

@@ -1,8 +1,8 @@
 import { Failure } from '../../base/failure.ts';
-import { SKEW } from '../../snapshot/history.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
 import type { Catalogue, ListedBackup, Unusable } from './catalogue.ts';
-import { latestBackup } from './latest.ts';
+import { findMisdated, latestBackup, misdatedMessage } from './latest.ts';
+import { backupsWithLostData, lostDataMessage } from './lost-data.ts';
 import { missingManifest } from './manifest-io.ts';
 import { predecessorBackups } from './predecessor.ts';
 import type { Repository } from './repository.ts';
@@ -58,6 +58,8 @@ export async function selectBackup(
   if (selector.wanted !== LATEST) return selectByKey(repository, selector, signal);
   const history = await listForLatest(repository, selector, signal);
   const { manifest, skipped } = selectLatest(repository, history, selector);
+  const [kept] = backupsWithLostData(history, manifest, selector.accepted);
+  if (kept !== undefined) selector.warn?.(lostDataMessage(manifest, kept));
   const [newer] = skipped;
   if (newer === undefined) return { key: manifest.key, manifest };
   const { message, hint } = newer.failure;
@@ -208,25 +210,10 @@ function requireDecided(history: BackupHistory, selected: BackupManifest, select
   });
 }
 
-/** A backup with an earlier date can be the newer one, if its clock was behind. */
 function requireOrder({ backups }: BackupHistory, selected: ListedBackup, { before }: BackupSelector): void {
-  const { stored, finished } = selected;
-  // The times of a copy of the bucket are those of the copying.
-  if (stored === undefined || stored.getTime() > finished.getTime() + SKEW) return;
-  const rival = backups.findLast(
-    ({ stored: time = stored, ...other }) =>
-      other.kind !== 'pre-restore' &&
-      other.origin === selected.origin &&
-      other.cluster.id === selected.cluster.id &&
-      other.raft.index > selected.raft.index &&
-      other.finished < finished &&
-      time > stored &&
-      (before === undefined || time < before),
-  );
-  if (rival === undefined) return;
-  throw new Failure(
-    'config',
-    `${LATEST} can mean two backups: ${selected.key} has the later date, but ${rival.key} was stored later and has a higher Raft index`,
-    { hint: 'A clock was probably wrong. Name the key of the one that you want, or make a new backup.' },
-  );
+  const misdated = findMisdated(backups, selected, before);
+  if (misdated === undefined) return;
+  throw new Failure('config', misdatedMessage(selected, misdated), {
+    hint: 'A clock was probably wrong. Name the key of the one that you want, or make a new backup.',
+  });
 }

@@ -14,7 +14,7 @@ export interface LatestQuery extends LatestFilter {
 /** Milliseconds after an upload in which its run may still verify it and write the manifest. */
 const MANIFEST_DUE = 15 * 60_000;
 /** Milliseconds after which a run has ended. A snapshot that started earlier and was stored just now is a copy. */
-const LONGEST_RUN = 6 * 60 * 60_000;
+export const LONGEST_RUN = 6 * 60 * 60_000;
 
 /** `inventory.unusable`: the key of the newest unusable backup that is newer than the latest usable one. */
 export function findUnusable(history: BackupHistory, query: LatestQuery): string | undefined {

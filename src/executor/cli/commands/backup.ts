@@ -18,7 +18,7 @@ export const backupCommand: Command = {
   summary: 'take a snapshot, verify it, store it, and apply retention',
   details:
     'The object becomes visible only after its whole content was verified, and its manifest is written last. ' +
-    'A failed run leaves no object and deletes nothing.',
+    'A failed run leaves no object and deletes nothing, and a pre-restore backup deletes nothing either.',
   settings: [
     ...SERVER_SETTINGS,
     ...STORE_SETTINGS,
@@ -66,10 +66,12 @@ export const backupCommand: Command = {
       policy,
       made: made.manifest,
       accepted,
+      addresses: cluster.addresses,
       now: now(),
       signal,
     });
-    const notes = [made.warning, repository.uploadNote, ...done.notes].filter((note) => note !== undefined);
+    const uploadNote = settings.concurrency === undefined ? undefined : repository.uploadNote;
+    const notes = [made.warning, uploadNote, ...done.notes].filter((note) => note !== undefined);
     return {
       data: dataOf(made, { ...done, notes }),
       text: textOf(made, { ...done, notes }, settings),

@@ -27,10 +27,10 @@ export const pruneCommand: Command = {
     if (policy.maxCount === undefined && policy.maxAge === undefined) {
       throw new Failure('config', 'neither --max-count nor --max-age is given, so nothing would be deleted');
     }
-    const { origin, acceptedBackup: accepted } = settings;
+    const { origin, acceptedBackup: accepted, address: addresses } = settings;
     const dryRun = options.dryRun === true;
     await using repository = await openRepository(settings);
-    const plan = await prune({ repository, policy, origin, accepted, dryRun, now: now(), signal });
+    const plan = await prune({ repository, policy, origin, accepted, addresses, dryRun, now: now(), signal });
     return {
       data: { dryRun, ...plan },
       text: [

@@ -7,7 +7,8 @@ import { writePrivateFile } from '../../../base/private-file.ts';
 import { openRepository } from '../../config/repository.ts';
 import { SANDBOX_SETTINGS, sandboxSettings } from '../../config/sandbox.ts';
 import { sandboxOpener } from '../../operations/open-backup.ts';
-import { backupsToSearch, searchSecret } from '../../operations/recover.ts';
+import { searchSecret } from '../../operations/recover.ts';
+import { backupsToSearch, findPreRestore } from '../../operations/recover-backups.ts';
 import { LATEST } from '../../repository/select.ts';
 import { LATEST_SETTINGS, selectorOf } from '../backup-selector.ts';
 import {
@@ -111,5 +112,6 @@ async function searchRepository(input: CommandInput, path: string): Promise<Sear
     (manifest) => sandboxSettings(settings, env, manifest),
     signal,
   );
-  return await searchSecret({ backups, withSandbox, log }, path);
+  const findReplaced = () => findPreRestore(repository, selector, signal);
+  return await searchSecret({ backups, withSandbox, findReplaced, log }, path);
 }

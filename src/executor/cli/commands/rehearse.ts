@@ -1,7 +1,8 @@
 import { tmpdir } from 'node:os';
 import { namespaceIn } from '../../../recovery/kv-path.ts';
 import type { Inventory, ReportedRehearsal } from '../../../api/report.ts';
-import { asFailure } from '../../../base/failure.ts';
+import type { Settings } from '../../../api/settings.ts';
+import { asFailure, Failure } from '../../../base/failure.ts';
 import { formatDuration } from '../../../base/units.ts';
 import { sweepWorkFolders } from '../../../sandbox/work-folder.ts';
 import { openRepository } from '../../config/repository.ts';
@@ -34,6 +35,7 @@ export const rehearseCommand: Command = {
     const { settings, env, now, log, progress, signal } = input;
     // Fail early if a setting is wrong.
     sandboxSettings(settings, env);
+    if (settings.sealFile === undefined) requireNoSecret(settings, '--seal-file is missing');
     // Free the disk space of killed runs before it is measured.
     await sweepWorkFolders(settings.workDir ?? tmpdir(), now());
     const selector = { ...selectorOf(input), ignorePredecessor: true };
@@ -52,11 +54,24 @@ export const rehearseCommand: Command = {
       if (asFailure(error).code !== 'object-missing') throw error;
       return { rehearsal: undefined, failure: asFailure(error) };
     });
+    if (failure === undefined && rehearsal !== undefined && rehearsal.level < 3)
+      requireNoSecret(settings, rehearsal.why ?? 'it stayed sealed');
     const inventory = await readInventory(repository, { ...selector, now: now() }, signal);
     const text = rehearsal === undefined ? 'Nothing was rehearsed.' : describe(rehearsal);
     return { data: { rehearsal, inventory }, text, ...(failure !== undefined && { failure }) };
   },
 };
+
+/**
+ * Fails if a known secret is to be read from a sealed sandbox. Jobs are exempt: the operator reports their level as a condition,
+ * while a script sees only the exit code.
+ */
+function requireNoSecret({ knownSecret, jobName }: Settings, cause: string): void {
+  if (knownSecret === undefined || jobName !== undefined) return;
+  throw new Failure('config', `--secret: ${knownSecret} cannot be read from a sealed sandbox: ${cause}`, {
+    hint: 'Give the seal of the servers with --seal-file, or remove --secret.',
+  });
+}
 
 /** What the bucket has, so that the operator can correct its history. A failed listing does not fail the rehearsal. */
 async function readInventory(

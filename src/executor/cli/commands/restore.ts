@@ -20,9 +20,11 @@ import {
   type CommandInput,
   type CommandResult,
 } from '../command.ts';
+import type { GivenFlags } from '../../config/settings.ts';
+import { flagWords } from '../flag-words.ts';
 import { recordRestore } from '../../operations/record-restore.ts';
 import { obtainConsent } from '../restore-consent.ts';
-import { describePlan, type RestorePlan } from '../../operations/restore-plan.ts';
+import { cloneWarning, describePlan, type RestorePlan } from '../../operations/restore-plan.ts';
 import {
   planRestore,
   requirePermission,
@@ -81,10 +83,9 @@ export const restoreCommand: Command = {
         await requirePermission(restore);
         log(`\n${describePlan(plan, undoOf(input), input.now())}`);
       }
-      const warning = rootKeyWarning(plan.archive);
-      if (warning !== undefined) log(`warning: ${warning}`);
+      for (const warning of warningsOf(plan, restore)) log(warning);
       const preRestoreBackup = process.stdin.isTTY ? await askAndBackUp(input, restore) : undefined;
-      return resultOf(plan, await restoreAndRecord(input, restore, plan), preRestoreBackup);
+      return resultOf(plan, await restoreAndRecord(input, restore, plan), preRestoreBackup, input.flags);
     });
   },
 };
@@ -122,6 +123,11 @@ async function restoreAndRecord(
   return restored;
 }
 
+function warningsOf(plan: RestorePlan, { cluster }: RestoreInput): string[] {
+  const warnings = [rootKeyWarning(plan.archive), cloneWarning(plan, cluster.addresses)];
+  return warnings.filter((warning) => warning !== undefined).map((warning) => `warning: ${warning}`);
+}
+
 function undoOf({ options }: CommandInput): string {
   if (options.skipBackup === true) return 'not possible: --skip-backup is given';
   return process.stdin.isTTY
@@ -132,13 +138,12 @@ function undoOf({ options }: CommandInput): string {
 async function dryRun(input: CommandInput, restore: RestoreInput, plan: RestorePlan): Promise<CommandResult> {
   await requirePermission(restore);
   const { backup, archive, target } = plan;
-  const warning = rootKeyWarning(archive);
   const verified = { key: backup.key, sealKeyId: archive.sealKeyId, rootSealKeyId: rootSealKeyOf(archive) };
   return {
     data: { dryRun: true, verified, target },
     text: [
       describePlan(plan, undoOf(input), input.now()),
-      ...(warning === undefined ? [] : [`warning: ${warning}`]),
+      ...warningsOf(plan, restore),
       '',
       'Dry run: nothing was restored. OpenBao checks the seal key only when it gets the backup.',
     ].join('\n'),
@@ -173,6 +178,7 @@ function resultOf(
   { backup: { key }, archive }: RestorePlan,
   cluster: RestoredCluster,
   preRestoreBackup: string | undefined,
+  flags: GivenFlags = {},
 ): CommandResult {
   const { clusterId, servers, verified: proven, standbysToRestart } = cluster;
   const rootSealKeyId = rootSealKeyOf(archive);
@@ -199,7 +205,9 @@ function resultOf(
         : [`  note: every server needs seal key ${JSON.stringify(rootSealKeyId)} at its next start`]),
       ...(preRestoreBackup === undefined
         ? []
-        : [`  to undo: backup-executor restore ${shellWord(preRestoreBackup)}`]),
+        : [
+            `  to undo: backup-executor restore ${[shellWord(preRestoreBackup), ...flagWords(flags)].join(' ')}`,
+          ]),
     ].join('\n'),
   };
 }

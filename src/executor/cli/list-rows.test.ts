@@ -1,0 +1,29 @@
+import { expect, test } from '@jest/globals';
+import type { MemoryStore } from '../../stores/testing/memory-store.ts';
+import { ago, backup, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
+import { listNotes, listRows } from './list-rows.ts';
+
+const HOUR = 3_600_000;
+
+async function list(store: MemoryStore, accepted?: string): Promise<string> {
+  const catalogue = await repositoryIn(store).list(new AbortController().signal);
+  const viewer = { now: NOW, accepted };
+  return [...listRows(catalogue, viewer), ...listNotes(catalogue, viewer)].join('\n');
+}
+
+test('a backup with lost data is marked until the loss is accepted', async () => {
+  const [good, latest] = [backup(2 * HOUR), backup(HOUR)];
+  const store = storeWith(good, latest);
+  store.set(`${good.key}.keep`, Buffer.from('kept'));
+  expect(await list(store)).toContain(`${good.key}  (has data that newer ones lack)`);
+  expect(await list(store)).toContain('retention is held');
+  expect(await list(store, latest.key)).not.toContain('lack');
+});
+
+test('a backup is not called the latest if one from a slow clock may be newer', async () => {
+  const [first, behind] = [backup(2 * HOUR), { ...backup(9 * HOUR), raft: { index: 50, term: 3 } }];
+  const store = storeWith(first, behind);
+  store.set(behind.key, Buffer.from('snap'), ago(HOUR));
+  expect(await list(store)).toContain(`${first.key}  (latest by date)`);
+  expect(await list(store)).toContain(`but ${behind.key} was stored later`);
+});

@@ -1,0 +1,80 @@
+import { Failure } from '../../base/failure.ts';
+import type { BackupManifest } from '../../snapshot/manifest.ts';
+import { backupsWithLostData } from '../repository/lost-data.ts';
+import type { Repository } from '../repository/repository.ts';
+import { backupsToTry, LATEST, type BackupSelector, type Candidate } from '../repository/select.ts';
+
+/** Backups that are opened before the fallback. */
+const TRIES = 3;
+
+/** The selected backup, those before it if that is the latest, and then `fallback` or else those that retention keeps for their data. */
+export async function* backupsToSearch(
+  repository: Repository,
+  selector: BackupSelector,
+  fallback: string | undefined,
+  signal: AbortSignal,
+): AsyncGenerator<Candidate> {
+  const seen = new Set<string>();
+  let latest: BackupManifest | undefined;
+  let tries = 0;
+  for await (const candidate of backupsToTry(repository, selector, signal)) {
+    for (const { key } of [candidate.manifest, ...candidate.skipped]) seen.add(key);
+    latest ??= candidate.manifest;
+    yield candidate;
+    tries += 1;
+    if (tries === TRIES) break;
+  }
+  const older =
+    fallback === undefined
+      ? await keptForData(repository, selector, latest, signal)
+      : seen.has(fallback)
+        ? []
+        : [await readFallback(repository, fallback, signal)];
+  for (const manifest of older.filter(({ key }) => !seen.has(key)).slice(0, TRIES))
+    yield { manifest, skipped: [] };
+}
+
+async function keptForData(
+  repository: Repository,
+  { wanted, before, accepted }: BackupSelector,
+  latest: BackupManifest | undefined,
+  signal: AbortSignal,
+): Promise<BackupManifest[]> {
+  if (wanted !== LATEST || before !== undefined || latest === undefined) return [];
+  const kept = backupsWithLostData(await repository.list(signal), latest, accepted);
+  // Never continue with the backups of a predecessor.
+  return kept.filter(({ cluster }) => cluster.id === latest.cluster.id);
+}
+
+/** Key of the newest pre-restore backup of an origin. `latest` and `--before` never select those. */
+export async function findPreRestore(
+  repository: Repository,
+  { wanted, origin }: BackupSelector,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  if (wanted !== LATEST) return undefined;
+  const { backups } = await repository.list(signal);
+  const saved = backups.filter(
+    (each) => each.kind === 'pre-restore' && (origin === undefined || each.origin === origin),
+  );
+  // Of several restores in a row, only the first has replaced data of its own.
+  return (saved.findLast(({ replacedBy }) => replacedBy?.repeated !== true) ?? saved.at(-1))?.key;
+}
+
+async function readFallback(
+  repository: Repository,
+  fallback: string,
+  signal: AbortSignal,
+): Promise<BackupManifest> {
+  const manifest = await repository.readManifest(fallback, signal);
+  if (manifest === undefined) {
+    throw new Failure(
+      'object-missing',
+      `${fallback}: is not a backup in ${repository.url}, and the latest ones lack the secret`,
+      {
+        hint: 'Name another backup with --backup or --before.',
+      },
+    );
+  }
+  return manifest;
+}
