@@ -86,12 +86,12 @@ class Bucket {
   }
 }
 
-/** Requests of S3 for the upload of a small snapshot and its manifest. */
-const UPLOAD = 5;
+/** Requests that are allowed for the upload of a small snapshot and its manifest. */
+const UPLOAD = 7;
 
 test.each([
-  [10, 7],
-  [876, 7],
+  [10, 5],
+  [876, 5],
   [8_760, 1],
 ])(
   'with %i backups, backup, prune of one and restore latest make at most 30 requests',

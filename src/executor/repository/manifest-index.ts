@@ -6,8 +6,10 @@ import type { Listing } from './listing.ts';
 import { isFaultOfObject } from './object-faults.ts';
 import { ignoreRefusal, readSmall, readText } from './small-objects.ts';
 
-/** A new index is written once it saves this many reads of one sort. A bucket with fewer backups has none. */
-const MIN_SAVINGS = 6;
+/** A bucket with fewer backups has no index. */
+const MIN_BACKUPS = 6;
+/** A new index is written once it lacks this many backups. Each costs a run two requests. */
+const MAX_MISSING = 4;
 /** Old indexes that are deleted with each new one. More than one, to catch up after a lock has expired. */
 const MAX_DELETIONS = 2;
 
@@ -112,7 +114,7 @@ export class ManifestIndex {
   /** Whether a new index would save enough requests, or the stored one is mostly about deleted backups. */
   get isOutdated(): boolean {
     const entries = [...this.#entries.values()];
-    return this.#stored > 2 * entries.length + MIN_SAVINGS || savesEnough(entries);
+    return this.#stored > 2 * entries.length + MIN_BACKUPS || this.#savesEnough(entries);
   }
 
   /** Stores a new index and deletes old ones, as far as the credentials permit. */
@@ -120,7 +122,7 @@ export class ManifestIndex {
     const all = [...this.#entries.values()].sort((a, b) => (a.key < b.key ? 1 : -1));
     const entries = entriesThatFit(all);
     // The entries that never fit must not cause a new index in every run.
-    if (entries.length < all.length && !savesEnough(entries)) return;
+    if (entries.length < all.length && !this.#savesEnough(entries)) return;
     const { indexes = [] } = this.#listing ?? {};
     const last = indexNumber(indexes.at(-1)?.key ?? '', this.#prefix) ?? 0;
     try {
@@ -131,6 +133,13 @@ export class ManifestIndex {
     }
   }
 
+  /** A run reads both the manifest and the start of each recent backup, so the two are counted separately. */
+  #savesEnough(entries: readonly Entry[]): boolean {
+    const unsaved = entries.filter(({ isSaved }) => !isSaved);
+    const checks = unsaved.filter(({ key }) => key.endsWith('.snap')).length;
+    return Math.max(checks, unsaved.length - checks) >= (this.#stored === 0 ? MIN_BACKUPS : MAX_MISSING);
+  }
+
   async #unlessFaulty<T>(reading: Promise<T>, key: string, signal: AbortSignal): Promise<T | undefined> {
     try {
       return await reading;
@@ -139,13 +148,6 @@ export class ManifestIndex {
       throw error;
     }
   }
-}
-
-/** A run reads both the manifest and the start of each recent backup, so the two are counted separately. */
-function savesEnough(entries: readonly Entry[]): boolean {
-  const unsaved = entries.filter(({ isSaved }) => !isSaved);
-  const checks = unsaved.filter(({ key }) => key.endsWith('.snap')).length;
-  return Math.max(checks, unsaved.length - checks) >= MIN_SAVINGS;
 }
 
 const unindent = (text: string): string => text.replace(/\n +/g, '\n');
