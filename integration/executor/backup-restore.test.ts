@@ -18,27 +18,27 @@ describe.each([
   const store = shared<Awaited<ReturnType<typeof start>>>(start);
 
   test('RST-1: gives a fresh server the secrets of its day, and not those written later', async () => {
-    const rig = await ExecutorHarness.on(openbao(), store());
+    const harness = await ExecutorHarness.on(openbao(), store());
     await openbao().setSecret('greeting', 'as it was');
-    const backup = await rig.run(['backup']);
+    const backup = await harness.run(['backup']);
     expect(backup).toMatchObject({ exitCode: 0, report: { ok: true, inventory: { count: 1 } } });
     await openbao().setSecret('greeting', 'later');
 
     await using fresh = await OpenBaoServer.start({ tls: true, sealKey: openbao().sealKey });
-    const restore = await rig.with(fresh).run(['restore', 'latest'], { token: await fresh.adminToken() });
+    const restore = await harness.with(fresh).run(['restore', 'latest'], { token: await fresh.adminToken() });
     expect(restore).toMatchObject({ exitCode: 0, report: { ok: true } });
     expect(await fresh.secret('greeting')).toBe('as it was');
     expect(await openbao().secret('greeting')).toBe('later');
   });
 
-  test('is an object and its manifest, which verify proves again', async () => {
-    const rig = await ExecutorHarness.on(openbao(), store());
-    const { report } = await rig.run(['backup']);
+  test('is an object and its manifest, which verify checks again', async () => {
+    const harness = await ExecutorHarness.on(openbao(), store());
+    const { report } = await harness.run(['backup']);
     const { key, bytes, sha256 } = report?.backup as { key: string; bytes: number; sha256: string };
-    const objects = await rig.objects();
+    const objects = await harness.objects();
     expect(objects.map((object) => object.key)).toEqual([key, `${key}.json`]);
     expect(objects[0]?.bytes).toBe(bytes);
-    const verify = await rig.run(['verify']);
+    const verify = await harness.run(['verify']);
     expect(verify.report).toMatchObject({ ok: true, verified: { key, bytes, sha256 } });
   });
 });

@@ -81,7 +81,7 @@ async function prometheusAfter11Minutes(metrics: string, folder: string): Promis
   const { promtool } = await ensurePrometheus();
   const data = join(folder, 'data');
   await run(promtool, ['tsdb', 'create-blocks-from', 'openmetrics', history, data]);
-  // As the manual says.
+  // As in the manual.
   const rules = await run('sed', ['/name: openbao-clusters/,$d', 'chart/files/alerts.yaml']);
   await writeFile(join(folder, 'backup-alerts.yaml'), rules);
   const config = {

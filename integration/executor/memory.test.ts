@@ -8,9 +8,9 @@ import { ExecutorHarness } from './harness.ts';
 const openbao = shared(() => OpenBaoServer.start());
 const minio = shared(() => MinioServer.start());
 
-/** Runs a backup, and tells its size, the most memory that its process had, and the bytes that it wrote to disk. */
-async function measured(rig: ExecutorHarness): Promise<{ bytes: number; peak: number; written: number }> {
-  const running = await rig.start(['backup']);
+/** Runs a backup, and returns its size, the most memory that its process had, and the bytes that it wrote to disk. */
+async function measured(harness: ExecutorHarness): Promise<{ bytes: number; peak: number; written: number }> {
+  const running = await harness.start(['backup']);
   let [peak, written] = [0, 0];
   const done = new AbortController();
   const end = running.ended.finally(() => done.abort());
@@ -29,9 +29,9 @@ async function measured(rig: ExecutorHarness): Promise<{ bytes: number; peak: nu
 
 describe('a large snapshot', () => {
   test('ARCH-1: streams: its size is neither kept in memory nor written to disk', async () => {
-    const rig = await ExecutorHarness.on(openbao(), minio());
+    const harness = await ExecutorHarness.on(openbao(), minio());
     await openbao().fill(260_000_000);
-    const { bytes, peak, written } = await measured(rig);
+    const { bytes, peak, written } = await measured(harness);
     expect(bytes).toBeGreaterThan(190_000_000);
     expect(peak).toBeGreaterThan(0);
     expect(peak).toBeLessThan(bytes);

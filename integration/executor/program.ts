@@ -19,7 +19,7 @@ export interface Run {
   readonly report: ExecutorReport | undefined;
 }
 
-/** A run that goes on. */
+/** A run in progress. */
 export interface RunningExecutor {
   readonly pid: number;
   readonly ended: Promise<Run>;

@@ -9,7 +9,7 @@ import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
 import { runExecutor, targetEnv, type Run } from './program.ts';
 
-const PLACE = 'clusters/one/vault/bao';
+const FOLDER = 'clusters/one/vault/bao';
 
 /** The backups of each release. `pruned` is what the release itself planned to delete, by the numbers of the backups. */
 const STORES = [
@@ -46,10 +46,10 @@ describe.each(STORES)('release $commit', ({ commit, openbao, password, kinds, pr
   const released = join(import.meta.dirname, '../released', commit);
 
   /** The oldest first. */
-  const keys = readdirSync(join(released, 'store', PLACE))
+  const keys = readdirSync(join(released, 'store', FOLDER))
     .filter((name) => name.endsWith('.snap'))
     .sort()
-    .map((name) => `${PLACE}/${name}`);
+    .map((name) => `${FOLDER}/${name}`);
 
   const store = shared(async () => {
     const folder = await Folder.start();
@@ -95,7 +95,7 @@ describe.each(STORES)('release $commit', ({ commit, openbao, password, kinds, pr
   );
 
   test.each(Object.entries(pruned))(
-    'with %s retention gives up the same backups as the release did',
+    'with %s retention deletes the same backups as the release did',
     async (limit, given) => {
       const { report } = await run(['prune', '--dry-run', limit]);
       const deleted = (report?.delete as { key: string }[]).map(({ key }) => keys.indexOf(key) + 1);

@@ -12,19 +12,19 @@ import { ExecutorHarness } from './harness.ts';
 const openbao = shared(() => OpenBaoServer.start({ tls: true }));
 const minio = shared(() => MinioServer.start({ tls: true }));
 
-/** A server that crashes between its answer and applying the snapshot comes back as if it had never got one. */
+/** A server that crashes between its response and applying the snapshot comes back as if it had never got one. */
 async function restoreThrough(drops: number): Promise<{ exitCode: number | null; posts: number }> {
   const [address = ''] = openbao().addresses;
   await using proxy = await FaultProxy.start(address);
   const isPost = ({ method, path }: { method: string; path: string }): boolean =>
     method === 'POST' && path.endsWith('/raft/snapshot');
   proxy.inject({ when: isPost, times: drops, respondWith: { status: 204 } });
-  const rig = await ExecutorHarness.on(openbao(), minio());
+  const harness = await ExecutorHarness.on(openbao(), minio());
   await openbao().setSecret('greeting', 'backed up');
-  expect(await rig.run(['backup'])).toMatchObject({ exitCode: 0 });
+  expect(await harness.run(['backup'])).toMatchObject({ exitCode: 0 });
   await openbao().setSecret('greeting', 'later');
   const token = await openbao().adminToken();
-  const { exitCode } = await rig.run(['restore'], { addresses: [proxy.address], token });
+  const { exitCode } = await harness.run(['restore'], { addresses: [proxy.address], token });
   return { exitCode, posts: proxy.requests.filter(isPost).length };
 }
 
@@ -39,18 +39,18 @@ test('one that it drops again is not called restored', async () => {
 });
 
 test('a backup of a newer OpenBao is refused before anything is sent', async () => {
-  const rig = await ExecutorHarness.on(openbao(), minio());
+  const harness = await ExecutorHarness.on(openbao(), minio());
   await openbao().setSecret('greeting', 'kept');
-  const { report } = await rig.run(['backup']);
+  const { report } = await harness.run(['backup']);
   const { key } = report?.backup as { key: string };
-  const store = await openFor(minio().target(rig.bucket), minio().credentials);
+  const store = await openFor(minio().target(harness.bucket), minio().credentials);
   const { chunks } = await store.read(manifestKey(key), neverAborted);
   const manifest = Buffer.concat(await Array.fromAsync(chunks, (chunk) => Buffer.from(chunk))).toString();
   await store.delete(manifestKey(key), neverAborted);
   const newer = manifest.replace(/"version": "\d+\./, '"version": "99.');
   await store.putNew(manifestKey(key), Buffer.from(newer), neverAborted);
   store.close();
-  const run = await rig.run(['restore'], { token: await openbao().adminToken() });
+  const run = await harness.run(['restore'], { token: await openbao().adminToken() });
   expect(run).toMatchObject({
     exitCode: 41,
     stderr: expect.stringMatching(`was made by OpenBao 99\\..*the cluster runs ${VERSIONS.openbao}`),
@@ -58,7 +58,7 @@ test('a backup of a newer OpenBao is refused before anything is sent', async () 
 });
 
 describe('with a secret that was written after the backup', () => {
-  const rig = shared(async () => {
+  const harness = shared(async () => {
     const made = await ExecutorHarness.on(openbao(), minio());
     await openbao().setSecret('greeting', 'backed up');
     expect(await made.run(['backup'])).toMatchObject({ exitCode: 0 });
@@ -67,7 +67,7 @@ describe('with a secret that was written after the backup', () => {
   });
   const expectUnchanged = async (): Promise<void> => {
     expect(await openbao().secret('greeting')).toBe('later');
-    expect(await rig().made.objects()).toHaveLength(2);
+    expect(await harness().made.objects()).toHaveLength(2);
   };
 
   test.each([
@@ -75,7 +75,7 @@ describe('with a secret that was written after the backup', () => {
     ['Ctrl-C', '\u0003'],
     ['Ctrl-D', '\u0004'],
   ])('a terminal shows server, backup and loss, and %s changes nothing', async (_what, keys) => {
-    const run = await rig().made.run(['restore'], { token: await openbao().adminToken(), typed: [keys] });
+    const run = await harness().made.run(['restore'], { token: await openbao().adminToken(), typed: [keys] });
     expect(run.stdout).toContain(`Server  ${openbao().addresses.join()}`);
     expect(run.stdout).toMatch(/Backup {2}default\/tested\/.*Lost {4}everything written since 20/s);
     expect(run.exitCode).toBe(3);
@@ -88,7 +88,7 @@ describe('with a secret that was written after the backup', () => {
     });
     const { body } = await openbao().request('POST', 'auth/token/create', { policies: ['restore'] });
     const token = (JSON.parse(body.toString()) as { auth: { client_token: string } }).auth.client_token;
-    const run = await rig().made.run(['restore'], { token, typed: ['restore\n', 'no\n'] });
+    const run = await harness().made.run(['restore'], { token, typed: ['restore\n', 'no\n'] });
     expect(run).toMatchObject({
       exitCode: 3,
       stdout: expect.stringMatching(/cannot be undone.*server-forbidden/),
@@ -97,43 +97,43 @@ describe('with a secret that was written after the backup', () => {
   });
 
   test('a login that may not restore is not asked, and makes no backup', async () => {
-    const run = await rig().made.run(['restore', '--yes'], { typed: [] });
+    const run = await harness().made.run(['restore', '--yes'], { typed: [] });
     expect(run).toMatchObject({ exitCode: 14, stdout: expect.stringContaining('may not restore') });
     await expectUnchanged();
   });
 
   test('--dry-run changes nothing, and finds a login that may not restore', async () => {
-    const run = await rig().made.run(['restore', '--dry-run'], { token: await openbao().adminToken() });
+    const run = await harness().made.run(['restore', '--dry-run'], { token: await openbao().adminToken() });
     expect(run).toMatchObject({
       exitCode: 0,
       stdout: expect.stringContaining('Lost '),
       report: { dryRun: true },
     });
     expect(run.report?.restored).toBeUndefined();
-    expect(await rig().made.run(['restore', '--dry-run'])).toMatchObject({ exitCode: 14 });
+    expect(await harness().made.run(['restore', '--dry-run'])).toMatchObject({ exitCode: 14 });
     await expectUnchanged();
   });
 });
 
 test('a restore on a terminal backs up first, and names exactly the standbys that keep the old mounts', async () => {
   await using three = await OpenBaoServer.start({ nodes: 3 });
-  const rig = await ExecutorHarness.on(three, minio());
+  const harness = await ExecutorHarness.on(three, minio());
   const token = await three.adminToken();
   await three.setSecret('greeting', 'backed up');
-  expect(await rig.run(['backup'])).toMatchObject({ exitCode: 0 });
+  expect(await harness.run(['backup'])).toMatchObject({ exitCode: 0 });
   await three.request('DELETE', 'sys/mounts/secret');
 
-  const { exitCode, stdout, report } = await rig.run(['restore'], { token, typed: ['restore\n'] });
+  const { exitCode, stdout, report } = await harness.run(['restore'], { token, typed: ['restore\n'] });
   expect(exitCode).toBe(0);
   const stale: string[] = [];
   for (const address of three.addresses) {
     const { status } = await send(`${address}/v1/secret/greeting`, { headers: { 'x-vault-token': token } });
     if (status === 404) stale.push(address);
   }
-  const [saved] = (await rig.objects()).filter(({ key }) => key.includes('pre-restore'));
+  const [saved] = (await harness.objects()).filter(({ key }) => key.includes('pre-restore'));
   expect(report?.restored).toMatchObject({ standbysToRestart: stale, preRestoreBackup: saved?.key });
   expect(stdout).toContain(`to undo: backup-executor restore ${saved?.key}`);
   expect(stdout.includes('unsealed and up to date')).toBe(stale.length === 0);
   expect(stdout.includes('Restart these standbys')).toBe(stale.length > 0);
-  expect((await rig.objects()).map(({ key }) => key)).toContain(`${saved?.key}.replaced`);
+  expect((await harness.objects()).map(({ key }) => key)).toContain(`${saved?.key}.replaced`);
 });

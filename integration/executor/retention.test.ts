@@ -16,19 +16,20 @@ import { ExecutorHarness } from './harness.ts';
 const openbao = shared(() => OpenBaoServer.start());
 const folder = shared(() => Folder.start());
 
-const keysOf = async (rig: ExecutorHarness): Promise<string[]> => (await rig.objects()).map(({ key }) => key);
+const keysOf = async (harness: ExecutorHarness): Promise<string[]> =>
+  (await harness.objects()).map(({ key }) => key);
 const keyOf = (report: Awaited<ReturnType<ExecutorHarness['run']>>['report']): string =>
   (report?.backup as { key: string }).key;
 
-async function manifestOf(rig: ExecutorHarness, key: string): Promise<BackupManifest> {
-  const store = await openFor(folder().target(rig.bucket), {});
+async function manifestOf(harness: ExecutorHarness, key: string): Promise<BackupManifest> {
+  const store = await openFor(folder().target(harness.bucket), {});
   return parseManifest(await text((await store.read(`${key}.json`, neverAborted)).chunks));
 }
 
 describe('retention', () => {
   test('RET-1: maxCount keeps the newest, and touches nothing that it did not make', async () => {
-    const rig = await ExecutorHarness.on(openbao(), folder());
-    const store = await openFor(folder().target(rig.bucket), {});
+    const harness = await ExecutorHarness.on(openbao(), folder());
+    const store = await openFor(folder().target(harness.bucket), {});
     const foreign = [
       'default/tested/notes.txt',
       'default/tested-2/20260101T000000.000Z-manual-00000000.snap',
@@ -36,47 +37,49 @@ describe('retention', () => {
     ];
     for (const key of foreign) await upload(store, key, Buffer.from('mine'));
     const orphan = 'default/tested/20260101T000000.000Z-manual-00000000.snap';
-    await upload(store, orphan, Buffer.from('of somebody else'));
-    const upgrade = keyOf((await rig.run(['backup'], { env: { BACKUP_KIND: 'pre-upgrade' } })).report);
+    await upload(store, orphan, Buffer.from('foreign'));
+    const upgrade = keyOf((await harness.run(['backup'], { env: { BACKUP_KIND: 'pre-upgrade' } })).report);
 
     const env = { BACKUP_RETENTION_MAX_COUNT: '2' };
     const made: string[] = [];
-    for (let run = 0; run < 4; run += 1) made.push(keyOf((await rig.run(['backup'], { env })).report));
+    for (let run = 0; run < 4; run += 1) made.push(keyOf((await harness.run(['backup'], { env })).report));
     const kept = [...made.slice(-2), upgrade].flatMap((key) => [key, `${key}.json`]);
-    expect(await keysOf(rig)).toEqual([...kept, ...foreign, orphan].sort());
+    expect(await keysOf(harness)).toEqual([...kept, ...foreign, orphan].sort());
     expect(await Array.fromAsync(store.list('nothing', neverAborted))).toEqual([]);
   });
 
   test('RET-2: maxAge deletes what is older, but never the newest backup', async () => {
-    const rig = await ExecutorHarness.on(openbao(), folder());
+    const harness = await ExecutorHarness.on(openbao(), folder());
     const env = { BACKUP_RETENTION_MAX_AGE: '1ms' };
-    await rig.run(['backup']);
-    await rig.run(['backup'], { env: { BACKUP_RETENTION_MAX_AGE: '168h' } });
-    expect(await keysOf(rig)).toHaveLength(4);
-    const last = keyOf((await rig.run(['backup'], { env })).report);
-    expect(await keysOf(rig)).toEqual([last, `${last}.json`]);
-    const prune = await rig.run(['prune'], { env });
+    await harness.run(['backup']);
+    await harness.run(['backup'], { env: { BACKUP_RETENTION_MAX_AGE: '168h' } });
+    expect(await keysOf(harness)).toHaveLength(4);
+    const last = keyOf((await harness.run(['backup'], { env })).report);
+    expect(await keysOf(harness)).toEqual([last, `${last}.json`]);
+    const prune = await harness.run(['prune'], { env });
     expect(prune).toMatchObject({ exitCode: 0, report: { keep: [{ key: last }], delete: [] } });
   });
 
   test('prune --dry-run prints the plan and deletes nothing; without limits it has nothing to do', async () => {
-    const rig = await ExecutorHarness.on(openbao(), folder());
-    const first = keyOf((await rig.run(['backup'])).report);
-    await rig.run(['backup']);
-    const before = await keysOf(rig);
-    const plan = await rig.run(['prune', '--dry-run', '--max-count', '1']);
+    const harness = await ExecutorHarness.on(openbao(), folder());
+    const first = keyOf((await harness.run(['backup'])).report);
+    await harness.run(['backup']);
+    const before = await keysOf(harness);
+    const plan = await harness.run(['prune', '--dry-run', '--max-count', '1']);
     expect(plan.stdout).toContain(`would delete  ${first}`);
-    expect(await keysOf(rig)).toEqual(before);
-    expect(await rig.run(['prune'])).toMatchObject({ exitCode: 2 });
-    expect((await rig.run(['prune', '--max-count', '1'])).report).toMatchObject({ delete: [{ key: first }] });
-    expect(await keysOf(rig)).toHaveLength(2);
+    expect(await keysOf(harness)).toEqual(before);
+    expect(await harness.run(['prune'])).toMatchObject({ exitCode: 2 });
+    expect((await harness.run(['prune', '--max-count', '1'])).report).toMatchObject({
+      delete: [{ key: first }],
+    });
+    expect(await keysOf(harness)).toHaveLength(2);
   });
 
   test('the last backup with a small engine stays, and cubbyholes and certificates are no data', async () => {
     const server = openbao();
-    const rig = await ExecutorHarness.on(server, folder());
+    const harness = await ExecutorHarness.on(server, folder());
     const backUp = async (): Promise<ExecutorReport> =>
-      (await rig.run(['backup', '--max-count=1'])).report as ExecutorReport;
+      (await harness.run(['backup', '--max-count=1'])).report as ExecutorReport;
     const ask = async (path: string, headers: Record<string, string>, body: object): Promise<void> => {
       const all = { 'x-vault-token': await server.adminToken(), ...headers };
       expect((await server.sendToLeader(path, { method: 'POST', headers: all, body })).status).toBeLessThan(
@@ -90,11 +93,11 @@ describe('retention', () => {
     await server.write('sys/mounts/pki', { type: 'pki' });
     await server.write('pki/root/generate/internal', { common_name: 'root', key_type: 'ec' });
     for (const name of ['a', 'a', 'b']) await server.write(`small/data/${name}`, { data: { value: 'x' } });
-    const plain = await manifestOf(rig, keyOf(await backUp()));
+    const plain = await manifestOf(harness, keyOf(await backUp()));
     for (const prefix of ['', 'team/'])
       await ask(`${prefix}sys/wrapping/wrap`, { 'x-vault-wrap-ttl': '1h' }, { a: 1 });
 
-    const good = await manifestOf(rig, keyOf(await backUp()));
+    const good = await manifestOf(harness, keyOf(await backUp()));
     expect(good.contents).toMatchObject({ mounts: plain.contents?.mounts, certificates: 1 });
     expect(good.seal.rootKeyId).toBe(good.seal.keyId);
     const countsOf = async (path: string): Promise<unknown> => {
@@ -111,18 +114,18 @@ describe('retention', () => {
       held: { reason: 'EntriesLost', key: keyOf(last), lastGood: good.key },
       inventory: { count: 2, deleted: 1 },
     });
-    await rig.run(['prune', '--max-count=1', `--accepted-backup=${keyOf(last)}`]);
-    expect(await keysOf(rig)).toEqual([keyOf(last), `${keyOf(last)}.json`]);
+    await harness.run(['prune', '--max-count=1', `--accepted-backup=${keyOf(last)}`]);
+    expect(await keysOf(harness)).toEqual([keyOf(last), `${keyOf(last)}.json`]);
   });
 
   test('backups of an earlier release are counted again: cubbyholes are no loss, and an emptied engine is one', async () => {
     const server = openbao();
-    const rig = await ExecutorHarness.on(server, folder());
-    const store = await openFor(folder().target(rig.bucket), {});
+    const harness = await ExecutorHarness.on(server, folder());
+    const store = await openFor(folder().target(harness.bucket), {});
     const backUp = async (): Promise<ExecutorReport> =>
-      (await rig.run(['backup', '--max-count=1'])).report as ExecutorReport;
+      (await harness.run(['backup', '--max-count=1'])).report as ExecutorReport;
     const backUpAsBefore = async (cubbyholes: number): Promise<string> => {
-      const manifest = await manifestOf(rig, keyOf((await rig.run(['backup'])).report));
+      const manifest = await manifestOf(harness, keyOf((await harness.run(['backup'])).report));
       const { entries = 0, mounts = 0 } = manifest.contents ?? {};
       const contents = { entries: entries + cubbyholes, mounts: mounts + Math.min(cubbyholes, 1) };
       await store.delete(`${manifest.key}.json`, neverAborted);
@@ -145,13 +148,13 @@ describe('retention', () => {
     await server.request('DELETE', 'old/one');
     await backUpAsBefore(0);
     expect((await backUp()).held).toMatchObject({ lastGood: good });
-    expect(await keysOf(rig)).toContain(`${good}.counts`);
+    expect(await keysOf(harness)).toContain(`${good}.counts`);
     expect((await backUp()).held).toMatchObject({ lastGood: good });
   });
 
-  test('RET-3: deletes no good copy of a cluster that was wiped and filled again, until a person accepts the new data', async () => {
+  test('RET-3: deletes no good backup of a cluster that was wiped and filled again, until a person accepts the new data', async () => {
     await using server = await OpenBaoServer.start({ tls: true });
-    const rig = await ExecutorHarness.on(server, folder());
+    const harness = await ExecutorHarness.on(server, folder());
     const backUp = async (
       on: ExecutorHarness,
       more: Record<string, string> = {},
@@ -160,17 +163,18 @@ describe('retention', () => {
       expect(run.exitCode).toBe(0);
       return [keyOf(run.report), run.report as ExecutorReport];
     };
-    const stored = async (): Promise<string[]> => (await keysOf(rig)).filter((key) => key.endsWith('.snap'));
+    const stored = async (): Promise<string[]> =>
+      (await keysOf(harness)).filter((key) => key.endsWith('.snap'));
     const fill = async (count: number): Promise<void> => {
       await server.write('sys/mounts/team', { type: 'kv' });
       for (let at = 0; at < count; at += 1) await server.write(`team/${at}`, { value: 'x' });
     };
     await fill(60);
-    const good = [(await backUp(rig))[0], (await backUp(rig))[0]];
+    const good = [(await backUp(harness))[0], (await backUp(harness))[0]];
 
     await server.request('DELETE', 'sys/mounts/team');
     await fill(3);
-    const since = [await backUp(rig), await backUp(rig), await backUp(rig)];
+    const since = [await backUp(harness), await backUp(harness), await backUp(harness)];
     const keys = since.map(([key]) => key);
     expect(await stored()).toEqual([...good, ...keys]);
     const newest = keys.at(-1) ?? '';
@@ -180,14 +184,14 @@ describe('retention', () => {
       lastGood: good[1],
       message: expect.any(String),
     });
-    const prune = await rig.run(['prune', '--max-count=2']);
+    const prune = await harness.run(['prune', '--max-count=2']);
     expect(prune.stdout).toContain(`--accepted-backup=${newest}`);
     expect(await stored()).toHaveLength(5);
-    expect((await rig.run(['prune', '--max-count=2', `--accepted-backup=${newest}`])).exitCode).toBe(0);
+    expect((await harness.run(['prune', '--max-count=2', `--accepted-backup=${newest}`])).exitCode).toBe(0);
     expect(await stored()).toEqual(keys.slice(-2));
 
     await using rebuilt = await OpenBaoServer.start({ tls: true });
-    const next = rig.with(rebuilt);
+    const next = harness.with(rebuilt);
     const [first, { held }] = await backUp(next, { BACKUP_ACCEPTED: newest });
     expect(held).toMatchObject({ reason: 'OtherCluster', key: first });
     const others = [await backUp(next), await backUp(next, { BACKUP_ACCEPTED: first })].map(([key]) => key);
@@ -209,10 +213,10 @@ describe('with snapshots of several MB', () => {
     ['Azure', () => AzuriteServer.start()],
   ])('retention reads only the start of a kept one in %s, and deletes', async (_name, start) => {
     await using store = await start();
-    const rig = await ExecutorHarness.on(large(), store);
-    await rig.run(['backup']);
-    await rig.run(['backup']);
-    const { exitCode, report } = await rig.run(['backup', '--max-count=2']);
+    const harness = await ExecutorHarness.on(large(), store);
+    await harness.run(['backup']);
+    await harness.run(['backup']);
+    const { exitCode, report } = await harness.run(['backup', '--max-count=2']);
     expect({ exitCode, ...report }).toMatchObject({ exitCode: 0, inventory: { count: 2, deleted: 1 } });
     expect(report?.backup?.bytes).toBeGreaterThan(3_000_000);
   });

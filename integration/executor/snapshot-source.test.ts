@@ -30,9 +30,9 @@ async function expectedSource(): Promise<object> {
 }
 
 /** What the secret is in a fresh server that gets the latest backup. */
-async function restored(rig: ExecutorHarness): Promise<string | undefined> {
+async function restored(harness: ExecutorHarness): Promise<string | undefined> {
   await using fresh = await OpenBaoServer.start({ tls: true, sealKey: cluster().sealKey });
-  const run = await rig.with(fresh).run(['restore', 'latest'], { token: await fresh.adminToken() });
+  const run = await harness.with(fresh).run(['restore', 'latest'], { token: await fresh.adminToken() });
   expect(run).toMatchObject({ exitCode: 0, report: { ok: true } });
   return await fresh.secret('greeting');
 }
@@ -41,18 +41,18 @@ const sourceOf = ({ report }: Run): BackupManifest['source'] =>
   (report?.backup as Pick<BackupManifest, 'source'> | undefined)?.source;
 
 test('a standby gives the snapshot where its version serves it, with all that was written before', async () => {
-  const rig = await ExecutorHarness.on(cluster(), minio());
+  const harness = await ExecutorHarness.on(cluster(), minio());
   const expected = await expectedSource();
   await cluster().setSecret('greeting', 'written last');
-  const run = await rig.run(['backup']);
+  const run = await harness.run(['backup']);
   expect(run).toMatchObject({ exitCode: 0, stderr: '' });
   expect(sourceOf(run)).toEqual(expected);
   await cluster().setSecret('greeting', 'later');
-  expect(await restored(rig)).toBe('written last');
+  expect(await restored(harness)).toBe('written last');
 });
 
 test('a standby that sends an old snapshot leaves no backup, and the leader is asked', async () => {
-  const rig = await ExecutorHarness.on(cluster(), minio());
+  const harness = await ExecutorHarness.on(cluster(), minio());
   const { body } = await cluster().request('GET', SNAPSHOT);
   await cluster().setSecret('greeting', 'not in the old snapshot');
   const { address } = await cluster().leader();
@@ -60,16 +60,16 @@ test('a standby that sends an old snapshot leaves no backup, and the leader is a
   const addresses = [address];
   for (const standby of await standbys()) {
     const proxy = proxies.use(await FaultProxy.start(standby));
-    const answer = { status: 200, body, headers: { 'content-type': 'application/gzip' } };
-    proxy.inject({ when: ({ path }) => path === `/v1/${SNAPSHOT}`, respondWith: answer });
+    const response = { status: 200, body, headers: { 'content-type': 'application/gzip' } };
+    proxy.inject({ when: ({ path }) => path === `/v1/${SNAPSHOT}`, respondWith: response });
     addresses.push(proxy.address);
   }
-  const run = await rig.run(['backup'], { addresses });
+  const run = await harness.run(['backup'], { addresses });
   expect(run).toMatchObject({ exitCode: 0, report: { inventory: { count: 1 } } });
   expect(run.stderr).toMatch(
     /the snapshot of this standby ends at Raft index \d+, but the leader already had \d+/,
   );
   expect(sourceOf(run)).toEqual({ role: 'leader', address });
-  expect(await rig.objects()).toHaveLength(2);
-  expect(await restored(rig)).toBe('not in the old snapshot');
+  expect(await harness.objects()).toHaveLength(2);
+  expect(await restored(harness)).toBe('not in the old snapshot');
 });

@@ -10,13 +10,13 @@ import { ExecutorHarness } from './harness.ts';
 
 const cluster = shared(() => OpenBaoServer.start({ nodes: 3 }));
 const minio = shared(() => MinioServer.start());
-/** More than the executor and all sockets on the way hold, so that the slow store is felt by the server. */
+/** More than the executor and all sockets on the way buffer, so that the slow store is felt by the server. */
 const SNAPSHOT_BYTES = 90_000_000;
 const isPart = ({ method, query }: SeenRequest): boolean => method === 'PUT' && query.has('partNumber');
 
 /**
  * The addresses of all nodes, last the standby that a leader gives the lead to: the first in the order of joining. The
- * executor reads from the last one where standbys serve snapshots, so this is the one that it could hold up.
+ * executor reads from the last one where standbys serve snapshots, so this is the one that it could delay.
  */
 async function addresses(): Promise<string[]> {
   const leader = await cluster().leader();
@@ -34,13 +34,13 @@ describe('while a backup goes to a store that takes 400 kB/s', () => {
   ])(
     'and the leader %s, clients wait for seconds only, and the backup is made with the next leader',
     async (_what, disturb) => {
-      const rig = await ExecutorHarness.on(cluster(), minio());
+      const harness = await ExecutorHarness.on(cluster(), minio());
       await using clients = new Clients(cluster(), await cluster().adminToken());
       await until('clients are served', () => Promise.resolve(clients.successes > 0));
       await using proxy = await FaultProxy.start(minio().address);
       let isSlow = true;
       proxy.inject({ when: (request) => isSlow && isPart(request), request: throttle(400_000) });
-      const running = await rig.start(['backup'], {
+      const running = await harness.start(['backup'], {
         addresses: await addresses(),
         target: { endpoint: proxy.address },
         env: { BACKUP_HEALTH_SILENCE: '3s' },
@@ -56,7 +56,7 @@ describe('while a backup goes to a store that takes 400 kB/s', () => {
       expect(stderr).toContain('aborted so that another member can become leader');
       await disturbed;
       expect(clients.longestStandstill).toBeLessThan(10_000);
-      expect(await rig.objects()).toHaveLength(2);
+      expect(await harness.objects()).toHaveLength(2);
     },
   );
 });

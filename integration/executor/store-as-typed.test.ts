@@ -56,8 +56,8 @@ describe('a credentials Secret', () => {
       2,
       /caCert: its certificate is damaged/,
     ],
-  ])('with %j is told what is wrong', async (credentials, exitCode, says) => {
-    expect(await list({}, credentials)).toMatchObject({ exitCode, stderr: expect.stringMatching(says) });
+  ])('with %j reports what is wrong', async (credentials, exitCode, message) => {
+    expect(await list({}, credentials)).toMatchObject({ exitCode, stderr: expect.stringMatching(message) });
   });
 });
 
@@ -71,7 +71,7 @@ describe('an endpoint', () => {
     });
   });
 
-  test('that names the bucket in its host is told when nothing can be listed', async () => {
+  test('that names the bucket in its host is reported when nothing can be listed', async () => {
     const bucket = await server().newBucket();
     const endpoint = server().address.replace('127.0.0.1', `${bucket}.minio.test`);
     expect(await list({ endpoint }, {}, bucket)).toMatchObject({

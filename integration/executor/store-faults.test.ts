@@ -13,10 +13,10 @@ const minio = shared(() => MinioServer.start());
 const isPart = ({ method, query }: SeenRequest): boolean => method === 'PUT' && query.has('partNumber');
 
 interface Case {
-  readonly options: (rig: ExecutorHarness) => Promise<HarnessOptions> | HarnessOptions;
+  readonly options: (harness: ExecutorHarness) => Promise<HarnessOptions> | HarnessOptions;
   readonly fault?: Fault;
   readonly exit: number;
-  readonly says: RegExp;
+  readonly message: RegExp;
 }
 
 const TABLE: Record<string, Case> = {
@@ -24,18 +24,18 @@ const TABLE: Record<string, Case> = {
     options: () => ({}),
     fault: { when: isPart, request: cutAfter(5_000) },
     exit: 20,
-    says: /backups-/,
+    message: /backups-/,
   },
   'that takes nothing any more': {
     options: () => ({ env: { BACKUP_STORE_TIMEOUT: '1s' } }),
     fault: { when: isPart, request: stallAfter(5_000) },
     exit: 20,
-    says: /backups-/,
+    message: /backups-/,
   },
   'that is away': {
     options: () => ({ target: { endpoint: 'http://127.0.0.1:1' } }),
     exit: 20,
-    says: /connection refused/,
+    message: /connection refused/,
   },
   'whose token service is away': {
     options: () => ({
@@ -44,73 +44,73 @@ const TABLE: Record<string, Case> = {
       env: { AWS_WEB_IDENTITY_TOKEN_FILE: '{jwt}', AWS_ENDPOINT_URL_STS: 'http://127.0.0.1:1' },
     }),
     exit: 20,
-    says: /AWS's token service: connection refused/,
+    message: /AWS's token service: connection refused/,
   },
   'that has no such bucket': {
     options: () => ({ target: { bucket: 'no-such-bucket' } }),
     exit: 23,
-    says: /no-such-bucket/,
+    message: /no-such-bucket/,
   },
   'that refuses the key': {
-    options: (rig) => ({ credentials: { ...rig.store.credentials, secretAccessKey: 'wrong' } }),
+    options: (harness) => ({ credentials: { ...harness.store.credentials, secretAccessKey: 'wrong' } }),
     exit: 21,
-    says: /secretAccessKey|signature/i,
+    message: /secretAccessKey|signature/i,
   },
   'that lets the credentials write nothing': {
     options: async () => ({
       credentials: await minio().temporaryCredentials('s3:GetObject', 's3:ListBucket'),
     }),
     exit: 22,
-    says: /s3:PutObject/,
+    message: /s3:PutObject/,
   },
 };
 
 describe('a store', () => {
-  const runs = new Map<string, { run: Run; rig: ExecutorHarness }>();
+  const runs = new Map<string, { run: Run; harness: ExecutorHarness }>();
 
   beforeAll(async () => {
     await Promise.all(
       Object.entries(TABLE).map(async ([name, { options, fault }]) => {
-        const rig = await ExecutorHarness.on(openbao(), minio());
+        const harness = await ExecutorHarness.on(openbao(), minio());
         await using proxy = await FaultProxy.start(minio().address);
         if (fault) proxy.inject(fault);
-        const given = await options(rig);
+        const given = await options(harness);
         const target = { endpoint: proxy.address, ...given.target };
-        runs.set(name, { rig, run: await rig.run(['backup'], { ...given, target }) });
+        runs.set(name, { harness, run: await harness.run(['backup'], { ...given, target }) });
       }),
     );
   });
 
   test.each(Object.entries(TABLE))(
     '%s ends the run with its cause and no object',
-    async (name, { exit, says }) => {
+    async (name, { exit, message }) => {
       const outcome = runs.get(name);
-      expect(outcome?.run.stderr).toMatch(says);
+      expect(outcome?.run.stderr).toMatch(message);
       expect(outcome?.run).toMatchObject({
         exitCode: exit,
         report: { ok: false, failure: { exitCode: exit } },
       });
-      expect(await outcome?.rig.objects()).toEqual([]);
+      expect(await outcome?.harness.objects()).toEqual([]);
     },
   );
 });
 
 test('a store that forgets an upload, as MinIO does when it restarts, is sent the backup again', async () => {
-  const rig = await ExecutorHarness.on(openbao(), minio());
+  const harness = await ExecutorHarness.on(openbao(), minio());
   await using proxy = await FaultProxy.start(minio().address);
   const body = '<Error><Code>NoSuchUpload</Code></Error>';
   proxy.inject({ when: isPart, respondWith: { status: 404, body }, times: 1 });
-  const run = await rig.run(['backup'], { target: { endpoint: proxy.address } });
+  const run = await harness.run(['backup'], { target: { endpoint: proxy.address } });
   expect(run.stderr).toContain('the store no longer knows the upload');
   expect(run).toMatchObject({ exitCode: 0, report: { ok: true } });
-  expect(await rig.objects()).toHaveLength(2);
+  expect(await harness.objects()).toHaveLength(2);
 });
 
 describe('credentials', () => {
-  test('that may only write make a proven backup, and the report says what was not permitted', async () => {
-    const rig = await ExecutorHarness.on(openbao(), minio());
+  test('that may only write make a verified backup, and the report names what was not permitted', async () => {
+    const harness = await ExecutorHarness.on(openbao(), minio());
     const credentials = await minio().temporaryCredentials('s3:PutObject');
-    const run = await rig.run(['backup'], { credentials });
+    const run = await harness.run(['backup'], { credentials });
     expect(run).toMatchObject({
       exitCode: 0,
       report: { ok: true, backup: { provenBy: expect.any(String) } },
@@ -118,32 +118,32 @@ describe('credentials', () => {
     expect(run.report?.notes).toEqual(
       expect.arrayContaining([expect.stringMatching(/^retention: not permitted/)]),
     );
-    expect(await rig.objects()).toHaveLength(2);
+    expect(await harness.objects()).toHaveLength(2);
   });
 
   test('that may not delete fail retention, once the backup is made', async () => {
-    const rig = await ExecutorHarness.on(openbao(), minio());
+    const harness = await ExecutorHarness.on(openbao(), minio());
     const credentials = await minio().temporaryCredentials('s3:PutObject', 's3:GetObject', 's3:ListBucket');
     const env = { BACKUP_RETENTION_MAX_COUNT: '1' };
-    expect(await rig.run(['backup'], { credentials, env })).toMatchObject({ exitCode: 0 });
-    const run = await rig.run(['backup'], { credentials, env });
+    expect(await harness.run(['backup'], { credentials, env })).toMatchObject({ exitCode: 0 });
+    const run = await harness.run(['backup'], { credentials, env });
     expect(run).toMatchObject({
       exitCode: 30,
       report: { ok: false, failure: { code: 'retention-failed' }, backup: { provenBy: expect.any(String) } },
     });
     expect(run.stderr).toContain('1 of 1 old backups could not be deleted');
-    expect(await rig.objects()).toHaveLength(4);
+    expect(await harness.objects()).toHaveLength(4);
   });
 
   test('are tried one by one by check, which prints the smallest policy', async () => {
-    const rig = await ExecutorHarness.on(openbao(), minio());
-    const all = await rig.run(['check']);
+    const harness = await ExecutorHarness.on(openbao(), minio());
+    const all = await harness.run(['check']);
     expect(all.stdout).toMatch(/ok +OpenBao: login[\s\S]*ok +store: write[\s\S]*ok +store: delete/);
-    expect(all.stdout).toContain(`arn:aws:s3:::${rig.bucket}/*`);
+    expect(all.stdout).toContain(`arn:aws:s3:::${harness.bucket}/*`);
     expect(all.exitCode).toBe(0);
 
     const credentials = await minio().temporaryCredentials('s3:PutObject', 's3:ListBucket');
-    const some = await rig.run(['check'], { credentials });
+    const some = await harness.run(['check'], { credentials });
     expect(some.stdout).toMatch(
       /ok +store: write[\s\S]*warn +store: read[\s\S]*ok +store: list[\s\S]*warn +store: delete/,
     );

@@ -16,13 +16,13 @@ async function standby(): Promise<string> {
   return openbao().addresses.find((address) => address !== leader.address) ?? '';
 }
 
-/** What `check` answers when it is given a single address. */
+/** What `check` prints when it is given a single address. */
 async function check(address: string): Promise<Run> {
-  const rig = await ExecutorHarness.on(openbao(), folder());
-  return rig.run(['check'], { addresses: [address] });
+  const harness = await ExecutorHarness.on(openbao(), folder());
+  return harness.run(['check'], { addresses: [address] });
 }
 
-describe('check says what answers at the address', () => {
+describe('check describes what responds at the address', () => {
   test.each<[string, () => Promise<string> | string, number, RegExp]>([
     [
       'a standby',
@@ -54,18 +54,18 @@ describe('check says what answers at the address', () => {
       10,
       /Check whether the address should begin with http:/,
     ],
-  ])('%s', async (_what, addressOf, exitCode, says) => {
+  ])('%s', async (_what, addressOf, exitCode, message) => {
     const run = await check(await addressOf());
-    expect(run).toMatchObject({ exitCode, stdout: expect.stringMatching(says) });
+    expect(run).toMatchObject({ exitCode, stdout: expect.stringMatching(message) });
   });
 });
 
-test('an OpenBao without Raft is no target and no source, and that is said at once', async () => {
-  const rig = await ExecutorHarness.on(openbao(), folder());
-  expect(await rig.run(['backup'])).toMatchObject({ exitCode: 0 });
+test('an OpenBao without Raft is no target and no source, and that is reported at once', async () => {
+  const harness = await ExecutorHarness.on(openbao(), folder());
+  expect(await harness.run(['backup'])).toMatchObject({ exitCode: 0 });
   for (const command of ['backup', 'restore']) {
     const begun = performance.now();
-    const run = await rig.run([command], { addresses: [inMemory().address] });
+    const run = await harness.run([command], { addresses: [inMemory().address] });
     expect(performance.now() - begun).toBeLessThan(8_000);
     expect(run).toMatchObject({
       exitCode: 2,

@@ -21,13 +21,13 @@ const vault = shared(startVault);
 const folder = shared(() => Folder.start());
 const sandbox = shared(() => ExecutorContainer.startWith('vault', folder().address));
 
-let rig: ExecutorHarness;
+let harness: ExecutorHarness;
 /** Keys of two backups. Between them a secret of each KV version was changed, and a policy added. */
 let older: string;
 let newer: string;
 
 beforeAll(async () => {
-  rig = await ExecutorHarness.on(vault(), folder());
+  harness = await ExecutorHarness.on(vault(), folder());
   await writeFile(join(folder().address, 'seal.json'), JSON.stringify({ seal }));
   await vault().write('sys/mounts/apps', { type: 'kv', options: { version: '2' } });
   await until('the new engine has upgraded its storage', async () => {
@@ -44,13 +44,13 @@ beforeAll(async () => {
 async function backUpWith(value: string): Promise<string> {
   await vault().setSecret('greeting', value);
   await vault().write('apps/data/db', { data: { password: value } });
-  const { exitCode, report } = await rig.run(['backup']);
+  const { exitCode, report } = await harness.run(['backup']);
   expect({ exitCode, report }).toMatchObject({ exitCode: 0, report: { ok: true } });
   return report?.backup?.key ?? '';
 }
 
-/** Runs a command that opens backups in a copy of Vault. It has to succeed. */
-async function inCopy(command: string, ...args: readonly string[]): Promise<ExecutorReport> {
+/** Runs a command that opens backups in a sandbox with Vault. It has to succeed. */
+async function inSandbox(command: string, ...args: readonly string[]): Promise<ExecutorReport> {
   const { address } = folder();
   const report = join(address, `${command}-report.json`);
   const ended = await sandbox().execute(
@@ -61,7 +61,7 @@ async function inCopy(command: string, ...args: readonly string[]): Promise<Exec
       `--seal-file=${address}/seal.json`,
       `--report-file=${report}`,
     ],
-    { ...targetEnv(folder().target(rig.bucket)), BACKUP_CLUSTER: CLUSTER },
+    { ...targetEnv(folder().target(harness.bucket)), BACKUP_CLUSTER: CLUSTER },
   );
   if (ended.exitCode !== 0) throw new Error(`${command} exited with ${ended.exitCode}: ${ended.output}`);
   return JSON.parse(await readFile(report, 'utf8')) as ExecutorReport;
@@ -69,13 +69,13 @@ async function inCopy(command: string, ...args: readonly string[]): Promise<Exec
 
 // The tests change nothing that they share, and mostly wait for Raft elections.
 test.concurrent('a rehearsal opens a backup of Vault and reads a known secret', async () => {
-  const { rehearsal } = await inCopy('rehearse', '--secret=secret/greeting');
+  const { rehearsal } = await inSandbox('rehearse', '--secret=secret/greeting');
   expect(rehearsal).toMatchObject({ level: 4, key: newer });
 });
 
 test.concurrent('recover returns a secret of Vault as it was in an earlier backup', async () => {
   const file = join(folder().address, 'db.json');
-  await inCopy('recover', 'apps/db', `--backup=${older}`, `--file=${file}`);
+  await inSandbox('recover', 'apps/db', `--backup=${older}`, `--file=${file}`);
   // Only its owner, the container's root, may read the file.
   const { output } = await sandbox().run(['cat', file]);
   expect(JSON.parse(output)).toEqual({ password: 'as it was' });
@@ -85,7 +85,7 @@ test.concurrent(
   'compare names what differs between two backups of Vault, which has no namespaces',
   async () => {
     const same = { added: [], removed: [], changed: [] };
-    expect(await inCopy('compare', older, newer)).toMatchObject({
+    expect(await inSandbox('compare', older, newer)).toMatchObject({
       compared: {
         parts: {
           namespaces: same,
@@ -103,7 +103,7 @@ test.concurrent(
   'a restore gives a fresh Vault the secrets of the backup, and not those written later',
   async () => {
     await using fresh = await startVault();
-    const restore = await rig.with(fresh).run(['restore', older], { token: await fresh.adminToken() });
+    const restore = await harness.with(fresh).run(['restore', older], { token: await fresh.adminToken() });
     expect(restore).toMatchObject({ exitCode: 0, report: { ok: true } });
     expect(await fresh.secret('greeting')).toBe('as it was');
     expect(await vault().secret('greeting')).toBe('later');

@@ -129,7 +129,7 @@ const findingSchema = z.object({
 
 /**
  * What a run of the executor did. Commands may add fields that only people read. A part that cannot be read counts as missing: the
- * executor may be of another version, and the rest of its report still holds.
+ * executor may be of another version, and the rest of its report is still valid.
  */
 const resultSchema = z.looseObject({
   failure: failureSchema.optional().catch(undefined),

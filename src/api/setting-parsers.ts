@@ -1,6 +1,6 @@
 import { Failure } from '../base/failure.ts';
 
-/** A text as it stands. */
+/** Text, unchanged. */
 export const text = (value: string): string => value;
 
 /** A number without a sign or fraction; `name` is what the user calls it. */
@@ -16,7 +16,7 @@ export function trueOrFalse(value: string, name: string): boolean {
   throw new Failure('config', `${name}: "${value}" is neither true nor false`);
 }
 
-/** What stands between commas. */
+/** A comma-separated list. */
 export function list(value: string): string[] {
   return value
     .split(',')

@@ -11,7 +11,7 @@ export interface Setting<T> {
   /** The field of an OpenBaoCluster that the operator passes on as this setting. */
   readonly field?: string;
   readonly description: string;
-  /** What holds when it is not given, for people. */
+  /** The default, for people. */
   readonly default?: string;
   /** The value from its text. `name` is what the user calls the setting, for messages. */
   readonly parse: (text: string, name: string) => T;

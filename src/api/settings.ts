@@ -27,7 +27,7 @@ export const SETTINGS = {
     value: 'FILE',
     env: 'BAO_TOKEN_FILE',
     field: 'spec.backup.tokenSecretRef',
-    description: 'file with an OpenBao token; the variable BAO_TOKEN may hold the token itself',
+    description: 'file with an OpenBao token; the variable BAO_TOKEN may contain the token itself',
     parse: text,
   },
   jwtRole: {
@@ -61,7 +61,7 @@ export const SETTINGS = {
     env: 'BAO_ROLE_ID_FILE',
     field: 'spec.backup.appRoleSecretRef',
     description:
-      'file with the role ID of an AppRole to log in with; the variable BAO_ROLE_ID may hold the ID itself',
+      'file with the role ID of an AppRole to log in with; the variable BAO_ROLE_ID may contain the ID itself',
     parse: text,
   },
   secretIdFile: {
@@ -69,7 +69,8 @@ export const SETTINGS = {
     value: 'FILE',
     env: 'BAO_SECRET_ID_FILE',
     field: 'spec.backup.appRoleSecretRef',
-    description: 'file with the secret ID of the AppRole; the variable BAO_SECRET_ID may hold the ID itself',
+    description:
+      'file with the secret ID of the AppRole; the variable BAO_SECRET_ID may contain the ID itself',
     parse: text,
   },
   appRoleMount: {
@@ -131,14 +132,14 @@ export const SETTINGS = {
     value: 'KIND',
     env: 'BACKUP_KIND',
     description: 'scheduled, manual, pre-upgrade or pre-restore',
-    default: 'manual, or what the name of the Job says',
+    default: 'manual, or scheduled for a Job of the CronJob',
     parse: text,
   },
   jobName: {
     flag: 'job-name',
     value: 'NAME',
     env: 'BACKUP_JOB_NAME',
-    description: 'name of the Kubernetes Job; one made by the CronJob tells a scheduled run',
+    description: 'name of the Kubernetes Job; shows whether the run is a scheduled one',
     parse: text,
   },
 
@@ -217,7 +218,7 @@ export const SETTINGS = {
     value: 'FILE',
     env: 'REHEARSAL_SERVER',
     description:
-      'program of OpenBao or Vault that runs the copy; variables that begin with REHEARSAL_ENV_ are given to it without that',
+      'program of OpenBao or Vault that runs the sandbox; variables that begin with REHEARSAL_ENV_ are passed to it without that prefix',
     default: 'bao or vault on the PATH',
     parse: text,
   },
@@ -227,7 +228,7 @@ export const SETTINGS = {
     env: 'REHEARSAL_SEAL_FILE',
     field: 'spec.backup.rehearsal.sealSecretRef',
     description:
-      'configuration of the servers in JSON, of which only the seal and its plugin are used; without it the copy stays sealed',
+      'configuration of the servers in JSON, of which only the seal and its plugin are used; without it the sandbox stays sealed',
     parse: text,
   },
   pluginDir: {
@@ -243,14 +244,15 @@ export const SETTINGS = {
     value: 'PATH',
     env: 'REHEARSAL_SECRET',
     field: 'spec.backup.rehearsal.secretPath',
-    description: 'API path of a secret that has to be in the backup, such as secret/data/canary',
+    description:
+      'API path of a secret that has to be in the backup, such as secret/data/canary; needs --seal-file',
     parse: text,
   },
   workDir: {
     flag: 'work-dir',
     value: 'DIR',
     env: 'REHEARSAL_DIR',
-    description: 'folder for the data of the copy, with room for five times the size of the backup',
+    description: 'folder for the data of the sandbox, with room for five times the size of the backup',
     default: 'the folder for temporary files',
     parse: text,
   },

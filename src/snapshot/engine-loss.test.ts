@@ -85,8 +85,8 @@ test.each<[string, Day]>([
   ['was of a backup from after the loss', restore('a:9', 2)],
   ['was of another cluster', restore('a:9', 0, { clusterId: 'other' })],
   ['went into new servers', { ...restore('', 0), ...SCRATCH }],
-  ['went into an older copy of the cluster', { ...restore('a:9', 0), raft: { index: 0, term: 1 } }],
-  ['went into a recent copy of the cluster', restore('a:9', 0, { addresses: ['elsewhere'] })],
+  ['went into an older clone of the cluster', { ...restore('a:9', 0), raft: { index: 0, term: 1 } }],
+  ['went into a recent clone of the cluster', restore('a:9', 0, { addresses: ['elsewhere'] })],
 ])('a restore that %s ends no hold', (_what, day) => {
   const { kept, held } = run(['a:9', '', refilled, day, ...times(3, refilled)]);
   expect([kept[0], held?.lastGood]).toEqual([0, keyOf(0)]);

@@ -28,7 +28,7 @@ export function inOrder(manifests: readonly BackupManifest[], modified?: StoredT
   return history;
 }
 
-/** Backups by their own dates. A backup was not made after the store received it, which also holds for copies. */
+/** Backups by their own dates. A backup was not made after the store received it, which is also true of copies. */
 export function byDate(manifests: readonly BackupManifest[], modified?: StoredTimes): BackupManifest[] {
   const timeOf = ({ key, started }: BackupManifest): number => {
     const stored = (modified?.get(key) ?? started).getTime();

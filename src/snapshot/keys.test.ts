@@ -11,7 +11,7 @@ const PARTS: KeyParts = {
 };
 const KEY = 'a/b/security/prod/20261218T030000.123Z-pre-upgrade-56153d23.snap';
 
-test('a key tells whose backup it is, when it was made and what led to it', () => {
+test('a key has the cluster, the time and the kind of its backup', () => {
   expect(objectKey(PARTS)).toBe(KEY);
   expect(parseObjectKey(KEY)).toEqual({ ...PARTS, clusterId: '56153d23' });
   expect(manifestKey(KEY)).toBe(`${KEY}.json`);
@@ -42,8 +42,8 @@ test.each([
 test.each<[Partial<KeyParts>, string]>([
   [{ namespace: '' }, 'namespace: "" is not a valid Kubernetes name'],
   [{ cluster: '../other' }, 'cluster: "../other" is not a valid Kubernetes name'],
-  [{ pathPrefix: 'a//b' }, 'pathPrefix: "a//b" contains an empty step, "." or ".."'],
-  [{ pathPrefix: 'a/../b' }, 'pathPrefix: "a/../b" contains an empty step, "." or ".."'],
+  [{ pathPrefix: 'a//b' }, 'pathPrefix: "a//b" contains an empty segment, "." or ".."'],
+  [{ pathPrefix: 'a/../b' }, 'pathPrefix: "a/../b" contains an empty segment, "." or ".."'],
 ])('%j makes no key', (wrong, description) => {
   expect(() => objectKey({ ...PARTS, ...wrong })).toThrow(description);
 });

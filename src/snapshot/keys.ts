@@ -34,19 +34,22 @@ const FILE = new RegExp(
  * The prefix that all keys of a cluster share, with a slash at its end, so that it matches no other cluster's name.
  * @throws {Failure} `config` for a name that is invalid in Kubernetes, or a prefix with empty or dotted segments
  */
-export function clusterPrefix(place: BackupLocation): string {
+export function clusterPrefix(location: BackupLocation): string {
   for (const field of ['namespace', 'cluster'] as const) {
-    if (!NAME.test(place[field])) {
-      throw new Failure('config', `${field}: "${place[field]}" is not a valid Kubernetes name`, {
+    if (!NAME.test(location[field])) {
+      throw new Failure('config', `${field}: "${location[field]}" is not a valid Kubernetes name`, {
         hint: 'Use lower-case letters, digits, "-" and ".".',
       });
     }
   }
-  const steps = place.pathPrefix === '' ? [] : place.pathPrefix.split('/');
-  if (steps.some((step) => step === '' || step === '.' || step === '..')) {
-    throw new Failure('config', `pathPrefix: "${place.pathPrefix}" contains an empty step, "." or ".."`);
+  const segments = location.pathPrefix === '' ? [] : location.pathPrefix.split('/');
+  if (segments.some((segment) => ['', '.', '..'].includes(segment))) {
+    throw new Failure(
+      'config',
+      `pathPrefix: "${location.pathPrefix}" contains an empty segment, "." or ".."`,
+    );
   }
-  return [...steps, place.namespace, place.cluster, ''].join('/');
+  return [...segments, location.namespace, location.cluster, ''].join('/');
 }
 
 /**
@@ -70,9 +73,9 @@ export function timePrefix(from: Date, to: Date): string {
 
 /** The parts of a key; undefined for one that {@link objectKey} does not make, such as a manifest or a foreign object. */
 export function parseObjectKey(key: string): KeyParts | undefined {
-  const steps = key.split('/');
-  const [, ...file] = FILE.exec(steps.pop() ?? '') ?? [];
-  const [cluster, namespace] = [steps.pop(), steps.pop()];
+  const segments = key.split('/');
+  const [, ...file] = FILE.exec(segments.pop() ?? '') ?? [];
+  const [cluster, namespace] = [segments.pop(), segments.pop()];
   if (file.length === 0 || cluster === undefined || namespace === undefined) return undefined;
   const [year, month, day, hour, minute, second, kind, clusterId] = file as [
     ...[string, string, string, string, string, string],
@@ -80,7 +83,7 @@ export function parseObjectKey(key: string): KeyParts | undefined {
     string,
   ];
   const time = new Date(`${year}-${month}-${day}T${hour}:${minute}:${second}Z`);
-  const parts = { pathPrefix: steps.join('/'), namespace, cluster, time, kind, clusterId };
+  const parts = { pathPrefix: segments.join('/'), namespace, cluster, time, kind, clusterId };
   return isMade(parts, key) ? parts : undefined;
 }
 

@@ -16,7 +16,7 @@ test('a source that only later programs know makes no backup unreadable', () => 
   expect(parseManifest(JSON.stringify(later))).toEqual(MANIFEST);
 });
 
-test('fields that later programs add are passed over', () => {
+test('fields that later programs add are ignored', () => {
   expect(parseManifest(JSON.stringify({ ...MANIFEST, further: { a: 1 } }))).toEqual(MANIFEST);
 });
 
@@ -34,12 +34,12 @@ test.each<[string, string]>([
 });
 
 test('an object is held against its manifest', () => {
-  const proven: VerifiedArchive = { ...MANIFEST, members: [] };
-  expect(() => requireDescribed(MANIFEST, proven)).not.toThrow();
-  expect(() => requireDescribed(MANIFEST, { ...proven, bytes: 5 })).toThrow(
+  const verified: VerifiedArchive = { ...MANIFEST, members: [] };
+  expect(() => requireDescribed(MANIFEST, verified)).not.toThrow();
+  expect(() => requireDescribed(MANIFEST, { ...verified, bytes: 5 })).toThrow(
     `${MANIFEST.key}: its length is 5, but 16314 according to its manifest`,
   );
-  expect(() => requireDescribed(MANIFEST, { ...proven, raft: { index: 39, term: 4 } })).toThrow(
+  expect(() => requireDescribed(MANIFEST, { ...verified, raft: { index: 39, term: 4 } })).toThrow(
     'its Raft term is 4, but 3',
   );
 });

@@ -43,7 +43,7 @@ export const manifestSchema = z.object({
     id: line.min(1),
     name: line,
   }),
-  /** The OpenBaoCluster that made it: a copy of the cluster elsewhere has the same id, and may have backups in the same bucket. */
+  /** The OpenBaoCluster that made it: a clone of the cluster elsewhere has the same id, and may have backups in the same bucket. */
   origin: z.string().optional(),
   /** Its version when the backup was made; absent where the run was killed before it could write the manifest itself. */
   openbao: z.object({ version: line.optional() }),

@@ -8,7 +8,7 @@ import { aManifest } from './testing/manifest.ts';
 
 const DAY = 24 * 3_600_000;
 
-const PLACE = { pathPrefix: '', namespace: 'ns', cluster: 'bao', clusterId: aManifest().cluster.id };
+const LOCATION = { pathPrefix: '', namespace: 'ns', cluster: 'bao', clusterId: aManifest().cluster.id };
 const SCRATCH = { id: 'ffffffff', name: '' };
 
 function recordOf({ key, raft, cluster }: BackupManifest): RestoreRecord {
@@ -63,7 +63,7 @@ class World {
     const engines = new Map([...this.#engines].filter(([, count]) => count > 0));
     const started = new Date(this.#time + skew);
     const verified = aManifest({
-      key: objectKey({ ...PLACE, kind, time: started }),
+      key: objectKey({ ...LOCATION, kind, time: started }),
       ...{ kind, started, finished: started, raft: { index: this.#index, term: 1 } },
       contents: {
         entries: [...engines.values()].reduce((a, b) => a + b, 40),
@@ -116,7 +116,7 @@ class World {
     const { manifest } = this.#random.pick(this.#own);
     this.#time += 1_000;
     const [started, kind] = [new Date(this.#time), 'pre-restore' as const];
-    const key = objectKey({ ...PLACE, clusterId: SCRATCH.id, kind, time: started });
+    const key = objectKey({ ...LOCATION, clusterId: SCRATCH.id, kind, time: started });
     const contents = { entries: 40, mounts: 0, engines: '' };
     const made = aManifest({ key, kind, started, finished: started, cluster: SCRATCH, contents });
     this.backups.push({

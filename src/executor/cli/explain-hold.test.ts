@@ -21,7 +21,7 @@ test.each<[string, Settings, string]>([
     'write into /etc/bao.yaml: accepted-backup: new.snap',
   ],
   ['on the command line', {}, 'add --accepted-backup=new.snap, or set BACKUP_ACCEPTED, from now on'],
-])('%s a hold says how it is accepted there', (_where, settings, how) => {
+])('%s a hold explains how to accept it there', (_where, settings, how) => {
   expect(explainHold(held, settings)).toContain(how);
 });
 
@@ -36,7 +36,7 @@ test('the key is one word in the command', () => {
 });
 
 test('a key that accepts something else is named', () => {
-  const told = 'accepted-backup is old.snap now, which does not cover this.';
-  expect(explainHold(held, { acceptedBackup: 'old.snap' })).toContain(told);
+  const expected = 'accepted-backup is old.snap now, which does not cover this.';
+  expect(explainHold(held, { acceptedBackup: 'old.snap' })).toContain(expected);
   expect(explainHold(held, {})).not.toContain('does not cover');
 });

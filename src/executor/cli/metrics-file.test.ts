@@ -10,7 +10,7 @@ let folder = '';
 beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), 'metrics-'))));
 afterEach(() => rmSync(folder, { recursive: true }));
 
-/** Ends a run, and tells what the file says then, without the labels that all lines have. */
+/** Ends a run, and returns the lines of the file, without the labels that all lines have. */
 async function after(command: string, at: string, end: FailureCode | ReportedResult): Promise<string[]> {
   const path = join(folder, 'openbao.prom');
   const failure = typeof end === 'string' ? new Failure(end, 'it failed') : undefined;
@@ -55,7 +55,7 @@ test('a failed run keeps what is known of the last backup', async () => {
   ]);
 });
 
-test('retention that is held is told until a run deletes again', async () => {
+test('retention that is held is reported until a run deletes again', async () => {
   const inventory = { count: 7, bytes: 35_000 };
   const held = { reason: 'EntriesLost', message: '', key: 'k' };
   const isHeld = 'openbao_cluster_condition{type="RetentionHeld",status="True",reason="EntriesLost"} 1';

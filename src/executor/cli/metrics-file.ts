@@ -69,20 +69,28 @@ function describeRehearsal(set: Setter, { data, failure }: EndedRun, lines: Line
   const rehearsal = data?.rehearsal;
   if (failure?.code === 'interrupted') return;
   if (failure !== undefined || rehearsal === undefined) {
-    restorable('False', rehearsal?.damaged === undefined ? 'RehearsalFailed' : 'BackupDamaged');
+    restorable('False', failureReason(rehearsal));
     return;
   }
   const { made, finished, seconds, level } = rehearsal;
   // Rehearsing an older backup must not end an alert about the latest one.
   if (secondsOf(made) < lastBackupStart(lines) - 1) return;
-  if (level >= OPENED) restorable('True', 'Opened');
   // A sandbox that stayed sealed does not refute an earlier failure.
-  else if (lines.get('BackupRestorable')?.labels.status === 'False') return;
+  if (level >= OPENED) restorable('True', 'Opened');
+  else if (hasFailedRehearsal(lines)) return;
   else restorable('Unknown', 'NotOpened');
   set('openbao_cluster_rehearsal_last_success_timestamp_seconds', secondsOf(finished));
   set('openbao_cluster_rehearsal_duration_seconds', seconds);
   set('openbao_cluster_rehearsal_data_age_seconds', Math.round(secondsOf(finished) - secondsOf(made)));
   set('openbao_cluster_rehearsal_level', level);
+}
+
+function failureReason(rehearsal: ReportedResult['rehearsal']): string {
+  return rehearsal?.damaged === undefined ? 'RehearsalFailed' : 'BackupDamaged';
+}
+
+function hasFailedRehearsal(lines: Lines): boolean {
+  return lines.get('BackupRestorable')?.labels.status === 'False';
 }
 
 function lastBackupStart(lines: Lines): number {

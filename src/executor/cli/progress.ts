@@ -1,9 +1,9 @@
 import { formatBytes, formatDuration } from '../../base/units.ts';
 
-/** Milliseconds between two pictures of the line. */
-const EVERY = 200;
+/** Redraw interval in milliseconds. */
+const REDRAW_INTERVAL = 200;
 
-/** Where people look while a command works: a terminal gets a line that moves, anything else only whole lines. */
+/** Progress output: a terminal gets a line that is redrawn, anything else only whole lines. */
 export class Progress {
   readonly #out: NodeJS.WriteStream;
   readonly #began = performance.now();
@@ -17,7 +17,7 @@ export class Progress {
   /** Shows bytes, rate and time on a terminal. */
   bytes(count: number): void {
     const now = performance.now();
-    if (!this.#out.isTTY || now - this.#shown < EVERY) return;
+    if (!this.#out.isTTY || now - this.#shown < REDRAW_INTERVAL) return;
     this.#shown = now;
     this.#open = true;
     const took = now - this.#began;
@@ -32,7 +32,7 @@ export class Progress {
     this.#out.write(`${text}\n`);
   }
 
-  /** Takes the moving line away. */
+  /** Clears the progress line. */
   end(): void {
     if (this.#open) this.#out.write('\r\x1b[K');
     this.#open = false;

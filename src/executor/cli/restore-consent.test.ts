@@ -6,9 +6,9 @@ import { obtainConsent } from './restore-consent.ts';
 /** The steps that happen, and the result. Without `typed`, it is as with `--yes`. */
 async function stepsOf(typed: string[] | undefined, backupFails?: FailureCode): Promise<string[]> {
   const steps: string[] = [];
-  const ask = ({ expected: answer, otherwise }: Question): Promise<void> => {
+  const ask = ({ expected, otherwise }: Question): Promise<void> => {
     steps.push('ask');
-    return typed?.shift() === answer
+    return typed?.shift() === expected
       ? Promise.resolve()
       : Promise.reject(new Failure('interrupted', otherwise));
   };
@@ -37,7 +37,7 @@ test('if that backup fails, the user has to agree again', async () => {
   expect(await stepsOf(['restore', 'restore'], 'server-forbidden')).toEqual([...steps, 'interrupted']);
 });
 
-test('--yes goes on without a backup that is not allowed, but not without one that failed', async () => {
+test('--yes continues without a backup that is not allowed, but not without one that failed', async () => {
   expect(await stepsOf(undefined, 'server-forbidden')).toEqual(['back up', 'warn', 'no backup']);
   expect(await stepsOf(undefined, 'store-forbidden')).toEqual(['back up', 'warn', 'no backup']);
   expect(await stepsOf(undefined, 'store-failed')).toEqual(['back up', 'store-failed']);

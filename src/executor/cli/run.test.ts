@@ -20,18 +20,18 @@ async function run(stdout: Writable): Promise<number> {
   const process = Object.assign(new EventEmitter(), { stdout, stderr: broken('EPIPE'), env: {} });
   const input = { argument: '', flags: {}, options: {}, version: '1', process: process as never };
   const exitCode = await runCommand(command, input);
-  // Streams tell their errors a little later.
+  // Streams emit their errors a little later.
   await setImmediate();
   return exitCode;
 }
 
-test('a reader that has seen enough, such as head, is no error', async () => {
+test('a reader that closes the pipe early, such as head, is no error', async () => {
   const stdout = broken('EPIPE');
   expect(await run(stdout)).toBe(0);
   expect(stdout.errored).toMatchObject({ code: 'EPIPE' });
 });
 
-test('SIGHUP stops the work in order, although the terminal is gone', async () => {
+test('SIGHUP stops the work gracefully, although the terminal is gone', async () => {
   const process = Object.assign(new EventEmitter(), {
     stdout: broken('EIO'),
     stderr: broken('EIO'),

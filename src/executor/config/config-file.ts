@@ -18,7 +18,7 @@ const BY_KEY = new Map(
 );
 
 /**
- * The settings in a configuration file, which is YAML or JSON. A key without a value counts as not there.
+ * The settings in a configuration file, which is YAML or JSON. A key without a value counts as not set.
  * @throws {Failure} `config`, naming the file, the key and the fix
  */
 export function readConfigFile(path: string): Partial<Record<SettingName, ConfiguredSetting>> {
@@ -82,21 +82,21 @@ function unknownKey(path: string, key: string): Failure {
   return new Failure('config', `--config: ${path} has the unknown key "${key}"`, { hint });
 }
 
-/** How alike two texts have to be, from 0 to 1, for one to be taken for a slip of the other. */
-const ALIKE = 0.5;
+/** Similarity, from 0 to 1, from which a key counts as a typo of another. */
+const MIN_SIMILARITY = 0.5;
 
-/** The key that somebody may have meant who wrote another one, or the name of its variable. */
+/** The known key that is most similar to an unknown one, by its own name or that of its variable. */
 function nearestTo(given: string): string | undefined {
   const scores = [...BY_KEY].map(([key, { setting }]) => ({
     key,
-    score: Math.max(likeness(given, key), likeness(given, setting.env)),
+    score: Math.max(similarity(given, key), similarity(given, setting.env)),
   }));
   const [best] = scores.sort((a, b) => b.score - a.score);
-  return best !== undefined && best.score >= ALIKE ? best.key : undefined;
+  return best !== undefined && best.score >= MIN_SIMILARITY ? best.key : undefined;
 }
 
-/** The part of all pairs of neighbouring letters that two texts have in common. */
-function likeness(one: string, other: string): number {
+/** The share of all pairs of neighbouring letters that two texts have in common. */
+function similarity(one: string, other: string): number {
   const pairsOf = (text: string): Set<string> => {
     const letters = text.toLowerCase().replace(/[^a-z]/g, '');
     return new Set(

@@ -4,7 +4,7 @@ import { readText, type TextForm } from '../../base/given-text.ts';
 
 /**
  * The text of a file that a setting names, as {@link readText} gives it.
- * @throws {Failure} `config` when it cannot be read, is empty, or holds what cannot belong there
+ * @throws {Failure} `config` when it cannot be read, is empty, or has invalid content
  */
 export function readNamedFile(path: string, name: string, form: TextForm): string {
   let bytes: Buffer;

@@ -24,7 +24,7 @@ export interface Contents extends Readonly<Record<Part, Map<string, string>>> {
 /** Every namespace has these secrets engines. */
 const BUILT_IN_ENGINES: ReadonlySet<string> = new Set(['sys/', 'identity/', 'cubbyhole/']);
 
-/** Names all that a sandbox has, in all its namespaces. Values are read only to see whether they have changed. */
+/** Lists everything in a sandbox, in all its namespaces. Values are read only to see whether they have changed. */
 export async function contentsOf(sandbox: UnsealedSandbox): Promise<Contents> {
   const parts = Object.fromEntries(PARTS.map((part) => [part, new Map()])) as Record<
     Part,

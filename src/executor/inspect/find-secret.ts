@@ -2,7 +2,7 @@ import { apiPath, engineOf, folderPath } from '../../recovery/kv-path.ts';
 import type { Miss, RecoveredSecret, SecretLocation } from '../../api/recovered.ts';
 import { isKv, listKeys, namespaceState, readMounts, readSecret, type UnsealedSandbox } from './kv-reader.ts';
 
-/** What one backup has at a path. A miss has a failure if there is more to say than "not found". */
+/** What one backup has at a path. A miss has a failure if its cause is more specific than "not found". */
 export type Lookup =
   | { readonly secret: Omit<RecoveredSecret, 'backup' | 'made' | 'damaged'> }
   | { readonly miss: Partial<Miss> }

@@ -29,7 +29,7 @@ export async function checkServer(
       return leader.address;
     }),
   ];
-  if (leader === undefined) return { findings, server: await anyOf(cluster, signal) };
+  if (leader === undefined) return { findings, server: await firstResponding(cluster, signal) };
   const active = leader;
   let session: Session | undefined;
   let server: ReportedServer | undefined;
@@ -52,7 +52,10 @@ export async function checkServer(
 }
 
 /** The first server that responds. */
-async function anyOf(cluster: ClusterAccess, signal: AbortSignal): Promise<ReportedServer | undefined> {
+async function firstResponding(
+  cluster: ClusterAccess,
+  signal: AbortSignal,
+): Promise<ReportedServer | undefined> {
   const servers = await withNodes(cluster, (nodes) =>
     Promise.all(nodes.map((node) => describe(node, signal))),
   );

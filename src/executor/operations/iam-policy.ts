@@ -43,13 +43,13 @@ function googleExtras({ kmsKey, gcs }: Target): string[] {
     ...(kmsKey === undefined
       ? []
       : [
-          'The right of the store itself to use the key:',
+          'The permission of the store itself to use the key:',
           `  gcloud storage service-agent --authorize-cmek ${kmsKey}`,
         ]),
     ...(account === undefined
       ? []
       : [
-          `The right to act as ${account}, for the identity that logs in:`,
+          `The permission to act as ${account}, for the identity that logs in:`,
           `  gcloud iam service-accounts add-iam-policy-binding ${account} \\`,
           '    --member MEMBER --role roles/iam.serviceAccountTokenCreator',
         ]),

@@ -13,12 +13,12 @@ async function restoreInto(
   leader: object,
   manifest: object = { openbao: { version: '2.6.2' } },
 ): Promise<{ readonly failure: Failure; readonly wasRead: boolean }> {
-  const answers: Record<string, object> = {
+  const responses: Record<string, object> = {
     'sys/health': { initialized: true, version },
     'sys/leader': leader,
     'sys/seal-status': { type: 'static', version, storage_type: 'file' },
   };
-  await using server = await ReplayServer.start((_method, path) => ({ body: answers[path] }));
+  await using server = await ReplayServer.start((_method, path) => ({ body: responses[path] }));
   const store = storeWith();
   const read = jest.spyOn(store, 'read').mockRejectedValue(new Error('the store is down'));
   const restoring = planRestore({

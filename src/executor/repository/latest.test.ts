@@ -19,7 +19,7 @@ test('the latest backup is the newest one from before a moment, and none that wa
   expect(latest('2026-12-18T00:30:00Z')).toBeUndefined();
 });
 
-test('a history that was given up for an old backup is not the latest, though its log had come further', () => {
+test('a history that was abandoned for an old backup is not the latest, though its log had come further', () => {
   const [lost, since] = [made('lost', 10_000, 1), [made('new', 4_001, 2), made('newer', 4_050, 3)]];
   expect(latestBackup([lost, ...since], NOW)?.key).toBe('newer');
   expect(latestBackup([lost, ...since], NOW, { before: new Date('2026-12-18T01:30:00Z') })?.key).toBe('lost');

@@ -36,7 +36,7 @@ export function latestBackup(
 
 /**
  * The newest backup of the cluster that made the last one; never one that is dated in the future. The Raft index alone is not
- * enough: a lost cluster that was restored from an old backup has a lower index than the history that it gave up.
+ * enough: a lost cluster that was restored from an old backup has a lower index than the history that it abandoned.
  */
 export function newestBackup(backups: readonly ListedBackup[], now: Date): ListedBackup | undefined {
   const past = backups.filter(({ finished }) => !isFuture(finished, now));
@@ -53,7 +53,7 @@ function lastOf(backups: readonly ListedBackup[]): ListedBackup | undefined {
     .at(-1);
 }
 
-/** A backup was not made after the store received it. This corrects a clock that was ahead, and holds for copies too. */
+/** A backup was not made after the store received it. This corrects a clock that was ahead, and is true of copies too. */
 function timeOf({ finished, stored = finished }: ListedBackup): number {
   return Math.min(finished.getTime(), stored.getTime());
 }

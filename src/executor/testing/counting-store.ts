@@ -1,8 +1,8 @@
-import type { KeyFilter, ObjectBody, ObjectInfo, StaleUploads } from '../../stores/store.ts';
+import type { KeyFilter, ObjectBody, ObjectInfo, ObjectStore, StaleUploads } from '../../stores/store.ts';
 import { MemoryStore } from '../../stores/testing/memory-store.ts';
 
 /** A store in memory that records the requests which a real one would get. A listing counts as one. */
-export class CountingStore extends MemoryStore {
+export class CountingStore extends MemoryStore implements ObjectStore {
   /** Method and key of each. */
   readonly requests: string[] = [];
   /** Whether the base class is calling its own methods. */
