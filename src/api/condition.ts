@@ -9,10 +9,10 @@ const conditionSchema = z.object({
   observedGeneration: z.int().min(0).optional().describe('Generation of the spec that it is based on.'),
 });
 
-/** One condition, as all of Kubernetes has them. */
+/** A standard Kubernetes condition. */
 export type Condition = z.output<typeof conditionSchema>;
 
-/** What the status of every kind begins with. */
+/** The fields that the status of every kind has. */
 export const commonStatus = {
   observedGeneration: z
     .int()

@@ -1,4 +1,4 @@
-/** What is said of a metric. */
+/** The description of a metric. */
 export interface MetricText {
   readonly help: string;
   /** Beside `namespace` and `name` of the cluster. */
@@ -42,17 +42,17 @@ export const CLUSTER_METRICS = {
     help: 'Unix time at which the last successful rehearsal of a restore ended. Absent if there was none.',
   },
   openbao_cluster_rehearsal_duration_seconds: {
-    help: 'Seconds from the start of its download until the copy was open: the recovery time.',
+    help: 'Seconds from the start of its download until the sandbox was unsealed: the recovery time.',
   },
   openbao_cluster_rehearsal_data_age_seconds: {
-    help: 'Age of the data in that copy in seconds: the recovery point.',
+    help: 'Age of the data in that sandbox in seconds: the recovery point.',
   },
   openbao_cluster_rehearsal_level: {
     help: 'Level that it reached: 1 backup complete, 2 accepted by a server, 3 unsealed, 4 secret read.',
   },
 } as const satisfies Record<string, MetricText>;
 
-/** What only a file can say, which nothing updates between two runs. Prometheus compares it with the present time. */
+/** Metrics only for the file, which nothing updates between runs. Prometheus compares them with the current time. */
 export const FILE_METRICS = {
   openbao_backup_expected_timestamp_seconds: {
     help: 'Unix time by which the next run of backup-executor should have ended. Only in its metrics file.',

@@ -9,7 +9,7 @@ interface ConditionType {
   readonly reasons: Reasons;
 }
 
-/** Every condition of an OpenBaoCluster with every reason that the operator gives. Programs of users compare them: none may go. */
+/** All conditions of an OpenBaoCluster with their reasons. Users' programs compare them, so none may be removed. */
 export const CLUSTER_CONDITIONS = {
   Ready: {
     description: 'Whether all members serve. While `Stalled` is `True`, it may have the reason of that.',
@@ -32,7 +32,7 @@ export const CLUSTER_CONDITIONS = {
   Reconciling: {
     description: 'Whether members are being added, removed or replaced.',
     reasons: {
-      Progressing: 'The message says what the operator is doing or waiting for.',
+      Progressing: 'The message describes what the operator is doing or waiting for.',
       UpToDate: 'All members are as the spec wants them.',
       Paused: '`spec.paused` is `true`: the operator changes nothing.',
     },
@@ -159,7 +159,7 @@ export const CLUSTER_CONDITIONS = {
     reasons: {
       Opened: 'A throwaway OpenBao has unsealed a backup with the present seal key.',
       NotOpened:
-        'The backup is complete and a server accepts it, but nothing could unseal it: the message says what is missing, such as ' +
+        'The backup is complete and a server accepts it, but nothing could unseal it: the message describes what is missing, such as ' +
         '[unseal keys](../rehearsals.md#seals) that only people have.',
       NotRehearsed:
         'No rehearsal has opened a backup yet, or the seal keys have changed since. Rehearse on demand.',
@@ -186,7 +186,7 @@ export const CLUSTER_CONDITIONS = {
       OtherCluster: 'The latest backup is from another OpenBao cluster than the one before it.',
       LogWentBack: 'The data of the latest backup is older than that of the one before it.',
       EntriesLost: 'The latest backup has lost a secrets engine, most of one, or most of all entries.',
-      NotHeld: 'Old backups are deleted as `retention` says.',
+      NotHeld: 'Old backups are deleted according to `retention`.',
       NotWanted: '`spec.backup` was removed.',
     },
   },
@@ -219,7 +219,8 @@ export const CLUSTER_CONDITIONS = {
     description: 'How far an [upgrade](../upgrades.md) is.',
     reasons: {
       UpToDate: 'All members run the version of the spec.',
-      Replacing: 'Members are being replaced. The message counts them, and says what the next one waits for.',
+      Replacing:
+        'Members are being replaced. The message counts them, and describes what the next one waits for.',
       MemberStuck:
         'A new member is not becoming ready. The upgrade is paused, and the other members keep serving. Fix the problem in the ' +
         'message, or [roll back](../upgrades.md#roll-back).',
@@ -244,7 +245,7 @@ export const CLUSTER_CONDITIONS = {
         'Blue/green: new members would use a volume of another cluster. Delete it if you do not need the data, or set ' +
         '`strategy: RollingUpdate`. Also sets `Stalled`.',
       Joining:
-        'Blue/green: new members are starting or copying the data. The message says what they wait for.',
+        'Blue/green: new members are starting or copying the data. The message describes what they wait for.',
       Verifying: 'Blue/green: your check is running.',
       AwaitingPromotion:
         'Blue/green: the new members are ready. Set `blueGreen.autoPromote` to `true` to let them take over.',
@@ -272,7 +273,7 @@ export const TENANT_CONDITIONS = {
       Served: 'They are.',
       ForeignNamespace:
         "It names another namespace without being in the operator's. Leave `spec.targetNamespace` out.",
-      NamespaceNotReady: 'The message says what is wrong with the namespace.',
+      NamespaceNotReady: 'The message describes what is wrong with the namespace.',
     },
   },
 } as const satisfies Readonly<Record<string, ConditionType>>;
@@ -288,7 +289,7 @@ export const EVENTS: Reasons = {
   RetentionHeld: 'Old backups are not deleted until the latest one is accepted.',
   RestoreCompleted: 'The cluster has the data of the backup.',
   RestoreFailed: 'A restore ended, and the data is unchanged.',
-  RestoreUnknown: 'A restore ended, and the message says what to check.',
+  RestoreUnknown: 'A restore ended, and the message names what to check.',
   SelfInitCompleted: 'The operator corrected something in `selfInit`.',
   SetUpFailed: 'OpenBao rejected a request of `selfInit`.',
   TokenKeysUpdated: 'The operator added signing keys of Kubernetes to `auth/jwt`.',

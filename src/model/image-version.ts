@@ -21,10 +21,10 @@ export function isSameRelease(one: string | undefined, other: string): boolean {
   return releaseOf(one) === releaseOf(other);
 }
 
-/** Members of versions before `since` do not hear the heartbeats of those from then on and before `until`, nor the other way round. */
+/** Versions from `since` up to, but not including, `until` cannot exchange heartbeats with older ones. */
 export const HEARTBEATS_DIFFER = { since: '2.6.0', until: '2.6.3' } as const;
 
-/** Whether a member and its leader hear each other. Without heartbeats a member gets no vote. */
+/** Whether a member and its leader can exchange heartbeats. Without them a member gets no vote. */
 export function haveCompatibleHeartbeats(one: string | undefined, other: string | undefined): boolean {
   const { since, until } = HEARTBEATS_DIFFER;
   const [older, newer] = isOlder(one, other) ? [one, other] : [other, one];

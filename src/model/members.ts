@@ -14,7 +14,7 @@ export interface Member {
   /** Whether OpenBao itself is ready. Another container of its pod may not be. */
   readonly serves: boolean;
   readonly active: boolean;
-  /** Whether it has run for a while, and still says that it holds no data. */
+  /** Whether it has run for a while, and is still uninitialized. */
   readonly empty: boolean;
   /** Whether it has not served for a while, since it does not run or is sealed: nothing is lost with its pod. */
   readonly idle: boolean;
@@ -31,7 +31,7 @@ export interface Member {
   readonly image: string;
   /** Since when it is ready, or is not. */
   readonly since: Date;
-  /** Whether it runs what the StatefulSet says now, on a volume that stays. */
+  /** Whether it runs the StatefulSet's current revision, on a volume that is not being deleted. */
   readonly current: boolean;
   readonly leaving: boolean;
   /** Whether its volume is being deleted: it goes when the pod does. */
@@ -71,18 +71,18 @@ interface Moment {
 function observe(pod: Stored<Pod>, { updateRevision, now, losing }: Moment): Member {
   const { name, uid, deletionTimestamp, labels = {} } = pod.metadata;
   const readiness = readinessOf(pod);
-  const says = saysOf(labels, readiness.ready);
+  const state = stateIn(labels, readiness.ready);
   const volumeLeaving = losing?.has(name) === true;
   return {
     pod: name,
     uid,
     ...readiness,
     serves: readiness.ready || serverOf(pod)?.ready === true,
-    ...says,
-    idle: isIdle(pod, { ...readiness, ...says }, now),
+    ...state,
+    idle: isIdle(pod, { ...readiness, ...state }, now),
     down: isDown(pod, now),
     settled: runningFor(pod, now) > START,
-    // At its start every member says so.
+    // Every member is uninitialized at startup.
     empty: labels['openbao-initialized'] === 'false' && runningFor(pod, now) > START,
     image: imageIn(pod) ?? '',
     current:
@@ -131,19 +131,19 @@ function readinessOf({ metadata, status }: Stored<Pod>): Pick<Member, 'ready' | 
   return { ready: isReady({ status }), since };
 }
 
-/** Whether Kubernetes holds a pod for ready. */
+/** Whether a pod is ready. */
 export function isReady({ status }: Pick<Pod, 'status'>): boolean {
   return isTrue(status?.conditions, 'Ready');
 }
 
-/** What OpenBao says in the labels of its pod. */
-function saysOf(
+/** The state that OpenBao writes into the labels of its pod. */
+function stateIn(
   labels: Readonly<Record<string, string>>,
   ready: boolean,
 ): Pick<Member, 'active' | 'sealed' | 'version'> {
   const sealed = labels['openbao-sealed'];
   return {
-    // The labels of a killed member are those of before: only a ready one is believed.
+    // A killed member keeps its old labels, so only those of a ready one count.
     active: ready && labels['openbao-active'] === 'true',
     sealed: sealed === undefined ? undefined : sealed === 'true',
     version: labels['openbao-version'],
@@ -160,7 +160,7 @@ function runningFor(pod: Stored<Pod>, now: Date): number {
   return since === undefined ? 0 : now.getTime() - new Date(since).getTime();
 }
 
-/** How OpenBao itself is: a service mesh may have put a container of its own before it. */
+/** The status of OpenBao's container. A service mesh may have put its own first. */
 export function serverOf({ status }: Stored<Pod>): ContainerStatus | undefined {
   return status?.containerStatuses?.find(({ name }) => name === SERVER);
 }
@@ -183,18 +183,18 @@ function startObstacleOf({ status }: Stored<Pod>): StartObstacle | undefined {
   return [...initContainerStatuses, ...containerStatuses].map(whyWaiting).find((why) => why !== undefined);
 }
 
-/** Reasons for which a container waits that pass by themselves. */
+/** Reasons for waiting that resolve themselves. */
 const PASSING: ReadonlySet<string | undefined> = new Set(['ContainerCreating', 'PodInitializing']);
 
 function whyWaiting({ state, lastState }: ContainerStatus): StartObstacle | undefined {
   const waiting = state?.waiting;
   if (waiting === undefined || PASSING.has(waiting.reason)) return undefined;
-  const words = sayingsOf(lastState?.terminated?.message) ?? waiting.message;
+  const words = errorIn(lastState?.terminated?.message) ?? waiting.message;
   return { reason: waiting.reason, message: [waiting.reason, words].filter(Boolean).join(': ') };
 }
 
 /** The error that a program printed before it ended, or else its last line. */
-function sayingsOf(output = ''): string | undefined {
+function errorIn(output = ''): string | undefined {
   const lines = output.split('\n').filter((line) => line.trim() !== '');
   const error = lines.find(
     (line) => !/\[(TRACE|DEBUG|INFO|WARN)\]/.test(line) && /error|fail|invalid/i.test(line),

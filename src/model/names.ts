@@ -23,7 +23,7 @@ export interface ClusterNames {
   readonly preUpgrade: string;
   /** The Job that runs the user's own check before new members take over. */
   readonly verification: string;
-  /** The Job that lists what the target of backups holds already. */
+  /** The Job that lists the backups in the target. */
   readonly inventory: string;
   /** The CronJob that rehearses restores. */
   readonly rehearsal: string;
@@ -100,7 +100,7 @@ export function selectorOf(cluster: string, component: Component): Record<string
   };
 }
 
-/** Marks what the operator has made. */
+/** Label of objects that the operator manages. */
 export const MANAGED_BY = { 'app.kubernetes.io/managed-by': 'openbao-operator' } as const;
 
 /**
@@ -130,7 +130,7 @@ export function volumeOf(member: string): string {
   return `data-${member}`;
 }
 
-/** Where the servers of a cluster are reached: its members, or those that others run. */
+/** The addresses of a cluster's members, or of its external servers. */
 export function serverAddresses(names: ClusterNames, spec: ClusterSpec): readonly string[] {
   return spec.external?.addresses ?? memberAddresses(names, spec.replicas);
 }

@@ -15,11 +15,11 @@ export const OpenBaoRestores: Kind<OpenBaoRestore> = {
 export type Phase = NonNullable<RestoreStatus['phase']>;
 
 /** Phases in which nothing else may happen to the cluster. */
-const AT_WORK: ReadonlySet<Phase> = new Set(['Preparing', 'Restoring', 'Settling']);
-/** Phases that a restore does not leave any more. */
+const ACTIVE: ReadonlySet<Phase> = new Set(['Preparing', 'Restoring', 'Settling']);
+/** The final phases. */
 export const ENDS: ReadonlySet<Phase> = new Set(['Completed', 'Failed', 'Unknown']);
 
-/** Whether a restore has ended, well or not. */
+/** Whether a restore has ended, successfully or not. */
 export function hasEnded({ status }: Pick<OpenBaoRestore, 'status'>): boolean {
   return status?.phase !== undefined && ENDS.has(status.phase);
 }
@@ -52,5 +52,5 @@ export function isBeingRestored(
   operator: RestoreSource,
   names: Pick<ClusterNames, 'namespace' | 'cluster'>,
 ): boolean {
-  return restoresOf(operator, names).some(({ status }) => AT_WORK.has(status?.phase ?? 'Pending'));
+  return restoresOf(operator, names).some(({ status }) => ACTIVE.has(status?.phase ?? 'Pending'));
 }

@@ -3,10 +3,10 @@ import type { ClusterSpec } from '../api/cluster/spec.ts';
 import { isOlder } from '../base/version.ts';
 import { versionOf } from './image-version.ts';
 
-/** What a spec says of the plugin for its seal. */
+/** The plugin of a seal, as the spec has it. */
 export type Plugin = NonNullable<ClusterSpec['unseal']['plugin']>;
 
-/** Seals that OpenBao brought itself before {@link WITHOUT_SEALS}. */
+/** Seals that were built into OpenBao before {@link WITHOUT_SEALS}. */
 export const MOVED_OUT: ReadonlySet<string> = new Set([
   'alicloudkms',
   'awskms',
@@ -15,24 +15,21 @@ export const MOVED_OUT: ReadonlySet<string> = new Set([
   'ocikms',
   'pkcs11',
 ]);
-/** The first version that brings fewer seals itself. */
+/** The first version without those seals. */
 export const WITHOUT_SEALS = '2.7.0';
 /** The first version that takes seals from plugins. */
 const WITH_PLUGINS = '2.6.0';
 
-/**
- * The plugin of the seal that members of an image use, if they do: none where OpenBao brings the seal itself. An image whose tag
- * tells no version is taken for a new one.
- */
+/** The seal plugin that members of an image use; undefined if the seal is built in. An image without a version in its tag counts as new. */
 export function sealPluginOf({ unseal }: ClusterSpec, image: string): Plugin | undefined {
   const isOwn = isOlder(versionOf(image), MOVED_OUT.has(unseal.type) ? WITHOUT_SEALS : WITH_PLUGINS);
   return isOwn ? undefined : unseal.plugin;
 }
 
 /**
- * What the configuration says of the plugin of the seal.
+ * The server configuration for the seal plugin.
  * @param image of the members
- * @param folder of plugins that are downloaded, where the user names none
+ * @param folder for downloaded plugins, unless the user sets one
  */
 export function pluginSettings(spec: ClusterSpec, image: string, folder: string): object {
   const { unseal, configuration = {} } = spec;
@@ -49,7 +46,7 @@ export function pluginSettings(spec: ClusterSpec, image: string, folder: string)
   };
 }
 
-/** Where a plugin is: what OpenBao is told of it, and of all plugins. */
+/** The settings for one plugin, and those for all plugins. */
 interface Source {
   readonly plugin: object;
   readonly settings: object;
@@ -60,7 +57,7 @@ function fileOf({ file = '' }: Plugin): Source {
 }
 
 function imageOf({ version, binaryName }: Plugin, image: string, openbao: string | undefined): Source {
-  // Before 2.7 OpenBao does not find out the name. In the images of its authors it is that of the image.
+  // Before 2.7 OpenBao needs the name of the binary. In the official images it is the name of the image.
   const findsName = openbao !== undefined && !isOlder(openbao, WITHOUT_SEALS);
   const name = binaryName ?? (findsName ? undefined : posix.basename(image));
   return {

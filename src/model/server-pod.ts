@@ -1,10 +1,7 @@
 import type { Pod, StatefulSet } from '../kube/kinds.ts';
 import type { Stored } from '../kube/object.ts';
 
-/**
- * Annotation of a StatefulSet of members. While there are two, the members of the one with the higher number serve, and the
- * others come or go.
- */
+/** Annotation of a StatefulSet of members. If there are two, the one with the higher number is active. */
 export const TURN = 'openbao.org/turn';
 /**
  * Annotation of members' pods, and of their StatefulSet: the image that the operator gives them. An admission policy may write
@@ -12,7 +9,7 @@ export const TURN = 'openbao.org/turn';
  */
 export const IMAGE = 'openbao.org/image';
 
-/** The image that a member was given, or that those get which a StatefulSet makes now. */
+/** The image of a member's pod, or of the pods that a StatefulSet creates. */
 export function imageIn(object: Stored<Pod | StatefulSet> | undefined): string | undefined {
   return object?.metadata.annotations?.[IMAGE];
 }
@@ -38,7 +35,7 @@ export const SERVER = 'openbao';
 /** Who members run as. Their volumes have to belong to one of both. */
 export const [USER, GROUP] = [100, 1000];
 
-/** Since when members are to have a certificate, by its digest and what their StatefulSet says of the last one. */
+/** Since when members should have the certificate with this digest, according to their StatefulSet. */
 export function certificateSince(set: Stored<StatefulSet> | undefined, digest: string, now: Date): string {
   const [last, since] = certificateIn(set) ?? [];
   return last === digest && since !== undefined ? since : now.toISOString();

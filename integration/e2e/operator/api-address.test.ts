@@ -8,7 +8,7 @@ import { ManagedCluster, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 
 const space = shared(() => TestNamespace.create('api-address'));
-// Other suites hold policies where the network sees the address of the endpoint, as most do.
+// Other suites test policies where the network sees the address of the endpoint, as most do.
 const enforcer = shared(() => PolicyEnforcer.start(space().name, 'Service'));
 const bao = shared(() =>
   ManagedCluster.start(space(), 'bao', {
@@ -18,7 +18,7 @@ const bao = shared(() =>
   }),
 );
 
-/** Whether a member gets a new connection to the Kubernetes API. What that answers does not matter. */
+/** Whether a member gets a new connection to the Kubernetes API. The response does not matter. */
 async function reachesApi(): Promise<boolean> {
   const ask = ['bao', 'status', '-tls-skip-verify', '-address=https://kubernetes.default.svc'];
   return !/dial tcp/.test(

@@ -40,13 +40,13 @@ function moveTo(target: TargetInput, secret: string): Promise<void> {
   return change({ target: { ...nothing, ...target, credentialsSecretRef: { name: secret } } });
 }
 
-/** Resolves with `status.backup` when `check` holds for it. */
+/** Resolves with `status.backup` when it passes `check`. */
 async function untilBackup(what: string, check: (status: BackupStatus) => boolean): Promise<BackupStatus> {
   const { status } = await prod().until(what, ({ backup }) => backup !== undefined && check(backup));
   return status?.backup as BackupStatus;
 }
 
-/** Makes a backup as the contract says, and gives the status once it contains that. */
+/** Makes a backup as documented, and returns the status once it contains that. */
 async function backUp(job: string): Promise<BackupStatus> {
   await space().kubectl('create', 'job', '--from=cronjob/prod-backup', job);
   const { uid } = await endOf(space(), job);
@@ -67,7 +67,7 @@ test('ARCH-2, AUTH-1: the schedule makes backups by itself', async () => {
   }
 });
 
-test('ARCH-3, OPS-1: a Job made by hand backs up, also without a schedule, and the status tells of it', async () => {
+test('ARCH-3, OPS-1: a Job made by hand backs up, also without a schedule, and appears in the status', async () => {
   const status = await backUp('by-hand');
   expect(status).toMatchObject({ consecutiveFailures: 0, lastSuccess: { kind: 'manual' } });
   const shown = await space().kubectl('get', 'openbaocluster', 'prod', '--output=jsonpath={.status.backup}');
@@ -80,7 +80,7 @@ test('ARCH-3, OPS-1: a Job made by hand backs up, also without a schedule, and t
   expect(events).toContain(`by-hand: created verified backup ${status.lastSuccess?.key}`);
 });
 
-test('a run that fails is in the status with its cause within 10 s, and the next one makes it good', async () => {
+test('a run that fails is in the status with its cause within 10 s, and the next success clears it', async () => {
   const wrong = { ...s3().credentials, secretAccessKey: 'not-the-right-one' };
   await space().apply(desired(Secret, { metadata: { name: 's3' }, stringData: wrong }));
   const { lastFailure, lastSuccess } = await backUp('wrong-key');
@@ -108,12 +108,12 @@ test('AUTH-4, RET-1: a token from a Secret logs in as well, and of all backups t
   await change({ jwtAuthRole: 'backup', tokenSecretRef: null });
 });
 
-test('a run that is begun while members change waits until they have', async () => {
+test('a run that is created while members change waits until they are done', async () => {
   await prod().change({ podAnnotations: { changed: 'yes' } });
   await space().until(
     CronJob,
     'prod-backup',
-    'holds runs back',
+    'suspends runs',
     ({ spec }) => spec.jobTemplate.spec?.suspend === true,
   );
   const made = await space().kubectl('create', 'job', '--from=cronjob/prod-backup', 'early', '--output=json');
@@ -121,7 +121,7 @@ test('a run that is begun while members change waits until they have', async () 
   expect(await endOf(space(), 'early')).toMatchObject({ succeeded: true });
 });
 
-test('a sidecar that goes on does not hold up a run, which is proven and never told as failed', async () => {
+test('a sidecar that keeps running does not block a run, which is verified and never reported as failed', async () => {
   const made = ['create', 'job', '--from=cronjob/prod-backup', 'with-sidecar', '--dry-run=client'];
   const job = JSON.parse(await space().kubectl(...made, '--output=json')) as KubeManifest<Job>;
   const sidecar = {
@@ -149,7 +149,7 @@ test('a sidecar that goes on does not hold up a run, which is proven and never t
   ]);
 });
 
-test('what is missing is told before the first run: a Secret, a key in it, a bucket', async () => {
+test('what is missing is reported before the first run: a Secret, a key in it, a bucket', async () => {
   await using gcs = await StoreInCluster.open('gcs');
   await moveTo(gcs.target('no-such-bucket'), 'absent');
   const absent = await untilCondition(space(), 'prod', { ...NOT_READY, reason: 'SecretNotUsable' });
@@ -178,18 +178,21 @@ test.each([
     'Those in the bucket (1) are from an earlier cluster',
   ],
   ['its own when it is applied again with its volumes', 'Retain', 'True', 'latest verified backup'],
-] as const)('backups of a cluster that was deleted are %s', async (_whose, deletionPolicy, status, says) => {
-  const name = `again-${deletionPolicy.toLowerCase()}`;
-  const spec = { deletionPolicy, backup: await s3().backupFrom(space()) };
-  await using first = await ManagedCluster.start(space(), name, spec);
-  await space().kubectl('create', 'job', `--from=cronjob/${name}-backup`, `of-${name}`);
-  await untilCondition(space(), name, HEALTHY);
-  await space().kubectl('delete', 'openbaocluster', first.names.cluster, '--cascade=foreground');
-  await applyCluster(space(), name, spec);
-  await first.until('knows what the bucket holds', ({ backup }) => backup?.count === 1);
-  const { message } = await untilCondition(space(), name, { type: 'BackupHealthy', status });
-  expect(message).toContain(says);
-});
+] as const)(
+  'backups of a cluster that was deleted are %s',
+  async (_whose, deletionPolicy, status, expected) => {
+    const name = `again-${deletionPolicy.toLowerCase()}`;
+    const spec = { deletionPolicy, backup: await s3().backupFrom(space()) };
+    await using first = await ManagedCluster.start(space(), name, spec);
+    await space().kubectl('create', 'job', `--from=cronjob/${name}-backup`, `of-${name}`);
+    await untilCondition(space(), name, HEALTHY);
+    await space().kubectl('delete', 'openbaocluster', first.names.cluster, '--cascade=foreground');
+    await applyCluster(space(), name, spec);
+    await first.until('has listed the bucket', ({ backup }) => backup?.count === 1);
+    const { message } = await untilCondition(space(), name, { type: 'BackupHealthy', status });
+    expect(message).toContain(expected);
+  },
+);
 
 describe('with the seal key of the cluster', () => {
   const other = shared(async () => {

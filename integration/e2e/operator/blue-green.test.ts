@@ -56,7 +56,7 @@ test('new members that do not get ready are removed again, and it is not tried f
   await untilCondition(space(), 'bao', { type: 'Ready', status: 'True' });
 });
 
-test('UPG-2: after a proven snapshot new members join without a vote, pass a check, and wait to be asked', async () => {
+test('UPG-2: after a verified snapshot new members join without a vote, pass a check, and wait for promotion', async () => {
   const prePromotionHook = { image: IMAGES.nextOpenbao, command: ['bao', 'status'] };
   const blueGreen = { autoPromote: false, deadline: '5m', verification: { prePromotionHook } };
   await change(blueGreen, { version: after, image: null });
@@ -90,11 +90,11 @@ test('UPG-2: they take over, clients hardly notice, and nothing is left of the o
   expect(await greens.secret('kept')).toBe('through all of this');
   expect(await peers(greens)).toEqual(green);
   expect(await leftovers()).toEqual(['bao-green', ...green.map((member) => `data-${member}`)].sort());
-  const { status } = await cluster().until('says so', ({ upgrade }) => upgrade?.phase === 'Complete');
+  const { status } = await cluster().until('reports it', ({ upgrade }) => upgrade?.phase === 'Complete');
   expect(status).toMatchObject({ version: after, members: '3/3', upgrade: { from: before, to: after } });
 });
 
-test('backups go on with the new members', async () => {
+test('backups continue with the new members', async () => {
   await space().kubectl('create', 'job', 'now', '--from=cronjob/bao-backup');
   await cluster().until('has another backup', ({ backup }) => backup?.lastSuccess?.kind === 'manual');
 });

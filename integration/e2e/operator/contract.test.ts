@@ -73,15 +73,15 @@ async function backUpWith(job: string, executorImage: string | null): Promise<st
 async function capabilities(path: string, account: string, audience: string): Promise<unknown> {
   const jwt = await space().kubectl('create', 'token', account, `--audience=${audience}`);
   const headers = { 'x-vault-token': await bao().login('backup', jwt) };
-  const answer = await bao().sendToLeader('sys/capabilities-self', {
+  const response = await bao().sendToLeader('sys/capabilities-self', {
     method: 'POST',
     headers,
     body: { paths: [path] },
   });
-  return (JSON.parse(answer.body.toString()) as Record<string, unknown>)[path];
+  return (JSON.parse(response.body.toString()) as Record<string, unknown>)[path];
 }
 
-test('SELF-5, S3-1: a manifest from the guide, pasted as it stands, ends in a proven backup', async () => {
+test('SELF-5, S3-1: a manifest from the guide, pasted as it stands, ends in a verified backup', async () => {
   await untilCondition(space(), NAMED.cluster, { type: 'BackupReady', status: 'True' });
   const { pod } = await backUp('manual-backup-1');
   expect(await commitOf(pod)).toBe(PINNED?.commit);
@@ -91,7 +91,7 @@ test('SELF-5, S3-1: a manifest from the guide, pasted as it stands, ends in a pr
   expect(message).toContain(`latest verified backup: ${keys[0]}`);
 });
 
-test('events tell what was completed in it', async () => {
+test('events report what was completed in it', async () => {
   const events = await space().kubectl('events', '--for=openbaocluster/backup-cluster');
   for (const change of [
     'configure-jwt-auth: bound_issuer is set to https://',

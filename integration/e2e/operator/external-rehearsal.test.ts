@@ -11,7 +11,7 @@ import { StoreInCluster } from '../harness/stores/store.ts';
 const space = shared(() => TestNamespace.create('external-rehearsal'));
 const store = shared(() => StoreInCluster.open('s3'));
 
-test('REH-1: a backup of a server with a Shamir seal is accepted by a copy, which only people can unseal', async () => {
+test('REH-1: a backup of a server with a Shamir seal is accepted by a sandbox, which needs unseal keys', async () => {
   const openbao = await ForeignOpenBao.start(space(), 'theirs');
   const policy = 'policy=path "sys/storage/raft/snapshot" { capabilities = ["read"] }';
   await openbao.bao(['write', 'sys/policies/acl/backup', policy]);

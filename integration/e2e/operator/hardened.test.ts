@@ -24,16 +24,16 @@ const bao = shared(async () => {
   });
 });
 
-/** Says from inside of a new pod whether a port can be reached within 8 seconds. */
+/** Checks from a new pod whether a port can be reached within 8 seconds. */
 async function tryToReach(host: string, port: number, app: string): Promise<string> {
   const name = `try-${randomUUID()}`;
   // The enforcer needs a moment to hear of the pod.
   const program = `
-    const say = (what) => { console.log(what); process.exit(); };
-    setTimeout(say, 8_000, 'closed');
+    const finish = (what) => { console.log(what); process.exit(); };
+    setTimeout(finish, 8_000, 'closed');
     const attempt = () => {
       const socket = require('node:net').connect({ host: '${host}', port: ${port}, timeout: 1_000 });
-      socket.on('connect', () => say('open')).on('timeout', () => socket.destroy(new Error('timeout')));
+      socket.on('connect', () => finish('open')).on('timeout', () => socket.destroy(new Error('timeout')));
       socket.on('error', () => setTimeout(attempt, 500));
     };
     attempt();`;
@@ -85,16 +85,16 @@ test('NET-1: backups reach the store when the network lets them, and name the fi
   await untilCondition(space(), 'bao', { type: 'BackupHealthy', status: 'True' });
 });
 
-test('a namespace for hardened clusters takes no others, and its clusters say what they lack', async () => {
+test('a namespace for hardened clusters takes no others, and its clusters report what they lack', async () => {
   const { message } = await untilCondition(space(), 'bao', { type: 'ProductionReady', status: 'False' });
   expect(message).toContain('spec.backup.schedule');
   await space().kubectl('label', 'namespace', space().name, 'openbao.org/profile=Hardened');
-  const says = `the namespace ${space().name} is labelled openbao.org/profile=Hardened: set spec.profile`;
+  const refusal = `the namespace ${space().name} is labelled openbao.org/profile=Hardened: set spec.profile`;
   // The API server hears of labels a moment later.
   await until('it is refused', () =>
     applyCluster(space(), 'soft', {}, '--dry-run=server').then(
       () => false,
-      (error: unknown) => messageOf(error).includes(says),
+      (error: unknown) => messageOf(error).includes(refusal),
     ),
   );
   const external = { addresses: ['https://openbao-internal:8200'] };

@@ -41,7 +41,7 @@ test('a seal key that was written again is recognized by OpenBao, although no vo
   const forgotten = { metadata: { annotations: { 'openbao.org/sealed-by': null } } };
   await client.patch(PersistentVolumeClaim, refTo('data-bao-0'), forgotten);
   await replaceKey(key?.data?.key ?? '');
-  // The configuration tells nothing either: the member has started with another one.
+  // The configuration does not help either: the member has started with another one.
   const template = { metadata: { annotations: { 'openbao.org/restart-on': 'another' } } };
   await client.patch(StatefulSet, refTo('bao'), { spec: { template } });
   await bao().change({ paused: false, podAnnotations: { test: 'known' } });

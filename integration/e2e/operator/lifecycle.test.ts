@@ -20,12 +20,12 @@ test('a short manifest gives three unsealed members that form one cluster', asyn
   expect(await peers(bao())).toEqual(['bao-0', 'bao-1', 'bao-2']);
 });
 
-test('nobody is left with the root token', async () => {
+test('no root token remains', async () => {
   const { keys } = (await bao().read('auth/token/accessors?list=true')) as { keys: string[] };
   const paths = await Promise.all(
     keys.map(async (accessor) => {
-      const answer = await bao().request('POST', 'auth/token/lookup-accessor', { accessor });
-      return (JSON.parse(answer.body.toString()) as { data?: { path: string } }).data?.path;
+      const response = await bao().request('POST', 'auth/token/lookup-accessor', { accessor });
+      return (JSON.parse(response.body.toString()) as { data?: { path: string } }).data?.path;
     }),
   );
   expect(paths).toContain('auth/jwt/login');
@@ -67,7 +67,7 @@ test('members that are wanted again while they go come back as new ones', async 
   await untilCondition(space(), 'bao', { type: 'MembersJoined', status: 'True' });
 });
 
-test('members that somebody scaled down by hand come back with their data', async () => {
+test('members that were scaled down manually come back with their data', async () => {
   await bao().change({ paused: true });
   await space().kubectl('scale', 'statefulset', 'bao', '--replicas=0');
   await space().kubectl(
@@ -82,7 +82,7 @@ test('members that somebody scaled down by hand come back with their data', asyn
   expect(await bao().secret('kept')).toBe('through all of this');
 });
 
-test('the operator tells its own login of another CA of Kubernetes', async () => {
+test('the operator updates its own login with a new CA of Kubernetes', async () => {
   const path = 'auth/openbao-operator/config';
   const login = (await bao().read(path)) as { kubernetes_ca_cert: string };
   // As long as both are there, the operator still gets in.
@@ -102,7 +102,7 @@ test('a member that lost its vote gets it back', async () => {
   await until('it votes again', async () => (await bao().peers()).every(({ voter }) => voter));
 });
 
-test('a member that was taken out of the Raft cluster passes for none, and joins again as the status tells', async () => {
+test('a member that was taken out of the Raft cluster is reported, and rejoins by the steps in the status', async () => {
   // OpenBao would add one again that was to get its vote just then.
   await until('all have a vote', async () => (await bao().peers()).every(({ voter }) => voter));
   await bao().request('POST', 'sys/storage/raft/remove-peer', { server_id: 'bao-2' });
@@ -115,7 +115,7 @@ test('a member that was taken out of the Raft cluster passes for none, and joins
   await untilCondition(space(), 'bao', { type: 'Ready', status: 'True' });
 });
 
-test('a certificate that is gone is made again, and members take it one by one', async () => {
+test('a certificate that is gone is made again, and members load it one by one', async () => {
   const { namespace, certificate } = bao().names;
   const before = await space().client.get(Pod, { namespace, name: 'bao-1' });
   await space().client.delete(Secret, { namespace, name: certificate });
@@ -147,19 +147,19 @@ test('a cluster that is deleted and made again finds its data, also without its 
   expect(await bao().secret('kept')).toBe('beyond the end');
 });
 
-test('backups that wait for a change go on while the cluster is paused', async () => {
-  const held = (wanted: boolean) =>
+test('backups that wait for a change resume while the cluster is paused', async () => {
+  const untilSuspended = (wanted: boolean) =>
     space().until(
       CronJob,
       'bao-backup',
-      wanted ? 'holds runs back' : 'lets runs begin',
+      wanted ? 'suspends runs' : 'resumes runs',
       ({ spec }) => (spec.jobTemplate.spec?.suspend ?? false) === wanted,
     );
   const backup = { jwtAuthRole: 'backup', target: { bucket: 'none' } };
   await bao().change({ backup, podAnnotations: { changed: 'yes' } });
-  await held(true);
+  await untilSuspended(true);
   await bao().change({ paused: true });
-  await held(false);
+  await untilSuspended(false);
   await bao().change({ paused: false });
   await untilCondition(space(), 'bao', { type: 'Reconciling', status: 'False', reason: 'UpToDate' });
 });

@@ -14,7 +14,7 @@ const AUDIT = { name: 'audit', mountPath: '/openbao/audit' };
 const KEYS = { name: 'keys', mountPath: '/openbao/keys' };
 const IDENTITY = { 'example.com/role': 'seal' };
 
-/** Prints what comes into the audit log, and ends when it is told to. */
+/** Prints what comes into the audit log, until it is terminated. */
 const SHIP = `
   const { readFileSync } = require('node:fs');
   let shown = 0;
@@ -79,17 +79,17 @@ const bao = shared(async () => {
   });
 });
 
-/** What a sidecar is answered that trusts the CA of the cluster. */
+/** The response to a sidecar that trusts the CA of the cluster. */
 function ask(url: string): Promise<string> {
-  const program = `fetch('${url}').then((answer) => answer.text()).then(console.log)`;
+  const program = `fetch('${url}').then((response) => response.text()).then(console.log)`;
   return space().kubectl('exec', 'bao-0', '--container=ship', '--', '/app/node', '--eval', program);
 }
 
 test('members serve with variables, files and containers of the user, and one of these ships the audit log', async () => {
   await bao().setSecret('shipped', 'value');
   const inside = 'echo $GREETING $GOMEMLIMIT; cat /openbao/keys/key';
-  const said = await space().kubectl('exec', 'bao-0', '--container=openbao', '--', 'sh', '-c', inside);
-  expect(said.split('\n')).toEqual(['hello 536870912', 'fetched']);
+  const output = await space().kubectl('exec', 'bao-0', '--container=openbao', '--', 'sh', '-c', inside);
+  expect(output.split('\n')).toEqual(['hello 536870912', 'fetched']);
   const logs = () =>
     space().kubectl('logs', '--container=ship', '--selector=openbao-active=true', '--tail=-1');
   await until('the audit log is shipped', async () => (await logs()).includes('/shipped'));
@@ -101,7 +101,7 @@ test('a further Service leads to standbys, and metrics need no token', async () 
   expect(await ask(`${reads}/v1/sys/metrics?format=prometheus`)).toContain('vault_core_unsealed');
 });
 
-test('a cloud knows the members, sealed ones block no drain, and nobody scales the cluster to nothing', async () => {
+test('a cloud knows the members, sealed ones block no drain, and the cluster cannot be scaled to zero', async () => {
   const ref = { namespace: space().name, name: 'bao' };
   expect((await space().client.get(ServiceAccount, ref))?.metadata.annotations).toMatchObject(IDENTITY);
   const budget = await space().client.get(PodDisruptionBudget, ref);
@@ -110,7 +110,7 @@ test('a cloud knows the members, sealed ones block no drain, and nobody scales t
   await expect(scaled).rejects.toThrow('supported values: "1", "3", "5"');
 });
 
-test('a backup runs where and as spec.backup says', async () => {
+test('a backup runs with the placement and settings of spec.backup', async () => {
   await space().kubectl('create', 'job', '--from=cronjob/bao-backup', 'by-hand');
   const { uid } = await endOf(space(), 'by-hand');
   const job = await space().client.get(Job, { namespace: space().name, name: 'by-hand' });

@@ -46,9 +46,9 @@ async function alerts(): Promise<(string | undefined)[]> {
   return series.map(({ metric }) => metric.alertname);
 }
 
-test('Prometheus learns when the newest backup was made, and how long it held up the leader', async () => {
+test('Prometheus learns when the newest backup was made, and how long it blocked the leader', async () => {
   await backUp('first');
-  const { status } = await bao().until('tells of it', ({ backup }) => backup?.lastSuccess !== undefined);
+  const { status } = await bao().until('includes it', ({ backup }) => backup?.lastSuccess !== undefined);
   const { time = '', leaderSeconds = 0, source } = status?.backup?.lastSuccess ?? {};
   const made = await until('Prometheus knows of it', () =>
     valueOf('openbao_backup_last_success_timestamp_seconds'),
@@ -67,7 +67,7 @@ test('every panel of the dashboard has something to show', async () => {
   }
 });
 
-test('an alert says that the store refuses, until a run goes well', async () => {
+test('an alert fires while the store refuses, until a run succeeds', async () => {
   const wrong = { ...store().credentials, secretAccessKey: 'not-the-right-one' };
   await space().apply(desired(Secret, { metadata: { name: 's3' }, stringData: wrong }));
   await backUp('refused');

@@ -37,7 +37,7 @@ async function counted({ uid }: Outcome): Promise<BackupStatus> {
   return status?.backup ?? {};
 }
 
-/** Has the operator look at the cluster now: it does not watch Secrets. */
+/** Triggers a reconcile, instead of waiting for the next poll of the seal key. */
 const reconcile = (): Promise<string> =>
   space().kubectl('annotate', '--overwrite', 'openbaocluster', 'bao', `looked=${Date.now()}`);
 
@@ -47,7 +47,7 @@ const keysIn = ({ recent = [] }: BackupStatus): string[] => recent.map(({ key })
 const restorable = (wanted: Partial<Condition>): Promise<Condition> =>
   untilCondition(space(), 'bao', { type: 'BackupRestorable', status: 'True', ...wanted });
 
-test('REH-1, REH-3: a rehearsal on demand opens the latest backup, and says how long that took', async () => {
+test('REH-1, REH-3: a rehearsal on demand opens the latest backup, and reports how long that took', async () => {
   await restorable({ status: 'Unknown', reason: 'NotRehearsed' });
   await bao().setSecret('greeting', 'hello');
   const { lastSuccess } = await run('backup', 'first');
@@ -122,7 +122,7 @@ test('REH-4: of a damaged latest backup and the one before it, both are named', 
   await restorable({ reason: 'Opened' });
 });
 
-test('a quota without room for a rehearsal is told, and backups go on', async () => {
+test('a quota without room for a rehearsal is reported, and backups continue', async () => {
   const quota = { apiVersion: 'v1', kind: 'ResourceQuota', metadata: { name: 'small' } };
   await space().applyText(JSON.stringify({ ...quota, spec: { hard: { 'requests.memory': '300Mi' } } }));
   await space().kubectl('create', 'job', '--from=cronjob/bao-rehearsal', 'no-room');

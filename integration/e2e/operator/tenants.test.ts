@@ -17,8 +17,12 @@ const PROVISIONER = `${CONTROLLER}-provisioner`;
 const space = shared(() => TestNamespace.create('tenants'));
 const home = shared(operatorSpace);
 
-/** Writes a tenant and gives what it is told. */
-async function tell(where: NamespaceAccess, name: string, spec: object): Promise<TenantStatus | undefined> {
+/** Applies a tenant and returns its status. */
+async function applyTenant(
+  where: NamespaceAccess,
+  name: string,
+  spec: object,
+): Promise<TenantStatus | undefined> {
   const { apiVersion, kind } = OpenBaoTenants;
   await where.applyText(JSON.stringify({ apiVersion, kind, metadata: { name }, spec }));
   const { status } = await where.until(
@@ -38,7 +42,7 @@ async function untilRights(namespace: string, areThere: boolean): Promise<void> 
   });
 }
 
-test('the controller may do nothing where nobody asked for it, not even look', async () => {
+test('the controller may do nothing in a namespace without a cluster or tenant, not even read', async () => {
   for (const [verb, what] of [
     ['get', 'secret/any'],
     ['get', 'pods'],
@@ -51,8 +55,8 @@ test('the controller may do nothing where nobody asked for it, not even look', a
   await expect(everywhere).rejects.toThrow('Forbidden');
 });
 
-test('a tenant is told the audience that its roles have to bind, and the controller may work there', async () => {
-  expect(await tell(space(), 'own', {})).toMatchObject({ audience: DEFAULT_AUDIENCE });
+test('a tenant gets the audience that its roles have to bind, and the controller may work there', async () => {
+  expect(await applyTenant(space(), 'own', {})).toMatchObject({ audience: DEFAULT_AUDIENCE });
   await space().kubectl('wait', '--for=condition=Ready', 'openbaotenant/own', '--timeout=60s');
   await expect(space().kubectl('get', 'pods', CONTROLLER)).resolves.toBeDefined();
   // Secrets can be read only by their names.
@@ -68,15 +72,15 @@ test('who may edit a namespace may run clusters there, but is not the one who ma
   await space().kubectl('create', 'rolebinding', 'ada', '--clusterrole=edit', '--user=ada');
   await space().kubectl('create', 'rolebinding', 'bob', '--clusterrole=view', '--user=bob');
   for (const what of ['openbaoclusters', 'openbaorestores']) {
-    const answer = await space().kubectl('auth', 'can-i', 'create', what, '--as=ada');
-    expect(answer).toContain('yes');
+    const response = await space().kubectl('auth', 'can-i', 'create', what, '--as=ada');
+    expect(response).toContain('yes');
   }
   await expect(space().kubectl('delete', 'openbaotenant/any', '--as=ada')).rejects.toThrow('Forbidden');
   await expect(space().kubectl('get', 'openbaoclusters', '--as=bob')).rejects.toThrow('Forbidden');
 });
 
 test('a tenant does not get the namespace of another one', async () => {
-  const status = await tell(space(), 'greedy', { targetNamespace: 'kube-system' });
+  const status = await applyTenant(space(), 'greedy', { targetNamespace: 'kube-system' });
   expect(status?.audience).toBeUndefined();
   expect(status?.conditions).toContainEqual(
     expect.objectContaining({ type: 'Ready', status: 'False', reason: 'ForeignNamespace' }),
@@ -86,13 +90,13 @@ test('a tenant does not get the namespace of another one', async () => {
   );
 });
 
-test('quotas from the namespace of the operator hold for a tenant, and go with it', async () => {
+test('quotas from the namespace of the operator apply to a tenant, and are deleted with it', async () => {
   const { name } = space();
   const quota = { 'count/openbaoclusters.openbao.org': '1' };
   try {
     // The owners of the namespace may have a tenant of the same name, which changes nothing.
-    await tell(space(), name, { quota: { 'count/openbaoclusters.openbao.org': '100' } });
-    await tell(home(), name, { targetNamespace: name, quota });
+    await applyTenant(space(), name, { quota: { 'count/openbaoclusters.openbao.org': '100' } });
+    await applyTenant(home(), name, { targetNamespace: name, quota });
     await space().until(
       ResourceQuota,
       `openbao-${name}`,
@@ -101,7 +105,7 @@ test('quotas from the namespace of the operator hold for a tenant, and go with i
     );
     await applyCluster(space(), 'first', { paused: true });
     await expect(applyCluster(space(), 'second', { paused: true })).rejects.toThrow('exceeded quota');
-    const many = tell(home(), name, { targetNamespace: name, quota: { pods: 'many' } });
+    const many = applyTenant(home(), name, { targetNamespace: name, quota: { pods: 'many' } });
     await expect(many).rejects.toThrow('spec.quota.pods');
   } finally {
     for (const namespace of [RELEASE.namespace, name]) {

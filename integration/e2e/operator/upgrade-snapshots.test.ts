@@ -24,7 +24,7 @@ describe.each(PROVIDERS)('with a bucket at %s', (provider) => {
     await bao().change({ image, backup, upgrade: { preUpgradeSnapshot: true } } as SpecInput);
     await untilCondition(space(), 'bao', { type: 'Upgraded', status: 'True' });
     const { status } = await bao().until(
-      'says so',
+      'reports it',
       ({ upgrade }) => upgrade?.to === image.replace(/.*:/, ''),
     );
     const keys = (await store().objects(bucket)).map(({ key }) => key);

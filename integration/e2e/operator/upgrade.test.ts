@@ -55,7 +55,7 @@ test('UPG-1: while the snapshot fails nothing is replaced, and the status names 
   expect(await uids()).toEqual(there);
 });
 
-test('UPG-1: once it can be made, the upgrade goes on by itself, member by member, and clients hardly notice', async () => {
+test('UPG-1: once it can be made, the upgrade continues by itself, member by member, and clients hardly notice', async () => {
   const clients = new Clients(bao(), await bao().adminToken());
   await until('clients are served', () => clients.successes > 0);
   await space().apply(store().secret('s3'));
@@ -64,7 +64,7 @@ test('UPG-1: once it can be made, the upgrade goes on by itself, member by membe
   const written = await clients.end();
   expect(Number(await bao().secret('pulse'))).toBeGreaterThanOrEqual(written);
 
-  const { status } = await bao().until('says so', ({ upgrade }) => upgrade?.phase === 'Complete');
+  const { status } = await bao().until('reports it', ({ upgrade }) => upgrade?.phase === 'Complete');
   expect(status).toMatchObject({ version: after, members: '3/3', upgrade: { from: before, to: after } });
   const pods = await members();
   // Times of pods are in whole seconds.
@@ -81,7 +81,7 @@ function snapshotOf({ backup, upgrade }: ClusterStatus = {}): BackupMade {
   return found;
 }
 
-test('UPG-1: that snapshot gives back the data of before', async () => {
+test('UPG-1: that snapshot restores the earlier data', async () => {
   await bao().setSecret('greeting', 'after the upgrade');
   const { namespace, unsealKey: name } = bao().names;
   const key = await space().client.get(Secret, { namespace, name });
@@ -105,7 +105,7 @@ test('an older version is refused, and everything stays as it is', async () => {
   expect(await uids()).toEqual(there);
 });
 
-test('a version that nobody can pull stops at the first member, and can be taken back', async () => {
+test('a version that cannot be pulled stops at the first member, and can be reverted', async () => {
   const there = await uids();
   await bao().change({ image: missingImage(laterVersion(1)) });
   const stuck = { type: 'Upgraded', status: 'False', reason: 'MemberStuck' } as const;

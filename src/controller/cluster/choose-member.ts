@@ -7,16 +7,14 @@ import type { Replication } from '../model/openbao.ts';
 import { STEP_TIMEOUT } from '../model/rollout.ts';
 
 /**
- * The next member to replace because it runs something older, or undefined while none may go.
+ * The next outdated member to replace, or undefined if none may be replaced now.
  *
- * One that has not served for long goes at once, and next to no other: what was wrong with it may be right now. Of the others
- * one goes at a time, and only while all are well, so that a majority always leads. The leader goes last: it steps
- * down once, and a member that is new already takes over.
+ * An idle member is replaced at once: the new spec may fix it. The others are replaced one at a time, and only while all are ready, so that
+ * the quorum is kept. The leader is last: it steps down once, and an updated member takes over.
  */
 export function nextToReplace(members: readonly Member[], replicas: number, now: Date): Member | undefined {
   const old = members.filter(({ current }) => !current);
-  // One that does not come up with the new spec suggests that this is wrong: the others may come
-  // back as they are, for some time.
+  // If an updated member does not start, the new spec may be wrong: give the others time to recover as they are.
   const isDoubtful = members.some(
     ({ current, ready, leaving, empty }) => current && !(ready || leaving || empty),
   );
@@ -26,7 +24,7 @@ export function nextToReplace(members: readonly Member[], replicas: number, now:
   if (idle !== undefined) return idle;
   const broken = old.find(({ ready }) => !ready);
   const well = members.filter(({ ready, leaving }) => ready && !leaving).length;
-  // One that does not come up as it is may go at once: replacing it takes nothing from the others.
+  // Replacing a member that is not ready does not affect the quorum.
   if (broken !== undefined && well >= replicas - 1) return broken.leaving ? undefined : broken;
   if (well < replicas) return undefined;
   return old.find(({ active }) => !active) ?? old[0];
@@ -35,11 +33,11 @@ export function nextToReplace(members: readonly Member[], replicas: number, now:
 /** What the replacement of members waits for. */
 export interface Wait {
   readonly reason: string;
-  /** What to do where it lasts; undefined for what surely ends by itself. */
+  /** What to do if it lasts; undefined if it always ends by itself. */
   readonly fix?: string;
   /** Whether to check again soon, since nothing in Kubernetes changes when it is over. */
   readonly isPolled: boolean;
-  /** Whether it is for the only copy of the data, which the status says at once. */
+  /** Whether the member has the only copy of the data, which is reported at once. */
   readonly isLastCopy?: true;
 }
 
@@ -52,24 +50,24 @@ export interface MemberChoice {
 }
 
 /**
- * Chooses the next one to replace of members that are all ready. One can be spared when all others have the data and may vote:
- * how it is itself does not matter, since it starts again. Only one that is about to get its vote is left that time. The leader
- * goes last, and steps down before that, which takes clients less time than its end would.
+ * Chooses the next member to replace when all are ready. A member can be replaced if all others have the data and are voters. Its own state
+ * does not matter, unless it is about to become a voter. The leader is last, and steps down first, which interrupts clients less than its
+ * termination.
  */
-export function chooseMember(members: readonly Member[], copies: Replication): MemberChoice {
-  const { lagging, peers } = copies;
+export function chooseMember(members: readonly Member[], replication: Replication): MemberChoice {
+  const { lagging, peers } = replication;
   const leader = leaderOf(members, peers);
   const leading = members.find(({ pod }) => pod === leader);
   const old = members.filter(({ current }) => !current);
   const followers = old.filter(({ pod }) => pod !== leader);
   const candidates = (followers.length > 0 ? followers : old).map((member) => {
     const others = members.filter(({ pod }) => pod !== member.pod);
-    const voteless = [...others, ...(isJoining(member, leading, copies) ? [member] : [])];
+    const voteless = [...others, ...(isJoining(member, leading, replication) ? [member] : [])];
     return { member, wait: whoLags(others, lagging) ?? whoCannotVote(voteless, leading, peers) };
   });
   const next = candidates.find(({ wait }) => wait === undefined);
   if (next === undefined) return { wait: candidates[0]?.wait };
-  // Where the operator may not ask, the leader steps down by itself when its pod is deleted.
+  // Without a login, the leader steps down by itself when its pod is deleted.
   if (peers === undefined || next.member.pod !== leader) return { member: next.member };
   const fix = `If it becomes the leader again each time, see its log. To replace it anyway: kubectl delete pod ${leader}`;
   return {
@@ -78,7 +76,7 @@ export function chooseMember(members: readonly Member[], copies: Replication): M
   };
 }
 
-/** By the word of OpenBao if there is one: what the labels of a pod say may be a moment old, or missing. */
+/** Prefers OpenBao's response: the labels of a pod may be stale or missing. */
 function leaderOf(members: readonly Member[], peers: Replication['peers']): string | undefined {
   return peers?.find((peer) => peer.leader)?.node_id ?? members.find(({ active }) => active)?.pod;
 }
@@ -124,20 +122,20 @@ function whoCannotVote(
   return { reason: `${pod} is not a voter yet`, fix, isPolled: true };
 }
 
-/** What there is to say of a member that is behind. */
+/** Describes a member that is behind. */
 export function lagOf({ address, appliedIndex, description }: ServerState): string {
   return `${address} ${appliedIndex === undefined ? description : 'is catching up'}`;
 }
 
 /**
- * Whether a member cannot be asked only because of its certificate, and gets another one when it is replaced. Where one with
- * the new certificate is not trusted either, that would help none of them.
+ * Whether a member is unreachable only because of its certificate, which its replacement renews. Updated members do not count: if their
+ * certificate is not trusted either, replacing others would not help.
  */
 function awaitsCertificate({ current }: Member, { failure }: ServerState): boolean {
   return !current && isAboutCertificate(failure);
 }
 
-/** What has to come first where members are not all there and ready, so that none of them can be spared. */
+/** What to wait for when a member is missing or not ready, so that no other can be replaced. */
 export function whatIsMissing(
   { members: set }: Pick<ClusterNames, 'members'>,
   members: readonly Member[],
@@ -168,7 +166,7 @@ export function whatIsMissing(
   };
 }
 
-/** Whether a cluster keeps its data and its majority when a member goes together with its volume. */
+/** Whether a cluster keeps its data and its quorum when a member is deleted together with its volume. */
 export function canLose(
   pod: string,
   members: readonly string[],
@@ -177,6 +175,6 @@ export function canLose(
   const voters = peers.filter(({ voter }) => voter).map(({ node_id: id }) => id);
   const holders = voters.filter((id) => id !== pod && members.includes(id) && !lagging.has(id));
   if (peers.some(({ node_id: id }) => id === pod)) return holders.length > voters.length / 2;
-  // One that is no peer may hold the data of another cluster, unless it says that it has none.
+  // A member that is not a peer may have another cluster's data, unless it is uninitialized.
   return peers.length > 0 && lagging.get(pod)?.role === 'uninitialized';
 }

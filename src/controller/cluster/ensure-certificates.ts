@@ -36,7 +36,7 @@ async function ensureCertificate(ctx: ClusterContext): Promise<Certificates> {
   const there = await ctx.secrets.get(ref.name);
   if (there !== undefined) {
     const pair = pairIn(there) ?? { certificate: '', key: '' };
-    // To take names out restarts the members. Those that an older operator has started keep them until they restart in any case.
+    // Removing names would restart the members. Those started by an older operator keep the names until their next restart.
     const accepted = readsFolders(ctx.sets.active) ? [...hosts, ...coveredHosts(pair)] : hosts;
     if (whyRenew(pair, authority, accepted, now) === undefined)
       return { certificate: pair.certificate, ca: authority.certificate };

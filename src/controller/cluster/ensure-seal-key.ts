@@ -8,8 +8,8 @@ import { adoptSecret, createSecret } from './kept-secrets.ts';
 import { hasData, lostKeyFailure, requireSealKey } from './seal-key.ts';
 
 /**
- * The key that unseals every member, and without which no backup can be read. It is made once and never again: a
- * cluster that has data and lost its key must get the old one back.
+ * Makes sure that the static seal key exists; no backup can be read without it. It is created only once: a cluster that has data and lost
+ * its key must get the old one back.
  */
 export async function ensureSealKey(
   ctx: ClusterContext,

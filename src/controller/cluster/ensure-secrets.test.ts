@@ -28,7 +28,7 @@ test('a cluster that is made again without its seal key waits for it', async () 
   expect(kube.get(OpenBaoClusters, 'bao')?.status?.conditions).toContainEqual(stalled);
 });
 
-/** What the status says that people have to do. */
+/** The message of the condition Stalled. */
 const stalledIn = (kube: MemoryKube) =>
   kube.get(OpenBaoClusters, 'bao')?.status?.conditions?.find(({ type }) => type === 'Stalled');
 
@@ -48,7 +48,7 @@ test.each([
   });
 });
 
-test.each(['bao-unseal-key', 'bao-ca'])('an empty Secret %s is told, and left as it is', async (name) => {
+test.each(['bao-unseal-key', 'bao-ca'])('an empty Secret %s is reported, and left as it is', async (name) => {
   const kube = new MemoryKube();
   const before = kube.put(Secret, { metadata: { name }, data: { key: '', 'tls.crt': '', 'tls.key': '' } });
   kube.putCluster('bao', { tls: {} });

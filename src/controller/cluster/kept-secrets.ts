@@ -6,8 +6,8 @@ import { KEPT, labelsOf, selectorOf } from '../../model/names.ts';
 import type { ClusterContext } from '../model/context.ts';
 
 /**
- * A Secret without which the volumes are worth nothing, if it is there. As they do, it stays when the cluster goes, or goes
- * with it, whatever was wanted when it was made. One that was copied from another cluster would go with that one.
+ * Reads a Secret that the volumes are useless without, and updates its owner. Like the volumes, it follows the current
+ * `spec.deletionPolicy`. A Secret copied from another cluster would otherwise be deleted with that one.
  */
 export async function adoptSecret(ctx: ClusterContext, ref: Ref): Promise<Stored<Secret> | undefined> {
   const { client } = ctx.operator;
@@ -15,7 +15,7 @@ export async function adoptSecret(ctx: ClusterContext, ref: Ref): Promise<Stored
   if (secret === undefined) return undefined;
   const { labels, annotations, ownerReferences: owners = [] } = secret.metadata;
   const wanted = ownershipOf(ctx);
-  // A copy names another cluster, and no operator that is known where `sed` made it.
+  // A copied Secret has another cluster's name, and `sed` may have changed its managed-by label.
   const isMade = matches(labels, {
     ...selectorOf(ctx.names.cluster, 'server'),
     'app.kubernetes.io/instance': undefined,
@@ -26,7 +26,7 @@ export async function adoptSecret(ctx: ClusterContext, ref: Ref): Promise<Stored
   return ctx.secrets.learn(await client.patch(Secret, ref, { metadata: wanted }, ctx.signal));
 }
 
-/** Creates such a Secret, or takes the one that came to be in the meantime. */
+/** Creates such a Secret, or adopts one that was created in the meantime. */
 export async function createSecret(
   ctx: ClusterContext,
   secret: KubeManifest<Secret>,
@@ -44,7 +44,7 @@ export async function createSecret(
   }
 }
 
-/** Whose such a Secret is, and whether it goes with its cluster. */
+/** The labels and owner of such a Secret. */
 function ownershipOf({ cluster, names, spec }: ClusterContext) {
   return {
     labels: labelsOf(names.cluster, 'server'),

@@ -135,7 +135,7 @@ describe('after a restart with a new seal key', () => {
   });
 });
 
-test('a new key with which no member has unsealed can be taken back', async () => {
+test('a new key with which no member has unsealed can be reverted', async () => {
   const change = new KeyChange();
   change.kube.putVolume('bao', 'bao-0');
   await change.configure('old');

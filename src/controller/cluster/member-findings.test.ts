@@ -9,7 +9,7 @@ import { clusterFindings } from './member-findings.ts';
 
 const names = namesOf({ metadata: { name: 'bao', namespace: 'default', uid: '', generation: 1 } });
 
-/** The only member of a cluster, which says that it has no data, and has a container of a service mesh beside it. */
+/** The only member of a cluster, which is uninitialized, and has a container of a service mesh beside it. */
 const blank: Stored<Pod> = {
   apiVersion: 'v1',
   kind: 'Pod',
@@ -55,7 +55,7 @@ test.each([
     '3 of 3 members are ready; the operator has not logged in to OpenBao yet',
   ],
   ['there is no pod', true, { podless: 'no quota' }, '3 of 3 members are ready; no quota'],
-])('a cluster that is not ready since %s says so', (_why, isSetUp, remarks, message) => {
+])('a cluster that is not ready because %s reports that', (_why, isSetUp, remarks, message) => {
   const members = [0, 1, 2].map((ordinal) => member(ordinal));
   const [ready] = clusterFindings(members, specOf({ spec: { replicas: 3 } }), isSetUp, remarks);
   expect(ready).toMatchObject({ type: 'Ready', status: 'False', reason: 'MembersMissing', message });
@@ -80,7 +80,7 @@ test('a member that is sealed for a moment at its start is no problem', () => {
   expect(ready?.message).toBe('0 of 1 members are ready');
 });
 
-test('a member whose volume belongs to another user says to whom it has to belong', () => {
+test('a member whose volume belongs to another user is reported with the required owner', () => {
   const message = 'Error initializing storage: open /openbao/data/vault.db: permission denied';
   const waiting = { reason: 'CrashLoopBackOff', message: 'back-off' };
   const lastState = { terminated: { exitCode: 1, message } };

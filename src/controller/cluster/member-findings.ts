@@ -11,7 +11,7 @@ interface Remarks {
   readonly notice?: Finding | undefined;
 }
 
-/** Ready, Reconciling and Stalled, as everything that watches Kubernetes objects understands them. */
+/** The standard conditions Ready, Reconciling and Stalled. */
 export function clusterFindings(
   members: readonly Member[],
   spec: ClusterSpec,
@@ -22,7 +22,7 @@ export function clusterFindings(
   const left = members.length !== spec.replicas || members.some((member) => !member.ready || !member.current);
   const idle = ready < spec.replicas ? undefined : whyIdle(members, isSetUp);
   const well = ready >= spec.replicas && idle === undefined;
-  // Those that are too many are members until they are gone.
+  // Surplus members count until they are gone.
   const state = `${ready} of ${Math.max(members.length, spec.replicas)} members are ready`;
   const loss = isSetUp ? findLoss(members) : undefined;
   const problem = loss?.reason === 'QuorumLost' ? loss.message : problemIn(members, spec);
@@ -50,7 +50,7 @@ function whyIdle(members: readonly Member[], isSetUp: boolean): string | undefin
   );
 }
 
-/** Members that stay sealed: at its start each one is for a moment. */
+/** Describes members that stay sealed. Every member is sealed briefly at startup. */
 function sealProblem(members: readonly Member[], { unseal }: ClusterSpec): string | undefined {
   const sealed = members.filter(({ idle, empty, sealed: isSealed }) => idle && !empty && isSealed === true);
   if (sealed.length === 0) return undefined;
@@ -77,7 +77,7 @@ function joinProblem(members: readonly Member[]): string | undefined {
   return `${pods.join(', ')}: not initialized. An empty member gets its data from the leader: see kubectl logs ${pods[0] ?? ''}`;
 }
 
-/** For a cluster of which nothing has to be corrected. */
+/** `Stalled` for a cluster that needs no fix. */
 export const NOT_STALLED: Finding = {
   type: 'Stalled',
   status: 'False',
@@ -89,7 +89,7 @@ function findLoss(members: readonly Member[]): Finding | undefined {
   return members.length > 0 && members.every(({ empty }) => empty) ? DATA_MISSING : quorumFinding(members);
 }
 
-/** The operator does not start over by itself: the volumes may be found again, and what is in them would be lost. */
+/** The operator never reinitializes by itself: the volumes may still be recovered. */
 const DATA_MISSING: Finding = {
   type: 'Stalled',
   status: 'True',
@@ -99,7 +99,7 @@ const DATA_MISSING: Finding = {
     'latest backup as the manual shows under "The cluster does not come back". Save the seal key before you delete anything',
 };
 
-/** For a cluster some of whose members only look as if they belonged to it. */
+/** The conditions of a cluster with running members that are not in its Raft cluster. */
 export function apartFindings(joined: Finding | undefined): Finding[] {
   if (joined?.status !== 'False') return [];
   return [

@@ -34,14 +34,17 @@ test('why a member has no pod is in the status', async () => {
   );
 });
 
-test('a refusal of before says nothing about a pod that is about to come', async () => {
+test('an old refusal is not reported for a new pod', async () => {
   expect(await withoutPod(failedAt('2026-12-18T09:10:00Z'))).toBe('0 of 1 members are ready');
 });
 
-test.each([400, 403, 500])('where events cannot be read (%d) the status says where to look', async (code) => {
-  const refuse = (kube: MemoryKube) =>
-    Object.assign(kube.operator.client, {
-      list: () => Promise.reject(KubeFailure.refused('list Events', { code })),
-    });
-  expect(await withoutPod(refuse)).toContain('See kubectl describe statefulset bao');
-});
+test.each([400, 403, 500])(
+  'where events cannot be read (%d) the status has the command to run',
+  async (code) => {
+    const refuse = (kube: MemoryKube) =>
+      Object.assign(kube.operator.client, {
+        list: () => Promise.reject(KubeFailure.refused('list Events', { code })),
+      });
+    expect(await withoutPod(refuse)).toContain('See kubectl describe statefulset bao');
+  },
+);

@@ -7,9 +7,9 @@ const FIRST_TRY = 15_000;
 
 /** What is known of members without a pod. */
 export interface MissingPods {
-  /** Why Kubernetes makes none, such as a quota; undefined where it does, or the reason is not known yet. */
+  /** Why Kubernetes does not create it, such as a quota; undefined if unknown. */
   readonly why?: string | undefined;
-  /** Milliseconds after which it will be known: it is in no object that is watched. */
+  /** Milliseconds after which the reason will be known. Events are not watched. */
   readonly requeueAfter?: number;
 }
 

@@ -13,7 +13,7 @@ const running = {
 };
 const spec = merge(SMALLEST.spec, { paused: true, backup: { schedule: '0 3 * * *' } });
 
-/** A cluster whose backups were paused before, and whose members are all away. It is paused unless `more` says otherwise. */
+/** A cluster whose backups were paused before, and whose members are all away. It is paused unless `more` overrides that. */
 function paused(status: object, more: object = {}): MemoryKube {
   const kube = new MemoryKube();
   kube.putSealKey('bao');
@@ -28,7 +28,7 @@ function paused(status: object, more: object = {}): MemoryKube {
 }
 
 /** Whether the CronJob and the Job are still paused. */
-async function heldIn(kube: MemoryKube): Promise<unknown[]> {
+async function suspendedIn(kube: MemoryKube): Promise<unknown[]> {
   await kube.reconcile('bao');
   return [kube.get(CronJob, 'bao-backup')?.spec.jobTemplate, kube.get(Job, 'early')].map(
     (job) => job?.spec?.suspend === true && job.metadata?.annotations?.['openbao.org/held'] === 'true',
@@ -40,8 +40,8 @@ test('paused backups do not continue while a restore waits, nor before there is 
   const metadata = { name: 'undo', namespace: 'team', uid: '1', generation: 1 };
   const kind = 'OpenBaoRestore';
   kube.put(OpenBaoRestores, { apiVersion: API_VERSION, kind, metadata, spec: { cluster: 'bao' } });
-  expect(await heldIn(kube)).toEqual([true, true]);
-  expect(await heldIn(paused({}))).toEqual([true, true]);
+  expect(await suspendedIn(kube)).toEqual([true, true]);
+  expect(await suspendedIn(paused({}))).toEqual([true, true]);
 });
 
 test.each([
@@ -51,11 +51,11 @@ test.each([
     { paused: false, tls: { mode: 'External', secretRef: { name: 'typo' } } },
     'Stalled=True: NeedsAttention',
   ],
-])('a cluster that %s tells when members are lost, and lets backups continue', async (_what, more, why) => {
+])('a cluster that %s reports lost members, and lets backups continue', async (_what, more, why) => {
   const kube = paused(running, more);
-  expect(await heldIn(kube)).toEqual([false, false]);
+  expect(await suspendedIn(kube)).toEqual([false, false]);
   const { conditions } = kube.get(OpenBaoClusters, 'bao')?.status ?? {};
-  const told = conditions?.map(({ type, status, reason }) => `${type}=${status}: ${reason}`);
+  const reported = conditions?.map(({ type, status, reason }) => `${type}=${status}: ${reason}`);
   const expected = ['BackupHealthy=False: Late', 'Ready=False: MembersMissing', why];
-  expect(told).toEqual(expect.arrayContaining(expected));
+  expect(reported).toEqual(expect.arrayContaining(expected));
 });

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { clusterSpecSchema } from '../../api/cluster/spec.ts';
 import { productionFinding } from './production.ts';
 
-const proven = { type: 'BackupHealthy', status: 'True', reason: 'Proven', message: 'k is proven' } as const;
+const healthy = { type: 'BackupHealthy', status: 'True', reason: 'Proven', message: 'k is healthy' } as const;
 const target = { bucket: 'b' };
 const whole = {
   profile: 'Hardened',
@@ -12,7 +12,7 @@ const whole = {
 } as const;
 
 test('a cluster from which nothing is missing is ready for production', () => {
-  expect(productionFinding(clusterSpecSchema.parse(whole), [proven])).toMatchObject({ status: 'True' });
+  expect(productionFinding(clusterSpecSchema.parse(whole), [healthy])).toMatchObject({ status: 'True' });
 });
 
 test('what is missing is listed with its field and what to do about it', () => {
@@ -23,15 +23,15 @@ test('what is missing is listed with its field and what to do about it', () => {
   }
 });
 
-test('backups have to be proven, on a schedule, and out of reach of listeners', () => {
+test('backups have to be verified, scheduled and encrypted in transit', () => {
   const spec = clusterSpecSchema.parse({
     ...whole,
     backup: { jwtAuthRole: 'backup', target: { ...target, endpoint: 'http://minio' } },
   });
-  const { message } = productionFinding(spec, [{ ...proven, status: 'False', message: 'no such bucket' }]);
+  const { message } = productionFinding(spec, [{ ...healthy, status: 'False', message: 'no such bucket' }]);
   expect(message.split('; ')).toEqual([
     'spec.backup.schedule: not set, so backups are made on demand only',
     'spec.backup.target.endpoint: use https to encrypt credentials in transit',
-    'a proven backup: no such bucket',
+    'a verified backup: no such bucket',
   ]);
 });

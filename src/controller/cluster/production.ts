@@ -1,11 +1,11 @@
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import type { Finding } from '../../kube/conditions.ts';
 
-/** Something that a cluster that matters should have, with what to do about it. */
-type Wish = readonly [isMissing: (spec: ClusterSpec) => boolean, say: string];
+/** A recommendation for production, with what to do about it. */
+type Recommendation = readonly [isMissing: (spec: ClusterSpec) => boolean, advice: string];
 
-/** What its servers should have. */
-const SERVER_WISHES: readonly Wish[] = [
+/** For servers that the operator runs. */
+const FOR_SERVERS: readonly Recommendation[] = [
   [({ profile }) => profile !== 'Hardened', 'profile: set Hardened to restrict network access'],
   [({ replicas }) => replicas === 1, 'replicas: set 3, so that the cluster survives the loss of a member'],
   [
@@ -26,16 +26,16 @@ const SERVER_WISHES: readonly Wish[] = [
   ],
 ];
 
-/** The same for servers that others run. */
-const EXTERNAL_WISHES: readonly Wish[] = [
+/** For external servers. */
+const FOR_EXTERNAL: readonly Recommendation[] = [
   [
     ({ external }) => external?.addresses.some((address) => address.startsWith('http:')) === true,
     'external.addresses: use https to encrypt tokens and snapshots in transit',
   ],
 ];
 
-/** What its backups should have. */
-const BACKUP_WISHES: readonly Wish[] = [
+/** For backups. */
+const FOR_BACKUPS: readonly Recommendation[] = [
   [({ backup }) => backup === undefined, 'backup: not set, so no backups are made'],
   [
     ({ backup }) => backup !== undefined && backup.schedule === undefined,
@@ -49,15 +49,17 @@ const BACKUP_WISHES: readonly Wish[] = [
 ];
 
 /**
- * Whether a cluster is fit for what must not be lost. It says what is missing, and changes nothing.
- * @param backups what was found of them
+ * The condition `ProductionReady`, which lists the recommendations that are not met.
+ * @param backups the findings about backups
  */
 export function productionFinding(spec: ClusterSpec, backups: readonly Finding[]): Finding {
   const type = 'ProductionReady';
   const health = backups.find((finding) => finding.type === 'BackupHealthy');
-  const wishes = [...(spec.external === undefined ? SERVER_WISHES : EXTERNAL_WISHES), ...BACKUP_WISHES];
-  const missing = wishes.filter(([isMissing]) => isMissing(spec)).map(([, say]) => `spec.${say}`);
-  if (health !== undefined && health.status !== 'True') missing.push(`a proven backup: ${health.message}`);
+  const recommendations = [...(spec.external === undefined ? FOR_SERVERS : FOR_EXTERNAL), ...FOR_BACKUPS];
+  const missing = recommendations
+    .filter(([isMissing]) => isMissing(spec))
+    .map(([, advice]) => `spec.${advice}`);
+  if (health !== undefined && health.status !== 'True') missing.push(`a verified backup: ${health.message}`);
   return missing.length === 0
     ? { type, status: 'True', reason: 'Complete', message: 'all recommendations are met' }
     : { type, status: 'False', reason: 'Incomplete', message: missing.join('; ') };

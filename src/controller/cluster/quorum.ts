@@ -3,7 +3,7 @@ import type { ReadContext } from '../model/context.ts';
 import type { Member } from '../../model/members.ts';
 import { addressOf } from '../../model/names.ts';
 
-/** Members that keep a cluster without a quorum, and those that still serve its data. */
+/** The members that are missing from the quorum, and those that still have the data. */
 interface LostQuorum {
   readonly lost: readonly Member[];
   readonly survivors: readonly Member[];

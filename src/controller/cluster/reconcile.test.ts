@@ -19,7 +19,7 @@ interface Scene {
   readonly setsUp: boolean;
 }
 
-/** How it looks after a reconcile that was cut off after its first write, its second, and so on to a whole one. */
+/** How it looks after a reconcile that was interrupted after its first write, its second, and so on to a whole one. */
 function cutOff(prepare?: (kube: MemoryKube) => void): Promise<Scene[]> {
   const newCluster = (): Promise<MemoryKube> => {
     const kube = new MemoryKube();
@@ -33,13 +33,13 @@ function cutOff(prepare?: (kube: MemoryKube) => void): Promise<Scene[]> {
   }));
 }
 
-test('wherever a reconcile is cut off, the first member finds what to set up', async () => {
+test('wherever a reconcile is interrupted, the first member finds what to set up', async () => {
   const scenes = await cutOff();
   expect(scenes).toContainEqual({ members: 1, setsUp: true });
   expect(scenes).not.toContainEqual({ members: 1, setsUp: false });
 });
 
-test('wherever a reconcile is cut off, no further member finds anything to set up', async () => {
+test('wherever a reconcile is interrupted, no further member finds anything to set up', async () => {
   const scenes = await cutOff((kube) => {
     kube.putVolume('bao', 'bao-0', SET_UP);
     kube.put(Secret, { metadata: { name: 'bao-bootstrap' } });
@@ -176,8 +176,8 @@ test('new members that were given up are gone before others come in their place'
   const kube = await withLeftover();
   expect(kube.get(StatefulSet, 'bao-green')?.spec?.replicas).toBe(0);
   const message = 'waiting until the other set of members is removed';
-  const told = kube.get(OpenBaoClusters, 'bao')?.status?.conditions;
-  expect(told).toContainEqual(expect.objectContaining({ type: 'Upgraded', status: 'False', message }));
+  const reported = kube.get(OpenBaoClusters, 'bao')?.status?.conditions;
+  expect(reported).toContainEqual(expect.objectContaining({ type: 'Upgraded', status: 'False', message }));
 });
 
 test('backups are made while a member that is to go hangs for an hour', async () => {
@@ -264,7 +264,7 @@ test('backups are made while a member has been away for an hour', async () => {
   expect(kube.get(CronJob, 'bao-backup')?.spec.jobTemplate.spec?.suspend).toBe(false);
 });
 
-test('an admission policy that writes digests into images holds back no backups, and is no upgrade', async () => {
+test('an admission policy that writes digests into images suspends no backups, and is no upgrade', async () => {
   const kube = new MemoryKube();
   kube.putCluster('bao', SMALLEST.spec, { initialized: true });
   kube.putSealKey('bao');

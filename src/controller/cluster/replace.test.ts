@@ -61,18 +61,18 @@ const votes = (...silent: readonly number[]): Peer[] =>
   [0, 1, 2].map((n) => ({ node_id: `bao-${n}`, leader: n === 0, voter: !silent.includes(n) }));
 const NEW = { current: true };
 
-/** What a member says that cannot be asked. */
+/** The state of a member that does not respond. */
 function unknown(ordinal: number, code?: string): [string, ServerState] {
   const cause = code && Object.assign(new Error(code), { code });
-  const failure = new Failure('server-unreachable', 'no answer', { cause });
+  const failure = new Failure('server-unreachable', 'no response', { cause });
   return [
     `bao-${ordinal}`,
-    { address: `https://bao-${ordinal}`, role: 'unknown', description: 'no answer', failure },
+    { address: `https://bao-${ordinal}`, role: 'unknown', description: 'no response', failure },
   ];
 }
 
 describe('a member that is to be replaced', () => {
-  test('goes whatever it says itself: it starts again', () => {
+  test('is replaced regardless of its own state', () => {
     const lagging = new Map([unknown(2)]);
     expect(chooseMember(three(NEW, NEW), { lagging, peers: votes(2) })).toMatchObject({
       member: { pod: 'bao-2' },
@@ -100,14 +100,16 @@ describe('a member that is to be replaced', () => {
   });
 
   test('stays until it has the vote that its leader is about to give it: a newer one may never get it', () => {
-    const copies = { lagging: new Map<string, ServerState>(), peers: votes(1) };
-    const { member: next, wait } = chooseMember(three(), copies);
+    const replication = { lagging: new Map<string, ServerState>(), peers: votes(1) };
+    const { member: next, wait } = chooseMember(three(), replication);
     expect([next, wait?.reason]).toEqual([undefined, 'bao-1 is not a voter yet']);
     const halfWay = three({}, { version: '2.6.2', current: true });
-    expect(chooseMember(halfWay, copies).wait?.fix).toContain('Set spec.version back to 2.4.0 until bao-1');
+    expect(chooseMember(halfWay, replication).wait?.fix).toContain(
+      'Set spec.version back to 2.4.0 until bao-1',
+    );
     // And that is how it goes back.
     const back = three(NEW, { version: '2.6.2' }, NEW);
-    expect(chooseMember(back, copies).member?.pod).toBe('bao-1');
+    expect(chooseMember(back, replication).member?.pod).toBe('bao-1');
   });
 
   test('goes without its vote where the leader is none of these members', () => {
@@ -117,29 +119,29 @@ describe('a member that is to be replaced', () => {
       { ...leader, leader: false },
       ...others,
     ];
-    const copies = { lagging: new Map<string, ServerState>(), peers: elsewhere as Peer[] };
+    const replication = { lagging: new Map<string, ServerState>(), peers: elsewhere as Peer[] };
     const old = three({ active: false, ...NEW }, {}, NEW);
-    expect(chooseMember(old, copies).member?.pod).toBe('bao-1');
+    expect(chooseMember(old, replication).member?.pod).toBe('bao-1');
   });
 
   test('goes last if it leads, and steps down before that', () => {
-    const copies = { lagging: new Map<string, ServerState>(), peers: votes() };
-    expect(chooseMember(three({}, NEW), copies).member?.pod).toBe('bao-2');
-    const { stepsDown, wait } = chooseMember(three({}, NEW, NEW), copies);
+    const replication = { lagging: new Map<string, ServerState>(), peers: votes() };
+    expect(chooseMember(three({}, NEW), replication).member?.pod).toBe('bao-2');
+    const { stepsDown, wait } = chooseMember(three({}, NEW, NEW), replication);
     expect(stepsDown).toBe(true);
-    // Without a fix, a leader that is elected again each time would be asked for ever, and the status never say so.
+    // Without a fix, a leader that is elected again each time would be made to step down forever, unreported.
     expect(wait?.fix).toContain('kubectl delete pod bao-0');
-    // Whatever its labels say: OpenBao may not be able to write them.
-    expect(chooseMember(three({ active: false }, NEW, NEW), copies)).toMatchObject({ stepsDown: true });
+    // Regardless of its labels: OpenBao may not be able to write them.
+    expect(chooseMember(three({ active: false }, NEW, NEW), replication)).toMatchObject({ stepsDown: true });
   });
 });
 
 test.each(['CERT_HAS_EXPIRED', 'CERT_SIGNATURE_FAILURE', 'UNABLE_TO_VERIFY_LEAF_SIGNATURE'])(
-  'members with an old certificate that does not hold (%s) get a new one, one by one',
+  'members with an old certificate that is not valid (%s) get a new one, one by one',
   (code) => {
     const lagging = new Map([0, 1, 2].map((ordinal) => unknown(ordinal, code)));
     expect(chooseMember(three(), { lagging }).member?.pod).toBe('bao-1');
-    // Where the new one does not hold either, that would help none of them.
+    // Where the new one is not valid either, that would help none of them.
     expect(chooseMember(three({}, NEW), { lagging }).member).toBeUndefined();
   },
 );
@@ -151,12 +153,12 @@ test.each<[string, object, RegExp]>([
     { ready: false, problem: 'ImagePullBackOff' },
     /bao-1.*ImagePullBackOff.*undo the last/,
   ],
-])('the status says what to do where a member is missing since %s', (_why, change, words) => {
+])('the status has the fix when a member is missing because %s', (_why, change, words) => {
   const { reason, fix = '' } = whatIsMissing({ members: 'bao' }, three({}, change), 3);
   expect(`${reason} ${fix}`).toMatch(words);
 });
 
-test('people are told which member has no pod', () => {
+test('the status names the member that has no pod', () => {
   const members = [member(0), member(2)];
   expect(whatIsMissing({ members: 'bao' }, members, 3)).toMatchObject({
     reason: 'bao-1 has no pod',
@@ -206,17 +208,17 @@ describe('a member whose volume goes with it', () => {
   const NAMES = ['bao-0', 'bao-1', 'bao-2'];
   const peers = (count: number, silent?: string): Peer[] =>
     NAMES.slice(0, count).map((id, n) => ({ node_id: id, leader: n === 0, voter: id !== silent }));
-  const failure = new Failure('server-unreachable', 'no answer');
+  const failure = new Failure('server-unreachable', 'no response');
   const lacking = (...members: string[]) =>
     new Map<string, ServerState>(
       members.map((one) => [one, { address: one, role: 'unknown', description: '', failure }]),
     );
 
-  test('may go when the others hold the data and are a majority', () => {
+  test('may be deleted when the others have the data and the quorum', () => {
     expect(canLose('bao-1', NAMES, { lagging: lacking('bao-1'), peers: peers(3) })).toBe(true);
   });
 
-  test('may go when it says that it has no data, and is no peer', () => {
+  test('may be deleted when it is uninitialized and not a peer', () => {
     const empty: ServerState = { address: 'bao-2', role: 'uninitialized', description: 'is not initialized' };
     const lagging = new Map([['bao-2', empty]]);
     expect(canLose('bao-2', NAMES, { lagging, peers: peers(2) })).toBe(true);
@@ -232,8 +234,8 @@ describe('a member whose volume goes with it', () => {
     ['there is only one other', { lagging: lacking(), peers: peers(2) }],
     ['it belongs to another Raft cluster', { lagging: lacking(), peers: peers(1) }],
     ['the members of the cluster are not known', { lagging: lacking() }],
-  ])('stays when %s', (_when, copies) => {
-    expect(canLose('bao-1', NAMES, copies)).toBe(false);
+  ])('stays when %s', (_when, replication) => {
+    expect(canLose('bao-1', NAMES, replication)).toBe(false);
   });
 });
 
@@ -258,7 +260,7 @@ describe('a rolling upgrade', () => {
   const NEXT = semver.inc(DEFAULT_OPENBAO_VERSION, 'patch') ?? '';
   const set = { namespace: 'team', name: 'bao' };
 
-  /** Has Kubernetes and OpenBao say of a member what is true now. */
+  /** Updates a member in Kubernetes and in OpenBao. */
   function putMember(kube: MemoryKube, name: string, [revision, version]: readonly [string, string]): void {
     const labels = { 'openbao-version': version, 'controller-revision-hash': revision };
     kube.putMember('bao', name, { ready: true, labels });

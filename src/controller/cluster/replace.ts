@@ -16,27 +16,27 @@ import { requireSealKeyNow } from './seal-key.ts';
 /** What has to be known before a member is replaced. */
 export interface ReplaceInput {
   readonly members: readonly Member[];
-  /** Members that there are to be now. */
+  /** The desired number of members. */
   readonly replicas: number;
   /** The Job that reads a snapshot now. */
   readonly backup: string | undefined;
 }
 
 /**
- * Replaces one member that runs something older, if there is one and it may go now.
- * @returns what it waits for, if it does
+ * Replaces one outdated member, if that is safe now.
+ * @returns what it waits for, if anything
  */
 export async function replaceOutdated(ctx: ClusterContext, around: ReplaceInput): Promise<Wait | undefined> {
   const { members, replicas, backup } = around;
   if (members.every(({ current }) => current)) return undefined;
   const now = ctx.operator.now();
-  // A sidecar may have failed in all of them, and only their replacement ends that. OpenBao is asked which one it can spare.
+  // A sidecar may have failed in all of them, which only a replacement fixes. OpenBao's own readiness decides then.
   const serving = members.map((one) => (one.current ? one : { ...one, ready: one.serves }));
   const next = nextToReplace(members, replicas, now) ?? nextToReplace(serving, replicas, now);
   if (next === undefined) return whatIsMissing(ctx.names, members, replicas);
   if (!next.ready) return replaceMember(ctx, next);
   if (replicas === 1 && next.volumeLeaving) return replaceMember(ctx, next);
-  // While a snapshot is read, a leader that has to go would freeze the cluster.
+  // Stopping a leader that is sending a snapshot would freeze the cluster.
   if (backup !== undefined) return { reason: `waiting for the backup ${backup} to finish`, isPolled: false };
   return replicas === 1 ? replaceMember(ctx, next) : replaceReady(ctx, around);
 }
@@ -57,7 +57,7 @@ function howToSave({ names, spec }: ClusterContext): string {
   return `${first}: ${backup}. ${spec.replicas === 1 ? then : 'The operator replaces this member once the others have all the data'}`;
 }
 
-/** Replaces one of several members that all serve, as soon as OpenBao says that the others can do without it. */
+/** Replaces one of several ready members, once OpenBao confirms that the others keep the quorum. */
 async function replaceReady(ctx: ClusterContext, { members }: ReplaceInput): Promise<Wait | undefined> {
   let choice: MemberChoice;
   try {
@@ -73,13 +73,13 @@ async function chooseOrStepDown(ctx: ClusterContext, members: readonly Member[])
   const pods = members.map(({ pod }) => pod);
   const lagging = await ctx.openbao.findLagging(pods);
   const first = chooseMember(members, { lagging });
-  // To ask the leader takes a login. That is spared while members only catch up.
+  // Querying the leader needs a login. Skip it while members are only catching up.
   if (first.member === undefined && [...lagging.values()].every(({ failure }) => !failure)) return first;
-  const copies = await ctx.openbao.readReplication(lagging);
-  const choice = chooseMember(members, copies);
+  const replication = await ctx.openbao.readReplication(lagging);
+  const choice = chooseMember(members, replication);
   if (choice.stepsDown) await ctx.openbao.withSession((send) => send('PUT', 'sys/step-down'));
-  // Certificates have to be renewed there too. A leader steps down by itself when its pod is deleted.
-  const { refusal: err } = copies;
+  // Certificates must be renewed even without a login. A leader steps down by itself when its pod is deleted.
+  const { refusal: err } = replication;
   if (err)
     ctx.operator.log.warn(
       { err, pod: choice.member?.pod },
@@ -89,8 +89,8 @@ async function chooseOrStepDown(ctx: ClusterContext, members: readonly Member[])
 }
 
 /**
- * Deletes the pod of a member, so that another one takes its place. A volume that is being deleted goes with its pod: then the
- * pod stays until the other members hold the data without it. Both are asked for now, since what is known may be a moment old.
+ * Deletes the pod of a member. If its volume is being deleted, the pod stays until the other members have the data without it. Both are
+ * checked now, since the cache may be stale.
  * @returns why the pod has to stay
  * @throws {Failure} `config` if the new pod would lack a seal key that the data needs
  */
@@ -102,14 +102,14 @@ export async function deleteMember(
   const { namespace } = names;
   const claim = await operator.client.get(PersistentVolumeClaim, { namespace, name: volumeOf(pod) }, signal);
   const isSafe = claim !== undefined && claim.metadata.deletionTimestamp === undefined;
-  if (!isSafe && !(await isHeldByOthers(ctx, pod)))
+  if (!isSafe && !(await isReplicated(ctx, pod)))
     return `${volumeOf(pod)} is being deleted, and goes with ${pod}, which may hold the only copy of the data`;
   await requireSealKeyNow(ctx);
   await operator.client.delete(Pod, { namespace, name: pod }, { uid }, signal);
   return undefined;
 }
 
-async function isHeldByOthers(
+async function isReplicated(
   { operator, names, openbao, signal }: ClusterContext,
   pod: string,
 ): Promise<boolean> {

@@ -27,7 +27,7 @@ const look = (kube: MemoryKube) => ({
 });
 
 describe('a cluster that is scaled down', () => {
-  test('removes surplus members from the Raft cluster, then their volumes, then their pods, wherever it is cut off', async () => {
+  test('removes surplus members from the Raft cluster, then their volumes, then their pods, wherever it is interrupted', async () => {
     const scenes = await afterEachWrite(shrinking, look);
     expect(scenes[0]).toEqual({ peers: 3, volumes: 5, replicas: 5 });
     expect(scenes.at(-1)).toEqual({ peers: 3, volumes: 3, replicas: 3 });

@@ -6,31 +6,31 @@ import { keptMembers } from '../model/volumes.ts';
 import { beforeRemoval, waitingFinding, type Maintenance } from '../openbao/maintenance.ts';
 import { deleteVolumes } from './volumes.ts';
 
-/** Milliseconds after which to check again whether a volume is gone, since that starts no reconcile. */
+/** Milliseconds between checks whether a volume is gone. */
 const VOLUME_POLL_INTERVAL = 2_000;
 
 /** The next step towards as many members as the spec asks for. */
 export interface ScalePlan {
-  /** How many there are, or were when the cluster was deleted. */
+  /** The current number of members, or the last one of a cluster that was deleted. */
   readonly size: number;
-  /** Members that are to stay and are well. */
+  /** The members that stay and are ready. */
   readonly ready: readonly string[];
   /** Whether surplus members leave the Raft cluster now, and their volumes are deleted. */
   readonly removes: boolean;
-  /** What has to come first, where there are too many or too few. */
+  /** What scaling waits for. */
   readonly waitsFor?: string;
   /** Whether to check again soon whether that is over. */
   readonly isPolled?: boolean;
 }
 
-/** Decides whether members come or go now. */
+/** Decides whether to add or remove members now. */
 export function planScale(ctx: ReadContext, members: readonly Member[]): ScalePlan {
   const { operator, names, sets, spec } = ctx;
-  // Of a cluster that is made again with fewer members, all have to come back first: they are its majority.
+  // A cluster that is recreated with fewer members needs all old ones first, for its quorum.
   const size = sets.active?.spec?.replicas ?? keptMembers(operator, names);
   const wanted = memberNames(names.members, spec.replicas);
   const well = members.filter(({ pod, ready, leaving }) => wanted.includes(pod) && ready && !leaving);
-  // Where several lead, each may have a cluster of its own: it is not known yet whose data is to stay.
+  // With several leaders it is not known yet whose data to keep.
   const isSplit = members.filter(({ active }) => active).length > 1;
   const ready = isSplit ? [] : well.map(({ pod }) => pod);
   if (size <= spec.replicas) {
@@ -39,14 +39,14 @@ export function planScale(ctx: ReadContext, members: readonly Member[]): ScalePl
     return { size, ready, removes: false, ...(leaving !== undefined && { waitsFor, isPolled: true }) };
   }
   const losing = members.filter(({ volumeLeaving }) => volumeLeaving).map(({ pod }) => pod);
-  // One that is to stay, and cannot be relied on now: the cluster may need the others for its majority.
+  // While a remaining member is unavailable, the cluster may need the surplus ones for its quorum.
   const missing = wanted.find((member) => !ready.includes(member) || losing.includes(member));
   if (missing === undefined) return { size, ready, removes: true };
   const event = losing.includes(missing) ? `${missing} to get a new volume` : `${missing} to become ready`;
   return { size, ready, removes: false, waitsFor: beforeRemoval(event) };
 }
 
-/** A volume that is being deleted, and that a member would take that came now. It goes only after the pod that had it. */
+/** A volume that is being deleted and that a new member would reuse. */
 function volumeBeingDeleted({ operator, names, sets, spec }: ReadContext): string | undefined {
   return memberNames(names.members)
     .slice(sets.active?.spec?.replicas ?? Infinity, spec.replicas)
@@ -54,7 +54,7 @@ function volumeBeingDeleted({ operator, names, sets, spec }: ReadContext): strin
     .find((claim) => claim?.deletionTimestamp !== undefined)?.name;
 }
 
-/** How many members there are to be now, and the result of their maintenance. */
+/** The number of members to apply, and the result of their maintenance. */
 export interface Scaled {
   readonly maintenance: Maintenance;
   readonly replicas: number;

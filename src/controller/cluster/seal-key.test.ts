@@ -73,7 +73,7 @@ test('a cluster whose volumes name no key is asked for its own before the Secret
   expect(kube.get(Pod, 'bao-0')).toBeDefined();
 });
 
-test('where no member can tell its key, OpenBao is asked whether it was set up with the one in the Secret', async () => {
+test('if no member shows its key, OpenBao is asked whether it was set up with the one in the Secret', async () => {
   const kube = await serving();
   await swap(kube, 'new');
   const [cluster, secret] = [kube.get(OpenBaoClusters, 'bao'), kube.get(Secret, 'bao-unseal-key')];
@@ -93,7 +93,7 @@ const LABELLED = { manager: 'kubectl-label', time: '2026-12-18T09:59:00Z', field
 test.each([
   ['has the present configuration', { restartOn: 'old' }],
   ['has started with the present Secret', { managedFields: [WRITTEN, LABELLED] }],
-])('a key that people gave a cluster of the first release is known when a member %s', async (_why, known) => {
+])('a key that users gave a cluster of the first release is known when a member %s', async (_why, known) => {
   const { restartOn, managedFields } = { restartOn: 'new', managedFields: [], ...known };
   const kube = await serving();
   const secret = kube.putSealKey('bao', 'right');

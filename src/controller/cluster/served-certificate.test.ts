@@ -89,7 +89,7 @@ test.each([
   await expect(lateAfter(6, { 'bao-1': before }, broken)).rejects.toThrow('does not belong to tls.crt');
 });
 
-test('a server tells the certificate that it serves, and one that is away tells nothing', async () => {
+test('the fingerprint is that of the served certificate, and undefined without a server', async () => {
   const server = tls.createServer({ cert: before.certificate, key: before.key });
   server.listen(0, 'localhost');
   await once(server, 'listening');

@@ -11,12 +11,11 @@ import { certificateIn } from '../../model/server-pod.ts';
 import { pairIn } from '../model/secrets.ts';
 
 /** Milliseconds after which a member has a new certificate: Kubernetes takes up to two minutes, and OpenBao looks every 30 s. */
-const ON_ITS_WAY = 5 * 60_000;
+const RELOAD_TIMEOUT = 5 * 60_000;
 
 /**
- * The members, of which those pass for old that still serve the certificate of before although they should have read the new
- * one: they are replaced then, as those are that never read it while they run.
- * @param send gives the fingerprint of the certificate that a host serves
+ * Marks members that still serve the old certificate as outdated, once they should have reloaded it.
+ * @param send returns the fingerprint of the certificate that a host serves
  * @throws {Failure} `config` for a certificate that they could not start with either
  */
 export async function checkCertificates(
@@ -27,7 +26,7 @@ export async function checkCertificates(
 ): Promise<readonly Member[]> {
   const { operator, names, sets, signal } = ctx;
   const [digest, since = ''] = certificateIn(sets.active) ?? [];
-  if (digest !== certificateDigest || operator.now().getTime() - Date.parse(since) < ON_ITS_WAY)
+  if (digest !== certificateDigest || operator.now().getTime() - Date.parse(since) < RELOAD_TIMEOUT)
     return members;
   const isOlderThanThat = ({ pod }: Member): boolean => {
     const { creationTimestamp = since } = operator.pods.get(`${names.namespace}/${pod}`)?.metadata ?? {};
@@ -66,14 +65,14 @@ async function refuseBroken({ secrets, names, spec }: ReadContext): Promise<void
   });
 }
 
-/** Fingerprint of the certificate that a member serves; undefined if it does not answer. */
+/** Fingerprint of the certificate that a member serves; undefined if it does not respond. */
 export function fingerprintOf(
   host: string,
   signal: AbortSignal,
   port = API_PORT,
 ): Promise<string | undefined> {
   const { promise, resolve } = Promise.withResolvers<string | undefined>();
-  // Nothing is sent: what is asked for is the certificate, also one that is not trusted any more.
+  // No data is sent, and the certificate is wanted even if it is no longer trusted.
   const socket = tls.connect({ host, port, servername: host, rejectUnauthorized: false, timeout: 5_000 });
   addAbortSignal(signal, socket);
   socket.once('secureConnect', () => resolve(socket.getPeerX509Certificate()?.fingerprint256));

@@ -7,7 +7,7 @@ import { labelsOf } from '../../model/names.ts';
 import { MemoryKube } from '../testing/memory-kube.ts';
 import { growVolumes, markVolumes } from './volumes.ts';
 
-/** What the status says of a cluster with a volume that was asked to have one size, and has another. */
+/** The condition Stalled for a volume whose request and capacity differ. */
 async function stalledWith(size: string, asked: string, capacity: string) {
   const kube = new MemoryKube();
   kube.putSealKey('bao');
@@ -21,12 +21,12 @@ async function stalledWith(size: string, asked: string, capacity: string) {
   return kube.get(OpenBaoClusters, 'bao')?.status?.conditions?.find(({ type }) => type === 'Stalled');
 }
 
-test('a size below that of the volumes is told, and nothing waits for it', async () => {
+test('a size below that of the volumes is reported, and nothing waits for it', async () => {
   const message = expect.stringContaining('volumes cannot shrink, and data-bao-0 stays at 10Gi');
-  const told = { status: 'False', reason: 'StorageCannotShrink', message };
-  expect(await stalledWith('5Gi', '10Gi', '10Gi')).toMatchObject(told);
-  // As file systems in the network say how large they are.
-  expect(await stalledWith('5Gi', '10Gi', '8Ei')).toMatchObject(told);
+  const reported = { status: 'False', reason: 'StorageCannotShrink', message };
+  expect(await stalledWith('5Gi', '10Gi', '10Gi')).toMatchObject(reported);
+  // Network file systems report such a capacity.
+  expect(await stalledWith('5Gi', '10Gi', '8Ei')).toMatchObject(reported);
 });
 
 test.each([

@@ -9,8 +9,8 @@ import { KEPT, memberNames, volumeOf, type ClusterNames } from '../../model/name
 import { SET_UP, volumesOfMembers, WRITTEN_BY, type SetNames } from '../model/volumes.ts';
 
 /**
- * Marks the volumes of some members, so that their data are known for what they are, whatever becomes of the status.
- * @param facts about the data, as far as they are known: the version that leads now
+ * Marks the volumes of some members as initialized, so that their data is recognized even if the status is lost.
+ * @param facts the version of the leader, if known
  */
 export async function markVolumes(
   { operator, signal }: ClusterContext,
@@ -32,9 +32,9 @@ export async function markVolumes(
 }
 
 /**
- * Deletes the volumes of members that are peers no more: one that came back with its old data would be refused. Kubernetes keeps
- * each until its pod is gone.
- * @param stay members that have the data from now on. Their volumes are checked again: most of them have to be there to stay
+ * Deletes the volumes of members that have left the Raft cluster: one that came back with old data would be refused. Kubernetes keeps each
+ * until its pod is gone.
+ * @param stay the remaining members. Their volumes are read again: a majority must exist and not be terminating
  * @returns why nothing was deleted
  */
 export async function deleteVolumes(
@@ -61,10 +61,7 @@ export async function deleteVolumes(
   return undefined;
 }
 
-/**
- * Lets the volumes of a cluster grow to the size in its spec. They never shrink. Says why when the storage class does
- * not allow it.
- */
+/** Expands the volumes to the size in the spec, and reports a storage class that does not allow it. */
 export async function growVolumes({ operator, names, spec, signal }: ClusterContext): Promise<Finding[]> {
   const { size } = spec.storage;
   const small = memberNames(names.members, spec.replicas)
@@ -84,7 +81,7 @@ export async function growVolumes({ operator, names, spec, signal }: ClusterCont
   return [];
 }
 
-/** Says that volumes stay larger than the spec asks for. Nothing else waits for that, so that the size can go back to theirs. */
+/** Reports volumes that are larger than the spec requests. It blocks nothing, so the user can set the size back. */
 export function shrinkFinding({ operator, names, spec }: ReadContext): Finding | undefined {
   const { size } = spec.storage;
   const large = memberNames(names.members, spec.replicas)
@@ -97,7 +94,7 @@ export function shrinkFinding({ operator, names, spec }: ReadContext): Finding |
   return { type: 'Stalled', status: 'False', reason: 'StorageCannotShrink', message };
 }
 
-/** Whether a volume is larger, and was asked to be: some stores round up, and one that could not grow has only been asked. */
+/** Whether both request and capacity are larger: some storage rounds up, and a failed expansion changes only the request. */
 function isLarger(claim: Stored<PersistentVolumeClaim>, size: string): boolean {
   const { storage = sizeOf(claim) } = claim.status?.capacity ?? {};
   return [sizeOf(claim), storage].every((each = size) => bytesOf(each) > bytesOf(size));

@@ -36,7 +36,7 @@ export async function replaceJob(
   else await operator.client.delete(Job, metadata, { uid: old.metadata.uid }, signal);
 }
 
-/** A Job that an earlier cluster of the same name has left. Others may have been made on demand, and hold a backup. */
+/** A Job left by an earlier cluster with the same name. Any other Job may be a manual backup, and must stay. */
 function leftoverOf(
   { kind, metadata: { name } }: ClusterContext['cluster'],
   job: Stored<Job> | undefined,
@@ -46,8 +46,8 @@ function leftoverOf(
 }
 
 /**
- * Ends pods in which only sidecars still run: for Kubernetes such a run would last until its deadline, and block the next one.
- * Its Job keeps how the program ended.
+ * Deletes pods in which only sidecars still run: Kubernetes would keep such a run active until its deadline, and block the next one. The
+ * program's result is saved on the Job first.
  */
 export async function endSidecars(
   { operator, signal }: Pick<ClusterContext, 'operator' | 'signal'>,

@@ -44,7 +44,7 @@ function runsAt(time: string, countedJobs: string[] = []) {
   return { ctx, runs: runsOf(ctx, 'backup'), deleted };
 }
 
-test('a backup on a lost node holds up nothing for longer than a pod takes to go', () => {
+test('a backup on a lost node blocks nothing for longer than a pod takes to terminate', () => {
   const readsAt = (time: string) => runsAt(time).runs.map((run) => isReading(run, new Date(time)));
   expect(readsAt('2026-01-02T03:10:59Z')).toEqual([true]);
   expect(readsAt('2026-01-02T03:11:01Z')).toEqual([false]);
@@ -54,7 +54,7 @@ test('a backup on a lost node holds up nothing for longer than a pod takes to go
   });
 });
 
-test('its Job goes once the status tells of it, so that the CronJob continues', async () => {
+test('its Job is deleted once the status includes it, so that the CronJob continues', async () => {
   const deletedAt = async (time: string, counted: string[]): Promise<string[]> => {
     const { ctx, runs, deleted } = runsAt(time, counted);
     await actOnBackups(ctx, { backupSteps: cleanUpSteps(ctx, runs), rehearsalSteps: [] });
@@ -65,7 +65,7 @@ test('its Job goes once the status tells of it, so that the CronJob continues', 
   expect(await deletedAt('2026-01-02T03:12:00Z', ['j'])).toEqual(['nightly']);
 });
 
-test('Jobs of an earlier cluster of this name tell nothing of it, and manual ones count', () => {
+test('Jobs of an earlier cluster with this name are ignored, and manual ones count', () => {
   const labels = labelsOf('bao', 'backup');
   const cronJob = [{ kind: 'CronJob', name: 'bao-backup', uid: 'c', controller: true }];
   const owner = (uid: string) => [{ kind: 'OpenBaoCluster', name: 'bao', uid, controller: true }];

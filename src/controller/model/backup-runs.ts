@@ -10,7 +10,7 @@ import { startProblemOf } from '../../model/members.ts';
 import { selectorOf, type Component } from '../../model/names.ts';
 import { readPodRefusal } from './pod-refusals.ts';
 
-/** Milliseconds in which a pod that can run has begun to: one that waits for longer reads nothing yet. */
+/** Milliseconds within which a schedulable pod starts. One that waits longer is not about to read a snapshot. */
 const START = 60_000;
 
 /** Milliseconds after which Kubernetes has tried to create the pod of a Job. */
@@ -23,14 +23,14 @@ export interface Run {
   readonly outcome: Outcome | undefined;
 }
 
-/** The Jobs of one part of a cluster, and of earlier ones that had its name. */
+/** The Jobs of one component, including those of earlier clusters with this name. */
 export function jobsOf({ operator, names }: ReadContext, component: Component): Stored<Job>[] {
   return operator.jobs
     .list(names.namespace)
     .filter(({ metadata }) => matches(metadata.labels, selectorOf(names.cluster, component)));
 }
 
-/** The runs of one part of a cluster. Those of an earlier cluster of its name do not count. */
+/** The runs of one component, without those of earlier clusters with this name. */
 export function runsOf(ctx: ReadContext, component: Component): Run[] {
   return allRunsOf(ctx, component).filter(({ job }) => isMadeFor(ctx.cluster, job));
 }
@@ -58,8 +58,8 @@ export function lostRehearsalPods(ctx: ReadContext): Stored<Pod>[] {
 }
 
 /**
- * Whether a Job was made for a cluster as it exists now. Jobs of the CronJob, scheduled and manual ones, and those of restores have
- * other owners: the variable that their backups carry identifies them. A new cluster may take the CronJob over from an earlier one.
+ * Whether a Job belongs to this cluster, not to an earlier one with its name. Jobs of CronJobs and restores have other owners, and a new
+ * cluster may adopt a CronJob, so their origin variable decides.
  */
 function isMadeFor({ metadata: { uid } }: ReadContext['cluster'], { metadata, spec }: Stored<Job>): boolean {
   const variables = spec?.template.spec?.containers.flatMap(({ env = [] }) => env) ?? [];
@@ -69,12 +69,12 @@ function isMadeFor({ metadata: { uid } }: ReadContext['cluster'], { metadata, sp
   );
 }
 
-/** Whether a run has begun, or may do so at any time, and has not ended. */
+/** Whether a run is neither finished nor suspended. */
 export function isActive({ job, outcome }: Run): boolean {
   return outcome === undefined && job.spec?.suspend !== true;
 }
 
-/** How runs have ended, those that have. */
+/** The outcomes of the runs that have ended. */
 export function outcomesOf(runs: readonly Run[]): Outcome[] {
   return runs.map(({ outcome }) => outcome).filter((outcome) => outcome !== undefined);
 }
@@ -89,12 +89,12 @@ export async function readStuck(
   otherwise?: string,
 ): Promise<string | undefined> {
   for (const run of runs) {
-    const trouble = isActive(run) ? troubleWith(run, ctx.operator.now(), otherwise) : undefined;
-    if (trouble === undefined) continue;
+    const problem = isActive(run) ? whyNotStarted(run, ctx.operator.now(), otherwise) : undefined;
+    if (problem === undefined) continue;
     const refusal = run.pod === undefined ? await readPodRefusal(ctx, 'Job', run.job) : undefined;
     // Each attempt has another pod name, and the status must not change with it.
     const cause = refusal?.replace(/pods? "[^"]*"/i, 'its pod');
-    return `Job ${run.job.metadata.name} has not started: ${cause ?? trouble}`;
+    return `Job ${run.job.metadata.name} has not started: ${cause ?? problem}`;
   }
   return undefined;
 }
@@ -110,7 +110,7 @@ export function isOverlapped({ job }: Run, backups: readonly Run[], { lastSucces
   );
 }
 
-/** Whether the pod of a run is at work. */
+/** Whether the pod of a run is running. */
 export function isRunning({ pod, outcome }: Run): boolean {
   return outcome === undefined && pod?.status?.phase === 'Running';
 }
@@ -119,14 +119,14 @@ export function isRunning({ pod, outcome }: Run): boolean {
 export function waitsForRoom(run: Run, now: Date): boolean {
   if (!isActive(run)) return false;
   const { job, pod } = run;
-  if (pod === undefined) return troubleWith(run, now, undefined) !== undefined;
+  if (pod === undefined) return whyNotStarted(run, now, undefined) !== undefined;
   return (
     job.status !== undefined &&
     pod.status?.conditions?.some(({ type, status }) => type === 'PodScheduled' && status === 'False') === true
   );
 }
 
-function troubleWith({ job, pod }: Run, now: Date, otherwise: string | undefined): string | undefined {
+function whyNotStarted({ job, pod }: Run, now: Date, otherwise: string | undefined): string | undefined {
   if (pod !== undefined)
     return pod.status?.phase === 'Pending' ? (startProblemOf(pod) ?? otherwise) : undefined;
   const begun = job.status?.startTime;
@@ -135,10 +135,7 @@ function troubleWith({ job, pod }: Run, now: Date, otherwise: string | undefined
     : `Kubernetes has not created its pod. See kubectl describe job ${job.metadata.name}`;
 }
 
-/**
- * Whether a run reads a snapshot now, or is about to: a leader that has to go meanwhile would freeze the cluster until
- * the reader is gone.
- */
+/** Whether a run reads a snapshot now, or is about to. Stopping the leader meanwhile would freeze the cluster. */
 export function isReading(run: Run, now: Date): boolean {
   if (!isActive(run)) return false;
   const { metadata, status } = run.job;
@@ -147,9 +144,8 @@ export function isReading(run: Run, now: Date): boolean {
 }
 
 /**
- * The Job that reads a snapshot of a cluster now, or is about to. One that an earlier cluster of its name has begun asks the same
- * members.
- * @param own name of a Job that does not count
+ * The Job that reads a snapshot now, or is about to. Jobs of an earlier cluster with this name count: they use the same members.
+ * @param own name of a Job to ignore
  */
 export function readingJob(ctx: ReadContext, own?: string): string | undefined {
   const now = ctx.operator.now();

@@ -65,7 +65,7 @@ export function contextOf(
   return { operator, cluster, names, sets, spec, secrets, openbao, signal };
 }
 
-/** Where the servers of a cluster are reached, members included that come or go. */
+/** The addresses of all servers, including members that are being added or removed. */
 function allAddresses({
   cluster,
   names,
@@ -78,7 +78,7 @@ function allAddresses({
   return [...memberAddresses(names, sizeOf({ sets, spec })), ...(others ?? [])];
 }
 
-/** How many members there are, or are to be if that is more: those that go are members until they are gone. */
+/** The current or the desired number of members, whichever is larger. */
 export function sizeOf({ sets, spec }: Pick<ClusterContext, 'sets' | 'spec'>): number {
   return Math.max(spec.replicas, sets.active?.spec?.replicas ?? 0);
 }

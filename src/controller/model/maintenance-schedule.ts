@@ -12,7 +12,7 @@ export const RESYNC_INTERVAL = 10 * 60_000;
 /** Milliseconds after which an entry that is overdue is dropped: its cluster is gone. */
 const KEPT = 50 * 60_000;
 
-/** Remembers when each cluster was maintained, so that a change of its pods does not bring a login each time. */
+/** Remembers when each cluster was maintained, so that not every change of a pod causes a login. */
 export class MaintenanceSchedule {
   readonly #last = new Map<string, { readonly due: number; readonly generation: number }>();
   /** Clusters, by uid, in which the operator may not revoke its tokens: they expire. */
@@ -24,7 +24,7 @@ export class MaintenanceSchedule {
     return last?.generation === generation ? Math.max(0, last.due - now.getTime()) : 0;
   }
 
-  /** Makes the next maintenance due: what was seen inside OpenBao is not so any more. */
+  /** Makes the next maintenance due, because the data in OpenBao has changed. */
   forget({ uid }: Metadata): void {
     this.#last.delete(uid);
     this.expiring.delete(uid);

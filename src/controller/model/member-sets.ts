@@ -8,20 +8,20 @@ import { isSetUp, volumesOf } from './volumes.ts';
 
 /** The StatefulSets of a cluster. There are two only during a blue/green upgrade. */
 export interface MemberSets {
-  /** Name of the one whose members serve, or are to be the first to do so. */
+  /** Name of the active set. */
   readonly name: string;
-  /** That one, once it is there. */
+  /** Its StatefulSet, if it exists. */
   readonly active: Stored<StatefulSet> | undefined;
-  /** Decides which one that is: the set with the higher turn. */
+  /** The set with the higher turn is the active one. */
   readonly turn: number;
-  /** The one that comes or goes. */
+  /** The incoming or outgoing set. */
   readonly other: Stored<StatefulSet> | undefined;
 }
 
-/** Finds out which members serve. It stands on the StatefulSets themselves, and changes hands by one write to one of them. */
+/** Finds the active set. The StatefulSets themselves record it, so one write switches it. */
 export function findMemberSets(operator: Operator, cluster: Stored<OpenBaoCluster>): MemberSets {
   const { namespace, name, uid } = cluster.metadata;
-  // Servers that others run are never taken for members, whatever their StatefulSet and volumes are called.
+  // External servers are never members, even if their StatefulSet and volumes have matching names.
   if (isExternal(cluster)) return { name, active: undefined, turn: 1, other: undefined };
   const [active, other] = memberSets(name)
     .map((set) => operator.statefulSets.get(`${namespace}/${set}`))
@@ -36,10 +36,7 @@ export function findMemberSets(operator: Operator, cluster: Stored<OpenBaoCluste
   };
 }
 
-/**
- * The set of a cluster that was deleted and made again is the one whose volumes are there, be it only some of them. Those of
- * members that had not taken over yet are not marked.
- */
+/** The active set of a recreated cluster is the one that has volumes. Those of members that had not taken over are not marked. */
 function lastActive(operator: Operator, { metadata }: Stored<OpenBaoCluster>): string {
   const { namespace, name: cluster } = metadata;
   const sets = memberSets(cluster);

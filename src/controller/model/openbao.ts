@@ -8,7 +8,7 @@ import type { RestoreMarker } from '../../openbao/restore-marker.ts';
 import type { ClusterNames } from '../../model/names.ts';
 import type { SecretCache } from './secret-cache.ts';
 
-/** Sends a request to the active member with the operator's rights; undefined for an empty answer. */
+/** Sends a request to the leader with the operator's token; undefined for an empty response. */
 export type Send = (
   method: string,
   path: string,
@@ -23,48 +23,47 @@ export interface Peer {
   readonly voter: boolean;
 }
 
-/** Members that have not all the data yet or do not say so, by name, with what they say. */
+/** The states of members that are behind or do not respond, by name. */
 export type Lagging = ReadonlyMap<string, ServerState>;
 
-/** Which members have the data, and which of them may vote, as OpenBao says at this moment. */
+/** Which members have the data and which are voters, as OpenBao reports it now. */
 export interface Replication {
   readonly lagging: Lagging;
-  /** The servers of the Raft cluster; undefined where they were not asked for, or the operator may not ask. */
+  /** The servers of the Raft cluster; undefined if they were not read, or the operator cannot log in. */
   readonly peers?: readonly Peer[];
-  /** Why it may not ask. */
+  /** Why it cannot log in. */
   readonly refusal?: Failure | undefined;
 }
 
-/** The OpenBao of one cluster. Whatever is not said otherwise throws a {@link Failure}: `no-leader`, `login-refused` and the like. */
+/** The OpenBao of one cluster. Unless noted, methods throw a {@link Failure} such as `no-leader` or `login-refused`. */
 export interface OpenBao {
   /** Logs in at the active member, and out again when `work` is done. */
   withSession<T>(work: (send: Send) => Promise<T>): Promise<T>;
-  /** What each member says of itself, those included that come or go. Never rejects for what they say. */
+  /** The state of each member, including those being added or removed. A member's failure is part of its state. */
   readStates(): Promise<ServerState[]>;
-  /** Asks members themselves whether they have all the data. */
+  /** Finds the members that do not have all the data, by their own responses. */
   findLagging(members: readonly string[]): Promise<Lagging>;
   /**
-   * Asks the leader who may vote. Of members whose own answer is not clear, it also knows whether they follow.
-   * @param lagging what {@link findLagging} has found
+   * Reads the voters from the leader, and whether members with an unclear response follow it.
+   * @param lagging the result of {@link findLagging}
    */
   readReplication(lagging: Lagging): Promise<Replication>;
-  /** Whether OpenBao was set up for the operator. Throws when it was and refuses the operator all the same. */
+  /** Whether OpenBao was initialized for the operator. Throws if it was, but refuses the login. */
   knowsOperator(): Promise<boolean>;
   /**
-   * Whether the data was set up under the seal key that is in the Secret now: then OpenBao knows the login that hangs on it. False
-   * where it does not answer, or has no such login.
+   * Whether the data was initialized with the seal key that is in the Secret now, by trying the login derived from that key. False if
+   * OpenBao does not respond, or has no such login.
    */
   knowsSealKey(): Promise<boolean>;
   /**
-   * A token that may restore, with a mark that goes when the data is replaced. It has to outlive this reconcile: end it with
-   * {@link revokeToken}.
+   * A token that may restore, with a marker that disappears when the data is replaced. It outlives this reconcile: end it with {@link
+   * revokeToken}.
    */
   createRestoreToken(): Promise<RestoreMarker>;
   /** Revokes a token, if it is still known. */
   revokeToken(token: string): Promise<void>;
   /**
-   * Fits the operator's login to this cluster, by the one that hangs on the seal key alone. After a restore the login may be
-   * that to another cluster, or of an operator elsewhere.
+   * Repairs the operator's login, using the login derived from the seal key. After a restore it may be that of another cluster or operator.
    */
   regainAccess(): Promise<void>;
   /**
@@ -73,9 +72,9 @@ export interface OpenBao {
    * @returns whether there was a token
    */
   useAdminToken(): Promise<boolean>;
-  /** How its members are reached, for what needs no login. */
+  /** Addresses and CA of the members, for requests that need no login. */
   access(): Promise<ClusterAccess>;
-  /** Waits for something that OpenBao does by itself within so many milliseconds. */
+  /** Waits for OpenBao to finish something by itself. */
   wait(milliseconds: number): Promise<void>;
 }
 

@@ -40,7 +40,7 @@ export interface Operator {
   readonly claims: Informer<PersistentVolumeClaim>;
   readonly jobs: Informer<Job>;
   readonly events: EventRecorder;
-  /** Gives what the operator does inside the OpenBao of a cluster. */
+  /** Creates the client for the OpenBao of a cluster. */
   readonly connect: (target: OpenBaoTarget) => OpenBao;
   readonly maintenanceSchedule: MaintenanceSchedule;
   readonly progressDeadline: ProgressDeadline;

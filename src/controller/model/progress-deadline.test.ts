@@ -24,7 +24,7 @@ async function stuck(): Promise<MemoryKube> {
   return kube;
 }
 
-/** Has Kubernetes say which members are as they should be. */
+/** Sets which members run the current revision. */
 const become = (kube: MemoryKube, updateRevision: string) =>
   kube.operator.client.patch(
     StatefulSet,
@@ -43,20 +43,20 @@ test('a change that makes no progress is reported after five minutes, with the f
   const kube = await stuck();
   expect(await stalledAfter(kube, 0)).toMatchObject({ status: 'False' });
   expect(await stalledAfter(kube, 4)).toMatchObject({ status: 'False' });
-  const told = {
+  const reported = {
     status: 'True',
     reason: 'MemberStuck',
     message: expect.stringContaining('bao-1 is not ready'),
   };
-  expect(await stalledAfter(kube, 6)).toMatchObject(told);
+  expect(await stalledAfter(kube, 6)).toMatchObject(reported);
   expect(kube.get(Pod, 'bao-0')).toBeDefined();
   // An operator that starts again does not take it back.
   const { progressDeadline: standstills } = new MemoryKube().operator;
   Object.assign(kube.operator, { standstills });
-  expect(await stalledAfter(kube, 7)).toMatchObject(told);
+  expect(await stalledAfter(kube, 7)).toMatchObject(reported);
 });
 
-test('a change that was taken back replaces the member that did not come up with it, and no other', async () => {
+test('a change that was reverted replaces the member that did not come up with it, and no other', async () => {
   const kube = await stuck();
   await stalledAfter(kube, 6);
   await become(kube, 'old');

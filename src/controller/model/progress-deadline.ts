@@ -4,16 +4,16 @@ import type { Member } from '../../model/members.ts';
 
 type Metadata = Stored<OpenBaoCluster>['metadata'];
 
-/** Milliseconds after which an entry without a reader is dropped: its cluster is gone, or has moved. */
+/** Milliseconds after which an unused entry is dropped. */
 const KEPT = 60 * 60_000;
 
-/** Remembers since when the members of a cluster are as they are, although some have to be replaced. */
+/** Measures for how long the replacement of a cluster's members has made no progress. */
 export class ProgressDeadline {
   readonly #known = new Map<string, { readonly fingerprint: string; readonly since: number; seen: number }>();
 
   /**
-   * Milliseconds for which members have waited. Each change of a member or of the spec begins the count again.
-   * @param isReported whether the status says already that they have waited for long: an operator that has just started knows no more
+   * Milliseconds since a member or the spec last changed.
+   * @param isReported whether the status already reports the cluster as stuck, which a restarted operator must keep
    */
   elapsed(
     { uid, generation }: Metadata,
@@ -32,7 +32,7 @@ export class ProgressDeadline {
     return time - entry.since;
   }
 
-  /** Takes note that nothing waits. */
+  /** Records that nothing is waiting. */
   reset({ uid }: Metadata): void {
     this.#known.delete(uid);
   }

@@ -36,7 +36,7 @@ test.each([
   ['Settling', ['Complete=False', 'Reconciling=True', 'Stalled=False']],
   ['Completed', ['Complete=True', 'Reconciling=False', 'Stalled=False']],
   ['Unknown', ['Complete=False', 'Reconciling=False', 'Stalled=True']],
-] as const)('%s is told so that tools understand it', (phase, wanted) => {
+] as const)('%s has the standard conditions', (phase, wanted) => {
   const { conditions } = statusAfter(restore('x'), { phase, message: '' }, NOW);
   expect(conditions?.map(({ type, status }) => `${type}=${status}`)).toEqual(wanted);
 });

@@ -7,7 +7,7 @@ import { isRollingOut } from './rollout.ts';
 const NOW = new Date('2026-07-01T12:00:00Z');
 const ago = (minutes: number): Date => new Date(NOW.getTime() - minutes * 60_000);
 
-function told(type: string, minutes: number): Condition[] {
+function since(type: string, minutes: number): Condition[] {
   const lastTransitionTime = ago(minutes).toISOString();
   return [{ type, status: 'True', reason: 'Any', message: '', lastTransitionTime }];
 }
@@ -22,12 +22,12 @@ const withLast = (members: readonly Member[], minutes: number): Member[] => [
 test.each<[string, readonly Member[], Condition[], boolean]>([
   ['all are as they should be', well, [], false],
   ['all are about to be replaced', old, [], true],
-  ['one has been away for a minute', withLast(well, 1), told('Reconciling', 1), true],
-  ['the node of one was lost an hour ago', withLast(well, 60), told('Reconciling', 60), false],
-  ['one gets no pod for an hour', well.slice(1), told('Reconciling', 60), false],
-  ['a new one comes up, long after the first', withLast(old, 1), told('Reconciling', 60), true],
-  ['a new one does not come up', withLast(old, 6), told('Reconciling', 10), false],
-  ['the same was reported a moment ago', withLast(old, 6), told('Stalled', 0), false],
+  ['one has been away for a minute', withLast(well, 1), since('Reconciling', 1), true],
+  ['the node of one was lost an hour ago', withLast(well, 60), since('Reconciling', 60), false],
+  ['one gets no pod for an hour', well.slice(1), since('Reconciling', 60), false],
+  ['a new one comes up, long after the first', withLast(old, 1), since('Reconciling', 60), true],
+  ['a new one does not come up', withLast(old, 6), since('Reconciling', 10), false],
+  ['the same was reported a moment ago', withLast(old, 6), since('Stalled', 0), false],
 ])('whether members change when %s', (_when, members, conditions, expected) => {
   const scene = { members, set: undefined, replicas: 3, conditions, now: NOW };
   expect(isRollingOut(scene)).toBe(expected);

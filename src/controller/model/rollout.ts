@@ -3,7 +3,7 @@ import type { StatefulSet } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import type { Member } from '../../model/members.ts';
 
-/** Milliseconds in which a new member has to be ready, and any step of a replacement be done: more than OpenBao ever takes. */
+/** Milliseconds within which each step of a replacement must finish: more than OpenBao ever needs. */
 export const STEP_TIMEOUT = 5 * 60000;
 
 /** What shows whether members change. */
@@ -21,7 +21,7 @@ export interface RolloutProgress {
   readonly now: Date;
 }
 
-/** Whether members come, go or are replaced now. */
+/** Whether members are being added, removed or replaced. */
 export function isRollingOut(scene: Rollout): boolean {
   const { members, set, replicas } = scene;
   const isDone =
@@ -29,15 +29,12 @@ export function isRollingOut(scene: Rollout): boolean {
   return !isDone && isProgressing(scene);
 }
 
-/** Whether Kubernetes has seen what the members are to be now. Until then all of them look as if they were that. */
+/** Whether Kubernetes has processed the latest spec. Until then all members appear current. */
 export function isObserved(set: Stored<StatefulSet> | undefined): boolean {
   return set === undefined || set.status?.observedGeneration === set.metadata.generation;
 }
 
-/**
- * Whether a change gets on. One that has come to a standstill holds nothing back: a node may be lost for days, and backups are
- * needed the more until it is back.
- */
+/** Whether a change makes progress. A stuck one must not suspend backups: a node may be lost for days. */
 export function isProgressing(scene: RolloutProgress): boolean {
   const moved = Math.max(startOf(scene), ...scene.members.map(({ since }) => since.getTime()));
   return scene.now.getTime() - moved <= STEP_TIMEOUT;
@@ -47,7 +44,7 @@ export function isProgressing(scene: RolloutProgress): boolean {
 function startOf({ conditions = [], now }: RolloutProgress): number {
   const isTrue = (wanted: string): Condition | undefined =>
     conditions.find(({ type, status }) => type === wanted && status === 'True');
-  // What waits for a correction does not move, whenever that was found out.
+  // A stalled cluster makes no progress, however recent the condition is.
   if (isTrue('Stalled')) return 0;
   return new Date(isTrue('Reconciling')?.lastTransitionTime ?? now).getTime();
 }

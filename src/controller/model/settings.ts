@@ -22,11 +22,11 @@ export interface OperatorSettings {
   readonly imagePullSecrets: readonly string[];
   /** Audience of the tokens that backups log in with: OPENBAO_JWT_AUDIENCE. */
   readonly audience: string;
-  /** What Kubernetes tells pods to call for its API; undefined outside of a pod. */
+  /** The address of the API server as pods get it; undefined outside of a pod. */
   readonly kubernetesApi?: { readonly host: string; readonly port: number } | undefined;
 }
 
-/** Name of the lease that one process of the operator holds while it leads, in its own namespace. */
+/** Name of the lease for leader election, in the operator's namespace. */
 export const LEASE = 'openbao-operator';
 
 /**

@@ -3,7 +3,7 @@ import type { KubeClient } from '../../kube/client.ts';
 import { isRefusal } from '../../kube/failure.ts';
 import { ConfigMap } from '../../kube/kinds.ts';
 
-/** What the API server really signs ServiceAccount tokens with. Both are empty where it does not tell: its issuer is no https URL. */
+/** What the API server signs ServiceAccount tokens with. Both are empty if its issuer is not an https URL. */
 export interface TokenIssuer {
   readonly issuer: string;
   /** Public keys in PEM form. */
@@ -15,14 +15,14 @@ export interface KubernetesIdentity extends TokenIssuer {
   readonly kubernetesCa: string;
 }
 
-/** Milliseconds for which an answer holds. Kubernetes signs with a new key only some time after it has published it. */
+/** Milliseconds for which a response is cached. Kubernetes publishes a new key some time before it signs with it. */
 const FRESH = 60_000;
 
 /** Knows how the API server signs tokens, which is the same for all clusters. */
 export class TokenIssuerReader {
   readonly #client: KubeClient;
   readonly #now: () => Date;
-  #last: { readonly time: number; readonly answer: Promise<KubernetesIdentity> } | undefined;
+  #last: { readonly time: number; readonly response: Promise<KubernetesIdentity> } | undefined;
 
   constructor(client: KubeClient, now: () => Date) {
     this.#client = client;
@@ -30,19 +30,19 @@ export class TokenIssuerReader {
   }
 
   /**
-   * Asks the API server, unless it did so a moment ago. Every ServiceAccount may read that.
+   * Reads it from the API server, unless it is cached. Every ServiceAccount may read that.
    * @param namespace one whose ConfigMaps may be read: each has the CA
    */
   async read(namespace: string, signal: AbortSignal): Promise<KubernetesIdentity> {
     const time = this.#now().getTime();
     const last = this.#last;
-    const known = last !== undefined && time - last.time < FRESH ? await last.answer : undefined;
+    const known = last !== undefined && time - last.time < FRESH ? await last.response : undefined;
     // A namespace that is being deleted has no CA, and that must not reach the clusters of others.
     if (known?.kubernetesCa) return known;
-    const answer = readTokenIssuer(this.#client, namespace, signal);
-    this.#last = { time, answer };
+    const response = readTokenIssuer(this.#client, namespace, signal);
+    this.#last = { time, response };
     try {
-      return await answer;
+      return await response;
     } catch (error) {
       this.#last = undefined;
       throw error;
@@ -50,7 +50,7 @@ export class TokenIssuerReader {
   }
 }
 
-/** Asks the API server. */
+/** Reads the issuer and its keys from the API server. */
 export async function readTokenIssuer(
   client: KubeClient,
   namespace: string,

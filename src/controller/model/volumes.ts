@@ -4,7 +4,7 @@ import type { Stored } from '../../kube/object.ts';
 import { memberNames, volumeOf, type ClusterNames } from '../../model/names.ts';
 import type { ReadOperator } from './operator.ts';
 
-/** Marks the volume of a member whose cluster was set up to its end. */
+/** Label of a volume whose cluster was fully initialized. */
 export const SET_UP = 'openbao.org/set-up';
 /** Annotation of such a volume: the version of OpenBao that led last, and so has written the data. */
 export const WRITTEN_BY = 'openbao.org/written-by';
@@ -12,7 +12,7 @@ export const WRITTEN_BY = 'openbao.org/written-by';
 /** What identifies the volumes of a set of members. */
 export type SetNames = Pick<ClusterNames, 'namespace' | 'cluster' | 'members'>;
 
-/** The volumes of a set of members, as far as they are there to stay. */
+/** The volumes of a set of members that are not being deleted. */
 export function volumesOf(
   operator: Pick<ReadOperator, 'claims'>,
   names: SetNames,
@@ -20,7 +20,7 @@ export function volumesOf(
   return claimsOf(operator, names).filter((claim) => isOf(names, claim));
 }
 
-/** Those of {@link volumesOf} that some of the members have. */
+/** Those of {@link volumesOf} that belong to the given members. */
 export function volumesOfMembers(
   operator: Pick<ReadOperator, 'claims'>,
   names: SetNames,
@@ -30,7 +30,7 @@ export function volumesOfMembers(
   return volumesOf(operator, names).filter(({ metadata }) => wanted.has(metadata.name));
 }
 
-/** A volume that the members of a set would take though another cluster made it: `a-green` may be a cluster, or a set of `a`. */
+/** Another cluster's volume that a set would reuse: `a-green` may be a cluster, or a set of `a`. */
 export function foreignVolume(operator: Pick<ReadOperator, 'claims'>, names: SetNames): string | undefined {
   return claimsOf(operator, names).find((claim) => !isOf(names, claim))?.metadata.name;
 }
@@ -46,7 +46,7 @@ function isOf({ cluster }: SetNames, { metadata }: Stored<PersistentVolumeClaim>
   return metadata.labels?.['app.kubernetes.io/instance'] === cluster;
 }
 
-/** Whether a volume has data of a cluster that was set up to its end. */
+/** Whether a volume has the data of a fully initialized cluster. */
 export function isSetUp({ metadata }: Stored<PersistentVolumeClaim>): boolean {
   return metadata.labels?.[SET_UP] === 'true';
 }

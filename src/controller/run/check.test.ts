@@ -8,7 +8,7 @@ const ready = (status: 'True' | 'False', message: string): ClusterStatus => ({
   conditions: [{ type: 'Ready', status, message, reason: 'x', lastTransitionTime: '2026-07-01T12:00:00Z' }],
 });
 
-/** What is said of a cluster with this status, and the code of the failure. */
+/** The output for a cluster with this status, and the code of the failure. */
 function judged(status: ClusterStatus): [string, string | undefined] {
   const lines: string[] = [];
   const metadata = { namespace: 'prod', name: 'bao', uid: '1', generation: 1, resourceVersion: '1' };

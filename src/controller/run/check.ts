@@ -8,36 +8,36 @@ import { watchedNamespaces } from '../model/settings.ts';
 
 /**
  * Checks every cluster once, for `helm test`.
- * @param say is given a line for each
+ * @param log receives a line for each
  * @throws {Failure} `server-sealed` or `no-leader` if one of them does not serve
  */
 export async function checkClusters(
   env: NodeJS.ProcessEnv,
-  say: (line: string) => void,
+  log: (line: string) => void,
   signal: AbortSignal,
 ): Promise<void> {
   const client = new KubeClient(await connect(env), { agent: 'openbao-operator-check' });
   try {
     const namespaces = watchedNamespaces(env) ?? [undefined];
     const lists = namespaces.map((namespace) => client.list(OpenBaoClusters, { namespace }, signal));
-    judge((await Promise.all(lists)).flat(), say);
+    judge((await Promise.all(lists)).flat(), log);
   } finally {
     client.close();
   }
 }
 
 /** What {@link checkClusters} does with what it finds. */
-export function judge(clusters: readonly Stored<OpenBaoCluster>[], say: (line: string) => void): void {
-  if (clusters.length === 0) say('The operator is running. There is no OpenBaoCluster yet.');
-  const troubles = clusters.map((cluster) => {
-    const trouble = troubleOf(cluster);
-    say(`${keyOf(cluster.metadata)}: ${trouble ?? 'is unsealed and ready'}`);
-    return trouble;
+export function judge(clusters: readonly Stored<OpenBaoCluster>[], log: (line: string) => void): void {
+  if (clusters.length === 0) log('The operator is running. There is no OpenBaoCluster yet.');
+  const problems = clusters.map((cluster) => {
+    const problem = problemOf(cluster);
+    log(`${keyOf(cluster.metadata)}: ${problem ?? 'is unsealed and ready'}`);
+    return problem;
   });
-  const count = troubles.filter((trouble) => trouble !== undefined).length;
+  const count = problems.filter((problem) => problem !== undefined).length;
   if (count === 0) return;
   throw new Failure(
-    troubles.includes(SEALED) ? 'server-sealed' : 'no-leader',
+    problems.includes(SEALED) ? 'server-sealed' : 'no-leader',
     `${count} of ${clusters.length} clusters are not ready`,
     { hint: 'Run kubectl describe openbaocluster for details.' },
   );
@@ -45,7 +45,7 @@ export function judge(clusters: readonly Stored<OpenBaoCluster>[], say: (line: s
 
 const SEALED = 'a member is sealed';
 
-function troubleOf({ status }: Stored<OpenBaoCluster>): string | undefined {
+function problemOf({ status }: Stored<OpenBaoCluster>): string | undefined {
   if (status?.sealed === true) return SEALED;
   const ready = status?.conditions?.find(({ type }) => type === 'Ready');
   return ready?.status === 'True'

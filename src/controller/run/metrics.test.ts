@@ -8,7 +8,7 @@ import { registerClusterMetrics } from './metrics.ts';
 
 const NOW = new Date('2026-07-01T12:00:00Z');
 
-/** What `/metrics` says of a cluster, without the labels that all lines have. */
+/** The lines of `/metrics` for a cluster, without the labels that all lines have. */
 async function linesFor(backup: BackupStatus, spec: object = {}): Promise<string[]> {
   const metadata = { namespace: 'prod', name: 'bao', uid: '1', generation: 1, resourceVersion: '1' };
   const cluster = {
@@ -41,7 +41,7 @@ const lastSuccess = {
   leaderSeconds: 2.5,
 };
 
-test('the newest backup is told with its size, its time and the hold on the leader', async () => {
+test('the newest backup is exported with its size, its time and how long it blocked the leader', async () => {
   const lines = await linesFor({ lastSuccess, lastAttemptTime: lastSuccess.time, count: 7, bytes: 35_000 });
   expect(lines).toEqual([
     `cluster_created_timestamp_seconds{} ${Date.parse('2026-06-01') / 1_000}`,
@@ -69,20 +69,20 @@ test('what was never made has no time', async () => {
 test.each([
   ['a run that made no backup', 'store-login', 3, 3],
   ['one that could not delete old ones', 'retention-failed', 0, 1],
-])('%s counts as failed until another one goes well', async (_what, code, consecutiveFailures, shown) => {
+])('%s counts as failed until another one succeeds', async (_what, code, consecutiveFailures, shown) => {
   const lastFailure = { time: '2026-07-01T04:00:00Z', job: 'j', code, message: '' };
   const status = { lastFailure, lastSuccess, consecutiveFailures };
   const failed = await linesFor({ ...status, lastAttemptTime: lastFailure.time });
   expect(failed).toContain(`backup_consecutive_failures{cause="${code}"} ${shown}`);
-  const mended = await linesFor({
+  const recovered = await linesFor({
     ...status,
     consecutiveFailures: 0,
     lastAttemptTime: '2026-07-01T05:00:00Z',
   });
-  expect(mended).toContain('backup_consecutive_failures{cause=""} 0');
+  expect(recovered).toContain('backup_consecutive_failures{cause=""} 0');
 });
 
-/** For how long a backup of every day at ten is said to be missing. */
+/** For how long a backup of every day at ten is reported as overdue. */
 async function overdue(status: BackupStatus, spec: object = {}): Promise<string | undefined> {
   const lines = await linesFor(status, merge({ backup: { schedule: '0 10 * * *' } }, spec));
   return /^backup_overdue_seconds{} (.*)$/m.exec(lines.join('\n'))?.[1];
@@ -102,7 +102,7 @@ test('so is one whose time came after the last look at the cluster, unless it is
   expect(await overdue(status, { backup: { suspend: true } })).toBe('0');
 });
 
-test('nothing is said of backups that nobody wants any more', async () => {
+test('there are no backup metrics once spec.backup is removed', async () => {
   expect(await linesFor({ lastSuccess, count: 7 }, { backup: undefined })).toHaveLength(1);
 });
 

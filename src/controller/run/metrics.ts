@@ -10,18 +10,18 @@ import type { RehearsalStatus } from '../../model/backup/rehearsals.ts';
 type Cluster = Stored<OpenBaoCluster>;
 type Labels = Readonly<Record<string, string>>;
 
-/** What a metric says about one cluster: its labels beside `namespace` and `name`, and the number. */
+/** One sample of a cluster: its labels beside `namespace` and `name`, and its value. */
 type Sample = readonly [labels: Labels, value: number];
 
 type Sampler = (cluster: Cluster, now: Date) => readonly Sample[];
 
-/** What is not known is left out: zero would be a claim. */
+/** An unknown value is left out, since zero would be wrong. */
 const only = (value: number | undefined): Sample[] => (value === undefined ? [] : [[{}, value]]);
 
 const secondsOf = (time: string | undefined): number | undefined =>
   time === undefined ? undefined : new Date(time).getTime() / 1_000;
 
-/** `status.backup` while backups are wanted: afterwards it is about the past. */
+/** `status.backup`, unless `spec.backup` was removed. */
 function backupOf({ spec, status }: Cluster): BackupStatus | undefined {
   return (spec as { readonly backup?: object } | undefined)?.backup && status?.backup;
 }
@@ -71,9 +71,9 @@ const SAMPLERS: Readonly<Record<keyof typeof CLUSTER_METRICS, Sampler>> = {
 };
 
 /**
- * Registers what there is to know of each cluster. It is read from their status at each scrape, so that it is
- * right from the first moment on, in every process of the operator.
- * @param clusters gives them as they are now
+ * Registers the metrics of each cluster. They are read from the status at each scrape, so every replica of the operator has them from its
+ * start.
+ * @param clusters returns the current clusters
  */
 export function registerClusterMetrics(
   registry: Registry,
@@ -103,7 +103,7 @@ function overdue(cluster: Cluster, now: Date): number | undefined {
   const status = backupOf(cluster);
   const { backup } = clusterSpecSchema.safeParse(cluster.spec).data ?? {};
   if (status === undefined || backup === undefined) return undefined;
-  // The status stands still while each reconcile of the cluster fails.
+  // The status is not updated while every reconcile of the cluster fails.
   const { dueSince } = timesOf(backup, status, now);
   if (dueSince === undefined) return 0;
   return Math.max(0, (now.getTime() - lateFrom(dueSince, backup.timeout).getTime()) / 1_000);

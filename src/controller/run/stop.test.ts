@@ -13,8 +13,8 @@ test.each([
     1,
     /^The operator has stopped/,
   ],
-  ['goes on where kubectl has applied the chart with its hooks', {}, 0, /^Nothing was stopped/],
-  ['is waited for where somebody has deleted its Deployment', undefined, 0, /^The operator has stopped/],
+  ['keeps running where kubectl has applied the chart with its hooks', {}, 0, /^Nothing was stopped/],
+  ['is waited for if its Deployment was deleted', undefined, 0, /^The operator has stopped/],
 ])('the operator %s', async (_what, annotations, times, description) => {
   const kube = new MemoryKube();
   if (annotations !== undefined) kube.put(Deployment, { metadata: { ...OPERATOR, annotations } });

@@ -11,20 +11,20 @@ import { LEASE } from '../model/settings.ts';
 const STOP_TIMEOUT = 40_000;
 
 /**
- * Stops the operator and waits until it has released all backups that wait: `helm uninstall` takes its rights in the same
- * moment as the operator itself. Whatever goes wrong is only said, since it is no reason to keep the operator.
- * @param say is given a line for people
+ * Stops the operator and waits until it has resumed all suspended backups: `helm uninstall` removes its permissions together with it.
+ * Errors are only logged, since they must not block the uninstall.
+ * @param log receives a line for the user
  */
 export async function stopOperator(
   env: NodeJS.ProcessEnv,
-  say: (line: string) => void,
+  log: (line: string) => void,
   signal: AbortSignal,
 ): Promise<void> {
   const namespace = requireVariable(env, 'POD_NAMESPACE');
   const deployment = { namespace, name: requireVariable(env, 'OPERATOR_DEPLOYMENT') };
   const client = new KubeClient(await connect(env), { agent: 'openbao-operator-stop' });
   try {
-    say(
+    log(
       await scaleDownOperator(
         client,
         deployment,
@@ -32,7 +32,7 @@ export async function stopOperator(
       ),
     );
   } catch (error) {
-    say(`The operator may have stopped before it resumed paused backups: ${messageOf(error)}`);
+    log(`The operator may have stopped before it resumed paused backups: ${messageOf(error)}`);
   } finally {
     client.close();
   }
@@ -42,8 +42,8 @@ export async function stopOperator(
 const HELM_RELEASE = 'meta.helm.sh/release-name';
 
 /**
- * Ends the operator, and waits until its leader has given back the lease, which it does last of all.
- * @returns what came of it, in words
+ * Scales the operator to zero, and waits until the leader has released the lease, which is its last step.
+ * @returns a description of the result
  */
 export async function scaleDownOperator(
   client: Pick<KubeClient, 'get' | 'scale'>,

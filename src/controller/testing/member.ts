@@ -1,6 +1,6 @@
 import type { Member } from '../../model/members.ts';
 
-/** A member that is well and runs something older than it should. */
+/** A ready member that is outdated. */
 export function member(ordinal: number, more: Partial<Member> = {}): Member {
   const version = more.version ?? '2.4.0';
   return {

@@ -30,8 +30,8 @@ const NOW = new Date('2026-12-18T10:00:00Z');
 const EARLIER = '2026-12-18T09:00:00Z';
 
 /**
- * Kubernetes as a table in memory, with an operator before it. It shows what a reconcile leaves behind, also one that is
- * cut off. OpenBao is asked only where something needs it at once: every cluster was maintained a moment ago.
+ * An in-memory Kubernetes with an operator, to show what a reconcile leaves behind, even an interrupted one. Every cluster counts as just
+ * maintained, so OpenBao gets only the requests that cannot wait.
  */
 export class MemoryKube {
   /** Writes that succeed from now on; those after them are refused. */
@@ -39,7 +39,7 @@ export class MemoryKube {
   /** The events that the operator has recorded. */
   readonly events: EventDetails[] = [];
   readonly operator: Operator;
-  /** The OpenBao of the cluster, whose members do not answer unless a test puts them there. */
+  /** The OpenBao of the cluster. Its members do not respond unless a test adds them. */
   readonly openbao = new MemoryOpenBao();
   readonly #objects = new Map<string, Stored<KubeObject>>();
 
@@ -84,7 +84,7 @@ export class MemoryKube {
     } as unknown as Operator;
   }
 
-  /** Has the operator reconcile a cluster once. Gives the milliseconds after which it does so again. */
+  /** Reconciles a cluster once, and returns the milliseconds until the next reconcile. */
   async reconcile(name: string): Promise<number | undefined> {
     const outcome = await reconcileCluster(this.operator, `team/${name}`, new AbortController().signal);
     return outcome?.requeueAfter;
@@ -100,7 +100,7 @@ export class MemoryKube {
     return [...this.#objects.keys()].sort();
   }
 
-  /** Puts an object there. */
+  /** Stores an object. */
   put<T extends KubeObject>(kind: Kind<T>, object: KubeManifest<T>): Stored<T> {
     const key = keyOf({ namespace: 'team', ...object.metadata });
     const metadata = { namespace: 'team', uid: key, resourceVersion: '1', creationTimestamp: EARLIER };
@@ -110,12 +110,12 @@ export class MemoryKube {
     return stored;
   }
 
-  /** Takes an object away. */
+  /** Removes an object. */
   delete(kind: Kind<KubeObject>, name: string): void {
     this.#objects.delete(`${kind.kind} team/${name}`);
   }
 
-  /** Puts an OpenBaoCluster there. It has certificates already unless `spec` says otherwise: to make some takes long. */
+  /** Stores an OpenBaoCluster. By default it has external certificates, since generating them is slow. */
   putCluster(name: string, spec: object, status: OpenBaoCluster['status'] = {}): Stored<OpenBaoCluster> {
     const metadata = { name, namespace: 'team', uid: `cluster ${name}`, generation: 1 };
     const tls = { mode: 'External', secretRef: { name: 'tls' } };
@@ -130,13 +130,13 @@ export class MemoryKube {
     return cluster;
   }
 
-  /** Puts the seal key of a cluster there, as the operator makes it. */
+  /** Stores the seal key of a cluster, as the operator creates it. */
   putSealKey(cluster: string, key = 'key'): Stored<Secret> {
     const data = { key: Buffer.from(key).toString('base64') };
     return this.put(Secret, { metadata: { name: `${cluster}-unseal-key` }, immutable: true, data });
   }
 
-  /** Puts the volume of a member there, with labels besides those of its StatefulSet. */
+  /** Stores the volume of a member, with additional labels. */
   putVolume(
     cluster: string,
     member: string,
@@ -151,7 +151,7 @@ export class MemoryKube {
     this.put(PersistentVolumeClaim, { metadata });
   }
 
-  /** Puts the pod of a member there, with the annotations that its StatefulSet gives it, and labels that OpenBao does. */
+  /** Stores the pod of a member, with the annotations of its StatefulSet and the labels that OpenBao sets. */
   putMember(
     cluster: string,
     name: string,
@@ -213,8 +213,8 @@ export class MemoryKube {
 }
 
 /**
- * What `look` sees after a reconcile of the cluster `bao` that was cut off after its first write, its second, and so on to a whole one.
- * @param prepare gives the same cluster each time
+ * What `look` sees after a reconcile of the cluster `bao` was interrupted after no write, one write, and so on until it completes.
+ * @param prepare returns the same cluster each time
  */
 export async function afterEachWrite<T>(
   prepare: () => Promise<MemoryKube>,
@@ -244,7 +244,7 @@ function merged(base: object, patch: object): object {
   return fields;
 }
 
-/** A Secret has what was written as text in base64, as all others read it. */
+/** Converts `stringData` of a Secret to `data`, as the API server does. */
 function withData(object: KubeObject): KubeObject {
   const { stringData, ...rest } = object as Secret;
   const texts = Object.entries(stringData ?? {});

@@ -3,7 +3,7 @@ import type { CannedResponse } from '../../openbao/testing/replay-server.ts';
 import { ID, recordings, withoutIds, type Recording } from '../../openbao/testing/recordings.ts';
 import type { Peer } from '../model/openbao.ts';
 
-/** What a member is; `silent` for one that does not answer. */
+/** The state of a member; `silent` for one that does not respond. */
 type State = 'serving' | 'sealed' | 'uninitialized' | 'silent';
 
 /** One server. */
@@ -23,19 +23,19 @@ export interface MemoryRequest {
 }
 
 /**
- * The OpenBao of one cluster in memory, at the side of `MemoryKube`. Its servers answer as real ones did in the recordings of the
- * newest version; only what changes while a cluster lives is kept here: who is there, who leads and who may vote.
+ * The OpenBao of one cluster in memory, for `MemoryKube`. Its servers replay the recorded responses of the newest version. Only membership,
+ * leader and voters are kept here.
  */
 export class MemoryOpenBao {
   /** The Raft cluster. */
   peers: Peer[] = [];
   /** Whether a server knows the operator, and by which of its roles. */
   roles: readonly string[] = ['operator', 'restore'];
-  /** Whether the login that hangs on the seal key is there, and takes the key that the operator has. */
+  /** Whether the login derived from the seal key exists, and accepts the operator's key. */
   hasRecoveryLogin = false;
-  /** Answers before all others do, where it gives something. */
+  /** Overrides the response if it returns one. */
   intercept: (request: MemoryRequest) => CannedResponse | undefined = () => undefined;
-  /** All that was asked for but reads, such as `POST sys/storage/raft/promote bao-1`. */
+  /** All requests except reads, such as `POST sys/storage/raft/promote bao-1`. */
   readonly writes: string[] = [];
   /** Members, by name. */
   readonly servers = new Map<string, MemoryServer>();
@@ -45,7 +45,7 @@ export class MemoryOpenBao {
 
   constructor(recording?: Recording) {
     const newest = recording ?? recordings().at(-1)?.[1];
-    if (newest === undefined) throw new Error('no answers are recorded');
+    if (newest === undefined) throw new Error('no responses are recorded');
     this.#recording = newest;
   }
 
@@ -70,12 +70,12 @@ export class MemoryOpenBao {
   /** Takes the place of the network. */
   get standIn(): StandIn {
     return {
-      open: (address) => new MemoryNode(address, (request) => this.#answer(request)),
+      open: (address) => new MemoryNode(address, (request) => this.#respond(request)),
       sleep: () => Promise.resolve(),
     };
   }
 
-  #answer(request: MemoryRequest): CannedResponse {
+  #respond(request: MemoryRequest): CannedResponse {
     const { server, method, path, body } = request;
     const about = [body.server_id ?? body.role].filter((word) => typeof word === 'string');
     if (method !== 'GET') this.writes.push([method, path, ...about].join(' '));
@@ -83,8 +83,8 @@ export class MemoryOpenBao {
     if (known === undefined || known.state === 'silent') throw new Error('connect ECONNREFUSED');
     const own = this.intercept(request) ?? (known.state === 'serving' ? this.#own(request) : undefined);
     if (own !== undefined) return own;
-    const answer = this.#recorded(this.#situationOf(server, known), method, path);
-    return this.#brought(answer, server, known);
+    const response = this.#recorded(this.#situationOf(server, known), method, path);
+    return this.#withClusterState(response, server, known);
   }
 
   #leader(): string | undefined {
@@ -98,7 +98,7 @@ export class MemoryOpenBao {
     return leader === undefined ? 'without its leader' : 'standby';
   }
 
-  /** Standbys pass to the active server what they do not answer themselves. */
+  /** Standbys forward to the active server what they do not handle themselves. */
   #recorded(situation: string, method: string, path: string): CannedResponse {
     const { answers } = this.#recording;
     const request = `${method} ${withoutIds(path)}`;
@@ -106,21 +106,21 @@ export class MemoryOpenBao {
     return found || { status: 404, body: { errors: [] } };
   }
 
-  /** A recorded answer with what is true of this cluster. */
-  #brought(
-    answer: CannedResponse,
+  /** A recorded response, updated with the state of this cluster. */
+  #withClusterState(
+    response: CannedResponse,
     server: string,
     { appliedIndex, clusterId }: MemoryServer,
   ): CannedResponse {
-    const { body } = answer;
-    if (typeof body !== 'object' || body === null) return answer;
+    const { body } = response;
+    if (typeof body !== 'object' || body === null) return response;
     const now = {
       cluster_id: clusterId,
       leader_address: `https://${this.#leader() ?? server}:8200`,
       raft_applied_index: appliedIndex,
     };
     const changed = Object.entries(now).filter(([field]) => field in body);
-    return { ...answer, body: { ...body, ...Object.fromEntries(changed) } };
+    return { ...response, body: { ...body, ...Object.fromEntries(changed) } };
   }
 
   /** What depends on this cluster, or changes it. */
@@ -205,15 +205,15 @@ export class MemoryOpenBao {
 
 const DONE: CannedResponse = { status: 204, body: '' };
 
-/** A server to which no network leads. All else about it is as in use. */
+/** A server without a network, but with the real client code. */
 class MemoryNode extends OpenBaoNode {
   readonly #server: string;
-  readonly #answer: (request: MemoryRequest) => CannedResponse;
+  readonly #respond: (request: MemoryRequest) => CannedResponse;
 
-  constructor(address: string, answer: (request: MemoryRequest) => CannedResponse) {
+  constructor(address: string, respond: (request: MemoryRequest) => CannedResponse) {
     super({ timeout: 5_000 }, address);
     this.#server = new URL(address).hostname.split('.')[0] ?? '';
-    this.#answer = answer;
+    this.#respond = respond;
   }
 
   protected override send(
@@ -224,9 +224,9 @@ class MemoryNode extends OpenBaoNode {
       const token = headers['x-vault-token'] as string | undefined;
       const body = JSON.parse(content?.toString() ?? '{}') as MemoryRequest['body'];
       const request = { server: this.#server, method, path: path.replace(/\?.*/, ''), token, body };
-      const answer = this.#answer(request);
-      const text = typeof answer.body === 'string' ? answer.body : JSON.stringify(answer.body ?? '');
-      return Promise.resolve({ status: answer.status ?? 200, body: text });
+      const response = this.#respond(request);
+      const text = typeof response.body === 'string' ? response.body : JSON.stringify(response.body ?? '');
+      return Promise.resolve({ status: response.status ?? 200, body: text });
     } catch (error) {
       return Promise.reject(this.connectionFailure(error));
     }

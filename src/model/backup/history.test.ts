@@ -50,7 +50,7 @@ function expectFits(status: BackupStatus): void {
 }
 
 describe('the status after a run', () => {
-  test('names the backup, what it holds, and how long it took', () => {
+  test('names the backup, its contents, and how long it took', () => {
     const status = afterRun({ consecutiveFailures: 2 }, run('a'), HERE);
     const made = { key: 'a', bytes: 1_000, seconds: 2.5, time: '2026-01-02T03:00:02.500Z' };
     expect(status).toMatchObject({ target: HERE, consecutiveFailures: 0, count: 1, lastSuccess: made });
@@ -58,7 +58,7 @@ describe('the status after a run', () => {
     expectFits(status);
   });
 
-  test('names the member that gave the snapshot, where the executor is new enough to say so', () => {
+  test('names the member that gave the snapshot, if the executor reports it', () => {
     const source = { role: 'standby', address: 'https://bao-2:8200', more: 1 };
     const report = { backup: { ...backup('a'), leaderSeconds: 0, source }, recent: [backup('a')] };
     const status = afterRun({}, run('a', { report }), HERE);
@@ -83,7 +83,7 @@ describe('the status after a run', () => {
     expect(status).toMatchObject({ consecutiveFailures: 0, lastSuccess: { key: 'a' }, lastFailure: failure });
   });
 
-  test('whose report was lost asks for a look into the target, and keeps what is known', () => {
+  test('whose report was lost triggers a listing, and keeps what is known', () => {
     const status = afterRun(afterRun({}, run('a'), HERE), run('b', { report: undefined }), HERE);
     expect(status).toMatchObject({ target: undefined, consecutiveFailures: 0, lastSuccess: { key: 'a' } });
   });
@@ -98,7 +98,7 @@ describe('the status after a run', () => {
   });
 });
 
-test('each run is news once, in the order in which runs have ended', () => {
+test('each run is counted once, in the order in which runs have ended', () => {
   const [late, early] = [run('late', { ended: new Date('2026-01-03') }), run('early')];
   expect(uncountedOutcomes({}, [late, early])).toEqual([early, late]);
   expect(uncountedOutcomes({ countedJobs: ['early'] }, [late, early])).toEqual([late]);
@@ -123,7 +123,7 @@ describe('an inventory', () => {
     expect(status).not.toHaveProperty('lastSuccess');
   });
 
-  test('that fails tells what is wrong with the target, until a backup was made there', () => {
+  test('that fails reports what is wrong with the target, until a backup was made there', () => {
     const status = afterInventory({}, failed('i'), HERE, US);
     expect(status).toMatchObject({ target: HERE, targetFailure: { code: 'store-login' } });
     expect(status.consecutiveFailures).toBeUndefined();
@@ -138,7 +138,7 @@ describe('an inventory', () => {
     expect(afterInventory(status, failed('i'), HERE, US)).toEqual(status);
   });
 
-  test('that may not list says nothing against the target', () => {
+  test('that may not list is no failure of the target', () => {
     const status = afterInventory({}, failed('i', 'store-forbidden'), HERE, US);
     expect(status).toMatchObject({ target: HERE, targetFailure: undefined });
   });

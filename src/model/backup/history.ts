@@ -15,14 +15,14 @@ export type BackupMade = NonNullable<BackupStatus['lastSuccess']>;
 /** Backups that the status lists. */
 const RECENT = 5;
 
-/** What of a status still holds when backups go to `target`: what it says of another bucket does not. */
+/** The status for `target`, without what was known about another bucket. */
 export function statusFor(before: BackupStatus, target: string): BackupStatus {
   if (before.target === undefined || before.target === target) return before;
   const { lastAttemptTime, lastFailure, consecutiveFailures, nextRun, dueSince, countedJobs } = before;
   return { lastAttemptTime, lastFailure, consecutiveFailures, nextRun, dueSince, countedJobs };
 }
 
-/** Those that the status does not contain yet, in the order in which they ended. It names all that are still there. */
+/** The outcomes that the status does not include yet, in the order in which they ended. */
 export function uncountedOutcomes(before: BackupStatus, outcomes: readonly Outcome[]): Outcome[] {
   return outcomes
     .filter(({ uid }) => before.countedJobs?.includes(uid) !== true)
@@ -44,8 +44,8 @@ export function acceptCommand(cluster: string, key: string, ...flags: readonly s
   ].join(' ');
 }
 
-/** Why a run has deleted no old backup although `retention` says so. */
-function heldIn({ held }: ReportedResult): BackupStatus['retentionHeld'] {
+/** Why a run has not applied `retention`. */
+function retentionHeldIn({ held }: ReportedResult): BackupStatus['retentionHeld'] {
   return held && { reason: held.reason, message: held.message, backup: held.key, lastGood: held.lastGood };
 }
 
@@ -53,7 +53,7 @@ function heldIn({ held }: ReportedResult): BackupStatus['retentionHeld'] {
 function warningsIn(report: ReportedResult): BackupStatus {
   const { unusable } = report.inventory ?? {};
   return {
-    retentionHeld: heldIn(report),
+    retentionHeld: retentionHeldIn(report),
     unusable: unusable === undefined ? undefined : { reason: 'BackupDamaged', backup: unusable },
     // A run that could not list knows nothing about a predecessor.
     ...(report.inventory && { predecessor: predecessorIn(report) }),
@@ -67,7 +67,7 @@ function predecessorIn({ inventory }: ReportedResult): BackupStatus['predecessor
 
 /**
  * The status after one more run.
- * @param target where backups go now; a run that was begun before that was changed only counts
+ * @param target the current target. A run that used an earlier one only counts as a success or failure
  */
 export function afterRun(before: BackupStatus, outcome: Outcome, target: string): BackupStatus {
   const { report, ended, job, failure } = outcome;
@@ -82,15 +82,15 @@ export function afterRun(before: BackupStatus, outcome: Outcome, target: string)
         lastSuccess: madeOf(report.backup),
         ...warningsIn(report),
       }),
-    ...(failure && { lastFailure: { time: ended.toISOString(), job, ...wordsOf(failure) } }),
+    ...(failure && { lastFailure: { time: ended.toISOString(), job, ...causeFields(failure) } }),
     consecutiveFailures: hasBackup(outcome) ? 0 : consecutiveFailures + 1,
     lastAttemptTime: ended.toISOString(),
   };
 }
 
 /**
- * The status after the target was listed, as for {@link afterRun}. A run that ended meanwhile has reported more.
- * @param origin of backups that this cluster made: its uid. Those of an earlier one of its name prove nothing about it
+ * The status after a listing, unless a backup run has reported on the target meanwhile.
+ * @param origin UID of the cluster. Backups of an earlier cluster with its name never become `lastSuccess`
  */
 export function afterInventory(
   before: BackupStatus,
@@ -101,9 +101,9 @@ export function afterInventory(
   const { report, failure } = outcome;
   const isKnown = before.target === target && before.targetFailure === undefined;
   if (isKnown || outcome.target !== target) return before;
-  // Credentials that may only write make good backups; how many there are then stays unknown.
+  // Write-only credentials still make good backups; only their count stays unknown.
   if (failure !== undefined && failure.code !== 'store-forbidden') {
-    return { ...before, target, targetFailure: wordsOf(failure) };
+    return { ...before, target, targetFailure: causeFields(failure) };
   }
   const status = {
     ...before,
@@ -162,9 +162,9 @@ export function withoutSettled(
 }
 
 /**
- * The status where the newest backup counts although another OpenBaoCluster of this name has made it: one that is applied again keeps
- * its data, and a restore brings data back.
- * @param clusterId OpenBao's own id of the cluster, which goes with the data
+ * Makes the newest backup `lastSuccess` if it has this cluster's data, although an earlier OpenBaoCluster made it. That happens when a
+ * cluster is recreated on its volumes, or restored.
+ * @param clusterId OpenBao's own ID of the cluster, which is part of the data
  */
 export function withEarlierBackup(status: BackupStatus, clusterId: string | undefined): BackupStatus {
   const [newest] = status.recent ?? [];
@@ -193,8 +193,8 @@ function found(before: BackupStatus, { report, target, ended }: Outcome): Backup
 }
 
 /**
- * Runs in a row that failed, with the cause of the last one. One that made its backup and could not delete old ones
- * counts as well, though it breaks the row of those that made none.
+ * The number of consecutive failed runs, with the last cause. A run that made its backup but could not delete old ones counts as one,
+ * although it resets `consecutiveFailures`.
  */
 export function failedRuns(status: BackupStatus): { readonly count: number; readonly cause: string } {
   const { lastFailure, lastAttemptTime, consecutiveFailures = 0 } = status;
@@ -203,7 +203,7 @@ export function failedRuns(status: BackupStatus): { readonly count: number; read
     : { count: Math.max(1, consecutiveFailures), cause: lastFailure.code };
 }
 
-/** Whether a run made a backup: one whose retention failed has done so all the same. */
+/** Whether a run made a backup, even if its retention failed. */
 export function hasBackup({ succeeded, report }: Outcome): boolean {
   return succeeded || report?.backup !== undefined;
 }
@@ -222,7 +222,7 @@ function madeOf(backup: ReportedBackup & Pick<BackupMade, 'rootKeyRead'>): Backu
   return { key, kind, time: finished, bytes, sha256, seconds, ...held, ...from, ...sealed, provenBy };
 }
 
-/** Field by field: the API server refuses a status with one more than the schema has. */
-function wordsOf({ code, message, hint }: Cause): Cause {
+/** Copies field by field: the API server refuses a status with unknown fields. */
+function causeFields({ code, message, hint }: Cause): Cause {
   return { code, message, ...(hint !== undefined && { hint }) };
 }

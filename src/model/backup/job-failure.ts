@@ -49,7 +49,7 @@ export function hasEnded({ status }: Stored<Pod>): boolean {
 const OVERDUE = 60_000;
 const NODE_LOST = 'NodeLost';
 
-/** The end of a pod whose node does not answer any more: for Kubernetes it runs until the node is removed. */
+/** The end of a pod whose node no longer responds. Kubernetes reports it as running until the node is removed. */
 export function lossOf(pod: Stored<Pod>, now: Date): JobCondition | undefined {
   const { deletionTimestamp: end } = pod.metadata;
   if (end === undefined || hasEnded(pod) || now.getTime() - Date.parse(end) <= OVERDUE) return undefined;
@@ -66,7 +66,7 @@ export interface Remains {
   readonly terminated: Terminated | undefined;
 }
 
-/** Why a run failed that could not report it: what Kubernetes knows, from what is most exact to what is least. */
+/** Why a run failed without a report: the most specific cause that Kubernetes knows. */
 export function unreportedCause(end: JobCondition, remains: Remains): Cause {
   const { reason, message = '' } = end;
   return reason === NODE_LOST ? { code: 'no-report', message } : causeOf(end, remains);
@@ -82,7 +82,7 @@ export function reportedCause(reported: Cause, pod: Stored<Pod> | undefined): Ca
 function causeOf(end: JobCondition, { pod, terminated }: Remains): Cause {
   const { reason, message = describeExit(terminated) } = pod?.status ?? {};
   const field = settingsOf(pod);
-  // Its program was killed for it, and not for its memory.
+  // Before the exit code: an evicted program is killed too.
   if (reason === 'Evicted') return evicted(message.trim(), field);
   if ([end.reason, reason].includes('DeadlineExceeded')) return overdue(pod);
   return initFailure(pod) ?? programFailure({ pod, terminated }, message);
@@ -134,10 +134,10 @@ function settingsOf(pod: Stored<Pod> | undefined): string {
 
 /** A pod may also have waited all the time, for its image or for a node. */
 function overdue(pod: Stored<Pod> | undefined): Cause {
-  const trouble = pod && startProblemOf(pod);
+  const problem = pod && startProblemOf(pod);
   return {
     code: 'no-report',
-    message: `the pod exceeded its deadline${trouble === undefined ? '' : `: ${trouble}`}`,
+    message: `the pod exceeded its deadline${problem === undefined ? '' : `: ${problem}`}`,
     hint: `If backups normally take this long, raise ${settingsOf(pod)}.timeout.`,
   };
 }

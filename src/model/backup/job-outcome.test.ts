@@ -46,13 +46,13 @@ test.each([
   ['its node', pod('Failed', undefined, { reason: 'Evicted', message: 'low on disk' }), /^low on disk$/],
   ['its program', pod('Failed', { exitCode: 1, message: 'a\nno such file\n' }), /code 1: no such file$/],
   ['a user who deleted it', undefined, /was deleted/],
-])('a pod that was ended by %s without a report has a cause in words', (_by, ended, says) => {
+])('a pod that was ended by %s without a report has a cause in words', (_by, ended, message) => {
   const outcome = outcomeOf(job(FAILED), ended === undefined ? [] : [ended], NOW);
   expect(outcome).toMatchObject({ succeeded: false, report: undefined, failure: { code: 'no-report' } });
-  expect(outcome?.failure?.message).toMatch(says);
+  expect(outcome?.failure?.message).toMatch(message);
 });
 
-test('a rehearsal that was ended for its disk space is told where to ask for more', () => {
+test('a rehearsal that was ended for its disk space names the limit to raise', () => {
   const message = 'Usage of EmptyDir volume "work" exceeds the limit "1Gi". ';
   const ended = pod('Failed', { exitCode: 137, reason: 'Error' }, { reason: 'Evicted', message });
   const labels = { ...ended.metadata.labels, 'app.kubernetes.io/component': 'rehearsal' };
@@ -64,17 +64,13 @@ test('a rehearsal that was ended for its disk space is told where to ask for mor
 });
 
 const FINISHED = '2026-01-02T03:00:07Z';
-const PROVEN = { exitCode: 0, finishedAt: FINISHED, message: JSON.stringify({ verified: { key: 'k' } }) };
+const VERIFIED = { exitCode: 0, finishedAt: FINISHED, message: JSON.stringify({ verified: { key: 'k' } }) };
 
 test.each([
-  ['still runs', {}, pod('Running', PROVEN)],
-  [
-    'went on until the time of the pod was over',
-    FAILED,
-    pod('Failed', PROVEN, { reason: 'DeadlineExceeded' }),
-  ],
-  ['ended badly when it was told to', FAILED, pod('Failed', PROVEN)],
-])('a backup is proven when its program has ended, though a sidecar %s', (_what, condition, there) => {
+  ['still runs', {}, pod('Running', VERIFIED)],
+  ['ran until the deadline of the pod', FAILED, pod('Failed', VERIFIED, { reason: 'DeadlineExceeded' })],
+  ['failed on termination', FAILED, pod('Failed', VERIFIED)],
+])('a backup has succeeded when its program has ended, though a sidecar %s', (_what, condition, there) => {
   expect(outcomeOf(job(condition), [there], NOW)).toMatchObject({
     ...{ succeeded: true, report: { verified: { key: 'k' } }, failure: undefined },
     ended: new Date(FINISHED),
@@ -104,7 +100,7 @@ test('an eviction is the cause, although the program has reported SIGTERM', () =
   });
 });
 
-test('a run that gives way has no outcome, while its Job is suspended and after it is resumed', () => {
+test('a run that yields has no outcome, while its Job is suspended and after it is resumed', () => {
   const ended = pod('Failed', INTERRUPTED);
   const deleted = { ...ended, metadata: { ...ended.metadata, deletionTimestamp: FINISHED } };
   const resumed = job({ type: 'Suspended', status: 'False' });

@@ -30,7 +30,7 @@ export interface Outcome {
   readonly failure: Cause | undefined;
 }
 
-/** Annotation of a Job with the end of its program, where the pod had to go before Kubernetes could see that the run was over. */
+/** Annotation of a Job with its program's result, for a pod that is deleted because only sidecars still run. */
 const ENDED = 'openbao.org/ended';
 
 /** The mark that keeps the outcome of a Job when its pod goes. */
@@ -39,8 +39,8 @@ export function markOfEnd(terminated: Terminated): Record<string, string> {
 }
 
 /**
- * How a Job ended, or undefined while it runs. What counts is the end of its program: a sidecar may run for ever, or end
- * badly. One whose pod is lost has failed: Kubernetes itself waits for the pod as long as it knows the node.
+ * How a Job ended, or undefined while it runs. Only its program counts: a sidecar may run forever, or fail. A Job on a lost node has
+ * failed, although Kubernetes waits for the pod as long as the node exists.
  */
 export function outcomeOf(job: Stored<Job>, pods: readonly Stored<Pod>[], now: Date): Outcome | undefined {
   const pod = podOf(job, pods);
@@ -79,7 +79,7 @@ function endOf(job: Stored<Job>, { pod, terminated }: Remains, now: Date): JobCo
       lastTransitionTime: terminated.finishedAt ?? end?.lastTransitionTime,
     };
   }
-  // Jobs and pods are watched apart: the report may still be on its way.
+  // Jobs and pods are watched separately, so the pod's report may not have arrived yet.
   return pod === undefined || hasEnded(pod) ? end : lossOf(pod, now);
 }
 
@@ -104,7 +104,7 @@ function suspendedUntil({ spec, status }: Stored<Job>): number {
   return conditions.some(({ type }) => type === 'Suspended') ? Infinity : -Infinity;
 }
 
-/** The pod of a Job, the last one if a drained node had it begin again. One of an earlier Job of this name may linger. */
+/** The latest pod of a Job. It is matched by UID, since a pod of an earlier Job with this name may linger. */
 export function podOf(job: Stored<Job>, pods: readonly Stored<Pod>[]): Stored<Pod> | undefined {
   const { uid } = job.metadata;
   return pods
@@ -113,7 +113,7 @@ export function podOf(job: Stored<Job>, pods: readonly Stored<Pod>[]): Stored<Po
     .at(-1);
 }
 
-/** Whether the program of a pod may be at work, now or later. */
+/** Whether the program of a pod may be running, now or later. */
 export function mayRun(pod: Stored<Pod>, now: Date): boolean {
   return !hasEnded(pod) && terminatedOf(pod) === undefined && lossOf(pod, now) === undefined;
 }

@@ -11,10 +11,7 @@ export function authPathOf({ authPath, appRoleSecretRef }: Login): string {
   return trimSlashes(authPath ?? (appRoleSecretRef === undefined ? 'jwt' : 'approle'));
 }
 
-/**
- * Whether a Job has to try the login of backups. In a cluster of its own the operator can read the role at `auth/jwt`, and no other
- * auth method.
- */
+/** Whether a Job has to try the login of backups. The operator itself can check only a role at `auth/jwt` of a cluster that it runs. */
 export function isLoginTried({ external, backup }: Pick<ClusterSpec, 'external' | 'backup'>): boolean {
   if (backup === undefined) return false;
   return external !== undefined || (backup.tokenSecretRef === undefined && authPathOf(backup) !== 'jwt');
@@ -28,7 +25,7 @@ export interface LoginInput {
   readonly audience: string;
 }
 
-/** All that backups have to be allowed. */
+/** The only permission that backups need. */
 export const SNAPSHOT_POLICY = 'path "sys/storage/raft/snapshot" { capabilities = ["read"] }';
 
 /** A ServiceAccount as its tokens name it. */
@@ -61,7 +58,7 @@ export function loginCommands({ names, backup, audience }: LoginInput): string[]
   }
   const { namespace, backupAccount: account } = names;
   const role = `auth/${path}/role/${backup.jwtAuthRole ?? 'backup'}`;
-  // A path does not tell the type of its method, but people name one after the other.
+  // The type of the auth method is guessed from its path.
   const binding = /jwt|oidc/i.test(path)
     ? [
         'role_type=jwt',
@@ -84,7 +81,7 @@ function bao(...args: readonly string[]): string {
 
 /** A message that ends with commands, each on a line of its own. */
 export function withCommands(message: string, commands: readonly string[]): string {
-  // The message may quote a server, whose lines must not pass for commands.
+  // The message may quote a server, whose lines must not look like commands.
   return [`${message.replace(/\s*\p{Cc}+\s*/gu, ' ')}:`, ...commands].join('\n');
 }
 

@@ -33,7 +33,7 @@ const damaged = {
   hint: 'Back up now.',
 };
 
-test('REH-3: a rehearsal tells the recovery time, the age of the data and the level that it has reached', () => {
+test('REH-3: a rehearsal reports the recovery time, the age of the data and the level that it has reached', () => {
   expect(opened).toEqual({
     ...{
       time: DONE.finished,
@@ -48,7 +48,7 @@ test('REH-3: a rehearsal tells the recovery time, the age of the data and the le
   });
 });
 
-test('one that fails keeps what the last success has shown, and says why', () => {
+test('one that fails keeps what the last success has shown, and reports why', () => {
   const failed = afterRehearsal(
     { rehearsal: opened },
     ended({ ...DONE, damaged: [newest.key] }, damaged),
@@ -86,7 +86,7 @@ const shamir: ReportedRehearsal = { ...DONE, level: 2, why: 'needs the unseal ke
 const failure = { time: NOW.toISOString(), job: 'sunday', code: 'store-login', message: 'refused' };
 
 test.each([
-  ['a copy was opened', 'True', 'Opened', findingFor(opened)],
+  ['a sandbox was unsealed', 'True', 'Opened', findingFor(opened)],
   ['none has run', 'Unknown', 'NotRehearsed', findingFor({ backupsSince: 1 })],
   ['opening takes people', 'Unknown', 'NotOpened', findingFor(afterRehearsal({}, ended(shamir), KEYS))],
   ['the last one failed', 'False', 'RehearsalFailed', findingFor({ ...opened, lastFailure: failure })],

@@ -13,7 +13,7 @@ import { missingSealKey, type SealKeys } from '../seal-keys.ts';
 /** `status.backup.rehearsal` of a cluster. */
 export type RehearsalStatus = NonNullable<BackupStatus['rehearsal']>;
 
-/** The level from which on a copy was unsealed, and had the data of the right cluster. */
+/** The lowest level at which the sandbox was unsealed and had the data of the right cluster. */
 const OPENED = 3;
 
 /** `status.backup.rehearsal` after one more rehearsal has ended. */
@@ -69,7 +69,7 @@ export interface Evidence {
   /** Why a rehearsal that should have started has not. */
   readonly stuck: string | undefined;
   readonly sealKeys: SealKeys;
-  /** Whether none is started, as `spec.paused` says. */
+  /** Whether `spec.paused` keeps rehearsals from starting. */
   readonly isPaused: boolean;
   readonly now: Date;
 }
@@ -97,8 +97,8 @@ export function restorableFinding(
     because('TooOld', seen.isPaused ? undefined : overdue(status, rehearsal, seen.now)),
   ].find((found) => found !== undefined);
   if (obstacle !== undefined) return { type, status: 'False', ...obstacle };
-  const unproven = unprovenBy(status, seen.sealKeys);
-  if (unproven !== undefined) return { type, status: 'Unknown', reason: 'NotRehearsed', message: unproven };
+  const uncovered = whyNotCovered(status, seen.sealKeys);
+  if (uncovered !== undefined) return { type, status: 'Unknown', reason: 'NotRehearsed', message: uncovered };
   return level < OPENED
     ? { type, status: 'Unknown', reason: 'NotOpened', message }
     : { type, status: 'True', reason: 'Opened', message };
@@ -121,8 +121,8 @@ export function rehearsalProblem({ timeZone }: BackupSpec, { schedule }: Rehears
   return scheduleProblem({ schedule, timeZone }, 'spec.backup.rehearsal.schedule');
 }
 
-/** Why the last rehearsal says nothing of the latest backup. */
-function unprovenBy({ rehearsal, lastSuccess }: BackupStatus, keys: SealKeys): string | undefined {
+/** Why the last rehearsal does not cover the latest backup. */
+function whyNotCovered({ rehearsal, lastSuccess }: BackupStatus, keys: SealKeys): string | undefined {
   if (rehearsal?.time === undefined) return 'no restore has been rehearsed yet';
   const [opened, needed] = [rehearsal.sealKeyId, lastSuccess?.sealKeyId];
   if (opened === undefined || needed === undefined || opened === needed) return changedKeys(rehearsal, keys);

@@ -4,7 +4,7 @@ import { lateFrom, scheduleProblem, timesOf } from './schedule.ts';
 const daily = { schedule: '0 3 * * *', timeZone: 'Europe/Berlin', suspend: false };
 const noon = new Date('2026-07-01T12:00:00Z');
 
-describe('what a CronJob would refuse is said before, with the field', () => {
+describe('what a CronJob would refuse is reported first, with the field', () => {
   test.each([
     [{ schedule: '5-3 * * * *' }, 'spec.backup.schedule: "5-3 * * * *" is not a schedule'],
     [{ schedule: '0 0 * * MON-SUN' }, 'Use SUN,MON-SAT'],
@@ -15,8 +15,8 @@ describe('what a CronJob would refuse is said before, with the field', () => {
     [{ timeZone: 'IST' }, 'spec.backup.timeZone: "IST" is not a time zone that Kubernetes knows'],
     [{ timeZone: 'pst' }, 'is not a time zone that Kubernetes knows'],
     [{ timeZone: 'US/Pacific-New' }, 'is not a time zone that Kubernetes knows'],
-  ])('%j', (wrong, says) => {
-    expect(scheduleProblem({ ...daily, ...wrong })).toContain(says);
+  ])('%j', (wrong, message) => {
+    expect(scheduleProblem({ ...daily, ...wrong })).toContain(message);
   });
 
   test.each([
@@ -50,7 +50,7 @@ describe('the times of a schedule', () => {
     expect(timesOf({ ...daily, schedule }, {}, new Date(from))).toEqual({ nextRun });
   });
 
-  test('tell since when a backup is due, until one is made', () => {
+  test('show since when a backup is due, until one is made', () => {
     const due = '2026-07-01T01:00:00.000Z';
     const made = { key: 'a', kind: 'manual', bytes: 1, time: '2026-07-01T11:00:00.000Z' };
     const { dueSince } = timesOf(daily, { nextRun: due }, noon);

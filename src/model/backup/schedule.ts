@@ -18,7 +18,7 @@ export function scheduleProblem(
   field = 'spec.backup.schedule',
 ): string | undefined {
   if (schedule === undefined) return undefined;
-  const zone = zoneTrouble(timeZone);
+  const zone = zoneProblem(timeZone);
   if (zone !== undefined) return `spec.backup.timeZone: ${zone}`;
   // Kubernetes counts Sunday as 0 and has no 7.
   if (/[a-z]{3}-sun/i.test(schedule)) {
@@ -41,7 +41,7 @@ const ONLY_JAVASCRIPT = new RegExp(
   'i',
 );
 
-function zoneTrouble(zone: string): string | undefined {
+function zoneProblem(zone: string): string | undefined {
   const example = 'Use a name from the tz database, such as Europe/Berlin';
   if (ONLY_JAVASCRIPT.test(zone)) return `"${zone}" is not a time zone that Kubernetes knows. ${example}`;
   try {
@@ -60,12 +60,12 @@ function cronOf(schedule: string, timezone: string): Cron {
   return new Cron(schedule.replaceAll('?', '*'), { timezone, mode: '5-part', sloppyRanges: true });
 }
 
-/** What was known of runs of a schedule. */
+/** The stored times of a schedule. */
 export interface Times extends Pick<BackupStatus, 'nextRun' | 'dueSince'> {
   readonly lastSuccess?: { readonly time: string } | undefined;
 }
 
-/** When the schedule begins a run next, and since when one is due that was not successful. */
+/** The next scheduled run, and since when one has been due without success. */
 export function timesOf(
   backup: Scheduled,
   before: Times,
@@ -78,7 +78,7 @@ export function timesOf(
   return { ...(nextRun !== undefined && { nextRun }), ...(dueSince !== undefined && { dueSince }) };
 }
 
-/** The library puts off a time that the clocks skip in spring, and Kubernetes makes no run that day. */
+/** Skips a time that does not exist because of daylight saving, as Kubernetes does. The library would postpone it. */
 function nextAfter(from: Date, cron: Cron): Date | null {
   const next = cron.nextRun(from);
   return next === null || cron.match(next) ? next : nextAfter(next, cron);
@@ -90,7 +90,7 @@ function dueAfter({ dueSince, nextRun, lastSuccess }: Times, now: Date): string 
   return lastSuccess !== undefined && new Date(lastSuccess.time) >= new Date(due) ? undefined : due;
 }
 
-/** From when on a backup that is due since then, and was not made, is late. */
+/** The time at which a backup that has been due since `dueSince` becomes late. */
 export function lateFrom(dueSince: string, timeout: string): Date {
   return new Date(new Date(dueSince).getTime() + parseDuration(timeout, 'spec.backup.timeout') + GRACE);
 }

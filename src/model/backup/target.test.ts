@@ -6,7 +6,7 @@ test.each([
   ['https://minio:9000/', 'https://minio:9000/'],
   ['https://me:secret@minio:9000', 'https://minio:9000'],
   ['https://minio:9000/?sv=2024&sig=secret', 'https://minio:9000/'],
-])('the place of backups at %s is shown without secrets', (endpoint, shown) => {
+])('the URL of backups at %s is shown without secrets', (endpoint, shown) => {
   const target = bucketSchema.parse({ bucket: 'backups', pathPrefix: 'prod', endpoint });
   expect(targetUrl(target)).toBe(`s3://backups/prod at ${shown}`);
 });

@@ -4,7 +4,7 @@ import { withoutSecrets } from '../../api/target.ts';
 /** Annotation of a Job: where it puts backups, or looks for them. */
 export const TARGET = 'openbao.org/target';
 
-/** A target in words, different for every place: `s3://bucket/prefix at https://…`. */
+/** A URL that identifies a target: `s3://bucket/prefix at https://…`. */
 export function targetUrl(target: BackupSpec['target']): string {
   const { provider, bucket, pathPrefix, endpoint, azure } = target;
   const path = [azure.container ?? bucket, pathPrefix].filter((step) => step !== '').join('/');

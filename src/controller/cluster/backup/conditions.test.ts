@@ -19,13 +19,13 @@ describe('backups are ready', () => {
     expect(finding).toMatchObject({ status: 'True', message: 'backups go to s3://b at https://minio' });
   });
 
-  test('is unknown while OpenBao or the target was not asked', () => {
+  test('is unknown while OpenBao or the target has not been checked', () => {
     const seen = { secrets: undefined, stuck: undefined };
     expect(readyFinding(backup, { target }, { ...seen, login: undefined }).status).toBe('Unknown');
     expect(readyFinding(backup, {}, { ...seen, login }).status).toBe('Unknown');
   });
 
-  test('names of several obstacles the one that has to go first', () => {
+  test('names of several obstacles the one to fix first', () => {
     const status = { target, targetFailure };
     const all = { secrets: 'no such Secret', login: roleMissing, stuck: undefined };
     expect(readyFinding(backup, status, all).message).toBe('no such Secret');
@@ -122,7 +122,7 @@ describe('retention', () => {
     expect(accepted).toMatchObject({ status: 'False', reason: 'NotHeld' });
   });
 
-  test('is not held otherwise, and nothing is said of it before the first backup', () => {
+  test('is not held otherwise, and has no condition before the first backup', () => {
     expect(retentionFinding({ lastSuccess }, names, undefined)).toMatchObject([{ reason: 'NotHeld' }]);
     expect(retentionFinding({}, names, undefined)).toEqual([]);
   });

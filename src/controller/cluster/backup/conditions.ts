@@ -19,27 +19,27 @@ export interface Readiness {
   readonly secrets: string | undefined;
   /** Whether a Job tries the login. Otherwise only a role can be checked, and not a token. */
   readonly isLoginTried?: boolean;
-  /** What OpenBao says of the login; undefined while it was not asked. */
+  /** The result of the last check of the login; undefined before the first one. */
   readonly login: Finding | undefined;
   /** What keeps a backup, or the Job that lists the target, from starting. */
   readonly stuck: string | undefined;
-  /** What may keep backups from a store that cannot be reached. */
+  /** A likely cause if the store is unreachable. */
   readonly storageHint?: string | undefined;
-  /** What does so for certain. */
+  /** Why the network policies are certain to block the store. */
   readonly storageBlocked?: string | undefined;
 }
 
-/** Whether a backup could be made now. Of several obstacles it names the one that has to go first. */
+/** Whether a backup could be made now. Of several obstacles it names the one to fix first. */
 export function readyFinding(backup: BackupSpec, status: BackupStatus, seen: Readiness): Finding {
   const type = 'BackupReady';
-  // What is known of the login may be about an earlier role.
+  // The stored result may be about an earlier role.
   const checksLogin = seen.isLoginTried === true || backup.jwtAuthRole !== undefined;
   const login = checksLogin ? seen.login : undefined;
   const obstacle = [
     obstacleOf('SecretNotUsable', seen.secrets),
     login?.status === 'False' ? login : undefined,
     obstacleOf('NetworkClosed', seen.storageBlocked),
-    obstacleOf('TargetNotUsable', targetTrouble(status, seen.storageHint)),
+    obstacleOf('TargetNotUsable', targetProblem(status, seen.storageHint)),
     obstacleOf('PodStuck', seen.stuck),
     obstacleOf('ScheduleNotValid', scheduleProblem(backup)),
   ].find((found) => found !== undefined);
@@ -60,7 +60,7 @@ function obstacleOf(
   return message === undefined ? undefined : { reason, message };
 }
 
-function targetTrouble({ targetFailure }: BackupStatus, storageHint: string | undefined): string | undefined {
+function targetProblem({ targetFailure }: BackupStatus, storageHint: string | undefined): string | undefined {
   if (targetFailure === undefined) return undefined;
   const what = targetFailure.code === 'no-report' ? 'cannot list the backup target' : 'spec.backup.target';
   return `${what}: ${sentence(withStorageHint(targetFailure, storageHint))}`;
@@ -107,7 +107,7 @@ function failureMessage(status: BackupStatus, storageHint: string | undefined): 
   return `${lastFailure.job}: ${sentence(withStorageHint(lastFailure, storageHint))}`;
 }
 
-/** Milliseconds for which a backup counts as recent when no schedule says when the next one is due. */
+/** Milliseconds for which a backup counts as recent if there is no schedule. */
 const MAX_UNSCHEDULED_AGE = 7 * 24 * 3_600_000;
 
 function tooOldMessage(
@@ -135,7 +135,7 @@ function lateMessage(
 
 /**
  * Whether old backups are kept until the latest one is accepted.
- * @param accepted key of the backup that was
+ * @param accepted key of the accepted backup
  */
 export function retentionFinding(
   { retentionHeld, lastSuccess }: BackupStatus,
@@ -146,8 +146,8 @@ export function retentionFinding(
   if (retentionHeld === undefined || retentionHeld.backup === accepted) {
     const message =
       retentionHeld === undefined
-        ? 'old backups are deleted as spec.backup.retention says'
-        : `${retentionHeld.backup} was accepted: the next backup deletes old ones as spec.backup.retention says`;
+        ? 'old backups are deleted according to spec.backup.retention'
+        : `${retentionHeld.backup} was accepted: the next backup deletes old ones according to spec.backup.retention`;
     return lastSuccess === undefined ? [] : [{ type, status: 'False', reason: 'NotHeld', message }];
   }
   const { reason, message, backup, lastGood } = retentionHeld;
@@ -192,8 +192,8 @@ export function predecessorFinding(
 }
 
 /**
- * For a cluster without `spec.backup`, of which the status may still tell something from before.
- * @param known its conditions
+ * The conditions of a cluster without `spec.backup` that used to have backups.
+ * @param known its stored conditions
  */
 export function unwantedFindings(known: readonly Pick<Condition, 'type'>[] = []): Finding[] {
   const message = 'no backups are made: spec.backup is not set';
@@ -208,7 +208,7 @@ export function unwantedFindings(known: readonly Pick<Condition, 'type'>[] = [])
   }));
 }
 
-/** The executor cannot know that it was the network of its own cluster that let it reach nothing. */
+/** Adds a hint about the cluster's network policies, which the executor cannot know about. */
 export function withStorageHint(cause: Cause, storageHint: string | undefined): Cause {
   return cause.code === 'store-unreachable' && storageHint !== undefined
     ? { ...cause, hint: storageHint }

@@ -301,20 +301,17 @@ describe('a rehearsal', () => {
     expect(bao.condition('BackupRestorable')).toMatch(/^True Opened.*Not tried: audit devices$/);
   });
 
-  test.each([true, false])(
-    'whose pod was ended to give way has not failed (suspended: %s)',
-    async (suspend) => {
-      const bao = await Fixture.start();
-      const name = bao.begin('rehearsal');
-      const job = bao.kube.get(Job, name);
-      endJob(bao.kube, name, { failure: { code: 'interrupted', exitCode: 143, message: 'SIGTERM' } });
-      bao.kube.put(Job, merge(job, { spec: { suspend } }) as never);
-      const metadata = { deletionTimestamp: job?.status?.startTime };
-      bao.kube.put(Pod, merge(bao.kube.get(Pod, `${name}-pod`), { metadata }) as never);
-      await bao.after(0);
-      expect(bao.condition('BackupRestorable')).toMatch(/^Unknown NotRehearsed/);
-    },
-  );
+  test.each([true, false])('whose pod was ended to yield has not failed (suspended: %s)', async (suspend) => {
+    const bao = await Fixture.start();
+    const name = bao.begin('rehearsal');
+    const job = bao.kube.get(Job, name);
+    endJob(bao.kube, name, { failure: { code: 'interrupted', exitCode: 143, message: 'SIGTERM' } });
+    bao.kube.put(Job, merge(job, { spec: { suspend } }) as never);
+    const metadata = { deletionTimestamp: job?.status?.startTime };
+    bao.kube.put(Pod, merge(bao.kube.get(Pod, `${name}-pod`), { metadata }) as never);
+    await bao.after(0);
+    expect(bao.condition('BackupRestorable')).toMatch(/^Unknown NotRehearsed/);
+  });
 });
 
 test('a quota that refuses the pod of a backup is quoted, and backups are not ready', async () => {

@@ -47,10 +47,10 @@ test.each([
   expect(await healthWith({ key: keyOf(id), sealKeyId: digestOf(Buffer.from(sealKey)) })).toBe(reason);
 });
 
-/** A cluster that serves, and whose bucket was listed; `told` takes its events. */
-async function withBackups(told: string[] = []): Promise<MemoryKube> {
+/** A cluster that serves, and whose bucket was listed; `notes` receives its events. */
+async function withBackups(notes: string[] = []): Promise<MemoryKube> {
   const kube = new MemoryKube();
-  const events = { record: (_object: unknown, { note }: { readonly note: string }) => told.push(note) };
+  const events = { record: (_object: unknown, { note }: { readonly note: string }) => notes.push(note) };
   Object.assign(kube.operator, { events });
   kube.putSealKey('bao');
   kube.putCluster('bao', SMALLEST.spec, { initialized: true });
@@ -69,7 +69,7 @@ const MADE = {
   ...{ started: '2026-12-18T09:30:00Z', finished: '2026-12-18T09:30:05Z' },
 };
 
-test('a new target is listed, and the status tells what it holds', async () => {
+test('a new target is listed, and the status shows its backups', async () => {
   const kube = await withBackups();
   expect(kube.get(Job, 'bao-inventory')).toBeDefined();
   endJob(kube, 'bao-inventory', { inventory: { count: 2, bytes: 7 }, recent: [MADE] });
@@ -88,21 +88,21 @@ function putRun(kube: MemoryKube, name: string): void {
   kube.put(Job, { metadata, spec: { template: {} }, status: { startTime: '2026-12-18T09:00:00Z' } });
 }
 
-test('a run counts once, and its end is told in one event', async () => {
-  const told: string[] = [];
-  const kube = await withBackups(told);
+test('a run counts once, and its end is recorded in one event', async () => {
+  const notes: string[] = [];
+  const kube = await withBackups(notes);
   putRun(kube, 'one');
   endJob(kube, 'one', { backup: MADE, inventory: { count: 1, bytes: 1_000 }, recent: [MADE] });
   putRun(kube, 'two');
   endJob(kube, 'two', { failure: { code: 'store-login', exitCode: 21, message: 'refused' } });
   for (let times = 0; times < 3; times += 1) await kube.reconcile('bao');
   expect(statusOf(kube)).toMatchObject({ lastSuccess: { key: MADE.key }, consecutiveFailures: 1 });
-  expect(told.sort()).toEqual([`one: created verified backup ${MADE.key}`, 'two: refused (store-login)']);
+  expect(notes.sort()).toEqual([`one: created verified backup ${MADE.key}`, 'two: refused (store-login)']);
 });
 
-test('RET-3: a run that deleted no old backup is told, and the next pods know what a person has accepted', async () => {
-  const told: string[] = [];
-  const kube = await withBackups(told);
+test('RET-3: a run that deleted no old backup is reported, and the next pods know what a person has accepted', async () => {
+  const notes: string[] = [];
+  const kube = await withBackups(notes);
   putRun(kube, 'wiped');
   const held = { reason: 'OtherCluster', message: 'is from another cluster', key: MADE.key };
   endJob(kube, 'wiped', { backup: MADE, held });
@@ -110,7 +110,7 @@ test('RET-3: a run that deleted no old backup is told, and the next pods know wh
   const cluster = kube.get(OpenBaoClusters, 'bao');
   const condition = cluster?.status?.conditions?.find(({ type }) => type === 'RetentionHeld');
   expect(condition).toMatchObject({ status: 'True', reason: 'OtherCluster' });
-  expect(told).toContain('wiped: retention is held: is from another cluster');
+  expect(notes).toContain('wiped: retention is held: is from another cluster');
   const annotations = { 'openbao.org/accepted-backup': MADE.key };
   kube.put(OpenBaoClusters, { ...cluster, metadata: { ...cluster?.metadata, annotations } } as never);
   await kube.reconcile('bao');
@@ -122,7 +122,7 @@ test('RET-3: a run that deleted no old backup is told, and the next pods know wh
 test.each([
   ['Kubernetes has not created its pod. See kubectl describe job slow', undefined],
   ['ImagePullBackOff: no such image', { reason: 'ImagePullBackOff', message: 'no such image' }],
-])('a run that cannot start is told: %s', async (why, waiting) => {
+])('a run that cannot start is reported: %s', async (why, waiting) => {
   const kube = await withBackups();
   putRun(kube, 'slow');
   const labels = { 'batch.kubernetes.io/controller-uid': kube.get(Job, 'slow')?.metadata.uid ?? '' };

@@ -7,10 +7,10 @@ import type { Cause } from '../../../model/backup/job-failure.ts';
 import type { Outcome } from '../../../model/backup/job-outcome.ts';
 import { BACKUP_LOGIN } from '../../openbao/backup-role.ts';
 
-/** Codes of failures at the server, before anything is asked of the store. */
+/** Codes of failures at the server. */
 const AT_SERVER = /^(server-.*|login-refused|no-leader|yielded)$/;
 
-/** Whether a run of `check` failed at the server, so that its report says nothing bad of the store. */
+/** Whether a run of `check` failed at the server, not at the store. */
 export function failedAtServer({ failure, report }: Outcome): boolean {
   if (failure === undefined) return false;
   if (report?.failedAt !== undefined) return report.failedAt === 'server';
@@ -19,7 +19,7 @@ export function failedAtServer({ failure, report }: Outcome): boolean {
   return AT_SERVER.test(failure.code) || (failure.code === 'config' && storage !== 'raft');
 }
 
-/** What a run says about the login of backups; undefined where it did not get so far. */
+/** What a run shows about the login of backups; undefined if it did not get that far. */
 export function loginFinding(ctx: ReadContext, backup: BackupSpec, outcome: Outcome): Finding | undefined {
   const { failure, report, succeeded } = outcome;
   if (failure !== undefined && failedAtServer(outcome)) return refusal(ctx, backup, failure);

@@ -20,10 +20,10 @@ const OPENED = {
   },
 };
 
-/** A cluster that serves, with rehearsals; `told` takes its events. */
-async function withRehearsals(rehearsal: object, told: string[] = []): Promise<MemoryKube> {
+/** A cluster that serves, with rehearsals; `notes` receives its events. */
+async function withRehearsals(rehearsal: object, notes: string[] = []): Promise<MemoryKube> {
   const kube = new MemoryKube();
-  const events = { record: (_object: unknown, { note }: { readonly note: string }) => told.push(note) };
+  const events = { record: (_object: unknown, { note }: { readonly note: string }) => notes.push(note) };
   Object.assign(kube.operator, { events });
   kube.putSealKey('bao');
   kube.putCluster('bao', merge(SMALLEST.spec, { backup: { rehearsal } }), { initialized: true });
@@ -61,8 +61,8 @@ const rehearsals = (kube: MemoryKube): string[] =>
   kube.all().filter((name) => name.startsWith('Job team/bao-rehearsal'));
 
 test('REH-3: a rehearsal turns the condition green, and counts once', async () => {
-  const told: string[] = [];
-  const kube = await withRehearsals({}, told);
+  const notes: string[] = [];
+  const kube = await withRehearsals({}, notes);
   expect(restorable(kube)).toMatchObject({ status: 'Unknown', reason: 'NotRehearsed' });
   await backUp(kube, 'one');
   putJob(kube, 'by-hand', 'rehearsal');
@@ -71,7 +71,7 @@ test('REH-3: a rehearsal turns the condition green, and counts once', async () =
   const description = `${MADE.key} was restored into a throwaway OpenBao in 9.0 s, and a known secret was read`;
   expect(restorable(kube)).toMatchObject({ status: 'True', reason: 'Opened', message: description });
   expect(statusOf(kube)).toMatchObject({ level: 4, recoverySeconds: 9, dataAgeSeconds: 900 });
-  expect(told.filter((note) => note.startsWith('by-hand'))).toEqual([`by-hand: ${description}`]);
+  expect(notes.filter((note) => note.startsWith('by-hand'))).toEqual([`by-hand: ${description}`]);
 });
 
 test('REH-1: every second backup starts a rehearsal, which is the only one', async () => {
@@ -104,7 +104,7 @@ test('a paused cluster starts no rehearsal', async () => {
   expect(rehearsals(kube)).toEqual([]);
 });
 
-test('REH-5: a rehearsal gives way to a backup that has no room beside it, and continues afterwards', async () => {
+test('REH-5: a rehearsal yields to a backup that has no room beside it, and continues afterwards', async () => {
   const kube = await withRehearsals({});
   putJob(kube, 'rehearsal', 'rehearsal');
   putJob(kube, 'backup', 'backup');
@@ -115,10 +115,10 @@ test('REH-5: a rehearsal gives way to a backup that has no room beside it, and c
   expect(kube.get(Job, 'rehearsal')?.spec?.suspend).toBe(false);
 });
 
-test('a rehearsal that has no room is told, unless it only waits for another', async () => {
+test('a rehearsal that has no room is reported, unless it only waits for another', async () => {
   const kube = await withRehearsals({});
   putJob(kube, 'second', 'rehearsal');
-  // No event tells that Kubernetes creates no pod.
+  // No watched object changes when Kubernetes creates no pod.
   expect(await kube.reconcile('bao')).toBeLessThanOrEqual(15_000);
   expect(restorable(kube)).toMatchObject({ status: 'False', reason: 'PodStuck' });
   putJob(kube, 'first', 'rehearsal');
@@ -139,7 +139,7 @@ test('REH-4: a cluster whose seal key is lost is not green any more', async () =
   expect(restorable(kube)).toMatchObject({ status: 'False', reason: 'SealKeyMissing' });
 });
 
-test('without spec.backup.rehearsal the condition says so, if it was ever there', async () => {
+test('without spec.backup.rehearsal the condition is NotWanted, if it existed', async () => {
   const kube = await withRehearsals({});
   const { status } = kube.get(OpenBaoClusters, 'bao') ?? {};
   for (const spec of [SMALLEST.spec, {}]) {

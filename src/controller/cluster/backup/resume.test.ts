@@ -21,41 +21,41 @@ async function aKubeThatWaits(): Promise<MemoryKube> {
   expect(kube.get(StatefulSet, 'bao')).toBeDefined();
   const labels = labelsOf('bao', 'backup');
   for (const [name, annotations] of [
-    ['held', { [SUSPENDED_BY_OPERATOR]: 'true' }],
-    ['suspended-by-somebody', {}],
+    ['ours', { [SUSPENDED_BY_OPERATOR]: 'true' }],
+    ['suspended-by-user', {}],
   ] as const) {
     kube.put(Job, { metadata: { name, labels, annotations }, spec: { suspend: true, template: {} } });
   }
-  expect(whoWaits(kube)).toEqual({ new: true, held: true, other: true });
+  expect(whoWaits(kube)).toEqual({ new: true, ours: true, other: true });
   return kube;
 }
 
 function whoWaits(kube: MemoryKube) {
-  const isHeld = (name: string) => kube.get(Job, name)?.spec?.suspend;
+  const isSuspended = (name: string) => kube.get(Job, name)?.spec?.suspend;
   return {
     new: kube.get(CronJob, 'bao-backup')?.spec.jobTemplate.spec?.suspend,
-    held: isHeld('held'),
-    other: isHeld('suspended-by-somebody'),
+    ours: isSuspended('ours'),
+    other: isSuspended('suspended-by-user'),
   };
 }
 
-test('backups that are held back begin when the operator ends, and nobody else’s', async () => {
+test('backups that the operator has suspended resume at its shutdown, and no others', async () => {
   const kube = await aKubeThatWaits();
   await resumeAll(kube.operator, HERE);
-  expect(whoWaits(kube)).toEqual({ new: false, held: false, other: true });
+  expect(whoWaits(kube)).toEqual({ new: false, ours: false, other: true });
 });
 
 test('whether backups wait is up to the next operator once that leads', async () => {
   const kube = await aKubeThatWaits();
   await resumeAll(kube.operator, AbortSignal.abort());
-  expect(whoWaits(kube)).toMatchObject({ new: true, held: true });
+  expect(whoWaits(kube)).toMatchObject({ new: true, ours: true });
 });
 
 test('nothing is written for a cluster that has no data yet', async () => {
   const kube = await aKubeThatWaits();
   await kube.operator.client.applyStatus(OpenBaoClusters, REF, { initialized: false });
   await resumeAll(kube.operator, HERE);
-  expect(whoWaits(kube)).toMatchObject({ new: true, held: true });
+  expect(whoWaits(kube)).toMatchObject({ new: true, ours: true });
 });
 
 test('no backup of data that a restore is to replace is made while the operator is away', async () => {
@@ -63,12 +63,12 @@ test('no backup of data that a restore is to replace is made while the operator 
   const restore = { apiVersion: API_VERSION, kind: 'OpenBaoRestore', spec: { cluster: 'bao' } } as const;
   kube.put(OpenBaoRestores, { ...restore, metadata: { name: 'undo', namespace: 'team', uid: 'r' } } as never);
   await resumeAll(kube.operator, HERE);
-  expect(whoWaits(kube)).toMatchObject({ new: true, held: true });
+  expect(whoWaits(kube)).toMatchObject({ new: true, ours: true });
 });
 
-test('after a kill the next operator lets them begin as soon as the members are through', async () => {
+test('after a kill the next operator resumes them as soon as the members are ready', async () => {
   const kube = await aKubeThatWaits();
   for (const ordinal of [0, 1, 2]) kube.putMember('bao', `bao-${ordinal}`, { ready: true });
   await kube.reconcile('bao');
-  expect(whoWaits(kube)).toEqual({ new: false, held: false, other: true });
+  expect(whoWaits(kube)).toEqual({ new: false, ours: false, other: true });
 });

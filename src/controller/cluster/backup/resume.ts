@@ -11,7 +11,7 @@ import { isSuspendedByOperator } from './steps.ts';
 /** Resumes what the operator has suspended. */
 const RESUME = { metadata: { annotations: { [SUSPENDED_BY_OPERATOR]: null } }, spec: { suspend: false } };
 
-/** Has a CronJob make runs that begin at once, if the operator has had it make suspended ones. All else about it stays as it is. */
+/** Stops the backup CronJob from creating suspended Jobs, if the operator had set that. Nothing else about it changes. */
 export async function resumeCronJob({ operator, names, signal }: ClusterContext): Promise<void> {
   const ref = { namespace: names.namespace, name: names.backup };
   const cron = await operator.client.get(CronJob, ref, signal);
@@ -28,16 +28,15 @@ export async function resumeJob(ctx: ClusterContext, job: Stored<Job>): Promise<
   operator.jobs.learn(await operator.client.patch(Job, job.metadata, { ...RESUME, spec }, signal));
 }
 
-/** Milliseconds that this may take when the operator ends. Kubernetes gives it 30 s for everything. */
+/** Milliseconds that this may take at shutdown. Kubernetes allows 30 s for everything. */
 const TIME_LIMIT = 10_000;
-/** Clusters that are released at the same time. */
+/** Clusters that are resumed at the same time. */
 const WORKERS = 10;
 
 /**
- * Resumes all backups that the operator has suspended, before it ends: they would wait for the next operator. Those of a cluster
- * stay suspended while a restore is not over, since a backup of what it replaces would pass for the newest one, and before there is
- * any data.
- * @param lease aborted when another operator leads: whether backups wait is then up to that one
+ * Resumes the suspended backups at shutdown, so that they do not wait for the next operator. They stay suspended in a cluster without data,
+ * or with a pending restore: a backup of the data that it replaces would become the latest one.
+ * @param lease aborted when another operator leads, which then decides
  */
 export async function resumeAll(operator: Operator, lease: AbortSignal): Promise<void> {
   const signal = AbortSignal.any([lease, AbortSignal.timeout(TIME_LIMIT)]);

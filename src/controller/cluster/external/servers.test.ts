@@ -50,7 +50,7 @@ test('only the objects of backups are made, and nothing is written to the server
   });
 });
 
-test('the status has what the servers say, and is written only when that changes', async () => {
+test('the status has the state of the servers, and is written only when that changes', async () => {
   const kube = external();
   await kube.reconcile('backups');
   await kube.reconcile('backups');
@@ -62,11 +62,11 @@ test('the status has what the servers say, and is written only when that changes
   await kube.reconcile('backups');
 });
 
-/** Lets servers answer to one path in another way than OpenBao with Raft storage does. */
-const answering =
-  (path: string, answer: () => CannedResponse) =>
+/** Overrides the servers' response for one path. */
+const responding =
+  (path: string, response: () => CannedResponse) =>
   (kube: MemoryKube): void => {
-    kube.openbao.intercept = (request) => (request.path === path ? answer() : undefined);
+    kube.openbao.intercept = (request) => (request.path === path ? response() : undefined);
   };
 
 test.each([
@@ -74,9 +74,9 @@ test.each([
   [{ version: '2.0.1', enterprise: false }, /^hashicorp\/vault:2\.0\.1$/],
   [{ version: '2.0.1' }, /openbao:2\.0\.1$/],
   [{ version: '2.6.2+hsm' }, /openbao:2\.6\.2$/],
-])('backups of servers that say %j are rehearsed with %s', async (description, image) => {
+])('backups of servers that report %j are rehearsed with %s', async (description, image) => {
   const kube = external({ backup: { ...SPEC.backup, rehearsal: {} } });
-  answering('sys/health', () => ({ body: { initialized: true, ...description } }))(kube);
+  responding('sys/health', () => ({ body: { initialized: true, ...description } }))(kube);
   await kube.reconcile('backups');
   await kube.reconcile('backups');
   const pod = kube.get(CronJob, 'backups-rehearsal')?.spec.jobTemplate.spec?.template.spec;
@@ -86,7 +86,7 @@ test.each([
 test('the image of Vault comes from the registry of the chart', async () => {
   const kube = external({ backup: { ...SPEC.backup, rehearsal: {} } });
   Object.assign(kube.operator.settings, { vaultImage: 'localhost/hashicorp/vault' });
-  answering('sys/health', () => ({ body: { initialized: true, version: '1.14.8' } }))(kube);
+  responding('sys/health', () => ({ body: { initialized: true, version: '1.14.8' } }))(kube);
   await kube.reconcile('backups');
   await kube.reconcile('backups');
   const pod = kube.get(CronJob, 'backups-rehearsal')?.spec.jobTemplate.spec?.template.spec;
@@ -134,10 +134,10 @@ describe.each<[string, (kube: MemoryKube) => void, string, string]>([
     'NoSnapshots',
     'uses pebbledb storage, and only Raft storage has snapshots',
   ],
-  ['a wrong CA', answering('sys/health', untrusted), 'CertificateNotTrusted', 'spec.external.caSecretRef'],
+  ['a wrong CA', responding('sys/health', untrusted), 'CertificateNotTrusted', 'spec.external.caSecretRef'],
   [
     'another service',
-    answering('sys/health', () => ({ status: 404, body: '<p>inner words</p>' })),
+    responding('sys/health', () => ({ status: 404, body: '<p>inner words</p>' })),
     'NotOpenBao',
     'its response is not from OpenBao',
   ],

@@ -6,14 +6,14 @@ import { readStates } from '../../../openbao/leader.ts';
 import type { ServerState } from '../../../openbao/state.ts';
 import type { ReadContext } from '../../model/context.ts';
 
-/** Milliseconds for each question. Other clusters wait for their turn meanwhile. */
+/** Timeout of each request in milliseconds. Other clusters wait meanwhile. */
 const TIMEOUT = 5_000;
-/** Rounds of questions until one of them meets the leader: behind a load balancer each may lead to another server. */
+/** Attempts to reach the leader: behind a load balancer each request may go to another server. */
 const ROUNDS = 10;
-/** Milliseconds after which no further round starts. A slow standby would otherwise hold a worker for minutes. */
+/** Milliseconds after which no further round starts. A slow standby would otherwise block a worker for minutes. */
 const ROUNDS_DEADLINE = 2_000;
 
-/** Asks servers that others run what they are, for which no login is needed. */
+/** Reads the state of external servers, which needs no login. */
 export async function readServerStates({ openbao, signal }: ReadContext): Promise<readonly ServerState[]> {
   const access = { ...(await openbao.access()), timeout: TIMEOUT };
   let states: readonly ServerState[] = [];
@@ -26,13 +26,13 @@ export async function readServerStates({ openbao, signal }: ReadContext): Promis
   return states;
 }
 
-/** What the status has of servers. What is not known now is left out, except for what they run. */
+/** The fields of the status that describe external servers. */
 export type ServerFacts = Pick<
   ClusterStatus,
   'product' | 'version' | 'members' | 'leader' | 'sealed' | 'initialized' | 'clusterId'
 >;
 
-/** What the answers of servers say about their cluster. */
+/** Summarizes the states of servers. Product, version and cluster ID are kept from `before` if they are unknown now. */
 export function factsIn(states: readonly ServerState[], before: ClusterStatus = {}): ServerFacts {
   const known = states.filter(({ role }) => role !== 'unknown');
   const open = known.filter(isOpen);
@@ -50,8 +50,8 @@ function isOpen({ role }: ServerState): boolean {
 }
 
 /**
- * Whether servers can be backed up, with what to do where they cannot.
- * @param reachedByBackups whether backups have reached them, whatever the operator itself does
+ * The condition `Ready` for external servers, with the fix if they cannot be backed up.
+ * @param reachedByBackups whether backup pods have reached them, even if the operator has not
  */
 export function serversFinding(states: readonly ServerState[], reachedByBackups: boolean): Finding {
   const type = 'Ready';
@@ -91,7 +91,7 @@ interface Diagnosis {
 
 const ADDRESSES = 'spec.external.addresses';
 
-/** Why there is no leader among the servers, by what can be corrected first. */
+/** Why no server is the leader. Of several causes it names the one to fix first. */
 function diagnose(states: readonly ServerState[]): Diagnosis {
   const roles = new Set(states.map(({ role }) => role));
   if (roles.has('standby')) return { reason: 'NoLeader', fix: whereTheLeaderIs(states) };

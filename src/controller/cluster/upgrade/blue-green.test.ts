@@ -87,7 +87,7 @@ describe('new members', () => {
     expect(upgraded(kube)).toMatchObject({ status: 'True' });
   });
 
-  test('serve only with volumes that are marked for what they hold, wherever a reconcile is cut off', async () => {
+  test('serve only with volumes that are marked as initialized, wherever a reconcile is interrupted', async () => {
     const scenes = await afterEachWrite(takingOver, (kube) => ({
       serve: turnOf(kube, 'bao-green') > turnOf(kube, 'bao'),
       marked: NEW.filter(
@@ -99,7 +99,7 @@ describe('new members', () => {
     expect(scenes.filter(({ serve, marked }) => serve && marked < 3)).toEqual([]);
   });
 
-  test('keep the old volumes until their members have left the Raft cluster, wherever a reconcile is cut off', async () => {
+  test('keep the old volumes until their members have left the Raft cluster, wherever a reconcile is interrupted', async () => {
     const serving = async (): Promise<MemoryKube> => {
       const kube = await takingOver();
       await kube.reconcile('bao');
@@ -114,7 +114,7 @@ describe('new members', () => {
   });
 
   test.each<[string, object, (kube: MemoryKube) => void, object]>([
-    ['are told to', { autoPromote: false }, () => undefined, { reason: 'AwaitingPromotion' }],
+    ['are promoted', { autoPromote: false }, () => undefined, { reason: 'AwaitingPromotion' }],
     [
       'have all the data',
       {},
@@ -133,11 +133,11 @@ describe('new members', () => {
       (kube) => kube.putMember('bao', 'bao-green-0', { ready: false }),
       { reason: 'RolledBack', message: expect.stringContaining('2 of 3 new members are ready') },
     ],
-  ])('get no votes before they %s', async (_what, blueGreen, change, told) => {
+  ])('get no votes before they %s', async (_what, blueGreen, change, reported) => {
     const kube = await upgrading(blueGreen);
     change(kube);
     await kube.reconcile('bao');
-    expect(upgraded(kube)).toMatchObject({ status: 'False', ...told });
+    expect(upgraded(kube)).toMatchObject({ status: 'False', ...reported });
     expect(kube.openbao.peers.filter(({ voter }) => voter).map(({ node_id: id }) => id)).toEqual(OLD);
   });
 });

@@ -17,16 +17,16 @@ import { phase, type Phase } from './phases.ts';
 import type { SecondSet } from './second-set.ts';
 
 /**
- * Takes the members of the outgoing set out of the Raft cluster, then deletes their volumes. A member that came back with old data
- * would be refused. Their pods go when none of them is a peer any more.
- * @returns what the set is to be now, and the phase of the upgrade
+ * Removes the outgoing members from the Raft cluster, then deletes their volumes: a member that came back with old data would be refused.
+ * Their pods are deleted once none is a peer.
+ * @returns the set as it is to be applied, and the phase of the upgrade
  */
 export async function removeOutgoingSet(
   ctx: ClusterContext,
   outgoing: SecondSet,
 ): Promise<{ readonly set: SecondSet; readonly phase: Phase }> {
   const { names, now } = outgoing;
-  // Volumes go only after their members have left the Raft cluster: without any there is nothing left to ask.
+  // Volumes are deleted only after their members have left the Raft cluster, so no volumes means no peers.
   const isOut = now.replicas === 0 && volumesOf(ctx.operator, names).length === 0;
   const step = isOut ? undefined : await removeMembers(ctx, names);
   return {
@@ -35,7 +35,7 @@ export async function removeOutgoingSet(
   };
 }
 
-/** @returns what has to come first */
+/** @returns what the removal waits for */
 async function removeMembers(ctx: ClusterContext, others: ClusterNames): Promise<string | undefined> {
   const [from, to] = [memberNames(others.members), memberNames(ctx.names.members)];
   const stay = memberNames(ctx.names.members, ctx.sets.active?.spec?.replicas);
@@ -51,8 +51,8 @@ async function removeMembers(ctx: ClusterContext, others: ClusterNames): Promise
 }
 
 /**
- * Takes incoming members one step on until they lead. As long as none of them has a vote, all checks have to hold; from then on
- * they take over in any case, since a cluster with twice its members is no place to stay.
+ * Advances the incoming members by one step, until one of them leads. All checks must pass before the first one gets a vote. After that
+ * they take over in any case: a cluster must not stay at twice its size.
  * @param backup the Job that reads a snapshot now
  */
 export async function advanceIncomingSet(
@@ -68,7 +68,7 @@ export async function advanceIncomingSet(
     return obstacle ?? phase('takingOver', await promoteIncomingSet(ctx, incoming));
   } catch (error) {
     ctx.signal.throwIfAborted();
-    // They may have begun to take over, and are not given up then.
+    // They may have begun to take over, so they are not abandoned.
     return phase('joining', asFailure(error).message);
   }
 }
@@ -79,7 +79,7 @@ interface Readiness {
   readonly peers: readonly Peer[];
 }
 
-/** Replaces new members that failed, runs the hook, and says why the new members may not take over yet. */
+/** Replaces new members that failed, runs the hook, and returns why the new members may not take over yet. */
 async function prepareTakeover(
   ctx: ClusterContext,
   incoming: SecondSet,
@@ -93,10 +93,10 @@ async function prepareTakeover(
       (await replaceFailedMember(ctx, members)) ??
       late(ctx, members, `${ready} of ${replicas} new members are ready`)
     );
-  // One that was taken out of the Raft cluster is ready still, and never joins again.
+  // A member that was removed from the Raft cluster is still ready, but never joins again.
   const joined = peers.filter(({ leader }) => !leader).length;
   if (joined < replicas) return late(ctx, members, `${joined} of ${replicas} new members have joined`);
-  // They get there, and are not given up for being behind for a moment.
+  // They will catch up, so lagging does not count against the deadline.
   const [behind] = (await ctx.openbao.findLagging(peers.map(({ node_id: id }) => id))).values();
   if (behind !== undefined) return phase('joining', lagOf(behind));
   return (
@@ -107,7 +107,7 @@ async function prepareTakeover(
   );
 }
 
-/** What is done about new members before they are given up. None of them has a vote yet. */
+/** Replaces a new member that failed. None of them has a vote yet. */
 async function replaceFailedMember(
   ctx: ClusterContext,
   members: readonly Member[],
@@ -122,7 +122,7 @@ async function replaceFailedMember(
   return phase('joining', kept ?? `restarting ${old.pod} with the current spec`);
 }
 
-/** Members that are not ready in time are given up. */
+/** Abandons members that are not ready in time. */
 function late({ operator, spec, sets }: ClusterContext, members: readonly Member[], state: string): Phase {
   const broken = members.find(({ problem }) => problem !== undefined);
   const message = broken === undefined ? state : `${state}; ${broken.pod}: ${broken.problem ?? ''}`;

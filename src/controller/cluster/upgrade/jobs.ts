@@ -18,7 +18,7 @@ import { hasSameDigest, withDigest } from '../../model/job-digest.ts';
 import { endSidecars, replaceJob } from '../write-jobs.ts';
 import { snapshotJob, snapshotRun, type Occasion } from './snapshot.ts';
 
-/** Begins a snapshot, in place of one that is of no use. */
+/** Starts the pre-upgrade backup, replacing an unusable one. */
 export async function takeSnapshot(
   ctx: ClusterContext,
   backup: BackupSpec,
@@ -29,14 +29,14 @@ export async function takeSnapshot(
 
 type Hook = NonNullable<UpgradeSpec['blueGreen']['verification']['prePromotionHook']>;
 
-/** How far the user's own check is. */
+/** The state of the pre-promotion hook. */
 export type Verdict =
-  { readonly state: 'under way' | 'passed' } | { readonly state: 'failed'; readonly why: string };
+  { readonly state: 'running' | 'passed' } | { readonly state: 'failed'; readonly why: string };
 
 /**
- * Runs the user's check on new members, once for each set of them.
+ * Runs the pre-promotion hook, once for each set of new members.
  * @param names of the new members
- * @param occasion differs from that of members that had these names before
+ * @param occasion distinguishes the set from earlier ones with the same names
  */
 export async function runPrePromotionHook(
   ctx: ClusterContext,
@@ -47,11 +47,11 @@ export async function runPrePromotionHook(
   const [run] = runsOf(ctx, 'verification');
   if (run === undefined || !hasSameDigest(run.job, job)) {
     await replaceJob(ctx, job, run?.job);
-    return { state: 'under way' };
+    return { state: 'running' };
   }
   await endSidecars(ctx, [run]);
   const { outcome } = run;
-  if (outcome === undefined) return { state: 'under way' };
+  if (outcome === undefined) return { state: 'running' };
   if (outcome.succeeded) return { state: 'passed' };
   return { state: 'failed', why: outcome.failure === undefined ? 'it failed' : sentence(outcome.failure) };
 }

@@ -13,7 +13,7 @@ const status: UpgradeStatus = {
   started: '2026-12-18T11:00:00Z',
 };
 
-const tell = (members: UpgradeFacts['members'], more: Partial<UpgradeFacts> = {}) =>
+const progressOf = (members: UpgradeFacts['members'], more: Partial<UpgradeFacts> = {}) =>
   describeUpgrade({
     wanted: WANTED,
     members,
@@ -28,17 +28,17 @@ const tell = (members: UpgradeFacts['members'], more: Partial<UpgradeFacts> = {}
     ...more,
   });
 
-test('it is complete when all members are ready with the new version, and stays told', () => {
+test('it is complete when all members are ready with the new version, and stays in the status', () => {
   const all = [0, 1, 2].map((ordinal) => renewed(ordinal));
-  const { findings, status: after } = tell(all, { snapshot: 'a.snap' });
+  const { findings, status: after } = progressOf(all, { snapshot: 'a.snap' });
   expect(findings).toMatchObject([{ type: 'Upgraded', status: 'True', reason: 'UpToDate' }]);
   expect(after).toEqual({ ...status, phase: 'Complete', snapshot: 'a.snap', finished: now.toISOString() });
-  expect(tell(all, { before: { upgrade: after } }).status).toBe(after);
+  expect(progressOf(all, { before: { upgrade: after } }).status).toBe(after);
 });
 
 test('members that are restarted for something else are no upgrade', () => {
   const members = [0, 1, 2].map((ordinal) => member(ordinal, { version: '2.4.1', ready: ordinal > 0 }));
-  const { findings, status: none } = tell(members, { before: { version: '2.4.1' } });
+  const { findings, status: none } = progressOf(members, { before: { version: '2.4.1' } });
   expect(findings).toMatchObject([{ type: 'Upgraded', status: 'True' }]);
   expect(none).toBeUndefined();
 });
@@ -51,47 +51,49 @@ describe('a new member that does not get ready', () => {
   ];
 
   test('is waited for', () => {
-    expect(tell(members(minutesAgo(1))).findings).toMatchObject([{ status: 'False', reason: 'Replacing' }]);
+    expect(progressOf(members(minutesAgo(1))).findings).toMatchObject([
+      { status: 'False', reason: 'Replacing' },
+    ]);
   });
 
   test.each([
     'ImagePullBackOff: no such tag',
     'RunContainerError: exec: "bao": executable file not found in $PATH',
-  ])('is told at once when Kubernetes knows why, with the way back: %s', (problem) => {
-    const { findings } = tell(members(minutesAgo(1), problem));
+  ])('is reported at once when Kubernetes knows why, with the rollback: %s', (problem) => {
+    const { findings } = progressOf(members(minutesAgo(1), problem));
     expect(findings).toMatchObject([{ reason: 'MemberStuck' }]);
     expect(findings[0]?.message).toContain(`bao-1 is not becoming ready: ${problem}`);
     expect(findings[0]?.message).toMatch(/set spec.version back to 2\.4\.0/);
   });
 
-  test('waits for people after some minutes', () => {
-    expect(tell(members(minutesAgo(6))).findings).toMatchObject([
+  test('stalls after some minutes', () => {
+    expect(progressOf(members(minutesAgo(6))).findings).toMatchObject([
       { type: 'Upgraded', reason: 'MemberStuck' },
       { type: 'Stalled', status: 'True', reason: 'MemberStuck' },
     ]);
   });
 });
 
-test('one that was taken back leaves nothing to tell', () => {
+test('one that was reverted leaves no status', () => {
   const all = [0, 1, 2].map((ordinal) => member(ordinal, { current: true, active: ordinal === 0 }));
-  expect(tell(all, { wanted: 'openbao/openbao:2.4.0' }).status).toBeUndefined();
+  expect(progressOf(all, { wanted: 'openbao/openbao:2.4.0' }).status).toBeUndefined();
 });
 
-test('another target is another upgrade, and the snapshot of before still counts', () => {
+test('another target is another upgrade, and the earlier snapshot still counts', () => {
   const members = [member(0, { active: true }), renewed(1), member(2)];
   const before = { upgrade: { ...status, snapshot: 'a.snap' } };
-  const { status: after } = tell(members, { wanted: 'openbao/openbao:2.4.2', before });
+  const { status: after } = progressOf(members, { wanted: 'openbao/openbao:2.4.2', before });
   expect(after).toMatchObject({ from: '2.4.0', to: '2.4.2', snapshot: 'a.snap', started: now.toISOString() });
 });
 
-test('new members that are given up are told, with the spec that it is about', () => {
+test('new members that are abandoned are reported, with the generation of the spec', () => {
   const members = [0, 1, 2].map((ordinal) => member(ordinal, { current: true }));
-  const { findings, status: after } = tell(members, { phase: phase('givenUp', 'no node fits') });
+  const { findings, status: after } = progressOf(members, { phase: phase('givenUp', 'no node fits') });
   expect(findings).toMatchObject([{ reason: 'RolledBack' }, { type: 'Stalled', status: 'True' }]);
   expect(after).toMatchObject({ phase: 'RolledBack', failure: { generation: 7 } });
   const again = phase('rolledBack', after?.failure?.message ?? '');
-  expect(tell(members, { phase: again, before: { upgrade: after } }).status).toBe(after);
+  expect(progressOf(members, { phase: again, before: { upgrade: after } }).status).toBe(after);
   // The next try begins without it.
-  const next = tell(members, { phase: phase('joining', 'no node fits'), before: { upgrade: after } });
+  const next = progressOf(members, { phase: phase('joining', 'no node fits'), before: { upgrade: after } });
   expect(next.status).not.toHaveProperty('failure');
 });

@@ -9,7 +9,7 @@ import type { Wait } from '../choose-member.ts';
 /** `status.upgrade` of a cluster. */
 export type UpgradeStatus = NonNullable<ClusterStatus['upgrade']>;
 
-/** Condition that says whether all members run the image that the spec asks for. */
+/** The condition for whether all members run the desired image. */
 export const UPGRADED = 'Upgraded';
 
 /**
@@ -31,7 +31,7 @@ interface Row {
   readonly does: Action;
   /**
    * What leads to the next phase: a correction of the spec, without which the cluster is `Stalled`; a change in Kubernetes, which is
-   * watched; or one in OpenBao, which is asked again soon.
+   * watched; or one in OpenBao, which is polled.
    */
   readonly until: 'spec' | 'Kubernetes' | 'OpenBao';
   /** Whether its event is a warning. Every phase that ends only with a change of the spec has one. */
@@ -41,10 +41,7 @@ interface Row {
 
 const as = (message: string): string => message;
 
-/**
- * Every phase in which an upgrade can wait, in the order in which it comes to them. When none of them holds any more, rolling
- * upgrades replace one member after the other until all run the new version.
- */
+/** The phases in which an upgrade can wait, in order. When none applies, a rolling upgrade replaces one member after the other. */
 const PHASES = {
   // Either strategy: what the spec asks for is not possible.
   sealNeedsPlugin: {
@@ -135,7 +132,7 @@ const PHASES = {
     ...{ reason: 'Replacing', phase: 'Members', does: 'stay', until: 'OpenBao' },
     description: () => 'waiting until the other set of members is removed',
   },
-  // Blue/green, after new members were given up. They are not tried again before the spec changes, or that would never end.
+  // Blue/green, after new members were abandoned. Only a change of the spec starts another attempt.
   givenUp: {
     ...{ reason: 'RolledBack', phase: 'RolledBack', does: 'replace', until: 'spec' },
     description: (why: string) =>
@@ -154,7 +151,7 @@ function failed(why: string): string {
 
 type Name = keyof typeof PHASES;
 
-/** A phase in which an upgrade is. */
+/** The current phase of an upgrade. */
 export interface Phase extends Omit<Row, 'description'> {
   readonly name: Name;
   readonly message: string;
@@ -203,7 +200,7 @@ export interface UpgradeFacts {
 /** The description of an upgrade: conditions, and `status.upgrade`. */
 export interface UpgradeProgress {
   readonly findings: readonly Finding[];
-  /** Undefined when there never was one, or it was taken back. */
+  /** Undefined if there never was one, or it was reverted. */
   readonly status: UpgradeStatus | undefined;
 }
 
@@ -312,7 +309,7 @@ function begun(
   return { ...(from !== undefined && { from }), to, started: now.toISOString() };
 }
 
-/** One that led back to where it began is none. */
+/** An upgrade that was reverted is dropped. */
 function finished(status: UpgradeStatus, now: Date): UpgradeStatus | undefined {
   const { from, to, phase: last, snapshot, started } = status;
   if (from === to) return undefined;

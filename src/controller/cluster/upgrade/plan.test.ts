@@ -33,11 +33,11 @@ test('an upgrade begins at once where no snapshot is wanted', () => {
 });
 
 describe('UPG-1: where a snapshot is wanted, no member is replaced', () => {
-  test('before it is made and proven', () => {
+  test('before it is made and verified', () => {
     const reason = 'Snapshot';
     expect(judge({ snapshot: { state: 'due' } })).toMatchObject({ reason, does: 'snapshot' });
-    expect(judge({ snapshot: { state: 'under way' } })).toMatchObject({ reason, does: 'pause' });
-    expect(judge({ snapshot: { state: 'proven' } })).toBeUndefined();
+    expect(judge({ snapshot: { state: 'running' } })).toMatchObject({ reason, does: 'pause' });
+    expect(judge({ snapshot: { state: 'verified' } })).toBeUndefined();
   });
 
   test('while it fails, and it is tried again when it is time', () => {
@@ -75,11 +75,11 @@ describe('a cluster that is not well', () => {
   });
 });
 
-describe('an upgrade that does not get on', () => {
+describe('an upgrade that makes no progress', () => {
   const members = [leader, broken, member(2)];
   const halfDone = { given: NEW ?? '', members, snapshot: { state: 'due' } } as const;
 
-  test('can be taken back at once while the old version leads', () => {
+  test('can be reverted at once while the old version leads', () => {
     expect(judge({ ...halfDone, wanted: OLD ?? '' })).toBeUndefined();
   });
 
@@ -94,7 +94,7 @@ describe('an upgrade that does not get on', () => {
     expect(judge({ ...halfDone, wanted: `mirror/${NEW ?? ''}` })).toBeUndefined();
   });
 
-  test('can be taken back, or continue, where the only member is down', () => {
+  test('can be reverted, or continue, where the only member is down', () => {
     const alone = { ...halfDone, members: [broken], replicas: 1 };
     expect(judge({ ...alone, wanted: OLD ?? '' })).toBeUndefined();
     expect(judge({ ...alone, wanted: NEWEST ?? '' })).toMatchObject({ reason: 'NoLeader' });
@@ -109,7 +109,7 @@ test('data that a newer version has written are not given to an older one', () =
   expect(found?.message).toContain('restore the pre-upgrade backup');
 });
 
-describe('new members that would not hear the old ones', () => {
+describe('new members whose heartbeats are incompatible with the old ones', () => {
   const { since, until } = HEARTBEATS_DIFFER;
   const { major, minor, patch } = semver.parse(until) ?? { major: 0, minor: 0, patch: 0 };
   const [before, last] = [`${major}.${minor - 1}.0`, `${major}.${minor}.${patch - 1}`];

@@ -24,9 +24,9 @@ import { findSnapshot, snapshotKey, type Snapshot } from './snapshot.ts';
 export interface UpgradePlan {
   /** Image that the spec asks for. */
   readonly wanted: string;
-  /** Image that pods get which are made now. */
+  /** Image that new pods get. */
   readonly image: string;
-  /** Why that is not the one that is wanted. */
+  /** Why that is not the desired one. */
   readonly obstacle: Phase | undefined;
   /** Whether a new set of members is to take over. */
   readonly bringsNewSet: boolean;
@@ -35,15 +35,14 @@ export interface UpgradePlan {
   /** The Job that reads a snapshot now. */
   readonly backup: string | undefined;
   readonly runs: readonly Run[];
-  /** Key of the snapshot from before. */
+  /** Key of the pre-upgrade backup. */
   readonly snapshot: string | undefined;
 }
 
 /**
- * Decides which image the members are to have now, by what runs and nothing else: an operator that starts again continues where the
- * last one was.
- * @param isSetUp without data there is nothing to be careful with
- * @throws {Failure} `config` where no image would do
+ * Decides which image the members get now. It depends only on what runs, so a restarted operator continues an upgrade.
+ * @param isSetUp false while there is no data to protect
+ * @throws {Failure} `config` if no image would work
  */
 export function planUpgrade(ctx: ReadContext, members: readonly Member[], isSetUp: boolean): UpgradePlan {
   const { operator, spec } = ctx;
@@ -67,8 +66,8 @@ export function planUpgrade(ctx: ReadContext, members: readonly Member[], isSetU
 }
 
 /**
- * The image that members get which are made now.
- * @throws {Failure} `config` where there are only volumes, and a newer version has written them
+ * The image that new pods get.
+ * @throws {Failure} `config` if only volumes exist, and a newer version has written them
  */
 function imageNow({ operator, names, sets }: ReadContext, wanted: string): string | undefined {
   if (sets.active !== undefined) return imageIn(sets.active);
@@ -89,8 +88,8 @@ type PlanInput = Pick<Situation, 'wanted' | 'given' | 'members' | 'backup'> & {
 };
 
 /**
- * Why members stay with the image that they have: with the one that is wanted they could not unseal.
- * @throws {Failure} `config` where that one would not help either, as in a new cluster
+ * Why members keep their image: they could not unseal with the desired one.
+ * @throws {Failure} `config` if they could not with the current one either, as in a new cluster
  */
 function sealObstacle({ spec }: ReadContext, { wanted, given, members }: PlanInput): Phase | undefined {
   const message = whySealFails(spec, wanted, members);
@@ -100,11 +99,11 @@ function sealObstacle({ spec }: ReadContext, { wanted, given, members }: PlanInp
 }
 
 /**
- * Whether a new set of members is due. In a cluster that is down for long there is nothing to follow, so its members are replaced
- * in place. An election, in which no member is ready for a moment, is not that.
+ * Whether a new set of members is due. If the cluster has been down for long there is no leader to join, so its members are replaced in
+ * place. A brief election does not count.
  */
 function needsNewSet({ cluster, spec, sets }: ReadContext, { wanted, given, members }: PlanInput): boolean {
-  // A member that restarts decides nothing about new ones that were given up, or that wait.
+  // A restarting member must not change the decision about new members that were abandoned or are waiting.
   const isDecided =
     cluster.status?.upgrade?.failure?.generation === cluster.metadata.generation ||
     (sets.other !== undefined && isComing(sets.other, wanted));
@@ -124,23 +123,23 @@ function obstacleToJoin(ctx: ReadContext, input: PlanInput): Phase | undefined {
       occupied(ctx) ??
       findObstacle(ctx, input)
     );
-  // They are there, so nothing was in the way. But they may be those of before, which have just stepped down.
+  // A second set exists, so nothing was in the way. But it may be the old one, which has just stepped down.
   return isComing(sets.other, input.wanted) ? downgrade({ ...input, lastVersion }) : phase('otherSet');
 }
 
-/** Whether these are the new members. Those that go would come back with the data of peers that were taken out. */
+/** Whether a set is the incoming one. An outgoing one would come back with the data of removed peers. */
 function isComing(set: Stored<StatefulSet>, wanted: string): boolean {
   return set.spec?.replicas !== 0 && isSameRelease(imageIn(set), wanted);
 }
 
-/** The operator itself gives members their votes, and takes them: it has to get in. */
+/** The operator promotes and demotes members itself, so it needs its login. */
 function lockedOut({ cluster }: ReadContext): Phase | undefined {
   const access = cluster.status?.conditions?.find(({ type }) => type === OPERATOR_ACCESS);
   if (access?.status !== 'False') return undefined;
   return { ...phase('noAccess', access.message), reason: access.reason as Phase['reason'] };
 }
 
-/** New members would begin with the data of another cluster, and it would be deleted when they go. */
+/** New members would start with another cluster's data, and later delete it. */
 function occupied(ctx: ReadContext): Phase | undefined {
   const volume = foreignVolume(ctx.operator, nextSetNames(ctx));
   return volume === undefined ? undefined : phase('foreignVolume', volume);
@@ -163,7 +162,7 @@ function findObstacle(ctx: ReadContext, { runs, ...input }: PlanInput): Phase | 
 export interface Situation {
   /** Image that the spec asks for. */
   readonly wanted: string;
-  /** Image that a pod gets which is made now. */
+  /** Image that new pods get. */
   readonly given: string;
   readonly members: readonly Member[];
   readonly replicas: number;
@@ -177,11 +176,11 @@ export interface Situation {
   readonly backup: string | undefined;
 }
 
-/** Why the image that pods get has to stay for now; undefined when it may be the one that is wanted. */
+/** Why new pods cannot get the desired image yet. */
 export function obstacleTo(situation: Situation): Phase | undefined {
   const { wanted, given, members } = situation;
   const leader = members.find(({ active }) => active);
-  // It was let in already, or still leads: then no newer version has ever written the data.
+  // The image is already in use, or still leads: no newer version has written the data.
   if ([given, leader?.image].some((image) => isSameRelease(image, wanted))) return undefined;
   const refused = downgrade(situation);
   if (refused !== undefined) return refused;
@@ -210,7 +209,7 @@ export function missingHeartbeats(change: Change): Phase | undefined {
   return phase('noHeartbeats', version ?? '', next ?? '', HEARTBEATS_DIFFER.until);
 }
 
-/** No snapshot can be made then, and a cluster that is down must not stay so for want of one. */
+/** Without a leader no snapshot can be made, but that must not keep a cluster down. */
 function leaderless(situation: Situation): Phase | undefined {
   const { wanted, members, lastVersion, snapshot, hasSnapshot } = situation;
   const isDown = members.every(({ ready }) => !ready);
@@ -219,7 +218,7 @@ function leaderless(situation: Situation): Phase | undefined {
 }
 
 function unwell({ given, members, replicas }: Situation): Phase | undefined {
-  // An upgrade that is stuck may be replaced by another, and the member it has left behind with it.
+  // A stuck upgrade may be superseded by another, which also replaces its broken member.
   const isHalfDone = members.some(({ image }) => !isSameRelease(image, given));
   const well = members.filter(({ ready, leaving }) => ready && !leaving).length;
   if (well >= replicas || isHalfDone) return undefined;
@@ -229,7 +228,7 @@ function unwell({ given, members, replicas }: Situation): Phase | undefined {
 }
 
 function withoutSnapshot(snapshot: Snapshot | undefined, backup: string | undefined): Phase | undefined {
-  if (snapshot === undefined || snapshot.state === 'proven') return undefined;
+  if (snapshot === undefined || snapshot.state === 'verified') return undefined;
   const isDue = snapshot.state === 'due' || (snapshot.state === 'failed' && snapshot.isRetryDue);
   if (isDue && backup !== undefined) return phase('otherBackup', backup);
   if (snapshot.state === 'failed')

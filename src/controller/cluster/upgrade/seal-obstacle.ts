@@ -44,7 +44,7 @@ function whyNotFound({ configuration }: ClusterSpec, { file }: Plugin): string |
   );
 }
 
-/** Whether the tags of an image count something else than OpenBao's versions, by what the OpenBao in it says. */
+/** Whether the tags of an image differ from the version that its OpenBao reports. */
 function hasOtherVersion({ image, version }: Member): boolean {
   const [tagged, actual] = [minorOf(versionOf(image)), minorOf(version)];
   return tagged !== undefined && actual !== undefined && tagged !== actual;

@@ -12,7 +12,7 @@ export interface SecondSet {
   readonly isIncoming: boolean;
 }
 
-/** The names of the set that comes next. */
+/** The names of the next set. */
 export function nextSetNames({ cluster, names }: ReadContext): ClusterNames {
   return namesOf(
     cluster,
@@ -20,7 +20,7 @@ export function nextSetNames({ cluster, names }: ReadContext): ClusterNames {
   );
 }
 
-/** The second set of members, while there is to be one, or anything is left of it. */
+/** The second set of members, if one is needed or remains. */
 export function planSecondSet(
   ctx: ReadContext,
   { bringsNewSet, wanted }: { readonly bringsNewSet: boolean; readonly wanted: string },
@@ -29,8 +29,8 @@ export function planSecondSet(
 }
 
 /**
- * The set that comes: as many members as there are to be, without a vote. It keeps its size until it serves: its members may
- * be the majority already, and only those that serve are taken out of the Raft cluster before they go.
+ * The incoming set. It keeps its size until it is active: its members may already form the quorum, and only those of the active set are
+ * removed from the Raft cluster before they are deleted.
  */
 function incomingSet(ctx: ReadContext, image: string): SecondSet {
   const { names, spec, sets } = ctx;

@@ -12,13 +12,13 @@ import type { ReadContext } from '../../model/context.ts';
 import { hasSameDigest, withDigest } from '../../model/job-digest.ts';
 import { executorInput } from '../backup/objects.ts';
 
-/** How far the pre-upgrade backup is, without which no upgrade begins. */
+/** The state of the pre-upgrade backup. */
 export type Snapshot =
-  | { readonly state: 'due' | 'under way' | 'proven' }
+  | { readonly state: 'due' | 'running' | 'verified' }
   /** `isRetryDue`: whether it is time for another try. */
   | { readonly state: 'failed'; readonly why: string; readonly isRetryDue: boolean };
 
-/** Milliseconds for which a snapshot is new enough to begin with: an operator may have to start in between. */
+/** Milliseconds for which a snapshot is recent enough to start the upgrade. It allows for a restart of the operator. */
 const FRESH = 3 * 60_000;
 /** Milliseconds after which one that failed is tried again; doubled with each failure, up to {@link LONGEST_RETRY_INTERVAL}. */
 const RETRY_INTERVAL = 15_000;
@@ -26,30 +26,30 @@ const LONGEST_RETRY_INTERVAL = 5 * 60_000;
 
 /** What a snapshot is made for. */
 export interface Occasion {
-  /** Image that members have before the upgrade. Where it leads to may still change. */
+  /** Image of the members before the upgrade. The target image may still change. */
   readonly given: string;
-  /** The backup Jobs that there are. */
+  /** The existing backup runs. */
   readonly runs: readonly Run[];
 }
 
-/** How far the snapshot is. One that was made before another upgrade, or long ago, does not count. */
+/** The state of the pre-upgrade backup. One that is old, or was made for another upgrade, does not count. */
 export function findSnapshot(ctx: ReadContext, backup: BackupSpec, { given, runs }: Occasion): Snapshot {
   const run = snapshotRun(ctx, runs);
   if (run === undefined || !hasSameDigest(run.job, snapshotJob(ctx, backup, given))) return { state: 'due' };
   const { outcome } = run;
-  if (outcome === undefined) return { state: 'under way' };
+  if (outcome === undefined) return { state: 'running' };
   const age = ctx.operator.now().getTime() - outcome.ended.getTime();
-  if (hasBackup(outcome)) return { state: age < FRESH ? 'proven' : 'due' };
+  if (hasBackup(outcome)) return { state: age < FRESH ? 'verified' : 'due' };
   const why = outcome.failure === undefined ? 'the reason is not known' : sentence(outcome.failure);
-  return { state: 'failed', why, isRetryDue: isCounted(ctx, outcome) && age >= pauseAfter(ctx) };
+  return { state: 'failed', why, isRetryDue: isCounted(ctx, outcome) && age >= retryDelay(ctx) };
 }
 
-/** Whether the status knows of a run: the next one takes its place. */
+/** Whether the stored status includes a run, so that its Job may be replaced. */
 function isCounted({ cluster }: ReadContext, { uid }: Outcome): boolean {
   return cluster.status?.backup?.countedJobs?.includes(uid) === true;
 }
 
-function pauseAfter({ cluster }: ReadContext): number {
+function retryDelay({ cluster }: ReadContext): number {
   const failures = cluster.status?.backup?.consecutiveFailures ?? 1;
   return Math.min(RETRY_INTERVAL * 2 ** (failures - 1), LONGEST_RETRY_INTERVAL);
 }
@@ -59,7 +59,7 @@ export function snapshotKey(ctx: ReadContext, runs: readonly Run[]): string | un
   return snapshotRun(ctx, runs)?.outcome?.report?.backup?.key;
 }
 
-/** The run that made the last one, or makes one now. */
+/** The current or last pre-upgrade run. */
 export function snapshotRun({ names }: ReadContext, runs: readonly Run[]): Run | undefined {
   return runs.find(({ job }) => job.metadata.name === names.preUpgrade);
 }
