@@ -16,7 +16,7 @@ export function stalenessOf({ cluster, operator, now }: ClusterState): Staleness
   if (operator.state === 'down') return 'OperatorDown';
   if (operator.state === 'absent') return 'OperatorAbsent';
   const { observedGeneration = -1, backup } = cluster.status ?? {};
-  if (observedGeneration < (cluster.metadata.generation ?? 0)) return 'GenerationNotObserved';
+  if (observedGeneration < cluster.metadata.generation) return 'GenerationNotObserved';
   // The only sign of a stopped operator for users who may not see its Deployment.
   const isOverdue = now.getTime() - Date.parse(backup?.nextRun ?? '') > UPDATE_TIMEOUT;
   return isOverdue && operator.state === 'unknown' ? 'NotUpdated' : undefined;
