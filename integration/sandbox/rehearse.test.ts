@@ -99,6 +99,12 @@ test('REH-8: a seal that needs a network opens the sandbox, and a lost key is di
   const opened = await rehearse(harness, seal, '--secret=secret/canary');
   expect(opened).toMatchObject({ exitCode: 0, rehearsal: { level: 4 } });
   expect(await rehearse(harness, undefined, '--secret=secret/canary')).toMatchObject({
+    exitCode: 2,
+    failure: { message: expect.stringContaining('--seal-file is missing') },
+  });
+  const inJob = join(folder().address, 'job.yaml');
+  await writeFile(inJob, 'job-name: bao-rehearsal-1\n');
+  expect(await rehearse(harness, undefined, '--secret=secret/canary', `--config=${inJob}`)).toMatchObject({
     exitCode: 0,
     rehearsal: { level: 2, why: expect.stringMatching(/transit seal.*secret\/canary was not looked for/) },
   });

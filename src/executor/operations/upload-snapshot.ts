@@ -56,14 +56,3 @@ function withLeftoverHint({ code, message, hint = '' }: Failure, left: Failure):
   const after = `Parts of the upload may be left in the store (${left.message}); a later run or a lifecycle rule removes them.`;
   return new Failure(code, message, { hint: `${hint} ${after}`.trim(), cause: left });
 }
-
-export { verifyStream };
-
-/** Reads an object to its end and verifies it. */
-export async function verifyObject(
-  store: ObjectStore,
-  key: string,
-  options: { readonly progress?: (bytes: number) => void; readonly signal: AbortSignal },
-): Promise<VerifiedArchive> {
-  return verifyStream((await store.read(key, options.signal)).chunks, options.progress);
-}
