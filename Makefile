@@ -37,9 +37,9 @@ conformance: $(PACKAGES) ## Runs all tests, and holds every promise to them; CHA
 	$(WITH_OPENBAO) scripts/requirements.ts e2e
 	$(WITH_OPENBAO) scripts/conformance.ts --chart '$(CHART)' --version '$(VERSION)'
 
-.PHONY: answers
-answers: $(PACKAGES) ## Records for unit tests what an OpenBao answers: OPENBAO_IMAGE=openbao/openbao:2.6.2
-	node scripts/record-answers.ts --source '$(SOURCE)'
+.PHONY: responses
+responses: $(PACKAGES) ## Records the responses of an OpenBao for unit tests: OPENBAO_IMAGE=openbao/openbao:2.6.2
+	node scripts/record-responses.ts --source '$(SOURCE)'
 
 .PHONY: demo quickstart bench bench-scale
 demo: $(PACKAGES) ## In Kubernetes: installs a cluster, backs it up, loses it, and brings it back

@@ -84,10 +84,10 @@ async function withCluster(
 
 test('a standby gives the snapshot, and the leader is not blocked', () =>
   withCluster(async (_members, open) => {
-    const { source, chunks, held, requireRecent } = await open();
+    const { source, chunks, leaderBlockedMs, requireRecent } = await open();
     expect(source.role).toBe('standby');
     expect((await Array.fromAsync(chunks, String)).join('')).toBe('a snapshot');
-    expect(held()).toBe(0);
+    expect(leaderBlockedMs()).toBe(0);
     expect(() => requireRecent({ index: 100 })).not.toThrow();
     expect(() => requireRecent({ index: 99 })).toThrow(
       'ends at Raft index 99, but the leader already had 100',
@@ -97,10 +97,10 @@ test('a standby gives the snapshot, and the leader is not blocked', () =>
 test('the leader gives it where a standby points to it', () =>
   withCluster(async ({ standby }, open) => {
     standby.snapshot = { status: 307, headers: { location: leaderAddress } };
-    const { source, chunks, held } = await open();
+    const { source, chunks, leaderBlockedMs } = await open();
     expect(source.role).toBe('leader');
     expect((await Array.fromAsync(chunks, String)).join('')).toBe('a snapshot');
-    expect(held()).toBeGreaterThan(0);
+    expect(leaderBlockedMs()).toBeGreaterThan(0);
   }));
 
 test('the leader gives it where the seal is of Shamir, whose key standbys may not know since a rekey', () =>

@@ -23,7 +23,7 @@ export interface SnapshotStream {
   /** Aborted with the same failure at the moment it happens: for an upload that is waiting for its store. */
   readonly broken: AbortSignal;
   /** Milliseconds for which it has blocked a leader change: none for a standby. */
-  readonly held: () => number;
+  readonly leaderBlockedMs: () => number;
 }
 
 /** What matters when a standby gives the snapshot. */
@@ -64,7 +64,7 @@ export async function readSnapshot(
     watchdog.begins(connection);
     return {
       broken: watchdog.broken,
-      held: () => (standby ? 0 : watchdog.duration),
+      leaderBlockedMs: () => (standby ? 0 : watchdog.duration),
       chunks: chunksOf(response.body, { server: server.address, watchdog, connection, stop }),
     };
   } catch (error) {

@@ -166,14 +166,14 @@ describe.each(recordings())('the OpenBao in memory, with responses of %s', (_ver
     const { memory, openbao } = recorded();
     const ask = (send: Send) => send('GET', 'sys/storage/raft/configuration');
     const response = (await openbao.withSession(ask)) as { data: { config: { servers: object[] } } };
-    const { body } = recording.answers.active?.['GET sys/storage/raft/configuration'] ?? {};
+    const { body } = recording.responses.active?.['GET sys/storage/raft/configuration'] ?? {};
     const there = (body as typeof response).data.config;
     expect(Object.keys(there)).toEqual(expect.arrayContaining(Object.keys(response.data.config)));
     expect(Object.keys(there.servers[0] ?? {})).toEqual(
       expect.arrayContaining(Object.keys(response.data.config.servers[0] ?? {})),
     );
     const promote = (send: Send) => send('POST', 'sys/storage/raft/promote', { server_id: 'bao-1' });
-    const refused = recording.answers.active?.['POST sys/storage/raft/promote']?.body;
+    const refused = recording.responses.active?.['POST sys/storage/raft/promote']?.body;
     await expect(openbao.withSession(promote)).rejects.toThrow('server is not a non-voter');
     expect(JSON.stringify(refused)).toContain('server is not a non-voter');
     memory.peers = memory.peers.map((peer) => ({ ...peer, voter: peer.leader }));

@@ -100,9 +100,9 @@ export class MemoryOpenBao {
 
   /** Standbys forward to the active server what they do not handle themselves. */
   #recorded(situation: string, method: string, path: string): CannedResponse {
-    const { answers } = this.#recording;
+    const { responses } = this.#recording;
     const request = `${method} ${withoutIds(path)}`;
-    const found = answers[situation]?.[request] ?? (situation === 'standby' && answers.active?.[request]);
+    const found = responses[situation]?.[request] ?? (situation === 'standby' && responses.active?.[request]);
     return found || { status: 404, body: { errors: [] } };
   }
 

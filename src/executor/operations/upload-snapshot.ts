@@ -42,7 +42,7 @@ export async function uploadSnapshot(input: SnapshotUpload): Promise<UploadedSna
     return {
       archive,
       stored: await upload.commit(),
-      leaderBlockedMs: snapshot.held(),
+      leaderBlockedMs: snapshot.leaderBlockedMs(),
       source: snapshot.source,
     };
   } catch (error) {

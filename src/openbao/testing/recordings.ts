@@ -5,18 +5,18 @@ import { ReplayServer, type CannedResponse } from './replay-server.ts';
 /** Responses of one server in one state, or to one kind of bad request, by method and path. */
 export type Responses = Readonly<Record<string, CannedResponse>>;
 
-/** The responses of one version of OpenBao; `make answers` records it. */
+/** The responses of one version of OpenBao; `make responses` records it. */
 export interface Recording {
   /** What the servers call their version. */
   readonly version: string;
   /** Where they are from, unless that version was released. */
   readonly source?: string;
   /** By situation, such as `standby`. */
-  readonly answers: Readonly<Record<string, Responses>>;
+  readonly responses: Readonly<Record<string, Responses>>;
 }
 
 /** Where the recordings are, each in a file with the name of its version. */
-export const RECORDINGS = join(import.meta.dirname, 'answers');
+export const RECORDINGS = join(import.meta.dirname, 'responses');
 
 /** All recordings, each behind its version, as `test.each` takes them. */
 export function recordings(): [version: string, recording: Recording][] {
@@ -38,9 +38,9 @@ export function withoutIds(text: string): string {
  * A server that responds as a recorded one did.
  * @param situations later ones take precedence: `active`, `unknown role` is an active server that gets a login for an unknown role
  */
-export function replay({ answers, version }: Recording, ...situations: string[]): Promise<ReplayServer> {
+export function replay({ responses, version }: Recording, ...situations: string[]): Promise<ReplayServer> {
   const known: Responses = Object.fromEntries(
-    situations.flatMap((situation) => Object.entries(answers[situation] ?? {})),
+    situations.flatMap((situation) => Object.entries(responses[situation] ?? {})),
   );
   return ReplayServer.start((method, path) => {
     const request = `${method} ${withoutIds(path)}`;

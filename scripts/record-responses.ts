@@ -1,5 +1,5 @@
 /**
- * Records the responses of an OpenBao version: `make answers OPENBAO_IMAGE=openbao/openbao:2.6.2`. Unit tests replay them to the parsers in
+ * Records the responses of an OpenBao version: `make responses OPENBAO_IMAGE=openbao/openbao:2.6.2`. Unit tests replay them to the parsers in
  * `src`, to cover versions that they do not run.
  */
 import { mkdir, writeFile } from 'node:fs/promises';
@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { format, resolveConfig } from 'prettier';
 import { RECORDINGS, type Recording } from '../src/openbao/testing/recordings.ts';
-import { recordSituations } from './answers/situations.ts';
-import { stable } from './answers/stable.ts';
+import { recordSituations } from './responses/situations.ts';
+import { stable } from './responses/stable.ts';
 import { ensureImages } from './images.ts';
 import { script } from './script.ts';
 
@@ -18,7 +18,7 @@ async function main(): Promise<void> {
   const begun = new Date();
   const responses = stable(await recordSituations(), begun);
   const { version } = responses.active?.['GET sys/health']?.body as { version: string };
-  const recording: Recording = { version, ...(source && { source }), answers: responses };
+  const recording: Recording = { version, ...(source && { source }), responses };
   const file = join(RECORDINGS, `${version}.json`);
   await mkdir(RECORDINGS, { recursive: true });
   await writeFile(
