@@ -1,21 +1,27 @@
 import type { OpenBaoRestore } from '../../api/restore.ts';
 import type { Stored } from '../../kube/object.ts';
 
+/** Advice by the failures that the same source would cause again. */
+const SOURCE_ADVICE: Readonly<Record<string, string>> = {
+  'snapshot-unproven':
+    'This backup is damaged: create a new OpenBaoRestore with an older one in source.key. The cluster lists the latest in status.backup.recent',
+  'object-missing':
+    'The bucket has no such backup: create a new OpenBaoRestore with an existing one in source.key, or with another source.target',
+};
+
 /**
  * The message of a restore that has changed nothing. Backups resume then, and the latest one may contain the data that was to be
  * replaced, so a retry needs `source.before`.
- * @param isDamaged whether the backup is damaged: the same source would fail again
+ * @param sourceFailure code of a failure to read the backup
  */
 export function failedMessage(
   cause: string,
   { metadata, spec }: Stored<OpenBaoRestore>,
-  isDamaged: boolean,
+  sourceFailure: string | undefined,
 ): string {
   const { key, before = metadata.creationTimestamp } = spec?.source ?? {};
   const from = key === undefined ? ` with source.before: '${before}'` : '';
-  const advice = isDamaged
-    ? 'This backup is damaged: create a new OpenBaoRestore with an older one in source.key. The cluster lists the latest in status.backup.recent'
-    : `To retry, create a new OpenBaoRestore${from}`;
+  const advice = SOURCE_ADVICE[sourceFailure ?? ''] ?? `To retry, create a new OpenBaoRestore${from}`;
   return `${withoutStop(cause)}. The cluster's data is unchanged. ${advice}`;
 }
 

@@ -53,7 +53,10 @@ test.each<[string, Partial<Observed>]>([
     'Preparing: verifying the backup; Job undo-x has not started: no node',
     { due: 'check', job: { ...RUNNING, problem: 'no node' } },
   ],
-  [`Failed: no (object-missing). ${UNCHANGED}`, { due: 'check', job: ended({}, 'object-missing') }],
+  [
+    "Failed: no (object-missing). The cluster's data is unchanged. The bucket has no such backup: create a new OpenBaoRestore with an existing one in source.key, or with another source.target",
+    { due: 'check', job: ended({}, 'object-missing') },
+  ],
   [`Failed: the report of the verification was lost. ${UNCHANGED}`, { due: 'check', job: ended({}) }],
   ['Preparing: a.snap is verified', { due: 'check', job: ended({ verified: { key: 'a.snap' } }) }],
   [

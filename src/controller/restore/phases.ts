@@ -343,8 +343,8 @@ export function decide(seen: Observed): Step {
 function failed(cause: string, seen: Observed): RestoreProgress {
   const failureCode = (seen.job?.outcome?.failure ?? seen.failure)?.code;
   // The Job for the pre-restore backup reads other data.
-  const isDamaged = seen.due !== 'snapshot' && failureCode === 'snapshot-unproven';
-  return { phase: 'Failed', message: failedMessage(cause, seen.restore, isDamaged), failureCode };
+  const sourceFailure = seen.due === 'snapshot' ? undefined : failureCode;
+  return { phase: 'Failed', message: failedMessage(cause, seen.restore, sourceFailure), failureCode };
 }
 
 /** The phase of a restore that has not ended. */
