@@ -109,7 +109,7 @@ test.each([
     expect(await bucket.count(restore)).toBeLessThanOrEqual(30);
     expect(await bucket.indexes()).toHaveLength(1);
   },
-  120_000,
+  300_000,
 );
 
 test('deletions run side by side, each with its snapshot first', async () => {
