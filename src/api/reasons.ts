@@ -157,7 +157,7 @@ export const CLUSTER_CONDITIONS = {
     description:
       'Whether a [rehearsal](../rehearsals.md) has restored a recent backup. Only with `spec.backup.rehearsal`.',
     reasons: {
-      Opened: 'A throwaway OpenBao has unsealed a backup with the present seal key.',
+      Opened: 'A sandbox has unsealed a backup with the current seal key.',
       NotOpened:
         'The backup is complete and a server accepts it, but nothing could unseal it: the message describes what is missing, such as ' +
         '[unseal keys](../rehearsals.md#seals) that only people have.',

@@ -114,7 +114,7 @@ export const backupSchema = withRules(
     rehearsal: rehearsalSchema
       .optional()
       .describe(
-        'Rehearsals of a restore: a throwaway OpenBao without access to the network opens the latest backup. Without it, none run.',
+        'Rehearsals of a restore: a sandbox, a temporary OpenBao without a network, opens the latest backup. Without it, none run.',
       ),
   }),
   {

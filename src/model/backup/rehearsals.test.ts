@@ -44,7 +44,7 @@ test('REH-3: a rehearsal reports the recovery time, the age of the data and the 
       backupsSince: 0,
     },
     ...{ recoverySeconds: 12.34, dataAgeSeconds: 7_200 },
-    message: `${newest.key} was restored into a throwaway OpenBao in 12.3 s`,
+    message: `${newest.key} was restored into a sandbox in 12.3 s`,
   });
 });
 

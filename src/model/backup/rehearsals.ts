@@ -61,7 +61,7 @@ function describe({ key, level, seconds, why }: ReportedRehearsal): string {
     return `${key} ${taken}${lack}`;
   }
   const read = level > OPENED ? ', and a known secret was read' : '';
-  return `${key} was restored into a throwaway OpenBao in ${formatDuration(seconds * 1_000)}${read}`;
+  return `${key} was restored into a sandbox in ${formatDuration(seconds * 1_000)}${read}`;
 }
 
 /** What decides whether a restore would work. */

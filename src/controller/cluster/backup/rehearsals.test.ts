@@ -68,7 +68,7 @@ test('REH-3: a rehearsal turns the condition green, and counts once', async () =
   putJob(kube, 'by-hand', 'rehearsal');
   endJob(kube, 'by-hand', OPENED);
   for (let times = 0; times < 3; times += 1) await kube.reconcile('bao');
-  const description = `${MADE.key} was restored into a throwaway OpenBao in 9.0 s, and a known secret was read`;
+  const description = `${MADE.key} was restored into a sandbox in 9.0 s, and a known secret was read`;
   expect(restorable(kube)).toMatchObject({ status: 'True', reason: 'Opened', message: description });
   expect(statusOf(kube)).toMatchObject({ level: 4, recoverySeconds: 9, dataAgeSeconds: 900 });
   expect(notes.filter((note) => note.startsWith('by-hand'))).toEqual([`by-hand: ${description}`]);
