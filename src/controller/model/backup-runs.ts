@@ -74,6 +74,11 @@ export function isActive({ job, outcome }: Run): boolean {
   return outcome === undefined && job.spec?.suspend !== true;
 }
 
+/** Whether the stored status includes a run, so that its Job may be replaced. */
+export function isCounted({ cluster }: ReadContext, { uid }: Pick<Outcome, 'uid'>): boolean {
+  return cluster.status?.backup?.countedJobs?.includes(uid) === true;
+}
+
 /** The outcomes of the runs that have ended. */
 export function outcomesOf(runs: readonly Run[]): Outcome[] {
   return runs.map(({ outcome }) => outcome).filter((outcome) => outcome !== undefined);

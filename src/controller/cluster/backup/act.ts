@@ -1,5 +1,6 @@
 import { isRefusal } from '../../../kube/failure.ts';
 import { CronJob, Job, Pod } from '../../../kube/kinds.ts';
+import type { Stored } from '../../../kube/object.ts';
 import { jobFromCronJob } from '../../../model/backup/job-from-cron-job.ts';
 import { SUSPENDED_BY_OPERATOR } from '../../manifests/backup-cron-job.ts';
 import type { ClusterContext } from '../../model/context.ts';
@@ -46,7 +47,7 @@ async function performAll(
 
 async function perform(ctx: ClusterContext, step: Step): Promise<unknown> {
   const { operator, signal } = ctx;
-  const { client, jobs } = operator;
+  const { client } = operator;
   switch (step.action) {
     case 'resumeBackupCronJob':
       return resumeCronJob(ctx);
@@ -55,7 +56,7 @@ async function perform(ctx: ClusterContext, step: Step): Promise<unknown> {
     case 'resumeJob':
       return resumeJob(ctx, step.job);
     case 'suspendJob':
-      return jobs.learn(await client.patch(Job, step.job.metadata, SUSPEND, signal));
+      return suspendJob(ctx, step.job);
     case 'deleteJob':
       return client.delete(Job, step.job.metadata, { uid: step.job.metadata.uid }, signal);
     case 'endSidecars':
@@ -72,6 +73,10 @@ async function perform(ctx: ClusterContext, step: Step): Promise<unknown> {
     case 'startInventory':
       return replaceJob(ctx, step.job, step.previous);
   }
+}
+
+async function suspendJob({ operator, signal }: ClusterContext, job: Stored<Job>): Promise<void> {
+  operator.jobs.learn(await operator.client.patch(Job, job.metadata, SUSPEND, signal));
 }
 
 /** The CronJob is read now, since this reconcile may have just changed its template. */

@@ -8,7 +8,7 @@ import { TARGET, targetUrl } from '../../../model/backup/target.ts';
 import { labelsOf } from '../../../model/names.ts';
 import { executorJob } from '../../manifests/executor-pod.ts';
 import { storageBlocked } from '../../manifests/network-policies.ts';
-import { isRunning, outcomesOf } from '../../model/backup-runs.ts';
+import { isRunning, outcomesOf, isCounted } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { hasSameDigest, withDigest } from '../../model/job-digest.ts';
 import { BACKUP_LOGIN } from '../../openbao/backup-role.ts';
@@ -37,14 +37,17 @@ export function planInventory(
   const isTried = isLoginTried(ctx.spec);
   const firstCheck = inventoryJob(ctx, observed, isTried ? 'check' : 'list');
   const triedLogin = isTried ? lastLogin(ctx, observed, firstCheck) : undefined;
-  if (observed.secrets.problem !== undefined || storageBlocked(ctx.spec) !== undefined)
-    return { triedLogin, steps: [] };
+  if (isBlocked(ctx, observed)) return { triedLogin, steps: [] };
   const isChecked = isListed(status) && (!isTried || triedLogin?.status === 'True');
   const job = isChecked ? dueListing(ctx, observed, status) : dueCheck(ctx, observed, firstCheck);
   return {
     triedLogin,
     steps: job ? [{ action: 'startInventory', job, previous: observed.inventories[0]?.job }] : [],
   };
+}
+
+function isBlocked({ spec }: ReadContext, { secrets }: ObservedBackups): boolean {
+  return secrets.problem !== undefined || storageBlocked(spec) !== undefined;
 }
 
 function isListed({ target, targetFailure }: BackupStatus): boolean {
@@ -57,14 +60,14 @@ function dueListing(
   observed: ObservedBackups,
   status: BackupStatus,
 ): KubeManifest<Job> | undefined {
-  const { metadata, status: stored } = ctx.cluster;
+  const { metadata } = ctx.cluster;
   const isDue = isListingDue(status, ctx.operator.now(), metadata.annotations?.[LIST_BACKUPS]);
   if (!isDue || observed.backups.some(isRunning)) return undefined;
   const job = inventoryJob(ctx, observed, 'list');
   const previous = observed.inventories.at(0)?.job;
   if (previous === undefined || !hasSameDigest(previous, job)) return job;
   // The previous Job stays until the stored status has its result.
-  return stored?.backup?.countedJobs?.includes(previous.metadata.uid) === true ? job : undefined;
+  return isCounted(ctx, previous.metadata) ? job : undefined;
 }
 
 /** `job`, unless one with the same settings and credentials exists. A failed login is retried soon: the role may be on its way. */

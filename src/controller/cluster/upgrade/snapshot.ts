@@ -3,11 +3,10 @@ import { sentence } from '../../../base/failure.ts';
 import type { Job } from '../../../kube/kinds.ts';
 import type { KubeManifest } from '../../../kube/object.ts';
 import { hasBackup } from '../../../model/backup/history.ts';
-import type { Outcome } from '../../../model/backup/job-outcome.ts';
 import { TARGET, targetUrl } from '../../../model/backup/target.ts';
 import { labelsOf } from '../../../model/names.ts';
 import { executorJob } from '../../manifests/executor-pod.ts';
-import type { Run } from '../../model/backup-runs.ts';
+import { type Run, isCounted } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { hasSameDigest, withDigest } from '../../model/job-digest.ts';
 import { executorInput } from '../backup/objects.ts';
@@ -42,11 +41,6 @@ export function findSnapshot(ctx: ReadContext, backup: BackupSpec, { given, runs
   if (hasBackup(outcome)) return { state: age < FRESH ? 'verified' : 'due' };
   const why = outcome.failure === undefined ? 'the reason is not known' : sentence(outcome.failure);
   return { state: 'failed', why, isRetryDue: isCounted(ctx, outcome) && age >= retryDelay(ctx) };
-}
-
-/** Whether the stored status includes a run, so that its Job may be replaced. */
-function isCounted({ cluster }: ReadContext, { uid }: Outcome): boolean {
-  return cluster.status?.backup?.countedJobs?.includes(uid) === true;
 }
 
 function retryDelay({ cluster }: ReadContext): number {
