@@ -5,7 +5,7 @@ import type { Job, Pod, StatefulSet } from '../../kube/kinds.ts';
 import type { KubeObject, Stored } from '../../kube/object.ts';
 import { isReady, startProblemOf } from '../../model/members.ts';
 
-// The parts of watched objects that the reconcile of a cluster reads. Other changes start none: most updates of a pod or Job that
+// The parts of watched objects that a reconcile reads. Other changes start none: most updates of a pod or Job that
 // starts or ends change only counters and addresses. A reconcile that begins to read another field needs it here too.
 
 /** Everything that was applied. Kubernetes owns the rest. */
@@ -66,4 +66,28 @@ export function ofPod(pod: Stored<Pod>): object {
 /** A cluster waits for a restore, but does not follow its progress. */
 export function ofRestore({ spec, status }: Stored<OpenBaoRestore>): object {
   return { cluster: spec?.cluster, phase: status?.phase };
+}
+
+/** The next step of a restore depends on its stored status, but not on the message. */
+export function ofOwnRestore({ metadata, status }: Stored<OpenBaoRestore>): object {
+  const { uid, generation, deletionTimestamp, finalizers } = metadata;
+  return {
+    uid,
+    generation,
+    deletionTimestamp,
+    finalizers,
+    status: { ...status, message: undefined, conditions: undefined },
+  };
+}
+
+/** A restore waits for its cluster to be ready and not paused. */
+export function ofRestoredCluster({ metadata, status }: Stored<OpenBaoCluster>): object {
+  const { uid, generation, deletionTimestamp } = metadata;
+  return {
+    uid,
+    generation,
+    deletionTimestamp,
+    initialized: status?.initialized,
+    ready: isTrue(status?.conditions, 'Ready'),
+  };
 }

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { Applier } from '../../kube/apply.ts';
 import { KubeClient } from '../../kube/client.ts';
 import { connect } from '../../kube/connection.ts';
-import { owns, reconciles, runController, watches } from '../../kube/controller.ts';
+import { runController } from '../../kube/controller.ts';
 import { WatchedNamespaces } from '../../kube/watched-namespaces.ts';
 import { EventRecorder } from '../../kube/events.ts';
 import { Informer } from '../../kube/informer.ts';
@@ -21,7 +21,7 @@ import {
   StatefulSet,
 } from '../../kube/kinds.ts';
 import { whileLeading } from '../../kube/leader-election.ts';
-import { keyOf, type Kind, type KubeObject } from '../../kube/object.ts';
+import type { Kind, KubeObject } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import type { Logger } from '../../telemetry/log.ts';
 import { createMetrics } from '../../telemetry/metrics.ts';
@@ -30,14 +30,14 @@ import { resumeAll } from '../cluster/backup/resume.ts';
 import { reconcileCluster } from '../cluster/reconcile.ts';
 import { MaintenanceSchedule } from '../model/maintenance-schedule.ts';
 import type { Operator } from '../model/operator.ts';
-import { OpenBaoRestores, restoresOf } from '../../model/restores.ts';
+import { OpenBaoRestores } from '../../model/restores.ts';
 import { LEASE, operatorSettings, watchedNamespaces } from '../model/settings.ts';
 import { ProgressDeadline } from '../model/progress-deadline.ts';
 import { TokenIssuerReader } from '../model/token-issuer.ts';
 import { OpenBaoClient } from '../openbao/client.ts';
 import { reconcileRestore } from '../restore/reconcile.ts';
 import { registerClusterMetrics } from './metrics.ts';
-import { clusterSource } from './sources.ts';
+import { clusterSource, restoreSources } from './sources.ts';
 
 const OURS = 'app.kubernetes.io/managed-by=openbao-operator';
 /** What clusters are made of besides StatefulSets. */
@@ -134,13 +134,7 @@ export async function runOperator(env: NodeJS.ProcessEnv, log: Logger, signal: A
             {
               name: 'restore',
               ...common,
-              sources: [
-                reconciles(restores),
-                owns(jobs, OpenBaoRestores),
-                watches(clusters, ({ metadata: { namespace, name } }) =>
-                  restoresOf(operator, { namespace, cluster: name }).map(({ metadata }) => keyOf(metadata)),
-                ),
-              ],
+              sources: restoreSources(operator),
               reconcile: (key, stopped) => reconcileRestore(operator, key, stopped),
             },
             leading,

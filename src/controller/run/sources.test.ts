@@ -2,7 +2,15 @@ import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
 import { merge } from '../../api/testing/examples.ts';
 import { Secret } from '../../kube/kinds.ts';
 import { MemoryKube } from '../testing/memory-kube.ts';
-import { ofApplied, ofCluster, ofJob, ofPod, ofStatefulSet } from './relevant.ts';
+import {
+  ofApplied,
+  ofCluster,
+  ofJob,
+  ofPod,
+  ofStatefulSet,
+  ofOwnRestore,
+  ofRestoredCluster,
+} from './relevant.ts';
 import { sealKeyChanges } from './seal-key-changes.ts';
 import { batched } from './sources.ts';
 
@@ -68,6 +76,10 @@ test.each<[string, (object: never) => object, object, boolean]>([
   ['the message of a cluster', ofCluster, { members: '2/3', ...condition('Ready', 'False', 'new') }, false],
   ['the condition of a cluster', ofCluster, condition('Ready'), true],
   ['the history of backups', ofCluster, { backup: { countedJobs: ['a'] } }, true],
+  ['the message of a restore', ofOwnRestore, { message: 'new' }, false],
+  ['the phase of a restore', ofOwnRestore, { phase: 'Restoring' }, true],
+  ['a backup of a restored cluster', ofRestoredCluster, { backup: { count: 1 } }, false],
+  ['the readiness of a restored cluster', ofRestoredCluster, condition('Ready'), true],
   ['the status of a CronJob', ofApplied, { lastScheduleTime: 'now' }, false],
   ['the ready replicas of a StatefulSet', ofStatefulSet, { readyReplicas: 2 }, false],
   ['the revision of a StatefulSet', ofStatefulSet, { updateRevision: 'b' }, true],

@@ -1,9 +1,20 @@
+import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { owns, reconciles, watches, type Source } from '../../kube/controller.ts';
 import type { Informer } from '../../kube/informer.ts';
-import type { Key, KubeObject } from '../../kube/object.ts';
+import { type Key, type KubeObject, keyOf, type Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
+import { OpenBaoRestores, restoresOf } from '../../model/restores.ts';
 import type { Operator } from '../model/operator.ts';
-import { ofApplied, ofCluster, ofJob, ofPod, ofRestore, ofStatefulSet } from './relevant.ts';
+import {
+  ofApplied,
+  ofCluster,
+  ofJob,
+  ofPod,
+  ofRestore,
+  ofStatefulSet,
+  ofOwnRestore,
+  ofRestoredCluster,
+} from './relevant.ts';
 import { sealKeyChanges } from './seal-key-changes.ts';
 
 /** Milliseconds for which changes are collected: a pod, its Job and its StatefulSet change together. */
@@ -25,6 +36,18 @@ export function clusterSource(operator: Operator, applied: readonly Informer<Kub
     watches(restores, ({ metadata, spec }) => [`${metadata.namespace}/${spec?.cluster ?? ''}`], ofRestore),
     sealKeyChanges(operator),
   ]);
+}
+
+/** The changes that start the reconcile of a restore. One that has not ended is also polled, so a missed change only delays it. */
+export function restoreSources(operator: Operator): Source[] {
+  const { restores, jobs, clusters } = operator;
+  const pendingRestores = ({ metadata: { namespace, name } }: Stored<OpenBaoCluster>): Key[] =>
+    restoresOf(operator, { namespace, cluster: name }).map(({ metadata }) => keyOf(metadata));
+  return [
+    reconciles(restores, ofOwnRestore),
+    owns(jobs, OpenBaoRestores, ofJob),
+    watches(clusters, pendingRestores, ofRestoredCluster),
+  ];
 }
 
 /** Joins sources into one that reports a key {@link BATCH_WINDOW} after its first change, once for all changes until then. */
