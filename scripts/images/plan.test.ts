@@ -28,14 +28,14 @@ describe('a machine that reaches the registry', () => {
   test('pulls what is missing', () => {
     expect(decide(image, machine([], 'registry-1.docker.io'))).toEqual({
       name: image.name,
-      way: 'pull',
+      action: 'pull',
       because: 'it is not there, and registry-1.docker.io responds',
     });
   });
 
   test('pulls what an older recipe has built', () => {
     expect(decide(image, machine([[image.name, 'old']], 'registry-1.docker.io'))).toMatchObject({
-      way: 'pull',
+      action: 'pull',
       because: 'its recipe has changed, and registry-1.docker.io responds',
     });
   });
@@ -45,17 +45,17 @@ describe('a machine that does not reach the registry', () => {
   test('builds what is missing, though another registry responds', () => {
     expect(decide(image, machine([], 'mcr.microsoft.com'))).toEqual({
       name: image.name,
-      way: 'build',
+      action: 'build',
       because: 'it is not there, and registry-1.docker.io does not respond',
     });
   });
 
   test('builds again what an older recipe has built', () => {
-    expect(decide(image, machine([[image.name, 'old']]))).toMatchObject({ way: 'build' });
+    expect(decide(image, machine([[image.name, 'old']]))).toMatchObject({ action: 'build' });
   });
 });
 
-test('an image that nobody publishes is built, whichever registry responds', () => {
+test('an unpublished image is built, whichever registry responds', () => {
   const minio = { name: 'localhost/openbao-operator/minio:test', recipe: 'new' };
   expect(decide(minio, machine([], 'localhost', 'registry-1.docker.io')).action).toBe('build');
 });
@@ -70,7 +70,7 @@ describe('an image without a recipe', () => {
   test('is pulled, and never built', () => {
     expect(decide(given, machine([], 'registry-1.docker.io')).action).toBe('pull');
     expect(decide(given, machine([]))).toMatchObject({
-      way: 'missing',
+      action: 'missing',
       because: 'it is not there, and registry-1.docker.io does not respond',
     });
   });
