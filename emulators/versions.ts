@@ -4,7 +4,7 @@ import { versionOf } from '../src/model/image-version.ts';
 import { IMAGES } from './images.ts';
 import { OPENBAO_VARIABLES } from './openbao.ts';
 
-/** The version of OpenBao that clusters run, and the one that they are upgraded to: what the tags of both images say. */
+/** The OpenBao version that clusters run, and the one they are upgraded to, from the image tags. */
 export const VERSIONS = { openbao: versionIn('openbao'), nextOpenbao: versionIn('nextOpenbao') } as const;
 
 function versionIn(key: keyof typeof OPENBAO_VARIABLES): string {

@@ -43,7 +43,7 @@ export async function buildAppImages(): Promise<void> {
   await step('Bundle the programs', bundle);
   const revision = await readRevision();
   await buildImages(ROOT, APP_IMAGES, { version: packageJson.version, revision, source });
-  // Those of an earlier source have lost their names.
+  // Remove the untagged images of earlier builds.
   await run('docker', ['image', 'prune', '--force', `--filter=label=${SOURCE_LABEL}`]);
 }
 

@@ -1,6 +1,6 @@
 /**
  * Puts the images of `emulators/images.ts` on the engine: `node scripts/images.ts`.
- * With `--plan` it only says what it would do, and why.
+ * With `--plan` it only prints what it would do, and why.
  */
 import type { ImageKey } from '../emulators/images.ts';
 import { ensureEngine } from './engine.ts';
@@ -15,7 +15,7 @@ import { script } from './script.ts';
 import type { ToolName } from './tools.ts';
 
 /**
- * Puts those images on the engine that are not there as they should be, and the bases of those that are built.
+ * Pulls or builds the images that are missing or outdated, and the bases of those that are built.
  * @param tools programs that the caller will get afterwards: what they require is checked now too
  * @returns where each came from, by its name
  * @throws with all that the machine lacks, before anything is done
@@ -28,7 +28,7 @@ export async function ensureImages(
   requireAll(await missingFor(planned, tools));
   const origins = new Map<string, string>();
   // Pulls come first, so that a refused one fails before a long build.
-  const isBuilt = ({ action: way }: Planned): number => Number(way === 'build');
+  const isBuilt = ({ action }: Planned): number => Number(action === 'build');
   for (const image of planned.toSorted((one, other) => isBuilt(one) - isBuilt(other))) {
     origins.set(image.name, await obtain(image));
   }
@@ -41,12 +41,12 @@ export async function planImages(keys: readonly ImageKey[] = JOBS.test.images): 
   return surveyImages(keys);
 }
 
-async function obtain({ recipe, name, action: way, because }: Planned): Promise<string> {
-  if (way === 'pull') {
+async function obtain({ recipe, name, action, because }: Planned): Promise<string> {
+  if (action === 'pull') {
     await step(`Pull ${name}`, (at) => pullImage(name, at, recipe?.debian?.architecture));
     return `pulled from ${registryOf(name)}`;
   }
-  if (way !== 'build' || recipe === undefined) return because;
+  if (action !== 'build' || recipe === undefined) return because;
   await step(`Build ${name}`, (at) => buildImage(name, recipe, at));
   return `built here by scripts/fallback/images/${recipe.folder}`;
 }
@@ -61,9 +61,7 @@ function table(rows: Iterable<readonly [string, string]>): string {
 async function main(): Promise<void> {
   if (process.argv.includes('--plan')) {
     const planned = await planImages();
-    process.stdout.write(
-      table(planned.map(({ name, action: way, because }) => [name, `${way}: ${because}`])),
-    );
+    process.stdout.write(table(planned.map(({ name, action, because }) => [name, `${action}: ${because}`])));
   } else {
     process.stdout.write(table(await ensureImages()));
   }

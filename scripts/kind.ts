@@ -1,6 +1,6 @@
 /**
  * A real Kubernetes cluster of one node, in a container: `node scripts/kind.ts up`, `down` and `status`.
- * `up --plan` only says what it would do, and why.
+ * `up --plan` only prints what it would do, and why.
  */
 import { dirname } from 'node:path';
 import { IMAGES } from '../emulators/images.ts';
@@ -10,7 +10,7 @@ import { APP_IMAGES, buildAppImages } from './app-images.ts';
 import { findEngine } from './engine.ts';
 import { ensureImages, planImages } from './images.ts';
 import { JOBS } from './images/jobs.ts';
-import { clusterOf, createCluster, deleteCluster, isWhole, type Cluster } from './kind/cluster.ts';
+import { clusterOf, createCluster, deleteCluster, isHealthy, type Cluster } from './kind/cluster.ts';
 import { ensureTools, findTools } from './kind/tools.ts';
 import { step } from './progress.ts';
 import { run } from './run.ts';
@@ -18,17 +18,14 @@ import { script } from './script.ts';
 
 export type { Cluster };
 
-/** Of the cluster that everything here uses; kind itself reads the same variable. */
+/** The name of the test cluster. kind reads the same variable. */
 const NAME = process.env.KIND_CLUSTER_NAME || 'openbao-operator';
 
-/**
- * A running cluster: the one that there is, else a new one. What it is made of is pulled or built before, if need be.
- * Clusters of different names live side by side.
- */
+/** Returns the running cluster, or creates it, pulling or building what it needs. Clusters with different names can coexist. */
 export async function ensureCluster({ name = NAME }: { readonly name?: string } = {}): Promise<Cluster> {
   await ensureImages(['kindNode']);
   const cluster = clusterOf(name, await ensureTools());
-  if (!(await isWhole(cluster))) {
+  if (!(await isHealthy(cluster))) {
     await step(`Create the cluster ${name}`, (at) => createCluster(cluster, at));
   }
   return cluster;
@@ -53,36 +50,38 @@ export function versionOption(): string {
 }
 
 async function up(): Promise<void> {
-  sayHowToUse(await ensureSampleCluster());
+  printUsage(await ensureSampleCluster());
 }
 
-/** Says what `up` would do, and why. */
+/** Prints what `up` would do, and why. */
 async function plan(): Promise<void> {
-  for (const { name, action: way, because } of await planImages(JOBS.demo.images))
-    say(`${name}  ${way}: ${because}`);
+  for (const { name, action, because } of await planImages(JOBS.demo.images))
+    print(`${name}  ${action}: ${because}`);
   const { tools, there } = findTools();
-  say(`kind, kubectl, helm  ${there ? 'keep: they are there' : 'get: they are not there in these versions'}`);
-  const whole = there && (await isWhole(clusterOf(NAME, tools)));
-  say(`cluster ${NAME}  ${whole ? 'keep: it runs' : 'create: there is none, or it is not whole'}`);
+  print(
+    `kind, kubectl, helm  ${there ? 'keep: they are there' : 'get: they are not there in these versions'}`,
+  );
+  const healthy = there && (await isHealthy(clusterOf(NAME, tools)));
+  print(`cluster ${NAME}  ${healthy ? 'keep: it runs' : 'create: there is none, or it is not healthy'}`);
 }
 
 async function status(): Promise<void> {
   const { tools, there } = findTools();
   const cluster = clusterOf(NAME, tools);
-  if (!there || !(await findEngine()) || !(await isWhole(cluster))) {
-    say(`No cluster ${NAME} runs. \`make kind-up\` creates it.`);
+  if (!there || !(await findEngine()) || !(await isHealthy(cluster))) {
+    print(`No cluster ${NAME} runs. \`make kind-up\` creates it.`);
     process.exitCode = 1;
     return;
   }
-  say(
+  print(
     await run(tools.kubectl, [`--kubeconfig=${cluster.kubeconfig}`, 'get', 'nodes,pods', '--all-namespaces']),
   );
-  sayHowToUse(cluster);
+  printUsage(cluster);
 }
 
-function sayHowToUse({ kubeconfig, kubectl }: Cluster): void {
+function printUsage({ kubeconfig, kubectl }: Cluster): void {
   process.stderr.write('\nTo use it by hand:\n');
-  say(`export KUBECONFIG=${kubeconfig} PATH=${dirname(kubectl)}:$PATH OPENBAO_VERSION=${VERSIONS.openbao}`);
+  print(`export KUBECONFIG=${kubeconfig} PATH=${dirname(kubectl)}:$PATH OPENBAO_VERSION=${VERSIONS.openbao}`);
 }
 
 async function down(): Promise<void> {
@@ -90,7 +89,7 @@ async function down(): Promise<void> {
   if (await findEngine()) await deleteCluster(clusterOf(NAME, tools));
 }
 
-function say(line: string): void {
+function print(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 
@@ -103,7 +102,7 @@ if (import.meta.main) {
   };
   const command = commands[process.argv.slice(2).join(' ')];
   await script(async () => {
-    if (!command) throw new Error('Say one of: up, up --plan, down, status');
+    if (!command) throw new Error('Name one of: up, up --plan, down, status');
     await command();
   });
 }

@@ -21,7 +21,7 @@ test('a program that is not there is named', async () => {
   await expect(run('no-such-program', [])).rejects.toThrow('no-such-program is not installed');
 });
 
-test('a signal to this process ends the program, and the caller is still there', async () => {
+test('a signal to this process ends the program, but not the caller', async () => {
   let ready = (): void => undefined;
   const started = new Promise<void>((resolve) => (ready = resolve));
   const running = run('sh', ['-c', 'echo started; exec sleep 60'], { onLine: () => ready() });

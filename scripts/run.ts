@@ -32,7 +32,7 @@ export class ProgramFailure extends Error {
 
 /**
  * Runs a program quietly: its output is shown only when it fails.
- * A signal that is to end this process ends the program instead, so that the caller can clean up after its failure.
+ * SIGINT and SIGTERM are forwarded to the program, so that the caller can clean up after its failure.
  * @returns its standard output, without the last line break
  * @throws {ProgramFailure} with the end of its output
  */

@@ -2,11 +2,11 @@ import http from 'node:http';
 import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 
-/** How the real service says that a resumable upload is not complete. */
+/** The status of an incomplete resumable upload. */
 const INCOMPLETE = 308;
 
-/** An answer that was read to its end. */
-interface Answer {
+/** A fully read response. */
+interface FullResponse {
   readonly status: number;
   readonly headers: http.IncomingHttpHeaders;
   readonly body: Buffer;
@@ -22,19 +22,18 @@ interface PassedRequest {
 /** One resumable upload, as far as the emulator has it. */
 interface Session {
   stored: number;
-  /** What ended it: the object, a refusal, or its deletion. It is the answer to all later requests. */
-  end?: Answer;
-  /** The request that is being answered: the next one waits for it, so that the count is right. */
+  /** The final response, repeated for all later requests. */
+  end?: FullResponse;
+  /** The request in progress. The next one waits for it, so that the byte count is right. */
   busy: Promise<unknown>;
 }
 
 /**
- * Stands in front of fake-gcs-server and answers for resumable uploads as Google's service does.
+ * A proxy for fake-gcs-server that handles resumable uploads as Google's service does.
  *
- * The emulator takes the question "how much do you have?" (`Content-Range: bytes *\/*`) for the end of the upload and
- * makes a truncated object visible; and it appends a chunk that is sent again a second time. Both happen only after a
- * fault, which is when a backup must not become visible. So this proxy counts the stored bytes itself: it answers the
- * question, and passes on only what is missing of a chunk. All other requests go through as they are.
+ * The emulator treats a status query (`Content-Range: bytes *\/*`) as the end of the upload, which exposes a truncated object, and it
+ * appends a resent chunk twice. Both happen only after a fault, when a backup must not become visible. So this proxy counts the stored
+ * bytes, responds to status queries, and forwards only the missing part of a chunk. Other requests pass unchanged.
  *
  * @param upstream address of the emulator; its `-public-host` has to be the host name under which this proxy is reached
  * @param scheme how clients reach this proxy; the emulator puts it into the addresses that it gives out
@@ -42,7 +41,7 @@ interface Session {
 export function resumableUploads(upstream: string, scheme: 'http' | 'https'): http.RequestListener {
   const sessions = new Map<string, Session>();
 
-  const answer = async (request: http.IncomingMessage, response: http.ServerResponse): Promise<void> => {
+  const handle = async (request: http.IncomingMessage, response: http.ServerResponse): Promise<void> => {
     const id = new URL(request.url ?? '/', upstream).searchParams.get('upload_id');
     const session = id === null ? undefined : sessions.get(id);
     if (session) {
@@ -59,7 +58,7 @@ export function resumableUploads(upstream: string, scheme: 'http' | 'https'): ht
     await pipeline(passed, response);
   };
 
-  /** Sends a request on, over a connection of its own, and gives the answer as soon as its head is there. */
+  /** Forwards a request on a new connection, and resolves when the response headers arrive. */
   const pass = async (
     { method, url = '/', headers }: PassedRequest,
     body: http.IncomingMessage | Buffer,
@@ -69,12 +68,12 @@ export function resumableUploads(upstream: string, scheme: 'http' | 'https'): ht
       agent: false,
       headers: { ...headers, 'x-forwarded-proto': scheme },
     });
-    const answered = new Promise<http.IncomingMessage>((resolve, reject) => {
+    const responded = new Promise<http.IncomingMessage>((resolve, reject) => {
       sent.on('response', resolve);
       sent.on('error', reject);
     });
     const [passed] = await Promise.all([
-      answered,
+      responded,
       Buffer.isBuffer(body) ? sent.end(body) : pipeline(body, sent),
     ]);
     return passed;
@@ -84,12 +83,12 @@ export function resumableUploads(upstream: string, scheme: 'http' | 'https'): ht
     session: Session,
     { method, url, headers }: http.IncomingMessage,
     body: Buffer,
-  ): Promise<Answer> => {
+  ): Promise<FullResponse> => {
     if (session.end) return session.end;
     const step = method === 'PUT' ? nextStep(session, headers['content-range'], body) : { body, headers: {} };
-    if ('answer' in step) return step.answer;
+    if ('response' in step) return step.response;
     const passed = await pass({ method, url, headers: { ...headers, ...step.headers } }, step.body);
-    // Its length is told in place of the chunks in which it came.
+    // Content-Length replaces the chunked encoding.
     delete passed.headers['transfer-encoding'];
     const result = { status: passed.statusCode ?? 502, headers: passed.headers, body: await buffer(passed) };
     if (result.status === INCOMPLETE) {
@@ -101,25 +100,27 @@ export function resumableUploads(upstream: string, scheme: 'http' | 'https'): ht
   };
 
   return (request, response) => {
-    // A client that went away, or an emulator that did: either way there is nobody or nothing to answer.
-    answer(request, response).catch(() => response.destroy());
+    // The client or the emulator has disconnected.
+    handle(request, response).catch(() => response.destroy());
   };
 }
 
-/** What of a chunk the emulator has to see, or the answer when that is nothing. */
+/** The part of a chunk to forward, or the response if there is none. */
 function nextStep(
   session: Session,
   range: string | undefined,
   body: Buffer,
-): { readonly answer: Answer } | { readonly body: Buffer; readonly headers: http.OutgoingHttpHeaders } {
+):
+  | { readonly response: FullResponse }
+  | { readonly body: Buffer; readonly headers: http.OutgoingHttpHeaders } {
   const { stored } = session;
   // Without a range it is the whole object.
   const [, first, total = `${body.length}`] = /^bytes (?:(\d+)-\d+|\*)\/(\d+|\*)$/.exec(range ?? '') ?? [];
   const offset = first === undefined ? stored : Number(first);
-  if (offset > stored) return { answer: outOfOrder(session, offset) };
+  if (offset > stored) return { response: outOfOrder(session, offset) };
   const missing = body.subarray(stored - offset);
   const end = stored + missing.length;
-  if (missing.length === 0 && total !== `${end}`) return { answer: incomplete(session) };
+  if (missing.length === 0 && total !== `${end}`) return { response: incomplete(session) };
   const sent = missing.length === 0 ? '*' : `${stored}-${end - 1}`;
   return {
     body: missing,
@@ -127,7 +128,7 @@ function nextStep(
   };
 }
 
-function incomplete({ stored }: Session): Answer {
+function incomplete({ stored }: Session): FullResponse {
   return {
     status: INCOMPLETE,
     headers: stored > 0 ? { range: `bytes=0-${stored - 1}` } : {},
@@ -135,12 +136,12 @@ function incomplete({ stored }: Session): Answer {
   };
 }
 
-function outOfOrder({ stored }: Session, first: number): Answer {
+function outOfOrder({ stored }: Session, first: number): FullResponse {
   const body = Buffer.from(`the chunk begins at ${first}, but only ${stored} bytes are stored`);
   return { status: 400, headers: {}, body };
 }
 
-function reply(response: http.ServerResponse, { status, headers, body }: Answer): void {
+function reply(response: http.ServerResponse, { status, headers, body }: FullResponse): void {
   response.writeHead(status, { ...headers, 'content-length': body.length });
   response.end(body);
 }

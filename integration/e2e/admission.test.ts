@@ -16,8 +16,8 @@ import { openKubeFixture, type KubeFixture } from './kube/fixture.ts';
 import { MEMBER_RULES } from './member-rules.ts';
 
 /**
- * Our kinds under names of their own: nobody else changes these CRDs, no operator acts on their objects, and to kubectl
- * `openbaocluster` still means the real ones.
+ * Our kinds under test names, so that no other test changes these CRDs, no operator reconciles them, and `openbaocluster` still means the
+ * real kind.
  */
 const GROUP_HERE = `admission-${process.pid}.test`;
 const HERE = KINDS.map((definition) => ({
@@ -52,7 +52,7 @@ async function admit(object: unknown, kind = Cluster): Promise<void> {
 async function kubectl(verb: string, objects: readonly unknown[], ...args: string[]): Promise<string> {
   const file = join(folder, 'objects.json');
   await writeFile(file, JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects }));
-  // A cache of its own: what kubectl learns here is wrong when the test has ended.
+  // A separate cache: the discovery data is stale after the test.
   const options = [`--namespace=${shop.namespace}`, `--filename=${file}`, `--cache-dir=${folder}/cache`];
   return run('kubectl', [verb, ...options, ...args]);
 }
@@ -97,7 +97,7 @@ test('the CRDs can be applied by the server too', async () => {
 
 test.each(guideExamples())('the API server takes example %s', (_title, manifest) => admit(manifest));
 
-test.each<[rule: string, allowed: unknown, refused: unknown, says: string]>([
+test.each<[rule: string, allowed: unknown, refused: unknown, message: string]>([
   ['name fits its CronJob', named('a'.repeat(45)), named('a'.repeat(46)), 'must have at most 45 characters'],
   ['name fits a Service', named('a-1'), named('1.a'), 'must begin with a letter'],
   ['replicas', spec({ replicas: 5 }), spec({ replicas: 2 }), 'supported values: "1", "3", "5"'],
@@ -364,12 +364,12 @@ test.each<[rule: string, allowed: unknown, refused: unknown, says: string]>([
   ],
   ['part size', target({ partSize: 5_242_880 }), target({ partSize: 1_000 }), 'equal to 5242880'],
   ['concurrency', target({ concurrency: 32 }), target({ concurrency: 0 }), 'greater than or equal to 1'],
-])('%s', async (_rule, allowed, refused, says) => {
+])('%s', async (_rule, allowed, refused, message) => {
   await admit(allowed);
-  await expect(admit(refused)).rejects.toThrow(says);
+  await expect(admit(refused)).rejects.toThrow(message);
 });
 
-test('kubectl scale takes a number of members that makes sense, and never none', async () => {
+test('kubectl scale accepts a valid number of members, and never zero', async () => {
   const { apiVersion, kind } = Cluster;
   const cluster = { ...SMALLEST, apiVersion, kind, metadata: { name: 'scaled' } };
   await kubectl('apply', [cluster]);
@@ -395,7 +395,7 @@ const restore = (changes: object): unknown => ({
   spec: { cluster: 'bao', ...changes },
 });
 
-test.each<[rule: string, allowed: unknown, refused: unknown, says: string]>([
+test.each<[rule: string, allowed: unknown, refused: unknown, message: string]>([
   ['cluster', restore({}), { metadata: { name: 'x' }, spec: {} }, 'spec.cluster: Required value'],
   ['spec', restore({}), { metadata: { name: 'x' } }, 'spec.cluster is required'],
   [
@@ -422,9 +422,9 @@ test.each<[rule: string, allowed: unknown, refused: unknown, says: string]>([
     restore({ tokenSecretRef: { name: 'token', namespace: 'other' } }),
     'leave namespace out',
   ],
-])('a restore: %s', async (_rule, allowed, refused, says) => {
+])('a restore: %s', async (_rule, allowed, refused, message) => {
   await admit(allowed, Restore);
-  await expect(admit(refused, Restore)).rejects.toThrow(says);
+  await expect(admit(refused, Restore)).rejects.toThrow(message);
 });
 
 test('a restore cannot be changed', async () => {
@@ -436,24 +436,24 @@ test('a restore cannot be changed', async () => {
   );
 });
 
-test('what cannot change is refused for a cluster that is there, and applying it again changes nothing', async () => {
+test('refuses changes to immutable fields, and reapplying changes nothing', async () => {
   const { apiVersion, kind } = Cluster;
   const storage = { size: '10Gi', storageClassName: 'fast' };
   const before = merge(spec({ storage }), { apiVersion, kind });
   await kubectl('apply', [before]);
   // Ends with 1 if there is a difference.
   await kubectl('diff', [before]);
-  // Volumes that could not grow keep their size, and people have to be able to go back to it.
+  // Users must be able to revert the size if the volumes could not grow.
   for (const size of ['0.02Ti', '9Gi']) await admit(merge(before, { spec: { storage: { size } } }));
-  for (const [changes, says] of [
+  for (const [changes, message] of [
     [{ storage: { storageClassName: 'slow' } }, 'storage class of volumes cannot be changed'],
     [{ unseal: { type: 'transit' } }, 'type of the seal cannot be changed'],
   ] as const) {
-    await expect(admit(merge(before, { spec: changes }))).rejects.toThrow(says);
+    await expect(admit(merge(before, { spec: changes }))).rejects.toThrow(message);
   }
 });
 
-test('a cluster that was never reconciled does not pass for done', async () => {
+test('a cluster that was never reconciled is not reported as up to date', async () => {
   const { client, namespace } = shop;
   const created = await client.create(Cluster, { metadata: { namespace, name: 'new' } });
   expect(created).toMatchObject({ metadata: { generation: 1 }, status: { observedGeneration: -1 } });

@@ -20,7 +20,7 @@ const WITH_PROMETHEUS = [...PROMETHEUS, 'PodMonitor'].map(
   (kind) => `--api-versions=monitoring.coreos.com/v1/${kind}`,
 );
 
-/** What the chart makes of these values. A Helm that was built from its module does not know a version of Kubernetes. */
+/** Renders the chart. A Helm built from its Go module has no default Kubernetes version. */
 const render = (...values: readonly string[]): Promise<string> => renderAs('bao', CHART, ...values);
 
 const renderAs = (release: string, chart: string, ...values: readonly string[]): Promise<string> =>
@@ -31,7 +31,7 @@ const asOption = (value: string): string => (value.startsWith('--') ? value : `-
 const objects = async (...values: readonly string[]): Promise<KubeObject[]> =>
   parsed(await render(...values));
 
-/** YAML in which a name stands twice is an error here, as it is for Kustomize. */
+/** Parses YAML, and fails on duplicate keys as Kustomize does. */
 function parsed(text: string): KubeObject[] {
   return parseAllDocuments(text).map((document) => {
     expect(document.errors).toEqual([]);
@@ -41,7 +41,7 @@ function parsed(text: string): KubeObject[] {
 
 const kindsOf = (all: readonly KubeObject[]): (string | undefined)[] => all.map(({ kind }) => kind);
 
-/** Lets `work` use a folder that goes with it. */
+/** Runs `work` with a temporary folder. */
 async function inFolder(work: (folder: string) => Promise<void>): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'chart-'));
   try {
@@ -83,7 +83,7 @@ test('Helm shows the README and where the chart is from, without a warning', asy
   }
 });
 
-test('the CRDs come with the chart and stay without it, unless told otherwise', async () => {
+test('the CRDs are installed with the chart and kept on uninstall by default', async () => {
   const crds = (text: string): number => text.split('kind: CustomResourceDefinition').length - 1;
   const standard = await render();
   expect(crds(standard)).toBe(KINDS.length);
@@ -159,7 +159,7 @@ test('an operator for a single namespace has two rights elsewhere: to have token
   );
 });
 
-test('operators for single namespaces stand beside each other', async () => {
+test('operators for single namespaces can coexist', async () => {
   const outside = async (namespace: string): Promise<string[]> => {
     const all = await objects('crds.install=false', 'tenancy=SingleNamespace', `--namespace=${namespace}`);
     const others = all.filter(({ metadata }) => metadata?.namespace !== namespace);
@@ -216,8 +216,8 @@ test.each([
   ['controller.extraEnv[0]=LEVEL', "at '/controller/extraEnv/0': got string, want object"],
   ['controller.extraEnv[0].value=2', "at '/controller/extraEnv/0': missing property 'name'"],
   ['controller.serviceAccount.create=false', 'controller.serviceAccount.name: is empty, and create is false'],
-])('%s is refused', async (value, says) => {
-  await expect(render(value)).rejects.toThrow(says);
+])('%s is refused', async (value, message) => {
+  await expect(render(value)).rejects.toThrow(message);
 });
 
 test('one registry, pull secrets and digests reach every image', async () => {
@@ -243,7 +243,7 @@ test('one registry, pull secrets and digests reach every image', async () => {
   expect(text.split(/imagePullSecrets:\s+- name: keys/)).toHaveLength(pods + 1);
 });
 
-test('what --set took for a boolean or a number is a text again where Kubernetes wants one', async () => {
+test('booleans and numbers from --set become strings where Kubernetes needs strings', async () => {
   const all = await objects(
     ...WITH_PROMETHEUS,
     'crds.install=false',
@@ -296,7 +296,7 @@ test('names that look like numbers or booleans stay names', async () => {
   expect(await named('true', 'null', '0')).toEqual(usual);
 });
 
-test('all pods run on Linux, without variables for Services, and where the values say', async () => {
+test('all pods run on Linux, without variables for Services, and with the configured placement', async () => {
   const pods = podsOf(
     await objects(
       'controller.tolerations[0].operator=Exists',
@@ -315,7 +315,7 @@ test('all pods run on Linux, without variables for Services, and where the value
   }
 });
 
-test('a variable that the chart sets, too, or a pull secret that is listed twice, is there once', async () => {
+test('duplicate variables and pull secrets appear once', async () => {
   const pods = podsOf(
     await objects(
       ...['global.imagePullSecrets[0]=keys', 'global.imagePullSecrets[1].name=keys'],
@@ -359,7 +359,7 @@ test('pull secrets may be listed by name alone, and a registry be copied with it
   ).toBe(usual);
 });
 
-test('the package of a release describes itself to those who list charts', () =>
+test('the package of a release has Artifact Hub annotations', () =>
   inFolder(async (folder) => {
     const file = await packageChart(folder);
     expect(await run('helm', ['lint', file, '--strict'])).toContain('0 chart(s) failed');
@@ -370,7 +370,7 @@ test('the package of a release describes itself to those who list charts', () =>
     expect(images.map(({ name }) => name)).toEqual(['openbao-operator', 'backup-executor', 'openbao']);
   }));
 
-test('as a part of another chart it takes what others have in global, and a switch', () =>
+test('as a subchart it accepts foreign global values and an enabled switch', () =>
   inFolder(async (folder) => {
     const dependency = { name: 'openbao-operator', version: '*', condition: 'openbao-operator.enabled' };
     const chart = { apiVersion: 'v2', name: 'platform', version: '1.0.0', dependencies: [dependency] };
@@ -378,7 +378,7 @@ test('as a part of another chart it takes what others have in global, and a swit
     await writeFile(join(folder, 'Chart.yaml'), stringify(chart));
     const values = {
       global: { cattle: { clusterId: 'x' }, imageRegistry: 'registry.example.com' },
-      // Nothing in place of a default takes that away.
+      // null removes a default.
       'openbao-operator': { enabled: true, controller: { replicas: 2, podLabels: null } },
     };
     await writeFile(join(folder, 'values.yaml'), stringify(values));
@@ -387,7 +387,7 @@ test('as a part of another chart it takes what others have in global, and a swit
     expect(text).toContain('replicas: 2');
   }));
 
-test('two or more replicas are evicted one after the other, unless the values say something else', async () => {
+test('two or more replicas are evicted one after the other, by default', async () => {
   const budgets = async (...values: string[]): Promise<unknown[]> =>
     (await objects('crds.install=false', ...values)).filter(({ kind }) => kind === 'PodDisruptionBudget');
   expect(await budgets()).toEqual([]);
@@ -409,7 +409,7 @@ describe('for Prometheus', () => {
     });
   });
 
-  test('another monitor has it read the metrics of members where clusters are served', async () => {
+  test('a PodMonitor scrapes members in the watched namespaces', async () => {
     const monitor = async (...values: string[]): Promise<unknown> =>
       (await objects(...WITH_PROMETHEUS, ...values)).find(({ kind }) => kind === 'PodMonitor');
     expect(await monitor()).toBeUndefined();
@@ -422,7 +422,7 @@ describe('for Prometheus', () => {
     });
   });
 
-  test('links of alerts lead to where people read the runbooks', async () => {
+  test('alerts link to the configured runbook URL', async () => {
     const url = 'https://git.example.com/runbooks';
     const text = await render(...WITH_PROMETHEUS, `metrics.prometheusRule.runbookUrl=${url}/`);
     expect(text).toContain(`runbook_url: ${url}/backup-failed.md`);
@@ -464,7 +464,7 @@ describe('in a cluster', () => {
       const [written, made] = [join(folder, 'values.yaml'), join(folder, 'made.yaml')];
       await writeFile(written, stringify(values));
       const text = await render(`--values=${written}`, `--namespace=${space().name}`);
-      // The server knows no ServiceAccount that it only seemed to create, and refuses pods of such.
+      // A dry run does not create the ServiceAccount, so its pods would be refused.
       const fitting = parsed(text).filter(({ kind }) => kind !== 'Pod');
       await writeFile(made, fitting.map((object) => stringify(object)).join('---\n'));
       expect(kindsOf(parsed(text))).toEqual(expect.arrayContaining(['PodDisruptionBudget', 'NetworkPolicy']));

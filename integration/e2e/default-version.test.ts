@@ -68,7 +68,7 @@ test('a cluster that is replaced as a whole is like a new one', async () => {
   expect(await versions()).toBe(`${NEW} ${OLD}`);
 });
 
-test('a cluster without a spec is stored without a version, so that the operator can tell it from those that have one', async () => {
+test('a cluster without a spec is stored without a version, so that the operator can recognize it', async () => {
   await space().applyText(JSON.stringify({ ...KIND, metadata: { name: 'bare' } }));
   const bare = `${PLURAL}.${GROUP}/bare`;
   expect(await space().kubectl('get', bare, '--output=jsonpath={.metadata.name} {.spec}')).toMatch(

@@ -1,7 +1,7 @@
 import { merge, SMALLEST } from '../../src/api/testing/examples.ts';
 
-/** A rule of the API server: its name, a cluster that it lets in, one that it refuses, and what it says then. */
-type Rule = [rule: string, allowed: unknown, refused: unknown, says: string];
+/** An admission rule: its name, an accepted cluster, a refused one, and the error message. */
+type Rule = [rule: string, allowed: unknown, refused: unknown, message: string];
 
 const spec = (changes: unknown): unknown => merge(SMALLEST, { spec: changes });
 const service = (changes: object): unknown => spec({ network: { service: changes } });

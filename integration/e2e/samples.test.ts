@@ -20,7 +20,7 @@ async function sample(file: string): Promise<string> {
     .replace(/^ {2}namespace: openbao\n/m, '');
 }
 
-/** Every manifest that stands in a page; a part of one is put into its place in a small cluster. */
+/** Every manifest in a page. Fragments are merged into a minimal cluster. */
 async function manifestsIn(page: string): Promise<string[]> {
   const text = await readFile(join(DOCS, page), 'utf8');
   return [...text.matchAll(/^( *)```yaml\n([^]*?)^ *```$/gm)].map(([, indent = '', block = '']) => {
@@ -60,7 +60,7 @@ test('the commands of the README end with a secret that was read from a restored
   await space().kubectl('wait', '--for=condition=Complete', 'openbaorestore/copy', '--timeout=10m');
   const [, read = ''] = /^kubectl exec copy-0 -- sh -c '([^']*)'/m.exec(await readFile(README, 'utf8')) ?? [];
   expect(await space().kubectl('exec', 'copy-0', '--', 'sh', '-c', read)).toContain('hello from the backup');
-  // The data came with a login that is for the operator at `bao`.
-  const words = await space().kubectl('get', 'openbaorestore/copy', '--output=jsonpath={.status.message}');
-  expect(words).not.toContain('cannot log in');
+  // The restored data contains the operator's login for the cluster `bao`.
+  const message = await space().kubectl('get', 'openbaorestore/copy', '--output=jsonpath={.status.message}');
+  expect(message).not.toContain('cannot log in');
 }, 1_200_000);

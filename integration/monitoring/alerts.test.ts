@@ -5,6 +5,6 @@ import { run } from '../../scripts/run.ts';
 
 test('each alert fires for its cause, and ends with it', async () => {
   const { promtool } = await ensurePrometheus();
-  const said = await run(promtool, ['test', 'rules', join(import.meta.dirname, 'alerts.yaml')]);
-  expect(said).toContain('SUCCESS');
+  const output = await run(promtool, ['test', 'rules', join(import.meta.dirname, 'alerts.yaml')]);
+  expect(output).toContain('SUCCESS');
 });

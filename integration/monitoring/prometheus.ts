@@ -9,7 +9,7 @@ import { stringify } from 'yaml';
 import { ensurePrometheus } from '../../scripts/prometheus.ts';
 import { until } from '../servers/until.ts';
 
-/** A series in an answer: its labels, and its values with their times in seconds since 1970. */
+/** A series in a response: its labels, and its values with their times in seconds since 1970. */
 export interface Series {
   readonly metric: Readonly<Record<string, string>>;
   readonly values: readonly (readonly [time: number, value: string])[];
@@ -55,11 +55,11 @@ export class PrometheusServer implements AsyncDisposable {
       ],
       { stdio: ['ignore', 'ignore', 'pipe'] },
     );
-    const said = text(child.stderr);
+    const stderr = text(child.stderr);
     const server = new PrometheusServer(`http://${host}`, child, folder);
     try {
       await until('Prometheus is ready', async () => {
-        if (child.exitCode !== null) throw new Error(`it ended: ${(await said).slice(-2_000)}`);
+        if (child.exitCode !== null) throw new Error(`it ended: ${(await stderr).slice(-2_000)}`);
         return (await fetch(`http://${host}/-/ready`)).ok;
       });
     } catch (error) {
@@ -74,8 +74,8 @@ export class PrometheusServer implements AsyncDisposable {
     const parameters = new URLSearchParams({ query });
     for (const [name, value] of Object.entries(span ?? {})) parameters.set(name, String(value));
     const path = span === undefined ? 'query' : 'query_range';
-    const answer = await this.#get(`${path}?${parameters.toString()}`);
-    const { result } = answer as { readonly result: (Series & { readonly value: Series['values'][0] })[] };
+    const body = await this.#get(`${path}?${parameters.toString()}`);
+    const { result } = body as { readonly result: (Series & { readonly value: Series['values'][0] })[] };
     return result.map(({ metric, value, values }) => ({
       metric,
       values: span === undefined ? [value] : values,
@@ -84,9 +84,9 @@ export class PrometheusServer implements AsyncDisposable {
 
   async #get(path: string): Promise<unknown> {
     const response = await fetch(`${this.#address}/api/v1/${path}`);
-    const answer = (await response.json()) as { readonly data?: unknown; readonly error?: string };
-    if (answer.data === undefined) throw new Error(`${decodeURIComponent(path)}: ${answer.error ?? ''}`);
-    return answer.data;
+    const body = (await response.json()) as { readonly data?: unknown; readonly error?: string };
+    if (body.data === undefined) throw new Error(`${decodeURIComponent(path)}: ${body.error ?? ''}`);
+    return body.data;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

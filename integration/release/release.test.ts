@@ -39,7 +39,7 @@ const CANDIDATE_IMAGES = appImages(`release-test-${process.pid}`);
 
 const crane = async (...args: string[]): Promise<string> => run(await ensureTool('crane'), args);
 
-/** Starts a registry on this machine, which lasts as long as `resources`, and gives its address. */
+/** Starts a registry on this machine, which lasts as long as `resources`, and returns its address. */
 async function startRegistry(folder: string, resources: AsyncDisposableStack): Promise<string> {
   const options = ['--address=127.0.0.1:0', `--disk=${folder}`];
   const server = spawn(await ensureTool('crane'), ['registry', 'serve', ...options], {
@@ -50,7 +50,7 @@ async function startRegistry(folder: string, resources: AsyncDisposableStack): P
     server.kill();
     await ended;
   });
-  // It logs each request there, and would end if it could not.
+  // Keep reading stderr: the registry logs each request there, and exits if it cannot.
   return new Promise<string>((resolve) => {
     server.stderr.on('data', (text) => {
       const port = /serving on port (\d+)/.exec(String(text))?.[1];
@@ -112,7 +112,7 @@ async function copyCandidate(): Promise<Folder> {
 }
 
 test.each(['openbao-operator', 'backup-executor'])(
-  'one name leads machines of each kind to their %s',
+  '%s is published as a multi-platform image',
   async (target) => {
     const name = `${published().registry}/${target}:v${version}`;
     expect(JSON.parse(await crane('manifest', name))).toMatchObject({
@@ -135,7 +135,7 @@ test('a run that could not give a verdict is refused before it starts, and the l
   expect(await readdir(copy.address)).toContain(VERDICT_FILE);
 });
 
-test('the chart installs these images, whatever becomes of their tags', async () => {
+test('the chart installs these images, by digest', async () => {
   const { folder, registry } = published();
   const helm = await ensureTool('helm');
   const chart = `oci://${registry}/charts/openbao-operator`;

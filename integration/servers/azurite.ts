@@ -30,7 +30,7 @@ export class AzuriteServer implements StoreServer {
   readonly #accountKey: string;
   readonly #resource: AsyncDisposable;
 
-  /** One that runs already, wherever that is. */
+  /** Wraps a running server. */
   constructor({ address, ca, resource }: Reach, accountKey: string) {
     this.name = `Azurite over ${ca ? 'https' : 'http'}`;
     this.address = address;
@@ -77,7 +77,8 @@ export class AzuriteServer implements StoreServer {
 
   async newBucket(name = newBucketName()): Promise<string> {
     const { status, body } = await this.request('PUT', `${name}?restype=container`);
-    if (status !== 201) throw new Error(`Azurite answered ${status} to a new container: ${body.toString()}`);
+    if (status !== 201)
+      throw new Error(`Azurite responded with ${status} to a new container: ${body.toString()}`);
     return name;
   }
 
@@ -92,7 +93,7 @@ export class AzuriteServer implements StoreServer {
   }
 
   /**
-   * Asks the REST API as owner of the account, whatever it answers: to look at what the server really has.
+   * Sends a REST request as the account owner, and returns the response with any status.
    * @param path below the account, with its query: `container/key?comp=blocklist`
    */
   request(method: string, path: string, body?: unknown): Promise<HttpResponse> {

@@ -67,10 +67,7 @@ export class Authority {
 
 let shared: Promise<Authority> | undefined;
 
-/**
- * The authority of every test server of a test file; made on first use. Its name is its own: stores trust it for the
- * whole process, which runs other files too, and of two authorities with one name the first is taken.
- */
+/** The CA of all servers of a test file, created on first use. Its name is unique, since TLS picks the first of two CAs with the same name. */
 export function authority(): Promise<Authority> {
   shared ??= Authority.create(`Private test authority ${randomBytes(4).toString('hex')}`);
   return shared;

@@ -2,7 +2,7 @@ import { GenericContainer, Wait, getContainerRuntimeClient, type StartedTestCont
 import { withTimeout } from '../../src/base/time.ts';
 import { ownerLabel } from './orphans.ts';
 
-/** How it is known that a server is there. */
+/** The readiness check of a server. */
 export interface Readiness {
   readonly path: string;
   readonly tls: boolean;
@@ -10,20 +10,20 @@ export interface Readiness {
   readonly statuses?: readonly number[];
 }
 
-/** A container whose `port` is published, and which is started once that port gives a good answer. */
+/** A container whose `port` is published, and which counts as started once the readiness check passes. */
 export function container(image: string, port: number, readiness: Readiness): GenericContainer {
   return prepare(new GenericContainer(image).withExposedPorts(port), port, readiness);
 }
 
-/** Gives a container our label; it counts as started once `port` gives a good answer. */
+/** Gives a container our label; it counts as started once the readiness check passes. */
 export function prepare<T extends GenericContainer>(made: T, port: number, readiness: Readiness): T {
   const { path, tls, statuses = [200] } = readiness;
-  const answers = Wait.forHttp(path, port, { abortOnContainerExit: true })
+  const wait = Wait.forHttp(path, port, { abortOnContainerExit: true })
     .forStatusCodeMatching((status) => statuses.includes(status))
     .withReadTimeout(250);
   return made
     .withLabels(ownerLabel)
-    .withWaitStrategy(tls ? answers.usingTls().allowInsecure() : answers)
+    .withWaitStrategy(tls ? wait.usingTls().allowInsecure() : wait)
     .withStartupTimeout(90_000);
 }
 

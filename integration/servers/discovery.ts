@@ -47,7 +47,7 @@ export async function serveContainers(
 }
 
 /**
- * This machine's address in the containers' network, as the engine tells it: Node does not list the interface while no
+ * This machine's address in the containers' network, as the engine reports it: Node does not list the interface while no
  * container runs.
  */
 async function bridgeAddress(): Promise<string> {

@@ -14,10 +14,10 @@ beforeEach(async () => {
   session = headers.location ?? '';
 });
 
-/** Sends a chunk, or a question when it is empty; gives the status and what the server says that it has. */
+/** Sends a chunk, or a status query if it is empty. Returns the status and the stored range. */
 async function put(range: string, body = ''): Promise<[status: number, range: string | undefined]> {
-  const answer = await send(session, { method: 'PUT', headers: { 'content-range': range }, body });
-  return [answer.status, answer.headers.range];
+  const response = await send(session, { method: 'PUT', headers: { 'content-range': range }, body });
+  return [response.status, response.headers.range];
 }
 
 async function stored(): Promise<string | undefined> {
@@ -25,7 +25,7 @@ async function stored(): Promise<string | undefined> {
   return status === 200 ? body.toString() : undefined;
 }
 
-test('a question how much there is does not make a truncated object visible', async () => {
+test('a status query does not make a truncated object visible', async () => {
   expect(await put('bytes */*')).toEqual([308, undefined]);
   expect(await put('bytes 0-4/*', 'hello')).toEqual([308, 'bytes=0-4']);
   expect(await put('bytes */*')).toEqual([308, 'bytes=0-4']);
@@ -40,7 +40,7 @@ test('a chunk that is sent again is stored once', async () => {
   expect(await stored()).toBe('hello world');
 });
 
-test('the end is told again to whoever missed it', async () => {
+test('the final response is repeated for a client that missed it', async () => {
   expect((await put('bytes 0-4/5', 'hello'))[0]).toBe(200);
   expect((await put('bytes */*'))[0]).toBe(200);
 });

@@ -21,7 +21,7 @@ export class FakeGcsServer implements StoreServer {
   readonly credentials: Readonly<Record<string, string>>;
   readonly #resource: AsyncDisposable;
 
-  /** One that runs already, with the proxy, wherever that is. */
+  /** Wraps a running server and its proxy. */
   constructor({ address, ca, resource }: Reach) {
     this.name = `fake-gcs-server over ${ca ? 'https' : 'http'}`;
     this.address = address;
@@ -57,7 +57,7 @@ export class FakeGcsServer implements StoreServer {
   async newBucket(name = newBucketName()): Promise<string> {
     const { status, body } = await this.request('POST', '/storage/v1/b?project=test', { name });
     if (status !== 200)
-      throw new Error(`fake-gcs-server answered ${status} to a new bucket: ${body.toString()}`);
+      throw new Error(`fake-gcs-server responded with ${status} to a new bucket: ${body.toString()}`);
     return name;
   }
 
@@ -65,7 +65,7 @@ export class FakeGcsServer implements StoreServer {
     return { provider: 'gcs', endpoint: this.address, bucket, ...overrides };
   }
 
-  /** Asks the JSON API, whatever it answers: to look at what the server really has. */
+  /** Sends a request to the JSON API, and returns the response with any status. */
   request(method: string, path: string, body?: unknown): Promise<HttpResponse> {
     return send(`${this.address}${path}`, {
       method,

@@ -3,9 +3,9 @@ import http from 'node:http';
 import net, { type AddressInfo, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 
-/** What a company's HTTP proxy lets pass: tunnels for https, and requests for http. It knows names below `.test`, all of them this machine. */
+/** A corporate HTTP proxy: tunnels for https, and plain requests for http. Names below `.test` resolve to this machine. */
 export class ForwardProxy implements AsyncDisposable {
-  /** To whom it was asked to connect so far: `host:port`, each one once. */
+  /** The distinct `host:port` destinations so far. */
   readonly destinations = new Set<string>();
   readonly #server = http.createServer();
   readonly #connections = new Set<Duplex>();
@@ -35,9 +35,9 @@ export class ForwardProxy implements AsyncDisposable {
         host: '127.0.0.1',
         port: this.#portOf(host),
       };
-      const passed = http.request({ ...options, agent: false }, (answer) => {
-        response.writeHead(answer.statusCode ?? 502, answer.headers);
-        answer.pipe(response);
+      const passed = http.request({ ...options, agent: false }, (upstream) => {
+        response.writeHead(upstream.statusCode ?? 502, upstream.headers);
+        upstream.pipe(response);
       });
       passed.on('error', () => response.destroy());
       request.pipe(passed);
@@ -70,7 +70,7 @@ export class ForwardProxy implements AsyncDisposable {
     return expected !== undefined && headers['proxy-authorization'] !== expected;
   }
 
-  /** Writes a destination down, and refuses to leave this machine. */
+  /** Records a destination, and refuses any that is not this machine. */
   #portOf(destination: string): number {
     const { hostname, port } = new URL(`http://${destination}`);
     if (hostname !== '127.0.0.1' && !hostname.endsWith('.test')) throw new Error(`not here: ${destination}`);

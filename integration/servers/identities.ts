@@ -27,7 +27,7 @@ export class TokenIssuer {
     };
   }
 
-  /** A token that is valid for ten minutes, unless the claims say otherwise. */
+  /** A token that is valid for ten minutes, unless the claims override that. */
   async sign(claims: JWTPayload): Promise<string> {
     const now = Math.floor(Date.now() / 1_000);
     return new SignJWT({ iat: now, nbf: now, exp: now + 600, ...claims })
@@ -52,7 +52,7 @@ export interface GoogleAccount {
   readonly publicKey: KeyObject;
 }
 
-/** A service account that nobody at Google knows: emulators do not ask. */
+/** A made-up service account: emulators do not check it. */
 export function googleAccount(): GoogleAccount {
   const email = 'backup@project.iam.gserviceaccount.com';
   const { privateKey, publicKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });

@@ -45,8 +45,8 @@ export class Machines implements AsyncDisposable {
     const body = { secret_shares: 1, secret_threshold: 1 };
     const url = `${nodes[0]?.address ?? ''}/v1/sys/init`;
     const made = await send(url, { method: 'POST', body, ca, timeout: 100_000 });
-    const said = JSON.parse(made.body.toString()) as { root_token: string; keys: [string] };
-    const machines = new Machines(nodes, { token: said.root_token, key: said.keys[0], ca }, resources.move());
+    const init = JSON.parse(made.body.toString()) as { root_token: string; keys: [string] };
+    const machines = new Machines(nodes, { token: init.root_token, key: init.keys[0], ca }, resources.move());
     await machines.unsealAll();
     return machines;
   }
@@ -69,7 +69,7 @@ export class Machines implements AsyncDisposable {
     await send(`${node.address}/v1/sys/unseal`, { method: 'POST', body: { key }, ca: this.#ca });
   }
 
-  /** Asks a node with the token of machines whose data it may have by now. */
+  /** Sends a request to a node. After a restore, pass the token of the source cluster. */
   async request(
     method: string,
     path: string,
@@ -77,10 +77,10 @@ export class Machines implements AsyncDisposable {
     { token = this.token, node = this.nodes[0] } = {},
   ): Promise<unknown> {
     const headers = { 'x-vault-token': token };
-    const answer = await send(`${node?.address ?? ''}/v1/${path}`, { method, headers, body, ca: this.#ca });
-    if (answer.status >= 300)
-      throw new Error(`${method} ${path}: ${answer.status} ${answer.body.toString()}`);
-    return answer.body.length === 0 ? undefined : JSON.parse(answer.body.toString());
+    const response = await send(`${node?.address ?? ''}/v1/${path}`, { method, headers, body, ca: this.#ca });
+    if (response.status >= 300)
+      throw new Error(`${method} ${path}: ${response.status} ${response.body.toString()}`);
+    return response.body.length === 0 ? undefined : JSON.parse(response.body.toString());
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

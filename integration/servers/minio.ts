@@ -18,7 +18,7 @@ const STS_AUDIENCE = 'sts.minio.test';
 /** The one key that it encrypts objects with, for those who ask for that. */
 export const KMS_KEY = 'test-key';
 
-/** How a test wants its MinIO. */
+/** Options of a test MinIO. */
 export interface MinioOptions {
   readonly tls?: boolean;
   /** Whether its STS gives credentials for a ServiceAccount's token: see {@link MinioServer.roleArn}. */
@@ -30,7 +30,7 @@ export class MinioServer extends S3Server {
   /** The role for web identities, which may do everything. MinIO derives its name from the audience. */
   readonly roleArn = `arn:minio:iam:::role/${createHash('sha1').update(STS_AUDIENCE).digest('base64url')}`;
 
-  /** One that runs already, wherever that is. */
+  /** Wraps a running server. */
   constructor(reach: Reach) {
     super('MinIO', reach);
   }

@@ -14,17 +14,17 @@ export const STATES: Readonly<Record<number, NodeState>> = {
   503: 'sealed',
 };
 
-/** What a node says it is; `down` when it gives no answer within 3 s. */
+/** The state that a node reports; `down` if it does not respond within 3 s. */
 export async function stateOf(address: string, ca: string | undefined): Promise<NodeState> {
   try {
-    const answer = await send(`${address}/v1/sys/health`, { ca, timeout: 3_000, keepAlive: true });
-    return STATES[answer.status] ?? 'down';
+    const response = await send(`${address}/v1/sys/health`, { ca, timeout: 3_000, keepAlive: true });
+    return STATES[response.status] ?? 'down';
   } catch {
     return 'down';
   }
 }
 
-/** What a node says that was the leader a moment ago. A login that it cannot write down is an "internal error". */
+/** Errors of a node that has just lost leadership. A login that it cannot store is an "internal error". */
 const NO_LEADER = /active cluster node not found|not the leader|leadership (lost|transfer)|internal error/;
 
 /** A server as the Raft cluster knows it. */
@@ -67,35 +67,35 @@ export class OpenBaoClient {
     return this.#token;
   }
 
-  /** Logs in with a JWT and gives the token. */
+  /** Logs in with a JWT and returns the token. */
   async login(role: string, jwt: string): Promise<string> {
-    const answer = await this.sendToLeader('auth/jwt/login', { method: 'POST', body: { role, jwt } });
-    const { auth } = jsonOf(answer, `login as ${role}`) as { auth: { client_token: string } };
+    const response = await this.sendToLeader('auth/jwt/login', { method: 'POST', body: { role, jwt } });
+    const { auth } = jsonOf(response, `login as ${role}`) as { auth: { client_token: string } };
     return auth.client_token;
   }
 
-  /** Asks the leader as whom the headers say, and again if it has lost its office by then. */
+  /** Sends a request to the leader, and retries if leadership has changed. */
   async sendToLeader(path: string, request: HttpRequest, tries = 10): Promise<HttpResponse> {
-    const answer = await send(`${await this.#leader()}/v1/${path}`, {
+    const response = await send(`${await this.#leader()}/v1/${path}`, {
       ...request,
       ca: this.ca,
       keepAlive: true,
     });
     const hasLost =
-      answer.status === 307 || (answer.status === 500 && NO_LEADER.test(answer.body.toString()));
-    if (!hasLost || tries === 1) return answer;
+      response.status === 307 || (response.status === 500 && NO_LEADER.test(response.body.toString()));
+    if (!hasLost || tries === 1) return response;
     await sleep(500);
     return this.sendToLeader(path, request, tries - 1);
   }
 
-  /** Asks the leader as admin, whatever it answers. After a restore the token is of the past, so it is renewed once. */
+  /** Sends a request as admin, and returns the response with any status. Logs in again once, since a restore invalidates the token. */
   async request(method: string, path: string, body?: unknown): Promise<HttpResponse> {
     const sendToLeader = async (): Promise<HttpResponse> => {
       const headers = { 'x-vault-token': await this.adminToken() };
       return this.sendToLeader(path, { method, headers, body });
     };
-    const answer = await sendToLeader();
-    if (answer.status !== 403) return answer;
+    const response = await sendToLeader();
+    if (response.status !== 403) return response;
     this.#token = undefined;
     return sendToLeader();
   }
@@ -112,15 +112,15 @@ export class OpenBaoClient {
 
   /** All servers of the Raft cluster. */
   async peers(): Promise<readonly Peer[]> {
-    const answer = await this.read('sys/storage/raft/configuration');
-    return (answer as { config: { servers: Peer[] } }).config.servers;
+    const response = await this.read('sys/storage/raft/configuration');
+    return (response as { config: { servers: Peer[] } }).config.servers;
   }
 
   /** The value of a secret, or undefined when there is none. */
   async secret(name: string): Promise<string | undefined> {
-    const answer = await this.request('GET', `secret/${name}`);
-    if (answer.status === 404) return undefined;
-    return (jsonOf(answer, `GET secret/${name}`) as { data: { value: string } }).data.value;
+    const response = await this.request('GET', `secret/${name}`);
+    if (response.status === 404) return undefined;
+    return (jsonOf(response, `GET secret/${name}`) as { data: { value: string } }).data.value;
   }
 
   setSecret(name: string, value: string): Promise<void> {
@@ -150,9 +150,10 @@ export class OpenBaoClient {
   }
 }
 
-/** The body of a good answer; an error with the server's words for any other. */
-export function jsonOf(answer: HttpResponse, what: string): unknown {
-  const text = answer.body.toString();
-  if (answer.status >= 300) throw new Error(`OpenBao answered ${answer.status} to ${what}: ${text}`);
+/** Parses a successful response, and throws with the server's message for any other. */
+export function jsonOf(response: HttpResponse, what: string): unknown {
+  const text = response.body.toString();
+  if (response.status >= 300)
+    throw new Error(`OpenBao responded with ${response.status} to ${what}: ${text}`);
   return text === '' ? undefined : JSON.parse(text);
 }

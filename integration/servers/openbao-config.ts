@@ -5,7 +5,7 @@ import { tokenIssuer } from './identities.ts';
 
 export const API_PORT = 8200;
 
-/** What the JWT role `backup` asks of a token, as the documentation of the product tells its users to set it up. */
+/** The claims that the JWT role `backup` requires, as the manual sets it up. */
 export const BACKUP_ACCOUNT = {
   namespace: 'openbao',
   name: 'backup-cluster-backup-serviceaccount',
@@ -91,13 +91,13 @@ function nodeConfig({ name, names, sealKey, certificate, ca, listener, config }:
   };
 }
 
-/** Lets in those whose tokens the test process signs. */
+/** Trusts the tokens that the test process signs. */
 export function testTrust(): Trust {
   const keys = [tokenIssuer().publicKey];
   return { issuer: 'https://kubernetes.default.svc', keys, backup: BACKUP_ACCOUNT };
 }
 
-/** Whom the logins of {@link selfInit} let in. */
+/** The identities that the logins of {@link selfInit} accept. */
 export interface Trust {
   /** Who signs tokens: its name, and its public keys as PEM. */
   readonly issuer: string;
@@ -106,7 +106,7 @@ export interface Trust {
   readonly backup: { readonly namespace: string; readonly name: string; readonly audience: string };
 }
 
-/** What a cluster does to itself at first: logins for tests and for backups, and a place for secrets. */
+/** Self-initialization requests: logins for tests and backups, and a KV mount. */
 export function selfInit({ issuer, keys, backup }: Trust): SelfInitRequest[] {
   const write = (name: string, path: string, data: SelfInitRequest['data']): SelfInitRequest => ({
     name,

@@ -17,7 +17,7 @@ export const SERVER_IMAGES = { bao: IMAGES.openbao, vault: IMAGES.vault } as con
 /** The program of OpenBao, or that of Vault. */
 export type ServerProgram = keyof typeof SERVER_IMAGES;
 
-/** How a test wants its cluster. */
+/** Options of a test cluster. */
 export interface OpenBaoOptions {
   /** Raft nodes: 1 unless given. */
   readonly nodes?: 1 | 3;
@@ -47,7 +47,7 @@ export class OpenBaoNode {
     this.#ca = ca;
   }
 
-  /** Its address on this machine: another one after a restart. A node that was ended has it no more. */
+  /** Its address on this machine. It changes with a restart, and a stopped node has none. */
   get address(): string {
     return publishedAddress(this.#container, API_PORT, this.#ca !== undefined);
   }
@@ -57,7 +57,7 @@ export class OpenBaoNode {
     return `http${this.#ca === undefined ? '' : 's'}://${this.#container.getIpAddress('bridge')}:${API_PORT}`;
   }
 
-  /** What the node itself says it is. */
+  /** The state that the node reports. */
   state(): Promise<NodeState> {
     return stateOf(this.address, this.#ca);
   }
@@ -159,7 +159,7 @@ export class OpenBaoServer extends OpenBaoClient {
     return (await this.peers()).filter(({ voter }) => voter).map(({ node_id: name }) => name);
   }
 
-  /** Makes the leader give up its office, and resolves when it has said so. */
+  /** Makes the leader step down, and resolves when it has accepted the request. */
   stepDown(): Promise<void> {
     return this.write('sys/step-down', {});
   }
@@ -197,7 +197,7 @@ export interface Among {
 
 const newSealKey = (): string => randomBytes(32).toString('hex');
 
-/** Milliseconds after its start in which a server may look once more whether it is to unseal itself. */
+/** Milliseconds after its start during which a server may retry auto-unseal. */
 const UNSEALS_ITSELF = 6_000;
 
 /** What all nodes of a cluster have in common. */

@@ -4,7 +4,7 @@ import { run } from '../../scripts/run.ts';
 /** The label that names the process which started a container, as `<host>/<process id>`. */
 const STARTED_BY = 'openbao-operator.started-by';
 
-/** For every container that a test starts, so that it is found when nobody is left who would end it. */
+/** Labels each test container, so that it can be found if its process dies. */
 export const ownerLabel = { [STARTED_BY]: `${hostname()}/${process.pid}` };
 
 /** Removes containers and networks whose process on this machine has ended without doing so. */

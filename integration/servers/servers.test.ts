@@ -68,7 +68,7 @@ describe.each<[string, (options: { tls: boolean }) => Promise<StoreServer>]>([
     expect(server.target(bucket)).toMatchObject({ bucket, endpoint: server.address });
     const ca = server.credentials['caCert'];
     expect(ca !== undefined).toBe(tls);
-    // Whoever is not known is refused, but over a connection that is trusted.
+    // An anonymous request may be refused, but the TLS connection is trusted.
     expect((await send(server.address, { ca })).status).toBeGreaterThanOrEqual(200);
     if (tls) await expect(send(server.address)).rejects.toThrow(/certificate/);
   });

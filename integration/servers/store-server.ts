@@ -1,16 +1,16 @@
 import { randomBytes } from 'node:crypto';
 import type { TargetInput } from '../../src/api/target.ts';
 
-/** A real object store for tests. All of them look alike, so that one suite can hold every store to its contract. */
+/** A real object store for tests. All of them look alike, so that one suite can test every store against the contract. */
 export interface StoreServer extends AsyncDisposable {
   /** For names of tests: `MinIO over https`. */
   readonly name: string;
   /** Its address on this machine, without a slash at the end. */
   readonly address: string;
-  /** What a credentials Secret for it holds, `caCert` included when it speaks https. */
+  /** What a credentials Secret for it contains, `caCert` included when it speaks https. */
   readonly credentials: Readonly<Record<string, string>>;
 
-  /** Makes an empty bucket (Azure: container) and gives its name: one of its own, unless `name` is given. */
+  /** Makes an empty bucket (Azure: container) and returns its name: one of its own, unless `name` is given. */
   newBucket(name?: string): Promise<string>;
 
   /** The target that a user would write for a bucket here. */
@@ -23,7 +23,7 @@ export interface Reach {
   readonly address: string;
   /** The authority to trust, as PEM, when it speaks https. */
   readonly ca: string | undefined;
-  /** Ends with the test's use of the server: its container, or the way to it. */
+  /** Disposed of with the server: its container, or its port-forward. */
   readonly resource: AsyncDisposable;
 }
 

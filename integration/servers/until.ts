@@ -2,9 +2,9 @@ import { messageOf } from '../../src/base/failure.ts';
 import { sleep } from '../../src/base/time.ts';
 
 /**
- * Asks again and again until `check` gives something other than undefined and false; an error counts as "not yet".
+ * Polls until `check` returns something other than undefined or false. An error counts as "not yet".
  * @param what goes into the message: "waited 60 s until `what`"
- * @param within milliseconds; generous, since it is only spent when something is wrong
+ * @param within timeout in milliseconds
  */
 export async function until<T>(
   what: string,
@@ -22,7 +22,7 @@ export async function until<T>(
     } catch (error) {
       last = messageOf(error);
     }
-    // An expensive check must leave the processor to what it waits for.
+    // Back off after an expensive check, to leave CPU for the server.
     await sleep(Math.min(100 + 4 * (Date.now() - started), 600));
   } while (Date.now() < end);
   throw new Error(`waited ${within / 1_000} s until ${what}: ${last}`);

@@ -7,7 +7,7 @@ export interface Wanted {
   readonly recipe: string | undefined;
 }
 
-/** What counts of a machine when its images are planned. */
+/** The state of a machine that the plan depends on. */
 export interface Machine {
   /** The wanted images that its engine has: the recipe that built each, or undefined for one that was not built here. */
   readonly images: ReadonlyMap<string, string | undefined>;
@@ -39,7 +39,7 @@ export function isUnpublished({ name, recipe }: Wanted): boolean {
   return recipe !== undefined && name.startsWith('localhost/');
 }
 
-/** Keeps an image that is there as it should be, pulls it where that is possible, and builds it where it is not. */
+/** Keeps an up-to-date image; otherwise pulls it if possible, else builds it. */
 export function decide({ name, recipe }: Wanted, { images, registries }: Machine): Decision {
   if (images.has(name)) {
     const built = images.get(name);
@@ -50,7 +50,7 @@ export function decide({ name, recipe }: Wanted, { images, registries }: Machine
   const registry = registryOf(name);
   const cause = images.has(name) ? 'its recipe has changed' : 'it is not there';
   if (isUnpublished({ name, recipe }))
-    return { name, action: 'build', because: `${cause}, and nobody publishes it` };
+    return { name, action: 'build', because: `${cause}, and it is not published` };
   if (registries.has(registry))
     return { name, action: 'pull', because: `${cause}, and ${registry} responds` };
   const action = recipe === undefined ? 'missing' : 'build';

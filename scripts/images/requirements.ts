@@ -12,9 +12,9 @@ const DISK = { images: 6e9, compiling: 6e9 };
 
 /** What the machine lacks to get these images and programs: a sentence with the fix for each. */
 export async function missingFor(planned: readonly Planned[], tools: readonly ToolName[]): Promise<string[]> {
-  const built = planned.filter(({ action: way }) => way === 'build');
+  const built = planned.filter(({ action }) => action === 'build');
   const recipes = built.flatMap(({ recipe }) => recipe ?? []);
-  const missing = planned.filter(({ action: way }) => way === 'missing').map(unavailable);
+  const missing = planned.filter(({ action }) => action === 'missing').map(unavailable);
   if (recipes.some(({ debian }) => debian) && process.getuid?.() !== 0) {
     missing.push(
       'No registry responds, and only root can build the images. Check your network, or run this as root.',
@@ -28,7 +28,7 @@ export async function missingFor(planned: readonly Planned[], tools: readonly To
   const allTools = [...tools, ...recipes.flatMap(({ tool }) => tool?.name ?? [])];
   const compiles = recipes.some(({ go }) => go) || (await Promise.all(allTools.map(needsGo))).includes(true);
   if (compiles) missing.push(...(await missingGo()), ...(await missingSpace(DISK.images + DISK.compiling)));
-  else if (planned.some(({ action: way }) => way !== 'keep'))
+  else if (planned.some(({ action }) => action !== 'keep'))
     missing.push(...(await missingSpace(DISK.images)));
   return missing;
 }

@@ -9,7 +9,7 @@ import { ProgramFailure, run, succeeds } from '../run.ts';
 import { fullName } from '../images/plan.ts';
 import type { Tools } from './tools.ts';
 
-/** For each step of coming up. A machine at rest needs 15 s for all of them; one under load is not given up. */
+/** Timeout of each start-up step. An idle machine needs 15 s for all of them. */
 const TIMEOUT = '--timeout=300s';
 
 /** The clusters' own Docker network, so that its removal takes nothing from clusters of others. */
@@ -67,7 +67,7 @@ export async function tagImage(node: string, image: string, name: string): Promi
   ]);
 }
 
-/** Those images that a node has not, or has in another build. */
+/** The images that a node lacks, or has in another build. */
 async function notOn(node: string, names: readonly string[]): Promise<string[]> {
   const [list, ids] = await Promise.all([
     run('docker', ['exec', node, 'ctr', '--namespace=k8s.io', 'images', 'list']),
@@ -85,8 +85,8 @@ async function notOn(node: string, names: readonly string[]): Promise<string[]> 
   });
 }
 
-/** Whether a cluster was made to its end, answers, and has the node image as it is now. */
-export async function isWhole({ name, kubeconfig, kubectl }: Cluster): Promise<boolean> {
+/** Whether a cluster was fully created, responds, and runs the current node image. */
+export async function isHealthy({ name, kubeconfig, kubectl }: Cluster): Promise<boolean> {
   const inspect = (...what: string[]): Promise<string> => run('docker', what);
   try {
     // kind writes it last.
@@ -103,8 +103,8 @@ export async function isWhole({ name, kubeconfig, kubectl }: Cluster): Promise<b
 }
 
 /**
- * Makes a cluster in place of what there is of it, and waits until pods can run in it.
- * @param at is told what the work is at
+ * Creates a cluster, replacing any remains of it, and waits until pods can run.
+ * @param at receives the progress
  */
 export async function createCluster(cluster: Cluster, at: (text: string) => void): Promise<void> {
   const { name, kind, kubeconfig } = cluster;
@@ -112,7 +112,7 @@ export async function createCluster(cluster: Cluster, at: (text: string) => void
   await mkdir(dirname(kubeconfig), { recursive: true });
   const options = [`--name=${name}`, `--image=${IMAGES.kindNode}`, `--kubeconfig=${kubeconfig}`];
   options.push(`--config=${join(import.meta.dirname, 'cluster.yaml')}`);
-  // A kind that outlived an interrupted run must not remove the new cluster when it fails, as it does without --retain.
+  // Without --retain, a kind left over from an interrupted run would remove the new cluster when it fails.
   await run(kind, ['create', 'cluster', '--retain', ...options], {
     env: { KIND_EXPERIMENTAL_DOCKER_NETWORK: NETWORK },
     onLine: at,
@@ -136,13 +136,13 @@ export async function deleteCluster({
   await rm(dirname(kubeconfig), { recursive: true, force: true });
 }
 
-/** Does so with all clusters that were made here. */
+/** Removes all clusters that were created here. */
 export async function deleteClusters(): Promise<void> {
   await removeNodes(`network=${NETWORK}`);
   await rm(clustersFolder(), { recursive: true, force: true });
 }
 
-/** Whether clusters were made here that nobody has removed, be it that they do not run. */
+/** Whether clusters that were created here still exist, running or not. */
 export function hasClusters(): boolean {
   return existsSync(clustersFolder());
 }
@@ -155,8 +155,8 @@ async function removeNodes(filter: string): Promise<void> {
   const nodes = await list('ps', '--all', '--quiet', `--filter=${filter}`);
   const remove = (): Promise<string> => run('docker', ['rm', '--force', '--volumes', ...nodes]);
   // Docker does not wait long for a node to end, and one full of pods takes its time.
-  const worthwhile = (error: unknown): boolean => error instanceof ProgramFailure;
-  if (nodes.length > 0) await retry(remove, { attempts: 4, firstDelay: 5_000, shouldRetry: worthwhile });
+  const isRetryable = (error: unknown): boolean => error instanceof ProgramFailure;
+  if (nodes.length > 0) await retry(remove, { attempts: 4, firstDelay: 5_000, shouldRetry: isRetryable });
   const others = await list('ps', '--all', '--quiet', `--filter=network=${NETWORK}`);
   const networks = await list('network', 'ls', '--quiet', `--filter=name=^${NETWORK}$`);
   if (others.length === 0 && networks.length > 0) await run('docker', ['network', 'rm', ...networks]);

@@ -37,7 +37,7 @@ test('AUTH-2, AUTH-3: a changed audience reaches tokens and tenants, and a role 
   await space().until(
     OpenBaoTenants,
     'us',
-    'is told the audience',
+    'has the new audience',
     ({ status }) => status?.audience === AUDIENCE,
   );
 

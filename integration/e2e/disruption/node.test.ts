@@ -22,12 +22,12 @@ test('a run during which the operator is killed counts once', async () => {
   expect(await endOf(space(), 'unwatched')).toMatchObject({ succeeded: true });
   expect(await backups().agreed()).toMatchObject({ count: 1, consecutiveFailures: 0 });
   const events = await space().client.list(KubeEvent, { namespace: space().name });
-  const told = events.filter(({ note }) => note?.startsWith('unwatched: '));
-  expect(told).toMatchObject([{ reason: 'BackupSucceeded' }]);
-  expect(told[0]).not.toHaveProperty('series');
+  const recorded = events.filter(({ note }) => note?.startsWith('unwatched: '));
+  expect(recorded).toMatchObject([{ reason: 'BackupSucceeded' }]);
+  expect(recorded[0]).not.toHaveProperty('series');
 });
 
-test('a run goes on while the kubelet of its node restarts', async () => {
+test('a run continues while the kubelet of its node restarts', async () => {
   const pod = await backups().begin('unattended');
   await onNode(nodeOf(pod), 'systemctl', 'restart', 'kubelet');
   expect(await endOf(space(), 'unattended')).toMatchObject({ succeeded: true });

@@ -43,7 +43,7 @@ describe.each(RELEASES)('clusters of release $version ($commit)', (release) => {
     return cluster;
   });
 
-  /** What tells whether a member of any cluster was replaced, or has started again. */
+  /** Changes when any member is replaced or restarted. */
   const members = async (): Promise<unknown[]> => {
     const labels = 'app.kubernetes.io/component=server';
     const pods = await space().client.list(Pod, { namespace: space().name, labels });
@@ -54,7 +54,7 @@ describe.each(RELEASES)('clusters of release $version ($commit)', (release) => {
     ]);
   };
 
-  /** Metrics of the backups of the cluster, as the process tells them that runs now. */
+  /** The cluster's backup metrics, from the running operator. */
   const metrics = async (): Promise<string[]> => {
     await using operator = await operatorSpace();
     await using telemetry = await operator.forward(CONTROLLER, 8080);
@@ -63,12 +63,12 @@ describe.each(RELEASES)('clusters of release $version ($commit)', (release) => {
     return text.split('\n').filter((line) => isOurs(line) && /^openbao_backup/.test(line));
   };
 
-  /** Makes a backup and gives its key, once the status has it. */
+  /** Makes a backup and returns its key, once the status has it. */
   const backUp = async (job: string): Promise<string> => {
     await space().kubectl('create', 'job', '--from=cronjob/bao-backup', job);
     const { report } = await endOf(space(), job);
     const key = report?.backup?.key ?? '';
-    await bao().until(`tells of the backup ${key}`, ({ backup }) => backup?.lastSuccess?.key === key);
+    await bao().until(`reports the backup ${key}`, ({ backup }) => backup?.lastSuccess?.key === key);
     return key;
   };
 
@@ -111,7 +111,7 @@ describe('while the operator is gone', () => {
     return ManagedCluster.start(space(), 'bao', { backup: await store().backupFrom(space()) });
   });
 
-  test('without the operator clusters serve on, and the next one takes them over', async () => {
+  test('without the operator clusters keep serving, and the next one takes them over', async () => {
     await bao().setSecret('greeting', 'hello');
     await uninstall();
     expect(await bao().secret('greeting')).toBe('hello');
@@ -131,10 +131,10 @@ describe('while the operator is gone', () => {
   test('backups that wait for a member begin when the operator is uninstalled', async () => {
     // No node fits, so the member does not come back.
     await bao().change({ nodeSelector: { nowhere: 'yes' } });
-    const isHeld = ({ spec }: Pick<Job, 'spec'>) => spec?.suspend === true;
-    await space().until(CronJob, 'bao-backup', 'holds runs back', ({ spec }) => isHeld(spec.jobTemplate));
+    const isSuspended = ({ spec }: Pick<Job, 'spec'>) => spec?.suspend === true;
+    await space().until(CronJob, 'bao-backup', 'suspends runs', ({ spec }) => isSuspended(spec.jobTemplate));
     await space().kubectl('create', 'job', '--from=cronjob/bao-backup', 'early');
-    await space().until(Job, 'early', 'is held back', isHeld);
+    await space().until(Job, 'early', 'is suspended', isSuspended);
     await uninstall();
     const cron = await space().client.get(CronJob, { namespace: space().name, name: 'bao-backup' });
     expect(cron?.spec.jobTemplate.spec?.suspend).toBe(false);

@@ -11,7 +11,7 @@ import { TestNamespace } from '../harness/namespace.ts';
 import { CONTROLLER, operatorSpace, RELEASE } from '../harness/release.ts';
 
 const CLUSTERS = 30;
-/** Milliseconds in which nothing is to happen. */
+/** How long to watch for unwanted changes, in milliseconds. */
 const WATCHED = 20_000;
 const KINDS: readonly Kind<KubeObject>[] = [
   OpenBaoClusters,
@@ -40,10 +40,10 @@ async function metric(host: string, name: string): Promise<number> {
   return values.reduce((sum, line) => sum + Number(line.split(' ').at(-1)), 0);
 }
 
-test('an operator that restarts changes nothing where nothing is to be changed, and is quiet', async () => {
+test('a restarted operator changes nothing in idle clusters, and sends few requests', async () => {
   const backup = { jwtAuthRole: 'backup', target: { bucket: 'nowhere' } };
   const names = Array.from({ length: CLUSTERS }, (_none, index) => `idle-${index}`);
-  // No node fits: it is the objects that count here.
+  // The pods are unschedulable: only the objects matter here.
   for (const name of names) await applyCluster(space(), name, { nodeSelector: { nowhere: 'yes' }, backup });
   for (const name of names) await untilCondition(space(), name, { type: 'Ready', status: 'False' });
   await using operator = await operatorSpace();

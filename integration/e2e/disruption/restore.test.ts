@@ -37,7 +37,7 @@ test('an operator that is killed in every phase of a restore ends it, and restor
   expect(await bao.secret('greeting')).toBe('backed up');
   await bao.setSecret('greeting', 'since then');
   await operator.kubectl('rollout', 'status', `deployment/${RELEASE.name}`);
-  // It has looked at the restore again once it has looked at the cluster again.
+  // Once the cluster is reconciled again, so is the restore.
   await bao.change({ podAnnotations: { looked: 'again' } });
   await space().until(
     Pod,

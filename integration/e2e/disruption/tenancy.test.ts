@@ -15,7 +15,7 @@ const home = shared(operatorSpace);
 
 afterAll(() => installOperator());
 
-test('what a tenant was given goes also when the provisioner was away at its end', async () => {
+test('rights and quota are removed even if the tenant was deleted while the provisioner was down', async () => {
   const { apiVersion, kind } = OpenBaoTenants;
   const spec = { quota: { pods: '9' } };
   await space().applyText(JSON.stringify({ apiVersion, kind, metadata: { name: 'gone' }, spec }));
@@ -33,12 +33,12 @@ test('what a tenant was given goes also when the provisioner was away at its end
   });
 });
 
-test('where tenants are required, a cluster waits for one and says so', async () => {
-  // It is served until then: the rights that it brought are taken away.
+test('where tenants are required, a cluster waits for one and reports it', async () => {
+  // The cluster is served at first; the upgrade then revokes the automatic rights.
   await applyCluster(space(), 'bao', { replicas: 1 });
   await untilCondition(space(), 'bao', READY);
   await installOperator('tenancy=Required');
-  await until('the rights of before are gone', async () => {
+  await until('the old rights are gone', async () => {
     const ref = { namespace: space().name, name: `${RELEASE.name}-tenant` };
     return (await space().client.get(RoleBinding, ref)) === undefined;
   });

@@ -38,14 +38,14 @@ async function scale(replicas: number): Promise<void> {
 
 afterAll(() => scale(1));
 
-// CoreDNS asks the API server again only half a minute after it was away: the next test would not find its buckets.
+// CoreDNS takes 30 s to reconnect to the API server, so the next test would not resolve its buckets.
 afterAll(async () => {
   await using system = await NamespaceAccess.to('kube-system');
   await system.kubectl('rollout', 'restart', 'deployment/coredns');
   await system.kubectl('rollout', 'status', 'deployment/coredns', '--timeout=60s');
 });
 
-test('backups go on after Kubernetes got a new signing key while the operator was away', async () => {
+test('backups continue after Kubernetes got a new signing key while the operator was away', async () => {
   const backup = await store().backupFrom(space());
   await using bao = await ManagedCluster.start(space(), 'bao', { backup });
   const backUp = async (name: string): Promise<Awaited<ReturnType<typeof endOf>>> => {

@@ -20,7 +20,7 @@ const bao = shared(async () => {
   });
 });
 
-/** Its pod goes, not only its program: Kubernetes would make one that ends again and again wait. */
+/** Deletes the pod: killing only the process would cause CrashLoopBackOff. */
 async function killOperator(): Promise<void> {
   await using operator = await operatorSpace();
   const [pod] = await operator.client.list(Pod, { namespace: operator.name, ...CONTROLLER });
@@ -42,7 +42,7 @@ async function upgradeWithKills(reasons: readonly string[]): Promise<void> {
   }
 }
 
-test('an upgrade ends well though the operator is killed in each phase, and the leader too', async () => {
+test('an upgrade succeeds although the operator is killed in each phase, and the leader too', async () => {
   await untilCondition(space(), 'bao', { type: 'Reconciling', status: 'False' });
   await bao().setSecret('kept', 'through all of this');
   await bao().change({ image: IMAGES.nextOpenbao });
@@ -56,7 +56,7 @@ test('an upgrade ends well though the operator is killed in each phase, and the 
   expect(await bao().secret('kept')).toBe('through all of this');
 });
 
-test('the same holds for the next upgrade, which is blue/green', async () => {
+test('a blue/green upgrade succeeds although the operator is killed in each phase', async () => {
   const version = laterVersion(1);
   const image = await nameRelease(space(), version);
   await bao().change({ image, upgrade: { preUpgradeSnapshot: true, strategy: 'BlueGreen' } });

@@ -12,8 +12,8 @@ import { Pod } from '../../../src/kube/kinds.ts';
 import type { Kind, KubeObject, Stored } from '../../../src/kube/object.ts';
 import { PortForward } from './port-forward.ts';
 
-/** Milliseconds that a test waits for something in the cluster: only spent when something is wrong. */
-const PATIENCE = 300_000;
+/** Timeout for waits in the cluster. */
+const TIMEOUT_MS = 300_000;
 
 /** What tests do in a namespace of the cluster that KUBECONFIG names, as its admin. */
 export class NamespaceAccess implements AsyncDisposable {
@@ -30,7 +30,7 @@ export class NamespaceAccess implements AsyncDisposable {
     return new NamespaceAccess(name, await newClient());
   }
 
-  /** Runs kubectl in this namespace and gives what it prints. */
+  /** Runs kubectl in this namespace and returns what it prints. */
   kubectl(...args: readonly string[]): Promise<string> {
     return run('kubectl', [`--namespace=${this.name}`, ...args]);
   }
@@ -45,7 +45,7 @@ export class NamespaceAccess implements AsyncDisposable {
     await this.#withFile(manifests, 'diff');
   }
 
-  /** Applies objects, which come to be in this namespace. */
+  /** Applies objects in this namespace. */
   async apply(...objects: readonly Desired[]): Promise<void> {
     for (const { kind, object } of objects) {
       await this.client.apply(kind, { ...object, metadata: { ...object.metadata, namespace: this.name } });
@@ -53,7 +53,7 @@ export class NamespaceAccess implements AsyncDisposable {
   }
 
   /**
-   * Follows an object until `check` holds, and gives it as it is then. It need not be there yet.
+   * Watches an object until `check` passes, and returns it. It need not exist yet.
    * @param what goes into the message: "waited 300 s until Job backup `what`"
    */
   async until<T extends KubeObject>(
@@ -62,7 +62,7 @@ export class NamespaceAccess implements AsyncDisposable {
     what: string,
     check: (object: Stored<T>) => boolean,
   ): Promise<Stored<T>> {
-    const signal = AbortSignal.timeout(PATIENCE);
+    const signal = AbortSignal.timeout(TIMEOUT_MS);
     let last: Stored<T> | undefined;
     try {
       for await (const object of this.#states(kind, name, signal)) {
@@ -73,7 +73,7 @@ export class NamespaceAccess implements AsyncDisposable {
       if (!signal.aborted) throw error;
     }
     const state = last === undefined ? 'it is not there' : JSON.stringify({ ...last, metadata: undefined });
-    throw new Error(`waited ${PATIENCE / 1_000} s until ${kind.kind} ${name} ${what}: ${state}`);
+    throw new Error(`waited ${TIMEOUT_MS / 1_000} s until ${kind.kind} ${name} ${what}: ${state}`);
   }
 
   /** Resolves when a pod is ready. */
@@ -114,7 +114,7 @@ export class NamespaceAccess implements AsyncDisposable {
     }
   }
 
-  /** An object as it is and as it becomes, until `signal` is aborted. */
+  /** Yields the current state of an object and each change, until `signal` is aborted. */
   async *#states<T extends KubeObject>(
     kind: Kind<T>,
     name: string,
@@ -128,7 +128,7 @@ export class NamespaceAccess implements AsyncDisposable {
     }
   }
 
-  /** An object as it becomes, until the watch ends or breaks: the next list has what was missed, or fails itself. */
+  /** Yields each change until the watch ends or breaks. The next list catches up. */
   async *#changes<T extends KubeObject>(
     kind: Kind<T>,
     selection: Selection & { readonly resourceVersion: string },

@@ -6,7 +6,7 @@ import { IMAGES } from '../../../emulators/images.ts';
 import { VERSIONS } from '../../../emulators/versions.ts';
 import { run } from '../../../scripts/run.ts';
 
-/** What a person who follows a recovery card has beside it. */
+/** What a user needs besides the recovery card. */
 export interface CardKit {
   /** Values of the Secret with the credentials of the bucket. */
   readonly credentials: Readonly<Record<string, string>>;

@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import { run } from '../../../scripts/run.ts';
 import { messageOf } from '../../../src/base/failure.ts';
 
-/** Everything that helps to understand a failure and holds no Secrets. */
+/** Everything that helps to understand a failure and contains no Secrets. */
 const OBJECTS = 'all,configmaps,persistentvolumeclaims,serviceaccounts,endpointslices,poddisruptionbudgets';
 
 /**
- * Writes the objects, events and logs of a namespace to a new folder and gives its name. What cannot be had is replaced by
- * the reason: the failure of the test is what counts.
+ * Writes the objects, events and logs of a namespace to a new folder, and returns its path. Errors are written in place of the output, so
+ * that they do not hide the test failure.
  */
 export async function keepEvidence(namespace: string): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), `${namespace}-`));

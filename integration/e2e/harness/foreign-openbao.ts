@@ -25,8 +25,8 @@ export interface ForeignOptions {
 }
 
 /**
- * An OpenBao of one server that others run, as the official chart sets it up: http, Raft storage and a Shamir seal. All that is done
- * to it is what its users type: `kubectl exec … -- bao …`.
+ * An unmanaged single-node OpenBao, as the official chart sets it up: http, Raft storage and a Shamir seal. It is operated only through
+ * `kubectl exec … -- bao …`.
  */
 export class ForeignOpenBao {
   /** As pods of its namespace reach it. */
@@ -55,16 +55,16 @@ export class ForeignOpenBao {
     const pod = `${name}-0`;
     await space.until(Pod, pod, 'runs', ({ status }) => status?.phase === 'Running');
     const init = options.seal === undefined ? INIT : INIT_SEALED;
-    const answer = await until(
+    const output = await until(
       'OpenBao is initialized',
       () => space.kubectl('exec', pod, '--', ...init),
-      PATIENCE,
+      TIMEOUT_MS,
     );
-    const keys = JSON.parse(answer) as { unseal_keys_b64: string[]; root_token: string };
+    const keys = JSON.parse(output) as { unseal_keys_b64: string[]; root_token: string };
     const [unsealKey] = keys.unseal_keys_b64;
     const openbao = new ForeignOpenBao(space, name, { unsealKey, rootToken: keys.root_token });
     if (unsealKey !== undefined) await openbao.unseal();
-    await until('it leads', () => openbao.bao(['secrets', 'enable', '-path=secret', 'kv']), PATIENCE);
+    await until('it leads', () => openbao.bao(['secrets', 'enable', '-path=secret', 'kv']), TIMEOUT_MS);
     return openbao;
   }
 
@@ -93,8 +93,8 @@ interface Keys {
   readonly rootToken: string;
 }
 
-/** Milliseconds, only spent when something is wrong. */
-const PATIENCE = 300_000;
+/** Timeout for each step of the start. */
+const TIMEOUT_MS = 300_000;
 
 const INIT = ['bao', 'operator', 'init', '-key-shares=1', '-key-threshold=1', '-format=json'];
 const INIT_SEALED = ['bao', 'operator', 'init', '-format=json'];

@@ -5,7 +5,7 @@ import { OpenBaoClient } from '../../servers/openbao-client.ts';
 
 /** An OpenBao that is reached through forwarded ports. */
 export class ForwardedOpenBao extends OpenBaoClient {
-  /** A member that starts again lets nobody in: the request is then sent again. None here does harm when it is done twice. */
+  /** Retries while a member restarts. All requests here are idempotent. */
   override sendToLeader(...request: Parameters<OpenBaoClient['sendToLeader']>): Promise<HttpResponse> {
     const breaks = /ECONNRESET|hang up|before secure TLS connection/;
     return retry(() => super.sendToLeader(...request), {

@@ -15,7 +15,7 @@ test('a forwarded port leads to the pod that took the place of another one', asy
   expect(await openbao().secret('greeting')).toBe('hello');
 });
 
-test('the evidence of a failure holds logs, events and objects, and no Secret', async () => {
+test('the evidence of a failure contains logs, events and objects, and no Secret', async () => {
   const folder = await keepEvidence(space().name);
   const read = (file: string): Promise<string> => readFile(join(folder, file), 'utf8');
   try {

@@ -29,7 +29,7 @@ export function restoreJob(name: string, from: string, to: Destination, backup: 
   ];
 }
 
-/** Waits until a Job of the executor has ended, well or not, and gives what it reported. */
+/** Waits until a Job of the executor has succeeded or failed, and returns its outcome. */
 export async function endOf(space: NamespaceAccess, name: string): Promise<Outcome> {
   const job = await space.until(
     Job,

@@ -21,7 +21,7 @@ export type SpecInput = Partial<input<typeof clusterSpecSchema>>;
 /** Fields of a spec that change; null takes one out. */
 export type SpecPatch = { readonly [Field in keyof SpecInput]: SpecInput[Field] | null };
 
-/** An OpenBaoCluster that the operator looks after, and what tests ask of the OpenBao in it. */
+/** An OpenBaoCluster that the operator manages, with a client for its OpenBao. */
 export class ManagedCluster extends ForwardedOpenBao implements AsyncDisposable {
   readonly names: ClusterNames;
   readonly #space: NamespaceAccess;
@@ -43,7 +43,7 @@ export class ManagedCluster extends ForwardedOpenBao implements AsyncDisposable 
   }
 
   /**
-   * Applies an OpenBaoCluster and resolves when it is ready. Unless `spec` says otherwise it has one member, and the
+   * Applies an OpenBaoCluster and resolves when it is ready. By default it has one member, and the
    * logins and mounts of {@link selfInit}.
    */
   static async start(space: NamespaceAccess, name: string, spec: SpecInput = {}): Promise<ManagedCluster> {
@@ -89,7 +89,7 @@ export class ManagedCluster extends ForwardedOpenBao implements AsyncDisposable 
     );
   }
 
-  /** Resolves with the resource when `check` holds for its status. */
+  /** Resolves with the resource when `check` passes for its status. */
   until(what: string, check: (status: ClusterStatus) => boolean): Promise<Stored<OpenBaoCluster>> {
     return this.#space.until(
       OpenBaoClusters,

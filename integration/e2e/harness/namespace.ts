@@ -6,7 +6,7 @@ import { Namespace } from '../../../src/kube/kinds.ts';
 import { NamespaceAccess, newClient } from './access.ts';
 import { keepEvidence } from './evidence.ts';
 
-/** How a suite wants its namespace. */
+/** Options of a test namespace. */
 export interface NamespaceOptions {
   /** Whether it enforces the Pod Security level `restricted`; true unless given. */
   readonly restricted?: boolean;
@@ -14,7 +14,7 @@ export interface NamespaceOptions {
   readonly exactName?: boolean;
 }
 
-/** Marks namespaces of tests: nothing else is ever removed to make room. */
+/** Marks test namespaces. No other namespace is ever deleted. */
 const OURS = { 'openbao.org/made-by': 'e2e' } as const;
 
 /**
@@ -24,7 +24,7 @@ const OURS = { 'openbao.org/made-by': 'e2e' } as const;
  * that are there are written to a folder, whose name is printed. `KEEP=1` leaves the namespace in the cluster.
  */
 export class TestNamespace extends NamespaceAccess {
-  /** @param suite begins the name, so that one who looks at the cluster knows whose it is */
+  /** @param suite the prefix of the name */
   static async create(suite: string, options: NamespaceOptions = {}): Promise<TestNamespace> {
     const { restricted = true, exactName = false } = options;
     const client = await newClient();
@@ -35,7 +35,7 @@ export class TestNamespace extends NamespaceAccess {
     return new TestNamespace(name, client);
   }
 
-  /** One that another process has created; it ends with what is returned. */
+  /** Takes over a namespace that another process created. Disposing of the result deletes it. */
   static async adopt(name: string): Promise<TestNamespace> {
     return new TestNamespace(name, await newClient());
   }
@@ -45,7 +45,7 @@ export class TestNamespace extends NamespaceAccess {
       const folder = await keepEvidence(this.name);
       process.stderr.write(`\nA test has failed. What was in its namespace ${this.name}: ${folder}\n`);
     }
-    // The rest of the deletion is Kubernetes' work: nobody waits for it.
+    // Kubernetes finishes the deletion in the background.
     if (!process.env.KEEP) await this.client.delete(Namespace, { name: this.name });
     await super[Symbol.asyncDispose]();
   }
@@ -56,7 +56,9 @@ async function makeRoom(client: KubeClient, name: string): Promise<void> {
   const there = await client.get(Namespace, { name });
   if (there === undefined) return;
   if (!matches(there.metadata.labels, OURS)) {
-    throw new Error(`the namespace ${name} is none of the tests, and in their way: delete it if it may go`);
+    throw new Error(
+      `the namespace ${name} was not created by the tests, which need its name: delete it if it is not in use`,
+    );
   }
   await run('kubectl', ['delete', 'namespace', name, '--ignore-not-found', '--timeout=300s']);
 }

@@ -18,7 +18,7 @@ export function nodeOf({ metadata, spec }: Stored<Pod>): string {
 
 /**
  * Ends the program of a pod by SIGKILL, as the kernel does when memory runs out. Kubernetes itself always sends a SIGTERM
- * first, also when it is told to force a deletion.
+ * first, even for a forced deletion.
  */
 export async function killProgram(pod: Stored<Pod>): Promise<void> {
   const id = pod.status?.containerStatuses?.[0]?.containerID?.replace('containerd://', '');
@@ -27,8 +27,8 @@ export async function killProgram(pod: Stored<Pod>): Promise<void> {
 }
 
 /**
- * Gives the newest OpenBao that there is the name of a later release, so that clusters can be upgraded once more.
- * @param space has a pod on the node that is to know it
+ * Tags the newest OpenBao image as a later release, so that clusters can be upgraded once more.
+ * @param space has a pod on the node that needs the image
  * @returns its image
  */
 export async function nameRelease(space: NamespaceAccess, version: string): Promise<string> {

@@ -28,7 +28,7 @@ import type { NamespaceAccess } from './access.ts';
 import { ForwardedOpenBao } from './forwarded-openbao.ts';
 import type { PortForward } from './port-forward.ts';
 
-/** How a test wants its server. */
+/** Options of a test server. */
 export interface OpenBaoOptions {
   /** Of the cluster. */
   readonly name: string;

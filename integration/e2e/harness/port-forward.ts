@@ -9,8 +9,8 @@ type Tunnel = EventEmitter & { close(): void };
 /**
  * A port in the cluster that this process reaches on the loopback interface.
  *
- * Each connection goes its own way through the API server and looks for its pod anew. (`kubectl port-forward` stays with one
- * pod, and ends for all connections as soon as one of them is reset.)
+ * Each connection has its own tunnel and looks up its pod again. (`kubectl port-forward` stays with one pod, and exits when any connection
+ * is reset.)
  */
 export class PortForward implements AsyncDisposable {
   /** `127.0.0.1:port` */
@@ -35,9 +35,9 @@ export class PortForward implements AsyncDisposable {
     const sockets = new Set<Socket>();
     const server = createServer({ pauseOnConnect: true, noDelay: true }, (socket) => {
       sockets.add(socket);
-      // What it is used for tells of its errors.
+      // The client reports connection errors.
       socket.on('error', () => undefined).on('close', () => sockets.delete(socket));
-      // Only a connection that was refused in the pod has something to say here.
+      // This stream gets data only if the pod refused the connection.
       const refusal = new PassThrough().once('data', () => socket.destroy());
       findPod()
         .then((pod) => forwarder.portForward(namespace, pod, [port], socket, refusal, socket))
@@ -58,7 +58,7 @@ export class PortForward implements AsyncDisposable {
   }
 }
 
-/** Lets them begin, and end together. */
+/** Starts the socket, and closes either side with the other. */
 function join(socket: Socket, tunnel: Tunnel): void {
   tunnel.on('close', () => socket.destroy());
   socket.on('close', () => tunnel.close());

@@ -20,15 +20,14 @@ export const CONTROLLER = { labels: 'app.kubernetes.io/component=controller' } a
 export const CHART = process.env.RELEASE_CHART || join(import.meta.dirname, '../../../chart');
 
 /**
- * Installs the chart, or upgrades what is there. Pods are replaced only if their image has changed,
- * which its name does not tell.
+ * Installs or upgrades the chart. Pods are replaced only if the image id has changed, since the tag stays the same.
  * @param values of the chart, as `name=value`; what an earlier installation was given is forgotten
  */
 export function installOperator(...values: readonly string[]): Promise<void> {
   return installChart(CHART, APP_IMAGES, [`openbao.defaultVersion=${VERSIONS.openbao}`, ...values]);
 }
 
-/** Installs an earlier release in its place: its own chart and its own images, which this gives. */
+/** Installs an earlier release with its own chart and images, and returns the images. */
 export async function installRelease(release: Release): Promise<AppImages> {
   const images = await ensureReleasedImages(release);
   const cluster = await ensureCluster();
@@ -58,8 +57,8 @@ async function installChart(chart: string, images: AppImages, values: readonly s
     ...values.map((value) => `--set-string=${value}`),
   ];
   // Another run of these tests may be doing the same.
-  const worthwhile = (error: unknown): boolean => /another operation .* in progress/.test(messageOf(error));
-  await retry(() => run('helm', upgrade), { attempts: 6, firstDelay: 2_000, shouldRetry: worthwhile });
+  const isRetryable = (error: unknown): boolean => /another operation .* in progress/.test(messageOf(error));
+  await retry(() => run('helm', upgrade), { attempts: 6, firstDelay: 2_000, shouldRetry: isRetryable });
 }
 
 /** Access to the operator's own namespace. */

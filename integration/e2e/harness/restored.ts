@@ -24,7 +24,7 @@ export function untilPhase(
   );
 }
 
-/** Applies an OpenBaoRestore, and gives its status when it has ended. */
+/** Applies an OpenBaoRestore, and returns its status when it has ended. */
 export async function restore(
   space: NamespaceAccess,
   name: string,

@@ -16,7 +16,7 @@ import { StoreInCluster } from './stores/store.ts';
 
 type BackupStatus = NonNullable<ClusterStatus['backup']>;
 
-/** What a cluster holds so that a backup of it has many parts. */
+/** Bytes of data, enough for a backup with many parts. */
 const FILLING = 64_000_000;
 /** Backups that retention leaves. */
 const KEPT = 2;
@@ -51,7 +51,7 @@ export class SlowBackups implements AsyncDisposable {
         credentialsSecretRef: { name: 's3' },
       },
       retention: { maxCount: KEPT },
-      // Hashing takes time without a processor of one's own.
+      // The CPU limit slows down hashing.
       resources: { limits: { cpu: '200m', memory: '384Mi' } },
     } as SpecInput['backup'];
     const cluster = await ManagedCluster.start(space, name, { replicas, backup });
@@ -93,8 +93,8 @@ export class SlowBackups implements AsyncDisposable {
   }
 
   /**
-   * Waits until the status contains all Jobs that have ended, and fails unless bucket, status and Jobs then tell the same.
-   * Only the status remembers everything, so it is what this gives.
+   * Waits until the status contains all Jobs that have ended, and fails unless bucket, status and Jobs agree.
+   * Returns the status, which has the full history.
    */
   async agreed(): Promise<BackupStatus> {
     const outcomes = await this.#outcomes();

@@ -9,7 +9,7 @@ let shop: KubeFixture;
 beforeAll(async () => void (shop = await openKubeFixture()));
 afterAll(async () => shop[Symbol.asyncDispose]());
 
-test('applying the same again changes nothing, and applying wins over what others wrote', async () => {
+test('apply is idempotent, and overrides other writers', async () => {
   const { client, namespace, note } = shop;
   const first = await client.apply(ConfigMap, note('same', 'a'));
   const again = await client.apply(ConfigMap, note('same', 'a'));
@@ -30,7 +30,7 @@ test('an old version is not replaced', async () => {
   });
 });
 
-test('what is not there is undefined, and deleting it is no failure', async () => {
+test('a missing object is undefined, and deleting it succeeds', async () => {
   const { client, namespace, note } = shop;
   const ref = { namespace, name: 'fleeting' };
   expect(await client.get(ConfigMap, ref)).toBeUndefined();
@@ -75,7 +75,7 @@ test('the keys that sign tokens can be read', async () => {
   expect(await shop.client.read('/openid/v1/jwks')).toHaveProperty('keys.0.kid');
 });
 
-test('a list is whole however many pages it takes', async () => {
+test('a list contains all pages', async () => {
   const { client, namespace, note } = shop;
   const names = Array.from({ length: 501 }, (_, index) => `page-${index}`);
   for (let from = 0; from < names.length; from += 20) {

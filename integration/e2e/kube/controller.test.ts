@@ -7,10 +7,8 @@ import { createMetrics } from '../../../src/telemetry/metrics.ts';
 import { until } from '../../servers/until.ts';
 import { openKubeFixture } from './fixture.ts';
 
-/**
- * The smallest operator: each ConfigMap `plan` says in its text which Services there have to be, `!` makes it panic.
- */
-test('the world becomes what objects say, whoever interferes, and one that fails holds up no other', async () => {
+/** A minimal operator: each ConfigMap `plan` lists the Services that must exist, and `!` makes it throw. */
+test('converges on the desired state despite interference, and a failing object blocks no other', async () => {
   await using shop = await openKubeFixture();
   const { client, log, logged, namespace, note, stop } = shop;
   const metrics = createMetrics();

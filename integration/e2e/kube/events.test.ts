@@ -7,20 +7,24 @@ let shop: KubeFixture;
 beforeAll(async () => void (shop = await openKubeFixture()));
 afterAll(async () => shop[Symbol.asyncDispose]());
 
-test('what happens again and again is one event, and a flood is cut off', async () => {
+test('repeats are merged into one event, and a flood is rate-limited', async () => {
   const { client, log, logged, namespace, note } = shop;
   const object = await client.create(ConfigMap, note('eventful', ''));
   const events = new EventRecorder({ client, controller: 'test.org/workshop', instance: 'pod-0', log });
   for (let i = 0; i < 5; i += 1) {
-    events.record(object, { type: 'Warning', reason: 'Broken', action: 'Mend', note: 'ü'.repeat(2_000) });
+    events.record(object, { type: 'Warning', reason: 'Broken', action: 'Repair', note: 'ü'.repeat(2_000) });
   }
   for (let i = 0; i < 100; i += 1) {
-    events.record(object, { type: 'Normal', reason: 'Flood', action: 'Mend', note: `number ${i}` });
+    events.record(object, { type: 'Normal', reason: 'Flood', action: 'Repair', note: `number ${i}` });
   }
   await events.flush();
-  const told = await client.list(KubeEvent, { namespace });
-  expect(told.filter(({ reason }) => reason === 'Broken')).toHaveLength(1);
-  expect(told).toHaveLength(25);
-  expect(told[0]?.regarding).toMatchObject({ kind: 'ConfigMap', name: 'eventful', uid: object.metadata.uid });
+  const recorded = await client.list(KubeEvent, { namespace });
+  expect(recorded.filter(({ reason }) => reason === 'Broken')).toHaveLength(1);
+  expect(recorded).toHaveLength(25);
+  expect(recorded[0]?.regarding).toMatchObject({
+    kind: 'ConfigMap',
+    name: 'eventful',
+    uid: object.metadata.uid,
+  });
   expect(logged).toEqual([]);
 });

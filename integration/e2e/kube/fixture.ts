@@ -10,12 +10,12 @@ export interface KubeFixture extends AsyncDisposable {
   readonly connection: Connection;
   readonly client: KubeClient;
   readonly namespace: string;
-  /** Aborted when the workshop closes, or before that by a test. */
+  /** Aborted when the fixture is disposed of, or before that by a test. */
   readonly stop: AbortController;
   /** What was logged, one JSON object each. */
   readonly logged: Record<string, unknown>[];
   readonly log: Logger;
-  /** A ConfigMap that says `text`: the simplest object that there is. */
+  /** A ConfigMap that contains `text`. */
   readonly note: (name: string, text: string, labels?: Record<string, string>) => KubeManifest<ConfigMap>;
 }
 

@@ -10,8 +10,8 @@ import { openKubeFixture } from './fixture.ts';
 test('it knows what changed while the API server could not be reached', async () => {
   await using shop = await openKubeFixture();
   const { connection, log, logged, namespace, note, stop } = shop;
-  await using cable = await TcpProxy.to(connection.server);
-  const client = new KubeClient({ ...connection, server: cable.server }, { agent: 'workshop' });
+  await using proxy = await TcpProxy.to(connection.server);
+  const client = new KubeClient({ ...connection, server: proxy.server }, { agent: 'workshop' });
   const informer = new Informer(client, ConfigMap, { namespaces: [namespace], labels: 'test=cable', log });
   const changes: string[] = [];
   informer.onChange((now, before) =>
@@ -20,25 +20,25 @@ test('it knows what changed while the API server could not be reached', async ()
   const running = informer.run(stop.signal);
 
   const text = (name: string): string | undefined => informer.get(`${namespace}/${name}`)?.data?.text;
-  const say = (name: string, what: string): Promise<Stored<ConfigMap>> =>
+  const write = (name: string, what: string): Promise<Stored<ConfigMap>> =>
     shop.client.apply(ConfigMap, note(name, what, { test: 'cable' }));
   await informer.synced;
-  await say('stays', 'a');
-  await say('goes', 'x');
-  await until('the watch tells both', () => text('stays') === 'a' && text('goes') === 'x');
+  await write('stays', 'a');
+  await write('goes', 'x');
+  await until('the watch reports both', () => text('stays') === 'a' && text('goes') === 'x');
 
-  cable.cut();
-  await say('stays', 'b');
-  await say('comes', 'y');
+  proxy.cut();
+  await write('stays', 'b');
+  await write('comes', 'y');
   await shop.client.delete(ConfigMap, { namespace, name: 'goes' });
-  await until('it says that it cannot watch', () => logged.some(({ level }) => level === 'warn'));
+  await until('it logs that it cannot watch', () => logged.some(({ level }) => level === 'warn'));
   expect(informer.lastError).toContain('watch ConfigMap');
   expect(text('stays')).toBe('a');
 
-  informer.learn(await say('stays', 'c'));
+  informer.learn(await write('stays', 'c'));
   expect(text('stays')).toBe('c');
 
-  cable.reconnect();
+  proxy.reconnect();
   await until('it has caught up', () => text('stays') === 'c' && text('comes') === 'y');
   await until('it saw one go', () => informer.list().length === 2);
   await until('it watches again', () => informer.lastError === undefined);
@@ -50,7 +50,7 @@ test('it knows what changed while the API server could not be reached', async ()
   client.close();
 });
 
-test('the server says when it has forgotten the moment from which to watch', async () => {
+test('a watch from an expired resourceVersion fails', async () => {
   await using shop = await openKubeFixture();
   const { client, namespace } = shop;
   const watching = (async () => {

@@ -13,7 +13,7 @@ interface Candidate {
   readonly ended: Promise<void>;
 }
 
-/** One whose work is to wait until it is told to stop. */
+/** A candidate that leads until it is stopped. */
 function candidate(shop: KubeFixture, identity: string, client = shop.client): Candidate {
   const { log, namespace } = shop;
   const lease = { namespace, name: 'crown' };
@@ -31,7 +31,7 @@ function candidate(shop: KubeFixture, identity: string, client = shop.client): C
   return { leads: () => leads, stop: () => stop.abort(), ended };
 }
 
-test('one leads at a time, and gives the lease back when it stops, whoever else wrote to it', async () => {
+test('one leads at a time, and releases the lease when it stops, even if others wrote to it', async () => {
   await using shop = await openKubeFixture();
   const { client, namespace } = shop;
   const first = candidate(shop, 'first');
@@ -60,12 +60,12 @@ test('work ends when another one has the lease', async () => {
 
 test('one that is cut off ends its work before another one begins', async () => {
   await using shop = await openKubeFixture();
-  await using cable = await TcpProxy.to(shop.connection.server);
-  const remote = new KubeClient({ ...shop.connection, server: cable.server }, { agent: 'workshop' });
+  await using proxy = await TcpProxy.to(shop.connection.server);
+  const remote = new KubeClient({ ...shop.connection, server: proxy.server }, { agent: 'workshop' });
   const first = candidate(shop, 'first', remote);
   await until('the first leads', () => first.leads());
   const second = candidate(shop, 'second');
-  cable.cut();
+  proxy.cut();
   const firstLeadsStill = until('the second leads', () => second.leads()).then(() => first.leads());
   await expect(first.ended).rejects.toMatchObject({ code: 'lease-lost' });
   expect(await firstLeadsStill).toBe(false);

@@ -35,7 +35,7 @@ const NAMES = [
 ].map((name) => `CAP_${name}`);
 
 /**
- * The capabilities that nothing on this machine can get, root neither.
+ * The capabilities that no process on this machine can get, not even root.
  *
  * @param status text of /proc/self/status
  * @param lastCapability text of /proc/sys/kernel/cap_last_cap: the highest one that the kernel knows
@@ -51,7 +51,7 @@ export function withheldCapabilities(status: string, lastCapability: string): st
  * A shell script that stands in for runc and asks for none of the `withheld` capabilities.
  *
  * An engine gives a privileged container every capability the kernel knows, and runc fails when one cannot be had.
- * The script takes them out of the file that tells runc what to start: the bundle's for a container, a file of its own
+ * The script takes them out of runc's process spec: the bundle's for a container, a file of its own
  * for `exec`. Both are JSON on one line, and `capabilities` is an object of lists of names.
  */
 export function runcWithout(withheld: readonly string[]): string {

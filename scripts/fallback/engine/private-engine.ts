@@ -8,17 +8,14 @@ import { step } from '../../progress.ts';
 import { run, succeeds } from '../../run.ts';
 import { runcWithout, withheldCapabilities } from './capabilities.ts';
 
-/** Milliseconds. A busy machine with many containers needs them. */
-const PATIENCE = { toAnswer: 120_000, toEnd: 120_000, betweenLooks: 200 };
+/** Generous, for a busy machine with many containers. */
+const WAIT_MS = { start: 120_000, stop: 120_000, poll: 200 };
 
-/**
- * A Docker engine of our own: all that it has is in one folder, so that it meets no other engine and leaves nothing.
- * It outlives the process that starts it, and is found again by its files.
- */
+/** A private Docker engine. All its files are in one folder, so it does not disturb other engines. It outlives the process that starts it. */
 export class PrivateEngine {
   readonly dockerHost: string;
   readonly #folder: string;
-  /** Stands on the command line of the engine, and so tells it from every other process. */
+  /** The config path is on the engine's command line, and so identifies its process. */
   readonly #config: string;
 
   constructor(folder: string) {
@@ -27,28 +24,28 @@ export class PrivateEngine {
     this.#config = join(folder, 'daemon.json');
   }
 
-  /** Starts it and waits until it answers. Harmless when it runs already, or when another process starts it just now. */
+  /** Starts the engine and waits until it responds. Safe if it is already running or starting. */
   async start(): Promise<void> {
     const child = (await this.#pid()) === undefined ? await this.#spawn() : undefined;
-    const giveUp = Date.now() + PATIENCE.toAnswer;
+    const deadline = Date.now() + WAIT_MS.start;
     while (!(await isReachable(this.dockerHost))) {
-      const lives = (child && runs(child)) || (await this.#pid()) !== undefined;
-      if (!lives || Date.now() > giveUp) throw await this.#failure(lives);
-      await sleep(PATIENCE.betweenLooks);
+      const isRunning = (child && runs(child)) || (await this.#pid()) !== undefined;
+      if (!isRunning || Date.now() > deadline) throw await this.#failure(isRunning);
+      await sleep(WAIT_MS.poll);
     }
   }
 
-  /** Ends it with its containers and mounts; its images stay. True when there was something to end. */
+  /** Stops the engine and its containers, and unmounts; images stay. Returns whether it was running. */
   async stop(): Promise<boolean> {
     // An engine that was killed has left its containers running, and only an engine can end them.
     if ((await this.#pid()) === undefined && (await this.#mounts()).length > 0) await this.start();
     const pid = await this.#pid();
     if (pid === undefined) return false;
     process.kill(pid, 'SIGTERM');
-    const giveUp = Date.now() + PATIENCE.toEnd;
+    const deadline = Date.now() + WAIT_MS.stop;
     while ((await this.#pid()) !== undefined) {
-      if (Date.now() > giveUp) throw new Error(`The Docker engine with process id ${pid} does not end`);
-      await sleep(PATIENCE.betweenLooks);
+      if (Date.now() > deadline) throw new Error(`The Docker engine with process id ${pid} does not end`);
+      await sleep(WAIT_MS.poll);
     }
     // The last mounted goes first: it may be inside of another one.
     for (const mount of (await this.#mounts()).reverse()) await run('umount', [mount]);
@@ -58,7 +55,7 @@ export class PrivateEngine {
 
   async #spawn(): Promise<ChildProcess> {
     await mkdir(this.#folder, { recursive: true });
-    await this.#forgetTheDead();
+    await this.#removeStalePidFiles();
     await this.#configure();
     await using log = await open(join(this.#folder, 'dockerd.log'), 'w');
     const child = spawn('dockerd', ['--config-file', this.#config], {
@@ -72,8 +69,8 @@ export class PrivateEngine {
     return child;
   }
 
-  /** Numbers of processes are given again after a restart of the machine, and the engine trusts those that it wrote. */
-  async #forgetTheDead(): Promise<void> {
+  /** Process ids are reused after a reboot, and the engine trusts its pid files. */
+  async #removeStalePidFiles(): Promise<void> {
     await rm(join(this.#folder, 'dockerd.pid'), { force: true });
     const containerd = join(this.#folder, 'exec/containerd');
     const pidFile = join(containerd, 'containerd.pid');
@@ -92,7 +89,7 @@ export class PrivateEngine {
       'exec-root': join(this.#folder, 'exec'),
       pidfile: join(this.#folder, 'dockerd.pid'),
       hosts: [this.dockerHost],
-      // The kernel hands on what is sent to a published port; a process for each of them costs as much CPU as a backup.
+      // Let the kernel forward published ports: a proxy process per port costs as much CPU as a backup.
       'userland-proxy': false,
       ...(withheld.length > 0 && {
         runtimes: { bounded: { path: runc } },
@@ -113,10 +110,10 @@ export class PrivateEngine {
     return points.filter((point) => point.startsWith(`${this.#folder}/`));
   }
 
-  async #failure(lives: boolean): Promise<Error> {
+  async #failure(isRunning: boolean): Promise<Error> {
     const path = join(this.#folder, 'dockerd.log');
     const log = await readFile(path, 'utf8').catch(() => '');
-    const what = lives ? `does not answer within ${PATIENCE.toAnswer / 1000} s` : 'does not start';
+    const what = isRunning ? `does not respond within ${WAIT_MS.start / 1000} s` : 'does not start';
     return new Error(`The private Docker engine ${what}. The end of ${path}:\n${log.slice(-3_000)}`);
   }
 }
@@ -142,7 +139,7 @@ function isInstalled(): Promise<boolean> {
 async function removeBridge(): Promise<void> {
   const ports = await readdir('/sys/class/net/docker0/brif').catch(() => undefined);
   if (ports?.length !== 0 || (await isReachable())) return;
-  // Where there is no program for it, an idle interface stays: it is no reason to fail.
+  // Best effort: an idle interface is harmless.
   await run('ip', ['link', 'delete', 'docker0']).catch(() => undefined);
 }
 
@@ -150,7 +147,7 @@ function runs({ exitCode, signalCode }: ChildProcess): boolean {
   return exitCode === null && signalCode === null;
 }
 
-/** The process whose number a file holds, if it runs and has `mark` on its command line. */
+/** The process id in a pid file, if that process runs and has `mark` on its command line. */
 async function processOf(pidFile: string, mark: string): Promise<number | undefined> {
   try {
     const pid = Number(await readFile(pidFile, 'utf8'));

@@ -16,11 +16,11 @@ export interface Workplace {
   readonly scratch: string;
   /** Where the Dockerfile looks for the outcome. */
   readonly context: string;
-  /** Is told what the work is at. */
+  /** Receives the progress. */
   readonly at: (text: string) => void;
 }
 
-/** Compiles a program, which then needs no library. */
+/** Compiles a static program. */
 export async function compileGo(wanted: GoProgram, { pins, context, at }: Workplace): Promise<void> {
   const { program, source, variables = {}, optimized } = wanted;
   const texts = Object.entries(variables).map(([name, text]) => `-X ${name}=${text}`);
@@ -37,7 +37,7 @@ export async function copyKindFiles(module: string, { scratch, context }: Workpl
   const { Dir } = JSON.parse(await go(['mod', 'download', '-json', module], { cwd: scratch })) as {
     readonly Dir: string;
   };
-  // Go keeps modules read-only, and nothing could be removed from a copy that is so too.
+  // Go's modules are read-only, and a read-only copy could not be removed.
   await run('cp', [
     '--recursive',
     '--no-preserve=mode',

@@ -7,13 +7,12 @@ import type { Kind, KubeObject } from '../../../src/kube/object.ts';
 import { createLogger } from '../../../src/telemetry/log.ts';
 import { policyRules, type EgressSees, type Network } from './rules.ts';
 
-/** What a node that was built here says of its network: see images/kind-node/pod-network.yaml. */
+/** The ConfigMap that marks a locally built node: see images/kind-node/pod-network.yaml. */
 const BUILT_NETWORK = { namespace: 'kube-system', name: 'pod-network' } as const;
 
 /**
- * Holds the pods of a namespace to its NetworkPolicies where the network of the development cluster does not: rules for
- * the node's kernel are made of them, again whenever a pod or a policy comes or goes. The network of the published node
- * holds pods to their policies itself, by the addresses of endpoints.
+ * Enforces the NetworkPolicies of a namespace where the cluster's network does not. It rewrites the node's nftables rules whenever a pod
+ * or a policy changes. The published node image enforces policies itself, by endpoint addresses.
  */
 export class PolicyEnforcer implements AsyncDisposable {
   readonly #client: KubeClient;
@@ -28,11 +27,11 @@ export class PolicyEnforcer implements AsyncDisposable {
   private constructor(client: KubeClient, namespace: string, egressSees: EgressSees) {
     this.#client = client;
     this.#egressSees = egressSees;
-    // Names there have no hyphens.
+    // nftables names cannot contain hyphens.
     this.#table = namespace.replaceAll('-', '_');
   }
 
-  /** Resolves when the policies that are there are held. */
+  /** Resolves when the existing policies are enforced. */
   static async start(namespace: string, egressSees: EgressSees = 'endpoint'): Promise<PolicyEnforcer> {
     const client = await newClient();
     const enforcer = new PolicyEnforcer(client, namespace, egressSees);
@@ -51,7 +50,7 @@ export class PolicyEnforcer implements AsyncDisposable {
     const services = watch(Service);
     const network = (): Network => ({
       policies: policies.list(),
-      // The address of one that has ended may be another one's by now.
+      // The address of a finished pod may have been reused.
       pods: pods.list().filter(({ status }) => !['Succeeded', 'Failed'].includes(status?.phase ?? '')),
       namespaces: namespaces.list(),
       services: services.list(),
@@ -68,7 +67,7 @@ export class PolicyEnforcer implements AsyncDisposable {
     this.#client.close();
   }
 
-  /** One after the other; what changes in the meantime goes along with the next one. */
+  /** Applies one update at a time, and batches the changes made meanwhile. */
   #apply(network: () => Network): void {
     if (this.#isDue) return;
     this.#isDue = true;

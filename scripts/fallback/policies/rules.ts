@@ -2,7 +2,7 @@ import { isIPv4 } from 'node:net';
 import type { Namespace, NetworkPolicy, Pod, Service } from '../../../src/kube/kinds.ts';
 import type { Stored } from '../../../src/kube/object.ts';
 
-/** What NetworkPolicies speak of. */
+/** The objects that NetworkPolicies refer to. */
 export interface Network {
   readonly policies: readonly Stored<NetworkPolicy>[];
   readonly pods: readonly Stored<Pod>[];
@@ -19,14 +19,14 @@ export type EgressSees = 'Service' | 'endpoint';
 type PolicySpec = NonNullable<NetworkPolicy['spec']>;
 type Selector = NonNullable<PolicySpec['podSelector']>;
 type Labels = Readonly<Record<string, string>> | undefined;
-/** Ingress and egress rules say the same, but for whom they mean by a peer. */
+/** An ingress or egress rule. */
 interface Rule {
   readonly peers: readonly Peer[] | undefined;
   readonly ports: NonNullable<PolicySpec['ingress']>[number]['ports'];
 }
 type Peer = NonNullable<NonNullable<PolicySpec['ingress']>[number]['from']>[number];
 
-/** Said at once, since a connection that gets no answer is tried for minutes. */
+/** Reject instead of drop: a dropped connection is retried for minutes. */
 const REFUSED = 'reject with icmpx admin-prohibited';
 
 /** Where the kernel looks at each direction. The address of a Service is replaced in `prerouting`, at priority -100. */
@@ -49,19 +49,19 @@ const WAYS = {
 } as const;
 
 /**
- * The rules of nftables that hold pods of one node to NetworkPolicies, as
- * https://kubernetes.io/docs/concepts/services-networking/network-policies/ says: who is selected may do only what some
- * policy allows, each direction for itself, and answers pass. IPv4 only, and no ports by name.
+ * The nftables rules that enforce NetworkPolicies on one node, as
+ * https://kubernetes.io/docs/concepts/services-networking/network-policies/ specifies: a selected pod may do only what some policy allows,
+ * per direction, and responses pass. IPv4 only, and no named ports.
  * @param table replaces the one of this name
  */
 export function policyRules(table: string, network: Network, egressSees: EgressSees): string {
   const chains = (['Egress', 'Ingress'] as const).map((direction) => {
     const { own } = WAYS[direction];
     const lines = network.pods.flatMap((pod) => {
-      const holding = network.policies.filter((policy) => selects(policy, direction, pod));
-      if (holding.length === 0 || !pod.status?.podIP) return [];
+      const selecting = network.policies.filter((policy) => selects(policy, direction, pod));
+      if (selecting.length === 0 || !pod.status?.podIP) return [];
       const self = `ip ${own} ${pod.status.podIP}`;
-      const allowed = holding.flatMap((policy) =>
+      const allowed = selecting.flatMap((policy) =>
         rulesOf(policy, direction).flatMap((rule) => matches(rule, direction, { policy, network })),
       );
       return [...new Set(allowed).values()]
@@ -151,13 +151,13 @@ function fits(selector: Selector | undefined, labels: Labels): boolean {
     matchExpressions.every(({ key, operator, values = [] }) => {
       const value = labels?.[key];
       const isListed = value !== undefined && values.includes(value);
-      const holds: Readonly<Record<string, boolean>> = {
+      const results: Readonly<Record<string, boolean>> = {
         In: isListed,
         NotIn: !isListed,
         Exists: value !== undefined,
         DoesNotExist: value === undefined,
       };
-      return holds[operator] === true;
+      return results[operator] === true;
     })
   );
 }

@@ -19,17 +19,17 @@ export async function newAwsBucket(store: StoreInCluster, name: string): Promise
   await using aws = await NamespaceAccess.to(NAMESPACE);
   await aws.client.apply(Namespace, { metadata: { name: NAMESPACE } });
   await aws.apply(bucketService(store.namespace, name));
-  await teachDns();
+  await addDnsRule();
 }
 
 /** Adds the rule to CoreDNS, unless it is there from an earlier run. */
-async function teachDns(): Promise<void> {
+async function addDnsRule(): Promise<void> {
   await using system = await NamespaceAccess.to('kube-system');
   const { data } = await system.until(ConfigMap, 'coredns', 'is there', () => true);
   const corefile = data?.Corefile ?? '';
   if (!corefile.includes(RULE)) {
-    const taught = corefile.replace('    errors\n', `    errors\n    ${RULE}\n`);
-    await system.apply(desired(ConfigMap, { metadata: { name: 'coredns' }, data: { Corefile: taught } }));
+    const updated = corefile.replace('    errors\n', `    errors\n    ${RULE}\n`);
+    await system.apply(desired(ConfigMap, { metadata: { name: 'coredns' }, data: { Corefile: updated } }));
     // It would see the change by itself, in a minute or two.
     await system.kubectl('rollout', 'restart', 'deployment/coredns');
   }

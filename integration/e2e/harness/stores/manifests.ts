@@ -20,7 +20,7 @@ export const SERVICES = { s3: 'minio', gcs: 'gcs', azure: ACCOUNT } as const;
 /** Where their pods, which are called like the Services, listen. */
 export const PORTS = { s3: 9000, gcs: 4444, azure: 10_000 } as const;
 
-/** MinIO answers for it too: see `aws.ts`. */
+/** MinIO also serves this domain: see `aws.ts`. */
 export const AWS_DOMAIN = 's3.amazonaws.com';
 
 /** What the stores of one namespace have in common. */

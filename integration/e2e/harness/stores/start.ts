@@ -11,7 +11,7 @@ export interface SharedStores {
   readonly azureAccountKey: string;
 }
 
-/** Names the variable that tells suites, which run in processes of their own. */
+/** The variable that passes the stores to the suites' processes. */
 const VARIABLE = 'E2E_STORES';
 
 /** Starts the stores for all suites of this run, in a namespace of their own, and does not wait until they are ready. */
@@ -26,7 +26,7 @@ export async function startStores(): Promise<void> {
   space.client.close();
 }
 
-/** Ends them. */
+/** Removes the stores. */
 export async function endStores(): Promise<void> {
   const space = await TestNamespace.adopt(sharedStores().namespace);
   await space[Symbol.asyncDispose]();

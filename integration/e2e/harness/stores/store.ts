@@ -29,17 +29,17 @@ export class StoreInCluster implements StoreServer {
   readonly #provider: StoreProvider;
   readonly #space: NamespaceAccess;
   /** The same store as this process reaches it. */
-  readonly #near: StoreServer;
+  readonly #local: StoreServer;
 
-  private constructor(provider: StoreProvider, space: NamespaceAccess, near: StoreServer) {
+  private constructor(provider: StoreProvider, space: NamespaceAccess, local: StoreServer) {
     // The bucket comes before the name of the namespace.
     const host = provider === 's3' ? space.name : `${SERVICES[provider]}.${space.name}`;
-    this.name = near.name;
+    this.name = local.name;
     this.address = `https://${host}.svc`;
-    this.credentials = near.credentials;
+    this.credentials = local.credentials;
     this.#provider = provider;
     this.#space = space;
-    this.#near = near;
+    this.#local = local;
   }
 
   /** Resolves when the store is ready. */
@@ -50,12 +50,12 @@ export class StoreInCluster implements StoreServer {
     await space.untilReady(service);
     const forward = await space.forward(service, PORTS[provider]);
     const reach: Reach = { address: `https://${forward.host}`, ca, resource: forward };
-    const near = {
+    const local = {
       s3: () => new MinioServer(reach),
       gcs: () => new FakeGcsServer(reach),
       azure: () => new AzuriteServer(reach, azureAccountKey),
     }[provider]();
-    return new StoreInCluster(provider, space, near);
+    return new StoreInCluster(provider, space, local);
   }
 
   /** Where it runs. */
@@ -64,13 +64,13 @@ export class StoreInCluster implements StoreServer {
   }
 
   async newBucket(name?: string): Promise<string> {
-    const bucket = await this.#near.newBucket(name);
+    const bucket = await this.#local.newBucket(name);
     if (this.#provider === 's3') await this.#space.apply(bucketService(this.#space.name, bucket));
     return bucket;
   }
 
   target(bucket: string, overrides: Partial<TargetInput> = {}): TargetInput {
-    return this.#near.target(bucket, { endpoint: this.address, usePathStyle: false, ...overrides });
+    return this.#local.target(bucket, { endpoint: this.address, usePathStyle: false, ...overrides });
   }
 
   /** The Secret for `spec.backup.target.credentialsSecretRef`. */
@@ -111,7 +111,7 @@ export class StoreInCluster implements StoreServer {
   }
 
   async #inside<T>(bucket: string, work: (store: ObjectStore) => Promise<T>): Promise<T> {
-    const store = await openFor(this.#near.target(bucket), this.credentials);
+    const store = await openFor(this.#local.target(bucket), this.credentials);
     try {
       return await work(store);
     } finally {
@@ -119,13 +119,10 @@ export class StoreInCluster implements StoreServer {
     }
   }
 
-  /**
-   * How many parts an S3 bucket holds that are in no object, by the id of their upload: it goes on, or was broken off, or
-   * ended a moment ago.
-   */
+  /** The number of uploaded parts of each multipart upload in an S3 bucket: running, abandoned or just completed. */
   async looseParts(bucket: string): Promise<ReadonlyMap<string, number>> {
-    if (!(this.#near instanceof MinioServer)) throw new Error(`${this.name} does not tell of parts`);
-    const { client } = this.#near;
+    if (!(this.#local instanceof MinioServer)) throw new Error(`${this.name} does not list parts`);
+    const { client } = this.#local;
     const partsOf = async ({ Key, UploadId = '' }: MultipartUpload): Promise<[string, number]> => {
       try {
         const { Parts = [] } = await client.send(new ListPartsCommand({ Bucket: bucket, Key, UploadId }));
@@ -141,7 +138,7 @@ export class StoreInCluster implements StoreServer {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#near[Symbol.asyncDispose]();
+    await this.#local[Symbol.asyncDispose]();
     await this.#space[Symbol.asyncDispose]();
   }
 }
