@@ -26,9 +26,9 @@ export interface TierOptions {
 
 /** How many files of a tier run at a time, where it differs from jest.config.js. Jest has no such setting for a project. */
 const CONCURRENCY: Readonly<Record<string, readonly string[]>> = {
-  // Both wait for servers much of the time. Three files keep two cores busy; with four, deadlines are missed.
+  // Both wait for servers much of the time. These keep two cores busy; with more, deadlines are missed.
   integration: ['--maxWorkers=3'],
-  e2e: ['--maxWorkers=3'],
+  e2e: ['--maxWorkers=4'],
   // What one file of these does to the whole cluster would be felt by another.
   disruption: ['--runInBand'],
 };
