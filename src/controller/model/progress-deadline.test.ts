@@ -50,9 +50,9 @@ test('a change that makes no progress is reported after five minutes, with the f
   };
   expect(await stalledAfter(kube, 6)).toMatchObject(reported);
   expect(kube.get(Pod, 'bao-0')).toBeDefined();
-  // An operator that starts again does not take it back.
-  const { progressDeadline: standstills } = new MemoryKube().operator;
-  Object.assign(kube.operator, { standstills });
+  // A restarted operator keeps the condition.
+  const { progressDeadline } = new MemoryKube().operator;
+  Object.assign(kube.operator, { progressDeadline });
   expect(await stalledAfter(kube, 7)).toMatchObject(reported);
 });
 
