@@ -15,7 +15,7 @@ export interface SeenRequest {
   readonly headers: http.IncomingHttpHeaders;
   /** How many requests were on their way when this one came, itself included. */
   readonly atOnce: number;
-  /** Bytes of the body that went on to the server. */
+  /** Bytes of the body that were forwarded to the server. */
   sent: number;
   /** Bytes of the response's body that went back to the client. */
   received: number;

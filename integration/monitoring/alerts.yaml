@@ -1,4 +1,4 @@
-# For `promtool test rules`: each alert fires for its cause, alone, and ends with it. Two pods of the operator tell the same.
+# For `promtool test rules`: each alert fires for its cause, alone, and ends with it. Two pods of the operator report the same values.
 rule_files: [../../chart/files/alerts.yaml]
 evaluation_interval: 1m
 tests:
@@ -202,7 +202,7 @@ tests:
           - labels: ALERTS{alertname="OpenBaoOperatorDown", alertstate="firing", severity="warning"}
             value: 1
 
-  - name: the seal key is gone while all members serve, and somebody brings it back
+  - name: the seal key is gone while all members serve, and is then restored
     interval: 1m
     input_series:
       - series: openbao_operator_leader

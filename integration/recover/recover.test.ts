@@ -109,7 +109,7 @@ const folder = shared(() => Folder.start());
 let live: OpenBaoServer;
 let liveNode: OpenBaoNode;
 let sandbox: ExecutorContainer;
-let rig: ExecutorHarness;
+let harness: ExecutorHarness;
 let admin: string;
 /** A server into which the backup was restored. It serves all cases, where each run of the executor would start its own. */
 let restored: UnsealedSandbox;
@@ -181,9 +181,9 @@ beforeAll(async () => {
   ]);
   await fill();
   admin = await live.adminToken();
-  rig = await ExecutorHarness.on(live, folder());
-  const { report } = await rig.run(['backup']);
-  const restore = await rig
+  harness = await ExecutorHarness.on(live, folder());
+  const { report } = await harness.run(['backup']);
+  const restore = await harness
     .with(fresh)
     .run(['restore', report?.backup?.key ?? ''], { token: await fresh.adminToken() });
   expect(restore).toMatchObject({ exitCode: 0 });
@@ -374,7 +374,7 @@ test('with BAO_NAMESPACE, the executor reads what bao reads, and its printed com
       '--',
       `v1/${ofTeam.name}`,
     ],
-    { ...targetEnv(folder().target(rig.bucket)), BACKUP_CLUSTER: CLUSTER, BAO_NAMESPACE: 'team' },
+    { ...targetEnv(folder().target(harness.bucket)), BACKUP_CLUSTER: CLUSTER, BAO_NAMESPACE: 'team' },
   );
   expect(output).toContain('To bring the secret back: ');
   const command = /To bring the secret back: (.*)/.exec(output)?.[1];

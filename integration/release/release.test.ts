@@ -199,13 +199,13 @@ test.each([
 
   const program = installed('backup-executor');
   await using openbao = await OpenBaoServer.start();
-  const rig = await ExecutorHarness.on(openbao, prefix);
+  const harness = await ExecutorHarness.on(openbao, prefix);
   await openbao.setSecret('greeting', 'as it was');
-  const { report } = await rig.run(['backup'], { program });
-  expect((await rig.run(['list'], { program })).stdout).toContain(report?.backup?.key ?? 'a backup');
+  const { report } = await harness.run(['backup'], { program });
+  expect((await harness.run(['list'], { program })).stdout).toContain(report?.backup?.key ?? 'a backup');
   await openbao.setSecret('greeting', 'later');
   await using fresh = await OpenBaoServer.start({ sealKey: openbao.sealKey });
-  const restore = await rig.with(fresh).run(['restore'], { program, token: await fresh.adminToken() });
+  const restore = await harness.with(fresh).run(['restore'], { program, token: await fresh.adminToken() });
   expect(restore).toMatchObject({ exitCode: 0 });
   expect(await fresh.secret('greeting')).toBe('as it was');
 });

@@ -74,18 +74,18 @@ class LeaseHolder {
   async take(): Promise<boolean> {
     const { client, lease: ref, identity, log } = this.#options;
     const signal = AbortSignal.timeout(ATTEMPT_TIMEOUT);
-    const held = (spec: LeaseSpec): LeaseSpec => heldBy(identity, spec, new Date(), DURATION);
+    const acquired = (spec: LeaseSpec): LeaseSpec => heldBy(identity, spec, new Date(), DURATION);
     try {
       const lease = await client.get(Lease, ref, signal);
       if (lease === undefined) {
-        this.#lease = await client.create(Lease, { metadata: ref, spec: held({}) }, signal);
+        this.#lease = await client.create(Lease, { metadata: ref, spec: acquired({}) }, signal);
         return true;
       }
       const spec = lease.spec ?? {};
       const now = performance.now();
       this.#seen = sight(spec, this.#seen, now);
       if (!mayTake(this.#seen, identity, now, DURATION)) return false;
-      this.#lease = await client.replace(Lease, { ...lease, spec: held(spec) }, signal);
+      this.#lease = await client.replace(Lease, { ...lease, spec: acquired(spec) }, signal);
       return true;
     } catch (error) {
       // Another process was quicker.

@@ -19,10 +19,10 @@ function paused(status: object, more: object = {}): MemoryKube {
   kube.putSealKey('bao');
   kube.putCluster('bao', merge(spec, more), status);
   for (const member of ['bao-0', 'bao-1', 'bao-2']) kube.putMember('bao', member, { ready: false });
-  const held = { annotations: { 'openbao.org/held': 'true' } };
-  const jobTemplate = { metadata: held, spec: { suspend: true, template: {} } };
+  const suspended = { annotations: { 'openbao.org/held': 'true' } };
+  const jobTemplate = { metadata: suspended, spec: { suspend: true, template: {} } };
   kube.put(CronJob, { metadata: { name: 'bao-backup' }, spec: { schedule: '0 3 * * *', jobTemplate } });
-  const metadata = { name: 'early', labels: labelsOf('bao', 'backup'), ...held };
+  const metadata = { name: 'early', labels: labelsOf('bao', 'backup'), ...suspended };
   kube.put(Job, { metadata, spec: { suspend: true, template: {} } });
   return kube;
 }

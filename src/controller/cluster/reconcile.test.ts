@@ -14,13 +14,13 @@ const SET = { namespace: 'team', name: 'bao' };
 const { signal } = new AbortController();
 
 /** What members find, and how many of them there are to be. */
-interface Scene {
+interface State {
   readonly members: number;
   readonly setsUp: boolean;
 }
 
 /** How it looks after a reconcile that was interrupted after its first write, its second, and so on to a whole one. */
-function cutOff(prepare?: (kube: MemoryKube) => void): Promise<Scene[]> {
+function cutOff(prepare?: (kube: MemoryKube) => void): Promise<State[]> {
   const newCluster = (): Promise<MemoryKube> => {
     const kube = new MemoryKube();
     kube.putCluster('bao', { replicas: 3 });

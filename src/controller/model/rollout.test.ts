@@ -29,6 +29,6 @@ test.each<[string, readonly Member[], Condition[], boolean]>([
   ['a new one does not come up', withLast(old, 6), since('Reconciling', 10), false],
   ['the same was reported a moment ago', withLast(old, 6), since('Stalled', 0), false],
 ])('whether members change when %s', (_when, members, conditions, expected) => {
-  const scene = { members, set: undefined, replicas: 3, conditions, now: NOW };
-  expect(isRollingOut(scene)).toBe(expected);
+  const rollout = { members, set: undefined, replicas: 3, conditions, now: NOW };
+  expect(isRollingOut(rollout)).toBe(expected);
 });

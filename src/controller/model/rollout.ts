@@ -22,11 +22,11 @@ export interface RolloutProgress {
 }
 
 /** Whether members are being added, removed or replaced. */
-export function isRollingOut(scene: Rollout): boolean {
-  const { members, set, replicas } = scene;
+export function isRollingOut(rollout: Rollout): boolean {
+  const { members, set, replicas } = rollout;
   const isDone =
     isObserved(set) && members.length === replicas && members.every(({ current, ready }) => current && ready);
-  return !isDone && isProgressing(scene);
+  return !isDone && isProgressing(rollout);
 }
 
 /** Whether Kubernetes has processed the latest spec. Until then all members appear current. */
@@ -35,9 +35,9 @@ export function isObserved(set: Stored<StatefulSet> | undefined): boolean {
 }
 
 /** Whether a change makes progress. A stuck one must not suspend backups: a node may be lost for days. */
-export function isProgressing(scene: RolloutProgress): boolean {
-  const moved = Math.max(startOf(scene), ...scene.members.map(({ since }) => since.getTime()));
-  return scene.now.getTime() - moved <= STEP_TIMEOUT;
+export function isProgressing(rollout: RolloutProgress): boolean {
+  const moved = Math.max(startOf(rollout), ...rollout.members.map(({ since }) => since.getTime()));
+  return rollout.now.getTime() - moved <= STEP_TIMEOUT;
 }
 
 /** When the change has begun: now, if the status does not have it yet. */

@@ -15,7 +15,7 @@ import {
 
 const names = namesOf({ metadata: { name: 'bao', namespace: 'team', uid: '', generation: 1 } });
 
-interface Scene {
+interface ShrinkCase {
   readonly leader: number;
   /** The one that has no vote. */
   readonly silent?: number;
@@ -24,7 +24,7 @@ interface Scene {
 }
 
 /** Scales five members down to three, and returns the result. */
-async function shrink({ leader, silent, back }: Scene) {
+async function shrink({ leader, silent, back }: ShrinkCase) {
   const asked: string[] = [];
   let servers = [0, 1, 2, 3, 4].map((ordinal) => ({
     ...{ node_id: `bao-${ordinal}`, leader: ordinal === leader, voter: ordinal !== silent },

@@ -8,7 +8,7 @@ const SERVERS = ['bao-0', 'bao-1', 'bao-2'];
 const RESTORED = '2026-12-18T10:00:00Z';
 
 /** A restore that waits for external servers, and their pods with the time when each has started. */
-function scene(pods: Readonly<Record<string, string>>): { ctx: RestoreContext; openbao: MemoryOpenBao } {
+function setUp(pods: Readonly<Record<string, string>>): { ctx: RestoreContext; openbao: MemoryOpenBao } {
   const openbao = new MemoryOpenBao();
   openbao.serve(...SERVERS);
   const list = () =>
@@ -32,7 +32,7 @@ function scene(pods: Readonly<Record<string, string>>): { ctx: RestoreContext; o
 }
 
 test('sealed servers are named with the command for each, and by their address where no pod is known', async () => {
-  const { ctx, openbao } = scene({ 'bao-1': RESTORED });
+  const { ctx, openbao } = setUp({ 'bao-1': RESTORED });
   for (const server of SERVERS.slice(1)) openbao.set(server, { state: 'sealed' });
   const { userTask } = await EXTERNAL.observeFailure(ctx, new Error('2 of 3 servers are not back'));
   expect(userTask).toBe(
@@ -45,7 +45,7 @@ test('standbys restart one after the other, and the restore is complete when eac
   const before = '2026-12-18T09:00:00Z';
   const later = '2026-12-18T10:04:00Z';
   const taskWith = async (pods: Record<string, string>) => {
-    const { ctx, openbao } = scene(pods);
+    const { ctx, openbao } = setUp(pods);
     const marker = await EXTERNAL.mark(ctx);
     openbao.replaceData();
     const { isVerified, userTask } = await EXTERNAL.observe(ctx, marker);
@@ -63,7 +63,7 @@ test('standbys restart one after the other, and the restore is complete when eac
 });
 
 test('a restore that has changed nothing leaves no marker, and the token of the user is not revoked', async () => {
-  const { ctx, openbao } = scene({});
+  const { ctx, openbao } = setUp({});
   const marker = await EXTERNAL.mark(ctx);
   expect(marker?.token).toBe('s.user');
   await EXTERNAL.unmark(ctx, marker ?? { token: '', mark: '' });

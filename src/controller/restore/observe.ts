@@ -128,11 +128,11 @@ async function observeRun(ctx: RestoreReadContext): Promise<ObservedJob> {
   const name = jobName(ctx, 'restore');
   const job = await operator.client.get(Job, { namespace: names.namespace, name }, signal);
   if (job !== undefined && job.metadata.uid === restore.status?.job?.uid) return describeJob(ctx, job);
-  const isAtWork = operator.pods
+  const isActive = operator.pods
     .list(names.namespace)
     .filter(({ metadata }) => metadata.labels?.['batch.kubernetes.io/job-name'] === name)
     .some((pod) => mayRun(pod, operator.now()));
-  return { name, isActive: isAtWork };
+  return { name, isActive };
 }
 
 function describeJob(

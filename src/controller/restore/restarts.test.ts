@@ -1,10 +1,10 @@
 import { expect, test } from '@jest/globals';
 import { Pod, Secret } from '../../kube/kinds.ts';
 import { digestOf } from '../../model/seal-keys.ts';
-import { LABELS, MEMBERS, Scene } from './testing/scene.ts';
+import { LABELS, MEMBERS, RestoreFixture } from './testing/fixture.ts';
 
 /** A cluster whose members load another Raft TLS key when they restart, as after a backup of another cluster. */
-class Restarting extends Scene {
+class Restarting extends RestoreFixture {
   readonly restarted: string[] = [];
   /** The most members that were down or not ready at once. */
   mostDown = 0;
@@ -58,28 +58,28 @@ test.each([
 ])(
   'a restore restarts %j one by one and the leader last, also while they cannot reach each other',
   async (members, order) => {
-    const scene = new Restarting(members);
-    await scene.until('Completed');
-    expect(scene.restarted).toEqual(order);
-    expect(scene.mostDown).toBe(1);
-    const ready = members.map((name) => scene.kube.get(Pod, name)?.status?.conditions?.[0]?.status);
+    const fixture = new Restarting(members);
+    await fixture.until('Completed');
+    expect(fixture.restarted).toEqual(order);
+    expect(fixture.mostDown).toBe(1);
+    const ready = members.map((name) => fixture.kube.get(Pod, name)?.status?.conditions?.[0]?.status);
     expect(ready).toEqual(members.map(() => 'True'));
   },
 );
 
 test('each member restarts exactly once, wherever a reconcile is interrupted', async () => {
   for (let writes = 0, isWhole = false; !isWhole; writes += 1) {
-    const scene = new Restarting();
-    await scene.until('Settling');
-    scene.kube.writesLeft = writes;
-    isWhole = await scene.until('Completed').then(
+    const fixture = new Restarting();
+    await fixture.until('Settling');
+    fixture.kube.writesLeft = writes;
+    isWhole = await fixture.until('Completed').then(
       () => true,
       () => false,
     );
-    scene.kube.writesLeft = Infinity;
-    scene.work();
-    await scene.until('Completed');
-    expect([writes, scene.restarted, scene.mostDown]).toEqual([writes, ['bao-1', 'bao-2', 'bao-0'], 1]);
+    fixture.kube.writesLeft = Infinity;
+    fixture.work();
+    await fixture.until('Completed');
+    expect([writes, fixture.restarted, fixture.mostDown]).toEqual([writes, ['bao-1', 'bao-2', 'bao-0'], 1]);
   }
 });
 
@@ -87,25 +87,25 @@ test.each([
   ['is catching up', { appliedIndex: 50 }, []],
   ['has not received the snapshot', { appliedIndex: 50, clusterId: 'old' }, ['bao-1']],
 ])('no further member restarts while one %s', async (_what, facts, restarted) => {
-  const scene = new Restarting();
-  await scene.until('Settling');
-  if (restarted.length > 0) await scene.reconcile();
-  scene.work();
-  scene.kube.openbao.set('bao-2', facts);
+  const fixture = new Restarting();
+  await fixture.until('Settling');
+  if (restarted.length > 0) await fixture.reconcile();
+  fixture.work();
+  fixture.kube.openbao.set('bao-2', facts);
   for (let steps = 0; steps < 6; steps += 1) {
-    await scene.reconcile();
-    scene.work();
+    await fixture.reconcile();
+    fixture.work();
   }
-  expect([scene.status.phase, scene.restarted]).toEqual(['Settling', restarted]);
+  expect([fixture.status.phase, fixture.restarted]).toEqual(['Settling', restarted]);
 });
 
 test('the only member does not restart while the Secret lacks the seal key', async () => {
-  const scene = new Restarting(['bao-0']);
-  await scene.until('Settling');
-  scene.kube.delete(Secret, 'bao-unseal-key');
-  await scene.reconcile();
-  expect(scene.status.message).toMatch(/^bao-0 has to restart, and cannot: .*is missing/);
-  expect(scene.kube.get(Pod, 'bao-0')).toBeDefined();
+  const fixture = new Restarting(['bao-0']);
+  await fixture.until('Settling');
+  fixture.kube.delete(Secret, 'bao-unseal-key');
+  await fixture.reconcile();
+  expect(fixture.status.message).toMatch(/^bao-0 has to restart, and cannot: .*is missing/);
+  expect(fixture.kube.get(Pod, 'bao-0')).toBeDefined();
 });
 
 test.each([
@@ -115,27 +115,27 @@ test.each([
 ])(
   'after a forced restore with %s, the only member restarts only if it can unseal again',
   async (_key, sealKeyId, end, restarted) => {
-    const scene = new Restarting(['bao-0'], { force: true });
-    scene.verified = { key: 'a.snap', sealKeyId };
-    await scene.until('Settling');
-    if (end === 'Unknown') scene.minutes = 31;
-    await scene.until(end);
-    expect(scene.restarted).toEqual(restarted);
-    expect(scene.status.message?.includes('needs seal key 0ld0ld00')).toBe(end === 'Unknown');
+    const fixture = new Restarting(['bao-0'], { force: true });
+    fixture.verified = { key: 'a.snap', sealKeyId };
+    await fixture.until('Settling');
+    if (end === 'Unknown') fixture.minutes = 31;
+    await fixture.until(end);
+    expect(fixture.restarted).toEqual(restarted);
+    expect(fixture.status.message?.includes('needs seal key 0ld0ld00')).toBe(end === 'Unknown');
   },
 );
 
 test('a leader that has sealed itself restarts at once, while the Job still waits for it', async () => {
-  const scene = new Scene();
-  await scene.until('Restoring');
-  await scene.reconcile();
-  await scene.reconcile();
-  expect(scene.kube.get(Pod, 'bao-0')).toBeDefined();
-  scene.kube.putMember('bao', 'bao-0', { ready: false, labels: { ...LABELS, 'openbao-sealed': 'true' } });
-  await scene.reconcile();
-  expect(scene.status).toMatchObject({
+  const fixture = new RestoreFixture();
+  await fixture.until('Restoring');
+  await fixture.reconcile();
+  await fixture.reconcile();
+  expect(fixture.kube.get(Pod, 'bao-0')).toBeDefined();
+  fixture.kube.putMember('bao', 'bao-0', { ready: false, labels: { ...LABELS, 'openbao-sealed': 'true' } });
+  await fixture.reconcile();
+  expect(fixture.status).toMatchObject({
     phase: 'Restoring',
     message: expect.stringMatching(/bao-0 is restarting$/),
   });
-  expect(MEMBERS.filter((name) => scene.kube.get(Pod, name) === undefined)).toEqual(['bao-0']);
+  expect(MEMBERS.filter((name) => fixture.kube.get(Pod, name) === undefined)).toEqual(['bao-0']);
 });

@@ -12,7 +12,7 @@ const FORMS: readonly (readonly [text: string, secret: string])[] = [
   ['GET https://blob/a?sv=2020&sig=aBc%2Fd3f&se=1', 'aBc%2Fd3f'],
   ['GET /x?X-Amz-Credential=AKXX/2026&X-Amz-Signature=0a1b2c3d', '0a1b2c3d'],
   ['AccountName=a;AccountKey=c2VjcmV0;EndpointSuffix=x', 'c2VjcmV0'],
-  ['starts with --password=hunter22 and goes on', 'hunter22'],
+  ['starts with --password=hunter22 and continues', 'hunter22'],
   [String.raw`sent {\"secret_token\": \"hunter22\"}`, 'hunter22'],
   ['AWS_SECRET_ACCESS_KEY=wJalrXUtnFEMI/bPxRfi', 'wJalrXUtnFEMI/bPxRfi'],
   ['seal "awskms" { secret_key = "hunter22" }', 'hunter22'],

@@ -211,7 +211,7 @@ export function hasBackup({ succeeded, report }: Outcome): boolean {
 function madeOf(backup: ReportedBackup & Pick<BackupMade, 'rootKeyRead'>): BackupMade {
   const { key, kind, bytes, sha256, started, finished, leaderSeconds, source, sealKeyId, provenBy } = backup;
   const seconds = (new Date(finished).getTime() - new Date(started).getTime()) / 1_000;
-  const held = leaderSeconds !== undefined && { leaderSeconds };
+  const blocked = leaderSeconds !== undefined && { leaderSeconds };
   const from = source && { source: { role: source.role, address: source.address } };
   const { rootSealKeyId, rootKeyRead } = backup;
   const sealed = {
@@ -219,7 +219,7 @@ function madeOf(backup: ReportedBackup & Pick<BackupMade, 'rootKeyRead'>): Backu
     ...(rootSealKeyId !== undefined && { rootSealKeyId }),
     ...(rootKeyRead === true && { rootKeyRead }),
   };
-  return { key, kind, time: finished, bytes, sha256, seconds, ...held, ...from, ...sealed, provenBy };
+  return { key, kind, time: finished, bytes, sha256, seconds, ...blocked, ...from, ...sealed, provenBy };
 }
 
 /** Copies field by field: the API server refuses a status with unknown fields. */

@@ -218,7 +218,7 @@ export function describeUpgrade(facts: UpgradeFacts): UpgradeProgress {
   const status = isOn ? finished(statusOf(facts, 'Complete'), facts.now) : before.upgrade;
   const finding: Finding = { type: UPGRADED, status: 'True', reason: 'UpToDate', message };
   return {
-    findings: [finding, ...standstill(facts, 'not all members have the current configuration')],
+    findings: [finding, ...stalledFindings(facts, 'not all members have the current configuration')],
     status,
   };
 }
@@ -237,7 +237,7 @@ function describePhase(
     return { findings, status: { ...statusOf(facts, row.phase), failure } };
   }
   const status = name === 'rolledBack' ? facts.before.upgrade : statusOf(facts, row.phase);
-  return { findings: [...findings, ...standstill(facts, message)], status };
+  return { findings: [...findings, ...stalledFindings(facts, message)], status };
 }
 
 function replacing(facts: UpgradeFacts, renewed: number): Finding[] {
@@ -248,7 +248,7 @@ function replacing(facts: UpgradeFacts, renewed: number): Finding[] {
   const late = members.find(isLate);
   const stuck = late ?? members.find(({ ready, problem }) => !ready && problem !== undefined);
   if (stuck === undefined) {
-    const [stalled] = standstill(facts, state);
+    const [stalled] = stalledFindings(facts, state);
     if (stalled !== undefined) return [{ ...stalled, type: UPGRADED, status: 'False' }, stalled];
     const message = wait === undefined ? state : `${state}; ${wait.reason}`;
     return [{ type: UPGRADED, status: 'False', reason: 'Replacing', message }];
@@ -259,8 +259,8 @@ function replacing(facts: UpgradeFacts, renewed: number): Finding[] {
   return late === undefined ? [finding] : [finding, { ...finding, type: 'Stalled', status: 'True' }];
 }
 
-/** How to end a wait that does not end by itself. */
-function standstill(facts: UpgradeFacts, state: string): Finding[] {
+/** Reports a wait that does not end by itself, with the fix. */
+function stalledFindings(facts: UpgradeFacts, state: string): Finding[] {
   const { wait, isStuck } = facts;
   if (wait?.isLastCopy) {
     const message = `${wait.reason}. ${wait.fix ?? ''}`;

@@ -8,7 +8,7 @@ import { MemoryKube } from '../../testing/memory-kube.ts';
 import { reconcileRestore } from '../reconcile.ts';
 
 const { signal } = new AbortController();
-/** The members of the cluster in a {@link Scene}. */
+/** The members of the cluster in a {@link RestoreFixture}. */
 export const MEMBERS = ['bao-0', 'bao-1', 'bao-2'];
 /** The labels of an unsealed member. */
 export const LABELS = {
@@ -22,7 +22,7 @@ export const READY = [
 ] as const;
 
 /** A cluster `bao` that serves and has backups, and a restore `undo` of it. */
-export class Scene {
+export class RestoreFixture {
   readonly kube = new MemoryKube();
   /** Changes of the data, and events. */
   readonly log: string[] = [];
