@@ -38,6 +38,24 @@ test('one that it drops again is not called restored', async () => {
   expect(await openbao().secret('greeting')).toBe('later');
 });
 
+test('a restore that does not settle is recorded, says how to undo it, and later ones do not displace its backup', async () => {
+  const harness = await ExecutorHarness.on(openbao(), minio());
+  const token = await openbao().adminToken();
+  const keys = async (): Promise<string[]> => (await harness.objects()).map(({ key }) => key);
+  await harness.run(['backup']);
+  const stopped = await FaultProxy.start(openbao().addresses.join());
+  const addresses = [...openbao().addresses, stopped.address];
+  await stopped[Symbol.asyncDispose]();
+
+  const run = await harness.run(['restore', '--yes', '--wait=8s'], { token, addresses, typed: [] });
+  const saved = (await keys()).find((key) => key.endsWith('.snap') && key.includes('pre-restore'));
+  expect(run.exitCode).toBe(42);
+  expect(run.stdout).toContain(`its data is replaced. To undo: backup-executor restore ${saved}`);
+  for (let more = 0; more < 3; more += 1) await harness.run(['backup', '--kind=pre-restore']);
+  expect(await harness.run(['backup', '--max-count=1'])).toMatchObject({ exitCode: 0 });
+  expect(await keys()).toEqual(expect.arrayContaining([saved, `${saved}.replacing`]));
+});
+
 test('a backup of a newer OpenBao is refused before anything is sent', async () => {
   const harness = await ExecutorHarness.on(openbao(), minio());
   await openbao().setSecret('greeting', 'kept');
@@ -136,4 +154,5 @@ test('a restore on a terminal backs up first, and names exactly the standbys tha
   expect(stdout.includes('unsealed and up to date')).toBe(stale.length === 0);
   expect(stdout.includes('Restart these standbys')).toBe(stale.length > 0);
   expect((await harness.objects()).map(({ key }) => key)).toContain(`${saved?.key}.replaced`);
+  expect((await harness.objects()).map(({ key }) => key)).not.toContain(`${saved?.key}.replacing`);
 });

@@ -1,82 +1,27 @@
 import { expect, test } from '@jest/globals';
 import { formatEngineList } from './engine-list.ts';
 import type { BackupManifest } from './manifest.ts';
-import type { KnownBackup, RestoreRecord } from './restores.ts';
-import { planRetention, type RetentionPlan } from './retention.ts';
+import { planRetention } from './retention.ts';
+import {
+  attempt,
+  contentsOf,
+  DAY,
+  from,
+  keyOf,
+  refilled,
+  restore,
+  run,
+  times,
+  type Day,
+} from './testing/days.ts';
 import { aManifest } from './testing/manifest.ts';
-
-const DAY = 24 * 3_600_000;
-const keyOf = (day: number): string => `ns/bao/${String(day).padStart(2, '0')}`;
-
-/** A backup with these engines and 36 other entries, or with other changes. */
-type Day = string | Partial<KnownBackup>;
-
-function contentsOf(engines: string, certificates = 0): NonNullable<BackupManifest['contents']> {
-  const counts = engines
-    .split(' ')
-    .filter(Boolean)
-    .map((item) => Number(item.split(':')[1]));
-  return {
-    entries: counts.reduce((a, b) => a + b, 36 + certificates),
-    mounts: counts.length,
-    certificates,
-    engines,
-  };
-}
-
-/** Makes one backup a day with `maxCount: 2`. Returns the days that are left, and the last hold. */
-function run(days: readonly Day[], accepted?: number): { kept: number[]; held: RetentionPlan['held'] } {
-  let manifests: BackupManifest[] = [];
-  let held: RetentionPlan['held'];
-  for (const [day, each] of days.entries()) {
-    const started = new Date(day * DAY);
-    const changes = typeof each === 'string' ? { contents: contentsOf(each) } : each;
-    const verified = aManifest({
-      key: keyOf(day),
-      raft: { index: day, term: 1 },
-      started,
-      finished: started,
-      ...changes,
-    });
-    manifests.push(verified);
-    const stored = {
-      verified,
-      manifests,
-      withoutObject: [],
-      accepted: accepted === undefined ? '' : keyOf(accepted),
-    };
-    const plan = planRetention(stored, { maxCount: 2, abandonedAfter: DAY }, started);
-    manifests = manifests.filter(({ key }) => plan.keep.some((kept) => kept.key === key));
-    ({ held } = plan);
-  }
-  return { kept: manifests.map(({ raft }) => raft.index), held };
-}
 
 const kv = (secrets: number, versions = secrets): string =>
   `kv:${5 + secrets + versions}:${secrets}:${versions}`;
-const times = (count: number, day: Day): Day[] => Array<Day>(count).fill(day);
 const pki = (certificates: number, more = ''): Day => ({
   contents: contentsOf(`pki:9 ${more}`, certificates),
 });
 
-/** A pre-restore backup whose restore failed, or was not recorded. */
-const attempt = (engines: string): Partial<KnownBackup> => ({
-  kind: 'pre-restore',
-  contents: contentsOf(engines),
-});
-/** A pre-restore backup that was followed by the restore of the backup of a day. */
-const restore = (engines: string, day: number, more: Partial<RestoreRecord> = {}): Partial<KnownBackup> => ({
-  ...attempt(engines),
-  replacedBy: {
-    key: keyOf(day),
-    raftIndex: day,
-    clusterId: aManifest().cluster.id,
-    addresses: ['here'],
-    proven: true,
-    ...more,
-  },
-});
-const refilled: Day = { contents: contentsOf('a:9'), source: { role: 'leader', address: 'here (10.0.0.1)' } };
 const SCRATCH = { cluster: { id: 'scratch', name: '' } };
 
 test.each<[string, Day]>([
@@ -97,12 +42,6 @@ test('a pre-restore backup without a restore hides no loss, and holds only itsel
   expect([kept, held?.lastGood]).toEqual([[1, 2, 4, 5], keyOf(1)]);
 });
 
-/** A backup from the server with this address. */
-const from = (address: string, engines: string): Day => ({
-  contents: contentsOf(engines),
-  source: { role: 'leader', address },
-});
-
 test('a drill on other servers hides no loss, although they have the cluster ID', () => {
   const drill = restore('a:9', 0, { addresses: ['scratch'] });
   const { kept, held } = run([from('here', 'a:9'), drill, ...times(4, from('here', ''))]);
@@ -116,13 +55,12 @@ test('an engine that is lost between a restore and the next backup is held until
   expect(run([...days, restore('a:9', 0), 'a:9']).held).toBeUndefined();
 });
 
-test.each<[string, Partial<RestoreRecord>]>([
-  ['drills on other servers', { addresses: ['scratch'] }],
-  ['further restores in a row', { repeated: true }],
-])('%s do not displace the backup that undoes the first restore', (_what, record) => {
-  const later = times(4, restore('', 0, record));
-  const { kept } = run([from('here', ''), restore('a:9', 0), ...later, ...times(3, from('here', ''))]);
-  expect(kept).toEqual([1, 3, 4, 5, 7, 8]);
+test('a hold names only backups that are kept', () => {
+  const { kept, held } = run(['a:9', ...times(3, '')]);
+  expect([kept, held?.message.match(/ns\/bao\/\d+/g)]).toEqual([
+    [0, 2, 3],
+    [keyOf(3), keyOf(0)],
+  ]);
 });
 
 test("a clone without an origin keeps the last backup of the cluster's own server, until that is accepted", () => {
@@ -139,15 +77,17 @@ test('a log that went back names the servers if they differ', () => {
 
 test('failed restores do not displace the backup that undoes a real one', () => {
   expect(run(['', restore('a:9', 0), ...times(5, attempt('')), ''])).toEqual({
-    kept: [0, 1, 4, 5, 6, 7],
+    kept: [0, 1, 2, 3, 4, 5, 6, 7],
     held: undefined,
   });
 });
 
-test('the first of four restores stays as long as it explains a loss', () => {
-  const days = ['', 'a:9', restore('a:9', 0), ...times(3, restore('', 0)), ''];
-  expect(run([...days, restore('', 0)])).toEqual({ kept: [1, 2, 4, 5, 6, 7], held: undefined });
-  expect(run([...days, '', ''])).toEqual({ kept: [3, 4, 5, 7, 8], held: undefined });
+test('a pre-restore backup that is too old stays as long as it explains a loss', () => {
+  const upgrade: Day = { kind: 'pre-upgrade', contents: contentsOf('a:9') };
+  const rest = [restore('a:9', 0), ...times(3, restore('', 0)), ...times(3, '')];
+  const limits = { maxAge: 2 * DAY };
+  expect(run(['', upgrade, ...rest], undefined, limits)).toEqual({ kept: [1, 2, 5, 7, 8], held: undefined });
+  expect(run(['', 'a:9', ...rest], undefined, limits)).toEqual({ kept: [5, 7, 8], held: undefined });
 });
 
 test.each<[string, Day[], number[]]>([

@@ -138,7 +138,7 @@ class EngineTrend {
     return this.#trends.flatMap(([measure, { drops }]) =>
       drops.map(({ good, last, first, low, restores }) => ({
         message:
-          `${first.backup.key}: has ${first.count} ${measure} in secrets engine ${this.#id}, ` +
+          `${low.backup.key}: has ${low.count} ${measure} in secrets engine ${this.#id}, ` +
           `but the older ${good.backup.key} has ${good.count}`,
         lastGood: good.backup,
         size: good.count - first.count,

@@ -67,6 +67,32 @@ export function isFromElsewhere(backup: BackupManifest, addresses: readonly stri
   return server !== undefined && !addresses.map(urlOf).includes(server);
 }
 
+/** If a restore went into one of a cluster's addresses, it went into all: it may name only the leader, and a standby sends backups. */
+export function withAllAddresses(backup: KnownBackup, addresses: readonly string[]): KnownBackup {
+  const { replacedBy: record } = backup;
+  const own = addresses.map(urlOf);
+  if (!record?.addresses.some((address) => own.includes(urlOf(address)))) return backup;
+  return { ...backup, replacedBy: { ...record, addresses: [...new Set([...record.addresses, ...own])] } };
+}
+
+/**
+ * Why the last restore in a history does not count, for people; undefined if it counts, or there is none.
+ * @param history oldest first
+ */
+export function disregardedRestore(history: readonly KnownBackup[]): string | undefined {
+  const at = history.findLastIndex(({ kind }) => kind === 'pre-restore');
+  const [backup, next] = [history[at], history[at + 1]];
+  if (backup === undefined || next === undefined) return undefined;
+  const { key, replacedBy: record } = backup;
+  if (record === undefined)
+    return wasReplaced(backup)
+      ? undefined
+      : `No restore is recorded after ${key}: it failed, had another origin, or could not write the record`;
+  if (isFromElsewhere(next, record.addresses))
+    return `The restore after ${key} counts as a test: it went to ${record.addresses.join(', ')}, but backups come from ${serverOf(next) ?? ''}`;
+  return record.proven ? undefined : `The restore after ${key} was not confirmed, so it ends no hold`;
+}
+
 /** An address without a trailing slash, and without the IP address that follows a name of several servers. */
 const urlOf = (address: string): string =>
   trimSlashes(withPlainScheme(withoutPassword(address.split(' ')[0] ?? '')));

@@ -1,6 +1,6 @@
 import { formatDuration } from '../base/units.ts';
 import type { BackupKind } from './keys.ts';
-import { isLegacy, type KnownBackup } from './restores.ts';
+import type { KnownBackup } from './restores.ts';
 import type { Assessment } from './retention-reasons.ts';
 import { countLeading, countSurpassing, surpasses } from './surpass.ts';
 
@@ -18,11 +18,11 @@ export interface Candidate {
   readonly kind: BackupKind;
   readonly started: Date;
   readonly manifest?: KnownBackup;
-  /** Whether the restore that followed it went into other servers than the cluster's. */
-  readonly isOfDrill?: boolean;
+  /** Whether it is a pre-restore backup that may be the only copy of replaced data. Only `maxAge` deletes it. */
+  readonly mayBeOnlyCopy: boolean;
 }
 
-/** How many pre-upgrade backups are kept, and how many pre-restore ones. */
+/** How many pre-upgrade backups are kept, and how many pre-restore ones that are no longer needed. */
 const KEPT_BEFORE_CHANGES = 3;
 
 /** Whether backups are deleted at all. */
@@ -33,8 +33,13 @@ export function hasLimit({ maxCount = 0, maxAge = 0 }: Limits): boolean {
 /** Applies the limits to each kind by itself: many upgrades must not displace scheduled backups, nor the reverse. */
 export function applyLimits(candidates: readonly Candidate[], limits: Limits, now: Date): Assessment[] {
   if (!hasLimit(limits)) return candidates.map(({ key }) => ({ key, reasons: ['NoLimit'] }));
-  const groups = Map.groupBy(candidates, ({ kind }) => (kind === 'manual' ? 'scheduled' : kind));
+  const groups = Map.groupBy(candidates, groupOf);
   return [...groups.values()].flatMap((group) => assessGroup(group, limits, now));
+}
+
+function groupOf({ kind, mayBeOnlyCopy }: Candidate): string {
+  if (mayBeOnlyCopy) return 'only-copy';
+  return kind === 'manual' ? 'scheduled' : kind;
 }
 
 function assessGroup(group: readonly Candidate[], limits: Limits, now: Date): Assessment[] {
@@ -45,7 +50,8 @@ function assessGroup(group: readonly Candidate[], limits: Limits, now: Date): As
     const count = counts.get(candidate) ?? 0;
     const exceeds = exceededLimit(candidate, count, limits, now);
     if (count === 0) return { key, reasons: ['Newest'] };
-    if (exceeds === undefined) return { key, reasons: ['WithinLimits'] };
+    if (exceeds === undefined)
+      return { key, reasons: [candidate.mayBeOnlyCopy ? 'ReplacedData' : 'WithinLimits'] };
     const newer = newest.find((each) => displaces(each, candidate))?.key;
     return newer === undefined ? { key, reasons: ['Newest'] } : { key, reasons: [], exceeds, newer };
   });
@@ -53,47 +59,32 @@ function assessGroup(group: readonly Candidate[], limits: Limits, now: Date): As
 
 /** @param count how many backups displace it */
 function exceededLimit(
-  { kind, started }: Candidate,
+  { kind, started, mayBeOnlyCopy }: Candidate,
   count: number,
   { maxCount = 0, maxAge = 0 }: Limits,
   now: Date,
 ): string | undefined {
   const limit = kind.startsWith('pre-') ? KEPT_BEFORE_CHANGES : maxCount || Infinity;
-  if (count >= limit) return `${count} backups are newer, and the limit is ${limit}`;
+  if (count >= limit && !mayBeOnlyCopy) return `${count} backups are newer, and the limit is ${limit}`;
   const isOld = maxAge > 0 && now.getTime() - started.getTime() > maxAge;
   return isOld ? `is older than ${formatDuration(maxAge)}` : undefined;
 }
 
 /** Archived backups are judged by the time in their keys. They cannot be checked, so they displace no readable one. */
 function displaces(one: Candidate, other: Candidate): boolean {
-  if (priorityOf(one) < priorityOf(other)) return false;
   if (other.manifest === undefined) return one.started > other.started;
   return one.manifest !== undefined && surpasses(one.manifest, other.manifest);
 }
 
 /** For each candidate, how many of the others {@link displaces} it. */
 function countDisplacing(group: readonly Candidate[]): Map<Candidate, number> {
-  const counts = new Map<Candidate, number>();
-  for (const [priority, candidates] of Map.groupBy(group, priorityOf)) {
-    const rivals = group.filter((each) => priorityOf(each) >= priority);
-    const surpassing = countSurpassing(rivals.flatMap(({ manifest }) => manifest ?? []));
-    const starts = rivals.map(({ started }) => started.getTime()).sort((a, b) => b - a);
-    for (const candidate of candidates) {
+  const surpassing = countSurpassing(group.flatMap(({ manifest }) => manifest ?? []));
+  const starts = group.map(({ started }) => started.getTime()).sort((a, b) => b - a);
+  return new Map(
+    group.map((candidate) => {
       const { manifest, started } = candidate;
       const count = manifest && surpassing.get(manifest);
-      counts.set(candidate, count ?? countLeading(starts, (start) => start > started.getTime()));
-    }
-  }
-  return counts;
-}
-
-/**
- * How likely a pre-restore backup is the only one with its data. Failed attempts, drills on other servers, and further restores
- * in a row must not displace the one that undoes the first real restore.
- */
-function priorityOf({ kind, manifest, isOfDrill = false }: Candidate): number {
-  if (kind !== 'pre-restore') return 0;
-  if (manifest === undefined || isOfDrill) return 1;
-  if (manifest.replacedBy !== undefined) return manifest.replacedBy.repeated === true ? 2 : 3;
-  return isLegacy(manifest) ? 1 : 0;
+      return [candidate, count ?? countLeading(starts, (start) => start > started.getTime())];
+    }),
+  );
 }

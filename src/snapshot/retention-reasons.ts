@@ -10,6 +10,7 @@ const KEEP_REASONS = {
   NoLimit: 'no limit is set',
   Newest: 'no other backup is newer',
   WithinLimits: 'is within the limits',
+  ReplacedData: 'may be the only copy of data that a restore has replaced, and no later backup is accepted',
   Held: 'retention is held',
   Verified: 'it was verified in this run',
   LostData: 'it has data that newer backups lack',

@@ -1,6 +1,8 @@
+import { isAccepted } from './acceptance.ts';
+import { acceptanceIn, sinceAccepted, type StoredTimes } from './history.ts';
 import { parseObjectKey } from './keys.ts';
 import type { BackupManifest } from './manifest.ts';
-import { isFromElsewhere, type KnownBackup } from './restores.ts';
+import { isLegacy, type KnownBackup } from './restores.ts';
 import type { Candidate } from './retention-limits.ts';
 import type { Assessment } from './retention-reasons.ts';
 
@@ -12,7 +14,11 @@ export interface Scope {
   readonly manifests: readonly KnownBackup[];
   readonly archived: readonly { readonly key: string }[];
   readonly failedChecks: ReadonlyMap<string, string>;
+  readonly accepted?: string | undefined;
+  readonly modified?: StoredTimes | undefined;
 }
+
+type Found = Omit<Candidate, 'mayBeOnlyCopy'>;
 
 /** Separates the backups that the limits apply to, which are the older ones of the verified one's cluster, from all others. */
 export function splitByScope(scope: Scope): {
@@ -20,16 +26,14 @@ export function splitByScope(scope: Scope): {
   readonly exempt: Assessment[];
 } {
   const { verified, history, manifests, archived } = scope;
-  const candidates: Candidate[] = [];
+  const candidates: Found[] = [];
   const exempt: Assessment[] = [];
   const older = new Set(history.filter(({ started }) => started <= verified.started).map(({ key }) => key));
-  const current = history.findLast(({ kind }) => kind !== 'pre-restore') ?? verified;
   for (const manifest of manifests) {
-    const { key, kind, started, replacedBy } = manifest;
-    const isOfDrill = replacedBy !== undefined && isFromElsewhere(current, replacedBy.addresses);
+    const { key, kind, started } = manifest;
     const exemption = exemptionOf(manifest, scope);
     if (exemption !== undefined) exempt.push(exemption);
-    else if (older.has(key)) candidates.push({ key, kind, started, manifest, isOfDrill });
+    else if (older.has(key)) candidates.push({ key, kind, started, manifest });
     else exempt.push({ key, reasons: ['AfterVerified'] });
   }
   // A key does not name the origin, so it is not enough where two origins share a cluster ID.
@@ -40,7 +44,22 @@ export function splitByScope(scope: Scope): {
     if (candidate) candidates.push(candidate);
     else exempt.push({ key, reasons: ['Archived'] });
   }
-  return { candidates, exempt };
+  return { candidates: markOnlyCopies(candidates, scope), exempt };
+}
+
+/**
+ * Nothing in the bucket shows reliably which pre-restore backup has data that no other has: records can be missing, addresses
+ * differ, and data is written between two restores. So each counts as the only copy until a person accepts a later backup.
+ * Those of earlier releases keep the limit that they were made under.
+ */
+function markOnlyCopies(found: readonly Found[], { history, accepted, modified }: Scope): Candidate[] {
+  const open = new Set(sinceAccepted(history, accepted, modified).map(({ key }) => key));
+  const acceptance = acceptanceIn(history, accepted);
+  const isNeeded = ({ key, manifest }: Found): boolean =>
+    manifest === undefined
+      ? !isAccepted(key, acceptance)
+      : open.has(key) && (manifest.replacedBy !== undefined || !isLegacy(manifest));
+  return found.map((each) => ({ ...each, mayBeOnlyCopy: each.kind === 'pre-restore' && isNeeded(each) }));
 }
 
 const ADVICE = '. Delete it manually if it is no longer needed';
@@ -58,7 +77,7 @@ function exemptionOf(
 }
 
 /** An archived backup, if its key shows that it is an older one of the verified one's cluster. */
-function archivedCandidate(key: string, { cluster, started }: BackupManifest): Candidate | undefined {
+function archivedCandidate(key: string, { cluster, started }: BackupManifest): Found | undefined {
   const parts = parseObjectKey(key);
   if (parts === undefined || !cluster.id.startsWith(parts.clusterId) || parts.time >= started)
     return undefined;

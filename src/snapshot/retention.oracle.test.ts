@@ -27,6 +27,8 @@ class World {
   backups: Made[] = [];
   /** Keys of the last backups before an engine lost most of its data, until a person accepts or restores. */
   readonly precious = new Set<string>();
+  /** Start times of the pre-restore backups with data that a restore has replaced, by key, until a person accepts. */
+  readonly #replaced = new Map<string, number>();
   readonly policy: RetentionPolicy;
   readonly #random: Random;
   #engines = new Map([['e0', 50]]);
@@ -91,7 +93,9 @@ class World {
     const kept = new Set(plan.keep.map(({ key }) => key));
     this.backups = this.backups.filter(({ manifest }) => kept.has(manifest.key));
     this.#lastPlan = plan;
-    const lost = [verified.key, ...this.precious].filter((key) => !kept.has(key));
+    const { maxAge = Infinity } = this.policy;
+    const undo = [...this.#replaced].filter(([, time]) => this.#time - time <= maxAge).map(([key]) => key);
+    const lost = [verified.key, ...this.precious, ...undo].filter((key) => !kept.has(key));
     if (lost.length > 0) throw new Error(`deleted ${lost.join()} after ${verified.key}`);
     if (this.precious.size > 0 && plan.held === undefined) throw new Error(`no hold after ${verified.key}`);
   }
@@ -104,6 +108,7 @@ class World {
     if (this.held === undefined) return;
     this.#accepted = this.held.key;
     this.precious.clear();
+    this.#replaced.clear();
   }
 
   /** A restore that is refused after its pre-restore backup was made. */
@@ -124,6 +129,25 @@ class World {
       engines: new Map(),
       stored: started,
     });
+  }
+
+  /** A restore whose record is missing or misleading. It replaces writes that no count shows. */
+  restoreUnclearly(): void {
+    this.backUp('pre-restore');
+    const saved = this.#last;
+    if (saved === undefined) return;
+    const random = this.#random;
+    const [proven, repeated, addresses] = [
+      random.chance(),
+      random.chance(),
+      [random.pick(['here', 'alias'])],
+    ];
+    if (random.chance(0.7))
+      saved.manifest = {
+        ...saved.manifest,
+        replacedBy: { ...recordOf(saved.manifest), proven, repeated, addresses },
+      };
+    this.#replaced.set(saved.manifest.key, this.#time);
   }
 
   /** Copies the bucket in a random order, so that the store's times are meaningless. */
@@ -151,6 +175,7 @@ class World {
     this.backUp('pre-restore');
     const saved = this.backups.find(({ manifest }) => manifest.key === this.#last?.manifest.key);
     if (saved) saved.manifest = { ...saved.manifest, replacedBy: recordOf(restored) };
+    if (saved) this.#replaced.set(saved.manifest.key, this.#time);
     this.#engines = new Map(engines);
     for (const { manifest, engines: had } of this.backups) {
       if (manifest.raft.index < restored.raft.index) continue;
@@ -175,6 +200,23 @@ test(
         else if (random.chance(0.04)) world.restore();
         else if (random.chance(0.08)) world.failToRestore();
         else if (random.chance(0.05)) world.restoreElsewhere();
+      }
+      expect(world.backups.length).toBeGreaterThan(0);
+    });
+  },
+  oracleTimeout(),
+);
+
+test(
+  'data that a restore has replaced stays until it is too old, whatever was recorded',
+  async () => {
+    await forAll(12, (random) => {
+      const world = new World(random);
+      for (let step = 0; step < 40; step += 1) {
+        world.change(false);
+        if (random.chance(0.4)) world.backUp('scheduled');
+        else if (random.chance(0.2)) world.failToRestore();
+        else world.restoreUnclearly();
       }
       expect(world.backups.length).toBeGreaterThan(0);
     });

@@ -2,7 +2,13 @@ import { isAccepted } from './acceptance.ts';
 import { acceptanceIn, inOrder, type StoredTimes } from './history.ts';
 import { findLosses, type Hold, type Losses } from './losses.ts';
 import type { BackupManifest } from './manifest.ts';
-import { isFromElsewhere, serverOf, type KnownBackup } from './restores.ts';
+import {
+  disregardedRestore,
+  isFromElsewhere,
+  serverOf,
+  withAllAddresses,
+  type KnownBackup,
+} from './restores.ts';
 import { applyLimits, hasLimit, type Limits } from './retention-limits.ts';
 import { explain, type Assessment, type KeepReason } from './retention-reasons.ts';
 import { splitByScope } from './retention-scope.ts';
@@ -74,7 +80,7 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
   }
   const ordered = orderOf(stored, verified);
   const history = ordered.slice(0, ordered.indexOf(verified) + 1);
-  const { candidates, exempt } = splitByScope({ verified, history, manifests, archived, failedChecks });
+  const { candidates, exempt } = splitByScope({ ...stored, verified, history, archived, failedChecks });
   const assessed = [...leftovers, ...exempt, ...applyLimits(candidates, policy, now)];
   if (!hasLimit(policy)) return planOf(assessed);
 
@@ -92,10 +98,24 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
   ]);
   // This rule comes last: it depends on what the others keep.
   const restores = neededRestores(guarded, ordered, lossesIn);
-  return {
-    ...(held && { held, holdsAll: isTotal, withLostData: [...withData] }),
-    ...planOf(addReasons(guarded, [['ShowsRestore', (key) => restores.has(key)]])),
-  };
+  const plan = planOf(addReasons(guarded, [['ShowsRestore', (key) => restores.has(key)]]));
+  if (held === undefined) return plan;
+  return { held: withCause(held, history, plan), holdsAll: isTotal, withLostData: [...withData], ...plan };
+}
+
+/** Adds to a hold why a restore since its last good backup neither ends nor excuses it. */
+function withCause(held: Hold, history: readonly KnownBackup[], plan: RetentionPlan): Hold {
+  const deleted = new Set(plan.delete.map(({ key }) => key));
+  const left = history.filter(({ key }) => !deleted.has(key));
+  const cause = disregardedRestore(
+    left.slice(
+      Math.max(
+        0,
+        left.findIndex(({ key }) => key === held.lastGood),
+      ),
+    ),
+  );
+  return cause === undefined ? held : { ...held, message: `${held.message}. ${cause}` };
 }
 
 /** A reason, and whether it applies to a key. */
@@ -117,9 +137,12 @@ function assessLeftovers({ withoutObject }: StoredBackups, policy: RetentionPoli
 }
 
 /** The backups of the verified one's origin, oldest first. */
-function orderOf({ manifests, modified }: StoredBackups, verified: BackupManifest): BackupManifest[] {
+function orderOf(
+  { manifests, modified, addresses = [] }: StoredBackups,
+  verified: BackupManifest,
+): BackupManifest[] {
   const others = manifests.filter(({ key, origin }) => origin === verified.origin && key !== verified.key);
-  return inOrder([...others, verified], modified);
+  return inOrder([...others.map((each) => withAllAddresses(each, addresses)), verified], modified);
 }
 
 /** Bounds what is kept where addresses change all the time. */

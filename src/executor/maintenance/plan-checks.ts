@@ -1,9 +1,13 @@
+import { createHash } from 'node:crypto';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
 import type { RetentionPlan } from '../../snapshot/retention.ts';
 import type { CheckDepth, Repository } from '../repository/repository.ts';
 
 /** How many of the newest kept backups must have passed a check before a deletion. */
 const CHECKED_BACKUPS = 24;
+
+/** How many of them are checked again for each deletion, although they have passed before. */
+const RECHECKS = 2;
 
 /**
  * Whether deletions rely on a kept backup: it is one of the newest, or from before an upgrade or restore.
@@ -44,10 +48,12 @@ export class PlanChecks {
     await this.#check(verified, 'full', { mayBeArchived: false });
     for (const each of lastWithData(older, withLostData, deleted)) await this.#check(each, 'full');
     const kept = older.filter(({ key }) => !deleted.has(key)).reverse();
-    for (const [rank, each] of kept.entries()) {
-      if (withLostData.has(each.key)) await this.#check(each, 'start');
-      else if (isReliedOn(each, rank)) await this.#check(each, 'start-once');
-    }
+    const reliedOn = kept.filter(isReliedOn);
+    const again = toCheckAgain(reliedOn, deleted, verified);
+    for (const each of kept.filter(({ key }) => withLostData.has(key))) await this.#check(each, 'start');
+    // What made one backup unreadable may affect all. After a failure the plan is made again, and comes back here.
+    for (const each of reliedOn)
+      await this.#check(each, before > 0 || again.has(each) ? 'start' : 'start-once');
     return this.failed.size === before;
   }
 
@@ -60,6 +66,25 @@ export class PlanChecks {
     else if (!mayBeArchived || failure.code !== 'object-archived')
       this.failed.set(key, failure.message.replace(`${key}: `, ''));
   }
+}
+
+/**
+ * The backups to check again: a snapshot can become unreadable without a change in the listing. These are the oldest, which each
+ * becomes in turn, and as many others, which differ from run to run.
+ * @param reliedOn newest first
+ */
+function toCheckAgain(
+  reliedOn: readonly BackupManifest[],
+  deleted: ReadonlySet<string>,
+  verified: BackupManifest,
+): Set<BackupManifest> {
+  const oldest = reliedOn.filter(({ kind }) => !kind.startsWith('pre-')).slice(-deleted.size);
+  const lot = ({ key }: BackupManifest): string =>
+    createHash('sha256')
+      .update(verified.key + key)
+      .digest('hex');
+  const others = reliedOn.filter((each) => !oldest.includes(each)).sort((a, b) => (lot(a) < lot(b) ? -1 : 1));
+  return new Set([...oldest, ...others].slice(0, RECHECKS * deleted.size));
 }
 
 /** The backups with lost data whose nearest older backup is to be deleted. From then on, no other may have that data. */

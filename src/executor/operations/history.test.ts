@@ -221,6 +221,24 @@ describe('the index', () => {
     expect([deleted, notes.length]).toEqual([[bucket.at(0).key], 2]);
   });
 
+  test('hides no snapshots that can no longer be read, and forgets that they passed', async () => {
+    const bucket = await indexed();
+    for (const { key, finished } of bucket.backups.slice(1, 7))
+      bucket.store.set(key, Buffer.alloc(SNAPSHOT.length), finished);
+    const { delete: deleted, notes } = await bucket.prune(4);
+    expect([deleted, notes.length]).toEqual([[], 6]);
+    const entries = parseIndex(await readSmall(bucket.store, indexKey(PREFIX, 2), Infinity, signal));
+    expect(entries.filter(({ key }) => key.endsWith('.snap'))).toHaveLength(4);
+  });
+
+  test.each([1, 5, 9])('lets unreadable snapshot %i displace no backup for good', async (at) => {
+    const bucket = await indexed();
+    const { key, finished } = bucket.at(at);
+    bucket.store.set(key, Buffer.alloc(SNAPSHOT.length), finished);
+    for (let run = 0; run < at; run += 1) await bucket.backUp(10);
+    expect(await bucket.store.head(bucket.at(at - 1).key)).toBeDefined();
+  });
+
   test('hides no engine that was lost long ago', async () => {
     const bucket = await indexed();
     const good = bucket.at(-1).key;

@@ -21,3 +21,24 @@ test('a restore is repeated if the same servers were restored since the last ord
   const repeated = backups.map(({ replacedBy }) => replacedBy && replacedBy.repeated === true);
   expect(repeated).toEqual([undefined, false, false, undefined, true, undefined, false]);
 });
+
+test.each([
+  ['has another origin', 'pre-restore', 'prod', 'here', 'Give restore the same location and --origin'],
+  ['follows no pre-restore backup', 'manual', undefined, 'here', 'is no pre-restore backup'],
+  [
+    'goes to another address',
+    'pre-restore',
+    undefined,
+    'alias',
+    'backups come from here, so it counts as a test',
+  ],
+] as const)('a restore that %s is reported', async (...[, kind, origin, address, problem]) => {
+  const store = storeWith(
+    { ...backup(9), source: { role: 'leader', address: 'here' } },
+    { ...backup(8), kind },
+  );
+  const clusterId = backup(9).cluster.id;
+  const record = { key: 'restored', raftIndex: 1, clusterId, addresses: [address], proven: true };
+  const recorded = await recordRestore(repositoryIn(store), { origin, clusterId, time: NOW }, record, signal);
+  expect(recorded.problem).toContain(problem);
+});

@@ -1,6 +1,6 @@
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
-import { restoreRecordSchema, type RestoreRecord } from '../../snapshot/restores.ts';
+import { isFromElsewhere, serverOf, type RestoreRecord } from '../../snapshot/restores.ts';
 import type { Repository } from '../repository/repository.ts';
 
 /** The cluster whose data a restore has replaced. */
@@ -10,6 +10,16 @@ export interface Replaced {
   readonly clusterId: string;
   /** When the restore began. */
   readonly time: Date;
+  /** Whether the cluster is not back yet. That record has its own name, since some stores never let an object be replaced. */
+  readonly isPending?: boolean;
+}
+
+/** What {@link recordRestore} did. */
+export interface Recorded {
+  /** Key of the backup that has the record. Absent if none was written. */
+  readonly key?: string;
+  /** Why retention may mistake the restore for a loss. */
+  readonly problem?: string;
 }
 
 /**
@@ -21,14 +31,29 @@ export async function recordRestore(
   replaced: Replaced,
   record: RestoreRecord,
   signal: AbortSignal,
-): Promise<void> {
+): Promise<Recorded> {
   const backups = backupsOf(repository, replaced, signal);
   const { value: last } = await backups.next();
-  if (last === undefined || (last.kind !== 'pre-restore' && record.clusterId === replaced.clusterId)) return;
-  const repeated = last.kind === 'pre-restore' && (await followsRestore(repository, backups, record, signal));
+  if (last === undefined || (last.kind !== 'pre-restore' && record.clusterId === replaced.clusterId))
+    return { problem: notRecorded(repository, replaced, last) };
+  const { key, kind } = last;
+  const { repeated, problem } =
+    kind === 'pre-restore' ? await lookBack(repository, backups, record, signal) : {};
   const text = JSON.stringify({ ...record, ...(repeated && { repeated }) });
   // An earlier restore may have followed the same backup, and its record names other data than the cluster has now.
-  await repository.replaceSidecar({ key: last.key, kind: 'replaced' }, text, signal);
+  await repository.replaceSidecar(
+    { key, kind: replaced.isPending === true ? 'replacing' : 'replaced' },
+    text,
+    signal,
+  );
+  return { key, ...(problem !== undefined && { problem }) };
+}
+
+function notRecorded({ prefix }: Repository, { origin }: Replaced, last: BackupManifest | undefined): string {
+  const which = origin === undefined ? 'without an origin' : `with the origin ${origin}`;
+  return last === undefined
+    ? `it is not recorded, since ${prefix} has no backup of the replaced data ${which}. Give restore the same location and --origin as backup`
+    : `it is not recorded, since the last backup ${which} is no pre-restore backup`;
 }
 
 /** The backups of the replaced data, newest first. */
@@ -46,21 +71,28 @@ async function* backupsOf(
   }
 }
 
-/** Whether the same servers were restored before, with no ordinary backup since. If that cannot be read, it counts as no. */
-async function followsRestore(
+/** What the backups back to the last ordinary one show: an earlier restore of the same servers, or other addresses. */
+async function lookBack(
   repository: Repository,
   older: AsyncIterable<BackupManifest>,
   { addresses }: RestoreRecord,
   signal: AbortSignal,
-): Promise<boolean> {
+): Promise<{ readonly repeated?: boolean; readonly problem?: string }> {
+  let repeated = false;
   try {
-    for await (const { key, kind } of older) {
-      if (kind !== 'pre-restore') return false;
-      const earlier = await repository.readSidecar({ key, kind: 'replaced' }, restoreRecordSchema, signal);
-      if (earlier?.addresses.some((address) => addresses.includes(address))) return true;
+    for await (const backup of older) {
+      if (backup.kind === 'pre-restore') {
+        const earlier = await repository.readRestoreRecord(backup.key, signal);
+        repeated ||= earlier?.addresses.some((address) => addresses.includes(address)) === true;
+        continue;
+      }
+      if (!isFromElsewhere(backup, addresses)) break;
+      const problem = `backups come from ${serverOf(backup) ?? ''}, so it counts as a test unless backup is also given ${addresses.join(' or ')}`;
+      return { repeated, problem };
     }
   } catch {
+    // The record is more important than these details.
     signal.throwIfAborted();
   }
-  return false;
+  return { repeated };
 }

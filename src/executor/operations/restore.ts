@@ -32,6 +32,8 @@ export interface RestoreInput {
   /** Called with a line for people at every step. */
   readonly log: (line: string) => void;
   readonly progress: (bytes: number) => void;
+  /** Called as soon as the server has accepted the snapshot. It has to call `wait`, which waits for the cluster. */
+  readonly onAccepted?: (wait: () => Promise<RestoredCluster>) => Promise<RestoredCluster>;
   readonly signal: AbortSignal;
 }
 
@@ -113,8 +115,11 @@ async function replaceData(input: RestoreInput, plan: RestorePlan): Promise<Rest
   } finally {
     leader.close();
   }
-  log('waiting for every server to be unsealed and to have the data');
-  return waitUntilRestored(input.cluster, posted, { timeout: input.timeout, progress: log, signal });
+  const wait = (): Promise<RestoredCluster> => {
+    log('waiting for every server to be unsealed and to have the data');
+    return waitUntilRestored(input.cluster, posted, { timeout: input.timeout, progress: log, signal });
+  };
+  return input.onAccepted?.(wait) ?? wait();
 }
 
 /** Minutes may have passed since the server was shown to the user. */

@@ -25,7 +25,8 @@ interface Entry extends IndexEntry {
  * manifests, and this spares a request for each.
  *
  * The listing remains the truth: an entry counts only while its object is listed with the same size and time. An index that is
- * missing, outdated or damaged costs requests, and changes no result.
+ * missing, outdated or damaged costs requests. It also records which snapshots have passed a check, and that can become untrue
+ * without a change in the listing: retention checks some of them again in each run that deletes.
  */
 export class ManifestIndex {
   readonly #store: ObjectStore;
@@ -34,6 +35,8 @@ export class ManifestIndex {
   #listing: Listing | undefined;
   /** How many entries the stored index has. */
   #stored = 0;
+  /** Whether the stored index has a passed check that has failed since. */
+  #isWrong = false;
 
   constructor(store: ObjectStore, prefix: string) {
     this.#store = store;
@@ -89,9 +92,15 @@ export class ManifestIndex {
     });
   }
 
-  /** Drops the entry of an object that was deleted or has failed a check. */
+  /** Drops the entry of an object that was deleted. */
   forget(key: string): void {
     this.#entries.delete(key);
+  }
+
+  /** Drops the entry of a snapshot that has failed a check. Later runs must not find it in the stored index. */
+  revoke(key: string): void {
+    if (this.#entries.get(key)?.isSaved === true) this.#isWrong = true;
+    this.forget(key);
   }
 
   /**
@@ -111,10 +120,10 @@ export class ManifestIndex {
     return differing.length === 0;
   }
 
-  /** Whether a new index would save enough requests, or the stored one is mostly about deleted backups. */
+  /** Whether a new index would save enough requests, or the stored one is wrong or mostly about deleted backups. */
   get isOutdated(): boolean {
     const entries = [...this.#entries.values()];
-    return this.#stored > 2 * entries.length + MIN_BACKUPS || this.#savesEnough(entries);
+    return this.#stored > 2 * entries.length + MIN_BACKUPS || this.#isWorthSaving(entries);
   }
 
   /** Stores a new index and deletes old ones, as far as the credentials permit. */
@@ -122,7 +131,7 @@ export class ManifestIndex {
     const all = [...this.#entries.values()].sort((a, b) => (a.key < b.key ? 1 : -1));
     const entries = entriesThatFit(all);
     // The entries that never fit must not cause a new index in every run.
-    if (entries.length < all.length && !this.#savesEnough(entries)) return;
+    if (entries.length < all.length && !this.#isWorthSaving(entries)) return;
     const { indexes = [] } = this.#listing ?? {};
     const last = indexNumber(indexes.at(-1)?.key ?? '', this.#prefix) ?? 0;
     try {
@@ -134,7 +143,8 @@ export class ManifestIndex {
   }
 
   /** A run reads both the manifest and the start of each recent backup, so the two are counted separately. */
-  #savesEnough(entries: readonly Entry[]): boolean {
+  #isWorthSaving(entries: readonly Entry[]): boolean {
+    if (this.#isWrong) return true;
     const unsaved = entries.filter(({ isSaved }) => !isSaved);
     const checks = unsaved.filter(({ key }) => key.endsWith('.snap')).length;
     return Math.max(checks, unsaved.length - checks) >= (this.#stored === 0 ? MIN_BACKUPS : MAX_MISSING);

@@ -11,7 +11,7 @@ import {
   type BackupLocation,
 } from '../../snapshot/keys.ts';
 import { requireDescribed, type BackupManifest } from '../../snapshot/manifest.ts';
-import { restoreRecordSchema } from '../../snapshot/restores.ts';
+import { restoreRecordSchema, type RestoreRecord } from '../../snapshot/restores.ts';
 import { verifyStream } from '../../snapshot/verify-stream.ts';
 import { openStore } from '../../stores/open.ts';
 import type { ObjectStore, StaleUploads, StoreAccess, Upload } from '../../stores/store.ts';
@@ -144,7 +144,7 @@ export class Repository implements AsyncDisposable {
       return undefined;
     } catch (error) {
       if (!(await this.isFaultOfObject(error, key, signal))) throw error;
-      this.#index.forget(key);
+      this.#index.revoke(key);
       return asFailure(error);
     }
   }
@@ -156,7 +156,7 @@ export class Repository implements AsyncDisposable {
     await this.#index.confirm(newest, signal);
     return readCatalogue(listing, {
       manifest: (key) => readManifest(this.#index.read, key, signal),
-      restoreRecord: (key) => this.readSidecar({ key, kind: 'replaced' }, restoreRecordSchema, signal),
+      restoreRecord: (key) => this.readRestoreRecord(key, signal),
       exists: (key) => this.exists(key, signal),
       isFaultOfObject: (error, key) => this.isFaultOfObject(error, key, signal),
     });
@@ -230,6 +230,12 @@ export class Repository implements AsyncDisposable {
       if (await this.isFaultOfObject(error, key, signal)) return undefined;
       throw error;
     }
+  }
+
+  /** The record of the restore that followed a backup: the final one, or else the one from when the server accepted the snapshot. */
+  async readRestoreRecord(key: string, signal: AbortSignal): Promise<RestoreRecord | undefined> {
+    const read = (kind: Sidecar['kind']) => this.readSidecar({ key, kind }, restoreRecordSchema, signal);
+    return (await read('replaced')) ?? read('replacing');
   }
 
   /** Writes a sidecar, unless it exists or the credentials may not write. */

@@ -1,9 +1,7 @@
 import process from 'node:process';
-import { messageOf } from '../../../base/failure.ts';
 import { confirm, type Question } from '../../../base/prompt.ts';
 import { shellWord } from '../../../base/shell.ts';
 import { parseDuration } from '../../../base/units.ts';
-import { withoutPassword } from '../../../base/urls.ts';
 import { DEFAULT_SNAPSHOT_LIMITS } from '../../../openbao/snapshot.ts';
 import type { RestoredCluster } from '../../../openbao/wait-until-restored.ts';
 import { parseObjectKey } from '../../../snapshot/keys.ts';
@@ -20,23 +18,15 @@ import {
   type CommandInput,
   type CommandResult,
 } from '../command.ts';
-import type { GivenFlags } from '../../config/settings.ts';
 import { flagWords } from '../flag-words.ts';
-import { recordRestore } from '../../operations/record-restore.ts';
+import { restoreAndRecord } from '../../operations/track-restore.ts';
 import { obtainConsent } from '../restore-consent.ts';
 import { cloneWarning, describePlan, type RestorePlan } from '../../operations/restore-plan.ts';
-import {
-  planRestore,
-  requirePermission,
-  restoreBackup,
-  type RestoreInput,
-} from '../../operations/restore.ts';
+import { planRestore, requirePermission, type RestoreInput } from '../../operations/restore.ts';
 import { rootKeyWarning, rootSealKeyOf } from '../../operations/root-key.ts';
 import { withBackup } from '../with-backup.ts';
 
 const DEFAULT_WAIT = '5m';
-/** Milliseconds for recording a restore. Standbys may be waiting for their restart. */
-const RECORD_TIMEOUT = 20_000;
 
 /** `restore`: replaces the data of an OpenBao cluster by a backup. */
 export const restoreCommand: Command = {
@@ -85,7 +75,14 @@ export const restoreCommand: Command = {
       }
       for (const warning of warningsOf(plan, restore)) log(warning);
       const preRestoreBackup = process.stdin.isTTY ? await askAndBackUp(input, restore) : undefined;
-      return resultOf(plan, await restoreAndRecord(input, restore, plan), preRestoreBackup, input.flags);
+      const undo = preRestoreBackup && undoCommand(preRestoreBackup, input);
+      const tracking = {
+        repository: destinationOf(input, restore),
+        origin: settings.origin,
+        time: input.now(),
+        undo,
+      };
+      return resultOf(plan, await restoreAndRecord(restore, plan, tracking), preRestoreBackup, undo);
     });
   },
 };
@@ -96,31 +93,8 @@ function destinationOf({ settings }: CommandInput, { repository, backup }: Resto
   return location === undefined ? repository : repository.at(location);
 }
 
-async function restoreAndRecord(
-  input: CommandInput,
-  restore: RestoreInput,
-  plan: RestorePlan,
-): Promise<RestoredCluster> {
-  const time = input.now();
-  const restored = await restoreBackup(restore, plan);
-  const { backup, archive, target } = plan;
-  const { clusterId, verified: proven } = restored;
-  const addresses = restore.cluster.addresses.map(withoutPassword);
-  const record = { key: backup.key, raftIndex: archive.raft.index, clusterId, addresses, proven };
-  try {
-    const replaced = { origin: input.settings.origin, clusterId: target.clusterId ?? '', time };
-    await recordRestore(
-      destinationOf(input, restore),
-      replaced,
-      record,
-      AbortSignal.any([restore.signal, AbortSignal.timeout(RECORD_TIMEOUT)]),
-    );
-  } catch (error) {
-    restore.log(
-      `warning: the restore was not recorded in the store, so retention may mistake it for a loss: ${messageOf(error)}`,
-    );
-  }
-  return restored;
+function undoCommand(key: string, { flags = {} }: CommandInput): string {
+  return `backup-executor restore ${[shellWord(key), ...flagWords(flags)].join(' ')}`;
 }
 
 function warningsOf(plan: RestorePlan, { cluster }: RestoreInput): string[] {
@@ -178,7 +152,7 @@ function resultOf(
   { backup: { key }, archive }: RestorePlan,
   cluster: RestoredCluster,
   preRestoreBackup: string | undefined,
-  flags: GivenFlags = {},
+  undo: string | undefined,
 ): CommandResult {
   const { clusterId, servers, verified: proven, standbysToRestart } = cluster;
   const rootSealKeyId = rootSealKeyOf(archive);
@@ -203,11 +177,7 @@ function resultOf(
       ...(rootSealKeyId === undefined
         ? []
         : [`  note: every server needs seal key ${JSON.stringify(rootSealKeyId)} at its next start`]),
-      ...(preRestoreBackup === undefined
-        ? []
-        : [
-            `  to undo: backup-executor restore ${[shellWord(preRestoreBackup), ...flagWords(flags)].join(' ')}`,
-          ]),
+      ...(undo === undefined ? [] : [`  to undo: ${undo}`]),
     ].join('\n'),
   };
 }

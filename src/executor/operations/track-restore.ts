@@ -1,0 +1,95 @@
+import { asFailure, Failure, messageOf } from '../../base/failure.ts';
+import { withoutPassword } from '../../base/urls.ts';
+import type { RestoredCluster } from '../../openbao/wait-until-restored.ts';
+import type { Repository } from '../repository/repository.ts';
+import { recordRestore, type Recorded } from './record-restore.ts';
+import type { RestorePlan } from './restore-plan.ts';
+import { restoreBackup, type RestoreInput } from './restore.ts';
+
+/** Milliseconds for recording a restore. Standbys may be waiting for their restart. */
+const RECORD_TIMEOUT = 20_000;
+
+/** Where a restore is recorded, and how it is undone. */
+export interface Tracking {
+  /** Where the cluster's backups go. */
+  readonly repository: Repository;
+  readonly origin: string | undefined;
+  /** When the restore began. */
+  readonly time: Date;
+  /** The command that undoes it, if this run has made a pre-restore backup. */
+  readonly undo: string | undefined;
+}
+
+/**
+ * Restores a backup, and records that as soon as the server has accepted it: the data is replaced from then on, however the run
+ * ends. Later failures say so.
+ */
+export function restoreAndRecord(
+  input: RestoreInput,
+  plan: RestorePlan,
+  tracking: Tracking,
+): Promise<RestoredCluster> {
+  const onAccepted = async (wait: () => Promise<RestoredCluster>): Promise<RestoredCluster> => {
+    const pending = await record(input, plan, tracking);
+    const warn = ({ problem }: Recorded): void => {
+      if (problem !== undefined)
+        input.log(`warning: retention may mistake this restore for a loss: ${problem}`);
+    };
+    let restored: RestoredCluster;
+    try {
+      restored = await wait();
+    } catch (error) {
+      const failure = asFailure(input.signal.aborted ? input.signal.reason : error);
+      if (failure.code !== 'restore-dropped') {
+        warn(pending);
+        throw withUndo(failure, tracking.undo, pending);
+      }
+      await withdraw(tracking.repository, pending);
+      throw failure;
+    }
+    const final = await record(input, plan, tracking, restored);
+    warn(final);
+    if (final.key !== undefined) await withdraw(tracking.repository, pending);
+    return restored;
+  };
+  return restoreBackup({ ...input, onAccepted }, plan);
+}
+
+/** Never rejects, and a signal does not stop it. Without `restored`, the record is a pending one. */
+async function record(
+  { cluster }: RestoreInput,
+  { backup, archive, target: { clusterId: before = '' } }: RestorePlan,
+  { repository, origin, time }: Tracking,
+  restored?: RestoredCluster,
+): Promise<Recorded> {
+  const { clusterId, verified: proven } = restored ?? {
+    clusterId: backup.manifest?.cluster.id ?? before,
+    verified: false,
+  };
+  const addresses = cluster.addresses.map(withoutPassword);
+  try {
+    return await recordRestore(
+      repository,
+      { origin, clusterId: before, time, isPending: restored === undefined },
+      { key: backup.key, raftIndex: archive.raft.index, clusterId, addresses, proven },
+      AbortSignal.timeout(RECORD_TIMEOUT),
+    );
+  } catch (error) {
+    return { problem: `it was not recorded in the store: ${messageOf(error)}` };
+  }
+}
+
+/** Removes a pending record. One that stays ends no hold, and goes with its backup. */
+async function withdraw(repository: Repository, { key }: Recorded): Promise<void> {
+  if (key === undefined) return;
+  await repository
+    .removeSidecar({ key, kind: 'replacing' }, AbortSignal.timeout(RECORD_TIMEOUT))
+    .catch(() => undefined);
+}
+
+function withUndo(failure: Failure, undo: string | undefined, { key }: Recorded): Failure {
+  const other = key === undefined ? 'restore the last backup from before it' : `restore ${key}`;
+  const replaced = `OpenBao has accepted the snapshot, so its data is replaced. To undo: ${undo ?? other}`;
+  const hint = failure.hint === undefined ? replaced : `${failure.hint} ${replaced}`;
+  return new Failure(failure.code, failure.message, { hint, cause: failure });
+}

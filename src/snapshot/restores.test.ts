@@ -1,0 +1,52 @@
+import { describe, expect, test } from '@jest/globals';
+import { attempt, from, keyOf, refilled, restore, run, times, type Day } from './testing/days.ts';
+
+describe.each<[string, Day]>([
+  ['recorded', restore('a:9', 0)],
+  ['not recorded', attempt('a:9')],
+  ['not confirmed', restore('a:9', 0, { proven: false })],
+  ['sent to another address', restore('a:9', 0, { addresses: ['alias'] })],
+  ['repeated', restore('a:9', 0, { repeated: true })],
+])('the backup before a restore that was %s', (_what, first) => {
+  const daysWith = (later: Day): Day[] => [
+    from('here', ''),
+    first,
+    ...times(4, later),
+    ...times(3, from('here', '')),
+  ];
+
+  test.each<[string, Day]>([
+    ['drills on other servers', restore('', 0, { addresses: ['scratch'] })],
+    ['further restores in a row', restore('', 0, { repeated: true })],
+    ['other restores', restore('', 0)],
+    ['failed restores', attempt('')],
+  ])('is not displaced by %s', (_later, later) => {
+    const { kept, held } = run(daysWith(later));
+    const hasRecord = (day: Day): boolean => typeof day !== 'string' && day.replacedBy !== undefined;
+    // Without a record the engine counts as lost, and day 6 shows which later restore did not bring it back.
+    const evidence = !hasRecord(first) && hasRecord(later) ? [6] : [];
+    expect(kept).toEqual([1, 2, 3, 4, 5, ...evidence, 7, 8]);
+    expect(held === undefined).toBe(hasRecord(first));
+  });
+
+  test('is subject to the limit of three once a later backup is accepted', () => {
+    expect(run(daysWith(restore('', 0)), 8).kept).toEqual([3, 4, 5, 7, 8]);
+  });
+});
+
+test('a restore into the leader is no drill if the standby that sends backups is listed with it', () => {
+  const days = [from('standby', ''), from('standby', 'a:9'), restore('a:9', 0), from('standby', '')];
+  expect(run(days, undefined, { addresses: ['here', 'standby'] }).held).toBeUndefined();
+  expect(run(days, undefined, { addresses: ['standby'] }).held).toBeDefined();
+});
+
+test.each<[Day, string]>([
+  [attempt(''), `No restore is recorded after ${keyOf(2)}`],
+  [restore('', 0, { proven: false }), `after ${keyOf(2)} was not confirmed`],
+  [
+    restore('', 0, { addresses: ['alias'] }),
+    'counts as a test: it went to alias, but backups come from here',
+  ],
+])('a hold names why a restore did not end it: %#', (day, cause) => {
+  expect(run(['a:9', '', day, refilled]).held?.message).toContain(cause);
+});

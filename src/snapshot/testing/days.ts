@@ -1,0 +1,95 @@
+import type { BackupManifest } from '../manifest.ts';
+import type { KnownBackup, RestoreRecord } from '../restores.ts';
+import { planRetention, type RetentionPlan } from '../retention.ts';
+import { aManifest } from './manifest.ts';
+
+/** Milliseconds. */
+export const DAY = 24 * 3_600_000;
+/** The key of the backup of a day. */
+export const keyOf = (day: number): string => `ns/bao/${String(day).padStart(2, '0')}`;
+
+/** A backup with these engines and 36 other entries, or with other changes. */
+export type Day = string | Partial<KnownBackup>;
+
+/** The counts of a backup with these engines. */
+export function contentsOf(engines: string, certificates = 0): NonNullable<BackupManifest['contents']> {
+  const counts = engines
+    .split(' ')
+    .filter(Boolean)
+    .map((item) => Number(item.split(':')[1]));
+  return {
+    entries: counts.reduce((a, b) => a + b, 36 + certificates),
+    mounts: counts.length,
+    certificates,
+    engines,
+  };
+}
+
+/** Makes one backup a day with `maxCount: 2`. Returns the days that are left, and the last hold. */
+export function run(
+  days: readonly Day[],
+  accepted?: number,
+  { maxAge = 0, addresses = [] as string[] } = {},
+): { kept: number[]; held: RetentionPlan['held'] } {
+  let manifests: BackupManifest[] = [];
+  let held: RetentionPlan['held'];
+  for (const [day, each] of days.entries()) {
+    const started = new Date(day * DAY);
+    const changes = typeof each === 'string' ? { contents: contentsOf(each) } : each;
+    const verified = aManifest({
+      key: keyOf(day),
+      raft: { index: day, term: 1 },
+      started,
+      finished: started,
+      ...changes,
+    });
+    manifests.push(verified);
+    const stored = {
+      verified,
+      manifests,
+      withoutObject: [],
+      addresses,
+      accepted: accepted === undefined ? '' : keyOf(accepted),
+    };
+    const plan = planRetention(stored, { maxCount: 2, maxAge, abandonedAfter: DAY }, started);
+    manifests = manifests.filter(({ key }) => plan.keep.some((kept) => kept.key === key));
+    ({ held } = plan);
+  }
+  return { kept: manifests.map(({ raft }) => raft.index), held };
+}
+
+/** The same day several times. */
+export const times = (count: number, day: Day): Day[] => Array<Day>(count).fill(day);
+
+/** A pre-restore backup whose restore failed, or was not recorded. */
+export const attempt = (engines: string): Partial<KnownBackup> => ({
+  kind: 'pre-restore',
+  contents: contentsOf(engines),
+});
+/** A pre-restore backup that was followed by the restore of the backup of a day. */
+export const restore = (
+  engines: string,
+  day: number,
+  more: Partial<RestoreRecord> = {},
+): Partial<KnownBackup> => ({
+  ...attempt(engines),
+  replacedBy: {
+    key: keyOf(day),
+    raftIndex: day,
+    clusterId: aManifest().cluster.id,
+    addresses: ['here'],
+    proven: true,
+    ...more,
+  },
+});
+/** A backup of the cluster's server in which engine `a` has entries again. */
+export const refilled: Day = {
+  contents: contentsOf('a:9'),
+  source: { role: 'leader', address: 'here (10.0.0.1)' },
+};
+
+/** A backup from the server with this address. */
+export const from = (address: string, engines: string): Day => ({
+  contents: contentsOf(engines),
+  source: { role: 'leader', address },
+});
