@@ -4,7 +4,7 @@ import type { Secret } from '../kube/kinds.ts';
 import type { Stored } from '../kube/object.ts';
 import { textIn } from '../kube/secret-value.ts';
 import type { BackupMade } from './backup/history.ts';
-import { UNSEAL_KEY_FILE } from './server-pod.ts';
+import { PATHS, UNSEAL_KEY_FILE } from './server-pod.ts';
 
 /** A short digest of a text. That of a static seal key is its ID. */
 export function digestOf(text: string | Buffer): string {
@@ -27,6 +27,23 @@ export function sealKeyIds({ unseal }: ClusterSpec, fromSecret: string | undefin
   return [current, previous].filter((id) => typeof id === 'string');
 }
 
+/** IDs of the keys that a new member gets. `previous_key_id` counts only together with its key. */
+export function availableKeys(spec: ClusterSpec, secret: Stored<Secret>, id: string): string[] {
+  const ids = sealKeyIds(spec, id);
+  return hasPreviousKey(spec, secret) ? ids : ids.slice(0, 1);
+}
+
+function hasPreviousKey({ unseal, env = [] }: ClusterSpec, secret: Stored<Secret>): boolean {
+  const previous = unseal.config?.['previous_key'];
+  if (typeof previous !== 'string')
+    return (
+      unseal.credentialsSecretRef !== undefined ||
+      env.some(({ name }) => name === 'BAO_STATIC_SEAL_PREVIOUS_KEY')
+    );
+  const folder = `file://${PATHS.unseal}/`;
+  return !previous.startsWith(folder) || textIn(secret, previous.slice(folder.length)) !== undefined;
+}
+
 /** The seal keys that a restore would have. */
 export type SealKeys =
   /** In a key service, or with servers that others run. They cannot be checked. */
@@ -37,11 +54,13 @@ export type SealKeys =
 
 /**
  * The seal keys of a cluster.
- * @param fromSecret ID of the key in its Secret; undefined or empty if there is none
+ * @param secret the Secret of its seal key, if that exists
  */
-export function sealKeysOf(spec: ClusterSpec, fromSecret: string | undefined): SealKeys {
+export function sealKeysOf(spec: ClusterSpec, secret: Stored<Secret> | undefined): SealKeys {
   if (spec.external !== undefined || spec.unseal.type !== 'static') return { state: 'elsewhere' };
-  return fromSecret ? { state: 'present', ids: sealKeyIds(spec, fromSecret) } : { state: 'missing' };
+  const key = secret && keyIn(secret);
+  if (secret === undefined || key === undefined) return { state: 'missing' };
+  return { state: 'present', ids: availableKeys(spec, secret, digestOf(key)) };
 }
 
 const RESTART_NONE = 'Restart no member: running members may have the only copy';

@@ -1,18 +1,16 @@
 import * as z from 'zod';
-import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import { Failure } from '../../base/failure.ts';
 import { parseJson } from '../../base/json.ts';
 import { ConfigMap, type Pod, type Secret } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
-import { textIn } from '../../kube/secret-value.ts';
-import { digestOf, keyIn, sealKeyIds } from '../../model/seal-keys.ts';
+import { availableKeys, digestOf, keyIn, sealKeyIds } from '../../model/seal-keys.ts';
 import { CONFIGURATION_FILE } from '../manifests/configuration.ts';
 import type { ReadContext } from '../model/context.ts';
 import { hasNeverUnsealed, isReady } from '../../model/members.ts';
 import { memberNames, volumeOf } from '../../model/names.ts';
 import { isObserved } from '../model/rollout.ts';
 import { dataVolumes, readMarks, rootKeyEvidence } from '../model/seal-marks.ts';
-import { PATHS, RESTART_ON, restartOnIn } from '../../model/server-pod.ts';
+import { RESTART_ON, restartOnIn } from '../../model/server-pod.ts';
 
 const GUIDE = 'The manual shows how under "The Secret holds another seal key"';
 
@@ -70,23 +68,6 @@ export function lostKeyFailure({ names }: ReadContext): Failure {
         'the seal key is gone". The operator never creates a new key for a cluster that has data.',
     },
   );
-}
-
-/** IDs of the keys that a new member gets. `previous_key_id` counts only together with its key. */
-function availableKeys(spec: ClusterSpec, secret: Stored<Secret>, id: string): string[] {
-  const ids = sealKeyIds(spec, id);
-  return hasPreviousKey(spec, secret) ? ids : ids.slice(0, 1);
-}
-
-function hasPreviousKey({ unseal, env = [] }: ClusterSpec, secret: Stored<Secret>): boolean {
-  const previous = unseal.config?.['previous_key'];
-  if (typeof previous !== 'string')
-    return (
-      unseal.credentialsSecretRef !== undefined ||
-      env.some(({ name }) => name === 'BAO_STATIC_SEAL_PREVIOUS_KEY')
-    );
-  const folder = `file://${PATHS.unseal}/`;
-  return !previous.startsWith(folder) || textIn(secret, previous.slice(folder.length)) !== undefined;
 }
 
 function missingKeyFailure(

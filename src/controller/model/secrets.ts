@@ -2,7 +2,7 @@ import type { Secret } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { textIn } from '../../kube/secret-value.ts';
 import { caSecretOf } from '../../model/names.ts';
-import { digestOf, keyIn, sealKeyIds, sealKeysOf, type SealKeys } from '../../model/seal-keys.ts';
+import { keyIn, sealKeysOf, type SealKeys } from '../../model/seal-keys.ts';
 import type { ReadContext } from './context.ts';
 
 /** What the other steps need from a cluster's Secrets. */
@@ -37,15 +37,15 @@ export async function readSealKey({ secrets, names, spec }: SecretSource): Promi
 
 /** IDs of the members' static keys; undefined if the seal has another type. */
 export async function readSealKeyIds(ctx: SecretSource): Promise<readonly string[] | undefined> {
-  if (ctx.spec.unseal.type !== 'static') return undefined;
-  const key = await readSealKey(ctx);
-  return sealKeyIds(ctx.spec, key && digestOf(key));
+  const keys = await readSealKeys(ctx);
+  if (keys.state === 'elsewhere') return undefined;
+  return keys.state === 'present' ? keys.ids : [];
 }
 
 /** The seal keys that a restore would have. */
-export async function readSealKeys(ctx: SecretSource): Promise<SealKeys> {
-  const key = ctx.spec.external === undefined ? await readSealKey(ctx) : undefined;
-  return sealKeysOf(ctx.spec, key && digestOf(key));
+export async function readSealKeys({ secrets, names, spec }: SecretSource): Promise<SealKeys> {
+  const isStatic = spec.external === undefined && spec.unseal.type === 'static';
+  return sealKeysOf(spec, isStatic ? await secrets.get(names.unsealKey) : undefined);
 }
 
 /** The certificate and key in a Secret; undefined where one of them is missing or empty. */

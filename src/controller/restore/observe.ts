@@ -104,9 +104,19 @@ async function activeBackup(ctx: RestoreReadContext): Promise<string | undefined
   if (spec.backup === undefined) return undefined;
   const { namespace, backup: name } = names;
   const cron = await operator.client.get(CronJob, { namespace, name }, signal);
-  if (cron?.spec.jobTemplate.spec?.suspend === false) return 'waiting for new backups to be paused';
+  if (cron?.spec.jobTemplate.spec?.suspend === false) return whyNotPaused(ctx);
   const backup = readingJob(ctx, jobName(ctx, 'snapshot'));
   return backup && `waiting for backup Job ${backup} to end`;
+}
+
+/** The reconcile of a stalled cluster does not pause backups. */
+function whyNotPaused({ cluster, names }: RestoreReadContext): string {
+  const stalled = cluster.status?.conditions?.find(
+    ({ type, reason }) => type === 'Stalled' && reason === 'NeedsAttention',
+  );
+  return stalled === undefined
+    ? 'waiting for new backups to be paused'
+    : `OpenBaoCluster ${names.cluster} is stalled: ${stalled.message}`;
 }
 
 /** One of the Jobs that do not change data. */

@@ -179,6 +179,7 @@ test('force does not skip the check of the root key, which OpenBao would not not
   const { wanted } = aContext({ wanted: { force: true } });
   const seen = { wanted, due: 'check', job: ended({ verified: TWO_KEYS }) } as const;
   expect(next('Preparing', { ...seen, sealKeyIds: ['k1'] })).toMatch(/^Failed: the root key .* k0/);
+  expect(next('Preparing', { ...seen, sealKeyIds: [] })).toMatch(/^Failed: the Secret .* is gone or empty/);
   expect(next('Preparing', { ...seen, sealKeyIds: ['k2'] })).toBe('Preparing: a.snap is verified');
 });
 

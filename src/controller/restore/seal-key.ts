@@ -12,6 +12,8 @@ interface KeyCheck {
 /** Why a cluster could not open the data of a backup; undefined if it can, or if that is unknown. */
 export function whyKeyIsMissing({ verified, sealKeyIds, cluster, isForced }: KeyCheck): string | undefined {
   if (verified === undefined || sealKeyIds === undefined) return undefined;
+  if (sealKeyIds.length === 0)
+    return `the Secret with the seal key of OpenBaoCluster ${cluster} is gone or empty. Restart no member, and put the key back first`;
   const { sealKeyId, rootSealKeyId } = verified;
   const lacks = (key: string | undefined): key is string => key !== undefined && !sealKeyIds.includes(key);
   const uses = `OpenBaoCluster ${cluster} uses ${sealKeyIds.join(' and ')}`;

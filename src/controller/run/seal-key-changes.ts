@@ -49,7 +49,9 @@ async function poll(
       const { namespace, unsealKey: name } = namesOf(cluster);
       const secret = await client.get(Secret, { namespace, name }, signal);
       versions.set(key, secret?.metadata.resourceVersion ?? '');
-      if (versions.get(key) !== before.get(key)) add(key);
+      // A Secret that was put back and deleted again between two polls has no version that shows it.
+      const isUnreported = secret === undefined && !isReportedMissing(cluster);
+      if (isUnreported || versions.get(key) !== before.get(key)) add(key);
     } catch (error) {
       if (signal.aborted) break;
       // The reconcile reports an invalid spec or a missing permission.
@@ -63,4 +65,8 @@ function needsSealKey(cluster: Stored<OpenBaoCluster>): boolean {
   return (
     cluster.status?.initialized === true && !isExternal(cluster) && specOf(cluster).unseal.type === 'static'
   );
+}
+
+function isReportedMissing({ status }: Stored<OpenBaoCluster>): boolean {
+  return status?.unusableSecrets?.some(({ field, exists }) => field === 'spec.unseal' && !exists) === true;
 }

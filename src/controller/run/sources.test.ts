@@ -67,6 +67,18 @@ test('a seal key that is deleted or put back is noticed within a minute, at one 
   expect(get).toHaveBeenCalledTimes(5);
 });
 
+test('a missing seal key starts a reconcile at each poll, until the status has it', async () => {
+  const kube = new MemoryKube();
+  const unusableSecrets = [{ field: 'spec.unseal', name: 'known-unseal-key', exists: false }];
+  kube.putCluster('known', {}, { initialized: true, unusableSecrets });
+  kube.putCluster('green', {}, { initialized: true });
+  const keys: string[] = [];
+  const stop = sealKeyChanges(kube.operator).feed((key) => keys.push(key));
+  await jest.advanceTimersByTimeAsync(120_000);
+  stop();
+  expect(keys.toSorted()).toEqual(['team/green', 'team/green', 'team/known']);
+});
+
 const condition = (type: string, status = 'True', message = '') => ({
   conditions: [{ type, status, message }],
 });

@@ -33,7 +33,11 @@ export function adviceOnSealKey(
     `create secret generic ${names.unsealKey} --from-file=${UNSEAL_KEY_FILE}=${RESCUED}`,
   );
   const copy = save(`cat ${PATHS.unseal}/${UNSEAL_KEY_FILE}`, RESCUED);
-  return [{ says, commands: [copy, `test -s ${RESCUED} && ${create}`] }];
+  const patch = kubectl(`patch secret ${names.unsealKey} --patch-file=/dev/stdin`);
+  const store = unusableSealSecret(state)?.exists
+    ? `${create} --dry-run=client --output=json | ${patch}`
+    : create;
+  return [{ says, commands: [copy, `test -s ${RESCUED} && ${store}`] }];
 }
 
 /** Why the seal key is gone or wrong. The Secret takes precedence over the conditions, which may lag. */

@@ -186,6 +186,7 @@ test('a deleted seal key is noticed before the operator reports it, and one that
 
 test.each([
   [{ exists: false }, 'create secret generic prod-unseal-key'],
+  [{ exists: true, missingKeys: ['key'] }, 'patch secret prod-unseal-key'],
   [{ exists: true }, 'rescued-seal-keys.tar'],
 ])('a stall by the seal key is recognized by the field %j, whatever its message', (secret, command) => {
   const stalled = {

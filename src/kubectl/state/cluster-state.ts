@@ -5,7 +5,7 @@ import { Pod } from '../../kube/kinds.ts';
 import type { KubeObject, Stored } from '../../kube/object.ts';
 import { namesOf } from '../../model/names.ts';
 import { OpenBaoRestores } from '../../model/restores.ts';
-import { digestOf, keyIn, sealKeysOf, type SealKeys } from '../../model/seal-keys.ts';
+import { sealKeysOf, type SealKeys } from '../../model/seal-keys.ts';
 import { flagsTo, type Access, type Reader } from '../connection/access.ts';
 import { listIfAllowed, readSecretIfAllowed } from './if-allowed.ts';
 import { readOperatorStates, type OperatorState } from './operator.ts';
@@ -89,6 +89,5 @@ async function readSealKeys(
   const { namespace, unsealKey: name } = namesOf(cluster);
   const secret = await readSecretIfAllowed(client, { namespace, name });
   if (secret === undefined) return 'forbidden';
-  const key = secret === null ? undefined : keyIn(secret);
-  return sealKeysOf(spec, key && digestOf(key));
+  return sealKeysOf(spec, secret ?? undefined);
 }
