@@ -36,7 +36,9 @@ const backupMade = z.object({
 const failure = {
   code: z
     .string()
-    .describe('Failure code, as in the exit codes of backup-executor; no-report if the run left no report.'),
+    .describe(
+      'Failure code, as in the exit codes of backup-executor; no-report or report-lost if the run left no report.',
+    ),
   message: z.string().describe('Error message.'),
   hint: z.string().optional().describe('Suggested fix.'),
 };

@@ -2,14 +2,15 @@ import { Job, Pod } from '../../kube/kinds.ts';
 import type { MemoryKube } from './memory-kube.ts';
 
 /** Ends a Job with a report, as its pod does. */
-export function endJob(kube: MemoryKube, name: string, report: object): void {
+export function endJob(kube: MemoryKube, name: string, report: object | string): void {
   const job = kube.get(Job, name);
-  const isWell = !('failure' in report);
+  const isWell = typeof report === 'string' || !('failure' in report);
   const condition = { type: isWell ? 'Complete' : 'Failed', status: 'True' };
   kube.put(Job, { ...job, metadata: { name, ...job?.metadata }, status: { conditions: [condition] } });
   const labels = { 'batch.kubernetes.io/controller-uid': kube.get(Job, name)?.metadata.uid ?? '' };
   const finishedAt = kube.operator.now().toISOString();
-  const terminated = { exitCode: isWell ? 0 : 1, finishedAt, message: JSON.stringify(report) };
+  const message = typeof report === 'string' ? report : JSON.stringify(report);
+  const terminated = { exitCode: isWell ? 0 : 1, finishedAt, message };
   const containerStatuses = [{ name: 'backup', state: { terminated } }];
   const status = { phase: isWell ? 'Succeeded' : 'Failed', containerStatuses };
   kube.put(Pod, { metadata: { name: `${name}-pod`, labels }, status } as never);

@@ -52,6 +52,19 @@ test('the latest backup of the status has to be in the bucket, if that may be li
   expect(describeDoctorResult(resultOf(outcomeOf({ findings: [] })))).toContain('not compared');
 });
 
+test('a check without a report has not passed', () => {
+  const result = resultOf({ ...outcomeOf(undefined), succeeded: true });
+  expect(result.exitCode).not.toBe(0);
+  expect(describeDoctorResult(result)).toMatch(/^FAILED .*result is unknown/);
+});
+
+test('a requested listing that has failed is not waited for', () => {
+  const metadata = { annotations: { 'openbao.org/list-backups': ENDED } };
+  const targetFailure = { code: 'bucket-missing', message: 'no bucket' };
+  const failed = changedCluster({ backup: { ...backup, targetFailure } }, metadata);
+  expect(JSON.stringify(overviewOf(stateOf('prod', { cluster: failed })))).not.toContain('not listed it');
+});
+
 test('keeps failing after the operator has noticed the loss, until there is a newer backup', () => {
   const unusable = { reason: 'BackupMissing', backup: 'b' };
   const noticed = { cluster: changedCluster({ backup: { count: 0, lastSuccess: undefined, unusable } }) };

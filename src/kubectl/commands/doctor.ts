@@ -4,7 +4,7 @@ import type { ReportedResult } from '../../api/report.ts';
 import { FAILURES, sentence } from '../../base/failure.ts';
 import { isRefusal } from '../../kube/failure.ts';
 import type { Stored } from '../../kube/object.ts';
-import type { Outcome } from '../../model/backup/job-outcome.ts';
+import { problemOf, type Outcome } from '../../model/backup/job-outcome.ts';
 import { LIST_BACKUPS } from '../../model/backup/losses.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import type { Access } from '../connection/access.ts';
@@ -76,10 +76,10 @@ async function checkBackups(
 /** Combines the state of a cluster with the outcome of its check. */
 export function doctorResult(state: ClusterState, outcome: Outcome | undefined): DoctorResult {
   const { attention, unchecked } = overviewOf(state);
-  const { report, failure } = outcome ?? {};
+  const { report } = outcome ?? {};
   return {
     check: report,
-    failure,
+    failure: outcome && problemOf(outcome),
     exitCode: exitCodeOf(state, outcome),
     attention: [
       ...adviceOnBucket(state.cluster, report ?? {}, adviceSubject(state)),

@@ -18,9 +18,9 @@ test.each([
   ['one that is named', { backup: older.key }, { source: { key: older.key }, known: older }],
   ['one of which only the bucket knows', { backup: 'x' }, { source: { key: 'x' }, known: undefined }],
   [
-    'the latest one before a time, by its key',
+    'the latest one before a time, which the executor finds',
     { before: '2026-12-18T01:00:00+01:00' },
-    { source: { key: older.key }, known: older },
+    { source: { before: '2026-12-18T00:00:00.000Z' }, known: older },
   ],
   [
     'one from before all that the status knows',
@@ -82,7 +82,10 @@ test.each([
   expect(() => chooseBackup(cluster, {})).toThrow(
     expect.objectContaining({ code: 'config', hint: expect.stringMatching(candidates) }),
   );
-  expect(chooseBackup(cluster, { before: '2026-12-18' }).source).toEqual({ key: older.key });
+  expect(chooseBackup(cluster, { before: '2026-12-18' })).toEqual({
+    source: { before: '2026-12-18T00:00:00.000Z' },
+    known: older,
+  });
   const named = chooseBackup(cluster, { backup: newest.key });
   expect(describeRestore(cluster as never, named, new Date())).toMatch(
     new RegExp(`^Warning .*${warning}`, 'm'),
@@ -103,14 +106,36 @@ test("takes the predecessor's latest backup while the cluster has none of its ow
 test.each([
   ['an empty bucket', { count: 0, recent: [] }, {}],
   ['an empty bucket and a time', { count: 0 }, { before: '2026-12-18' }],
-  ['only a backup from before a restore', { count: 1, recent: [{ ...newest, kind: 'pre-restore' }] }, {}],
-  ['a time before all backups', { count: 2, ...status.backup }, { before: '2026-12-01' }],
 ])('with %s, refuses unless a key is given', (_what, backup, selector) => {
   const cluster = { status: { backup } };
   expect(() => chooseBackup(cluster, selector)).toThrow(
     expect.objectContaining({ code: 'config', message: expect.stringContaining('the bucket had no backup') }),
   );
   expect(chooseBackup(cluster, { backup: 'x' }).source).toEqual({ key: 'x' });
+});
+
+test.each([
+  ['only a backup from before a restore', { count: 1, recent: [{ ...newest, kind: 'pre-restore' }] }, {}],
+  ['a time before all backups', { count: 2, ...status.backup }, { before: '2026-12-01' }],
+])('with %s in the status, the executor looks into the bucket', (_what, backup, selector) => {
+  expect(chooseBackup({ status: { backup } }, selector).source).not.toHaveProperty('key');
+});
+
+test('for a time, shows the likely backup as such, with its warnings', () => {
+  const cluster = { metadata: { name: 'bao', namespace: 'prod' }, ...withStatus({ retentionHeld }) };
+  expect(
+    describeRestore(cluster as never, chooseBackup(cluster, { before: '2026-12-19' }), new Date()),
+  ).toMatch(/latest before 2026-12-19.*\n +probably \S+18.snap\n.*\nWarning .*may lack data/);
+});
+
+const lost = { time: newest.time, job: 'job', code: 'report-lost', message: '' };
+
+test.each([
+  ['the report of a backup was lost', { lastFailure: lost, lastAttemptTime: lost.time }, 'was lost'],
+  ['the report of a listing was lost', { targetFailure: lost }, 'was lost'],
+  ['a newer one is damaged', { unusable: { reason: 'BackupDamaged', backup: 'x' } }, 'x, is damaged'],
+])('takes no backup for the latest if %s', (_what, more, message) => {
+  expect(() => chooseBackup(withStatus(more), {})).toThrow(message);
 });
 
 test('leaves the choice to the operator if the bucket has more backups than the status lists', () => {

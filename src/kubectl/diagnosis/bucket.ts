@@ -38,7 +38,9 @@ export function adviceOnBucket(
 /** Advice for the time between a listing that `doctor` has requested and its result in the status. */
 export function adviceOnListing({ metadata, status }: Cluster, { kubectl, spec }: Subject): Advice[] {
   const requested = Date.parse(metadata.annotations?.[LIST_BACKUPS] ?? '');
-  const { listedTime, count } = status?.backup ?? {};
+  const { listedTime, count, targetFailure } = status?.backup ?? {};
+  // A listing that has failed is reported by BackupReady.
+  if (targetFailure !== undefined) return [];
   // Without a count, the status claims nothing about the bucket.
   if (spec.backup === undefined || count === undefined || Number.isNaN(requested)) return [];
   if (listedTime !== undefined && Date.parse(listedTime) >= requested) return [];

@@ -3,7 +3,7 @@ import { Failure, FAILURES, type FailureCode } from '../../base/failure.ts';
 import { sleep } from '../../base/time.ts';
 import { Job, Pod } from '../../kube/kinds.ts';
 import type { Ref, Stored } from '../../kube/object.ts';
-import { outcomeOf, podOf, type Outcome } from '../../model/backup/job-outcome.ts';
+import { outcomeOf, podOf, problemOf, type Outcome } from '../../model/backup/job-outcome.ts';
 import { startProblemOf } from '../../model/members.ts';
 import type { Access } from '../connection/access.ts';
 import { CoreEvent, listIfAllowed } from '../state/if-allowed.ts';
@@ -134,10 +134,11 @@ async function lastWarning({ client }: Pick<Access, 'client'>, { namespace, name
   return warnings.at(-1)?.message ?? 'Kubernetes reports no cause';
 }
 
-/** The failure of a Job that has ended, with the executor's exit code; undefined if it succeeded. */
-export function failureOf({ job, failure }: Outcome): Failure | undefined {
+/** The failure of a Job that has ended, with the executor's exit code; undefined if it reported success. */
+export function failureOf(outcome: Outcome): Failure | undefined {
+  const failure = problemOf(outcome);
   if (failure === undefined) return undefined;
-  return failureFrom({ ...failure, message: `${job}: ${failure.message}` });
+  return failureFrom({ ...failure, message: `${outcome.job}: ${failure.message}` });
 }
 
 /** Converts the failure in a report. */

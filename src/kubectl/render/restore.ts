@@ -18,6 +18,7 @@ export function describeRestore(
     (source.before === undefined ? 'the latest in the bucket' : `the latest before ${source.before}`);
   const details =
     known && `made ${ageOf(known.time, now)} ago (${known.time}), ${known.kind}, ${formatBytes(known.bytes)}`;
+  const since = source.key === undefined ? undefined : known?.time;
   return [
     wrap(
       `This replaces ALL data of the cluster ${name} in the namespace ${namespace}: secrets, policies, auth methods, tokens.`,
@@ -25,9 +26,10 @@ export function describeRestore(
     ),
     '',
     wrap(which, 10, 'Backup'),
+    ...(known && source.key === undefined ? [wrap(`probably ${known.key}`, 10)] : []),
     ...(details === undefined ? [] : [wrap(details, 10)]),
-    ...warningsOf(cluster, source).map((warning) => wrap(warning, 10, 'Warning')),
-    wrap(`everything written since ${known?.time ?? 'that backup'}`, 10, 'Lost'),
+    ...warningsOf(cluster, source.key ?? known?.key).map((warning) => wrap(warning, 10, 'Warning')),
+    wrap(`everything written since ${since ?? 'that backup'}`, 10, 'Lost'),
     wrap(
       hasBackups
         ? 'the present data is backed up first: restore that backup to return to it'
@@ -38,6 +40,6 @@ export function describeRestore(
   ].join('\n');
 }
 
-function warningsOf({ status }: Stored<OpenBaoCluster>, { key }: SelectedBackup['source']): string[] {
+function warningsOf({ status }: Stored<OpenBaoCluster>, key: string | undefined): string[] {
   return key === undefined ? [] : warningsAbout(key, status?.backup);
 }

@@ -2,7 +2,8 @@ import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { Failure } from '../../base/failure.ts';
 import { parseTime } from '../../base/parse-time.ts';
 import { shellWord } from '../../base/shell.ts';
-import type { BackupMade } from '../../model/backup/history.ts';
+import { failedRuns, type BackupMade } from '../../model/backup/history.ts';
+import { REPORT_LOST } from '../../model/backup/job-outcome.ts';
 
 type BackupStatus = NonNullable<NonNullable<OpenBaoCluster['status']>['backup']>;
 
@@ -15,14 +16,15 @@ export interface BackupSelector {
 /** `spec.source` of an OpenBaoRestore, and the status entry of that backup. */
 export interface SelectedBackup {
   readonly source: { readonly key?: string; readonly before?: string };
+  /** Without `source.key` it is only the likely match: the executor chooses. */
   readonly known: BackupMade | undefined;
 }
 
 /**
- * The backup to restore. One that the status knows is named by its key, so a backup made while the user reads the question does not
- * replace it. As for the operator, a backup made before a restore is never the latest: it has the data that was replaced.
- * @throws {Failure} `config` for an invalid time, for a time with a key, if the status shows that no backup matches, and with the
- * candidates if the latest backup is in doubt
+ * The backup to restore. The latest is named by its key, so a backup made while the user reads the question does not replace it. A time
+ * is left to the executor, since `recent` may have gaps. A pre-restore backup is never the latest: it has the data that was replaced.
+ * @throws {Failure} `config` for an invalid time, for a time with a key, if the bucket is empty, and with the candidates if the latest
+ * backup is in doubt
  */
 export function chooseBackup(
   cluster: Pick<OpenBaoCluster, 'status'>,
@@ -42,10 +44,9 @@ function byKey(key: string, { recent = [] }: BackupStatus): SelectedBackup {
 }
 
 function latest(status: BackupStatus): SelectedBackup {
-  const { lastSuccess, predecessor, retentionHeld } = status;
-  if (retentionHeld !== undefined) {
-    throw ambiguous(`the latest backup may have lost data: ${retentionHeld.message}`, status);
-  }
+  const { lastSuccess, predecessor } = status;
+  const doubt = doubtAboutLatest(status);
+  if (doubt !== undefined) throw ambiguous(doubt, status);
   if (predecessor !== undefined) {
     // Until the new cluster has a backup of its own, there is only one candidate.
     if (lastSuccess === undefined || lastSuccess.key === predecessor.backup) {
@@ -57,25 +58,40 @@ function latest(status: BackupStatus): SelectedBackup {
     return { source: { key: requireUndamaged(lastSuccess.key, status) }, known: lastSuccess };
   }
   const [newest] = regular(status);
-  if (newest === undefined) requireOlderBackups(status, 'no backup to restore');
+  if (newest === undefined) requireBackups(status);
   else requireUndamaged(newest.key, status);
   return { source: {}, known: undefined };
 }
 
-function latestBefore(before: string, status: BackupStatus): SelectedBackup {
-  const time = parseTime(before, '--before').getTime();
-  const known = regular(status).find((made) => Date.parse(made.time) < time);
-  if (known === undefined) requireOlderBackups(status, `no backup from before ${before}`);
-  return known === undefined
-    ? { source: { before: new Date(time).toISOString() }, known }
-    : { source: { key: requireUndamaged(known.key, status) }, known };
+/** Why `lastSuccess` may not be the backup that the user means by "the latest". */
+function doubtAboutLatest(status: BackupStatus): string | undefined {
+  const { retentionHeld, unusable, lastSuccess } = status;
+  if (retentionHeld !== undefined) return `the latest backup may have lost data: ${retentionHeld.message}`;
+  if (isReportLost(status))
+    return 'the report of the last run was lost: the latest backup may be missing below, or may have lost data';
+  return unusable?.reason === 'BackupDamaged' && lastSuccess !== undefined
+    ? `the latest backup, ${unusable.backup}, is damaged`
+    : undefined;
 }
 
-/** The status has only the newest backups. The operator can find a match only if the bucket has more. */
-function requireOlderBackups({ count, recent = [], listedTime }: BackupStatus, missing: string): void {
-  if (count === undefined || count > recent.length) return;
+function isReportLost(status: BackupStatus): boolean {
+  return [failedRuns(status).cause, status.targetFailure?.code].includes(REPORT_LOST);
+}
+
+function latestBefore(before: string, status: BackupStatus): SelectedBackup {
+  const time = parseTime(before, '--before');
+  const known = regular(status).find((made) => Date.parse(made.time) < time.getTime());
+  if (known === undefined) requireBackups(status);
+  else requireUndamaged(known.key, status);
+  return { source: { before: time.toISOString() }, known };
+}
+
+/** Fails early if the bucket was empty. */
+function requireBackups(status: BackupStatus): void {
+  const { count, recent = [], listedTime } = status;
+  if (count !== 0 || recent.length > 0 || isReportLost(status)) return;
   const listed = listedTime === undefined ? '' : ` when it was listed at ${listedTime}`;
-  throw new Failure('config', `nothing was restored, because the bucket had ${missing}${listed}`, {
+  throw new Failure('config', `nothing was restored, because the bucket had no backup to restore${listed}`, {
     hint: 'If backups were put there since, name one with --backup, or run kubectl openbao doctor to have the bucket listed again.',
   });
 }

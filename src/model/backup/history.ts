@@ -5,7 +5,7 @@ import { isPredecessorAccepted } from '../../snapshot/acceptance.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import { omittedBackups } from './cut-report.ts';
 import type { Cause } from './job-failure.ts';
-import type { Outcome } from './job-outcome.ts';
+import { problemOf, type Outcome } from './job-outcome.ts';
 
 /** `status.backup` of a cluster. */
 export type BackupStatus = NonNullable<ClusterStatus['backup']>;
@@ -70,11 +70,12 @@ function predecessorIn({ inventory }: ReportedResult): BackupStatus['predecessor
  * @param target the current target. A run that used an earlier one only counts as a success or failure
  */
 export function afterRun(before: BackupStatus, outcome: Outcome, target: string): BackupStatus {
-  const { report, ended, job, failure } = outcome;
+  const { report, ended, job } = outcome;
+  const failure = problemOf(outcome);
   const { consecutiveFailures = 0 } = before;
   return {
     ...before,
-    // Its pod was gone before its report was read: the target has to be listed.
+    // Without its report, only a listing can find the backup.
     ...(outcome.succeeded && report === undefined && { target: undefined }),
     ...(report?.backup &&
       outcome.target === target && {
@@ -98,7 +99,8 @@ export function afterInventory(
   target: string,
   origin: string,
 ): BackupStatus {
-  const { report, failure } = outcome;
+  const { report } = outcome;
+  const failure = problemOf(outcome);
   const isKnown = before.target === target && before.targetFailure === undefined;
   if (isKnown || outcome.target !== target) return before;
   // Write-only credentials still make good backups; only their count stays unknown.
@@ -178,7 +180,7 @@ function found(before: BackupStatus, { report, target, ended }: Outcome): Backup
   // The run reports more about its own backup than about the listed ones.
   const listed = report?.recent
     ?.map((each) => (each.key === made?.key ? made : madeOf(each)))
-    .concat(omittedBackups(report, before.recent));
+    .concat(omittedBackups(report, before));
   const recent = listed ?? [...(made ? [made] : []), ...(before.recent ?? [])];
   return {
     ...(report?.inventory && {

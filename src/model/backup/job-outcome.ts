@@ -1,4 +1,4 @@
-import { readReport, type ReportedResult } from '../../api/report.ts';
+import { isTruncatedReport, readReport, type ReportedResult } from '../../api/report.ts';
 import { parseJson } from '../../base/json.ts';
 import { isTrue } from '../../kube/conditions.ts';
 import type { Job, Pod } from '../../kube/kinds.ts';
@@ -28,6 +28,8 @@ export interface Outcome {
   readonly report: ReportedResult | undefined;
   /** What failed, by the report of the executor or else by Kubernetes. */
   readonly failure: Cause | undefined;
+  /** Whether the report is missing because the kubelet has truncated it. */
+  readonly isTruncated?: boolean;
 }
 
 /** Annotation of a Job with its program's result, for a pod that is deleted because only sidecars still run. */
@@ -55,10 +57,30 @@ export function outcomeOf(job: Stored<Job>, pods: readonly Stored<Pod>[], now: D
     job: name,
     succeeded,
     report,
+    ...(isTruncatedReport(terminated?.message) && { isTruncated: true }),
     ended: new Date(end.lastTransitionTime ?? creationTimestamp),
     target: annotations?.[TARGET],
     failure: failureOf(end, { pod, terminated }, report?.failure),
   };
+}
+
+/** Code of a run that exited with 0, but whose report cannot be read. */
+export const REPORT_LOST = 'report-lost';
+
+/** The failure of a run whose result is needed. A lost report counts as one, since it may have had warnings. */
+export function problemOf({ failure, succeeded, report, isTruncated }: Outcome): Cause | undefined {
+  if (failure !== undefined || !succeeded || report !== undefined) return failure;
+  return isTruncated === true
+    ? {
+        code: REPORT_LOST,
+        message: 'the run has finished, but its result is unknown: the kubelet truncated its report',
+        hint: 'The pod has too many containers. Turn off sidecar injection for it, so that it has at most five, including init containers. Its log has the result.',
+      }
+    : {
+        code: REPORT_LOST,
+        message: 'the run has finished, but its result is unknown: its pod was deleted, or left no report',
+        hint: 'Run it again. If this repeats, find out what deletes finished pods.',
+      };
 }
 
 function failureOf(end: JobCondition, remains: Remains, reported: Cause | undefined): Cause | undefined {

@@ -7,7 +7,7 @@ import type { Finding } from '../../kube/conditions.ts';
 import type { BackupStatus } from './history.ts';
 import { unusableBackup } from './losses.ts';
 import { lateFrom, scheduleProblem } from './schedule.ts';
-import type { Outcome } from './job-outcome.ts';
+import { problemOf, type Outcome } from './job-outcome.ts';
 import { missingSealKey, type SealKeys } from '../seal-keys.ts';
 
 /** `status.backup.rehearsal` of a cluster. */
@@ -23,7 +23,6 @@ export function afterRehearsal(before: BackupStatus, outcome: Outcome, keys: Sea
   const known = { ...before.rehearsal, backupsSince: 0 };
   const lastFailure = failureOf(outcome, done?.damaged);
   if (lastFailure !== undefined) return { ...known, lastFailure };
-  // Its pod was gone before its report was read.
   if (done === undefined) return known;
   return { ...resultOf(before, done), ...(keys.state === 'present' && { sealKeyIds: [...keys.ids] }) };
 }
@@ -40,10 +39,9 @@ function resultOf(before: BackupStatus, done: ReportedRehearsal): RehearsalStatu
   };
 }
 
-function failureOf(
-  { failure, ended, job }: Outcome,
-  damaged: readonly string[] = [],
-): RehearsalStatus['lastFailure'] {
+function failureOf(outcome: Outcome, damaged: readonly string[] = []): RehearsalStatus['lastFailure'] {
+  const { ended, job } = outcome;
+  const failure = problemOf(outcome);
   if (failure === undefined) return undefined;
   const { code, message, hint } = failure;
   return {

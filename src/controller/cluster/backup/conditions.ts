@@ -10,6 +10,7 @@ import { withCommands } from '../../../model/backup/login.ts';
 import { lateFrom, scheduleProblem } from '../../../model/backup/schedule.ts';
 import { targetUrl } from '../../../model/backup/target.ts';
 import type { Cause } from '../../../model/backup/job-failure.ts';
+import { REPORT_LOST } from '../../../model/backup/job-outcome.ts';
 import type { ClusterNames } from '../../../model/names.ts';
 import { missingSealKey, type SealKeys } from '../../../model/seal-keys.ts';
 
@@ -62,7 +63,8 @@ function obstacleOf(
 
 function targetProblem({ targetFailure }: BackupStatus, storageHint: string | undefined): string | undefined {
   if (targetFailure === undefined) return undefined;
-  const what = targetFailure.code === 'no-report' ? 'cannot list the backup target' : 'spec.backup.target';
+  const isUnreported = ['no-report', REPORT_LOST].includes(targetFailure.code);
+  const what = isUnreported ? 'cannot list the backup target' : 'spec.backup.target';
   return `${what}: ${sentence(withStorageHint(targetFailure, storageHint))}`;
 }
 

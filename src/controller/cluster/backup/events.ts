@@ -1,17 +1,18 @@
 import { sentence } from '../../../base/failure.ts';
 import type { EventDetails } from '../../../kube/events.ts';
-import { hasBackup, type BackupStatus } from '../../../model/backup/history.ts';
-import type { Outcome } from '../../../model/backup/job-outcome.ts';
+import type { BackupStatus } from '../../../model/backup/history.ts';
+import { problemOf, type Outcome } from '../../../model/backup/job-outcome.ts';
 
 const action = 'Backup';
 
 /** The events for a backup run that has ended, given the status that includes it. */
 export function runEvents(outcome: Outcome, { retentionHeld }: BackupStatus): EventDetails[] {
-  const { job, report, failure } = outcome;
+  const { job, report } = outcome;
+  const failure = problemOf(outcome);
   const { key = '' } = report?.backup ?? {};
   const events: EventDetails[] = [];
-  if (hasBackup(outcome)) {
-    const note = `${job}: created verified backup ${key}`.trimEnd();
+  if (report?.backup !== undefined) {
+    const note = `${job}: created verified backup ${key}`;
     events.push({ type: 'Normal', reason: 'BackupSucceeded', action, note });
   }
   if (failure !== undefined)

@@ -6,6 +6,7 @@ import { LIST_BACKUPS } from '../../../model/backup/losses.ts';
 import { targetUrl, TARGET } from '../../../model/backup/target.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { digestOf } from '../../../model/seal-keys.ts';
+import { PATHS } from '../../../model/server-pod.ts';
 import { contextOf } from '../../model/context.ts';
 import { labelsOf, type Component } from '../../../model/names.ts';
 import { endJob } from '../../testing/end-job.ts';
@@ -88,13 +89,13 @@ class Fixture {
     return name;
   }
 
-  async run(component: Component, report: object): Promise<void> {
+  async run(component: Component, report: object | string): Promise<void> {
     endJob(this.kube, this.begin(component), report);
     await this.after(1);
   }
 
   /** Waits for the next listing, and ends it with a report. */
-  async list(report: object, meanwhile?: () => Promise<void>, minutes = 66): Promise<void> {
+  async list(report: object | string, meanwhile?: () => Promise<void>, minutes = 66): Promise<void> {
     await this.after(minutes);
     const job = this.kube.get(Job, 'bao-inventory');
     expect(job?.spec?.template.spec?.containers[0]?.args).toEqual(['list']);
@@ -267,6 +268,48 @@ describe('the bucket', () => {
     expect(bao.events.includes('BackupsVanished')).toBe(isLoss);
     expect(bao.condition('BackupHealthy')).toMatch(/^True Proven/);
   });
+});
+
+describe.each([
+  ['truncated', JSON.stringify(bucket([4])).slice(20), /truncated its report.*sidecar injection/],
+  ['missing', '', /left no report.*Run it again/],
+])('a report that is %s', (_what, text, message) => {
+  test('is no healthy backup, until the next one is reported', async () => {
+    const bao = await Fixture.start();
+    bao.events.length = 0;
+    await bao.run('backup', text);
+    expect(bao.condition('BackupHealthy')).toMatch(/^False LastRunFailed/);
+    expect(bao.condition('BackupHealthy')).toMatch(message);
+    expect(bao.events).toEqual(['BackupFailed']);
+    await bao.run('backup', { backup: made(5), ...bucket([5, 4, 3, 2, 1]) });
+    expect(bao.condition('BackupHealthy')).toMatch(/^True Proven/);
+  });
+
+  test('is no listing', async () => {
+    const bao = await Fixture.start();
+    const { listedTime } = bao.status;
+    await bao.list(text);
+    expect(bao.condition('BackupReady')).toMatch(/^False TargetNotUsable: cannot list/);
+    expect(bao.condition('BackupReady')).toMatch(message);
+    expect(bao.status.listedTime).toBe(listedTime);
+  });
+
+  test('is no successful rehearsal', async () => {
+    const bao = await Fixture.start();
+    await bao.run('rehearsal', rehearsed(3));
+    await bao.run('rehearsal', text);
+    expect(bao.condition('BackupRestorable')).toMatch(/^False RehearsalFailed/);
+  });
+});
+
+test('a previous seal key counts only if the Secret has it, also in a paused cluster', async () => {
+  const bao = await Fixture.start({ rootSealKeyId: 'old' });
+  const config = { previous_key_id: 'old', previous_key: `file://${PATHS.unseal}/previous` };
+  await bao.change({ spec: { paused: true, unseal: { config } } });
+  expect(bao.condition('BackupHealthy')).toMatch(/^False SealKeyMissing.*needs seal key old/);
+  bao.kube.put(Secret, { metadata: { name: 'bao-unseal-key' }, stringData: { key: 'key', previous: 'old' } });
+  await bao.after(1);
+  expect(bao.condition('BackupHealthy')).toMatch(/^True Proven/);
 });
 
 describe('a rehearsal', () => {

@@ -58,7 +58,8 @@ function withTimes(
   return { ...rest, ...timesOf(schedule, { nextRun, dueSince, lastSuccess }, ctx.operator.now()) };
 }
 
-function eventOf({ job, failure }: Outcome, status: RehearsalStatus): EventDetails {
+function eventOf({ job }: Outcome, status: RehearsalStatus): EventDetails {
+  const { lastFailure: failure } = status;
   const action = 'Rehearse';
   return failure === undefined
     ? {
