@@ -8,7 +8,7 @@ import { PATHS } from '../../model/server-pod.ts';
 import { readSealKeyIds } from '../model/secrets.ts';
 import { timeInPhase, type RestoreContext, type RestoreReadContext } from './context.ts';
 import type { Observed } from './observed.ts';
-import { mayBeSplit, nextRestart, sealedMember } from './restarts.ts';
+import { mayBeSplit, nextRestart, outdatedMember, sealedMember } from './restarts.ts';
 
 /** What differs between a restore into the operator's own members and one into external servers. */
 export interface Servers {
@@ -62,7 +62,7 @@ export const MEMBERS: Servers = {
   // Members that have sealed themselves need a restart. With the data of a Shamir seal they then need its keys, once.
   observeFailure: async (ctx, error) => {
     const failure = asFailure(error);
-    const restart = sealedMember(ctx);
+    const restart = sealedMember(ctx) ?? outdatedMember(ctx);
     if (restart !== undefined || failure.code === 'restore-dropped') return { failure, restart };
     const states = await ctx.openbao.readStates().catch(() => []);
     if (mayBeSplit(ctx, states)) return { failure, ...(await nextRestart(ctx)) };

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { Pod, Secret } from '../../kube/kinds.ts';
+import { Pod, Secret, StatefulSet } from '../../kube/kinds.ts';
 import { digestOf } from '../../model/seal-keys.ts';
 import { LABELS, MEMBERS, RestoreFixture } from './testing/fixture.ts';
 
@@ -66,6 +66,29 @@ test.each([
     expect(ready).toEqual(members.map(() => 'True'));
   },
 );
+
+test('a restarted member that cannot start is replaced once the spec is corrected', async () => {
+  const scene = new Restarting(['bao-0']);
+  const { kube } = scene;
+  await scene.until('Settling');
+  scene.minutes += 1;
+  const pod = kube.get(Pod, 'bao-0');
+  const labels = { ...pod?.metadata.labels, 'controller-revision-hash': 'typo' };
+  const metadata = { ...pod?.metadata, labels, creationTimestamp: scene.now.toISOString() };
+  const waiting = { reason: 'CreateContainerConfigError', message: 'secret "typo" not found' };
+  const status = { phase: 'Pending', containerStatuses: [{ name: 'openbao', state: { waiting } }] };
+  kube.put(Pod, { ...pod, metadata, status } as never);
+  kube.openbao.set('bao-0', { state: 'sealed' });
+  const isKeptWith = async (updateRevision: string): Promise<boolean> => {
+    const set = kube.get(StatefulSet, 'bao');
+    const observedGeneration = set?.metadata.generation;
+    kube.put(StatefulSet, { ...set, status: { observedGeneration, updateRevision } } as never);
+    await scene.reconcile();
+    return kube.get(Pod, 'bao-0') !== undefined;
+  };
+  expect(await isKeptWith('typo')).toBe(true);
+  expect(await isKeptWith('corrected')).toBe(false);
+});
 
 test('each member restarts exactly once, wherever a reconcile is interrupted', async () => {
   for (let writes = 0, isWhole = false; !isWhole; writes += 1) {

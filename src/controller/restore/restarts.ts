@@ -10,18 +10,25 @@
 import type { ServerState } from '../../openbao/state.ts';
 import { observeMembers, serverOf, type Member } from '../../model/members.ts';
 import { memberNames } from '../../model/names.ts';
+import { isObserved } from '../model/rollout.ts';
 import { readSealKeyIds } from '../model/secrets.ts';
 import { phaseStart, type RestoreReadContext } from './context.ts';
 import type { Observed } from './observed.ts';
 
 /** The members by whether their pod was created before or in the current phase. */
-function membersOf({ operator, names, restore }: RestoreReadContext): Record<'old' | 'restarted', Member[]> {
+function membersOf({
+  operator,
+  names,
+  sets,
+  restore,
+}: RestoreReadContext): Record<'old' | 'restarted', Member[]> {
   const pods = operator.pods.list(names.namespace);
+  const updateRevision = isObserved(sets.active) ? sets.active?.status?.updateRevision : undefined;
   const select = (isOld: boolean): Member[] =>
     observeMembers(
       names,
       pods.filter(({ metadata }) => new Date(metadata.creationTimestamp) < phaseStart(restore) === isOld),
-      { updateRevision: undefined, now: operator.now() },
+      { updateRevision, now: operator.now() },
     );
   return { old: select(true), restarted: select(false) };
 }
@@ -33,6 +40,13 @@ function membersOf({ operator, names, restore }: RestoreReadContext): Record<'ol
 export function sealedMember(ctx: RestoreReadContext): Member | undefined {
   const { old } = membersOf(ctx);
   return old.find(({ leaving }) => leaving) ?? old.find(({ sealed }) => sealed === true);
+}
+
+/** A restarted member that cannot start with a spec that has changed since. The cluster's own reconcile replaces none during a restore. */
+export function outdatedMember(ctx: RestoreReadContext): Member | undefined {
+  return membersOf(ctx).restarted.find(
+    ({ serves, current, problem }) => !serves && !current && problem !== undefined,
+  );
 }
 
 /** The next of the unsealed members to restart: one at a time, and the leader last. */
