@@ -129,6 +129,8 @@ export const CLUSTER_CONDITIONS = {
     description: 'Whether a backup could be made now.',
     reasons: {
       Ready: 'Login and bucket work.',
+      NotApplied:
+        'The cluster is paused or stalled, and its CronJob is missing or differs from `spec.backup`.',
       SecretNotUsable: 'A Secret, or a key in it, is missing. Create it in the namespace of the cluster.',
       RoleMissing: 'OpenBao has no such role at `auth/jwt`. [Create it](../backups.md#the-login-of-backups).',
       AudienceMismatch: 'The role expects another audience. [Use the same](../backups.md#the-audience).',

@@ -69,7 +69,7 @@ export async function observe(
   const sealKeys = await readSealKeys(ctx);
   const { backup } = ctx.spec;
   const hasBackups = backup !== undefined && (servers.isSetUp || mode.name === 'running');
-  const backups = hasBackups ? await observeBackups(ctx, backup) : undefined;
+  const backups = hasBackups ? await observeBackups(ctx, backup, mode) : undefined;
   const unusableSecrets = [
     ...(backups?.secrets.unusable ?? []),
     ...(await unusableSealKey(ctx, mode, sealKeys)),

@@ -52,6 +52,11 @@ test('the latest backup of the status has to be in the bucket, if that may be li
   expect(describeDoctorResult(resultOf(outcomeOf({ findings: [] })))).toContain('not compared');
 });
 
+test('fails while the newest object in the bucket is unusable, whatever the status has', () => {
+  const inventory = { count: 2, bytes: 0, newest: 'b', unusable: 'c' };
+  expect(resultOf(outcomeOf({ ...listing('b', 'a'), inventory })).exitCode).toBe(25);
+});
+
 test('a check without a report has not passed', () => {
   const result = resultOf({ ...outcomeOf(undefined), succeeded: true });
   expect(result.exitCode).not.toBe(0);

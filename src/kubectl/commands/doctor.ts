@@ -97,7 +97,8 @@ function exitCodeOf(state: ClusterState, outcome: Outcome | undefined): number {
   if (outcome === undefined) return FAILURES.config.exit;
   const failure = failureOf(outcome);
   if (failure !== undefined) return failure.exitCode;
-  if (missingBackup(state.cluster, outcome.report ?? {}) !== undefined)
+  const { report = {} } = outcome;
+  if ((report.inventory?.unusable ?? missingBackup(state.cluster, report)) !== undefined)
     return FAILURES['object-missing'].exit;
   return sealKeyProblem(state) === undefined ? 0 : FAILURES.config.exit;
 }

@@ -37,14 +37,16 @@ export function adviceOnBucket(
 
 /** Advice for the time between a listing that `doctor` has requested and its result in the status. */
 export function adviceOnListing({ metadata, status }: Cluster, { kubectl, spec }: Subject): Advice[] {
-  const requested = Date.parse(metadata.annotations?.[LIST_BACKUPS] ?? '');
-  const { listedTime, count, targetFailure } = status?.backup ?? {};
-  // A listing that has failed is reported by BackupReady.
-  if (targetFailure !== undefined) return [];
-  // Without a count, the status claims nothing about the bucket.
-  if (spec.backup === undefined || count === undefined || Number.isNaN(requested)) return [];
-  if (listedTime !== undefined && Date.parse(listedTime) >= requested) return [];
+  if (spec.backup === undefined || !isListingPending({ metadata, status })) return [];
   const says =
     'The bucket has other backups than this status shows. The operator has not listed it again yet.';
   return [{ says, commands: [kubectl(`openbao doctor ${metadata.name}`)] }];
+}
+
+function isListingPending({ metadata, status }: Cluster): boolean {
+  const requested = Date.parse(metadata.annotations?.[LIST_BACKUPS] ?? '');
+  const { listedTime, count, targetFailure } = status?.backup ?? {};
+  // Without a count, the status claims nothing about the bucket. A listing that has failed is reported by BackupReady.
+  if (count === undefined || targetFailure !== undefined || Number.isNaN(requested)) return false;
+  return listedTime === undefined || Date.parse(listedTime) < requested;
 }

@@ -9,11 +9,13 @@ const SHOWN_FOR = 24 * 3_600_000;
 
 /** The restores of a cluster that are running or have ended recently, the oldest first. */
 export function recentRestores({ cluster, restores, now }: ClusterState): Stored<OpenBaoRestore>[] {
+  // One that ended before the cluster was created belongs to an earlier cluster with its name.
+  const since = Math.max(now.getTime() - SHOWN_FOR, Date.parse(cluster.metadata.creationTimestamp));
   return restores
     .filter(({ spec }) => spec?.cluster === cluster.metadata.name)
     .filter((restore) => {
       const { completionTime = restore.metadata.creationTimestamp } = restore.status ?? {};
-      return !hasEnded(restore) || now.getTime() - Date.parse(completionTime) < SHOWN_FOR;
+      return !hasEnded(restore) || Date.parse(completionTime) >= since;
     })
     .toSorted((a, b) => a.metadata.creationTimestamp.localeCompare(b.metadata.creationTimestamp));
 }

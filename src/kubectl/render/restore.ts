@@ -13,11 +13,6 @@ export function describeRestore(
 ): string {
   const { name, namespace } = cluster.metadata;
   const hasBackups = shownSpecOf(cluster).backup !== undefined;
-  const which =
-    source.key ??
-    (source.before === undefined ? 'the latest in the bucket' : `the latest before ${source.before}`);
-  const details =
-    known && `made ${ageOf(known.time, now)} ago (${known.time}), ${known.kind}, ${formatBytes(known.bytes)}`;
   const since = source.key === undefined ? undefined : known?.time;
   return [
     wrap(
@@ -25,9 +20,7 @@ export function describeRestore(
       0,
     ),
     '',
-    wrap(which, 10, 'Backup'),
-    ...(known && source.key === undefined ? [wrap(`probably ${known.key}`, 10)] : []),
-    ...(details === undefined ? [] : [wrap(details, 10)]),
+    ...describeBackup({ source, known }, now),
     ...warningsOf(cluster, source.key ?? known?.key).map((warning) => wrap(warning, 10, 'Warning')),
     wrap(`everything written since ${since ?? 'that backup'}`, 10, 'Lost'),
     wrap(
@@ -38,6 +31,15 @@ export function describeRestore(
       'Undo',
     ),
   ].join('\n');
+}
+
+function describeBackup({ source, known }: SelectedBackup, now: Date): string[] {
+  const latest =
+    source.before === undefined ? 'the latest in the bucket' : `the latest before ${source.before}`;
+  const which = wrap(source.key ?? latest, 10, 'Backup');
+  if (known === undefined) return [which];
+  const details = `made ${ageOf(known.time, now)} ago (${known.time}), ${known.kind}, ${formatBytes(known.bytes)}`;
+  return [which, ...(source.key === undefined ? [wrap(`probably ${known.key}`, 10)] : []), wrap(details, 10)];
 }
 
 function warningsOf({ status }: Stored<OpenBaoCluster>, key: string | undefined): string[] {

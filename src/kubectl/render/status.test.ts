@@ -228,6 +228,12 @@ describe('restores', () => {
     })) as never,
   });
 
+  test('one of an earlier cluster with this name is not shown', () => {
+    const created = Date.parse(stateOf('prod').cluster.metadata.creationTimestamp);
+    const completionTime = new Date(created - 1_000).toISOString();
+    expect(shown('prod', withRestores({ phase: 'Completed', completionTime }))).not.toContain('r0');
+  });
+
   test('a failed one is shown with its cause, and leaves the cluster healthy', () => {
     expect(shown('prod', withRestores({ phase: 'Failed' }))).toMatch(
       /: healthy\n[^]*Restore +r0: Failed\n +the cause$/,

@@ -28,6 +28,8 @@ export interface Readiness {
   readonly storageHint?: string | undefined;
   /** Why the network policies are certain to block the store. */
   readonly storageBlocked?: string | undefined;
+  /** Why the CronJob does not follow the spec. */
+  readonly unapplied?: string | undefined;
 }
 
 /** Whether a backup could be made now. Of several obstacles it names the one to fix first. */
@@ -43,6 +45,7 @@ export function readyFinding(backup: BackupSpec, status: BackupStatus, seen: Rea
     obstacleOf('TargetNotUsable', targetProblem(status, seen.storageHint)),
     obstacleOf('PodStuck', seen.stuck),
     obstacleOf('ScheduleNotValid', scheduleProblem(backup)),
+    obstacleOf('NotApplied', seen.unapplied),
   ].find((found) => found !== undefined);
   if (obstacle !== undefined) return { ...obstacle, type, status: 'False' };
 

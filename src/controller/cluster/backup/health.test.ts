@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { merge, SMALLEST } from '../../../api/testing/examples.ts';
-import { Job, KubeEvent, Pod, Secret } from '../../../kube/kinds.ts';
+import { CronJob, Job, KubeEvent, Pod, Secret } from '../../../kube/kinds.ts';
 import type { BackupStatus } from '../../../model/backup/history.ts';
 import { LIST_BACKUPS } from '../../../model/backup/losses.ts';
 import { targetUrl, TARGET } from '../../../model/backup/target.ts';
@@ -300,6 +300,21 @@ describe.each([
     await bao.run('rehearsal', text);
     expect(bao.condition('BackupRestorable')).toMatch(/^False RehearsalFailed/);
   });
+});
+
+test.each<[string, (bao: Fixture) => unknown]>([
+  ['is missing', (bao) => bao.kube.delete(CronJob, 'bao-backup')],
+  ['has another', (bao) => bao.change({ spec: { backup: { schedule: '7 * * * *' } } })],
+  ['has another', (bao) => bao.change({ spec: { backup: { target: { pathPrefix: 'moved' } } } })],
+])('backups of a paused cluster are not ready if the CronJob %s (%#)', async (problem, change) => {
+  const bao = await Fixture.start();
+  await bao.change({ spec: { paused: true } });
+  expect(bao.condition('BackupReady')).not.toMatch(/^False/);
+  await change(bao);
+  await bao.after(1);
+  expect(bao.condition('BackupReady')).toMatch(`False NotApplied: CronJob bao-backup ${problem}`);
+  await bao.change({ spec: { paused: false } });
+  expect(bao.condition('BackupReady')).not.toMatch(/^False/);
 });
 
 test('a previous seal key counts only if the Secret has it, also in a paused cluster', async () => {

@@ -10,7 +10,9 @@ import {
   type Run,
 } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
+import type { Mode } from '../mode.ts';
 import { checkSecrets, type SecretsCheck } from './check-secrets.ts';
+import { readUnapplied } from './unapplied.ts';
 
 /** The Jobs and Secrets of a cluster's backups. */
 export interface ObservedBackups {
@@ -29,10 +31,16 @@ export interface ObservedBackups {
   readonly lostPods: readonly Stored<Pod>[];
   /** Why a run that should have started has not. */
   readonly stuck: Readonly<Record<'backup' | 'inventory' | 'rehearsal', string | undefined>>;
+  /** Why the CronJob does not follow the spec. */
+  readonly unapplied: string | undefined;
 }
 
 /** Reads everything that the backups and rehearsals of a cluster depend on. */
-export async function observeBackups(ctx: ReadContext, spec: BackupSpec): Promise<ObservedBackups> {
+export async function observeBackups(
+  ctx: ReadContext,
+  spec: BackupSpec,
+  mode: Mode,
+): Promise<ObservedBackups> {
   const secrets = await checkSecrets(ctx, spec);
   const isRehearsed = spec.rehearsal !== undefined;
   const found = {
@@ -49,5 +57,5 @@ export async function observeBackups(ctx: ReadContext, spec: BackupSpec): Promis
     // Rehearsals run one at a time, so one that waits for another is not stuck.
     rehearsal: found.rehearsals.some(isRunning) ? undefined : await readStuck(ctx, found.rehearsals),
   };
-  return { spec, secrets, ...found, stuck };
+  return { spec, secrets, ...found, stuck, unapplied: await readUnapplied(ctx, spec, mode) };
 }

@@ -70,6 +70,7 @@ export function backupReport(
     isLoginTried: isLoginTried(ctx.spec),
     login: isLoginTried(ctx.spec) ? triedLogin : checkedLogin,
     stuck: stuck.backup ?? stuck.inventory,
+    unapplied: observed.unapplied,
     storageBlocked: storageBlocked(ctx.spec),
     storageHint: hint,
   });
