@@ -58,6 +58,7 @@ export function aContext({ wanted, spec = { backup: BACKUP }, status, ...around 
   return {
     ...target,
     operator,
+    sets: {},
     openbao: new OpenBaoClient(operator, target, openbao.standIn),
     restore: { ...kind, metadata: { ...METADATA, name: 'undo' }, status },
     wanted: restoreSpecSchema.parse({ cluster: 'bao', ...wanted }),
