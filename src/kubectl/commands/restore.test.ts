@@ -152,3 +152,16 @@ test.each([
     `Warning   ${warning}`,
   );
 });
+
+test('a backup of the data that a restore has discarded is not named as the latest, and has a warning', () => {
+  const lastSuccess = { ...newest, key: 'prod/bao/20261218T030000.000Z-manual-1b7b7721.snap' };
+  const clusterWith = (clusterId: string) => ({
+    metadata: { name: 'bao', namespace: 'prod' },
+    status: { clusterId, backup: { lastSuccess, recent: [lastSuccess] } },
+  });
+  expect(chooseBackup(clusterWith('1b7b7721-0000'), {}).source).toEqual({ key: lastSuccess.key });
+  const restored = clusterWith('6d5487ce-0000');
+  expect(chooseBackup(restored, {}).source).toEqual({});
+  const selected = chooseBackup(restored, { before: '2026-12-19' });
+  expect(describeRestore(restored as never, selected, new Date())).toMatch(/^Warning .*another cluster ID/m);
+});

@@ -36,11 +36,11 @@ export function adviceOnBucket(
 }
 
 /** Advice for the time between a listing that `doctor` has requested and its result in the status. */
-export function adviceOnListing({ metadata, status }: Cluster, { kubectl, spec }: Subject): Advice[] {
-  if (spec.backup === undefined || !isListingPending({ metadata, status })) return [];
+export function adviceOnListing(cluster: Cluster, { kubectl, spec }: Subject): Advice[] {
+  if (spec.backup === undefined || !isListingPending(cluster)) return [];
   const says =
     'The bucket has other backups than this status shows. The operator has not listed it again yet.';
-  return [{ says, commands: [kubectl(`openbao doctor ${metadata.name}`)] }];
+  return [{ says, commands: [kubectl(`openbao doctor ${cluster.metadata.name}`)] }];
 }
 
 function isListingPending({ metadata, status }: Cluster): boolean {

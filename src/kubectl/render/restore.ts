@@ -1,7 +1,7 @@
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { formatBytes } from '../../base/units.ts';
 import type { Stored } from '../../kube/object.ts';
-import { warningsAbout, type SelectedBackup } from '../state/choose-backup.ts';
+import { hasOtherData, warningsAbout, type SelectedBackup } from '../state/choose-backup.ts';
 import { shownSpecOf } from '../state/shown-spec.ts';
 import { ageOf, wrap } from './text.ts';
 
@@ -42,6 +42,8 @@ function describeBackup({ source, known }: SelectedBackup, now: Date): string[] 
   return [which, ...(source.key === undefined ? [wrap(`probably ${known.key}`, 10)] : []), wrap(details, 10)];
 }
 
-function warningsOf({ status }: Stored<OpenBaoCluster>, key: string | undefined): string[] {
-  return key === undefined ? [] : warningsAbout(key, status?.backup);
+function warningsOf(cluster: Stored<OpenBaoCluster>, key: string | undefined): string[] {
+  if (key === undefined) return [];
+  const other = hasOtherData(key, cluster) ? ['it has another cluster ID than the present data'] : [];
+  return [...warningsAbout(key, cluster.status?.backup), ...other];
 }

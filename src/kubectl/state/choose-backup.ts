@@ -4,6 +4,7 @@ import { parseTime } from '../../base/parse-time.ts';
 import { shellWord } from '../../base/shell.ts';
 import { failedRuns, type BackupMade } from '../../model/backup/history.ts';
 import { REPORT_LOST } from '../../model/backup/job-outcome.ts';
+import { parseObjectKey } from '../../snapshot/keys.ts';
 
 type BackupStatus = NonNullable<NonNullable<OpenBaoCluster['status']>['backup']>;
 
@@ -32,7 +33,8 @@ export function chooseBackup(
 ): SelectedBackup {
   const status = cluster.status?.backup ?? {};
   const { backup, before } = selector;
-  if (backup === undefined) return before === undefined ? latest(status) : latestBefore(before, status);
+  if (backup === undefined)
+    return before === undefined ? latest(status, cluster) : latestBefore(before, status);
   if (before === undefined) return byKey(backup, status);
   throw new Failure('config', '--before: has no effect with --backup, which names one backup', {
     hint: 'Remove one of them.',
@@ -43,24 +45,28 @@ function byKey(key: string, { recent = [] }: BackupStatus): SelectedBackup {
   return { source: { key }, known: recent.find((made) => made.key === key) };
 }
 
-function latest(status: BackupStatus): SelectedBackup {
+function latest(status: BackupStatus, cluster: Pick<OpenBaoCluster, 'status'>): SelectedBackup {
   const { lastSuccess, predecessor } = status;
   const doubt = doubtAboutLatest(status);
   if (doubt !== undefined) throw ambiguous(doubt, status);
-  if (predecessor !== undefined) {
-    // Until the new cluster has a backup of its own, there is only one candidate.
-    if (lastSuccess === undefined || lastSuccess.key === predecessor.backup) {
-      return byKey(requireUndamaged(predecessor.backup, status), status);
-    }
-    throw ambiguous('the bucket also has backups of an earlier cluster with this name', status);
-  }
-  if (lastSuccess !== undefined && lastSuccess.kind !== 'pre-restore') {
+  if (predecessor !== undefined) return latestOfPredecessor(predecessor.backup, status);
+  if (
+    lastSuccess !== undefined &&
+    lastSuccess.kind !== 'pre-restore' &&
+    !hasOtherData(lastSuccess.key, cluster)
+  ) {
     return { source: { key: requireUndamaged(lastSuccess.key, status) }, known: lastSuccess };
   }
   const [newest] = regular(status);
   if (newest === undefined) requireBackups(status);
   else requireUndamaged(newest.key, status);
   return { source: {}, known: undefined };
+}
+
+/** Whether a backup is of another OpenBao than the cluster's present data, as those from before a restore may be. */
+export function hasOtherData(key: string, { status }: Pick<OpenBaoCluster, 'status'>): boolean {
+  const { clusterId } = parseObjectKey(key) ?? {};
+  return clusterId !== undefined && status?.clusterId?.startsWith(clusterId) === false;
 }
 
 /** Why `lastSuccess` may not be the backup that the user means by "the latest". */
@@ -72,6 +78,12 @@ function doubtAboutLatest(status: BackupStatus): string | undefined {
   return unusable?.reason === 'BackupDamaged' && lastSuccess !== undefined
     ? `the latest backup, ${unusable.backup}, is damaged`
     : undefined;
+}
+
+/** Until the new cluster has a backup of its own, there is only one candidate. */
+function latestOfPredecessor(key: string, status: BackupStatus): SelectedBackup {
+  if ((status.lastSuccess?.key ?? key) === key) return byKey(requireUndamaged(key, status), status);
+  throw ambiguous('the bucket also has backups of an earlier cluster with this name', status);
 }
 
 function isReportLost(status: BackupStatus): boolean {
