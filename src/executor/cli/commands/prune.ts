@@ -11,10 +11,12 @@ export const pruneCommand: Command = {
   summary: 'delete the backups that exceed the retention limits',
   details:
     'Before anything is deleted, the newest backup is read and verified. It is always kept, and so is everything without a manifest. ' +
-    'Ages are counted up to the last change in the store. Unfinished uploads are removed by backup, not here.',
+    'Ages are counted up to the last change in the store. Unfinished uploads are removed by backup, not here. ' +
+    'Give the same --address as to backup: no server is contacted, but it shows which restores went into this cluster.',
   settings: [
     ...STORE_SETTINGS,
     ...LOCATION_SETTINGS,
+    'address',
     'origin',
     'maxCount',
     'maxAge',
