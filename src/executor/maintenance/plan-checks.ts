@@ -41,8 +41,8 @@ export class PlanChecks {
     verified: BackupManifest,
     older: readonly BackupManifest[],
   ): Promise<boolean> {
-    if (plan.delete.every(({ newer }) => newer === undefined)) return true;
     const before = this.failed.size;
+    if (before === 0 && plan.delete.every(({ newer }) => newer === undefined)) return true;
     const deleted = new Set(plan.delete.map(({ key }) => key));
     const withLostData = new Set(plan.withLostData);
     await this.#check(verified, 'full', { mayBeArchived: false });

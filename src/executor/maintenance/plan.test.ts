@@ -214,3 +214,11 @@ test('the inventory points out a predecessor and a newer backup that is unusable
     predecessor: { newest: keys[0] },
   });
 });
+
+test('after a failed check the other backups are checked, even if nothing is left to delete', async () => {
+  const { store, all, keys } = await fill(same(4));
+  for (const each of all.slice(0, 3)) store.set(each.key, Buffer.alloc(each.bytes), each.finished);
+  const checked = await plan(store, 3);
+  expect(checked.plan.delete).toEqual([]);
+  expect(checked.notes.map((note) => note.split(': ')[0]).sort()).toEqual(keys.slice(0, 3));
+});
