@@ -56,6 +56,22 @@ test('a restore that does not settle is recorded, says how to undo it, and later
   expect(await keys()).toEqual(expect.arrayContaining([saved, `${saved}.replacing`]));
 });
 
+test('a restore with an unknown outcome says how to undo it', async () => {
+  await using proxy = await FaultProxy.start(openbao().addresses.join());
+  proxy.inject({
+    when: ({ method, path }) => method === 'POST' && path.endsWith('/raft/snapshot'),
+    respondWith: { status: 504, body: 'Gateway Timeout' },
+  });
+  const harness = await ExecutorHarness.on(openbao(), minio());
+  await harness.run(['backup']);
+  const token = await openbao().adminToken();
+  const run = await harness.run(['restore', '--yes'], { token, addresses: [proxy.address], typed: [] });
+  expect(run.exitCode).toBe(15);
+  expect(run.stdout).toMatch(
+    /may have applied the snapshot\. To undo: backup-executor restore \S+pre-restore/,
+  );
+});
+
 test('a backup of a newer OpenBao is refused before anything is sent', async () => {
   const harness = await ExecutorHarness.on(openbao(), minio());
   await openbao().setSecret('greeting', 'kept');

@@ -1,7 +1,8 @@
 import { expect, test } from '@jest/globals';
+import { Failure } from '../base/failure.ts';
 import { login } from './login.ts';
 import { OpenBaoNode } from './node.ts';
-import { postSnapshot } from './restore.ts';
+import { mayBeApplied, postSnapshot } from './restore.ts';
 import { ReplayServer } from './testing/replay-server.ts';
 
 const signal = AbortSignal.timeout(60_000);
@@ -42,4 +43,26 @@ test.each([
     postSnapshot(node, 's.token', { bytes: 10, chunks }, { force: false, signal }),
   );
   await expect(posted).rejects.toMatchObject({ code, hint: expect.stringMatching(hint) });
+});
+
+test('a restore that is interrupted before the response may have been applied', async () => {
+  const stop = new AbortController();
+  const chunks = (async function* () {
+    yield await Promise.resolve(Buffer.from('a snapshot'));
+  })();
+  await using server = await ReplayServer.start((_method, path) => {
+    if (path === 'sys/storage/raft/snapshot') stop.abort(new Failure('interrupted', 'stopped'));
+    return { body: { ha_enabled: true, is_self: true, raft_applied_index: 7 } };
+  });
+  const node = new OpenBaoNode({ timeout: 5_000 }, server.address);
+  const error = await postSnapshot(
+    node,
+    's.token',
+    { bytes: 10, chunks },
+    { force: false, signal: stop.signal },
+  )
+    .catch((thrown: unknown) => thrown)
+    .finally(() => node.close());
+  expect(error).toMatchObject({ code: 'interrupted', message: 'stopped' });
+  expect(mayBeApplied(error)).toBe(true);
 });

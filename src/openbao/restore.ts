@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { pipeline } from 'node:stream/promises';
 import * as z from 'zod';
-import { Failure, messageOf } from '../base/failure.ts';
+import { asFailure, Failure, messageOf } from '../base/failure.ts';
 import { parseDuration } from '../base/units.ts';
 import { responseTo } from './connection.ts';
 import { shortText } from './short-text.ts';
@@ -103,7 +103,7 @@ export async function checkRestorePolicy(
  *
  * Keep the token's session: the mark of {@link PostedSnapshot} lives in it, and goes with the old data.
  * @throws {Failure} `restore-refused`, `server-forbidden` or `no-leader` when the server's data is as before;
- *   `server-failed` when the connection broke and that is not known
+ *   `server-failed` or `interrupted` when that is not known: see {@link mayBeApplied}
  */
 export async function postSnapshot(
   leader: OpenBaoNode,
@@ -132,7 +132,10 @@ export async function postSnapshot(
     }
     return { marker };
   } catch (error) {
-    signal.throwIfAborted();
+    if (signal.aborted) {
+      const { code, message } = asFailure(signal.reason, 'interrupted');
+      throw new Failure(code, message, { cause: signal.reason, hint: LOOK_FIRST });
+    }
     if (error instanceof Failure) throw error;
     throw new Failure(
       'server-failed',
@@ -145,6 +148,11 @@ export async function postSnapshot(
 }
 
 const LOOK_FIRST = 'Check the data before you try again: the server may have applied the snapshot.';
+
+/** Whether {@link postSnapshot} failed without knowing if the server has applied the snapshot. */
+export function mayBeApplied(error: unknown): error is Failure {
+  return error instanceof Failure && error.hint === LOOK_FIRST;
+}
 
 /**
  * Milliseconds to wait for the server's consent, which keeps a large snapshot from being sent in vain. A proxy may not

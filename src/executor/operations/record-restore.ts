@@ -18,6 +18,8 @@ export interface Replaced {
 export interface Recorded {
   /** Key of the backup that has the record. Absent if none was written. */
   readonly key?: string;
+  /** Of a pending record: whether an earlier restore followed that backup, which so lacks the data that is replaced now. */
+  readonly isStale?: boolean;
   /** Why retention may mistake the restore for a loss. */
   readonly problem?: string;
 }
@@ -39,6 +41,7 @@ export async function recordRestore(
   const { key, kind } = last;
   const { repeated, problem } =
     kind === 'pre-restore' ? await lookBack(repository, backups, record, signal) : {};
+  const isStale = replaced.isPending === true && (await hasRecord(repository, key, signal));
   const text = JSON.stringify({ ...record, ...(repeated && { repeated }) });
   // An earlier restore may have followed the same backup, and its record names other data than the cluster has now.
   await repository.replaceSidecar(
@@ -46,7 +49,12 @@ export async function recordRestore(
     text,
     signal,
   );
-  return { key, ...(problem !== undefined && { problem }) };
+  return { key, isStale, ...(problem !== undefined && { problem }) };
+}
+
+/** A failure to read must not prevent the new record. */
+async function hasRecord(repository: Repository, key: string, signal: AbortSignal): Promise<boolean> {
+  return (await repository.readRestoreRecord(key, signal).catch(() => undefined)) !== undefined;
 }
 
 function notRecorded({ prefix }: Repository, { origin }: Replaced, last: BackupManifest | undefined): string {

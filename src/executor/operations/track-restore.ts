@@ -1,10 +1,12 @@
-import { asFailure, Failure, messageOf } from '../../base/failure.ts';
+import { asFailure, messageOf } from '../../base/failure.ts';
 import { withoutPassword } from '../../base/urls.ts';
+import { mayBeApplied } from '../../openbao/restore.ts';
 import type { RestoredCluster } from '../../openbao/wait-until-restored.ts';
 import type { Repository } from '../repository/repository.ts';
 import { recordRestore, type Recorded } from './record-restore.ts';
 import type { RestorePlan } from './restore-plan.ts';
 import { restoreBackup, type RestoreInput } from './restore.ts';
+import { withPossibleUndo, withUndo } from './undo-hint.ts';
 
 /** Milliseconds for recording a restore. Standbys may be waiting for their restart. */
 const RECORD_TIMEOUT = 20_000;
@@ -52,7 +54,9 @@ export function restoreAndRecord(
     if (final.key !== undefined) await withdraw(tracking.repository, pending);
     return restored;
   };
-  return restoreBackup({ ...input, onAccepted }, plan);
+  return restoreBackup({ ...input, onAccepted }, plan).catch((error: unknown) => {
+    throw mayBeApplied(error) ? withPossibleUndo(error, tracking.undo) : error;
+  });
 }
 
 /** Never rejects, and a signal does not stop it. Without `restored`, the record is a pending one. */
@@ -85,11 +89,4 @@ async function withdraw(repository: Repository, { key }: Recorded): Promise<void
   await repository
     .removeSidecar({ key, kind: 'replacing' }, AbortSignal.timeout(RECORD_TIMEOUT))
     .catch(() => undefined);
-}
-
-function withUndo(failure: Failure, undo: string | undefined, { key }: Recorded): Failure {
-  const other = key === undefined ? 'restore the last backup from before it' : `restore ${key}`;
-  const replaced = `OpenBao has accepted the snapshot, so its data is replaced. To undo: ${undo ?? other}`;
-  const hint = failure.hint === undefined ? replaced : `${failure.hint} ${replaced}`;
-  return new Failure(failure.code, failure.message, { hint, cause: failure });
 }

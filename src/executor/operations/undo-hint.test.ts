@@ -1,0 +1,33 @@
+import { expect, test } from '@jest/globals';
+import { Failure } from '../../base/failure.ts';
+import { backup, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
+import { recordRestore } from './record-restore.ts';
+import { withUndo } from './undo-hint.ts';
+
+const { signal } = new AbortController();
+const unsettled = (state: string): Failure => new Failure('restore-unsettled', `https://a: ${state}`);
+
+test('the undo says what to do if servers stay sealed', () => {
+  expect(withUndo(unsettled('is sealed'), 'undo', {}).hint).toMatch(
+    /To undo: undo\n.*initialize empty servers/,
+  );
+  expect(withUndo(unsettled('is a standby'), 'undo', {}).hint).toMatch(/To undo: undo$/);
+});
+
+test('a backup from before an earlier restore is not offered as the undo', async () => {
+  const saved = { ...backup(8), kind: 'pre-restore' as const };
+  const store = storeWith(saved);
+  const clusterId = saved.cluster.id;
+  const record = { key: 'restored', raftIndex: 1, clusterId, addresses: ['here'], proven: false };
+  const replaced = { origin: undefined, clusterId, time: NOW, isPending: true };
+  const hint = async (): Promise<string | undefined> =>
+    withUndo(
+      unsettled('is down'),
+      undefined,
+      await recordRestore(repositoryIn(store), replaced, record, signal),
+    ).hint;
+  expect(await hint()).toContain(`To undo: restore ${saved.key}`);
+  const second = await hint();
+  expect(second).toContain('was not backed up');
+  expect(second).not.toContain('To undo');
+});
