@@ -3,6 +3,7 @@ import type { Stored } from '../../kube/object.ts';
 
 /** Advice by the failures that the same source would cause again. */
 const SOURCE_ADVICE: Readonly<Record<string, string>> = {
+  config: 'To retry, create a new OpenBaoRestore that names the backup in source.key',
   'snapshot-unproven':
     'This backup is damaged: create a new OpenBaoRestore with an older one in source.key. The cluster lists the latest in status.backup.recent',
   'object-missing':

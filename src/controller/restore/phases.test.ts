@@ -57,6 +57,10 @@ test.each<[string, Partial<Observed>]>([
     "Failed: no (object-missing). The cluster's data is unchanged. The bucket has no such backup: create a new OpenBaoRestore with an existing one in source.key, or with another source.target",
     { due: 'check', job: ended({}, 'object-missing') },
   ],
+  [
+    "Failed: no (config). The cluster's data is unchanged. To retry, create a new OpenBaoRestore that names the backup in source.key",
+    { due: 'check', job: ended({}, 'config') },
+  ],
   [`Failed: the report of the verification was lost. ${UNCHANGED}`, { due: 'check', job: ended({}) }],
   ['Preparing: a.snap is verified', { due: 'check', job: ended({ verified: { key: 'a.snap' } }) }],
   [

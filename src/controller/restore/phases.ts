@@ -341,9 +341,10 @@ export function decide(seen: Observed): Step {
 }
 
 function failed(cause: string, seen: Observed): RestoreProgress {
-  const failureCode = (seen.job?.outcome?.failure ?? seen.failure)?.code;
+  const ofJob = seen.job?.outcome?.failure?.code;
+  const failureCode = ofJob ?? seen.failure?.code;
   // The Job for the pre-restore backup reads other data.
-  const sourceFailure = seen.due === 'snapshot' ? undefined : failureCode;
+  const sourceFailure = seen.due === 'snapshot' ? undefined : ofJob;
   return { phase: 'Failed', message: failedMessage(cause, seen.restore, sourceFailure), failureCode };
 }
 

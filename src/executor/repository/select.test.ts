@@ -209,6 +209,15 @@ describe('a cluster that was created again', () => {
     expect(await outcome(storeWith(...all), { origin: 'new', before: ago(4 * HOUR) })).toBe(lost.key);
   });
 
+  test('stays in doubt for a time before the old data was restored', async () => {
+    const store = storeWith(...all, made(2, 'new', 'b', 'pre-restore'), made(1, 'new', 'a'));
+    expect(await outcome(store, { origin: 'new', before: ago(1.5 * HOUR) })).toMatch(
+      new RegExp(`two backups: ${empty.key} .* ${lost.key} `),
+    );
+    expect(await outcome(store, { origin: 'new', before: ago(4 * HOUR) })).toBe(lost.key);
+    expect(await outcome(store, { origin: 'new', before: ago(20 * HOUR) })).toMatch('give a later time');
+  });
+
   test('rehearses only its own backups, with a warning', async () => {
     const warn = jest.fn();
     const tried = backupsToTry(

@@ -175,10 +175,14 @@ function noBackup(repository: Repository, history: BackupHistory, selector: Back
   if (newest?.reason === 'archived' || newest?.reason === 'unreadable') return newest.failure;
   const when = before === undefined ? '' : ` from before ${before.toISOString()}`;
   const where = `below ${repository.prefix} in ${repository.url}`;
+  const isTooEarly = before !== undefined && history.backups.some(({ kind }) => kind !== 'pre-restore');
+  const fix = isTooEarly
+    ? 'All backups are newer: give a later time.'
+    : 'Check --path-prefix, --namespace and --cluster.';
   return new Failure('object-missing', `there is no backup${when} ${where}`, {
     hint:
       newest === undefined
-        ? 'Check --path-prefix, --namespace and --cluster.'
+        ? fix
         : `${unusable.length} cannot be used. The newest: ${newest.failure.message}. ${newest.failure.hint ?? ''}`.trim(),
   });
 }
@@ -187,9 +191,14 @@ function noBackup(repository: Repository, history: BackupHistory, selector: Back
 function predecessorsOf(
   { backups }: BackupHistory,
   selected: BackupManifest,
-  { now, accepted }: BackupSelector,
+  { now, accepted, before }: BackupSelector,
 ): ListedBackup[] {
-  const earlier = predecessorBackups(backups, { now, accepted, origin: selected.origin });
+  const { origin, cluster } = selected;
+  // A later restore of the predecessor is no decision for the data that it replaced.
+  const wasReplaced =
+    before !== undefined && latestBackup(backups, now, { origin })?.cluster.id !== cluster.id;
+  const counted = wasReplaced ? backups.filter(({ started }) => started < before) : backups;
+  const earlier = predecessorBackups(counted, { now, accepted, origin });
   return earlier.includes(selected) ? [] : earlier;
 }
 
