@@ -57,6 +57,20 @@ test('fails while the newest object in the bucket is unusable, whatever the stat
   expect(resultOf(outcomeOf({ ...listing('b', 'a'), inventory })).exitCode).toBe(25);
 });
 
+test('fails if the CronJob that it has tested differs from the spec', () => {
+  const conditions = [
+    {
+      type: 'BackupReady',
+      status: 'False' as const,
+      reason: 'NotApplied',
+      message: '',
+      lastTransitionTime: ENDED,
+    },
+  ];
+  const paused = { cluster: changedCluster({ backup, conditions }) };
+  expect(resultOf(outcomeOf(listing('b', 'a')), paused).exitCode).toBe(2);
+});
+
 test('a check without a report has not passed', () => {
   const result = resultOf({ ...outcomeOf(undefined), succeeded: true });
   expect(result.exitCode).not.toBe(0);

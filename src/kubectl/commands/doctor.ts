@@ -63,9 +63,7 @@ async function checkBackups(
   cluster: Stored<OpenBaoCluster>,
   progress: Progress,
 ): Promise<Outcome | undefined> {
-  const { conditions = [] } = cluster.status ?? {};
-  const lacksSecret = conditions.some(({ reason }) => reason === 'SecretNotUsable');
-  if (shownSpecOf(cluster).backup === undefined || lacksSecret) return undefined;
+  if (shownSpecOf(cluster).backup === undefined || hasReason(cluster, 'SecretNotUsable')) return undefined;
   return runCheck(
     access,
     checkJob(await findBackupCronJob(access, cluster), cluster.metadata.name),
@@ -100,7 +98,13 @@ function exitCodeOf(state: ClusterState, outcome: Outcome | undefined): number {
   const { report = {} } = outcome;
   if ((report.inventory?.unusable ?? missingBackup(state.cluster, report)) !== undefined)
     return FAILURES['object-missing'].exit;
-  return sealKeyProblem(state) === undefined ? 0 : FAILURES.config.exit;
+  return sealKeyProblem(state) !== undefined || hasReason(state.cluster, 'NotApplied')
+    ? FAILURES.config.exit
+    : 0;
+}
+
+function hasReason({ status }: OpenBaoCluster, wanted: string): boolean {
+  return status?.conditions?.some(({ reason }) => reason === wanted) === true;
 }
 
 /** Has the operator list the bucket now, if the check contradicts the status. `status` is not healthy until it has. */

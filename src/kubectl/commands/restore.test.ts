@@ -138,6 +138,12 @@ test.each([
   expect(() => chooseBackup(withStatus(more), {})).toThrow(message);
 });
 
+test('guesses no backup for a time if a report was lost', () => {
+  const selector = { before: '2026-12-31' };
+  expect(chooseBackup(withStatus({}), selector).known).toBeDefined();
+  expect(chooseBackup(withStatus({ targetFailure: lost }), selector).known).toBeUndefined();
+});
+
 test('leaves the choice to the operator if the bucket has more backups than the status lists', () => {
   expect(chooseBackup(withStatus({ count: 3 }), { before: '2026-12-01' }).source).toHaveProperty('before');
 });

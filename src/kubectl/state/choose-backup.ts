@@ -95,7 +95,8 @@ function latestBefore(before: string, status: BackupStatus): SelectedBackup {
   const known = regular(status).find((made) => Date.parse(made.time) < time.getTime());
   if (known === undefined) requireBackups(status);
   else requireUndamaged(known.key, status);
-  return { source: { before: time.toISOString() }, known };
+  // The backup of a lost report is not in the status, and may be the match.
+  return { source: { before: time.toISOString() }, known: isReportLost(status) ? undefined : known };
 }
 
 /** Fails early if the bucket was empty. */

@@ -99,7 +99,7 @@ export function healthFinding(backup: BackupSpec, status: BackupStatus, seen: He
     const message =
       count === 0
         ? 'no backup has been made yet'
-        : `this cluster has made no backup yet. Those in the bucket (${count}) are from an earlier cluster with its name`;
+        : `this cluster has made no backup yet. Those in the bucket (${count}) are from an earlier cluster with its name. If this one should have their data, restore it before the first backup`;
     return { type, status: 'Unknown', reason: 'NoBackupYet', message };
   }
   const message = `latest verified backup: ${lastSuccess.key} (${formatBytes(lastSuccess.bytes)})`;

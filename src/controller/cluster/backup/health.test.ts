@@ -306,6 +306,7 @@ test.each<[string, (bao: Fixture) => unknown]>([
   ['is missing', (bao) => bao.kube.delete(CronJob, 'bao-backup')],
   ['has another', (bao) => bao.change({ spec: { backup: { schedule: '7 * * * *' } } })],
   ['has another', (bao) => bao.change({ spec: { backup: { target: { pathPrefix: 'moved' } } } })],
+  ['has another', (bao) => bao.change({ spec: { backup: { jwtAuthRole: 'other' } } })],
 ])('backups of a paused cluster are not ready if the CronJob %s (%#)', async (problem, change) => {
   const bao = await Fixture.start();
   await bao.change({ spec: { paused: true } });

@@ -1,4 +1,5 @@
 import type { BackupSpec } from '../../../api/cluster/backup.ts';
+import { SETTINGS } from '../../../api/settings.ts';
 import { CronJob } from '../../../kube/kinds.ts';
 import { TARGET } from '../../../model/backup/target.ts';
 import type { Stored } from '../../../kube/object.ts';
@@ -22,13 +23,18 @@ export async function readUnapplied(
   );
   const wanted = backupCronJob({ ...executorInput(ctx, backup), backupsSuspended: false });
   if (found !== undefined && essenceOf(found) === essenceOf(wanted)) return undefined;
-  const problem = found === undefined ? 'is missing' : 'has another target or schedule than spec.backup';
+  const problem =
+    found === undefined ? 'is missing' : 'has another target, login or schedule than spec.backup';
   const fix = mode.name === 'paused' ? 'Set spec.paused to false' : 'Fix the cause in the condition Stalled';
   return `CronJob ${names.backup} ${problem}, and is not updated while the cluster is ${mode.name}. ${fix}`;
 }
 
-/** Where and when a CronJob makes backups. */
+/** Where, when and with which credentials a CronJob makes backups. */
 function essenceOf({ spec }: Pick<Stored<CronJob>, 'spec'>): string {
   const { schedule, timeZone, suspend, jobTemplate } = spec;
-  return JSON.stringify([jobTemplate.metadata?.annotations?.[TARGET], schedule, timeZone, suspend]);
+  const { volumes = [], containers = [] } = jobTemplate.spec?.template.spec ?? {};
+  const secrets = volumes.flatMap(({ secret }) => secret?.secretName ?? []).sort();
+  const role = containers[0]?.env?.find(({ name }) => name === SETTINGS.jwtRole.env)?.value;
+  const target = jobTemplate.metadata?.annotations?.[TARGET];
+  return JSON.stringify([target, schedule, timeZone, suspend, secrets, role]);
 }
