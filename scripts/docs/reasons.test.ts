@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { EVENTS } from '../../src/api/reasons.ts';
 import { FAILURES } from '../../src/base/failure.ts';
+import { REPORT_LOST } from '../../src/model/backup/job-outcome.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 
@@ -56,5 +57,5 @@ test('every section of the manual that a message names exists', () => {
 test('troubleshooting has every cause of failure, and no other', () => {
   const unreported = [...read('src/model/backup/job-failure.ts').matchAll(CODE)].map(([, code = '']) => code);
   const rows = [...read('docs/troubleshooting.md').matchAll(/^\| `([a-z-]+)`/gm)].map(([, code]) => code);
-  expect(rows.sort()).toEqual([...new Set([...Object.keys(FAILURES), ...unreported])].sort());
+  expect(rows.sort()).toEqual([...new Set([...Object.keys(FAILURES), ...unreported, REPORT_LOST])].sort());
 });
