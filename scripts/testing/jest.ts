@@ -8,6 +8,7 @@ import type { TestResult } from '../conformance/results.ts';
 import { run } from '../run.ts';
 
 const JEST = join(import.meta.dirname, '../../node_modules/jest/bin/jest.js');
+const RUNNER = join(import.meta.dirname, 'run-once.mts');
 const ENV = { NODE_OPTIONS: '--experimental-vm-modules --disable-warning=ExperimentalWarning' };
 
 const HIDDEN = 'It hides a failure with jest.retryTimes or test.failing. Remove that.';
@@ -57,7 +58,8 @@ export async function runJest(options: readonly string[], patterns: readonly str
   try {
     const report = join(folder, 'report.json');
     // Without force, something that a failed test has left open would keep Jest from ending.
-    const args = [JEST, ...options, '--json', `--outputFile=${report}`, '--forceExit', '--', ...patterns];
+    const own = ['--json', `--outputFile=${report}`, '--forceExit', `--testRunner=${RUNNER}`];
+    const args = [JEST, ...options, ...own, '--', ...patterns];
     const child = spawn(process.execPath, args, { stdio: ['ignore', 2, 2], env: { ...process.env, ...ENV } });
     const [code, signal] = (await once(child, 'exit')) as [number | null, NodeJS.Signals | null];
     const files = (await readReport(report)).map(fileRunOf);

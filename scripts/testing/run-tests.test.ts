@@ -101,6 +101,17 @@ test('a flaky file passes CI with its first failure on record, and blocks a rele
   });
 });
 
+test('a file that crashes its worker once is flaky, and fails the unit tier', () => {
+  const crash = `${FIRST_TIME}
+test('crashes', () => { if (isFirst) process.exit(1); });`;
+  writeProject({ 'unit/crash.test.js': crash, 'integration/crash.test.js': crash });
+  expect(runTests('integration').stdout).toMatch(/FLAKY: integration\/crash.test.js [^]*worker crashed/);
+  expect(runTests('unit')).toMatchObject({
+    status: 1,
+    stdout: expect.stringContaining('unit/crash.test.js'),
+  });
+});
+
 test('the coverage of the unit tier counts source files that no test loads', () => {
   const source = 'exports.one = 1;\n';
   const files = {
