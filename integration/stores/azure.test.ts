@@ -244,7 +244,8 @@ test('TUNE-2: as many blocks are on their way as concurrency allows', async () =
   const store = await openFor({ ...target, concurrency: 2 }, plain().credentials);
   await upload(store, 'one.snap', Buffer.concat([content, content]));
   const blocks = proxy.requests.filter(isBlock);
-  expect(blocks).toHaveLength(5);
+  // A block whose connection broke is sent again.
+  expect(blocks.filter(({ status }) => status === 201)).toHaveLength(5);
   expect(Math.max(...blocks.map(({ atOnce }) => atOnce))).toBe(2);
 });
 
