@@ -55,6 +55,7 @@ async function runFor(
     );
   }
   const requireUnchanged = await watchTree();
+  await candidate.discardVerdict();
   const results = await runTests(env);
   await requireUnchanged();
   return results;

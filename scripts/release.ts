@@ -22,7 +22,7 @@ import { pushImages } from './release/images.ts';
 import { billOfMaterials } from './release/materials.ts';
 import { packPrograms } from './release/package.ts';
 import { signFile, signPushed } from './release/sign.ts';
-import { watchTree } from './release/watch-tree.ts';
+import { requireNoneHidden, watchTree } from './release/watch-tree.ts';
 import { run } from './run.ts';
 import { script } from './script.ts';
 import { ensureTool } from './tools.ts';
@@ -131,6 +131,7 @@ async function sign(folder: string, pushed: readonly string[]): Promise<void> {
 
 /** Builds a candidate that matches its commit. */
 async function buildFromCommit(folder: string, checkout: Checkout): Promise<void> {
+  const requireUnchanged = checkout.clean ? await watchTree() : undefined;
   const hasPassed = await requireVerdict(folder, { ...checkout, clean: true }).then(
     () => true,
     () => false,
@@ -142,7 +143,6 @@ async function buildFromCommit(folder: string, checkout: Checkout): Promise<void
   }
   // The chart's version and defaults are generated from the source.
   await run(process.execPath, [join(import.meta.dirname, 'docs.ts'), '--check']);
-  const requireUnchanged = checkout.clean ? await watchTree() : undefined;
   await buildCandidate(folder, checkout);
   try {
     await requireUnchanged?.();
@@ -165,7 +165,11 @@ if (import.meta.main) {
     const registry = process.argv[2];
     const checkout = await readCheckout();
     if (registry === undefined) await buildFromCommit(folder, checkout);
-    else await sign(folder, await publish(folder, registry, checkout));
+    else {
+      // Publishing builds the images of other processors.
+      await requireNoneHidden();
+      await sign(folder, await publish(folder, registry, checkout));
+    }
     process.stdout.write(`release/ holds ${(await readdir(folder)).join(', ')}\n`);
     process.stdout.write(
       `${registry === undefined ? nextStep(folder, checkout) : installCommand(registry)}\n`,

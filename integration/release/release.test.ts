@@ -272,6 +272,7 @@ test('a tree that changes while the tests run gets no verdict', async () => {
   await using copy = await copyCandidate();
   let clean = true;
   const conformance = await beginRun(copy.address, () => ({ ...CHECKOUT, clean }));
+  await conformance?.discardVerdict();
   clean = false;
   await expect(conformance?.end('{}')).rejects.toThrow('uncommitted changes');
   expect(await readdir(copy.address)).not.toContain(VERDICT_FILE);

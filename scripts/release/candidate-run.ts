@@ -28,7 +28,7 @@ export class CandidateRun {
   }
 
   /**
-   * Removes the last verdict of the candidate that a chart belongs to.
+   * Checks the candidate that a chart belongs to.
    * @param version that the user asked for; may be empty
    * @param openbao the image that the tests will run
    * @returns undefined for a chart of no candidate, or of one that is published
@@ -53,8 +53,12 @@ export class CandidateRun {
     const tested = await verify();
     if (openbao !== tested.openbao)
       throw new Error(`The candidate gets no verdict: tests would run ${otherOpenBao(openbao)}.`);
-    await rm(join(folder, VERDICT_FILE), { force: true });
     return new CandidateRun(folder, candidate.version, tested, verify);
+  }
+
+  /** Removes the last verdict. Call it when the tests start, so that a refusal before them costs no verdict. */
+  async discardVerdict(): Promise<void> {
+    await rm(join(this.#folder, VERDICT_FILE), { force: true });
   }
 
   /**

@@ -1,4 +1,4 @@
-import { mkdir, mkdtempDisposable, rename, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtempDisposable, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
@@ -26,6 +26,15 @@ test('notices a file that was moved away and back', async () => {
   await rename(join(folder.path, 'src/a.ts'), join(folder.path, 'b'));
   await rename(join(folder.path, 'b'), join(folder.path, 'src/a.ts'));
   await expect(requireUnchanged()).rejects.toThrow('src/a.ts changed during this run');
+});
+
+test('notices a source file that came and went', async () => {
+  await using folder = await repository();
+  const requireUnchanged = await watchTree(folder.path);
+  await sleep(20);
+  await writeFile(join(folder.path, 'src/b.ts'), '');
+  await rm(join(folder.path, 'src/b.ts'));
+  await expect(requireUnchanged()).rejects.toThrow('src changed during this run');
 });
 
 test('refuses ignored sources, and files whose changes are hidden from Git', async () => {

@@ -1,5 +1,5 @@
 import { lstat } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { run } from '../run.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
@@ -7,26 +7,34 @@ const ROOT = join(import.meta.dirname, '../..');
 /** Folders whose files are built or tested whether or not Git knows them. */
 const SOURCES = ['chart', 'emulators', 'integration', 'scripts', 'src'];
 
+async function listFiles(root: string, ...args: readonly string[]): Promise<string[]> {
+  return (await run('git', ['-C', root, 'ls-files', '-z', ...args]))
+    .split('\0')
+    .filter((line) => line !== '');
+}
+
+/** @throws if Git hides files or changes that would take part in a release */
+export async function requireNoneHidden(root = ROOT): Promise<void> {
+  const hidden = [
+    ...(await listFiles(root, '--others', '--ignored', '--exclude-standard', ...SOURCES)),
+    ...(await listFiles(root, '-v')).filter((line) => !line.startsWith('H ')).map((line) => line.slice(2)),
+  ];
+  if (hidden.length === 0) return;
+  throw new Error(
+    `Git ignores these files or their changes. Remove them, or use a fresh clone:\n${hidden.join('\n')}`,
+  );
+}
+
 /**
  * Starts to watch the working tree for what `git status` does not show, such as a switch to another branch and back.
- * @returns a check that throws if a tracked file was changed or moved since
- * @throws if Git hides files or changes that would take part in a release
+ * @returns a check that throws if a tracked file was changed or moved since, or a file was added to a folder of sources
+ * @throws as {@link requireNoneHidden}
  */
 export async function watchTree(root = ROOT): Promise<() => Promise<void>> {
-  const list = async (...args: readonly string[]): Promise<string[]> =>
-    (await run('git', ['-C', root, 'ls-files', '-z', ...args])).split('\0').filter((line) => line !== '');
-  const requireNoneHidden = async (): Promise<void> => {
-    const hidden = [
-      ...(await list('--others', '--ignored', '--exclude-standard', ...SOURCES)),
-      ...(await list('-v')).filter((line) => !line.startsWith('H ')).map((line) => line.slice(2)),
-    ];
-    if (hidden.length === 0) return;
-    throw new Error(
-      `Git ignores these files or their changes. Remove them, or use a fresh clone:\n${hidden.join('\n')}`,
-    );
-  };
-  await requireNoneHidden();
-  const files = await list();
+  await requireNoneHidden(root);
+  const tracked = await listFiles(root);
+  const folders = tracked.map(dirname).filter((folder) => SOURCES.includes(folder.split('/')[0] ?? ''));
+  const files = [...tracked, ...new Set(folders)];
   // Unlike mtime, ctime also changes when a file is moved back.
   const times = (): Promise<(number | undefined)[]> =>
     Promise.all(
@@ -39,7 +47,7 @@ export async function watchTree(root = ROOT): Promise<() => Promise<void>> {
     );
   const before = await times();
   return async () => {
-    await requireNoneHidden();
+    await requireNoneHidden(root);
     const changed = files[(await times()).findIndex((time, index) => time !== before[index])];
     if (changed !== undefined)
       throw new Error(`${changed} changed during this run. Leave the working tree alone, and start again.`);
