@@ -218,6 +218,27 @@ describe('a cluster that was created again', () => {
     expect(await outcome(store, { origin: 'new', before: ago(20 * HOUR) })).toMatch('give a later time');
   });
 
+  test('is in doubt with the same origin too, until its data is accepted or was replaced by a restore', async () => {
+    const rebuilt = made(3, 'old', 'b');
+    const store = storeWith(older, lost, rebuilt);
+    expect(await outcome(store, { origin: 'old' })).toMatch(
+      new RegExp(`two backups: ${rebuilt.key} .* ${lost.key} `),
+    );
+    expect(await outcome(store, { origin: 'old', accepted: rebuilt.key })).toBe(rebuilt.key);
+    expect(await outcome(store, { origin: 'old', before: ago(4 * HOUR) })).toBe(lost.key);
+    const replaced = storeWith(lost, made(4, 'old', 'a', 'pre-restore'), rebuilt);
+    expect(await outcome(replaced, { origin: 'old' })).toBe(rebuilt.key);
+  });
+
+  test('never gets discarded data by a time, also after retention has deleted the old backups', async () => {
+    const restored = made(1, 'new', 'a');
+    const store = storeWith(empty, made(2, 'new', 'b', 'pre-restore'), restored);
+    expect(await outcome(store, { origin: 'new', before: ago(1.5 * HOUR) })).toMatch(
+      /a restore has since replaced.*\(config\)/,
+    );
+    expect(await outcome(store, { origin: 'new' })).toBe(restored.key);
+  });
+
   test('rehearses only its own backups, with a warning', async () => {
     const warn = jest.fn();
     const tried = backupsToTry(

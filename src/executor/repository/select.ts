@@ -4,7 +4,7 @@ import type { Catalogue, ListedBackup, Unusable } from './catalogue.ts';
 import { findMisdated, latestBackup, misdatedMessage } from './latest.ts';
 import { backupsWithLostData, lostDataMessage } from './lost-data.ts';
 import { missingManifest } from './manifest-io.ts';
-import { predecessorBackups } from './predecessor.ts';
+import { isDiscarded, predecessorBackups, rebuiltBackups } from './predecessor.ts';
 import type { Repository } from './repository.ts';
 import {
   futureBackups,
@@ -157,6 +157,7 @@ function selectLatest(repository: Repository, history: BackupHistory, selector: 
   const found = stepBack(history, selector);
   if (found === undefined) throw noBackup(repository, history, selector);
   requireDecided(history, found.manifest, selector);
+  requireNotDiscarded(history, found.manifest, selector);
   requireOrder(history, found.manifest, selector);
   for (const each of newerUnusable(history, found.manifest, selector)) {
     if (mayBeRunning(each, now))
@@ -198,7 +199,10 @@ function predecessorsOf(
   const wasReplaced =
     before !== undefined && latestBackup(backups, now, { origin })?.cluster.id !== cluster.id;
   const counted = wasReplaced ? backups.filter(({ started }) => started < before) : backups;
-  const earlier = predecessorBackups(counted, { now, accepted, origin });
+  const earlier = [
+    ...predecessorBackups(counted, { now, accepted, origin }),
+    ...rebuiltBackups(counted, { now, accepted, origin }),
+  ];
   return earlier.includes(selected) ? [] : earlier;
 }
 
@@ -216,6 +220,20 @@ function requireDecided(history: BackupHistory, selected: BackupManifest, select
     hint:
       'Name the key of the one that you want (source.key of an OpenBaoRestore). If the earlier data is no longer needed, ' +
       `set --accepted-backup (the annotation openbao.org/accepted-backup of the OpenBaoCluster) to ${selected.key}.`,
+  });
+}
+
+/** The backups of the restored data from that time may have been deleted since. */
+function requireNotDiscarded(
+  { backups }: BackupHistory,
+  selected: ListedBackup,
+  selector: BackupSelector,
+): void {
+  if (!isDiscarded(backups, selected, selector.now)) return;
+  const message = `${LATEST} would be ${selected.key}, whose data a restore has since replaced with that of another cluster`;
+  if (selector.ignorePredecessor) return selector.warn?.(message);
+  throw new Failure('config', message, {
+    hint: 'Name the key of the one that you want (source.key of an OpenBaoRestore).',
   });
 }
 
