@@ -59,8 +59,6 @@ function minio(namespace: string): Container {
     image: IMAGES.minio,
     command: ['minio', 'server', '--address=:9000', `--certs-dir=${FOLDERS.certs}`, FOLDERS.data],
     env: [
-      // MinIO needs it, and not every container runtime sets it for a user without a name.
-      { name: 'HOME', value: '/' },
       { name: 'MINIO_ROOT_USER', value: KEYS.accessKeyId },
       { name: 'MINIO_ROOT_PASSWORD', value: KEYS.secretAccessKey },
       { name: 'MINIO_DOMAIN', value: `${namespace}.svc,${AWS_DOMAIN}` },

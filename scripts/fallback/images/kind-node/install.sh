@@ -54,7 +54,8 @@ ExecStartPre=-/usr/bin/mkdir /sys/fs/cgroup/hugetlb/kubelet
 END
 
 # One thread for Go programs in pods too. kind's hook that hides the machine's product name is left out: it runs for each container.
-ctr oci spec | jq 'del(.process.rlimits) | .process.env += ["GOMAXPROCS=1"]' >/etc/containerd/cri-base.json
+# runc gives a user without a name this HOME, and crun none.
+ctr oci spec | jq 'del(.process.rlimits) | .process.env += ["GOMAXPROCS=1", "HOME=/"]' >/etc/containerd/cri-base.json
 
 # Without CAP_SYS_RESOURCE nothing may be made less likely to be killed than containerd is.
 sed -i 's/restrict_oom_score_adj = false/restrict_oom_score_adj = true/' /etc/containerd/config.toml
