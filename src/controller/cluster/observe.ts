@@ -16,7 +16,7 @@ import { readCertificates, type Certificates } from './certificate-expiry.ts';
 import { readServerStates } from './external/servers.ts';
 import { checkMissingPods, type MissingPods } from './missing-pods.ts';
 import type { Mode } from './mode.ts';
-import { withRaftIndexes } from './quorum.ts';
+import { withRaftState } from './quorum.ts';
 import { hasData, SealKeyFailure } from './seal-key.ts';
 import { checkCertificates } from './served-certificate.ts';
 import { observeSetUp, type SetUp } from './set-up.ts';
@@ -84,7 +84,7 @@ async function observeServers(
 ): Promise<ObservedServers> {
   if (ctx.spec.external !== undefined)
     return { isSetUp: true, members: [], externalServers: await readServerStates(ctx) };
-  const pods = await withRaftIndexes(ctx, readMembers(ctx));
+  const pods = await withRaftState(ctx, readMembers(ctx));
   if (secrets === undefined) {
     return {
       isSetUp: ctx.cluster.status?.initialized === true,

@@ -72,3 +72,24 @@ test('of several survivors the one with the newest data is named, in place of an
   expect(conditions.find(({ type }) => type === 'Stalled')).toMatchObject({ reason: 'QuorumLost', message });
   expect(conditions.find(({ type }) => type === 'Ready')).toMatchObject({ status: 'False', message });
 });
+
+test.each([
+  ['standby', 'QuorumLost'],
+  ['active', 'Progressing'],
+] as const)('a lone member that is labelled active and responds as %s gives %s', async (role, reason) => {
+  const kube = new MemoryKube();
+  kube.putCluster('bao', { replicas: 3 }, { initialized: true });
+  kube.putSealKey('bao');
+  kube.openbao.join('bao-1');
+  kube.openbao.peers = [{ node_id: 'bao-1', leader: role === 'active', voter: true }];
+  for (const name of ['bao-0', 'bao-1', 'bao-2']) {
+    const ready = name === 'bao-1';
+    const labels = { 'openbao-initialized': String(ready), 'openbao-active': String(ready) };
+    kube.putVolume('bao', name);
+    kube.putMember('bao', name, { ready, labels });
+    kube.startServer(name);
+  }
+  await kube.reconcile('bao');
+  const conditions = kube.get(OpenBaoClusters, 'bao')?.status?.conditions ?? [];
+  expect(conditions.find(({ type }) => type === 'Stalled')).toMatchObject({ reason });
+});

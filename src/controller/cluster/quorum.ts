@@ -17,17 +17,20 @@ function findLostQuorum(members: readonly Member[]): LostQuorum | undefined {
   return isLost && survivors.some(({ settled }) => settled) ? { lost, survivors } : undefined;
 }
 
-/** Adds the Raft index to the members of a cluster that has lost its quorum and has several survivors. */
-export async function withRaftIndexes(
+/**
+ * If the quorum may be lost, adds what only the servers know: their Raft index, and whether a leader still leads. One that loses the
+ * quorum while it becomes active keeps its label.
+ */
+export async function withRaftState(
   { names, openbao }: ReadContext,
   members: readonly Member[],
 ): Promise<readonly Member[]> {
-  if ((findLostQuorum(members)?.survivors.length ?? 0) < 2) return members;
+  if (findLostQuorum(members.map((member) => ({ ...member, active: false }))) === undefined) return members;
   const states = await openbao.readStates();
-  return members.map((member) => ({
-    ...member,
-    raftIndex: states.find(({ address }) => address.startsWith(addressOf(names, member.pod)))?.appliedIndex,
-  }));
+  return members.map((member) => {
+    const state = states.find(({ address }) => address.startsWith(addressOf(names, member.pod)));
+    return { ...member, active: member.active && state?.role !== 'standby', raftIndex: state?.appliedIndex };
+  });
 }
 
 /** `Stalled` for a cluster that has lost its quorum; undefined for any other. */
