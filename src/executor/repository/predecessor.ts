@@ -57,10 +57,7 @@ export function predecessorBackups(backups: readonly ListedBackup[], successor: 
   return newest === undefined || isPredecessorAccepted(newest.key, current) ? [] : earlier;
 }
 
-/**
- * The backups of an earlier cluster with the same origin, as when servers are rebuilt with the same configuration. A cluster whose last
- * backup was made before a restore was replaced on purpose, and does not count.
- */
+/** The backups of an earlier cluster with the same origin, as when servers are rebuilt with the same configuration. */
 export function rebuiltBackups(
   backups: readonly ListedBackup[],
   { origin, ...successor }: Successor,
@@ -70,23 +67,15 @@ export function rebuiltBackups(
   const id = latestBackup(own, successor.now)?.cluster.id;
   // An ID that another origin has too came from a restore.
   if (backups.some((backup) => backup.origin !== origin && backup.cluster.id === id)) return [];
-  const last = new Map(own.map((backup) => [backup.cluster.id, backup]));
   const unnamed = own.map((backup) => ({ ...backup, origin: undefined }));
   const keys = new Set(predecessorBackups(unnamed, successor).map(({ key }) => key));
-  return own.filter(({ key, cluster }) => keys.has(key) && last.get(cluster.id)?.kind !== 'pre-restore');
+  return own.filter(({ key }) => keys.has(key));
 }
 
-/** Whether a restore has since replaced the cluster that made a backup with another one. */
-export function isDiscarded(
-  backups: readonly ListedBackup[],
-  { origin, cluster }: ListedBackup,
-  now: Date,
-): boolean {
-  const own = backups.filter((backup) => backup.origin === origin);
-  const last = own.findLast((backup) => backup.cluster.id === cluster.id);
-  if (last?.kind !== 'pre-restore') return false;
-  const later = own.filter(({ started }) => started > last.started);
-  return (last.replacedBy?.clusterId ?? latestBackup(later, now)?.cluster.id ?? cluster.id) !== cluster.id;
+/** Whether a recorded restore has since replaced the cluster that made a backup with another one. */
+export function isDiscarded(backups: readonly ListedBackup[], { origin, cluster }: ListedBackup): boolean {
+  const last = backups.findLast((backup) => backup.origin === origin && backup.cluster.id === cluster.id);
+  return (last?.replacedBy?.clusterId ?? cluster.id) !== cluster.id;
 }
 
 /**

@@ -218,7 +218,7 @@ describe('a cluster that was created again', () => {
     expect(await outcome(store, { origin: 'new', before: ago(20 * HOUR) })).toMatch('give a later time');
   });
 
-  test('is in doubt with the same origin too, until its data is accepted or was replaced by a restore', async () => {
+  test('is in doubt with the same origin too, until its data is accepted', async () => {
     const rebuilt = made(3, 'old', 'b');
     const store = storeWith(older, lost, rebuilt);
     expect(await outcome(store, { origin: 'old' })).toMatch(
@@ -226,13 +226,22 @@ describe('a cluster that was created again', () => {
     );
     expect(await outcome(store, { origin: 'old', accepted: rebuilt.key })).toBe(rebuilt.key);
     expect(await outcome(store, { origin: 'old', before: ago(4 * HOUR) })).toBe(lost.key);
-    const replaced = storeWith(lost, made(4, 'old', 'a', 'pre-restore'), rebuilt);
-    expect(await outcome(replaced, { origin: 'old' })).toBe(rebuilt.key);
+    // A pre-restore backup shows no restore: the cluster may have been lost before it.
+    const unfinished = storeWith(lost, made(5, 'old', 'a', 'pre-restore'), rebuilt);
+    expect(await outcome(unfinished, { origin: 'old' })).toMatch('two backups');
+    expect(await outcome(unfinished, { origin: 'old', before: ago(4 * HOUR) })).toBe(lost.key);
   });
 
   test('never gets discarded data by a time, also after retention has deleted the old backups', async () => {
     const restored = made(1, 'new', 'a');
-    const store = storeWith(empty, made(2, 'new', 'b', 'pre-restore'), restored);
+    const store = storeWith(empty, restored);
+    const record = { key: lost.key, raftIndex: 1, clusterId: lost.cluster.id, addresses: [], proven: true };
+    await recordRestore(
+      repositoryIn(store),
+      { origin: 'new', clusterId: empty.cluster.id, time: NOW },
+      record,
+      signal,
+    );
     expect(await outcome(store, { origin: 'new', before: ago(1.5 * HOUR) })).toMatch(
       /a restore has since replaced.*\(config\)/,
     );

@@ -229,7 +229,7 @@ function requireNotDiscarded(
   selected: ListedBackup,
   selector: BackupSelector,
 ): void {
-  if (!isDiscarded(backups, selected, selector.now)) return;
+  if (!isDiscarded(backups, selected)) return;
   const message = `${LATEST} would be ${selected.key}, whose data a restore has since replaced with that of another cluster`;
   if (selector.ignorePredecessor) return selector.warn?.(message);
   throw new Failure('config', message, {
