@@ -42,7 +42,7 @@ export function predecessorBackups(backups: readonly ListedBackup[], successor: 
   const others = backups.filter((backup) => !isOwn(backup));
   if (ids.size === 0 || others.some((other) => other.origin !== undefined && ids.has(other.cluster.id)))
     return [];
-  const replaced = replacedClusters(backups);
+  const replaced = replacedClusters(backups, undefined);
   const foreign = others.filter(
     ({ kind, cluster, origin: other }) =>
       kind !== 'pre-restore' && !ids.has(cluster.id) && (other !== undefined || !replaced.has(cluster.id)),
@@ -74,8 +74,7 @@ export function rebuiltBackups(
 
 /** Whether a recorded restore has since replaced the cluster that made a backup with another one. */
 export function isDiscarded(backups: readonly ListedBackup[], { origin, cluster }: ListedBackup): boolean {
-  const last = backups.findLast((backup) => backup.origin === origin && backup.cluster.id === cluster.id);
-  return (last?.replacedBy?.clusterId ?? cluster.id) !== cluster.id;
+  return replacedClusters(backups, origin).has(cluster.id);
 }
 
 /**
@@ -97,11 +96,14 @@ function sideBySide(foreign: readonly ListedBackup[], own: readonly ListedBackup
 /** Without an origin, only the cluster ID shows which backups belong together. */
 const ownerOf = ({ origin, cluster }: ListedBackup): string => origin ?? cluster.id;
 
-/** IDs of the clusters without an origin whose data was since replaced by a restore of another cluster's. */
-function replacedClusters(backups: readonly ListedBackup[]): Set<string> {
-  const unnamed = backups.filter(({ origin }) => origin === undefined);
-  const last = new Map(unnamed.map((backup) => [backup.cluster.id, backup]));
-  return new Set(last.keys().filter((id) => (last.get(id)?.replacedBy?.clusterId ?? id) !== id));
+/** IDs of the clusters of an origin whose data was since replaced by a restore of another cluster's, and not restored again. */
+function replacedClusters(backups: readonly ListedBackup[], origin: string | undefined): Set<string> {
+  const replaced = new Set<string>();
+  for (const { cluster, replacedBy } of backups.filter((backup) => backup.origin === origin)) {
+    replaced.add(cluster.id);
+    replaced.delete(replacedBy?.clusterId ?? cluster.id);
+  }
+  return replaced;
 }
 
 /** Key of the last backup that is not dated in the future. */

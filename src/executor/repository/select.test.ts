@@ -248,6 +248,26 @@ describe('a cluster that was created again', () => {
     expect(await outcome(store, { origin: 'new' })).toBe(restored.key);
   });
 
+  test('is in doubt also if its predecessor had undone a restore', async () => {
+    const [before, between] = [made(7, 'old', 'a', 'pre-restore'), made(6, 'old', 'c', 'pre-restore')];
+    const rebuilt = made(3, 'old', 'b');
+    const store = storeWith(lost, before, between, rebuilt);
+    for (const [from, to] of [
+      [before, between],
+      [between, before],
+    ] as const) {
+      const record = { key: to.key, raftIndex: 1, clusterId: to.cluster.id, addresses: [], proven: true };
+      await recordRestore(
+        repositoryIn(store),
+        { origin: 'old', clusterId: from.cluster.id, time: NOW },
+        record,
+        signal,
+      );
+    }
+    expect(await outcome(store, { origin: 'old' })).toMatch('two backups');
+    expect(await outcome(store, { origin: 'old', before: ago(4 * HOUR) })).toBe(lost.key);
+  });
+
   test('rehearses only its own backups, with a warning', async () => {
     const warn = jest.fn();
     const tried = backupsToTry(
