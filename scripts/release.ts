@@ -134,7 +134,11 @@ async function buildFromCommit(folder: string, checkout: Checkout): Promise<void
   const requireUnchanged = checkout.clean ? await watchTree() : undefined;
   const hasPassed = await requireVerdict(folder, { ...checkout, clean: true }).then(
     () => true,
-    () => false,
+    (error: unknown) => {
+      // An engine that is down is no reason to replace a candidate.
+      if (!messageOf(error).startsWith('Nothing was published')) throw error;
+      return false;
+    },
   );
   if (hasPassed) {
     throw new Error(

@@ -13,6 +13,11 @@ async function listFiles(root: string, ...args: readonly string[]): Promise<stri
     .filter((line) => line !== '');
 }
 
+function foldersOf(path: string): string[] {
+  const folder = dirname(path);
+  return folder === '.' ? [] : [folder, ...foldersOf(folder)];
+}
+
 /** @throws if Git hides files or changes that would take part in a release */
 export async function requireNoneHidden(root = ROOT): Promise<void> {
   const hidden = [
@@ -33,7 +38,7 @@ export async function requireNoneHidden(root = ROOT): Promise<void> {
 export async function watchTree(root = ROOT): Promise<() => Promise<void>> {
   await requireNoneHidden(root);
   const tracked = await listFiles(root);
-  const folders = tracked.map(dirname).filter((folder) => SOURCES.includes(folder.split('/')[0] ?? ''));
+  const folders = tracked.flatMap(foldersOf).filter((folder) => SOURCES.includes(folder.split('/')[0] ?? ''));
   const files = [...tracked, ...new Set(folders)];
   // Unlike mtime, ctime also changes when a file is moved back.
   const times = (): Promise<(number | undefined)[]> =>
