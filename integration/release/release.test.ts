@@ -243,7 +243,7 @@ test('the published chart differs from the tested one only in its images', async
 
 test.each<[string, (folder: string) => Promise<unknown>]>([
   ['holds no candidate', (folder) => rm(join(folder, CANDIDATE_FILE))],
-  ['has no conformance verdict', beginRun],
+  ['has no conformance verdict', async (folder) => (await beginRun(folder))?.discardVerdict()],
   ['(flaky)', (folder) => giveVerdict(folder, 'flaky')],
   ['is for commit 1111111', (folder) => giveVerdict(folder, 'kept', { commit: '1'.repeat(40) })],
   [`was built: ${chartFile(version)}`, (folder) => appendFile(join(folder, chartFile(version)), ' ')],
