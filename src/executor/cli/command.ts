@@ -1,4 +1,5 @@
 import type { ReportedResult } from '../../api/report.ts';
+import type { SettingGroup } from '../../api/setting.ts';
 import type { SettingName, Settings } from '../../api/settings.ts';
 import { TARGET_SETTINGS } from '../../api/target-settings.ts';
 import type { Failure } from '../../base/failure.ts';
@@ -9,6 +10,16 @@ export interface CommandOption {
   /** As commander writes it: `--dry-run` or `--wait <duration>`. */
   readonly flags: string;
   readonly description: string;
+  /** Its heading in `--help`; the default is `Options`. */
+  readonly group?: SettingGroup;
+}
+
+/** An example in `--help`. */
+export interface Example {
+  /** What it does, as a short sentence without a full stop. */
+  readonly comment: string;
+  /** The whole command on one line; the help wraps it. */
+  readonly command: string;
 }
 
 /** What a command works with. */
@@ -25,8 +36,10 @@ export interface CommandInput {
   readonly now: () => Date;
   /** Shows a line to people during the work. */
   readonly log: (line: string) => void;
-  /** Shows how many bytes were transferred. */
-  readonly progress: (bytes: number) => void;
+  /** Shows a line only with `--verbose`. */
+  readonly debug?: (line: string) => void;
+  /** Shows how many bytes were transferred, and a percentage if the total is known. */
+  readonly progress: (bytes: number, total?: number) => void;
   readonly signal: AbortSignal;
 }
 
@@ -46,6 +59,7 @@ export interface Command {
   readonly summary: string;
   /** What `--help` prints below the summary. */
   readonly details?: string;
+  readonly examples?: readonly Example[];
   readonly argument?: { readonly name: string; readonly description: string; readonly default?: string };
   readonly settings: readonly SettingName[];
   readonly options?: readonly CommandOption[];
