@@ -1,5 +1,5 @@
 import type { BackupSpec } from '../../../api/cluster/backup.ts';
-import { SETTINGS } from '../../../api/settings.ts';
+import { SETTINGS, type Setting } from '../../../api/settings.ts';
 import { CronJob } from '../../../kube/kinds.ts';
 import { TARGET } from '../../../model/backup/target.ts';
 import type { Stored } from '../../../kube/object.ts';
@@ -24,17 +24,27 @@ export async function readUnapplied(
   const wanted = backupCronJob({ ...executorInput(ctx, backup), backupsSuspended: false });
   if (found !== undefined && essenceOf(found) === essenceOf(wanted)) return undefined;
   const problem =
-    found === undefined ? 'is missing' : 'has another target, login or schedule than spec.backup';
+    found === undefined ? 'is missing' : 'has another target, login, schedule or retention than spec.backup';
   const fix = mode.name === 'paused' ? 'Set spec.paused to false' : 'Fix the cause in the condition Stalled';
   return `CronJob ${names.backup} ${problem}, and is not updated while the cluster is ${mode.name}. ${fix}`;
 }
 
-/** Where, when and with which credentials a CronJob makes backups. */
+/** The variables of the login and of retention. */
+const ESSENTIAL = new Set(
+  Object.values<Setting<unknown>>(SETTINGS)
+    .filter(({ field = '' }) => /^spec\.backup\.(jwtAuthRole|authPath|retention)/.test(field))
+    .map(({ env }) => env),
+);
+
+/** Where, when and with which credentials a CronJob makes backups, and which it keeps. */
 function essenceOf({ spec }: Pick<Stored<CronJob>, 'spec'>): string {
   const { schedule, timeZone, suspend, jobTemplate } = spec;
   const { volumes = [], containers = [] } = jobTemplate.spec?.template.spec ?? {};
   const secrets = volumes.flatMap(({ secret }) => secret?.secretName ?? []).sort();
-  const role = containers[0]?.env?.find(({ name }) => name === SETTINGS.jwtRole.env)?.value;
+  const variables = (containers[0]?.env ?? [])
+    .filter(({ name }) => ESSENTIAL.has(name))
+    .map(({ name, value = '' }) => `${name}=${value}`)
+    .sort();
   const target = jobTemplate.metadata?.annotations?.[TARGET];
-  return JSON.stringify([target, schedule, timeZone, suspend, secrets, role]);
+  return JSON.stringify([target, schedule, timeZone, suspend, secrets, variables]);
 }
