@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { isAccepted, isPredecessorAccepted } from './acceptance.ts';
+import { acceptsBackup, isAccepted } from './acceptance.ts';
 
 const key = (day: number, id: string, folder = 'ns/bao'): string =>
   `${folder}/202701${day}T000000.000Z-scheduled-${id.repeat(8)}.snap`;
@@ -9,7 +9,7 @@ test.each<[string, string | undefined, boolean, boolean]>([
   ['the newest backup', newest, true, true],
   ['a backup that was deleted since', key(17, 'b'), true, true],
   ['a key under the prefix of a copied bucket', key(20, 'b', 'old/ns/bao'), true, true],
-  ['the backup with the data itself', predecessor, false, true],
+  ['the backup with the data itself', predecessor, false, false],
   ['an older backup of the current cluster', key(12, 'b'), false, true],
   ['an older backup of the predecessor', key(12, 'a'), false, false],
   ['a key after the newest backup', key(21, 'b'), false, false],
@@ -20,9 +20,9 @@ test.each<[string, string | undefined, boolean, boolean]>([
 ])('accepting %s', (_what, accepted, acceptsLoss, acceptsPredecessor) => {
   const current = { accepted, newest, clusterIds: ['bbbbbbbb-0000'] };
   expect(isAccepted(predecessor, current)).toBe(acceptsLoss);
-  expect(isPredecessorAccepted(predecessor, current)).toBe(acceptsPredecessor);
+  expect(acceptsBackup(accepted, newest)).toBe(acceptsPredecessor);
 });
 
-test('a predecessor can be accepted before the new cluster has a backup', () => {
-  expect(isPredecessorAccepted(predecessor, { accepted: predecessor, clusterIds: [] })).toBe(true);
+test('nothing is accepted before the new cluster has a backup', () => {
+  expect(acceptsBackup(predecessor, '')).toBe(false);
 });

@@ -32,25 +32,11 @@ export function isAccepted(key: string, acceptance: Acceptance): boolean {
 }
 
 /**
- * Whether a person has decided against the data of an earlier cluster with the same name: by accepting its newest backup, a later
- * one, or any of the current cluster.
- * @param predecessor key of the earlier cluster's newest backup
- * @param current `newest` is absent if it has no backup yet; `clusterIds` are the IDs that OpenBao has had in it
+ * Whether a person has chosen the data of a backup: the accepted backup is this one, or an earlier one of the same cluster ID. The
+ * key of a lost cluster's backup thus never accepts the cluster that was rebuilt in its place.
  */
-export function isPredecessorAccepted(
-  predecessor: string,
-  current: {
-    readonly accepted?: string | undefined;
-    readonly newest?: string | undefined;
-    readonly clusterIds: readonly string[];
-  },
-): boolean {
-  const { accepted = '', newest = predecessor, clusterIds } = current;
-  const last = backupName(newest) > backupName(predecessor) ? newest : predecessor;
-  const inKeys = [predecessor, newest].flatMap((key) => parseObjectKey(key)?.clusterId ?? []);
-  const name = acceptedName({ accepted, newest: last, clusterIds: [...clusterIds, ...inKeys] });
-  if (name === undefined) return false;
-  const { clusterId } = parseObjectKey(accepted) ?? {};
-  const isOwn = clusterId !== undefined && clusterIds.some((id) => id.startsWith(clusterId));
-  return isOwn || name >= backupName(predecessor);
+export function acceptsBackup(accepted: string | undefined, key: string): boolean {
+  const { clusterId } = parseObjectKey(key) ?? {};
+  if (clusterId === undefined || parseObjectKey(accepted ?? '')?.clusterId !== clusterId) return false;
+  return acceptedName({ accepted, newest: key, clusterIds: [clusterId] }) !== undefined;
 }

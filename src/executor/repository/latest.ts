@@ -48,9 +48,12 @@ export function newestBackup(backups: readonly ListedBackup[], now: Date): Liste
 
 /** The one that was finished last. */
 function lastOf(backups: readonly ListedBackup[]): ListedBackup | undefined {
-  return backups
-    .toSorted((a, b) => timeOf(a) - timeOf(b) || a.finished.getTime() - b.finished.getTime())
-    .at(-1);
+  return backups.toSorted(byFinish).at(-1);
+}
+
+/** Sorts backups by when they were finished, oldest first. */
+export function byFinish(a: ListedBackup, b: ListedBackup): number {
+  return timeOf(a) - timeOf(b) || a.finished.getTime() - b.finished.getTime();
 }
 
 /** A backup was not made after the store received it. This corrects a clock that was ahead, and is true of copies too. */

@@ -294,7 +294,8 @@ describe('a cluster that was created again', () => {
 
   test('has none once its data is accepted, but a leftover or foreign setting accepts nothing', async () => {
     const after = (accepted: string) => findPredecessor(all, { now: NOW, origin: 'new', accepted })?.count;
-    expect([empty.key, lost.key].map(after)).toEqual([undefined, undefined]);
+    expect([empty.key, lost.key].map(after)).toEqual([undefined, 2]);
+    expect(await outcome(storeWith(...all), { accepted: lost.key })).toMatch('two backups');
     const wrong = [older.key, empty.key.replace('prod', 'test'), made(-99, 'new', 'b').key, 'yes'];
     expect(wrong.map(after)).toEqual([2, 2, 2, 2]);
     expect(await outcome(storeWith(...all), { accepted: empty.key })).toBe(empty.key);

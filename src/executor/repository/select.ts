@@ -4,7 +4,7 @@ import type { Catalogue, ListedBackup, Unusable } from './catalogue.ts';
 import { findMisdated, latestBackup, misdatedMessage } from './latest.ts';
 import { backupsWithLostData, lostDataMessage } from './lost-data.ts';
 import { missingManifest } from './manifest-io.ts';
-import { isDiscarded, predecessorBackups, rebuiltBackups } from './predecessor.ts';
+import { doubtsAbout, type Doubts } from './predecessor.ts';
 import type { Repository } from './repository.ts';
 import {
   futureBackups,
@@ -91,9 +91,9 @@ export async function* backupsToTry(
   }
   const history = await listForLatest(repository, selector, signal);
   let next: Candidate | undefined = selectLatest(repository, history, selector);
-  // Never continue from the cluster's own backups to those of a predecessor.
-  const foreign = new Set(predecessorsOf(history, next.manifest, selector));
-  let backups = history.backups.filter((backup) => !foreign.has(backup));
+  // Never continue with the backups of another cluster.
+  const { id } = next.manifest.cluster;
+  let backups = history.backups.filter(({ cluster }) => cluster.id === id);
   while (next !== undefined) {
     yield next;
     const { key, started }: BackupManifest = next.manifest;
@@ -157,7 +157,6 @@ function selectLatest(repository: Repository, history: BackupHistory, selector: 
   const found = stepBack(history, selector);
   if (found === undefined) throw noBackup(repository, history, selector);
   requireDecided(history, found.manifest, selector);
-  requireNotDiscarded(history, found.manifest, selector);
   requireOrder(history, found.manifest, selector);
   for (const each of newerUnusable(history, found.manifest, selector)) {
     if (mayBeRunning(each, now))
@@ -188,52 +187,34 @@ function noBackup(repository: Repository, history: BackupHistory, selector: Back
   });
 }
 
-/** The backups of the predecessor of the cluster that made `selected`. */
-function predecessorsOf(
-  { backups }: BackupHistory,
-  selected: BackupManifest,
-  { now, accepted, before }: BackupSelector,
-): ListedBackup[] {
-  const { origin, cluster } = selected;
-  // A later restore of the predecessor is no decision for the data that it replaced.
-  const wasReplaced =
-    before !== undefined && latestBackup(backups, now, { origin })?.cluster.id !== cluster.id;
-  const counted = wasReplaced ? backups.filter(({ started }) => started < before) : backups;
-  const earlier = [
-    ...predecessorBackups(counted, { now, accepted, origin }),
-    ...rebuiltBackups(counted, { now, accepted, origin }),
-  ];
-  return earlier.includes(selected) ? [] : earlier;
-}
-
 /** A cluster that was created again makes backups of its empty data before the old data is restored. */
-function requireDecided(history: BackupHistory, selected: BackupManifest, selector: BackupSelector): void {
-  const earlier = latestBackup(predecessorsOf(history, selected, selector), selector.now, {
-    before: selector.before,
-  });
-  if (earlier === undefined) return;
-  const message =
-    `${LATEST} can mean two backups: ${selected.key} of the newest cluster with this name, ` +
-    `or ${earlier.key} of an earlier one, which has other data`;
-  if (selector.ignorePredecessor) return selector.warn?.(message);
-  throw new Failure('config', message, {
-    hint:
-      'Name the key of the one that you want (source.key of an OpenBaoRestore). If the earlier data is no longer needed, ' +
-      `set --accepted-backup (the annotation openbao.org/accepted-backup of the OpenBaoCluster) to ${selected.key}.`,
-  });
+function requireDecided({ backups }: BackupHistory, selected: ListedBackup, selector: BackupSelector): void {
+  const failure = undecided(selected, doubtsAbout(selected, backups, selector), selector);
+  if (failure === undefined) return;
+  if (selector.ignorePredecessor) return selector.warn?.(failure.message);
+  throw failure;
 }
 
-/** The backups of the restored data from that time may have been deleted since. */
-function requireNotDiscarded(
-  { backups }: BackupHistory,
-  selected: ListedBackup,
-  selector: BackupSelector,
-): void {
-  if (!isDiscarded(backups, selected)) return;
-  const message = `${LATEST} would be ${selected.key}, whose data a restore has since replaced with that of another cluster`;
-  if (selector.ignorePredecessor) return selector.warn?.(message);
-  throw new Failure('config', message, {
-    hint: 'Name the key of the one that you want (source.key of an OpenBaoRestore).',
+function undecided(
+  { key }: ListedBackup,
+  { predecessors, isDiscarded }: Doubts,
+  { now, before }: BackupSelector,
+): Failure | undefined {
+  const earlier = latestBackup(predecessors, now, { before });
+  const hint = 'Name the key of the one that you want (source.key of an OpenBaoRestore).';
+  if (isDiscarded) {
+    const other = earlier === undefined ? '' : `. The latest backup of that one is ${earlier.key}`;
+    const message = `${LATEST} would be ${key}, whose data a restore has since replaced with that of another cluster${other}`;
+    return new Failure('config', message, { hint });
+  }
+  if (earlier === undefined) return undefined;
+  const message =
+    `${LATEST} can mean two backups: ${key} of the newest cluster with this name, ` +
+    `or ${earlier.key} of an earlier one, which has other data`;
+  return new Failure('config', message, {
+    hint:
+      `${hint} If the earlier data is no longer needed, set --accepted-backup (the annotation ` +
+      `openbao.org/accepted-backup of the OpenBaoCluster) to ${key}.`,
   });
 }
 

@@ -1,7 +1,7 @@
 import type { UnusableSecret } from '../../api/cluster/status.ts';
 import type { Condition } from '../../api/condition.ts';
 import { shellWord } from '../../base/shell.ts';
-import { acceptCommand } from '../../model/backup/history.ts';
+import { acceptCommand, predecessorCommands } from '../../model/backup/history.ts';
 import { partsOf } from '../../model/backup/login.ts';
 import type { Member } from '../../model/members.ts';
 import { missingSealKey } from '../../model/seal-keys.ts';
@@ -96,11 +96,7 @@ export function adviceOnPredecessor(
   found: Condition | undefined,
   { kubectl, names: { cluster } }: Subject,
 ): Advice[] {
-  const { backup } = status?.backup?.predecessor ?? {};
-  if (found?.status !== 'True' || backup === undefined) return [];
-  const commands = [
-    `openbao restore ${cluster} --backup=${shellWord(backup)}`,
-    acceptCommand(cluster, backup),
-  ];
+  const commands = predecessorCommands(status?.backup ?? {}, cluster);
+  if (found?.status !== 'True' || commands.length === 0) return [];
   return [{ says: partsOf(found.message).description, commands: commands.map(kubectl) }];
 }

@@ -157,7 +157,7 @@ test('the backups of a predecessor need a decision', () => {
   const found = { type: 'PredecessorBackups', status: 'True', reason: 'Undecided', message: 'found' };
   expect(commandsIn('prod', withConditions([found], undefined, { predecessor: { backup: 'old' } }))).toEqual([
     'kubectl openbao restore prod --backup=old',
-    'kubectl annotate --overwrite openbaocluster prod openbao.org/accepted-backup=old',
+    'kubectl annotate --overwrite openbaocluster prod openbao.org/accepted-backup=prod/prod/20261220T181218.290Z-manual-84fa2b11.snap',
   ]);
 });
 

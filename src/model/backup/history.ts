@@ -1,7 +1,7 @@
 import type { ClusterStatus } from '../../api/cluster/status.ts';
 import type { ReportedBackup, ReportedResult } from '../../api/report.ts';
 import { shellWord } from '../../base/shell.ts';
-import { isPredecessorAccepted } from '../../snapshot/acceptance.ts';
+import { acceptsBackup } from '../../snapshot/acceptance.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import { omittedBackups } from './cut-report.ts';
 import type { Cause } from './job-failure.ts';
@@ -142,6 +142,25 @@ function isOfCluster(key: string, clusterId: string | undefined): boolean {
 }
 
 /**
+ * The arguments of kubectl for the two decisions about a predecessor: restore it, or keep the present data. The second accepts a backup
+ * of the present data, so it makes one if there is none. Empty if there is no predecessor.
+ */
+export function predecessorCommands(
+  { predecessor, lastSuccess }: BackupStatus,
+  cluster: string,
+  ...flags: readonly string[]
+): string[] {
+  if (predecessor === undefined) return [];
+  const { key = predecessor.backup } = lastSuccess ?? {};
+  return [
+    ['openbao restore', cluster, ...flags, `--backup=${shellWord(predecessor.backup)}`].join(' '),
+    isOfCluster(key, parseObjectKey(predecessor.backup)?.clusterId)
+      ? ['openbao backup', cluster, ...flags, '--wait'].join(' ')
+      : acceptCommand(cluster, key, ...flags),
+  ];
+}
+
+/**
  * The status without a predecessor that a person has settled: the next backup run would report the same.
  * @param clusterId OpenBao's own ID of the cluster, which a restore takes from the backup
  * @param accepted key in the annotation {@link ACCEPTED}
@@ -153,12 +172,8 @@ export function withoutSettled(
 ): BackupStatus {
   const { predecessor, lastSuccess, count } = status;
   if (predecessor === undefined) return status;
-  const clusterIds = clusterId === undefined ? [] : [clusterId];
-  const isAccepted = isPredecessorAccepted(predecessor.backup, {
-    accepted,
-    newest: lastSuccess?.key,
-    clusterIds,
-  });
+  const own = lastSuccess !== undefined && isOfCluster(lastSuccess.key, clusterId) ? lastSuccess.key : '';
+  const isAccepted = acceptsBackup(accepted, own);
   const isSettled = isAccepted || count === 0 || isOfCluster(predecessor.backup, clusterId);
   return isSettled ? { ...status, predecessor: undefined } : status;
 }

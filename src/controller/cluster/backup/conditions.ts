@@ -1,10 +1,14 @@
 import type { BackupSpec } from '../../../api/cluster/backup.ts';
 import type { Condition } from '../../../api/condition.ts';
 import { sentence } from '../../../base/failure.ts';
-import { shellWord } from '../../../base/shell.ts';
 import { formatBytes } from '../../../base/units.ts';
 import type { Finding } from '../../../kube/conditions.ts';
-import { acceptCommand, failedRuns, type BackupStatus } from '../../../model/backup/history.ts';
+import {
+  acceptCommand,
+  predecessorCommands,
+  failedRuns,
+  type BackupStatus,
+} from '../../../model/backup/history.ts';
 import { unusableBackup } from '../../../model/backup/losses.ts';
 import { withCommands } from '../../../model/backup/login.ts';
 import { lateFrom, scheduleProblem } from '../../../model/backup/schedule.ts';
@@ -174,25 +178,25 @@ const PREDECESSOR = 'PredecessorBackups';
  * @param known conditions of the cluster
  */
 export function predecessorFinding(
-  { predecessor }: BackupStatus,
+  status: BackupStatus,
   { namespace, cluster }: Pick<ClusterNames, 'namespace' | 'cluster'>,
   known: readonly Pick<Condition, 'type'>[] = [],
 ): Finding[] {
   const type = PREDECESSOR;
+  const { predecessor } = status;
   if (predecessor === undefined) {
     const message = 'no backups of an earlier cluster wait for a decision';
     return known.some((one) => one.type === type)
       ? [{ type, status: 'False', reason: 'Settled', message }]
       : [];
   }
-  const { count, backup, time } = predecessor;
+  const { count, time } = predecessor;
   const what =
     `the bucket has ${count} backup(s) of an earlier cluster with this name and other data, the latest from ${time}. If this cluster ` +
     'should have that data, restore it with the first command, which needs the seal key of that cluster. Otherwise run the second';
-  const commands = [
-    `kubectl openbao restore ${cluster} --namespace=${namespace} --backup=${shellWord(backup)}`,
-    `kubectl ${acceptCommand(cluster, backup, `--namespace=${namespace}`)}`,
-  ];
+  const commands = predecessorCommands(status, cluster, `--namespace=${namespace}`).map(
+    (each) => `kubectl ${each}`,
+  );
   return [{ type, status: 'True', reason: 'Undecided', message: withCommands(what, commands) }];
 }
 

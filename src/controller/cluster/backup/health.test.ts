@@ -307,6 +307,8 @@ test.each<[string, (bao: Fixture) => unknown]>([
   ['has another', (bao) => bao.change({ spec: { backup: { schedule: '7 * * * *' } } })],
   ['has another', (bao) => bao.change({ spec: { backup: { target: { pathPrefix: 'moved' } } } })],
   ['has another', (bao) => bao.change({ spec: { backup: { jwtAuthRole: 'other' } } })],
+  ['has another', (bao) => bao.change({ spec: { backup: { authPath: 'other' } } })],
+  ['has another', (bao) => bao.change({ spec: { backup: { retention: { maxCount: 999 } } } })],
 ])('backups of a paused cluster are not ready if the CronJob %s (%#)', async (problem, change) => {
   const bao = await Fixture.start();
   await bao.change({ spec: { paused: true } });
@@ -402,6 +404,9 @@ test.each([
     /^True Undecided.*8 backup.*\n.*openbao restore bao .*\n.*annotate/,
   );
   expect(bao.events.filter((reason) => reason === 'PredecessorFound')).toHaveLength(1);
-  await bao.change(decide(newest));
+  // It may be left over from a hold of the lost cluster.
+  await bao.change({ metadata: { annotations: { 'openbao.org/accepted-backup': newest } } });
+  expect(bao.condition('PredecessorBackups')).toMatch(`accepted-backup=${made(5).key}`);
+  await bao.change(decide(made(5).key));
   expect(bao.condition('PredecessorBackups')).toMatch(/^False Settled/);
 });
