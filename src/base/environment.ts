@@ -11,3 +11,8 @@ export function requireVariable(env: NodeJS.ProcessEnv, name: string): string {
     hint: 'The Helm chart sets it. Without the chart, set it yourself.',
   });
 }
+
+/** Reads `BAO_<name>` as `bao` does: `VAULT_<name>` counts only if that is unset, not if it is empty. */
+export function baoVariable(env: NodeJS.ProcessEnv, name: string): string | undefined {
+  return (env[`BAO_${name}`] ?? env[`VAULT_${name}`]) || undefined;
+}

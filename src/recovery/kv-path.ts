@@ -1,4 +1,5 @@
 import { requirePlainPath } from '../base/api-path.ts';
+import { baoVariable } from '../base/environment.ts';
 import { Failure } from '../base/failure.ts';
 
 /** Where a secret is, or a folder of secrets. */
@@ -33,11 +34,6 @@ export function engineOf({
   readonly options?: Readonly<Record<string, string>> | null | undefined;
 }): 1 | 2 {
   return options?.version === '2' ? 2 : 1;
-}
-
-/** Reads `BAO_<name>` as `bao` does: `VAULT_<name>` counts only if that is unset, not if it is empty. */
-export function baoVariable(env: NodeJS.ProcessEnv, name: string): string | undefined {
-  return (env[`BAO_${name}`] ?? env[`VAULT_${name}`]) || undefined;
 }
 
 /** The namespace that `bao` would use, with a trailing slash; empty for the root namespace. */

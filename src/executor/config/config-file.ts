@@ -2,7 +2,7 @@ import { isMap, isScalar, isSeq, parseDocument, type Node, type Scalar } from 'y
 import { SETTINGS, type Setting, type SettingName } from '../../api/settings.ts';
 import { formatPairs, list, pairs } from '../../api/setting-parsers.ts';
 import { Failure } from '../../base/failure.ts';
-import { readNamedFile } from './named-file.ts';
+import { readNamedFile } from '../../base/named-file.ts';
 
 /** The text of a setting in a configuration file, and what messages call it. */
 export interface ConfiguredSetting {

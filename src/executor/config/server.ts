@@ -6,7 +6,7 @@ import { urlProblem, withoutPassword, withPlainScheme } from '../../base/urls.ts
 import type { Credentials } from '../../openbao/login.ts';
 import type { ClusterAccess } from '../../openbao/node.ts';
 import { missingSetting, requireSetting } from './settings.ts';
-import { readNamedFile } from './named-file.ts';
+import { readNamedFile } from '../../base/named-file.ts';
 import { readSecretFolder } from './secret-folder.ts';
 
 const REQUEST_TIMEOUT = 10_000;

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
-import { Failure } from '../../base/failure.ts';
-import { readText, type TextForm } from '../../base/given-text.ts';
+import { Failure } from './failure.ts';
+import { readText, type TextForm } from './given-text.ts';
 
 /**
  * The text of a file that a setting names, as {@link readText} gives it.
