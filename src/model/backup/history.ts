@@ -146,18 +146,24 @@ function isOfCluster(key: string, clusterId: string | undefined): boolean {
  * of the present data, so it makes one if there is none. Empty if there is no predecessor.
  */
 export function predecessorCommands(
-  { predecessor, lastSuccess }: BackupStatus,
+  status: BackupStatus,
   cluster: string,
   ...flags: readonly string[]
 ): string[] {
-  if (predecessor === undefined) return [];
-  const { key = predecessor.backup } = lastSuccess ?? {};
+  if (status.predecessor === undefined) return [];
+  const key = successorBackup(status);
   return [
-    ['openbao restore', cluster, ...flags, `--backup=${shellWord(predecessor.backup)}`].join(' '),
-    isOfCluster(key, parseObjectKey(predecessor.backup)?.clusterId)
+    ['openbao restore', cluster, ...flags, `--backup=${shellWord(status.predecessor.backup)}`].join(' '),
+    key === undefined
       ? ['openbao backup', cluster, ...flags, '--wait'].join(' ')
       : acceptCommand(cluster, key, ...flags),
   ];
+}
+
+/** Key of the latest backup, unless it is the predecessor's. */
+function successorBackup({ predecessor, lastSuccess }: BackupStatus): string | undefined {
+  const { clusterId } = parseObjectKey(predecessor?.backup ?? '') ?? {};
+  return lastSuccess && !isOfCluster(lastSuccess.key, clusterId) ? lastSuccess.key : undefined;
 }
 
 /**
@@ -170,10 +176,9 @@ export function withoutSettled(
   clusterId: string | undefined,
   accepted: string | undefined,
 ): BackupStatus {
-  const { predecessor, lastSuccess, count } = status;
+  const { predecessor, count } = status;
   if (predecessor === undefined) return status;
-  const own = lastSuccess !== undefined && isOfCluster(lastSuccess.key, clusterId) ? lastSuccess.key : '';
-  const isAccepted = acceptsBackup(accepted, own);
+  const isAccepted = acceptsBackup(accepted, successorBackup(status) ?? '');
   const isSettled = isAccepted || count === 0 || isOfCluster(predecessor.backup, clusterId);
   return isSettled ? { ...status, predecessor: undefined } : status;
 }
