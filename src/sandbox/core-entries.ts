@@ -28,28 +28,47 @@ export async function readCoreEntries(
   chunks: AsyncIterable<Buffer>,
   names: readonly string[],
 ): Promise<Buffer> {
-  const picker = new EntryPicker(new Set(names.map((name) => `core/${name}`)));
-  const verifier = new ArchiveVerifier(stateListener((bytes) => picker.write(bytes)));
+  const { found } = await readBeginning(chunks, new Set(names.map((name) => `core/${name}`)));
+  return Buffer.concat(found);
+}
+
+/** As {@link readCoreEntries}, by whole keys. It returns each entry by itself, and the size of `state.bin`. */
+export async function readBeginning(
+  chunks: AsyncIterable<Buffer>,
+  keys: KeySet,
+): Promise<{ readonly found: readonly Buffer[]; readonly stateBytes: number }> {
+  const picker = new EntryPicker(keys);
+  const state = stateListener((bytes) => picker.write(bytes));
+  let stateBytes = 0;
+  const verifier = new ArchiveVerifier({
+    ...state,
+    begin: (name, bytes) => {
+      if (name === 'state.bin') stateBytes = bytes;
+      state.begin(name, bytes);
+    },
+  });
   try {
     for await (const chunk of chunks) {
       await verifier.write(chunk);
       if (picker.isDone) break;
     }
     if (!picker.isDone) await verifier.end();
-    return Buffer.concat(picker.found);
+    return { found: picker.found, stateBytes };
   } finally {
     verifier.destroy();
   }
 }
 
+type KeySet = Pick<ReadonlySet<string>, 'has'>;
+
 /** Collects the entries with the given keys. Buffers at most one other entry. */
 export class EntryPicker {
   readonly found: Buffer[] = [];
   isDone = false;
-  readonly #keys: ReadonlySet<string>;
+  readonly #keys: KeySet;
   #rest = Buffer.alloc(0);
 
-  constructor(keys: ReadonlySet<string>) {
+  constructor(keys: KeySet) {
     this.#keys = keys;
   }
 

@@ -1,12 +1,12 @@
 import { asFailure, Failure } from '../../base/failure.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
-import { openRepository } from '../config/repository.ts';
 import { latestBackup } from '../repository/latest.ts';
 import { isDamage } from '../repository/object-faults.ts';
 import type { Repository } from '../repository/repository.ts';
-import { olderHint, selectBackup, type SelectedBackup } from '../repository/select.ts';
-import { selectorOf } from './backup-selector.ts';
+import { olderHint, type SelectedBackup } from '../repository/select.ts';
+import type { SnapshotReader } from '../repository/snapshot-reader.ts';
+import { openSource, selectFrom, type BackupSource } from './backup-source.ts';
 import type { CommandInput, CommandResult } from './command.ts';
 
 /**
@@ -15,23 +15,24 @@ import type { CommandInput, CommandResult } from './command.ts';
  */
 export async function withBackup(
   input: CommandInput,
-  use: (backup: SelectedBackup, repository: Repository) => Promise<CommandResult>,
+  use: (backup: SelectedBackup, reader: SnapshotReader, source: BackupSource) => Promise<CommandResult>,
 ): Promise<CommandResult> {
-  const selector = selectorOf(input);
+  await using source = await openSource(input);
+  const { selector, repository } = source;
   const notes: string[] = [];
   const warn = (warning: string): void => {
     notes.push(warning);
     selector.warn?.(warning);
   };
-  await using repository = await openRepository(input.settings);
   let key = selector.wanted;
   try {
-    const backup = await selectBackup(repository, { ...selector, warn }, input.signal);
+    const backup = await selectFrom({ ...source, selector: { ...selector, warn } }, input.signal);
     ({ key } = backup);
-    const result = await use(backup, repository);
+    const result = await use(backup, source.reader, source);
     return notes.length === 0 ? result : { ...result, data: { ...result.data, notes } };
   } catch (error) {
-    const older = isDamage(error) ? await findOlder(repository, key, input) : undefined;
+    const older =
+      isDamage(error) && repository !== undefined ? await findOlder(repository, key, input) : undefined;
     if (older === undefined) throw error;
     const { code, message, hint } = asFailure(error);
     const withKey = message.includes(key) ? message : `${key}: ${message}`;

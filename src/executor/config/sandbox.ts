@@ -6,7 +6,7 @@ import type { SettingName, Settings } from '../../api/settings.ts';
 import { Failure, messageOf } from '../../base/failure.ts';
 import { parseJson } from '../../base/json.ts';
 import { formatBytes } from '../../base/units.ts';
-import type { BackupManifest } from '../../snapshot/manifest.ts';
+import type { BackupFacts } from '../../snapshot/facts.ts';
 import { programName } from '../../sandbox/engines.ts';
 import { sealIn, type Seal } from '../../sandbox/seal-configuration.ts';
 import type { SandboxSettings } from '../operations/open-backup.ts';
@@ -36,7 +36,7 @@ const SHARED_ENV = [
 export function sandboxSettings(
   settings: Settings,
   env: NodeJS.ProcessEnv,
-  manifest?: BackupManifest,
+  manifest?: BackupFacts,
 ): SandboxSettings {
   const { serverBinary, sealFile, pluginDir, workDir: folder = tmpdir() } = settings;
   requireSpace(folder, manifest);
@@ -51,7 +51,7 @@ export function sandboxSettings(
 }
 
 /** A sandbox must not fill a disk that it may share with a running OpenBao. */
-function requireSpace(folder: string, manifest: BackupManifest | undefined): void {
+function requireSpace(folder: string, manifest: BackupFacts | undefined): void {
   let free: number;
   try {
     const { bavail, bsize } = statfsSync(folder);
@@ -82,7 +82,7 @@ function serverEnvironment(env: NodeJS.ProcessEnv): SandboxSettings['env'] {
 }
 
 /** Prefers the product that made the backup. */
-function findProgram(path: string, manifest: BackupManifest | undefined): string {
+function findProgram(path: string, manifest: BackupFacts | undefined): string {
   const found = (manifest?.product === 'vault' ? ['vault', 'bao'] : ['bao', 'vault'])
     .flatMap((name) => path.split(delimiter).map((folder) => join(folder, name)))
     .find((file) => existsSync(file));

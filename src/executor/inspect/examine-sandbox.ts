@@ -14,13 +14,13 @@ import {
   type MountedEngines,
 } from '../../sandbox/engines.ts';
 import { takeSnapshot } from '../../sandbox/requests.ts';
-import type { BackupManifest } from '../../snapshot/manifest.ts';
+import { manifestIn, type BackupFacts } from '../../snapshot/facts.ts';
 import type { StateSummary } from '../../snapshot/state.ts';
 import { verifyStream } from '../../snapshot/verify-stream.ts';
 
 /** What a sandbox is checked for. */
 export interface Examination {
-  readonly manifest: BackupManifest;
+  readonly manifest: BackupFacts;
   /** Product and version of the sandbox. */
   readonly program: string;
   /** API path of a secret that has to be there. */
@@ -58,10 +58,11 @@ async function examineOpen(
   examination: Examination,
 ): Promise<Partial<ReportedRehearsal>> {
   const { manifest, secret, namespace, signal } = examination;
-  if (clusterId !== manifest.cluster.id) {
+  const expectedId = manifestIn(manifest)?.cluster.id;
+  if (expectedId !== undefined && clusterId !== expectedId) {
     throw new Failure(
       'rehearsal-failed',
-      `the sandbox has the data of cluster ${clusterId}, but the backup is of ${manifest.cluster.id}`,
+      `the sandbox has the data of cluster ${clusterId}, but the backup is of ${expectedId}`,
     );
   }
   const access = { node, token, signal };
@@ -69,6 +70,7 @@ async function examineOpen(
   const notTried = [
     ...named('sealed or locked namespaces', mounted.closedNamespaces),
     ...checkEngines(archive, mounted, examination),
+    ...(expectedId === undefined ? [`whether ${clusterId} is the right cluster: there is no manifest`] : []),
   ];
   requireSecretsKept(archive, await verifyStream(await takeSnapshot(node, token, signal)), mounted);
   const canary = await findCanary(access);
@@ -192,7 +194,7 @@ async function findCanary({ node, token, signal }: SandboxAccess): Promise<Date 
 }
 
 function whySealed(
-  { seal: { type } }: BackupManifest,
+  { seal: { type } }: BackupFacts,
   secret: string | undefined,
 ): Pick<ReportedRehearsal, 'reason' | 'why'> {
   const reason = type === 'shamir' ? 'ShamirSeal' : type === DEVICE_SEAL ? 'DeviceSeal' : 'NoSealFile';

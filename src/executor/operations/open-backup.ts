@@ -1,22 +1,28 @@
 import { Failure } from '../../base/failure.ts';
 import { openSandbox, type SandboxInput } from '../../sandbox/sandbox.ts';
-import { requireDescribed, type BackupManifest } from '../../snapshot/manifest.ts';
+import { requireFacts, type BackupFacts } from '../../snapshot/facts.ts';
 import type { UnsealedSandbox } from '../inspect/kv-reader.ts';
-import type { Repository } from '../repository/repository.ts';
+import type { Candidate } from '../repository/select.ts';
+import type { SnapshotReader } from '../repository/snapshot-reader.ts';
 
 /** The part of a sandbox's input that comes from the settings. */
 export type SandboxSettings = Pick<SandboxInput, 'program' | 'maker' | 'folder' | 'seal' | 'env'>;
 
+/** A backup to open, which need not have a manifest. */
+export interface SandboxCandidate extends Pick<Candidate, 'skipped'> {
+  readonly manifest: BackupFacts;
+}
+
 /** Opens a backup in a sandbox, and closes it when `read` is done. */
 export type WithSandbox = <T>(
-  manifest: BackupManifest,
+  manifest: BackupFacts,
   read: (sandbox: UnsealedSandbox) => Promise<T>,
 ) => Promise<T>;
 
-/** Opens the backups of a repository for reading. A backup that stays sealed is a `config` failure. */
+/** Opens backups for reading. A backup that stays sealed is a `config` failure. */
 export function sandboxOpener(
-  repository: Repository,
-  settingsFor: (manifest: BackupManifest) => SandboxSettings,
+  reader: SnapshotReader,
+  settingsFor: (manifest: BackupFacts) => SandboxSettings,
   signal: AbortSignal,
 ): WithSandbox {
   return async (manifest, read) => {
@@ -24,12 +30,12 @@ export function sandboxOpener(
     if (settings.seal === undefined) throw sealed(manifest);
     const sandbox = await openSandbox({
       ...settings,
-      chunks: () => repository.read(manifest.key, signal),
+      chunks: () => reader.read(manifest.key, signal),
       onStage: () => undefined,
       signal,
     });
     try {
-      requireDescribed(manifest, sandbox.archive);
+      requireFacts(manifest, sandbox.archive);
       if (sandbox.open === undefined) throw sealed(manifest);
       return await read({ node: sandbox.node, token: sandbox.open.token, time: manifest.finished, signal });
     } finally {
@@ -38,7 +44,7 @@ export function sandboxOpener(
   };
 }
 
-function sealed({ key, seal }: BackupManifest): Failure {
+function sealed({ key, seal }: BackupFacts): Failure {
   const isShamir = seal.type === 'shamir';
   return new Failure(
     'config',
@@ -48,7 +54,14 @@ function sealed({ key, seal }: BackupManifest): Failure {
     {
       hint: isShamir
         ? 'Restore it into an empty server, unseal that with these keys, and read the secret there.'
-        : 'Give the configuration of the servers in JSON, with the stanza seal.',
+        : 'Name the configuration file of the servers, which has the stanza seal.',
     },
   );
+}
+
+/** Puts the key of the backup at the start of a failure's message. */
+export function withKey(key: string, failure: Failure): Failure {
+  const { code, message, hint } = failure;
+  if (message.startsWith(key)) return failure;
+  return new Failure(code, `${key}: ${message}`, { cause: failure, ...(hint !== undefined && { hint }) });
 }

@@ -1,14 +1,13 @@
 import type { Miss, SearchResult } from '../../api/recovered.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
-import type { BackupManifest } from '../../snapshot/manifest.ts';
+import type { BackupFacts } from '../../snapshot/facts.ts';
 import { findSecret } from '../inspect/find-secret.ts';
 import { isDamage } from '../repository/object-faults.ts';
-import type { Candidate } from '../repository/select.ts';
-import type { WithSandbox } from './open-backup.ts';
+import type { SandboxCandidate, WithSandbox } from './open-backup.ts';
 
 /** What a search for a secret works with. */
 export interface SearchInput {
-  readonly backups: AsyncIterable<Candidate> | Iterable<Candidate>;
+  readonly backups: AsyncIterable<SandboxCandidate> | Iterable<SandboxCandidate>;
   readonly withSandbox: WithSandbox;
   /** Finds the key of a pre-restore backup that may have the secret. Called only if no backup has it. */
   readonly findReplaced?: () => Promise<string | undefined>;
@@ -21,7 +20,7 @@ export interface SearchInput {
  * @throws {Failure} that of the first backup if all are damaged
  */
 export async function searchSecret(input: SearchInput, path: string): Promise<SearchResult> {
-  const searched: BackupManifest[] = [];
+  const searched: BackupFacts[] = [];
   const misses: Partial<Miss>[] = [];
   const damaged = new Map<string, Failure>();
   const skip = (key: string, failure: Failure): void => {
@@ -68,7 +67,7 @@ function keepDamage(error: unknown): Failure {
 
 function notFound(
   path: string,
-  searched: readonly BackupManifest[],
+  searched: readonly BackupFacts[],
   damaged: readonly string[],
   replaced: string | undefined,
 ): Miss['failure'] {

@@ -2,19 +2,18 @@ import type { ReportedRehearsal } from '../../api/report.ts';
 import { asFailure, Failure, sentence } from '../../base/failure.ts';
 import { openSandbox, type Sandbox } from '../../sandbox/sandbox.ts';
 import { programName } from '../../sandbox/engines.ts';
-import { requireDescribed, type BackupManifest } from '../../snapshot/manifest.ts';
+import { requireFacts, type BackupFacts } from '../../snapshot/facts.ts';
 import { examineSandbox } from '../inspect/examine-sandbox.ts';
 import { isDamage } from '../repository/object-faults.ts';
-import type { Repository } from '../repository/repository.ts';
-import type { Candidate } from '../repository/select.ts';
-import type { SandboxSettings } from './open-backup.ts';
+import type { SnapshotReader } from '../repository/snapshot-reader.ts';
+import { withKey, type SandboxCandidate, type SandboxSettings } from './open-backup.ts';
 
 /** What a rehearsal works with. */
 export interface RehearsalInput {
-  readonly repository: Repository;
+  readonly reader: SnapshotReader;
   /** The newest backup first: an older one is used only if the one before it is damaged. */
-  readonly backups: AsyncIterable<Candidate>;
-  readonly settingsFor: (manifest: BackupManifest) => SandboxSettings;
+  readonly backups: AsyncIterable<SandboxCandidate>;
+  readonly settingsFor: (manifest: BackupFacts) => SandboxSettings;
   /** API path of a secret that has to be there. */
   readonly secret: string | undefined;
   /** The user's namespace, in which `secret` is looked for too. */
@@ -51,8 +50,7 @@ export async function rehearse(input: RehearsalInput): Promise<RehearsalResult> 
     tries += 1;
     if (tries === TRIES) break;
   }
-  if (last === undefined)
-    throw new Failure('object-missing', `there is no backup in ${input.repository.url}`);
+  if (last === undefined) throw new Failure('object-missing', `there is no backup in ${input.reader.url}`);
   const [newest] = damaged;
   if (newest === undefined) return last;
   const failure = withKey(newest.key, newest.failure);
@@ -73,8 +71,8 @@ function withFallback(failure: Failure, { key, level }: ReportedRehearsal): Fail
 
 type Level = ReportedRehearsal['level'];
 
-async function tryBackup(input: RehearsalInput, manifest: BackupManifest): Promise<RehearsalResult> {
-  const { repository, secret, namespace, log, progress, signal } = input;
+async function tryBackup(input: RehearsalInput, manifest: BackupFacts): Promise<RehearsalResult> {
+  const { reader, secret, namespace, log, progress, signal } = input;
   const { key } = manifest;
   let level: Level = 0;
   let seconds = 0;
@@ -86,12 +84,12 @@ async function tryBackup(input: RehearsalInput, manifest: BackupManifest): Promi
     log(`restoring ${key} into a sandbox without a network`);
     sandbox = await openSandbox({
       ...input.settingsFor(manifest),
-      chunks: async () => counted(await repository.read(key, signal), progress),
+      chunks: async () => counted(await reader.read(key, signal), progress),
       onStage: (stage) => (level = stage === 'verified' ? 1 : 2),
       signal,
     });
     seconds = Math.round(performance.now() - began) / 1_000;
-    requireDescribed(manifest, sandbox.archive);
+    requireFacts(manifest, sandbox.archive);
     if (sandbox.open !== undefined) level = 3;
     const { product, version } = await sandbox.node.health(signal);
     const program = programName(product, version);
@@ -111,13 +109,6 @@ async function tryBackup(input: RehearsalInput, manifest: BackupManifest): Promi
   const finished = input.now().toISOString();
   const why = failure === undefined ? {} : { why: failure.message };
   return { rehearsal: { key, made, finished, level, seconds, ...why, ...found }, failure };
-}
-
-/** Puts the key of the backup at the start of a failure's message. */
-function withKey(key: string, failure: Failure): Failure {
-  const { code, message, hint } = failure;
-  if (message.startsWith(key)) return failure;
-  return new Failure(code, `${key}: ${message}`, { cause: failure, ...(hint !== undefined && { hint }) });
 }
 
 async function* counted(

@@ -1,5 +1,6 @@
 import { formatBytes, formatDuration } from '../../base/units.ts';
 import type { VerifiedArchive } from '../../snapshot/archive.ts';
+import type { BackupFacts } from '../../snapshot/facts.ts';
 import { isFromElsewhere } from '../../snapshot/restores.ts';
 import type { SelectedBackup } from '../repository/select.ts';
 
@@ -14,6 +15,8 @@ export interface RestoreTarget {
 export interface RestorePlan {
   readonly target: RestoreTarget;
   readonly backup: SelectedBackup;
+  /** Stands in for a missing manifest. */
+  readonly facts?: BackupFacts | undefined;
   readonly archive: VerifiedArchive;
   /** Milliseconds that reading the backup took. */
   readonly readingTook: number;
@@ -23,16 +26,21 @@ export interface RestorePlan {
  * What a restore would do, to read before agreeing.
  * @param undo how to get the current data back
  */
-export function describePlan({ target, backup, archive }: RestorePlan, undo: string, now: Date): string {
+export function describePlan(
+  { target, backup, facts, archive }: RestorePlan,
+  undo: string,
+  now: Date,
+): string {
   const { key, manifest } = backup;
   const size = `${formatBytes(archive.bytes)}, verified`;
-  const age = manifest && formatDuration(Math.max(0, now.getTime() - manifest.started.getTime()));
+  const started = (manifest ?? facts)?.started;
+  const age = started && `made ${formatDuration(Math.max(0, now.getTime() - started.getTime()))} ago, `;
   return [
     'This replaces ALL data of the cluster: secrets, policies, auth methods, tokens.',
     '',
     `Server  ${target.address} (version ${target.version}, cluster ${target.clusterId ?? 'unknown'})`,
     `Backup  ${key}`,
-    `        ${manifest === undefined ? 'without a manifest' : `made ${age} ago, ${manifest.kind}`}, ${size}`,
+    `        ${age ?? ''}${manifest?.kind ?? 'without a manifest'}, ${size}`,
     ...(manifest?.source === undefined ? [] : [`        read from ${manifest.source.address}`]),
     `Lost    ${lossOf(target, backup)}`,
     `Undo    ${undo}`,

@@ -14,17 +14,20 @@ import {
   type PostedSnapshot,
 } from '../../openbao/restore.ts';
 import { waitUntilRestored, type RestoredCluster } from '../../openbao/wait-until-restored.ts';
+import type { BackupFacts } from '../../snapshot/facts.ts';
 import { requireDescribed } from '../../snapshot/manifest.ts';
-import type { Repository } from '../repository/repository.ts';
 import type { SelectedBackup } from '../repository/select.ts';
+import type { SnapshotReader } from '../repository/snapshot-reader.ts';
 import type { RestorePlan, RestoreTarget } from './restore-plan.ts';
 
 /** What a restore works with. */
 export interface RestoreInput {
   readonly cluster: ClusterAccess;
   readonly credentials: () => Credentials;
-  readonly repository: Repository;
+  readonly repository: SnapshotReader;
   readonly backup: SelectedBackup;
+  /** Stands in for a missing manifest. */
+  readonly facts?: BackupFacts;
   /** Restore even if the snapshot was taken under another seal key. */
   readonly force: boolean;
   /** Milliseconds to wait for the cluster to come back. */
@@ -51,7 +54,7 @@ export async function planRestore(input: RestoreInput): Promise<RestorePlan> {
   const archive = await repository.verify(backup.key, { progress: input.progress, signal });
   const readingTook = performance.now() - began;
   if (backup.manifest !== undefined) requireDescribed(backup.manifest, archive);
-  return { target, backup, archive, readingTook };
+  return { target, backup, facts: input.facts, archive, readingTook };
 }
 
 /**
@@ -105,7 +108,7 @@ async function replaceData(input: RestoreInput, plan: RestorePlan): Promise<Rest
       log(`sending ${formatBytes(archive.bytes)} to ${leader.address}`);
       const chunks = await repository.read(backup.key, signal);
       const snapshot = { bytes: archive.bytes, chunks: verifiedBytes(chunks, archive.sha256, backup.key) };
-      const sealType = backup.manifest?.seal.type;
+      const sealType = (backup.manifest ?? input.facts)?.seal.type;
       posted = await postSnapshot(leader, session.token, snapshot, { force: input.force, sealType, signal });
     } catch (error) {
       await session.end();
@@ -139,7 +142,7 @@ async function findTarget(
   const leader = await findLeaderWithRetries(input);
   try {
     const health = await leader.health(input.signal);
-    if (!input.force) requireNewEnough(health, input.backup);
+    if (!input.force) requireNewEnough(health, input);
     return {
       leader,
       target: { address: leader.address, version: health.version, clusterId: health.clusterId },
@@ -162,7 +165,8 @@ function findLeaderWithRetries({ cluster, signal }: RestoreInput): Promise<OpenB
 }
 
 /** Data that a newer OpenBao has written may not be understood by an older one, and nothing in the server prevents it. */
-function requireNewEnough({ version, product }: Health, { key, manifest }: SelectedBackup): void {
+function requireNewEnough({ version, product }: Health, { backup, facts }: RestoreInput): void {
+  const { key, manifest = facts } = backup;
   const made = manifest?.openbao.version;
   const maker = manifest?.product ?? 'openbao';
   if (maker === 'vault' && product === 'openbao') {

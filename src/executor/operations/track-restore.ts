@@ -13,8 +13,8 @@ const RECORD_TIMEOUT = 20_000;
 
 /** Where a restore is recorded, and how it is undone. */
 export interface Tracking {
-  /** Where the cluster's backups go. */
-  readonly repository: Repository;
+  /** Where the cluster's backups go; undefined without a store. */
+  readonly repository: Repository | undefined;
   readonly origin: string | undefined;
   /** When the restore began. */
   readonly time: Date;
@@ -66,6 +66,7 @@ async function record(
   { repository, origin, time }: Tracking,
   restored?: RestoredCluster,
 ): Promise<Recorded> {
+  if (repository === undefined) return {};
   const { clusterId, verified: proven } = restored ?? {
     clusterId: backup.manifest?.cluster.id ?? before,
     verified: false,
@@ -84,9 +85,9 @@ async function record(
 }
 
 /** Removes a pending record. One that stays ends no hold, and goes with its backup. */
-async function withdraw(repository: Repository, { key }: Recorded): Promise<void> {
+async function withdraw(repository: Repository | undefined, { key }: Recorded): Promise<void> {
   if (key === undefined) return;
   await repository
-    .removeSidecar({ key, kind: 'replacing' }, AbortSignal.timeout(RECORD_TIMEOUT))
+    ?.removeSidecar({ key, kind: 'replacing' }, AbortSignal.timeout(RECORD_TIMEOUT))
     .catch(() => undefined);
 }

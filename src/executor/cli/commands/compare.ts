@@ -1,13 +1,12 @@
 import { describeCompared } from '../../../recovery/describe-compared.ts';
 import { Failure } from '../../../base/failure.ts';
-import type { BackupManifest } from '../../../snapshot/manifest.ts';
-import { openRepository } from '../../config/repository.ts';
+import type { BackupFacts } from '../../../snapshot/facts.ts';
 import { SANDBOX_SETTINGS, sandboxSettings } from '../../config/sandbox.ts';
 import { compareContents, contentsOf, type Contents } from '../../inspect/compare.ts';
 import { sandboxOpener } from '../../operations/open-backup.ts';
-import type { Repository } from '../../repository/repository.ts';
-import { LATEST, selectBackup } from '../../repository/select.ts';
-import { LATEST_SETTINGS, selectorOf } from '../backup-selector.ts';
+import { LATEST } from '../../repository/select.ts';
+import { LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
+import { factsOf, openSource, selectFrom, type BackupSource } from '../backup-source.ts';
 import { LOCATION_SETTINGS, STORE_SETTINGS, type Command, type CommandInput } from '../command.ts';
 
 /** `compare`: shows how the contents of two backups differ. */
@@ -17,10 +16,11 @@ export const compareCommand: Command = {
   details:
     'Opens both, one after the other, in a sandbox (an OpenBao without a network), and names the secrets engines, auth methods, ' +
     'policies and secrets that were added (+), removed (-) or changed (~) from the older to the newer one. Values are never shown.',
-  argument: { name: 'keys...', description: `keys of two objects; one may be ${LATEST}` },
+  argument: { name: 'backups...', description: `two keys, IDs or snapshot files; one may be ${LATEST}` },
   settings: [...STORE_SETTINGS, ...LOCATION_SETTINGS, ...LATEST_SETTINGS, ...SANDBOX_SETTINGS],
+  options: [WITHOUT_MANIFEST],
   run: async (input) => {
-    const { settings, env, log, signal } = input;
+    const { settings, env } = input;
     const keys = input.argument.split('\n');
     if (keys.length !== 2) {
       throw new Failure(
@@ -33,27 +33,32 @@ export const compareCommand: Command = {
     }
     // Fail early if a setting is wrong.
     sandboxSettings(settings, env);
-    await using repository = await openRepository(settings);
     const [firstKey = '', secondKey = ''] = keys;
-    const first = await manifestOf(repository, input, firstKey);
-    const second = await manifestOf(repository, input, secondKey);
+    await using firstSource = await openSource({ ...input, argument: firstKey });
+    await using secondSource = await openSource({ ...input, argument: secondKey });
+    const first = await sideOf(firstSource, input);
+    const second = await sideOf(secondSource, input);
     const [older, newer] = second.started < first.started ? [second, first] : [first, second];
-    const withSandbox = sandboxOpener(repository, (each) => sandboxSettings(settings, env, each), signal);
-    const read = (manifest: BackupManifest): Promise<Contents> => {
-      log(`looking into ${manifest.key}`);
-      return withSandbox(manifest, contentsOf);
-    };
     const compared = {
       from: older.key,
       to: newer.key,
-      ...compareContents(await read(older), await read(newer)),
+      ...compareContents(await older.read(), await newer.read()),
     };
     return { data: { compared }, text: describeCompared(compared) };
   },
 };
 
-async function manifestOf(repository: Repository, input: CommandInput, key: string): Promise<BackupManifest> {
-  const { manifest } = await selectBackup(repository, selectorOf({ ...input, argument: key }), input.signal);
-  if (manifest === undefined) throw new Failure('internal', `${key}: was selected without its manifest`);
-  return manifest;
+/** One of the two backups. */
+interface Side extends Pick<BackupFacts, 'key' | 'started'> {
+  readonly read: () => Promise<Contents>;
+}
+
+async function sideOf(source: BackupSource, { settings, env, log, signal }: CommandInput): Promise<Side> {
+  const facts = await factsOf(source, await selectFrom(source, signal), signal);
+  const withSandbox = sandboxOpener(source.reader, (each) => sandboxSettings(settings, env, each), signal);
+  const read = (): Promise<Contents> => {
+    log(`looking into ${facts.key}`);
+    return withSandbox(facts, contentsOf);
+  };
+  return { key: facts.key, started: facts.started, read };
 }

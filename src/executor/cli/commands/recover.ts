@@ -4,13 +4,13 @@ import { chooseVersion, describeSecret, warningsAbout } from '../../../recovery/
 import type { SearchResult } from '../../../api/recovered.ts';
 import { Failure, type FailureCode } from '../../../base/failure.ts';
 import { writePrivateFile } from '../../../base/private-file.ts';
-import { openRepository } from '../../config/repository.ts';
 import { SANDBOX_SETTINGS, sandboxSettings } from '../../config/sandbox.ts';
 import { sandboxOpener } from '../../operations/open-backup.ts';
 import { searchSecret } from '../../operations/recover.ts';
 import { backupsToSearch, findPreRestore } from '../../operations/recover-backups.ts';
 import { LATEST } from '../../repository/select.ts';
-import { LATEST_SETTINGS, selectorOf } from '../backup-selector.ts';
+import { LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
+import { candidatesOf, openSource } from '../backup-source.ts';
 import {
   LOCATION_SETTINGS,
   STORE_SETTINGS,
@@ -33,7 +33,11 @@ export const recoverCommand: Command = {
       flags: '--before <time>',
       description: 'only backups that were finished before it, such as 2026-12-18T09:30:00Z',
     },
-    { flags: '--backup <key>', description: 'only this backup' },
+    {
+      flags: '--backup <key>',
+      description: 'only this backup: its key or ID, or the path of a snapshot file',
+    },
+    WITHOUT_MANIFEST,
     {
       flags: '--fallback <key>',
       description: 'a backup to search last, if the others do not have the secret',
@@ -46,7 +50,7 @@ export const recoverCommand: Command = {
     },
     { flags: '--envelope <format>', description: 'with --for: the format of the encrypted secret, jwe' },
   ],
-  run: (input) => runRecover(input, (path) => searchRepository(input, path)),
+  run: (input) => runRecover(input, (path) => searchSource(input, path)),
 };
 
 /**
@@ -94,24 +98,16 @@ function requireJwe(format: unknown): void {
   );
 }
 
-async function searchRepository(input: CommandInput, path: string): Promise<SearchResult> {
+async function searchSource(input: CommandInput, path: string): Promise<SearchResult> {
   const { settings, options, env, log, signal } = input;
   // Fail early if a setting is wrong.
   sandboxSettings(settings, env);
   const { backup, fallback } = options;
-  const selector = selectorOf({ ...input, argument: typeof backup === 'string' ? backup : LATEST });
-  await using repository = await openRepository(settings);
-  const backups = backupsToSearch(
-    repository,
-    selector,
-    typeof fallback === 'string' ? fallback : undefined,
-    signal,
-  );
-  const withSandbox = sandboxOpener(
-    repository,
-    (manifest) => sandboxSettings(settings, env, manifest),
-    signal,
-  );
-  const findReplaced = () => findPreRestore(repository, selector, signal);
+  await using source = await openSource({ ...input, argument: typeof backup === 'string' ? backup : LATEST });
+  const { repository, reader, selector } = source;
+  const last = typeof fallback === 'string' ? fallback : undefined;
+  const backups = candidatesOf(source, (stored) => backupsToSearch(stored, selector, last, signal), signal);
+  const withSandbox = sandboxOpener(reader, (manifest) => sandboxSettings(settings, env, manifest), signal);
+  const findReplaced = async () => repository && (await findPreRestore(repository, selector, signal));
   return await searchSecret({ backups, withSandbox, findReplaced, log }, path);
 }

@@ -5,13 +5,13 @@ import type { Settings } from '../../../api/settings.ts';
 import { asFailure, Failure } from '../../../base/failure.ts';
 import { formatDuration } from '../../../base/units.ts';
 import { sweepWorkFolders } from '../../../sandbox/work-folder.ts';
-import { openRepository } from '../../config/repository.ts';
 import { SANDBOX_SETTINGS, sandboxSettings } from '../../config/sandbox.ts';
 import { rehearse } from '../../operations/rehearse.ts';
 import { summarizeBackups } from '../../repository/inventory.ts';
 import type { Repository } from '../../repository/repository.ts';
 import { backupsToTry, LATEST, type BackupSelector } from '../../repository/select.ts';
-import { BEFORE, LATEST_SETTINGS, selectorOf } from '../backup-selector.ts';
+import { BACKUP_ARGUMENT, BEFORE, LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
+import { candidatesOf, openSource } from '../backup-source.ts';
 import { LOCATION_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
 
 /** `rehearse`: shows that a backup can be restored, and how long that takes. */
@@ -21,7 +21,7 @@ export const rehearseCommand: Command = {
   details:
     'The sandbox runs on this machine for as long as the command does. It cannot reach anything, so the leases and passwords of the ' +
     'live cluster stay as they are. If the newest backup is damaged, the command fails, and tries up to two older ones.',
-  argument: { name: 'key', description: `key of the object, or ${LATEST}`, default: LATEST },
+  argument: BACKUP_ARGUMENT,
   settings: [
     ...STORE_SETTINGS,
     ...LOCATION_SETTINGS,
@@ -30,7 +30,7 @@ export const rehearseCommand: Command = {
     'knownSecret',
     'metricsFile',
   ],
-  options: [BEFORE],
+  options: [BEFORE, WITHOUT_MANIFEST],
   run: async (input) => {
     const { settings, env, now, log, progress, signal } = input;
     // Fail early if a setting is wrong.
@@ -38,11 +38,11 @@ export const rehearseCommand: Command = {
     if (settings.sealFile === undefined) requireNoSecret(settings, '--seal-file is missing');
     // Free the disk space of killed runs before it is measured.
     await sweepWorkFolders(settings.workDir ?? tmpdir(), now());
-    const selector = { ...selectorOf(input), ignorePredecessor: true };
-    await using repository = await openRepository(settings);
+    await using source = await openSource(input);
+    const selector = { ...source.selector, ignorePredecessor: true };
     const { rehearsal, failure } = await rehearse({
-      repository,
-      backups: backupsToTry(repository, selector, signal),
+      reader: source.reader,
+      backups: candidatesOf(source, (repository) => backupsToTry(repository, selector, signal), signal),
       settingsFor: (manifest) => sandboxSettings(settings, env, manifest),
       secret: settings.knownSecret,
       namespace: namespaceIn(env),
@@ -56,7 +56,7 @@ export const rehearseCommand: Command = {
     });
     if (failure === undefined && rehearsal !== undefined && rehearsal.level < 3)
       requireNoSecret(settings, rehearsal.why ?? 'it stayed sealed');
-    const inventory = await readInventory(repository, { ...selector, now: now() }, signal);
+    const inventory = await readInventory(source.repository, { ...selector, now: now() }, signal);
     const text = rehearsal === undefined ? 'Nothing was rehearsed.' : describe(rehearsal);
     return { data: { rehearsal, inventory }, text, ...(failure !== undefined && { failure }) };
   },
@@ -75,11 +75,11 @@ function requireNoSecret({ knownSecret, jobName }: Settings, cause: string): voi
 
 /** What the bucket has, so that the operator can correct its history. A failed listing does not fail the rehearsal. */
 async function readInventory(
-  repository: Repository,
+  repository: Repository | undefined,
   selector: BackupSelector,
   signal: AbortSignal,
 ): Promise<Inventory | undefined> {
-  if (selector.wanted !== LATEST) return undefined;
+  if (repository === undefined || selector.wanted !== LATEST) return undefined;
   const { now, origin, accepted } = selector;
   const catalogue = await repository.list(signal).catch(() => undefined);
   return (
@@ -91,7 +91,7 @@ const LEVELS = [
   'the backup was not read to its end',
   'the backup is complete, but OpenBao did not accept it',
   'OpenBao accepted the backup',
-  'OpenBao opened the backup, and it is the right cluster',
+  'OpenBao opened the backup, and its secrets engines are mounted',
   'OpenBao opened the backup, and a known secret was read',
 ] as const;
 

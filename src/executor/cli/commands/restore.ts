@@ -5,11 +5,13 @@ import { parseDuration } from '../../../base/units.ts';
 import { DEFAULT_SNAPSHOT_LIMITS } from '../../../openbao/snapshot.ts';
 import type { RestoredCluster } from '../../../openbao/wait-until-restored.ts';
 import { parseObjectKey } from '../../../snapshot/keys.ts';
+import { openRepository } from '../../config/repository.ts';
 import { clusterAccess, loginCredentials } from '../../config/server.ts';
+import { missingSetting } from '../../config/settings.ts';
 import { makeBackup } from '../../operations/backup.ts';
 import type { Repository } from '../../repository/repository.ts';
-import { LATEST } from '../../repository/select.ts';
-import { BEFORE, LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
+import { BACKUP_ARGUMENT, BEFORE, LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
+import { factsOf, hasStore, type BackupSource } from '../backup-source.ts';
 import {
   LOCATION_SETTINGS,
   SERVER_SETTINGS,
@@ -36,7 +38,7 @@ export const restoreCommand: Command = {
     'The backup is verified before any of it is sent. On a terminal the command shows what is lost, asks, and backs up the ' +
     'current data first. Give the addresses of all servers: it waits for each, and names the standbys that you have to restart. ' +
     'Afterwards tokens and policies are those of the backup.',
-  argument: { name: 'key', description: `key of the object, or ${LATEST}`, default: LATEST },
+  argument: BACKUP_ARGUMENT,
   settings: [...SERVER_SETTINGS, ...STORE_SETTINGS, ...LOCATION_SETTINGS, ...LATEST_SETTINGS],
   options: [
     BEFORE,
@@ -65,8 +67,22 @@ export const restoreCommand: Command = {
     credentials();
     const timeout = parseDuration(typeof options.wait === 'string' ? options.wait : DEFAULT_WAIT, '--wait');
     const force = options.force === true;
-    return await withBackup(input, async (backup, repository) => {
-      const restore = { cluster, credentials, repository, backup, force, timeout, log, progress, signal };
+    return await withBackup(input, async (backup, repository, source) => {
+      await using resources = new AsyncDisposableStack();
+      const destination = await destinationOf(input, source, backup.key, resources);
+      const facts = await factsOf(source, backup, signal);
+      const restore = {
+        cluster,
+        credentials,
+        repository,
+        backup,
+        facts,
+        force,
+        timeout,
+        log,
+        progress,
+        signal,
+      };
       const plan = await planRestore(restore);
       if (options.dryRun === true) return dryRun(input, restore, plan);
       if (process.stdin.isTTY) {
@@ -74,10 +90,12 @@ export const restoreCommand: Command = {
         log(`\n${describePlan(plan, undoOf(input), input.now())}`);
       }
       for (const warning of warningsOf(plan, restore)) log(warning);
-      const preRestoreBackup = process.stdin.isTTY ? await askAndBackUp(input, restore) : undefined;
+      const preRestoreBackup = process.stdin.isTTY
+        ? await askAndBackUp(input, restore, destination)
+        : undefined;
       const undo = preRestoreBackup && undoCommand(preRestoreBackup, input);
       const tracking = {
-        repository: destinationOf(input, restore),
+        repository: destination,
         origin: settings.origin,
         time: input.now(),
         undo,
@@ -87,9 +105,16 @@ export const restoreCommand: Command = {
   },
 };
 
-/** Where the cluster's backups go. Without `--cluster`, that is where the restored backup is. */
-function destinationOf({ settings }: CommandInput, { repository, backup }: RestoreInput): Repository {
-  const location = settings.cluster === undefined ? parseObjectKey(backup.key) : undefined;
+/** Where the cluster's backups go. Without `--cluster`, that is where the restored backup is. A file needs no store. */
+async function destinationOf(
+  { settings }: CommandInput,
+  { repository }: BackupSource,
+  key: string,
+  resources: AsyncDisposableStack,
+): Promise<Repository | undefined> {
+  if (repository === undefined)
+    return hasStore(settings) ? resources.use(await openRepository(settings)) : undefined;
+  const location = settings.cluster === undefined ? parseObjectKey(key) : undefined;
   return location === undefined ? repository : repository.at(location);
 }
 
@@ -102,8 +127,9 @@ function warningsOf(plan: RestorePlan, { cluster }: RestoreInput): string[] {
   return warnings.filter((warning) => warning !== undefined).map((warning) => `warning: ${warning}`);
 }
 
-function undoOf({ options }: CommandInput): string {
+function undoOf({ options, settings }: CommandInput): string {
   if (options.skipBackup === true) return 'not possible: --skip-backup is given';
+  if (!hasStore(settings)) return 'not possible: there is no --bucket for a backup of the current data';
   return process.stdin.isTTY
     ? 'the current data is backed up first, if login and store allow it'
     : 'not possible: without a terminal the current data is not backed up first';
@@ -124,14 +150,19 @@ async function dryRun(input: CommandInput, restore: RestoreInput, plan: RestoreP
   };
 }
 
-function askAndBackUp(input: CommandInput, restore: RestoreInput): Promise<string | undefined> {
+function askAndBackUp(
+  input: CommandInput,
+  restore: RestoreInput,
+  destination: Repository | undefined,
+): Promise<string | undefined> {
   const { settings, options, version, now, log: log, signal } = input;
   const ask = (question: Question): Promise<void> => confirm(question, process, signal);
   // No retention follows: it might delete the backup that is to be restored.
   const backUp = async (): Promise<string> => {
+    if (destination === undefined) throw missingSetting('bucket');
     const made = await makeBackup({
       ...restore,
-      repository: destinationOf(input, restore),
+      repository: destination,
       origin: settings.origin,
       kind: 'pre-restore',
       limits: DEFAULT_SNAPSHOT_LIMITS,

@@ -1,7 +1,6 @@
 import { formatBytes } from '../../../base/units.ts';
 import { requireDescribed } from '../../../snapshot/manifest.ts';
-import { LATEST } from '../../repository/select.ts';
-import { BEFORE, LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
+import { BACKUP_ARGUMENT, BEFORE, LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
 import { LOCATION_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
 import { rootKeyWarning, rootSealKeyOf } from '../../operations/root-key.ts';
 import { withBackup } from '../with-backup.ts';
@@ -10,7 +9,7 @@ import { withBackup } from '../with-backup.ts';
 export const verifyCommand: Command = {
   name: 'verify',
   summary: 'read a stored backup completely and verify it again',
-  argument: { name: 'key', description: `key of the object, or ${LATEST}`, default: LATEST },
+  argument: BACKUP_ARGUMENT,
   settings: [...STORE_SETTINGS, ...LOCATION_SETTINGS, ...LATEST_SETTINGS],
   options: [BEFORE, WITHOUT_MANIFEST],
   run: (input) =>

@@ -1,0 +1,131 @@
+import { realpathSync, statSync } from 'node:fs';
+import { isAbsolute, join } from 'node:path';
+import type { Settings } from '../../api/settings.ts';
+import { asFailure, Failure } from '../../base/failure.ts';
+import { shellWord } from '../../base/shell.ts';
+import type { BackupFacts } from '../../snapshot/facts.ts';
+import { parseObjectKey } from '../../snapshot/keys.ts';
+import { openRepository } from '../config/repository.ts';
+import { missingSetting } from '../config/settings.ts';
+import { readSnapshotFacts } from '../inspect/snapshot-facts.ts';
+import { withKey, type SandboxCandidate } from '../operations/open-backup.ts';
+import type { Repository } from '../repository/repository.ts';
+import { LATEST, selectBackup, type BackupSelector, type SelectedBackup } from '../repository/select.ts';
+import { fileReader, selectFile } from '../repository/snapshot-file.ts';
+import { unwrapping, type SnapshotReader } from '../repository/snapshot-reader.ts';
+import { selectorOf } from './backup-selector.ts';
+import type { CommandInput } from './command.ts';
+
+/** Where the backup that a command line names is read from: a store, or a file on this machine. */
+export interface BackupSource extends AsyncDisposable {
+  readonly selector: BackupSelector;
+  readonly reader: SnapshotReader;
+  /** Undefined for a file. */
+  readonly repository: Repository | undefined;
+}
+
+/** Whether the settings name a store. */
+export function hasStore({ bucket, azureContainer }: Settings): boolean {
+  return bucket !== undefined || azureContainer !== undefined;
+}
+
+/**
+ * Opens the source of the backup that `input.argument` names. A path that begins with `./` or `../` is a file. Any other name is
+ * the file or the object that exists.
+ * @throws {Failure} `config` if both exist
+ */
+export async function openSource(input: CommandInput): Promise<BackupSource> {
+  const { argument, settings } = input;
+  const selector = selectorOf(input);
+  const file = {
+    selector,
+    reader: fileReader(),
+    repository: undefined,
+    [Symbol.asyncDispose]: async () => {},
+  };
+  // A resource must not be able to name the files of its pod, which include credentials.
+  const mayBeFile = argument !== LATEST && settings.jobName === undefined;
+  if (mayBeFile && isPath(argument, settings)) return file;
+  await using resources = new AsyncDisposableStack();
+  const repository = resources.use(await openRepository(settings));
+  if (mayBeFile && (await isOnlyFile(repository, input))) return file;
+  const kept = resources.move();
+  const reader = selector.withoutManifest ? unwrapping(repository) : repository;
+  return { selector, reader, repository, [Symbol.asyncDispose]: () => kept.disposeAsync() };
+}
+
+/** Whether a name is a file, as far as that is known without the store. A key may be written with a slash at its start. */
+function isPath(name: string, settings: Settings): boolean {
+  if (/^\.\.?(\/|$)/.test(name)) return true;
+  if (hasStore(settings)) return isAbsolute(name) && isFile(name);
+  if (isAbsolute(name) || isFile(name)) return true;
+  const { message, hint } = missingSetting('bucket');
+  throw new Failure('config', `${message}, and there is no file ${name}`, {
+    hint: `Correct the path. If it is a key: ${hint}`,
+  });
+}
+
+async function isOnlyFile(repository: Repository, input: CommandInput): Promise<boolean> {
+  const { argument: name, settings, signal } = input;
+  // The key of one of our backups means the same snapshot everywhere.
+  if (!isFile(name) || parseObjectKey(name) !== undefined) return false;
+  if (!(await repository.exists(name, signal))) return true;
+  if (settings.provider === 'file' && realpathSync(name) === realpathSync(join(settings.bucket ?? '', name)))
+    return false;
+  throw new Failure(
+    'config',
+    `${name} can mean two snapshots: a file in this folder, or an object in ${repository.url}`,
+    {
+      hint: `Write ${shellWord(`./${name}`)} for the file, or ${shellWord(`/${name}`)} for the object.`,
+    },
+  );
+}
+
+function isFile(path: string): boolean {
+  try {
+    return statSync(path).isFile();
+  } catch {
+    return false;
+  }
+}
+
+/**
+ * Finds the backup in its source.
+ * @throws {Failure} as {@link selectBackup}
+ */
+export function selectFrom(
+  { repository, selector }: BackupSource,
+  signal: AbortSignal,
+): Promise<SelectedBackup> {
+  return repository === undefined
+    ? selectFile(selector.wanted, selector.warn)
+    : selectBackup(repository, selector, signal);
+}
+
+/** The manifest of a backup, or else what its beginning shows. */
+export async function factsOf(
+  { reader }: BackupSource,
+  { key, manifest }: SelectedBackup,
+  signal: AbortSignal,
+): Promise<BackupFacts> {
+  try {
+    return manifest ?? (await readSnapshotFacts(key, await reader.read(key, signal)));
+  } catch (error) {
+    throw withKey(key, asFailure(error));
+  }
+}
+
+/**
+ * The backups to open in a sandbox, one after the other.
+ * @param inRepository finds them if they need a manifest; a file or a foreign snapshot is the only candidate
+ */
+export async function* candidatesOf(
+  source: BackupSource,
+  inRepository: (repository: Repository) => AsyncIterable<SandboxCandidate>,
+  signal: AbortSignal,
+): AsyncGenerator<SandboxCandidate> {
+  const { repository, selector } = source;
+  if (repository !== undefined && (selector.wanted === LATEST || !selector.withoutManifest))
+    yield* inRepository(repository);
+  else yield { manifest: await factsOf(source, await selectFrom(source, signal), signal), skipped: [] };
+}

@@ -1,0 +1,75 @@
+import { pipeline, Readable } from 'node:stream';
+import { constants, createGunzip, gunzipSync } from 'node:zlib';
+import { Failure, messageOf } from '../../base/failure.ts';
+import { invalidSnapshot } from '../../snapshot/invalid-snapshot.ts';
+import { verifyStream } from '../../snapshot/verify-stream.ts';
+import type { Repository } from './repository.ts';
+
+/** Reads snapshots by their keys or paths. */
+export type SnapshotReader = Pick<Repository, 'url' | 'read' | 'verify'>;
+
+/** Packed bytes that contain the first tar header, even after a long file name in the gzip header. */
+const HEAD_BYTES = 2_048;
+const GZIP_SIGNATURE = Buffer.from([0x1f, 0x8b, 8]);
+
+/** Also reads a snapshot that a script has gzipped again, as if it had not. */
+export function unwrapping(source: Pick<SnapshotReader, 'url' | 'read'>): SnapshotReader {
+  const read: SnapshotReader['read'] = async (key, signal) => {
+    const { head, chunks } = await peek(await source.read(key, signal));
+    return head.subarray(0, GZIP_SIGNATURE.length).equals(GZIP_SIGNATURE) ? gunzip(chunks) : chunks;
+  };
+  return {
+    url: source.url,
+    read,
+    verify: async (key, { progress, signal }) => verifyStream(await read(key, signal), progress),
+  };
+}
+
+/**
+ * Looks into a gzip stream.
+ * @returns its first unpacked bytes, none if it is not gzip; and the whole stream, which has to be read or ended
+ */
+export async function peek(
+  source: AsyncIterable<Buffer>,
+): Promise<{ readonly head: Buffer; readonly chunks: AsyncIterable<Buffer> }> {
+  const rest = source[Symbol.asyncIterator]();
+  let first = Buffer.alloc(0);
+  while (first.length < HEAD_BYTES) {
+    const next = await rest.next();
+    if (next.done === true) break;
+    first = Buffer.concat([first, next.value]);
+  }
+  async function* whole(): AsyncGenerator<Buffer> {
+    try {
+      yield first;
+      yield* { [Symbol.asyncIterator]: () => rest };
+    } finally {
+      await rest.return?.();
+    }
+  }
+  return { head: unpackStart(first.subarray(0, HEAD_BYTES)), chunks: whole() };
+}
+
+function unpackStart(packed: Buffer): Buffer {
+  try {
+    return gunzipSync(packed, { finishFlush: constants.Z_SYNC_FLUSH });
+  } catch {
+    // The verification names the fault.
+    return Buffer.alloc(0);
+  }
+}
+
+async function* gunzip(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  // A source may reuse its buffer, while the stream reads ahead.
+  async function* copies(): AsyncGenerator<Buffer> {
+    for await (const chunk of chunks) yield Buffer.from(chunk);
+  }
+  try {
+    // Errors destroy the last stream, and so end the iteration.
+    yield* pipeline(Readable.from(copies(), { objectMode: false }), createGunzip(), () => undefined);
+  } catch (error) {
+    if (error instanceof Failure || !String((error as NodeJS.ErrnoException).code).startsWith('Z_'))
+      throw error;
+    throw invalidSnapshot(`was gzipped again, and the outer layer is damaged: ${messageOf(error)}`);
+  }
+}
