@@ -6,6 +6,7 @@ import { shared } from '../../servers/shared.ts';
 import { until } from '../../servers/until.ts';
 import { applyCluster, ManagedCluster, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
+import { StoreInCluster } from '../harness/stores/store.ts';
 
 const space = shared(() => TestNamespace.create('lifecycle'));
 const bao = shared(() => ManagedCluster.start(space(), 'bao', { replicas: 3 }));
@@ -96,6 +97,8 @@ test('the operator updates its own login with a new CA of Kubernetes', async () 
 });
 
 test('a member that lost its vote gets it back', async () => {
+  // A member that has just joined has no vote either, and would end the next wait too early.
+  await until('all have a vote', async () => (await bao().peers()).every(({ voter }) => voter), 120_000);
   await bao().request('POST', 'sys/storage/raft/demote', { server_id: 'bao-1' });
   await until('it has none', async () => (await bao().peers()).some(({ voter }) => !voter));
   await bao().change({ upgrade: { blueGreen: { deadline: '18m' } } });
@@ -155,7 +158,8 @@ test('backups that wait for a change resume while the cluster is paused', async 
       wanted ? 'suspends runs' : 'resumes runs',
       ({ spec }) => (spec.jobTemplate.spec?.suspend ?? false) === wanted,
     );
-  const backup = { jwtAuthRole: 'backup', target: { bucket: 'none' } };
+  await using store = await StoreInCluster.open('s3');
+  const backup = await store.backupFrom(space());
   await bao().change({ backup, podAnnotations: { changed: 'yes' } });
   await untilSuspended(true);
   await bao().change({ paused: true });
