@@ -53,14 +53,21 @@ export function hasFailed({ results }: FileRun): boolean {
 }
 
 /** Runs Jest in the working directory, with its output on the standard error. Failures are returned, not thrown. */
-export async function runJest(options: readonly string[], patterns: readonly string[]): Promise<JestRun> {
+export async function runJest(
+  options: readonly string[],
+  patterns: readonly string[],
+  variables: NodeJS.ProcessEnv = {},
+): Promise<JestRun> {
   const folder = await mkdtemp(join(tmpdir(), 'tests-'));
   try {
     const report = join(folder, 'report.json');
     // Without force, something that a failed test has left open would keep Jest from ending.
     const own = ['--json', `--outputFile=${report}`, '--forceExit', `--testRunner=${RUNNER}`];
     const args = [JEST, ...options, ...own, '--', ...patterns];
-    const child = spawn(process.execPath, args, { stdio: ['ignore', 2, 2], env: { ...process.env, ...ENV } });
+    const child = spawn(process.execPath, args, {
+      stdio: ['ignore', 2, 2],
+      env: { ...process.env, ...ENV, ...variables },
+    });
     const [code, signal] = (await once(child, 'exit')) as [number | null, NodeJS.Signals | null];
     const files = (await readReport(report)).map(fileRunOf);
     if (files.length > 0 && (code === 0 || files.some(hasFailed))) return { files };

@@ -67,7 +67,7 @@ export async function runTier(tier: string, options: TierOptions): Promise<TierR
   }
   args.push(...(CONCURRENCY[tier] ?? []));
   if (coverageFolder !== undefined) args.push('--coverage', `--coverageDirectory=${coverageFolder}`);
-  const first = await runJest(args, patterns);
+  const first = await runJest(args, patterns, { TESTS_FIRST_TRY: 'true' });
   const second = tier === 'unit' ? { files: [] } : await retry(project, first);
   const files = first.files.map((one) =>
     merge(
