@@ -1,7 +1,8 @@
 import { parseBytes, parseDuration } from '../base/units.ts';
+import { RETENTION_SETTINGS } from './retention-settings.ts';
 import type { Setting } from './setting.ts';
 import { TARGET_SETTINGS } from './target-settings.ts';
-import { list, text, wholeNumber } from './setting-parsers.ts';
+import { list, text } from './setting-parsers.ts';
 
 export type { Setting };
 
@@ -143,24 +144,7 @@ export const SETTINGS = {
     parse: text,
   },
 
-  maxCount: {
-    flag: 'max-count',
-    value: 'N',
-    env: 'BACKUP_RETENTION_MAX_COUNT',
-    field: 'spec.backup.retention.maxCount',
-    description: 'keep the newest N backups',
-    default: 'all',
-    parse: wholeNumber,
-  },
-  maxAge: {
-    flag: 'max-age',
-    value: 'DURATION',
-    env: 'BACKUP_RETENTION_MAX_AGE',
-    field: 'spec.backup.retention.maxAge',
-    description: 'delete backups that are older, like 168h; the newest is always kept',
-    default: 'no limit',
-    parse: parseDuration,
-  },
+  ...RETENTION_SETTINGS,
   acceptedBackup: {
     flag: 'accepted-backup',
     value: 'KEY',

@@ -1,15 +1,31 @@
-import { formatDuration } from '../base/units.ts';
+import type { RetentionSpec } from '../api/retention.ts';
+import { formatDuration, parseDuration } from '../base/units.ts';
 import type { BackupKind } from './keys.ts';
 import type { KnownBackup } from './restores.ts';
+import type { Calendar } from './retention-calendar.ts';
 import type { Assessment } from './retention-reasons.ts';
 import { countLeading, countSurpassing, surpasses } from './surpass.ts';
 
-/** Without `maxCount` and `maxAge` all backups are kept; 0 means the same as absent. */
+/** Without `maxCount`, `maxAge` and `keep` all backups are kept. A limit of 0 is no limit. */
 export interface Limits {
   /** How many scheduled and manual backups to keep. */
-  readonly maxCount?: number;
+  readonly maxCount?: number | undefined;
   /** Milliseconds after which a backup is deleted. */
-  readonly maxAge?: number;
+  readonly maxAge?: number | undefined;
+  /** Milliseconds for which no backup is deleted. */
+  readonly minAge?: number | undefined;
+  readonly keep?: Calendar | undefined;
+  /** Keys of backups that are never deleted. */
+  readonly pinned?: readonly string[] | undefined;
+}
+
+/** The limits in a `retention` block. */
+export function limitsOf({ maxAge, minAge, ...others }: RetentionSpec): Limits {
+  return {
+    ...others,
+    ...(maxAge !== undefined && { maxAge: parseDuration(maxAge, 'retention.maxAge') }),
+    ...(minAge !== undefined && { minAge: parseDuration(minAge, 'retention.minAge') }),
+  };
 }
 
 /** A backup that the limits apply to. An archived one has no manifest. */
@@ -26,8 +42,14 @@ export interface Candidate {
 const KEPT_BEFORE_CHANGES = 3;
 
 /** Whether backups are deleted at all. */
-export function hasLimit({ maxCount = 0, maxAge = 0 }: Limits): boolean {
-  return maxCount > 0 || maxAge > 0;
+export function hasLimit(limits: Limits): boolean {
+  const { maxCount = 0, maxAge = 0 } = limits;
+  return maxCount > 0 || maxAge > 0 || isCalendarOnly(limits);
+}
+
+/** Then the newest backup is kept besides the first of each period. An explicit `maxCount: 0` still keeps all. */
+function isCalendarOnly({ maxCount, maxAge, keep }: Limits): boolean {
+  return keep !== undefined && maxCount === undefined && maxAge === undefined;
 }
 
 /** Applies the limits to each kind by itself: many upgrades must not displace scheduled backups, nor the reverse. */
@@ -61,9 +83,11 @@ function assessGroup(group: readonly Candidate[], limits: Limits, now: Date): As
 function exceededLimit(
   { kind, started, mayBeOnlyCopy }: Candidate,
   count: number,
-  { maxCount = 0, maxAge = 0 }: Limits,
+  limits: Limits,
   now: Date,
 ): string | undefined {
+  const { maxCount = 0, maxAge = 0 } = limits;
+  if (isCalendarOnly(limits) && !kind.startsWith('pre-')) return 'is not the newest backup';
   const limit = kind.startsWith('pre-') ? KEPT_BEFORE_CHANGES : maxCount || Infinity;
   if (count >= limit && !mayBeOnlyCopy) return `${count} backups are newer, and the limit is ${limit}`;
   const isOld = maxAge > 0 && now.getTime() - started.getTime() > maxAge;

@@ -1,3 +1,5 @@
+import type { Period } from '../api/retention.ts';
+
 /** Every reason to keep a backup, with the text that follows its key in messages. The names are in the JSON of `prune`. */
 const KEEP_REASONS = {
   NoneVerified: 'no backup was verified in this run',
@@ -11,6 +13,14 @@ const KEEP_REASONS = {
   Newest: 'no other backup is newer',
   WithinLimits: 'is within the limits',
   ReplacedData: 'may be the only copy of data that a restore has replaced, and no later backup is accepted',
+  Pinned: 'it is pinned',
+  Yearly: 'it is the first backup of',
+  Monthly: 'it is the first backup of',
+  Weekly: 'it is the first backup of',
+  Daily: 'it is the first backup of',
+  Hourly: 'it is the first backup of',
+  MinAge: 'it is younger than',
+  PinMissing: 'a pinned backup does not exist',
   Held: 'retention is held',
   Verified: 'it was verified in this run',
   LostData: 'it has data that newer backups lack',
@@ -18,17 +28,27 @@ const KEEP_REASONS = {
   OtherServer:
     'it is the last one from a server that --address does not name, which may be a clone of this cluster',
   ShowsRestore: 'it shows that older data was replaced on purpose',
+  ShowsNoLoss: 'it shows that the older backups differ from the newer ones without a loss',
 } as const;
 
 /** A reason to keep a backup. */
 export type KeepReason = keyof typeof KEEP_REASONS;
 
+/** The reason for the first backup of each period. */
+export const PERIOD_REASONS = {
+  hourly: 'Hourly',
+  daily: 'Daily',
+  weekly: 'Weekly',
+  monthly: 'Monthly',
+  yearly: 'Yearly',
+} as const satisfies Record<Period, KeepReason>;
+
 /** A backup, or a manifest without its snapshot, with all reasons to keep it. Without any, it is deleted. */
 export interface Assessment {
   readonly key: string;
   readonly reasons: readonly KeepReason[];
-  /** Follows the text of the first reason. */
-  readonly detail?: string;
+  /** What follows the text of a reason. */
+  readonly details?: Readonly<Partial<Record<KeepReason, string>>>;
   /** The limit that it exceeds, for people. */
   readonly exceeds?: string;
   /** Key of a newer backup that displaces it. */
@@ -36,7 +56,7 @@ export interface Assessment {
 }
 
 /** Why a backup is kept or deleted, for people: the limit that it exceeds, and the first reason to keep it. */
-export function explain({ reasons: [first], detail = '', exceeds }: Assessment): string {
-  const kept = first && KEEP_REASONS[first] + detail;
+export function explain({ reasons: [first], details = {}, exceeds }: Assessment): string {
+  const kept = first && KEEP_REASONS[first] + (details[first] ?? '');
   return [exceeds, kept].filter(Boolean).join(', but ');
 }

@@ -5,6 +5,7 @@ import type { BackupManifest } from './manifest.ts';
 import { isLegacy, type KnownBackup } from './restores.ts';
 import type { Candidate } from './retention-limits.ts';
 import type { Assessment } from './retention-reasons.ts';
+import type { Timed } from './retention-rules.ts';
 
 /** What decides whether the limits apply to a backup. */
 export interface Scope {
@@ -24,6 +25,8 @@ type Found = Omit<Candidate, 'mayBeOnlyCopy'>;
 export function splitByScope(scope: Scope): {
   readonly candidates: Candidate[];
   readonly exempt: Assessment[];
+  /** The usable backups of the cluster in the order in which they were made, whatever their dates. */
+  readonly timeline: Timed[];
 } {
   const { verified, history, manifests, archived } = scope;
   const candidates: Found[] = [];
@@ -44,7 +47,19 @@ export function splitByScope(scope: Scope): {
     if (candidate) candidates.push(candidate);
     else exempt.push({ key, reasons: ['Archived'] });
   }
-  return { candidates: markOnlyCopies(candidates, scope), exempt };
+  return { candidates: markOnlyCopies(candidates, scope), exempt, timeline: timelineOf(candidates, scope) };
+}
+
+/** Archived backups have only the time in their keys, which places them among the others. */
+function timelineOf(candidates: readonly Found[], scope: Scope): Timed[] {
+  const timeline: Timed[] = scope.history.filter((each) => exemptionOf(each, scope) === undefined);
+  const archived = candidates.filter(({ manifest }) => manifest === undefined);
+  for (const { key, kind, started } of archived) {
+    // The verified backup is later, so there is always a place.
+    const at = timeline.findIndex((each) => each.started > started);
+    timeline.splice(at, 0, { key, kind, started, finished: started });
+  }
+  return timeline;
 }
 
 /**
@@ -70,10 +85,12 @@ function exemptionOf(
   { verified, failedChecks }: Scope,
 ): Assessment | undefined {
   if (cluster.id !== verified.cluster.id)
-    return { key, reasons: ['OtherCluster'], detail: ` (${cluster.id})${ADVICE}` };
-  if (origin !== verified.origin) return { key, reasons: ['OtherOrigin'], detail: ADVICE };
+    return { key, reasons: ['OtherCluster'], details: { OtherCluster: ` (${cluster.id})${ADVICE}` } };
+  if (origin !== verified.origin) return { key, reasons: ['OtherOrigin'], details: { OtherOrigin: ADVICE } };
   const problem = failedChecks.get(key);
-  return problem === undefined ? undefined : { key, reasons: ['FailedCheck'], detail: `: ${problem}` };
+  return problem === undefined
+    ? undefined
+    : { key, reasons: ['FailedCheck'], details: { FailedCheck: `: ${problem}` } };
 }
 
 /** An archived backup, if its key shows that it is an older one of the verified one's cluster. */

@@ -1,4 +1,4 @@
-import { isAccepted } from './acceptance.ts';
+import { backupName, isAccepted } from './acceptance.ts';
 import { acceptanceIn, inOrder, type StoredTimes } from './history.ts';
 import { findLosses, type Hold, type Losses } from './losses.ts';
 import type { BackupManifest } from './manifest.ts';
@@ -10,13 +10,17 @@ import {
   type KnownBackup,
 } from './restores.ts';
 import { applyLimits, hasLimit, type Limits } from './retention-limits.ts';
+import { neededLinks, type Guard } from './retention-links.ts';
 import { explain, type Assessment, type KeepReason } from './retention-reasons.ts';
+import { applyRules, isPinOf } from './retention-rules.ts';
 import { splitByScope } from './retention-scope.ts';
 
 /** Which backups are deleted. */
 export interface RetentionPolicy extends Limits {
   /** Milliseconds after which something unfinished counts as abandoned. */
   readonly abandonedAfter: number;
+  /** Whether the target is a copy, which receives backups later than they were made. */
+  readonly isCopy?: boolean;
 }
 
 /** The backups of a cluster that exist. */
@@ -63,6 +67,8 @@ export interface RetentionPlan {
   readonly holdsAll?: boolean;
   /** Keys of the backups that have data which newer ones lack. */
   readonly withLostData?: readonly string[];
+  /** The pins that name no backup. Nothing is deleted then: the intended backup may be any of them. */
+  readonly missingPins?: readonly string[];
   readonly keep: readonly Kept[];
   readonly delete: readonly Deletion[];
 }
@@ -80,14 +86,26 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
   }
   const ordered = orderOf(stored, verified);
   const history = ordered.slice(0, ordered.indexOf(verified) + 1);
-  const { candidates, exempt } = splitByScope({ ...stored, verified, history, archived, failedChecks });
-  const assessed = [...leftovers, ...exempt, ...applyLimits(candidates, policy, now)];
-  if (!hasLimit(policy)) return planOf(assessed);
+  const { candidates, exempt, timeline } = splitByScope({
+    ...stored,
+    verified,
+    history,
+    archived,
+    failedChecks,
+  });
+  const limited = [...exempt, ...applyLimits(candidates, policy, now)];
+  const { modified } = stored;
+  const ruled = applyRules(limited, policy, { backups: timeline, modified, isCopy: policy.isCopy, now });
+  const missingPins = missingPinsOf(policy, ruled);
+  const pins = missingPins.length > 0 && { missingPins };
+  const assessed = addReasons([...leftovers, ...ruled], [['PinMissing', () => missingPins.length > 0]]);
+  if (!hasLimit(policy)) return { ...pins, ...planOf(assessed) };
 
   const marked = archived.filter(({ isMarked }) => isMarked).map(({ key }) => key);
   const lossesIn = (backups: readonly BackupManifest[]): Losses =>
     findLosses(backups, { ...stored, verified, failedChecks, marked });
-  const { held, isTotal, withData, evidence } = lossesIn(ordered);
+  const losses = lossesIn(ordered);
+  const { held, isTotal, withData, evidence } = losses;
   const ofOtherServers = lastOfOtherServers(history, verified, stored);
   const guarded = addReasons(assessed, [
     ['Held', () => isTotal],
@@ -96,11 +114,41 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
     ['ShowsLoss', (key) => evidence.has(key)],
     ['OtherServer', (key) => ofOtherServers.has(key)],
   ]);
-  // This rule comes last: it depends on what the others keep.
+  // These rules come last: they depend on what the others keep.
   const restores = neededRestores(guarded, ordered, lossesIn);
-  const plan = planOf(addReasons(guarded, [['ShowsRestore', (key) => restores.has(key)]]));
+  const decided = addReasons(guarded, [['ShowsRestore', (key) => restores.has(key)]]);
+  const linked = isThinned(policy) ? withLinks(decided, { ordered, losses, lossesIn }, stored) : decided;
+  const plan = { ...pins, ...planOf(linked) };
   if (held === undefined) return plan;
   return { held: withCause(held, history, plan), holdsAll: isTotal, withLostData: [...withData], ...plan };
+}
+
+function missingPinsOf({ pinned = [] }: Limits, backups: readonly Assessment[]): string[] {
+  return pinned.filter((pin) => !backups.some(({ key }) => isPinOf(pin, key)));
+}
+
+/** Whether old backups are kept while those between them are deleted. */
+function isThinned({ keep, pinned = [] }: Limits): boolean {
+  return keep !== undefined || pinned.length > 0;
+}
+
+/** Keeps what later runs need to judge a thinned history as this run has judged the whole one. */
+function withLinks(
+  assessed: readonly Assessment[],
+  guard: Guard,
+  { accepted = '' }: StoredBackups,
+): Assessment[] {
+  const unwanted = unwantedOf(assessed);
+  // Without the accepted backup, only the store's times show what it covers, and a copy has other times.
+  const oldest = guard.ordered.find(({ key }) => !unwanted.has(key))?.key ?? '';
+  const isBoundary = (key: string): boolean => key > oldest && backupName(key) === backupName(accepted);
+  const bounded = addReasons(assessed, [['ShowsLoss', (key) => unwanted.has(key) && isBoundary(key)]]);
+  const links = neededLinks(guard, unwantedOf(bounded));
+  return addReasons(bounded, [['ShowsNoLoss', (key) => links.has(key)]]);
+}
+
+function unwantedOf(assessed: readonly Assessment[]): Set<string> {
+  return new Set(assessed.filter(({ reasons }) => reasons.length === 0).map(({ key }) => key));
 }
 
 /** Adds to a hold why a restore since its last good backup neither ends nor excuses it. */
@@ -175,7 +223,7 @@ function neededRestores(
   ordered: readonly BackupManifest[],
   lossesIn: (backups: readonly BackupManifest[]) => Losses,
 ): Set<string> {
-  const unwanted = new Set(assessed.filter(({ reasons }) => reasons.length === 0).map(({ key }) => key));
+  const unwanted = unwantedOf(assessed);
   let left = ordered.filter(({ key, kind }) => kind === 'pre-restore' || !unwanted.has(key));
   for (const backup of left.filter(({ key }) => unwanted.has(key))) {
     const without = left.filter((each) => each !== backup);

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { retentionSchema } from '../retention.ts';
 import { duration, resources, secretRef, shaped, textMap, withRules, nonEmptyText } from '../schema.ts';
 import { CLOUD_PROVIDERS } from '../target-fields.ts';
 import { targetRules } from '../target-rules.ts';
@@ -6,13 +7,6 @@ import { targetSchema } from '../target.ts';
 import { rehearsalSchema } from './rehearsal.ts';
 import { schedule } from './schedule.ts';
 import { variablesSchema } from './variables.ts';
-
-const retention = z.object({
-  maxCount: z.int().min(0).max(100_000).optional().describe('Number of backups to keep; 0 for all.'),
-  maxAge: duration(
-    'Age after which backups are deleted, such as 168h. The latest one is always kept.',
-  ).optional(),
-});
 
 /** A bucket that pods reach, with the Secret that opens it. */
 export const bucketSchema = withRules(
@@ -93,7 +87,7 @@ export const backupSchema = withRules(
       'Secret with the role ID and secret ID of an AppRole under the keys roleId and secretId.',
     ).optional(),
     target: bucketSchema.describe('Bucket for the backups.'),
-    retention: retention.default({}).describe('When to delete old backups. Without it, all are kept.'),
+    retention: retentionSchema.default({}).describe('When to delete old backups. Without it, all are kept.'),
     timeout: duration('Maximum duration of a backup run.').default('1h'),
     resources: resources('Resource requests and limits of the backup pod.'),
     serviceAccountAnnotations: textMap('Annotations of the ServiceAccount, for workload identity.'),

@@ -1,6 +1,7 @@
 import type { BackupSpec } from '../../api/cluster/backup.ts';
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import { AWS_TOKEN_FILE, type GivenSetting } from '../../api/cluster/variables.ts';
+import { retentionSettings } from '../../api/retention-settings.ts';
 import { SETTINGS } from '../../api/settings.ts';
 import { settingsFrom } from '../../api/target-settings.ts';
 import { parseDuration } from '../../base/units.ts';
@@ -241,8 +242,7 @@ function environment(input: ExecutorInput): Env[] {
     namespace: names.namespace,
     cluster: names.cluster,
     origin,
-    maxCount: retention.maxCount,
-    maxAge: retention.maxAge,
+    ...retentionSettings(retention),
     acceptedBackup: accepted,
     timeBudget: backup.timeout,
     reportFile: '/dev/termination-log',

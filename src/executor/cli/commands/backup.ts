@@ -1,4 +1,5 @@
 import type { ReportedResult } from '../../../api/report.ts';
+import { RETENTION_SETTING_NAMES } from '../../../api/retention-settings.ts';
 import type { Settings } from '../../../api/settings.ts';
 import { formatBytes, formatDuration } from '../../../base/units.ts';
 import { DEFAULT_SNAPSHOT_LIMITS, type SnapshotLimits } from '../../../openbao/snapshot.ts';
@@ -26,8 +27,7 @@ export const backupCommand: Command = {
     'origin',
     'kind',
     'jobName',
-    'maxCount',
-    'maxAge',
+    ...RETENTION_SETTING_NAMES,
     'acceptedBackup',
     'abandonedAfter',
     'timeBudget',

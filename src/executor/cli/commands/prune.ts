@@ -1,3 +1,4 @@
+import { RETENTION_SETTING_NAMES } from '../../../api/retention-settings.ts';
 import { Failure } from '../../../base/failure.ts';
 import { openRepository } from '../../config/repository.ts';
 import { policyOf } from '../../config/retention.ts';
@@ -18,16 +19,17 @@ export const pruneCommand: Command = {
     ...LOCATION_SETTINGS,
     'address',
     'origin',
-    'maxCount',
-    'maxAge',
+    ...RETENTION_SETTING_NAMES,
     'acceptedBackup',
     'abandonedAfter',
   ],
   options: [{ flags: '--dry-run', description: 'print the plan and delete nothing' }],
   run: async ({ settings, options, now, signal }) => {
     const policy = policyOf(settings);
-    if (policy.maxCount === undefined && policy.maxAge === undefined) {
-      throw new Failure('config', 'neither --max-count nor --max-age is given, so nothing would be deleted');
+    if (policy.maxCount === undefined && policy.maxAge === undefined && policy.keep === undefined) {
+      throw new Failure('config', 'neither --max-count nor --max-age is given, so nothing would be deleted', {
+        hint: 'Give one of them, or a period such as --keep-daily.',
+      });
     }
     const { origin, acceptedBackup: accepted, address: addresses } = settings;
     const dryRun = options.dryRun === true;

@@ -1,0 +1,107 @@
+import { Failure } from '../base/failure.ts';
+import { parseJson } from '../base/json.ts';
+import { parseDuration } from '../base/units.ts';
+import { hasRules, PIN, retentionSchema, type Period, type RetentionSpec } from './retention.ts';
+import { list, wholeNumber } from './setting-parsers.ts';
+import type { Setting } from './setting.ts';
+
+function keepSetting(period: Period, name: string): Setting<number> & { readonly field: string } {
+  return {
+    flag: `keep-${period}`,
+    value: 'N',
+    env: `BACKUP_RETENTION_KEEP_${period.toUpperCase()}`,
+    field: `spec.backup.retention.keep.${period}`,
+    description: `also keep the first backup of each of the last N ${name} that have one`,
+    parse: wholeNumber,
+  };
+}
+
+function parsePins(text: string, name: string): string[] {
+  const pins = list(text);
+  const invalid = pins.find((pin) => !PIN.test(pin));
+  if (invalid === undefined) return pins;
+  throw new Failure('config', `${name}: "${invalid}" is not the key or ID of a backup`, {
+    hint: 'Copy it from backup-executor list.',
+  });
+}
+
+/** Unknown fields are refused: a rule that is misspelled, or of a later version, may keep what the others delete. */
+function parseRetention(text: string, name: string): RetentionSpec {
+  const keep = retentionSchema.shape.keep.unwrap().strict().optional();
+  const { data, error } = retentionSchema.extend({ keep }).strict().safeParse(parseJson(text));
+  if (data !== undefined) return data;
+  const [issue] = error.issues;
+  const where = [name, issue?.path.join('.')].filter(Boolean).join(': ');
+  throw new Failure('config', `${where}: ${issue?.message ?? 'is not valid'}`, {
+    hint: 'Write it as JSON, like {"maxCount":24,"keep":{"daily":14}}.',
+  });
+}
+
+/** The executor's settings for a `retention` block. */
+export const RETENTION_SETTINGS = {
+  maxCount: {
+    flag: 'max-count',
+    value: 'N',
+    env: 'BACKUP_RETENTION_MAX_COUNT',
+    field: 'spec.backup.retention.maxCount',
+    description: 'keep the newest N backups',
+    default: 'all',
+    parse: wholeNumber,
+  },
+  maxAge: {
+    flag: 'max-age',
+    value: 'DURATION',
+    env: 'BACKUP_RETENTION_MAX_AGE',
+    field: 'spec.backup.retention.maxAge',
+    description: 'delete backups that are older, like 168h; the newest is always kept',
+    default: 'no limit',
+    parse: parseDuration,
+  },
+  minAge: {
+    flag: 'min-age',
+    value: 'DURATION',
+    env: 'BACKUP_RETENTION_MIN_AGE',
+    field: 'spec.backup.retention.minAge',
+    description: "delete no backup that is younger, by the store's clock",
+    parse: parseDuration,
+  },
+  keepHourly: keepSetting('hourly', 'hours'),
+  keepDaily: keepSetting('daily', 'days'),
+  keepWeekly: keepSetting('weekly', 'ISO weeks'),
+  keepMonthly: keepSetting('monthly', 'months'),
+  keepYearly: keepSetting('yearly', 'years'),
+  pinned: {
+    flag: 'pin',
+    value: 'KEYS',
+    env: 'BACKUP_RETENTION_PINNED',
+    field: 'spec.backup.retention.pinned',
+    description: 'keys or IDs of backups that are never deleted, separated by commas',
+    parse: parsePins,
+  },
+  retention: {
+    flag: 'retention',
+    value: 'JSON',
+    env: 'BACKUP_RETENTION',
+    field: 'spec.backup.retention',
+    description:
+      'all limits and rules at once, as the operator passes them; the single settings take precedence',
+    parse: parseRetention,
+  },
+} as const satisfies Record<string, Setting<unknown>>;
+
+/** The names of {@link RETENTION_SETTINGS}. */
+export const RETENTION_SETTING_NAMES = Object.keys(RETENTION_SETTINGS) as (keyof typeof RETENTION_SETTINGS)[];
+
+/**
+ * The settings that pass a `retention` block to a Job. With rules, the limits go into the same variable as they do: an earlier
+ * executor then sees no limit, and deletes nothing.
+ */
+export function retentionSettings(
+  retention: RetentionSpec,
+): Partial<Record<'maxCount' | 'maxAge' | 'retention', string | number | undefined>> {
+  const { maxCount, maxAge } = retention;
+  // Kubernetes expands $(NAME) in variables.
+  return hasRules(retention)
+    ? { retention: JSON.stringify(retention).replaceAll('$', '\\u0024') }
+    : { maxCount, maxAge };
+}

@@ -1,0 +1,60 @@
+import * as z from 'zod';
+import { duration, shaped, withRules } from './schema.ts';
+
+/** The periods of the calendar, shortest first. */
+export const PERIODS = ['hourly', 'daily', 'weekly', 'monthly', 'yearly'] as const;
+/** A period of the calendar. */
+export type Period = (typeof PERIODS)[number];
+
+/** The key of a backup, its last segments, or its short ID. */
+export const PIN = /^((.*\/)?[0-9]{8}T[0-9]{6}\.[0-9]{3}Z-[a-z-]+-[0-9a-f]{8}\.snap|[a-z]{8})$/;
+
+const ALL_ZERO = 'keeps no backup: set a period to 1 or more, or leave keep out';
+
+const periods = (name: string): z.ZodOptional<z.ZodInt> =>
+  z.int().min(0).max(100_000).optional().describe(`Number of ${name}.`);
+
+const keepSchema = withRules(
+  z
+    .object({
+      hourly: periods('hours'),
+      daily: periods('days'),
+      weekly: periods('ISO weeks'),
+      monthly: periods('months'),
+      yearly: periods('years'),
+    })
+    .refine((keep) => PERIODS.some((period) => keep[period]), ALL_ZERO),
+  {
+    rule: PERIODS.map((period) => `(has(self.${period}) && self.${period} > 0)`).join(' || '),
+    message: ALL_ZERO,
+  },
+);
+
+/** Which backups of one target are kept. */
+export const retentionSchema = z.object({
+  maxCount: z.int().min(0).max(100_000).optional().describe('Number of backups to keep; 0 for all.'),
+  maxAge: duration(
+    'Age after which backups are deleted, such as 168h. The latest one is always kept.',
+  ).optional(),
+  minAge: duration("No younger backup is deleted, by the store's clock.").optional(),
+  keep: keepSchema
+    .optional()
+    .describe(
+      'Also keep the first backup of the last periods that have one, in UTC. Without maxCount and maxAge, only these and the latest are kept.',
+    ),
+  pinned: z
+    .array(shaped(PIN, 'is not the key or ID of a backup: copy it from the list of backups', 1_024))
+    .max(64)
+    .optional()
+    .describe(
+      'Keys or IDs of backups that are never deleted. While one of them does not exist, nothing is deleted.',
+    ),
+});
+
+/** A `retention` block. */
+export type RetentionSpec = z.output<typeof retentionSchema>;
+
+/** Whether a block has rules that earlier executors do not know. */
+export function hasRules({ minAge, keep, pinned = [] }: RetentionSpec): boolean {
+  return minAge !== undefined || keep !== undefined || pinned.length > 0;
+}

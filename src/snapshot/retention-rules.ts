@@ -1,0 +1,87 @@
+import { formatDuration } from '../base/units.ts';
+import { backupName } from './acceptance.ts';
+import { SKEW, type StoredTimes } from './history.ts';
+import type { BackupKind } from './keys.ts';
+import { firstOfPeriods } from './retention-calendar.ts';
+import type { Limits } from './retention-limits.ts';
+import { PERIOD_REASONS, type Assessment, type KeepReason } from './retention-reasons.ts';
+import { isShortId, shortId } from './short-id.ts';
+
+/** What the rules need to know of a backup. */
+export interface Timed {
+  readonly key: string;
+  readonly kind: BackupKind;
+  readonly started: Date;
+  readonly finished: Date;
+}
+
+/** The usable backups of one cluster, and the clocks. */
+export interface Timeline {
+  /** In the order in which they were made. */
+  readonly backups: readonly Timed[];
+  readonly modified?: StoredTimes | undefined;
+  /** Whether the store received the backups later than they were made. */
+  readonly isCopy?: boolean | undefined;
+  readonly now: Date;
+}
+
+/** Whether a pin names a backup. The path prefix differs in a copy, so it does not count. An ID that fits two backups pins both. */
+export function isPinOf(pin: string, key: string): boolean {
+  return isShortId(pin) ? shortId(key) === pin : `/${key}`.endsWith(`/${backupName(pin)}`);
+}
+
+/** Adds the reasons of `pinned`, `keep` and `minAge`. They only keep more. */
+export function applyRules(
+  assessed: readonly Assessment[],
+  limits: Limits,
+  timeline: Timeline,
+): Assessment[] {
+  const { pinned = [], minAge = 0 } = limits;
+  const periods = periodsByKey(limits, timeline);
+  const started = new Map(timeline.backups.map((each) => [each.key, each.started]));
+  const isYoung = (key: string): boolean => {
+    const times = [timeline.modified?.get(key), started.get(key)].map((time) => time?.getTime() ?? 0);
+    return minAge > 0 && timeline.now.getTime() - Math.max(...times) < minAge;
+  };
+  return assessed.map((each) => {
+    const { key, reasons } = each;
+    const details = new Map(periods.get(key));
+    if (isYoung(key)) details.set('MinAge', ` ${formatDuration(minAge)}`);
+    const pin = pinned.some((one) => isPinOf(one, key)) ? (['Pinned'] as const) : [];
+    const more = [...pin, ...details.keys()];
+    if (more.length === 0) return each;
+    return {
+      ...each,
+      reasons: [...reasons, ...more],
+      details: { ...each.details, ...Object.fromEntries(details) },
+    };
+  });
+}
+
+/**
+ * The periods that each backup is the first of, by its own date and by the store's clock. Either can be wrong: clocks jump, and a
+ * bucket that was moved has the times of the move. Where they disagree, both backups are kept.
+ */
+function periodsByKey({ keep }: Limits, timeline: Timeline): Map<string, Map<KeepReason, string>> {
+  const found = new Map<string, Map<KeepReason, string>>();
+  if (keep === undefined) return found;
+  const { now } = timeline;
+  // The others have a limit of their own, and one from before a restore may be of other servers.
+  const backups = timeline.backups.filter(({ kind }) => !kind.startsWith('pre-'));
+  const views = [
+    backups.map(({ key, started }) => ({ key, time: started.getTime() })),
+    backups.map((backup) => ({ key: backup.key, time: timeByStore(backup, timeline) })),
+  ];
+  for (const { key, period, name } of views.flatMap((view) => firstOfPeriods(view, keep, now))) {
+    const periods = found.get(key) ?? new Map<KeepReason, string>();
+    found.set(key, periods.set(PERIOD_REASONS[period], ` ${name}`));
+  }
+  return found;
+}
+
+/** When a backup started, unless the store's clock contradicts that. */
+function timeByStore({ key, started, finished }: Timed, { modified, isCopy = false }: Timeline): number {
+  const stored = (modified?.get(key) ?? started).getTime();
+  const isLate = !isCopy && stored > finished.getTime() + SKEW;
+  return isLate || stored < started.getTime() - SKEW ? stored : started.getTime();
+}
