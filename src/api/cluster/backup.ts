@@ -4,6 +4,7 @@ import { duration, resources, secretRef, shaped, textMap, withRules, nonEmptyTex
 import { CLOUD_PROVIDERS } from '../target-fields.ts';
 import { targetRules } from '../target-rules.ts';
 import { targetSchema } from '../target.ts';
+import { notifySecretRef } from './notify.ts';
 import { rehearsalSchema } from './rehearsal.ts';
 import { schedule } from './schedule.ts';
 import { variablesSchema } from './variables.ts';
@@ -88,6 +89,7 @@ export const backupSchema = withRules(
     ).optional(),
     target: bucketSchema.describe('Bucket for the backups.'),
     retention: retentionSchema.default({}).describe('When to delete old backups. Without it, all are kept.'),
+    notifySecretRef: notifySecretRef('backup'),
     timeout: duration('Maximum duration of a backup run.').default('1h'),
     resources: resources('Resource requests and limits of the backup pod.'),
     serviceAccountAnnotations: textMap('Annotations of the ServiceAccount, for workload identity.'),

@@ -16,6 +16,9 @@ const allow = z.object({
   storage: listOf(
     'Egress rules of backups and restores, as in a NetworkPolicy: for the object store and its identity service.',
   ),
+  notify: listOf(
+    'Egress rules of backups, copies and rehearsals, as in a NetworkPolicy: for the URLs in notifySecretRef.',
+  ),
   members: listOf(
     'Egress rules of members, as in a NetworkPolicy: for the seal, auth methods and secrets engines.',
   ),

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { duration, resources, secretRef, shaped, withRules, nonEmptyText, type CelRule } from '../schema.ts';
+import { notifySecretRef } from './notify.ts';
 import { serverVariables, serviceAccountTemplate } from './pod.ts';
 import { schedule } from './schedule.ts';
 
@@ -48,6 +49,7 @@ export const rehearsalSchema = z.object({
     'Gives rehearsals their own ServiceAccount, <cluster>-rehearsal-serviceaccount, for a seal that uses workload identity. Without ' +
       'it they use that of backups.',
   ),
+  notifySecretRef: notifySecretRef('rehearsal'),
   timeout: duration('Maximum duration of a rehearsal.').default('1h'),
   resources: resources(
     'Resource requests and limits of the rehearsal pod. Each replaces one of the defaults, which follow from the resources of a member ' +

@@ -5,6 +5,7 @@ import { scheduleProblem } from '../../model/backup/schedule.ts';
 import { targetUrl, TARGET } from '../../model/backup/target.ts';
 import { labelsOf, type ClusterNames } from '../../model/names.ts';
 import { executorJob, type ExecutorInput } from './executor-pod.ts';
+import { notifyVariables } from './notify-variables.ts';
 
 /** A date that no year has: a CronJob needs a schedule, and one without a schedule of its own must never fire. */
 export const NEVER = '0 0 31 2 *';
@@ -36,6 +37,7 @@ export function backupCronJob(
   const { names, backup, backupsSuspended } = input;
   const labels = labelsOf(names.cluster, 'backup');
   const schedule = scheduleProblem(backup) === undefined ? backup.schedule : undefined;
+  const extras = { env: notifyVariables('backup', names.backup, backup.notifySecretRef) };
   return {
     metadata: { name: names.backup, namespace: names.namespace, labels },
     spec: {
@@ -55,7 +57,7 @@ export function backupCronJob(
             ...(backupsSuspended && { [SUSPENDED_BY_OPERATOR]: 'true' }),
           },
         },
-        spec: { ...executorJob(input, 'backup'), suspend: backupsSuspended },
+        spec: { ...executorJob({ ...input, extras }, 'backup'), suspend: backupsSuspended },
       },
     },
   };

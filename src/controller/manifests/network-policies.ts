@@ -47,6 +47,7 @@ function networkPolicies(input: NetworkInput): KubeManifest<NetworkPolicy>[] {
   const { names, spec, home } = input;
   const { clients = [], storage = [], members = [] } = spec.network.allow ?? {};
   const { isolated } = spec.network;
+  const ofJobs = [...storage, ...notifyRules(spec)] as Egress[];
   const { 'app.kubernetes.io/component': server, ...whole } = selectorOf(names.cluster, 'server');
   const [allMembers, allPods] = [
     { podSelector: { matchLabels: selectorOf(names.cluster, 'server') } },
@@ -93,7 +94,7 @@ function networkPolicies(input: NetworkInput): KubeManifest<NetworkPolicy>[] {
           ],
         },
         policyTypes: ['Ingress', 'Egress'],
-        egress: [DNS, { to: [allMembers], ports: tcp(API_PORT) }, ...(storage as Egress[])],
+        egress: [DNS, { to: [allMembers], ports: tcp(API_PORT) }, ...ofJobs],
       },
     },
     {
@@ -102,10 +103,14 @@ function networkPolicies(input: NetworkInput): KubeManifest<NetworkPolicy>[] {
         podSelector: { matchLabels: selectorOf(names.cluster, 'rehearsal') },
         policyTypes: ['Ingress', 'Egress'],
         // The members themselves are out of reach, and what their seal needs is not.
-        egress: [DNS, ...(storage as Egress[]), ...(members as Egress[])],
+        egress: [DNS, ...ofJobs, ...(members as Egress[])],
       },
     },
   ];
+}
+
+function notifyRules({ network }: ClusterSpec): readonly object[] {
+  return network.allow?.notify ?? [];
 }
 
 /**

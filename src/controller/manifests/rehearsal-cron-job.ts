@@ -9,6 +9,7 @@ import { labelsOf, selectorOf } from '../../model/names.ts';
 import { NEVER } from './backup-cron-job.ts';
 import { executorJob, type ExecutorInput, type PodExtras } from './executor-pod.ts';
 import { rehearsalResources } from './job-resources.ts';
+import { notifyVariables } from './notify-variables.ts';
 import { rehearsalSeal, type RehearsalSeal, type SealInput } from './rehearsal-seal.ts';
 import { CONFINED, registryVariables } from './stateful-set.ts';
 
@@ -109,7 +110,11 @@ function sandboxExtras(input: RehearsalInput): PodExtras {
       },
     ],
     resources,
-    env: [...settingsOf(input.rehearsal, seal), ...serverVariables(input)],
+    env: [
+      ...settingsOf(input.rehearsal, seal),
+      ...serverVariables(input),
+      ...notifyVariables('rehearse', input.names.rehearsal, input.rehearsal.notifySecretRef),
+    ],
     envFrom: credentialsOf(input),
     volumeMounts: [work, ...seal.mounts],
     volumes: [

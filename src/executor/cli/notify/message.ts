@@ -1,0 +1,78 @@
+import { CRON_JOB_VARIABLE, type RunStatus } from '../../../api/notify.ts';
+import type { ExecutorReport } from '../../../api/report.ts';
+import { SETTINGS, type Settings } from '../../../api/settings.ts';
+import { sentence } from '../../../base/failure.ts';
+import { formatBytes, parseDuration } from '../../../base/units.ts';
+
+/** A run that has ended. */
+export interface NotifiedRun {
+  readonly report: ExecutorReport;
+  readonly settings: Settings;
+  readonly env: NodeJS.ProcessEnv;
+  /** Whether its command line marks it as scheduled. */
+  readonly scheduled: boolean;
+  /** Milliseconds that it took. */
+  readonly took: number;
+}
+
+/** What a receiver learns about a run. */
+export interface Message {
+  readonly text: string;
+  readonly status: RunStatus;
+  readonly command: string;
+  readonly namespace: string;
+  readonly cluster: string | undefined;
+  /** The failure code, `retention-held` or `secret-not-read`. */
+  readonly code: string | undefined;
+  /** The backup that was made or rehearsed. */
+  readonly key: string | undefined;
+}
+
+/** Characters of a text; it may quote a server. */
+const MAX_TEXT = 1_500;
+
+/** Jobs of a schedule end with the minutes since 1970, and rehearsals that the operator starts with a digest. */
+export function isScheduled({ scheduled, settings: { jobName }, env }: NotifiedRun): boolean {
+  const cronJob = env[CRON_JOB_VARIABLE];
+  if (!cronJob || jobName === undefined) return scheduled;
+  return jobName.startsWith(cronJob) && /^-[0-9a-f]{8}$/.test(jobName.slice(cronJob.length));
+}
+
+/** Whether the run was stopped by a person, or by Kubernetes, which repeats it after a drain or a suspension. */
+export function wasCancelled(run: NotifiedRun): boolean {
+  if (run.report.failure?.code !== 'interrupted') return false;
+  const { jobName, timeBudget = parseDuration(SETTINGS.timeBudget.default, '--time-budget') } = run.settings;
+  return jobName === undefined ? !isScheduled(run) : run.took < timeBudget;
+}
+
+/** The message about a run. */
+export function describeRun(run: NotifiedRun): Message {
+  const { report, settings } = run;
+  const { namespace = 'default', cluster } = settings;
+  const { command, backup, rehearsal } = report;
+  const problem = problemOf(run);
+  const subject = `OpenBao ${command}${cluster === undefined ? '' : ` of ${namespace}/${cluster}`}`;
+  const text = `${subject} ${problem?.text ?? describeSuccess(report)}`;
+  return {
+    text: text.slice(0, MAX_TEXT).toWellFormed(),
+    status: problem === undefined ? 'success' : 'failure',
+    ...{ command, namespace, cluster, code: problem?.code, key: (backup ?? rehearsal)?.key },
+  };
+}
+
+/** Two problems leave the exit code at 0, and still need a person. */
+function problemOf({ report, settings }: NotifiedRun): { code: string; text: string } | undefined {
+  const { failure, held, rehearsal } = report;
+  if (failure !== undefined) return { code: failure.code, text: `failed: ${sentence(failure)}` };
+  if (held !== undefined)
+    return { code: 'retention-held', text: `needs attention: retention is held: ${held.message}` };
+  if (rehearsal === undefined || rehearsal.level === 4 || settings.knownSecret === undefined)
+    return undefined;
+  const text = `needs attention: the known secret was not read: ${rehearsal.why ?? 'the sandbox stayed sealed'}`;
+  return { code: 'secret-not-read', text };
+}
+
+function describeSuccess({ backup, rehearsal }: ExecutorReport): string {
+  if (backup !== undefined) return `succeeded: ${backup.key}, ${formatBytes(backup.bytes)}`;
+  return rehearsal === undefined ? 'succeeded' : `succeeded: ${rehearsal.key}, level ${rehearsal.level} of 4`;
+}
