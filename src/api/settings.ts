@@ -2,7 +2,7 @@ import { parseBytes, parseDuration } from '../base/units.ts';
 import { RETENTION_SETTINGS } from './retention-settings.ts';
 import type { Setting } from './setting.ts';
 import { TARGET_SETTINGS } from './target-settings.ts';
-import { list, text } from './setting-parsers.ts';
+import { list, text, trueOrFalse } from './setting-parsers.ts';
 
 export type { Setting };
 
@@ -91,7 +91,7 @@ export const SETTINGS = {
     env: 'BACKUP_CREDENTIALS_DIR',
     field: 'spec.backup.target.credentialsSecretRef',
     description:
-      'folder with a file for each key of the credentials Secret: accessKeyId, secretAccessKey, credentials.json, …',
+      'folder with a file for each credential: accessKeyId, secretAccessKey, credentials.json, …',
     default: 'the identity of the pod or of the environment',
     parse: text,
   },
@@ -109,6 +109,7 @@ export const SETTINGS = {
     flag: 'namespace',
     value: 'NAME',
     env: 'BACKUP_NAMESPACE',
+    group: 'Location',
     description: 'namespace of the cluster, part of the object key',
     default: 'default',
     parse: text,
@@ -117,6 +118,7 @@ export const SETTINGS = {
     flag: 'cluster',
     value: 'NAME',
     env: 'BACKUP_CLUSTER',
+    group: 'Location',
     description: 'name of the cluster, part of the object key',
     parse: text,
   },
@@ -124,6 +126,7 @@ export const SETTINGS = {
     flag: 'origin',
     value: 'ID',
     env: 'BACKUP_ORIGIN',
+    group: 'Location',
     description:
       'id of the source of backups: retention deletes only those of the same origin, and latest prefers them',
     parse: text,
@@ -140,6 +143,7 @@ export const SETTINGS = {
     flag: 'job-name',
     value: 'NAME',
     env: 'BACKUP_JOB_NAME',
+    group: 'Monitoring',
     description: 'name of the Kubernetes Job; shows whether the run is a scheduled one',
     parse: text,
   },
@@ -149,14 +153,16 @@ export const SETTINGS = {
     flag: 'accepted-backup',
     value: 'KEY',
     env: 'BACKUP_ACCEPTED',
+    group: 'Retention',
     description:
-      'key of a backup that is right although it is of another cluster, or has less data, than those before it',
+      'key or ID of a backup that is right although it is of another cluster, or has less data, than those before it',
     parse: text,
   },
   abandonedAfter: {
     flag: 'abandoned-after',
     value: 'DURATION',
     env: 'BACKUP_ABANDONED_AFTER',
+    group: 'Retention',
     description:
       'age at which unfinished uploads and manifests without a snapshot are removed; longer than any run takes',
     default: '24h',
@@ -167,6 +173,7 @@ export const SETTINGS = {
     flag: 'time-budget',
     value: 'DURATION',
     env: 'BACKUP_TIME_BUDGET',
+    group: 'Limits',
     description: 'how long reading the snapshot may take at most',
     default: '1h',
     parse: parseDuration,
@@ -175,6 +182,7 @@ export const SETTINGS = {
     flag: 'health-silence',
     value: 'DURATION',
     env: 'BACKUP_HEALTH_SILENCE',
+    group: 'Limits',
     description:
       'how long the server that sends the snapshot may not respond before reading is aborted; a new leader is then tried',
     default: '3s',
@@ -184,6 +192,7 @@ export const SETTINGS = {
     flag: 'stall',
     value: 'DURATION',
     env: 'BACKUP_STALL',
+    group: 'Limits',
     description: 'how long the snapshot may make no progress before the run is aborted',
     default: '30s',
     parse: parseDuration,
@@ -192,6 +201,7 @@ export const SETTINGS = {
     flag: 'min-rate',
     value: 'SIZE',
     env: 'BACKUP_MIN_RATE',
+    group: 'Limits',
     description: 'bytes per second below which the run is aborted; 0 for no limit',
     default: '100kB',
     parse: parseBytes,
@@ -245,6 +255,7 @@ export const SETTINGS = {
     flag: 'config',
     value: 'FILE',
     env: 'BACKUP_CONFIG',
+    group: 'General',
     description: 'file with settings, in YAML or JSON; its keys are the flags without their dashes',
     parse: text,
   },
@@ -252,6 +263,7 @@ export const SETTINGS = {
     flag: 'metrics-file',
     value: 'FILE',
     env: 'BACKUP_METRICS_FILE',
+    group: 'Monitoring',
     description:
       'file for the textfile collector of the Prometheus node exporter; its name has to end in .prom',
     parse: text,
@@ -260,6 +272,7 @@ export const SETTINGS = {
     flag: 'interval',
     value: 'DURATION',
     env: 'BACKUP_INTERVAL',
+    group: 'Monitoring',
     description:
       'time between two scheduled runs, for the metrics file: an hour after it a missing run counts as late',
     default: '24h',
@@ -269,6 +282,7 @@ export const SETTINGS = {
     flag: 'report-file',
     value: 'FILE',
     env: 'BACKUP_REPORT_FILE',
+    group: 'General',
     description: 'file to write the JSON report to as well, such as /dev/termination-log',
     parse: text,
   },
@@ -276,9 +290,24 @@ export const SETTINGS = {
     flag: 'output',
     value: 'FORMAT',
     env: 'BACKUP_OUTPUT',
+    group: 'General',
     description: 'text or json',
     default: 'text',
     parse: text,
+  },
+  quiet: {
+    flag: 'quiet',
+    env: 'BACKUP_QUIET',
+    group: 'General',
+    description: 'print no progress, and no summary of a backup or verification; warnings and errors remain',
+    parse: trueOrFalse,
+  },
+  verbose: {
+    flag: 'verbose',
+    env: 'BACKUP_VERBOSE',
+    group: 'General',
+    description: 'also log the settings, each request, and the causes of an error',
+    parse: trueOrFalse,
   },
 } as const satisfies Record<string, Setting<unknown>>;
 

@@ -1,11 +1,15 @@
 import tab from '@bomb.sh/tab/commander';
 import { Command, CommanderError, Option } from 'commander';
 import { asFailure, Failure, FAILURES, sentence } from '../base/failure.ts';
+import { highlight } from '../base/colour.ts';
+import { HELP_LAYOUT, helpText } from '../base/help.ts';
+import { causesOf, isWarning, traceRequests } from '../base/verbose.ts';
 import { backupCommand } from './commands/backup.ts';
 import { cardCommand } from './commands/card.ts';
 import { compareCommand } from './commands/compare.ts';
 import type { Context } from './commands/context.ts';
 import { doctorCommand } from './commands/doctor.ts';
+import { listCommand } from './commands/list.ts';
 import { logsCommand } from './commands/logs.ts';
 import { recoverCommand } from './commands/recover.ts';
 import { reportCommand } from './commands/report.ts';
@@ -18,6 +22,7 @@ import { globalFlagsIn, globalOptions, normalizeArguments } from './connection/g
 const COMMANDS = [
   statusCommand,
   backupCommand,
+  listCommand,
   restoreCommand,
   logsCommand,
   doctorCommand,
@@ -27,35 +32,51 @@ const COMMANDS = [
   reportCommand,
 ];
 
-const HELP = `
-CLUSTER is the name of an OpenBaoCluster. It is optional if the namespace has only one.
-All global flags of kubectl apply, such as --as and --request-timeout: see kubectl options.
-
-Start with:
-  kubectl openbao status          what runs, and what needs attention
-  kubectl openbao backup --wait   back up now
-  kubectl openbao doctor          why backups fail`;
+const HELP = helpText({
+  details:
+    'CLUSTER is the name of an OpenBaoCluster. It is optional if the namespace has only one. All global flags of kubectl apply, ' +
+    'such as --as and --request-timeout: see kubectl options.',
+  examples: [
+    { comment: 'What runs, and what needs attention?', command: 'kubectl openbao status' },
+    { comment: 'Back up now', command: 'kubectl openbao backup --wait' },
+    { comment: 'Why do backups fail?', command: 'kubectl openbao doctor' },
+  ],
+});
 
 /** Runs `kubectl openbao` with the arguments of a process, and sets its exit code. */
 export async function runPlugin(process: NodeJS.Process, version: string): Promise<void> {
   const signal = abortOnSignals(process);
-  const log = (line: string): void => void process.stderr.write(`${line}\n`);
-  const print = (text: string): void => void process.stdout.write(`${text}\n`);
+  const { stdout, stderr } = process;
+  let isQuiet = false;
+  const log = (line: string): void => {
+    if (!isQuiet || isWarning(line)) stderr.write(`${highlight(line, stderr)}\n`);
+  };
+  const debug = (line: string): void => {
+    if (program.opts().verbose === true) log(`debug: ${line}`);
+  };
+  const print = (text: string): void => void stdout.write(`${text}\n`);
+  using resources = new DisposableStack();
   const program = rootCommand(version);
+  program.hook('preAction', (_program, command) => {
+    const { quiet, verbose } = program.opts();
+    isQuiet = quiet === true && !mayAsk(command);
+    if (verbose === true) resources.use(traceRequests(debug));
+  });
   let access: OpenAccess | undefined;
   const context: Context = {
     ...{ process, version, signal, log, print },
     connect: async (purpose) => {
       access = await openAccess(globalFlagsIn(program.opts()), process.env, signal);
       if (purpose === 'change') log(describeTarget(access));
+      else debug(describeTarget(access));
       return access;
     },
     output: (result, text) => {
       if (program.opts().output === 'json') print(JSON.stringify(result, undefined, 2));
-      else if (text !== undefined) print(text());
+      else if (text !== undefined) print(highlight(text(), stdout));
     },
   };
-  for (const command of COMMANDS) program.addCommand(command(context).copyInheritedSettings(program));
+  addCommands(program, context);
   // Adds the command `complete`, which kubectl calls through kubectl_complete-openbao.
   tab(program);
   try {
@@ -66,6 +87,7 @@ export async function runPlugin(process: NodeJS.Process, version: string): Promi
     } else {
       const failure = asFailure(signal.aborted ? signal.reason : error);
       log(`error: ${sentence(failure)}`);
+      for (const line of causesOf(failure)) debug(line);
       process.exitCode = failure.exitCode;
     }
   } finally {
@@ -73,12 +95,29 @@ export async function runPlugin(process: NodeJS.Process, version: string): Promi
   }
 }
 
-function rootCommand(version: string): Command {
+/** `--quiet` must not hide the facts of a question. */
+function mayAsk(command: Command): boolean {
+  return command.options.some(({ long }) => long === '--yes') && command.opts().yes !== true;
+}
+
+/** Adds all commands to the {@link rootCommand}. */
+export function addCommands(program: Command, context: Context): void {
+  for (const command of COMMANDS) program.addCommand(command(context).copyInheritedSettings(program));
+}
+
+/** The program with its global flags. */
+export function rootCommand(version: string): Command {
   const program = new Command('kubectl openbao')
     .description('Shows, backs up and restores the OpenBao clusters that openbao-operator runs.')
     .version(version)
     .addOption(new Option('-o, --output <format>', 'output format').choices(['text', 'json']).default('text'))
-    .configureHelp({ showGlobalOptions: true })
+    .addOption(
+      new Option('-q, --quiet', 'print no progress; results, warnings and errors remain').conflicts(
+        'verbose',
+      ),
+    )
+    .option('--verbose', 'also log each request, and the causes of an error')
+    .configureHelp({ ...HELP_LAYOUT, showGlobalOptions: true })
     .exitOverride()
     .addHelpText('after', HELP);
   for (const option of globalOptions()) program.addOption(option);

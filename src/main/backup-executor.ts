@@ -1,11 +1,10 @@
 import process from 'node:process';
 import { setFlagsFromString } from 'node:v8';
-import { Command as Program, CommanderError, Option } from 'commander';
-import { SETTINGS, type Setting, type SettingName } from '../api/settings.ts';
+import { Command as Program, CommanderError } from 'commander';
 import { FAILURES } from '../base/failure.ts';
-import { OUTPUT_SETTINGS, type Command } from '../executor/cli/command.ts';
+import { addCommand, describeProgram } from '../executor/cli/command-line.ts';
+import type { Command } from '../executor/cli/command.ts';
 import { runCommand } from '../executor/cli/run.ts';
-import type { GivenFlags } from '../executor/config/settings.ts';
 import packageJson from '../../package.json' with { type: 'json' };
 
 // V8 grows its young generation for as long as a program runs: by 25 MB during a backup of 5 GB.
@@ -29,58 +28,13 @@ const COMMANDS = new Map<string, () => Promise<Command>>([
   ],
 ]);
 
-function optionFor(name: SettingName): Option {
-  const setting: Setting<unknown> = SETTINGS[name];
-  const standard = setting.default === undefined ? '' : `; default: ${setting.default}`;
-  const value = setting.value === undefined ? '' : ` <${setting.value}>`;
-  return new Option(`--${setting.flag}${value}`, `${setting.description} [${setting.env}${standard}]`);
-}
-
-/** The flags by the names of their settings; commander names them by their spelling. */
-function flagsOf(names: readonly SettingName[], given: Record<string, unknown>): GivenFlags {
-  const camelCase = (flag: string): string =>
-    flag.replace(/-(\w)/g, (_dash, letter: string) => letter.toUpperCase());
-  return Object.fromEntries(names.map((name) => [name, given[camelCase(SETTINGS[name].flag)]])) as GivenFlags;
-}
-
 function add(program: Program, command: Command): void {
-  const names = [...command.settings, ...OUTPUT_SETTINGS];
-  const sub = program.command(command.name).description(command.summary);
-  if (command.details !== undefined) sub.addHelpText('after', `\n${command.details}`);
-  if (command.argument !== undefined) {
-    sub.argument(`[${command.argument.name}]`, command.argument.description, command.argument.default);
-  }
-  for (const { flags, description } of command.options ?? []) sub.option(flags, description);
-  for (const name of names) sub.addOption(optionFor(name));
-  sub.action(async () => {
-    const options: Record<string, string | boolean | undefined> = sub.opts();
-    process.exitCode = await runCommand(command, {
-      // Only `compare` takes several.
-      argument: [sub.processedArgs[0] ?? []].flat().join('\n'),
-      flags: flagsOf(names, options),
-      options,
-      version: packageJson.version,
-      process,
-    });
+  addCommand(program, command, async (line) => {
+    process.exitCode = await runCommand(command, { ...line, version: packageJson.version, process });
   });
 }
 
-/** The codes that this program ends with; those of the operator are above them. */
-function exitCodes(): string {
-  return Object.entries(FAILURES)
-    .filter(([, { exit }]) => exit < FAILURES['kubernetes-unreachable'].exit)
-    .map(([code, { exit, means }]) => `  ${String(exit).padStart(2)}  ${code.padEnd(19)} ${means}`)
-    .join('\n');
-}
-
-const program = new Program('backup-executor')
-  .description('Backs up OpenBao. A backup exists only after it was verified.')
-  .version(packageJson.version)
-  .exitOverride()
-  .addHelpText(
-    'after',
-    `\nEvery flag can be given as the variable in [brackets].\n\nExit codes:\n${exitCodes()}`,
-  );
+const program = describeProgram(new Program('backup-executor').version(packageJson.version));
 const load = COMMANDS.get(process.argv[2] ?? '');
 for (const each of load === undefined ? COMMANDS.values() : [load]) add(program, await each());
 if (load === undefined) {

@@ -1,8 +1,10 @@
+import type { NotifyingCommand } from '../../api/notify.ts';
 import type { ReportedResult } from '../../api/report.ts';
 import type { SettingGroup } from '../../api/setting.ts';
 import type { SettingName, Settings } from '../../api/settings.ts';
 import { TARGET_SETTINGS } from '../../api/target-settings.ts';
 import type { Failure } from '../../base/failure.ts';
+import type { Example } from '../../base/help.ts';
 import type { GivenFlags } from '../config/settings.ts';
 
 /** A switch or value that belongs to one command alone. */
@@ -12,14 +14,6 @@ export interface CommandOption {
   readonly description: string;
   /** Its heading in `--help`; the default is `Options`. */
   readonly group?: SettingGroup;
-}
-
-/** An example in `--help`. */
-export interface Example {
-  /** What it does, as a short sentence without a full stop. */
-  readonly comment: string;
-  /** The whole command on one line; the help wraps it. */
-  readonly command: string;
 }
 
 /** What a command works with. */
@@ -49,6 +43,8 @@ export interface CommandResult {
   readonly data: ReportedResult;
   /** The same for people. */
   readonly text: string;
+  /** What `--quiet` prints instead; the default is `text`. */
+  readonly brief?: string;
   /** Set when the command did its work but something else failed: it decides the exit code. */
   readonly failure?: Failure;
 }
@@ -63,6 +59,8 @@ export interface Command {
   readonly argument?: { readonly name: string; readonly description: string; readonly default?: string };
   readonly settings: readonly SettingName[];
   readonly options?: readonly CommandOption[];
+  /** Reports each run to the URLs in the variables of this name. Without the setting `kind`, it gets the flag `--scheduled`. */
+  readonly notifies?: NotifyingCommand;
   readonly run: (input: CommandInput) => Promise<CommandResult>;
 }
 
@@ -90,4 +88,10 @@ export const STORE_SETTINGS = [
 export const LOCATION_SETTINGS = ['namespace', 'cluster'] as const satisfies SettingName[];
 
 /** Settings of every command. */
-export const OUTPUT_SETTINGS = ['config', 'output', 'reportFile'] as const satisfies SettingName[];
+export const OUTPUT_SETTINGS = [
+  'config',
+  'output',
+  'quiet',
+  'verbose',
+  'reportFile',
+] as const satisfies SettingName[];

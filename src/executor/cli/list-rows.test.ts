@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals';
+import { backupTable } from '../../api/backup-rows.ts';
 import type { MemoryStore } from '../../stores/testing/memory-store.ts';
 import { ago, backup, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
 import { listNotes, listRows } from './list-rows.ts';
@@ -8,7 +9,7 @@ const HOUR = 3_600_000;
 async function list(store: MemoryStore, accepted?: string): Promise<string> {
   const catalogue = await repositoryIn(store).list(new AbortController().signal);
   const viewer = { now: NOW, accepted };
-  return [...listRows(catalogue, viewer), ...listNotes(catalogue, viewer)].join('\n');
+  return [backupTable(listRows(catalogue, viewer)), ...listNotes(catalogue, viewer)].join('\n');
 }
 
 test('a backup with lost data is marked until the loss is accepted', async () => {

@@ -1,5 +1,6 @@
-import { formatBytes } from '../../base/units.ts';
+import type { BackupRow } from '../../api/backup-rows.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
+import { shortId } from '../../snapshot/short-id.ts';
 import type { Catalogue, ListedBackup, Unusable } from '../repository/catalogue.ts';
 import { findMisdated, isFuture, latestBackup, misdatedMessage } from '../repository/latest.ts';
 import { backupsWithLostData, lostDataMessage } from '../repository/lost-data.ts';
@@ -15,33 +16,29 @@ const MARKS: Readonly<Record<Unusable['reason'], string>> = {
   future: 'dated in the future',
 };
 
-/** One line for everything that is named like a backup, oldest first. */
-export function listRows(catalogue: Catalogue, viewer: Successor): string[] {
-  const { now } = viewer;
+/** One row for everything that is named like a backup, oldest first. */
+export function listRows(catalogue: Catalogue, viewer: Successor): BackupRow[] {
   const marksOf = marker(catalogue, viewer);
-  const usable = catalogue.backups.map((backup) => ({
-    ...backup,
-    size: formatBytes(backup.bytes),
-    index: `index ${backup.raft.index}`,
-    marks: marksOf(backup),
-  }));
+  const usable = catalogue.backups.map((backup) => {
+    const { key, finished, kind, bytes, raft, seal } = backup;
+    return {
+      key,
+      finished,
+      kind,
+      bytes,
+      raftIndex: raft.index,
+      sealKeyId: seal.keyId,
+      marks: marksOf(backup),
+    };
+  });
   const unusable = catalogue.unusable.map((each) => {
     const { time = each.stored, kind = '' } = parseObjectKey(each.key) ?? {};
-    const marks = [mayBeRunning(each, now) ? 'no manifest yet' : MARKS[each.reason]];
-    return { key: each.key, finished: time, kind, size: '-', index: '-', marks };
+    const marks = [mayBeRunning(each, viewer.now) ? 'no manifest yet' : MARKS[each.reason]];
+    return { key: each.key, finished: time, kind, marks };
   });
   return [...usable, ...unusable]
     .sort((a, b) => (a.key < b.key ? -1 : 1))
-    .map(({ key, finished, kind, size, index, marks }) =>
-      [
-        finished.toISOString().slice(0, 19).replace('T', ' '),
-        kind.padEnd(11),
-        size.padStart(9),
-        index.padEnd(14),
-        key,
-        ...marks.map((mark) => `(${mark})`),
-      ].join('  '),
-    );
+    .map((row) => ({ id: shortId(row.key), ...row, finished: row.finished.toISOString() }));
 }
 
 function marker(catalogue: Catalogue, viewer: Successor): (backup: ListedBackup) => string[] {

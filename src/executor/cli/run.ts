@@ -1,11 +1,17 @@
 import { writeFileSync } from 'node:fs';
-import { SETTINGS, type Settings } from '../../api/settings.ts';
+import { CRON_JOB_VARIABLE, NOTIFY_VARIABLES } from '../../api/notify.ts';
+import type { Settings } from '../../api/settings.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
-import type { Command, CommandResult } from './command.ts';
+import { withoutPassword } from '../../base/urls.ts';
+import { traceRequests } from '../../base/verbose.ts';
+import { isShortId } from '../../snapshot/short-id.ts';
+import type { ConfiguredSetting } from '../config/config-file.ts';
+import { readSettings, type GivenFlags, type GivenSettings } from '../config/settings.ts';
+import type { Command, CommandInput, CommandResult } from './command.ts';
 import type { EndedRun } from './metrics-file.ts';
-import { Progress } from './progress.ts';
+import type { NotifiedRun } from './notify/message.ts';
+import { Output } from './output.ts';
 import { fitReport, reportOf } from './report.ts';
-import { readSettings, type GivenFlags } from '../config/settings.ts';
 
 /** What a command gets from its process. */
 export interface RunInput {
@@ -25,46 +31,87 @@ export async function runCommand(command: Command, input: RunInput): Promise<num
   const { stdout, stderr, env } = input.process;
   stdout.on('error', ignoreClosedPipe);
   stderr.on('error', ignoreClosedPipe);
-  const progress = new Progress(stderr);
-  const stop = stopOnSignal(input.process);
-  let format = 'text';
-  let settings: Settings = {};
-  let reportFile = env[SETTINGS.reportFile.env];
-  let result: CommandResult | undefined;
-  let failure: Failure | undefined;
-  try {
-    const given = await readSettings(input.flags, env);
-    ({ settings } = given);
-    ({ reportFile } = settings);
-    if (given.failure !== undefined) throw given.failure;
-    format = formatOf(settings);
-    result = await command.run({
-      settings,
-      env,
-      flags: input.flags,
-      argument: input.argument,
-      options: input.options,
-      version: input.version,
-      now: () => new Date(),
-      log: (line) => progress.line(line),
-      progress: (bytes) => progress.bytes(bytes),
-      signal: stop.signal,
-    });
-    ({ failure } = result);
-  } catch (error) {
-    failure = asFailure(error);
-  } finally {
-    stop.forget();
-    progress.end();
-  }
+  // Kept to the end: a signal during the notification must not change the exit code.
+  using stop = stopOnSignal(input.process);
+  const sources: ConfiguredSetting[] = [];
+  const given = await readSettings(input.flags, env, (source) => sources.push(source));
+  const { settings } = given;
+  const output = new Output(input.process, settings, mayAsk(command, input));
+  for (const { name, text } of sources)
+    output.debug(`${name} is ${text.split(',').map(withoutPassword).join()}`);
+  const { result, ...ended } = await attempt(command, input, { ...given, output, signal: stop.signal });
+  const failure = ended.failure && output.reworded(ended.failure);
   const report = reportOf(command.name, result, failure);
-  if (format === 'json') stdout.write(`${JSON.stringify(report, undefined, 2)}\n`);
-  else if (result !== undefined) stdout.write(`${result.text}\n`);
-  if (failure !== undefined) stderr.write(describe(failure));
-  saveReport(reportFile, fitReport(report), stderr);
+  output.finish(report, result, failure);
+  saveReport(settings.reportFile, fitReport(report), output);
   const run = { command: command.name, data: result?.data, failure, now: new Date() };
-  await writeMetrics(command.settings.includes('metricsFile') ? settings : {}, run, stderr);
+  await writeMetrics(command.settings.includes('metricsFile') ? settings : {}, run, output);
+  await reportToUrls(command, input, { report, settings, output });
   return failure?.exitCode ?? 0;
+}
+
+function mayAsk({ options = [] }: Command, input: RunInput): boolean {
+  return options.some(({ flags }) => flags === '--yes') && input.options.yes !== true;
+}
+
+/** Does the work of a command. It never throws. */
+async function attempt(
+  command: Command,
+  { flags, argument, options, version, process: { env } }: RunInput,
+  {
+    settings,
+    failure,
+    output,
+    signal,
+  }: GivenSettings & { readonly output: Output; readonly signal: AbortSignal },
+): Promise<{ readonly result?: CommandResult; readonly failure: Failure | undefined }> {
+  if (failure !== undefined) return { failure };
+  const { log, debug, progress } = output;
+  const input = {
+    settings,
+    env,
+    flags,
+    argument,
+    options,
+    version,
+    now: () => new Date(),
+    log,
+    debug,
+    progress,
+    signal,
+  };
+  // Ends before the notification, whose URL is a secret.
+  using resources = new DisposableStack();
+  if (settings.verbose === true) resources.use(traceRequests(debug));
+  try {
+    output.requireFormat();
+    const result = await command.run({ ...input, settings: await withKeys(command, input) });
+    return { result, failure: result.failure };
+  } catch (error) {
+    return { failure: asFailure(error) };
+  }
+}
+
+async function withKeys(command: Command, input: CommandInput): Promise<Settings> {
+  const { acceptedBackup = '' } = input.settings;
+  if (!command.settings.includes('acceptedBackup') || !isShortId(acceptedBackup)) return input.settings;
+  return (await import('./accepted-id.ts')).withAcceptedKey(acceptedBackup, input);
+}
+
+async function reportToUrls(
+  command: Command,
+  { options, process: { env } }: RunInput,
+  { report, settings, output }: Pick<NotifiedRun, 'report' | 'settings'> & { readonly output: Output },
+): Promise<void> {
+  const { notifies } = command;
+  if (notifies === undefined || options.dryRun === true) return;
+  if (![...Object.values(NOTIFY_VARIABLES[notifies]), CRON_JOB_VARIABLE].some((name) => env[name])) return;
+  const scheduled = command.settings.includes('kind')
+    ? settings.kind === 'scheduled'
+    : options.scheduled === true;
+  const { notify } = await import('./notify/notify.ts');
+  const line = await notify(notifies, { report, settings, env, scheduled, took: performance.now() });
+  if (line !== undefined) output.log(line);
 }
 
 /** `head` and pagers close the pipe early (EPIPE), and a terminal can hang up (EIO). Neither changes the work or its exit code. */
@@ -72,28 +119,16 @@ function ignoreClosedPipe(error: NodeJS.ErrnoException): void {
   if (error.code !== 'EPIPE' && error.code !== 'EIO') throw error;
 }
 
-function formatOf({ output = SETTINGS.output.default }: Settings): string {
-  if (['text', 'json'].includes(output)) return output;
-  throw new Failure('config', `--output: "${output}" is neither text nor json`);
-}
-
-function describe(failure: Failure): string {
-  const hint = failure.hint === undefined ? '' : `${failure.hint}\n`;
-  const defect =
-    failure.code === 'internal' ? `${failure.cause instanceof Error ? failure.cause.stack : ''}\n` : '';
-  return `error (${failure.code}): ${failure.message}\n${hint}${defect}`;
-}
-
-function saveReport(path: string | undefined, text: string, stderr: NodeJS.WriteStream): void {
+function saveReport(path: string | undefined, text: string, { log }: Output): void {
   if (!path) return;
   try {
     writeFileSync(path, text);
   } catch (error) {
-    stderr.write(`warning: the report could not be written to ${path}: ${asFailure(error).message}\n`);
+    log(`warning: the report could not be written to ${path}: ${asFailure(error).message}`);
   }
 }
 
-async function writeMetrics(settings: Settings, run: EndedRun, stderr: NodeJS.WriteStream): Promise<void> {
+async function writeMetrics(settings: Settings, run: EndedRun, { log }: Output): Promise<void> {
   const { metricsFile } = settings;
   if (metricsFile === undefined) return;
   try {
@@ -102,17 +137,14 @@ async function writeMetrics(settings: Settings, run: EndedRun, stderr: NodeJS.Wr
     await saveMetrics(metricsFile, settings, run);
   } catch (error) {
     const description = asFailure(error).message;
-    stderr.write(`warning: the metrics could not be written to ${metricsFile}: ${description}\n`);
+    log(`warning: the metrics could not be written to ${metricsFile}: ${description}`);
   }
 }
 
 /** A dropped SSH session sends SIGHUP. */
 const STOP_SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP'] as const;
 
-function stopOnSignal(process: NodeJS.Process): {
-  readonly signal: AbortSignal;
-  readonly forget: () => void;
-} {
+function stopOnSignal(process: NodeJS.Process): Disposable & { readonly signal: AbortSignal } {
   const controller = new AbortController();
   const onSignal = (name: NodeJS.Signals): void => {
     if (controller.signal.aborted && name === 'SIGINT') process.exit(new Failure('interrupted', '').exitCode);
@@ -121,7 +153,7 @@ function stopOnSignal(process: NodeJS.Process): {
   for (const name of STOP_SIGNALS) process.on(name, onSignal);
   return {
     signal: controller.signal,
-    forget: () => {
+    [Symbol.dispose]: () => {
       for (const name of STOP_SIGNALS) process.off(name, onSignal);
     },
   };

@@ -73,7 +73,7 @@ function scalarText({ value, source }: Scalar): string | undefined {
 
 function unknownKey(path: string, key: string): Failure {
   const nearest = nearestTo(key);
-  const isSecret = /token|secret|password|access.?key|role.?id/i.test(key);
+  const isSecret = /token|secret|password|access.?key|role.?id|(success|failure).?url/i.test(key);
   const hint = isSecret
     ? 'Secrets do not belong in this file: put them into files of their own (token-file, credentials-dir), or into variables.'
     : nearest === undefined

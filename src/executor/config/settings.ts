@@ -13,8 +13,15 @@ export interface GivenSettings {
   readonly failure?: Failure;
 }
 
-/** Settings from the command line, else from the environment, else from the configuration file. An empty variable counts as not set. */
-export async function readSettings(flags: GivenFlags, env: NodeJS.ProcessEnv): Promise<GivenSettings> {
+/**
+ * Settings from the command line, else from the environment, else from the configuration file. An empty variable counts as not set.
+ * @param onGiven receives the text of each valid setting, and where it was given
+ */
+export async function readSettings(
+  flags: GivenFlags,
+  env: NodeJS.ProcessEnv,
+  onGiven: (given: ConfiguredSetting) => void = () => undefined,
+): Promise<GivenSettings> {
   const settings: Partial<Record<SettingName, unknown>> = {};
   const failures: Failure[] = [];
   /** Keeps the error of one setting, so that the others can still be read. */
@@ -36,7 +43,9 @@ export async function readSettings(flags: GivenFlags, env: NodeJS.ProcessEnv): P
   for (const [name, setting] of Object.entries(SETTINGS) as [SettingName, Setting<unknown>][]) {
     const given = givenText(setting, flags[name], env) ?? configured?.[name];
     const value = given && attempt(() => setting.parse(given.text, given.name));
-    if (value !== undefined) settings[name] = value;
+    if (value === undefined) continue;
+    settings[name] = value;
+    onGiven(given as ConfiguredSetting);
   }
   const [failure] = failures;
   return { settings: settings as Settings, ...(failure !== undefined && { failure }) };

@@ -106,6 +106,11 @@ export class Repository implements AsyncDisposable {
     return readManifest((name) => readText(this.#store, name, signal), key, signal);
   }
 
+  /** The objects below any prefix of the target, for a search that needs no manifests. */
+  objectsBelow(prefix: string, signal: AbortSignal): AsyncIterable<{ readonly key: string }> {
+    return this.#store.list(prefix, signal);
+  }
+
   /** Whether an object exists at this moment. */
   async exists(key: string, signal: AbortSignal): Promise<boolean> {
     return (await this.#store.head(key, signal)) !== undefined;

@@ -1,6 +1,7 @@
 import { Failure } from '../../base/failure.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
 import type { Catalogue, ListedBackup, Unusable } from './catalogue.ts';
+import { keyOf } from './find-by-id.ts';
 import { findMisdated, latestBackup, misdatedMessage } from './latest.ts';
 import { backupsWithLostData, lostDataMessage } from './lost-data.ts';
 import { missingManifest } from './manifest-io.ts';
@@ -112,7 +113,7 @@ async function selectByKey(
   selector: BackupSelector,
   signal: AbortSignal,
 ): Promise<SelectedBackup> {
-  const key = selector.wanted.replace(/^\/+/, '');
+  const key = await keyOf(repository, selector.wanted.replace(/^\/+/, ''), signal);
   const manifest = await repository.readManifest(key, signal).catch((error: unknown) => {
     const isInvalid = error instanceof Failure && ['not-a-backup', 'object-archived'].includes(error.code);
     if (!isInvalid) throw error;

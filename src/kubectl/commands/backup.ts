@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import { helpText } from '../../base/help.ts';
 import { formatBytes, formatDuration } from '../../base/units.ts';
 import { Job } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
@@ -18,7 +19,15 @@ export function backupCommand({ connect, output, log, signal }: Context): Comman
     .option('--wait', 'wait until the backup is verified, and fail if it is not')
     .addHelpText(
       'after',
-      '\nCreates a Job from the CronJob of the cluster. It continues if you stop waiting.',
+      helpText({
+        details: 'Creates a Job from the CronJob of the cluster. It continues if you stop waiting.',
+        examples: [
+          {
+            comment: 'Back up the cluster bao, and wait until it is verified',
+            command: 'kubectl openbao backup bao --wait',
+          },
+        ],
+      }),
     )
     .action(async (name: string | undefined, { wait = false }: { readonly wait?: boolean }) => {
       const access = await connect('change');

@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { helpText } from '../../base/help.ts';
 import { stepsOf } from '../render/card-steps.ts';
 import { describeCard } from '../render/card.ts';
 import { readCard } from '../state/card.ts';
@@ -10,7 +11,13 @@ export function cardCommand({ connect, output }: Context): Command {
   return clusterCommand('card', 'print instructions for a restore without Kubernetes')
     .addHelpText(
       'after',
-      '\nOne page for the safe, without secrets: where the backups are, which seal key they need, and the commands that restore them on a machine with Docker. Print it again after you change the bucket or the seal.',
+      helpText({
+        details:
+          'One page for the safe, without secrets: where the backups are, which seal key they need, and the commands that restore them on a machine with Docker. Print it again after you change the bucket or the seal.',
+        examples: [
+          { comment: 'Save the card for printing', command: 'kubectl openbao card > openbao-card.txt' },
+        ],
+      }),
     )
     .action(async (name: string | undefined) => {
       const access = await connect('read');

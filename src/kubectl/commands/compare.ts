@@ -2,6 +2,7 @@ import { Command } from 'commander';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { readCompared, type Compared } from '../../api/difference.ts';
 import { Failure } from '../../base/failure.ts';
+import { helpText } from '../../base/help.ts';
 import type { Stored } from '../../kube/object.ts';
 import { describeCompared } from '../../recovery/describe-compared.ts';
 import type { Access } from '../connection/access.ts';
@@ -18,12 +19,17 @@ const SNAPSHOT = 'sys/storage/raft/snapshot';
 export function compareCommand(context: Context): Command {
   return new Command('compare')
     .description('show the differences between two backups')
-    .argument('<KEY>', 'key of a backup, or latest')
-    .argument('<KEY>', 'key of the other backup')
+    .argument('<KEY>', 'key or ID of a backup, or latest')
+    .argument('<KEY>', 'key or ID of the other backup')
     .addArgument(clusterArgument())
     .addHelpText(
       'after',
-      `\nLists the secrets engines, auth methods, policies and secrets that were added (+), removed (-) or changed (~). Values are never shown. Your token needs read on ${SNAPSHOT}.`,
+      helpText({
+        details: `Lists the secrets engines, auth methods, policies and secrets that were added (+), removed (-) or changed (~). Values are never shown. Your token needs read on ${SNAPSHOT}.`,
+        examples: [
+          { comment: 'What has changed since a backup?', command: 'kubectl openbao compare kqzmtbxw latest' },
+        ],
+      }),
     )
     .action(async (one: string, other: string, name: string | undefined) => {
       const access = await context.connect('change');

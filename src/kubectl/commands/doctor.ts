@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { ReportedResult } from '../../api/report.ts';
 import { FAILURES, sentence } from '../../base/failure.ts';
+import { helpText } from '../../base/help.ts';
 import { isRefusal } from '../../kube/failure.ts';
 import type { Stored } from '../../kube/object.ts';
 import { problemOf, type Outcome } from '../../model/backup/job-outcome.ts';
@@ -12,7 +13,7 @@ import { sealKeyProblem } from '../diagnosis/advice-on-data.ts';
 import { adviceOnBucket, contradictsStatus, missingBackup } from '../diagnosis/bucket.ts';
 import { overviewOf, type Unchecked } from '../diagnosis/overview.ts';
 import { adviceSubject, type Advice } from '../diagnosis/subject.ts';
-import { checkJob, runCheck } from '../jobs/check.ts';
+import { checkJob, runForReport } from '../jobs/check.ts';
 import { failureOf, type Progress } from '../jobs/wait-for-job.ts';
 import { describeAttention, describeUnchecked } from '../render/attention.ts';
 import { describeCheck } from '../render/check.ts';
@@ -43,7 +44,16 @@ export function doctorCommand({ connect, output, process, log, signal }: Context
     .addOption(operatorNamespaceOption())
     .addHelpText(
       'after',
-      '\nRuns a temporary Job, which writes a small object to the bucket and deletes it. Fails if the latest backup or its seal key is gone. If the bucket differs from the status, it annotates the cluster so that the operator lists the bucket again.',
+      helpText({
+        details:
+          'Runs a temporary Job, which writes a small object to the bucket and deletes it. Fails if the latest backup or its seal key is gone. If the bucket differs from the status, it annotates the cluster so that the operator lists the bucket again.',
+        examples: [
+          {
+            comment: 'Find out why backups of the cluster bao fail',
+            command: 'kubectl openbao doctor bao -n vault',
+          },
+        ],
+      }),
     )
     .action(async (name: string | undefined, { operatorNamespace }: OperatorFlags) => {
       const access = await connect('change');
@@ -64,7 +74,7 @@ async function checkBackups(
   progress: Progress,
 ): Promise<Outcome | undefined> {
   if (shownSpecOf(cluster).backup === undefined || hasReason(cluster, 'SecretNotUsable')) return undefined;
-  return runCheck(
+  return runForReport(
     access,
     checkJob(await findBackupCronJob(access, cluster), cluster.metadata.name),
     progress,

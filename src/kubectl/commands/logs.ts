@@ -1,4 +1,5 @@
 import { Option, type Command } from 'commander';
+import { helpText } from '../../base/help.ts';
 import { passToKubectl } from '../connection/kubectl.ts';
 import { findCluster } from '../state/find-cluster.ts';
 import {
@@ -19,6 +20,14 @@ export function logsCommand({ connect, process, signal }: Context): Command {
     .option('--since <duration>', 'only lines newer than a duration, such as 5s, 2m or 3h')
     .option('--timestamps', 'print the time of each line')
     .addOption(operatorNamespaceOption())
+    .addHelpText(
+      'after',
+      helpText({
+        examples: [
+          { comment: 'Follow the logs of backups', command: 'kubectl openbao logs --from backups --follow' },
+        ],
+      }),
+    )
     .action(async (name: string | undefined, options: LogSelection & { readonly from?: LogSource }) => {
       const access = await connect('read');
       const cluster = options.from === 'operator' ? undefined : await findCluster(access, name);

@@ -1,6 +1,7 @@
 import { Command } from 'commander';
 import type { Miss, RecoveredSecret, RecoveredVersion } from '../../api/recovered.ts';
 import { Failure } from '../../base/failure.ts';
+import { helpText } from '../../base/help.ts';
 import { parseTime } from '../../base/parse-time.ts';
 import { writePrivateFile } from '../../base/private-file.ts';
 import { confirm } from '../../base/prompt.ts';
@@ -57,13 +58,22 @@ export function recoverCommand({ connect, output, process, log, signal }: Contex
       '--before <time>',
       'use a backup from before a time, such as 2026-12-18T09:30:00Z; default: the latest',
     )
-    .option('--backup <key>', 'use this backup')
+    .option('--backup <key>', 'key or ID of the backup to use')
     .option('--secret-version <number>', 'version to recover; default: the latest in the backup')
     .option('--file <path>', 'write its values to a new JSON file instead of OpenBao')
     .option('--yes', 'do not ask for confirmation')
     .addHelpText(
       'after',
-      '\nShows the versions in the backup, without their values, and asks before it writes one to the running OpenBao. Uses your own token: that of bao login, or BAO_TOKEN. Needs spec.backup.rehearsal, which defines the pod that opens a backup.',
+      helpText({
+        details:
+          'Shows the versions in the backup, without their values, and asks before it writes one to the running OpenBao. Uses your own token: that of bao login, or BAO_TOKEN. Needs spec.backup.rehearsal, which defines the pod that opens a backup.',
+        examples: [
+          {
+            comment: 'Recover a secret as it was before it was overwritten',
+            command: 'kubectl openbao recover secret/app/db --before 2026-12-18T09:30:00Z',
+          },
+        ],
+      }),
     )
     .action(async (path: string, name: string | undefined, options: RecoverOptions) => {
       const access = await connect('change');

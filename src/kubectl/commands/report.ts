@@ -14,6 +14,7 @@ import {
   Service,
   StatefulSet,
 } from '../../kube/kinds.ts';
+import { helpText } from '../../base/help.ts';
 import type { Kind, KubeObject, Stored, Wire } from '../../kube/object.ts';
 import { OpenBaoRestores } from '../../model/restores.ts';
 import type { Access, Reader } from '../connection/access.ts';
@@ -35,7 +36,16 @@ export function reportCommand({ connect, print, version, signal }: Context): Com
     .addOption(operatorNamespaceOption())
     .addHelpText(
       'after',
-      '\nContains specs, statuses, events and logs. Secrets are left out, and values that look like one are redacted. Review it before you publish it.',
+      helpText({
+        details:
+          'Contains specs, statuses, events and logs. Secrets are left out, and values that look like one are redacted. Review it before you publish it.',
+        examples: [
+          {
+            comment: 'Write the archive of the cluster bao',
+            command: 'kubectl openbao report bao --file report.tar.gz',
+          },
+        ],
+      }),
     )
     .action(async (name: string | undefined, options: OperatorFlags & { readonly file?: string }) => {
       const access = await connect('read');

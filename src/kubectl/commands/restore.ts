@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import { isExternal, type OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { OpenBaoRestore } from '../../api/restore.ts';
 import { Failure } from '../../base/failure.ts';
+import { helpText } from '../../base/help.ts';
 import { confirm, type Question } from '../../base/prompt.ts';
 import { sleep } from '../../base/time.ts';
 import type { Stored } from '../../kube/object.ts';
@@ -9,6 +10,7 @@ import { OpenBaoClusters } from '../../model/clusters.ts';
 import { hasEnded, OpenBaoRestores } from '../../model/restores.ts';
 import type { Access } from '../connection/access.ts';
 import { stampOf } from '../jobs/ad-hoc-job.ts';
+import { keyOf } from '../jobs/list.ts';
 import type { Progress } from '../jobs/wait-for-job.ts';
 import { describeRestore } from '../render/restore.ts';
 import { chooseBackup, type BackupSelector, type SelectedBackup } from '../state/choose-backup.ts';
@@ -23,7 +25,7 @@ interface RestoreFlags extends BackupSelector, Login {
 /** `kubectl openbao restore`. */
 export function restoreCommand({ connect, output, process, log, signal }: Context): Command {
   return clusterCommand('restore', 'replace all data of a cluster with a backup')
-    .option('--backup <key>', 'key of the backup; default: the latest')
+    .option('--backup <key>', 'key or ID of the backup; default: the latest')
     .option('--before <time>', 'use the latest backup before a time, such as 2026-12-18T09:30:00Z')
     .option(
       '--token-secret <name>',
@@ -31,12 +33,29 @@ export function restoreCommand({ connect, output, process, log, signal }: Contex
     )
     .option('--yes', 'do not ask for confirmation')
     .option('--wait', 'wait until the cluster serves the data of the backup')
-    .addHelpText('after', '\nShows what will be replaced and asks first. Then it creates an OpenBaoRestore.')
+    .addHelpText(
+      'after',
+      helpText({
+        details: 'Shows what will be replaced and asks first. Then it creates an OpenBaoRestore.',
+        examples: [
+          {
+            comment: 'Restore the last backup before an accident',
+            command: 'kubectl openbao restore --before 2026-12-18T09:30:00Z --wait',
+          },
+          {
+            comment: 'Restore a backup by its ID from list',
+            command: 'kubectl openbao restore --backup kqzmtbxw --wait',
+          },
+        ],
+      }),
+    )
     .action(async (name: string | undefined, options: RestoreFlags) => {
       const access = await connect('change');
       const cluster = await findCluster(access, name);
       requireLogin(cluster, options);
-      const selected = chooseBackup(cluster, options);
+      // The question and the OpenBaoRestore name the key.
+      const backup = options.backup && (await keyOf(access, cluster, options.backup, { log, signal }));
+      const selected = chooseBackup(cluster, { ...options, backup });
       log(describeRestore(cluster, selected, new Date()));
       if (options.yes !== true) await confirm(restoreQuestion(cluster), process, signal);
       const created = await createRestore(access, cluster, selected, { ...options, signal });

@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { helpText } from '../../base/help.ts';
 import { overviewOf } from '../diagnosis/overview.ts';
 import { describeClusters } from '../render/cluster-table.ts';
 import { describeCluster } from '../render/status.ts';
@@ -17,7 +18,14 @@ export function statusCommand({ connect, output }: Context): Command {
     .addOption(operatorNamespaceOption())
     .addHelpText(
       'after',
-      '\nChanges nothing. Also checks the Secret of the seal key and whether the operator runs, if you may read them. With --output json and without CLUSTER it prints a list.',
+      helpText({
+        details:
+          'Changes nothing. Also checks the Secret of the seal key and whether the operator runs, if you may read them. With --output json and without CLUSTER it prints a list.',
+        examples: [
+          { comment: 'Show the cluster of this namespace', command: 'kubectl openbao status' },
+          { comment: 'List all clusters as JSON', command: 'kubectl openbao status -A -o json' },
+        ],
+      }),
     )
     .action(async (name: string | undefined, { allNamespaces = false, operatorNamespace }: StatusFlags) => {
       const access = await connect('read');

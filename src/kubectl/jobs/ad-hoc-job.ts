@@ -1,9 +1,10 @@
-import type { V1Container } from '@kubernetes/client-node';
 import { Job, type CronJob } from '../../kube/kinds.ts';
 import type { KubeManifest, Stored } from '../../kube/object.ts';
 import { EXECUTOR } from '../../model/backup/job-failure.ts';
 import { jobFromCronJob } from '../../model/backup/job-from-cron-job.ts';
 import type { Access } from '../connection/access.ts';
+
+type Container = NonNullable<NonNullable<Job['spec']>['template']['spec']>['containers'][number];
 
 /** The component label of the plugin's own Jobs. The operator neither counts nor waits for them. */
 export const AD_HOC = 'by-hand';
@@ -21,7 +22,7 @@ export function adHocJob(
   cronJob: Stored<CronJob>,
   name: string,
   seconds: number,
-  command: Pick<V1Container, 'command' | 'args'>,
+  command: Pick<Container, 'command' | 'args' | 'env'>,
 ): KubeManifest<Job> {
   const job = jobFromCronJob(cronJob, name);
   const { template } = job.spec ?? {};

@@ -20,10 +20,10 @@ export function checkJob(cronJob: Stored<CronJob>, cluster: string): KubeManifes
 }
 
 /**
- * Runs a {@link checkJob}, and deletes it afterwards.
+ * Runs a Job whose command prints JSON, such as a {@link checkJob}, and deletes it afterwards.
  * @throws {Failure} if its pod cannot start
  */
-export function runCheck(
+export function runForReport(
   access: Access,
   manifest: KubeManifest<Job>,
   { log, signal }: Progress,

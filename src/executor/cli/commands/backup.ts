@@ -3,6 +3,7 @@ import { RETENTION_SETTING_NAMES } from '../../../api/retention-settings.ts';
 import type { Settings } from '../../../api/settings.ts';
 import { formatBytes, formatDuration } from '../../../base/units.ts';
 import { DEFAULT_SNAPSHOT_LIMITS, type SnapshotLimits } from '../../../openbao/snapshot.ts';
+import { shortId } from '../../../snapshot/short-id.ts';
 import { kindOf } from '../../config/backup-kind.ts';
 import { locationOf, openRepository } from '../../config/repository.ts';
 import { policyOf } from '../../config/retention.ts';
@@ -16,6 +17,7 @@ import { explainHold } from '../explain-hold.ts';
 /** `backup`: takes, verifies and stores a snapshot, then applies retention. */
 export const backupCommand: Command = {
   name: 'backup',
+  notifies: 'backup',
   summary: 'take a snapshot, verify it, store it, and apply retention',
   details:
     'The object becomes visible only after its whole content was verified, and its manifest is written last. ' +
@@ -36,6 +38,17 @@ export const backupCommand: Command = {
     'minRate',
     'metricsFile',
     'interval',
+  ],
+  examples: [
+    {
+      comment: 'Back up to S3, with the token in BAO_TOKEN',
+      command:
+        'backup-executor backup --address https://bao:8200 --bucket openbao-backups --cluster production',
+    },
+    {
+      comment: 'From cron: keep 30 backups, and print only problems',
+      command: 'backup-executor backup --config bao.yaml --kind scheduled --max-count 30 --quiet',
+    },
   ],
   run: async ({ settings, env, version, now, log, progress, signal }) => {
     const cluster = clusterAccess(settings);
@@ -75,6 +88,7 @@ export const backupCommand: Command = {
     return {
       data: dataOf(made, { ...done, notes }),
       text: textOf(made, { ...done, notes }, settings),
+      brief: remarksOn({ ...done, notes }, settings).join('\n'),
       ...(done.failure === undefined ? {} : { failure: done.failure }),
     };
   },
@@ -116,6 +130,7 @@ function textOf({ manifest, stored }: BackupResult, done: MaintenanceResult, set
     keys.length === 0 ? [] : [`  ${words}: ${keys.length}`, ...keys.map((key) => `    ${key}`)];
   return [
     `Backed up and verified: ${manifest.key}`,
+    `  id         ${shortId(manifest.key)}`,
     `  size       ${formatBytes(manifest.bytes)} in ${formatDuration(took)} (${rate}/s), ${stored.parts} part(s)`,
     `  sha256     ${manifest.sha256}`,
     `  raft       index ${manifest.raft.index}, term ${manifest.raft.term}`,
@@ -126,7 +141,13 @@ function textOf({ manifest, stored }: BackupResult, done: MaintenanceResult, set
     ...count(done.deleted, 'old backups deleted'),
     ...count(done.adopted, 'manifests written for runs that were killed'),
     ...count(done.swept, 'abandoned uploads aborted'),
+    ...remarksOn(done, settings),
+  ].join('\n');
+}
+
+function remarksOn(done: MaintenanceResult, settings: Settings): string[] {
+  return [
     ...done.notes.map((note) => `  note: ${note}`),
     ...(done.held === undefined ? [] : [explainHold(done.held, settings, done.holdsAll)]),
-  ].join('\n');
+  ];
 }

@@ -16,6 +16,13 @@ export const checkIsolationCommand: Command = {
   details:
     'OpenBaoRestore runs it with the network of a member before it restores into a cluster with network.isolated.',
   settings: [...STORE_SETTINGS],
+  examples: [
+    {
+      comment: 'Check that the store is out of reach',
+      command:
+        'backup-executor check-isolation --endpoint https://minio.example.com --bucket openbao-backups',
+    },
+  ],
   run: async ({ settings, signal }) => {
     const deadline = performance.now() + GRACE;
     for (;;) {

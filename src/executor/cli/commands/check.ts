@@ -21,6 +21,9 @@ export const checkCommand: Command = {
     'acceptedBackup',
     'metricsFile',
   ],
+  examples: [
+    { comment: 'Test the login and the bucket', command: 'backup-executor check --config bao.yaml' },
+  ],
   run: async ({ settings, env, now, signal }) => {
     const cluster = clusterAccess(settings);
     // Fail early if the cluster's name is missing.

@@ -19,6 +19,13 @@ export const compareCommand: Command = {
   argument: { name: 'backups...', description: `two keys, IDs or snapshot files; one may be ${LATEST}` },
   settings: [...STORE_SETTINGS, ...LOCATION_SETTINGS, ...LATEST_SETTINGS, ...SANDBOX_SETTINGS],
   options: [WITHOUT_MANIFEST],
+  examples: [
+    {
+      comment: 'What has changed since a backup?',
+      command:
+        'backup-executor compare kqzmtbxw latest --config bao.yaml --seal-file /etc/openbao/openbao.hcl',
+    },
+  ],
   run: async (input) => {
     const { settings, env } = input;
     const keys = input.argument.split('\n');

@@ -1,5 +1,7 @@
+import { backupTable } from '../../../api/backup-rows.ts';
 import { openRepository } from '../../config/repository.ts';
 import { newestOf, summarizeBackups } from '../../repository/inventory.ts';
+import { describeOtherClusters } from '../../repository/other-clusters.ts';
 import { LATEST_SETTINGS } from '../backup-selector.ts';
 import { LOCATION_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
 import { listNotes, listRows } from '../list-rows.ts';
@@ -8,7 +10,19 @@ import { listNotes, listRows } from '../list-rows.ts';
 export const listCommand: Command = {
   name: 'list',
   summary: 'list the backups of a cluster',
+  details:
+    'Wherever a key is taken, the ID works too. With --quiet it prints only the keys, and JSON without the manifests.',
   settings: [...STORE_SETTINGS, ...LOCATION_SETTINGS, ...LATEST_SETTINGS],
+  examples: [
+    {
+      comment: 'List the backups in a bucket',
+      command: 'backup-executor list --bucket openbao-backups --cluster production',
+    },
+    {
+      comment: 'List those in a folder, as JSON',
+      command: 'backup-executor list --provider file --bucket /srv/backups --cluster production -o json',
+    },
+  ],
   run: async ({ settings, now, signal }) => {
     await using repository = await openRepository(settings);
     const catalogue = await repository.list(signal);
@@ -16,16 +30,21 @@ export const listCommand: Command = {
     const viewer = { now: now(), origin: settings.origin, accepted: settings.acceptedBackup };
     const rows = listRows(catalogue, viewer);
     const notes = listNotes(catalogue, viewer);
+    // A Job's location is not mistyped, and its report must not name other tenants.
+    if (rows.length === 0 && settings.jobName === undefined)
+      notes.push(...(await describeOtherClusters(repository, signal)));
     return {
       data: {
         inventory: summarizeBackups(backups, now(), { ...viewer, unusable: catalogue.unusable }),
         recent: newestOf(backups, now(), settings.origin),
-        backups,
+        ...(settings.quiet !== true && { backups }),
         unusable: catalogue.unusable.map(({ key, reason }) => ({ key, reason })),
         notes,
+        rows,
       },
+      brief: rows.map(({ key }) => key).join('\n'),
       text: [
-        rows.length === 0 ? `No backups below ${repository.prefix} in ${repository.url}.` : rows.join('\n'),
+        rows.length === 0 ? `No backups below ${repository.prefix} in ${repository.url}.` : backupTable(rows),
         ...notes.map((note) => `note: ${note}`),
       ].join('\n'),
     };

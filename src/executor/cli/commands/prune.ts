@@ -24,6 +24,12 @@ export const pruneCommand: Command = {
     'abandonedAfter',
   ],
   options: [{ flags: '--dry-run', description: 'print the plan and delete nothing' }],
+  examples: [
+    {
+      comment: 'Show what a limit of 30 backups would delete',
+      command: 'backup-executor prune --config bao.yaml --max-count 30 --dry-run',
+    },
+  ],
   run: async ({ settings, options, now, signal }) => {
     const policy = policyOf(settings);
     if (policy.maxCount === undefined && policy.maxAge === undefined && policy.keep === undefined) {

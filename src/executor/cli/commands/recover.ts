@@ -50,6 +50,13 @@ export const recoverCommand: Command = {
     },
     { flags: '--envelope <format>', description: 'with --for: the format of the encrypted secret, jwe' },
   ],
+  examples: [
+    {
+      comment: 'Find a secret as it was before it was overwritten',
+      command:
+        'backup-executor recover secret/app/db --config bao.yaml --seal-file /etc/openbao/openbao.hcl --before 2026-12-18T09:30:00Z',
+    },
+  ],
   run: (input) => runRecover(input, (path) => searchSource(input, path)),
 };
 

@@ -17,6 +17,7 @@ import { LOCATION_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
 /** `rehearse`: shows that a backup can be restored, and how long that takes. */
 export const rehearseCommand: Command = {
   name: 'rehearse',
+  notifies: 'rehearse',
   summary: 'restore a backup into a sandbox (an OpenBao without a network), and check its data',
   details:
     'The sandbox runs on this machine for as long as the command does. It cannot reach anything, so the leases and passwords of the ' +
@@ -31,6 +32,17 @@ export const rehearseCommand: Command = {
     'metricsFile',
   ],
   options: [BEFORE, WITHOUT_MANIFEST],
+  examples: [
+    {
+      comment: 'Does this snapshot open?',
+      command: 'backup-executor rehearse ./any.snap --seal-file /etc/openbao/openbao.hcl',
+    },
+    {
+      comment: 'Rehearse the latest backup, and read a known secret',
+      command:
+        'backup-executor rehearse --config bao.yaml --seal-file /etc/openbao/openbao.hcl --secret secret/data/canary',
+    },
+  ],
   run: async (input) => {
     const { settings, env, now, log, progress, signal } = input;
     // Fail early if a setting is wrong.

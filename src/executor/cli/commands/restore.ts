@@ -59,6 +59,16 @@ export const restoreCommand: Command = {
       description: `how long to wait for the cluster to recover (default: ${DEFAULT_WAIT})`,
     },
   ],
+  examples: [
+    {
+      comment: 'Show what a restore of the latest backup would lose',
+      command: 'backup-executor restore --config bao.yaml --dry-run',
+    },
+    {
+      comment: 'Restore the last backup before an accident',
+      command: 'backup-executor restore --config bao.yaml --before 2026-12-18T09:30:00Z',
+    },
+  ],
   run: async (input) => {
     const { settings, options, env, log: log, progress, signal } = input;
     const cluster = clusterAccess(settings);

@@ -12,15 +12,26 @@ export const verifyCommand: Command = {
   argument: BACKUP_ARGUMENT,
   settings: [...STORE_SETTINGS, ...LOCATION_SETTINGS, ...LATEST_SETTINGS],
   options: [BEFORE, WITHOUT_MANIFEST],
+  examples: [
+    { comment: 'Verify the latest backup', command: 'backup-executor verify --config bao.yaml' },
+    {
+      comment: 'Verify one by its ID from list',
+      command: 'backup-executor verify kqzmtbxw --config bao.yaml',
+    },
+  ],
   run: (input) =>
     withBackup(input, async ({ key, manifest }, repository) => {
-      const archive = await repository.verify(key, input);
+      const archive = await repository.verify(key, {
+        ...input,
+        progress: (read) => input.progress(read, manifest?.bytes),
+      });
       if (manifest !== undefined) requireDescribed(manifest, archive);
       const { bytes, sha256, raft, sealKeyId } = archive;
       const warning = rootKeyWarning(archive);
       const rootSealKeyId = rootSealKeyOf(archive);
       return {
         data: { verified: { key, bytes, sha256, raftIndex: raft.index, sealKeyId, rootSealKeyId } },
+        brief: warning === undefined ? '' : `note: ${warning}`,
         text: [
           `Verified: ${key}`,
           `  ${formatBytes(bytes)}, sha256 ${sha256}, raft index ${raft.index}`,

@@ -1,0 +1,34 @@
+import * as z from 'zod';
+import { printable, table } from '../base/layout.ts';
+import { formatBytes } from '../base/units.ts';
+
+/** A row of `list`. One that cannot be used has only what its key shows. */
+export const backupRowSchema = z.object({
+  id: z.string(),
+  key: z.string(),
+  finished: z.string(),
+  kind: z.string(),
+  bytes: z.number().optional(),
+  raftIndex: z.number().optional(),
+  /** ID of the seal key that signed its checksums. */
+  sealKeyId: z.string().optional(),
+  /** For people, such as `latest`. */
+  marks: z.array(z.string()).readonly(),
+});
+
+/** A row of `list`. */
+export type BackupRow = Readonly<z.output<typeof backupRowSchema>>;
+
+/** The table that `list` prints, in the executor and the plugin. */
+export function backupTable(rows: readonly BackupRow[]): string {
+  const cells = rows.map(({ id, key, finished, kind, bytes, raftIndex, marks }) => [
+    id,
+    finished.slice(0, 19).replace('T', ' '),
+    kind,
+    (bytes === undefined ? '-' : formatBytes(bytes)).padStart(9),
+    String(raftIndex ?? '-'),
+    [key, ...marks.map((mark) => `(${mark})`)].join('  '),
+  ]);
+  const header = ['ID', 'FINISHED (UTC)', 'KIND', 'SIZE'.padStart(9), 'INDEX', 'KEY'];
+  return table([header, ...cells.map((row) => row.map(printable))]);
+}

@@ -1,0 +1,45 @@
+/** Columns that every terminal has. */
+export const WIDTH = 80;
+
+/** Wraps and indents a text to {@link WIDTH}, with `label` before the first line. Words are never cut. */
+export function wrap(text: string, indent: number, label = ''): string {
+  const lines = [''];
+  for (const word of text.split(/\s+/)) {
+    const line = lines.at(-1) ?? '';
+    if (line !== '' && indent + line.length + 1 + word.length > WIDTH) lines.push(word);
+    else lines[lines.length - 1] = line === '' ? word : `${line} ${word}`;
+  }
+  return lines.map((line, index) => (index === 0 ? label : '').padEnd(indent) + line).join('\n');
+}
+
+/** Wraps a shell command to {@link WIDTH} with line continuations. */
+export function breakCommand(command: string, indent: string): string {
+  const lines = [''];
+  // Never break inside quotes.
+  for (const word of command.match(/(?:'[^']*'|"[^"]*"|\S)+/g) ?? []) {
+    const line = lines.at(-1) ?? '';
+    if (line !== '' && indent.length + line.length + word.length + 5 > WIDTH) lines.push(`  ${word}`);
+    else lines[lines.length - 1] = line === '' ? word : `${line} ${word}`;
+  }
+  return lines.map((line) => indent + line).join(' \\\n');
+}
+
+/** Rows in columns of equal width. */
+export function table(rows: readonly (readonly string[])[]): string {
+  const widths = (rows[0] ?? []).map((_head, column) =>
+    rows.reduce((width, row) => Math.max(width, row[column]?.length ?? 0), 0),
+  );
+  return rows
+    .map((row) =>
+      row
+        .map((cell, column) => cell.padEnd(widths[column] ?? 0))
+        .join('  ')
+        .trimEnd(),
+    )
+    .join('\n');
+}
+
+/** Replaces control characters: messages quote servers, which must not control the terminal. */
+export function printable(text: string): string {
+  return text.replace(/\p{Cc}/gu, ' ');
+}

@@ -1,0 +1,24 @@
+import { Failure } from '../../base/failure.ts';
+import { isOwnKey, parseObjectKey } from '../../snapshot/keys.ts';
+import { findById, isShortId } from '../../snapshot/short-id.ts';
+import { snapshotKeyOf } from './listing.ts';
+import type { Repository } from './repository.ts';
+
+/**
+ * The key that a short ID stands for; any other text as it is. Unusable backups count too, so that their own error is shown.
+ * @throws {Failure} `object-missing`; `config` with the candidates if several have the ID
+ */
+export async function keyOf(repository: Repository, keyOrId: string, signal: AbortSignal): Promise<string> {
+  if (!isShortId(keyOrId)) return keyOrId;
+  const { prefix, url } = repository;
+  const keys: string[] = [];
+  for await (const object of repository.objectsBelow(prefix, signal)) {
+    const key = snapshotKeyOf(object.key);
+    if (isOwnKey(key, prefix) && parseObjectKey(key) !== undefined) keys.push(key);
+  }
+  const found = findById(keyOrId, keys);
+  if (found !== undefined) return found;
+  throw new Failure('object-missing', `no backup below ${prefix} in ${url} has the ID ${keyOrId}`, {
+    hint: 'The command list shows the backups and their IDs.',
+  });
+}

@@ -1,0 +1,34 @@
+import type { Command } from 'commander';
+import { backupTable } from '../../api/backup-rows.ts';
+import { helpText } from '../../base/help.ts';
+import { listBackups, type BackupList } from '../jobs/list.ts';
+import { printable, wrap } from '../render/text.ts';
+import { findCluster } from '../state/find-cluster.ts';
+import { clusterCommand, type Context } from './context.ts';
+
+/** `kubectl openbao list`. */
+export function listCommand({ connect, output, log, signal }: Context): Command {
+  return clusterCommand('list', 'list all backups in the bucket')
+    .addHelpText(
+      'after',
+      helpText({
+        details: 'Runs a temporary Job, which reads the bucket. Wherever a key is taken, the ID works too.',
+        examples: [
+          { comment: 'List the backups of the cluster bao', command: 'kubectl openbao list bao' },
+          { comment: 'List them as JSON', command: 'kubectl openbao list -q -o json' },
+        ],
+      }),
+    )
+    .action(async (name: string | undefined) => {
+      const access = await connect('change');
+      const list = await listBackups(access, await findCluster(access, name), { log, signal });
+      output(list, () => describeList(list));
+    });
+}
+
+function describeList({ backups, notes }: BackupList): string {
+  return [
+    backups.length === 0 ? 'The bucket has no backup of this cluster.' : backupTable(backups),
+    ...notes.map((note) => wrap(printable(note), 6, 'note:')),
+  ].join('\n');
+}

@@ -1,0 +1,118 @@
+import * as z from 'zod';
+import { backupRowSchema, type BackupRow } from '../../api/backup-rows.ts';
+import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import type { ReportedResult } from '../../api/report.ts';
+import { SETTINGS } from '../../api/settings.ts';
+import { Failure } from '../../base/failure.ts';
+import type { CronJob, Job } from '../../kube/kinds.ts';
+import type { KubeManifest, Stored } from '../../kube/object.ts';
+import { EXECUTOR } from '../../model/backup/job-failure.ts';
+import { parseObjectKey } from '../../snapshot/keys.ts';
+import { findById, isShortId, shortId } from '../../snapshot/short-id.ts';
+import type { Access } from '../connection/access.ts';
+import { findBackupCronJob } from '../state/cron-jobs.ts';
+import { adHocJob, stampOf } from './ad-hoc-job.ts';
+import { runForReport } from './check.ts';
+import { failureOf, type Progress } from './wait-for-job.ts';
+
+/** The listing's deadline. */
+const DEADLINE_SECONDS = 300;
+
+/** The JSON output of `list`. */
+export interface BackupList {
+  /** Oldest first. */
+  readonly backups: readonly BackupRow[];
+  readonly notes: readonly string[];
+}
+
+/** A Job that runs `backup-executor list` with the settings of backups. */
+export function listJob(
+  cronJob: Stored<CronJob>,
+  cluster: string,
+  flags: readonly string[] = [],
+): KubeManifest<Job> {
+  const name = `${cluster}-list-${stampOf(new Date())}`;
+  const { env = [] } =
+    cronJob.spec.jobTemplate.spec?.template.spec?.containers.find((one) => one.name === EXECUTOR) ?? {};
+  // Without the manifests, a long history fits the log. It is a variable because older executors refuse the flag.
+  const quiet = { name: SETTINGS.quiet.env, value: 'true' };
+  return adHocJob(cronJob, name, DEADLINE_SECONDS, {
+    args: ['list', '--output=json', ...flags],
+    env: [...env.filter((one) => one.name !== quiet.name), quiet],
+  });
+}
+
+/**
+ * Lists the bucket in a temporary Job.
+ * @throws {Failure} that of the executor
+ */
+export async function listBackups(
+  access: Access,
+  cluster: Stored<OpenBaoCluster>,
+  progress: Progress,
+  flags: readonly string[] = [],
+): Promise<BackupList> {
+  const job = listJob(await findBackupCronJob(access, cluster), cluster.metadata.name, flags);
+  const outcome = await runForReport(access, job, progress);
+  const failure = failureOf(outcome);
+  if (failure !== undefined) throw failure;
+  return readList(outcome.report);
+}
+
+const manifestSchema = backupRowSchema
+  .pick({ key: true, finished: true, kind: true, bytes: true })
+  .extend({ raft: z.object({ index: z.number() }) });
+
+const listSchema = z.object({
+  rows: z.array(backupRowSchema).optional(),
+  backups: z.array(manifestSchema).optional(),
+  unusable: z.array(z.object({ key: z.string(), reason: z.string() })).default([]),
+  notes: z.array(z.string()).default([]),
+});
+
+/**
+ * The list in a report. Older executors have no rows, only manifests.
+ * @throws {Failure} `config` unless the report is complete
+ */
+export function readList(report: ReportedResult | undefined): BackupList {
+  const list = report?.cut === true ? undefined : listSchema.safeParse(report).data;
+  if (list?.rows !== undefined) return { backups: list.rows, notes: list.notes };
+  if (list?.backups === undefined) {
+    throw new Failure('config', 'the list of backups could not be read from the log of its Job', {
+      hint: 'Check that you may get pods/log in this namespace, and that the backup executor is not older than this plugin.',
+    });
+  }
+  const usable = list.backups.map(({ raft, ...backup }) => ({ ...backup, raftIndex: raft.index, marks: [] }));
+  const unusable = list.unusable.map(({ key, reason }) => {
+    const { time, kind = '' } = parseObjectKey(key) ?? {};
+    return { key, finished: time?.toISOString() ?? '', kind, marks: [`unusable: ${reason}`] };
+  });
+  const rows = [...usable, ...unusable].map((row) => ({ id: shortId(row.key), ...row }));
+  return { backups: rows.sort((a, b) => (a.key < b.key ? -1 : 1)), notes: list.notes };
+}
+
+/**
+ * The key that a short ID stands for; any other text as it is. The status has too few backups to show that an ID is unique.
+ * @throws {Failure} `object-missing`; `config` with the candidates if several have the ID
+ */
+export async function keyOf(
+  access: Access,
+  cluster: Stored<OpenBaoCluster>,
+  keyOrId: string,
+  progress: Progress,
+): Promise<string> {
+  if (!isShortId(keyOrId)) return keyOrId;
+  const { backups } = await listBackups(access, cluster, progress);
+  const found = findById(
+    keyOrId,
+    backups.map(({ key }) => key),
+  );
+  if (found !== undefined) return found;
+  throw new Failure(
+    'object-missing',
+    `--backup: no backup of ${cluster.metadata.name} has the ID ${keyOrId}`,
+    {
+      hint: 'kubectl openbao list shows the backups and their IDs.',
+    },
+  );
+}
