@@ -58,3 +58,6 @@ KIT-2: make e2e shows backups, retention and snapshots before updates with every
 KIT-3: make conformance gives each promise here a verdict, for people and for programs, and fails if one is not kept.
 REC-1: kubectl openbao recover brings a single secret back from a backup with the user's own token, and shows nothing that this token may not read.
 REC-2: kubectl openbao card shows without secrets where the latest backup is, which seal key it needs, and how to restore it without Kubernetes.
+COPY-1: backup-executor copy copies backups between any two of S3, Google, Azure and a folder, and a copy restores the secrets.
+COPY-2: A backup that is deleted or overwritten in the first store stays as it is in the copy.
+COPY-3: A damaged backup is reported and not copied, and the others still are.

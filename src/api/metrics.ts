@@ -38,6 +38,14 @@ export const CLUSTER_METRICS = {
   openbao_backup_last_loss_timestamp_seconds: {
     help: 'Unix time at which more than half of the backups were found gone, although retention had not deleted them.',
   },
+  openbao_backup_copy_healthy: {
+    help: '1 while a copy is up to date; 0 if its last run failed, it is behind, or it cannot run.',
+    labels: ['copy'],
+  },
+  openbao_backup_copy_latest_timestamp_seconds: {
+    help: 'Unix time at which the latest backup in a copy was made. Absent if the copy has none.',
+    labels: ['copy'],
+  },
   openbao_cluster_rehearsal_last_success_timestamp_seconds: {
     help: 'Unix time at which the last successful rehearsal of a restore ended. Absent if there was none.',
   },

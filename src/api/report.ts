@@ -110,6 +110,18 @@ const rehearsalSchema = z.object({
   rootSealKeyId: z.string().optional(),
 });
 
+const copySchema = z.object({
+  /** Backups in the destination, and their size. */
+  count,
+  bytes: count,
+  /** Backups that this run has copied. */
+  copied: count,
+  /** What `latest` means in the destination. */
+  latest: z.object({ key: z.string(), finished: z.iso.datetime() }).optional(),
+  /** Keys in the source of the newest backups that could not be copied. */
+  skipped: z.array(z.string()).readonly().optional(),
+});
+
 const findingSchema = z.object({
   /** `server` or `store`. Missing from older executors, like `check`. */
   side: z.string().optional(),
@@ -159,6 +171,8 @@ const resultSchema = z.looseObject({
   /** The backup that replaced the data; `proven` if the run saw that the old data is gone. */
   restored: z.object({ key: z.string(), proven: z.boolean() }).optional().catch(undefined),
   rehearsal: rehearsalSchema.optional().catch(undefined),
+  /** The destination of `copy` after the run. */
+  copy: copySchema.optional().catch(undefined),
 });
 
 /** Why a run failed. */

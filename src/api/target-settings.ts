@@ -61,6 +61,14 @@ export function settingsFrom(target: Target): Record<TargetFieldName, string | u
   return Object.fromEntries(settings) as Record<TargetFieldName, string | undefined>;
 }
 
+/** The keys of a configuration file that describe a target. */
+export function configFrom(target: Target): Record<string, string> {
+  const entries = Object.entries(settingsFrom(target)).flatMap(([name, value]) =>
+    value ? [[TARGET_SETTINGS[name as TargetFieldName].flag, value] as const] : [],
+  );
+  return Object.fromEntries(entries);
+}
+
 function textOf(value: FieldValue): string {
   return typeof value === 'object' ? formatPairs(value) : String(value);
 }

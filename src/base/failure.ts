@@ -69,7 +69,7 @@ export type FailureCode = keyof typeof FAILURES;
 /** Optional details of a {@link Failure}. */
 export interface FailureDetails {
   /** The fix, as a sentence. */
-  readonly hint?: string;
+  readonly hint?: string | undefined;
   /** The error that led to this one. */
   readonly cause?: unknown;
 }

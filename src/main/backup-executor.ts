@@ -20,6 +20,7 @@ const COMMANDS = new Map<string, () => Promise<Command>>([
   ['recover', async () => (await import('../executor/cli/commands/recover.ts')).recoverCommand],
   ['compare', async () => (await import('../executor/cli/commands/compare.ts')).compareCommand],
   ['restore', async () => (await import('../executor/cli/commands/restore.ts')).restoreCommand],
+  ['copy', async () => (await import('../executor/cli/commands/copy.ts')).copyCommand],
   ['prune', async () => (await import('../executor/cli/commands/prune.ts')).pruneCommand],
   ['check', async () => (await import('../executor/cli/commands/check.ts')).checkCommand],
   [

@@ -58,6 +58,8 @@ export const manifestSchema = z.object({
   }),
   started: time,
   finished: time,
+  /** Only in a copy: when the first store received the snapshot, by its own clock. */
+  firstStored: time.optional().catch(undefined),
   /** How long the snapshot blocked the leader; absent where the run was killed before it could write the manifest. */
   leaderSeconds: z.number().min(0).optional(),
   /** The server that sent the snapshot; absent where the run was killed before it could write the manifest. */

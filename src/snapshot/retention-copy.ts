@@ -8,7 +8,7 @@ export interface SourceAndCopy {
   readonly copy: readonly KnownBackup[];
   /** The latest backup of the cluster, from either list. Without it, all are wanted. */
   readonly latest: KnownBackup | undefined;
-  /** When the copy's store received its backups. */
+  /** When backups were first stored. One that is missing here counts as stored now. */
   readonly modified?: StoredTimes | undefined;
   readonly accepted?: string | undefined;
   readonly addresses?: readonly string[] | undefined;
@@ -21,7 +21,7 @@ export function wantedInCopy(lists: SourceAndCopy, policy: RetentionPolicy, now:
   const missing = source.filter(({ key }) => !present.has(key));
   // The source comes last: it may have the record of a restore that the copy still lacks.
   const manifests = [...new Map([...copy, ...source].map((each) => [each.key, each])).values()];
-  const modified = new Map([...(lists.modified ?? []), ...missing.map(({ key }) => [key, now] as const)]);
+  const modified = new Map([...missing.map(({ key }) => [key, now] as const), ...(lists.modified ?? [])]);
   const stored = { verified, manifests, modified, accepted, addresses, withoutObject: [] };
   // By the store's clock, everything that is copied now would be younger than minAge.
   const { keep } = planRetention(stored, { ...policy, minAge: 0, isCopy: true }, now);

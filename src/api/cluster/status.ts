@@ -89,6 +89,35 @@ const rehearsal = z.object({
   dueSince: time.optional().describe('Scheduled time of a rehearsal that has not been successful yet.'),
 });
 
+const copy = z.object({
+  name: z.string().describe('Name in spec.backup.copies.'),
+  target: z.string().describe('Location of the copy.'),
+  reason: z.string().describe('State of this copy: a reason of the condition BackupCopied.'),
+  message: z.string().describe('State in words.'),
+  latest: backupMade.pick({ key: true, time: true }).optional().describe('Latest backup in the copy.'),
+  count: count.optional().describe('Number of backups in the copy.'),
+  bytes: count.optional().describe('Total size in bytes.'),
+  copiedUpTo: z
+    .string()
+    .optional()
+    .describe('Newest backup of the first store when the last successful run began.'),
+  dueSince: time.optional().describe('Since when a backup has been waiting to be copied.'),
+  lastAttemptTime: time.optional().describe('When the last run ended, successfully or not.'),
+  consecutiveFailures: count.optional().describe('Failed runs since the last successful one.'),
+  lastFailure: z.object(failure).optional().describe('Why the last run failed. Absent if it was successful.'),
+  skipped: z
+    .array(z.string())
+    .optional()
+    .describe('Object keys of the newest backups that could not be copied.'),
+  retentionHeld: z
+    .object({
+      message: z.string().describe('What differs from the backup before it.'),
+      backup: z.string().describe('Object key of the latest backup, to be accepted or investigated.'),
+    })
+    .optional()
+    .describe('Why old backups are not deleted from the copy at present.'),
+});
+
 const backup = z.object({
   target: z.string().optional().describe('Location of the backups that this status describes.'),
   targetFailure: z.object(failure).optional().describe('Why the new target could not be listed.'),
@@ -123,6 +152,7 @@ const backup = z.object({
       'The last time that more than half of the backups vanished, and retention had not deleted them.',
     ),
   rehearsal: rehearsal.optional().describe('Rehearsals of a restore.'),
+  copies: z.array(copy).optional().describe('Copies in other stores.'),
   retentionHeld: z
     .object({
       reason: z.string().describe('OtherCluster, LogWentBack or EntriesLost.'),

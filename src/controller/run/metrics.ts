@@ -3,6 +3,7 @@ import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { clusterSpecSchema } from '../../api/cluster/spec.ts';
 import { CLUSTER_METRICS, type MetricText } from '../../api/metrics.ts';
 import type { Stored } from '../../kube/object.ts';
+import { isFailing } from '../../model/backup/copies.ts';
 import { failedRuns, type BackupStatus } from '../../model/backup/history.ts';
 import { lateFrom, timesOf } from '../../model/backup/schedule.ts';
 import type { RehearsalStatus } from '../../model/backup/rehearsals.ts';
@@ -64,6 +65,12 @@ const SAMPLERS: Readonly<Record<keyof typeof CLUSTER_METRICS, Sampler>> = {
   openbao_backup_stored_copies: ofBackup(({ count }) => count),
   openbao_backup_stored_bytes: ofBackup(({ bytes }) => bytes),
   openbao_backup_last_loss_timestamp_seconds: ofBackup(({ lastLoss }) => secondsOf(lastLoss?.time)),
+  openbao_backup_copy_healthy: (cluster) =>
+    (backupOf(cluster)?.copies ?? []).map(({ name, reason }) => [{ copy: name }, Number(!isFailing(reason))]),
+  openbao_backup_copy_latest_timestamp_seconds: (cluster) =>
+    (backupOf(cluster)?.copies ?? []).flatMap(({ name, latest }): Sample[] =>
+      latest ? [[{ copy: name }, Date.parse(latest.time) / 1_000]] : [],
+    ),
   openbao_cluster_rehearsal_last_success_timestamp_seconds: ofRehearsal(({ time }) => secondsOf(time)),
   openbao_cluster_rehearsal_duration_seconds: ofRehearsal(({ recoverySeconds }) => recoverySeconds),
   openbao_cluster_rehearsal_data_age_seconds: ofRehearsal(({ dataAgeSeconds }) => dataAgeSeconds),

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { parse } from 'node:path';
 import { Gauge, Registry } from 'prom-client';
 import { CLUSTER_METRICS, FILE_METRICS, type MetricText } from '../../api/metrics.ts';
 import type { ReportedResult } from '../../api/report.ts';
@@ -20,6 +21,8 @@ export interface EndedRun {
   readonly data: ReportedResult | undefined;
   readonly failure: Failure | undefined;
   readonly now: Date;
+  /** The file of `copy --to`. */
+  readonly to?: string | undefined;
 }
 
 /** Milliseconds after its due time from which a run counts as late. */
@@ -33,9 +36,10 @@ export async function saveMetrics(path: string, settings: Settings, run: EndedRu
   const cluster = { namespace: settings.namespace ?? 'default', name: settings.cluster ?? '' };
   const lines = readLines(path, cluster);
   const set: Setter = (name, value, labels = {}) => {
-    if (value !== undefined) lines.set(labels.type ?? name, { name, labels, value });
+    if (value !== undefined) lines.set(idOf(name, labels), { name, labels, value });
   };
   if (run.command === 'rehearse') describeRehearsal(set, run, lines);
+  else if (run.command === 'copy') describeCopy(set, run);
   else describeBackups(set, run, settings, lines);
   const { count, bytes } = run.data?.inventory ?? {};
   set('openbao_backup_stored_copies', count);
@@ -50,6 +54,17 @@ export async function saveMetrics(path: string, settings: Settings, run: EndedRu
 type Setter = (name: MetricName, value: number | undefined, labels?: Labels) => void;
 
 const secondsOf = (time: Date | string): number => new Date(time).getTime() / 1_000;
+
+const idOf = (name: string, { type, copy = '' }: Labels): string => type ?? name + copy;
+
+/** A copy is named like the file of `--to`. */
+function describeCopy(set: Setter, { data, failure, to = '' }: EndedRun): void {
+  const labels = { copy: parse(to).name };
+  const { finished } = data?.copy?.latest ?? {};
+  set('openbao_backup_copy_healthy', Number((failure ?? data?.held) === undefined), labels);
+  if (finished !== undefined)
+    set('openbao_backup_copy_latest_timestamp_seconds', secondsOf(finished), labels);
+}
 
 function describeBackups(set: Setter, run: EndedRun, settings: Settings, lines: Lines): void {
   const created = lines.get('openbao_cluster_created_timestamp_seconds')?.value ?? secondsOf(run.now);
@@ -167,7 +182,7 @@ function readLines(path: string, cluster: Labels): Lines {
       Array.from(given.matchAll(/(\w+)="([^"]*)"/g), ([, label = '', content = '']) => [label, content]),
     ) as Record<string, string>;
     if (!(name in METRICS) || namespace !== cluster.namespace || of !== cluster.name) continue;
-    lines.set(labels.type ?? name, { name: name as MetricName, labels, value: Number(value) });
+    lines.set(idOf(name, labels), { name: name as MetricName, labels, value: Number(value) });
   }
   return lines;
 }

@@ -42,6 +42,7 @@ const ESSENTIAL = [
   'restored',
   'verified',
   'rehearsal',
+  'copy',
   'held',
   'server',
   'inventory',

@@ -44,7 +44,13 @@ export async function runCommand(command: Command, input: RunInput): Promise<num
   const report = reportOf(command.name, result, failure);
   output.finish(report, result, failure);
   saveReport(settings.reportFile, fitReport(report), output);
-  const run = { command: command.name, data: result?.data, failure, now: new Date() };
+  const run = {
+    command: command.name,
+    data: result?.data,
+    failure,
+    now: new Date(),
+    to: input.options.to?.toString(),
+  };
   await writeMetrics(command.settings.includes('metricsFile') ? settings : {}, run, output);
   await reportToUrls(command, input, { report, settings, output });
   return failure?.exitCode ?? 0;

@@ -9,7 +9,7 @@ import { missingManifest } from './manifest-io.ts';
 
 /** A backup in a catalogue. Its `key` is where it was found. */
 export type ListedBackup = KnownBackup & {
-  /** When the store received the snapshot, by the store's clock. */
+  /** When the store received the snapshot, by the store's clock. For a copy, when the first store did. */
   readonly stored?: Date | undefined;
   /** Whether the store lists the snapshot in an archive tier. A temporary copy of it may be readable. */
   readonly archived?: boolean | undefined;
@@ -64,6 +64,7 @@ export async function readCatalogue(listing: Listing, source: CatalogueSource): 
   const withoutObject = manifests.filter(({ key }) => !objects.has(snapshotKeyOf(key)));
   const modified = new Map(snapshots.map((object) => [object.key, object.modified]));
   const { backups, failed } = await readBackups(whole, source);
+  for (const { key, stored } of backups) if (stored !== undefined) modified.set(key, stored);
   const unusable = [...failed, ...orphans.map(withoutManifest), ...withoutObject.map(withoutSnapshot)].sort(
     byKey,
   );
@@ -125,7 +126,7 @@ async function readBackups(
 
 /** The backup of a snapshot that was listed with its manifest; undefined if both were deleted since. */
 async function readBackup(snapshot: ObjectInfo, source: CatalogueSource): Promise<ListedBackup | undefined> {
-  const { key, bytes, modified: stored, archived } = snapshot;
+  const { key, bytes, modified, archived } = snapshot;
   const manifest = await source.manifest(key);
   if (manifest === undefined) {
     if (!(await source.exists(key))) return undefined;
@@ -136,6 +137,9 @@ async function readBackup(snapshot: ObjectInfo, source: CatalogueSource): Promis
       'not-a-backup',
       `${key}: has ${bytes} bytes, but ${manifest.bytes} according to its manifest`,
     );
+  // The order and the age of backups must not depend on when they were copied.
+  const { firstStored = modified } = manifest;
+  const stored = firstStored < modified ? firstStored : modified;
   const replacedBy = await source.restoreRecord(key);
   return { ...manifest, stored, archived, ...(replacedBy && { replacedBy }) };
 }

@@ -1,9 +1,11 @@
+import { randomBytes } from 'node:crypto';
 import type * as z from 'zod';
 import type { Target } from '../../api/target.ts';
 import { asFailure, type Failure } from '../../base/failure.ts';
 import { parseJson } from '../../base/json.ts';
 import type { VerifiedArchive } from '../../snapshot/archive.ts';
 import {
+  checkPrefix,
   clusterPrefix,
   isOwnKey,
   manifestKey,
@@ -109,6 +111,23 @@ export class Repository implements AsyncDisposable {
   /** The objects below any prefix of the target, for a search that needs no manifests. */
   objectsBelow(prefix: string, signal: AbortSignal): AsyncIterable<{ readonly key: string }> {
     return this.#store.list(prefix, signal);
+  }
+
+  /** The text of a manifest or sidecar, always read from the store. */
+  readText(key: string, signal: AbortSignal): Promise<string> {
+    return readText(this.#store, key, signal);
+  }
+
+  /** Whether another repository has the same location, whatever its address: an object that is written here appears there. */
+  async isSameAs(other: Repository, signal: AbortSignal): Promise<boolean> {
+    const name = randomBytes(4).toString('hex');
+    const key = checkPrefix(this.prefix) + name;
+    await this.#store.putNew(key, Buffer.from('written by the command copy; may be deleted\n'), signal);
+    try {
+      return await other.exists(checkPrefix(other.prefix) + name, signal);
+    } finally {
+      await this.#store.delete(key, signal).catch(ignoreRefusal);
+    }
   }
 
   /** Whether an object exists at this moment. */
@@ -240,7 +259,7 @@ export class Repository implements AsyncDisposable {
   /** The record of the restore that followed a backup: the final one, or else the one from when the server accepted the snapshot. */
   async readRestoreRecord(key: string, signal: AbortSignal): Promise<RestoreRecord | undefined> {
     const read = (kind: Sidecar['kind']) => this.readSidecar({ key, kind }, restoreRecordSchema, signal);
-    return (await read('replaced')) ?? read('replacing');
+    return (await read('revised')) ?? (await read('replaced')) ?? read('replacing');
   }
 
   /** Writes a sidecar, unless it exists or the credentials may not write. */

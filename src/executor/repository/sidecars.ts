@@ -3,9 +3,10 @@
  * - `keep`: it has data that newer ones lack. A listing shows this even after a lifecycle rule has archived the manifest.
  * - `replaced`: a restore has replaced its data.
  * - `replacing`: the server has accepted a restore, and the run has not seen the cluster come back.
+ * - `revised`: in a copy, where nothing is overwritten: the record that has since replaced `replaced` in the source.
  * - `counts`: its contents per engine, which a manifest of an earlier release lacks.
  */
-export const SIDECARS = ['keep', 'replaced', 'replacing', 'counts'] as const;
+export const SIDECARS = ['keep', 'replaced', 'replacing', 'revised', 'counts'] as const;
 
 /** One sidecar of the backup with this key. */
 export interface Sidecar {

@@ -1,0 +1,110 @@
+import type { ReportedResult } from '../../../api/report.ts';
+import type { Settings } from '../../../api/settings.ts';
+import { Failure } from '../../../base/failure.ts';
+import { formatBytes } from '../../../base/units.ts';
+import { destinationOf } from '../../config/destination.ts';
+import { openRepository } from '../../config/repository.ts';
+import { policyOf } from '../../config/retention.ts';
+import { copyBackups, type CopyResult } from '../../operations/copy.ts';
+import { latestBackup } from '../../repository/latest.ts';
+import { isDamage } from '../../repository/object-faults.ts';
+import { LOCATION_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
+import { explainHold } from '../explain-hold.ts';
+
+/** Skipped backups that the summary names: it has to fit a termination message. */
+const NAMED = 3;
+
+/** `copy`: brings a second store up to date. */
+export const copyCommand: Command = {
+  name: 'copy',
+  summary: 'copy backups to a second store, and verify each on its way',
+  notifies: 'copy',
+  details:
+    'Flags, variables and --config name the source. The file of --to has the same form as --config, and is the only source of the ' +
+    "destination's store, credentials and retention. What that retention would keep is copied, oldest first. Nothing is overwritten, " +
+    'and a deletion in the source deletes nothing. A damaged backup fails the run after the others were copied.',
+  examples: [
+    {
+      comment: 'Copy what the second store lacks',
+      command: 'backup-executor copy --config backup.yaml --to offsite.yaml',
+    },
+    { comment: 'List what it has', command: 'backup-executor list --config offsite.yaml' },
+  ],
+  settings: [...STORE_SETTINGS, ...LOCATION_SETTINGS, 'address', 'origin', 'acceptedBackup', 'metricsFile'],
+  options: [
+    { flags: '--to <FILE>', description: 'file with the settings of the destination, in YAML or JSON' },
+    { flags: '--dry-run', description: 'print what would be copied, and write nothing' },
+  ],
+  run: async ({ settings, options, env, now, log, progress, signal }) => {
+    if (typeof options.to !== 'string' || options.to === '') {
+      throw new Failure('config', '--to is missing (file with the settings of the destination)', {
+        hint: 'Write its bucket and credentials-dir into a file of the same form as --config.',
+      });
+    }
+    const to = await destinationOf(options.to, settings, env);
+    const { origin, acceptedBackup: accepted, address: addresses } = to;
+    const policy = { ...policyOf(to), isCopy: true };
+    const dryRun = options.dryRun === true;
+    await using source = await openRepository(settings);
+    await using destination = await openRepository(to);
+    const plan = { policy, origin, accepted, addresses, now: now() };
+    const done = await copyBackups({ source, destination, ...plan, dryRun, log, progress, signal });
+    const failure = skippedFailure(done) ?? done.failure;
+    const copy = summarize(done, plan);
+    // A loss is accepted for the cluster, so in the source's settings unless the file has its own.
+    const accepting = accepted === settings.acceptedBackup ? settings : to;
+    return {
+      data: { copy, held: done.held, dryRun, copied: done.copied, deleted: done.deleted, notes: done.notes },
+      text: [...linesOf(done, dryRun, accepting), totalOf(copy, destination.url)].join('\n'),
+      ...(failure && { failure }),
+    };
+  },
+};
+
+type Summary = NonNullable<ReportedResult['copy']>;
+
+function summarize(
+  { backups, copied, skipped }: CopyResult,
+  { now, origin }: { readonly now: Date; readonly origin: string | undefined },
+): Summary {
+  const latest = latestBackup(backups, now, { origin });
+  return {
+    count: backups.length,
+    bytes: backups.reduce((sum, { bytes }) => sum + bytes, 0),
+    copied: copied.length,
+    latest: latest && { key: latest.key, finished: latest.finished.toISOString() },
+    ...(skipped.size > 0 && { skipped: [...skipped.keys()].slice(0, NAMED) }),
+  };
+}
+
+function skippedFailure({ skipped }: CopyResult): Failure | undefined {
+  const [key, cause] = [...skipped][0] ?? [];
+  if (key === undefined || cause === undefined) return undefined;
+  const more = skipped.size > 1 ? ` and ${skipped.size - 1} more` : '';
+  const fix = 'Make a new backup, and delete the damaged one with its manifest from the source.';
+  return new Failure(
+    cause.code,
+    `${key}${more} could not be copied: ${cause.message.replace(`${key}: `, '')}`,
+    {
+      hint: `All others were copied. ${isDamage(cause) && cause.code !== 'object-archived' ? fix : (cause.hint ?? '')}`.trim(),
+      cause,
+    },
+  );
+}
+
+function linesOf(done: CopyResult, dryRun: boolean, settings: Settings): string[] {
+  return [
+    ...done.copied.map((key) => `${dryRun ? 'would copy' : 'copied and verified'}  ${key}`),
+    ...[...done.skipped].map(
+      ([key, { message }]) => `not copied  ${key}: ${message.replace(`${key}: `, '')}`,
+    ),
+    ...done.deleted.map((key) => `deleted by retention  ${key}`),
+    ...done.notes.map((note) => `note: ${note}`),
+    ...(done.held === undefined ? [] : [explainHold(done.held, settings, done.holdsAll)]),
+  ];
+}
+
+function totalOf({ count, bytes, latest }: Summary, url: string): string {
+  const newest = latest === undefined ? '' : `; the latest is ${latest.key}`;
+  return `${url} has ${count} backup(s), ${formatBytes(bytes)}${newest}`;
+}

@@ -1,0 +1,45 @@
+import { posix } from 'node:path';
+import type { RetentionPolicy } from '../../snapshot/retention.ts';
+import { wantedInCopy } from '../../snapshot/retention-copy.ts';
+import { endOfAges, type Catalogue, type ListedBackup } from '../repository/catalogue.ts';
+import { latestBackup, newestBackup } from '../repository/latest.ts';
+
+/** What decides which backups a destination should have. */
+export interface CopyPlanning {
+  readonly from: Catalogue;
+  readonly to: Catalogue;
+  /** What the keys in the destination begin with. */
+  readonly prefix: string;
+  /** The retention of the destination. */
+  readonly policy: RetentionPolicy;
+  readonly origin?: string | undefined;
+  readonly accepted?: string | undefined;
+  readonly addresses?: readonly string[] | undefined;
+  readonly now: Date;
+}
+
+/** The key of a backup in another location of its cluster. */
+export function keyBelow(prefix: string, key: string): string {
+  return prefix + posix.basename(key);
+}
+
+/**
+ * The source's backups that the destination's retention would keep, whether or not it has them, in the order in which the source received them. Retention is
+ * planned over both lists, so nothing is copied only to be deleted.
+ * @param skipped keys of the source's backups that cannot be copied. They displace no other.
+ */
+export function wantedBackups(planning: CopyPlanning, skipped: ReadonlySet<string>): ListedBackup[] {
+  const { from, to, prefix, policy, origin, accepted, addresses, now } = planning;
+  const offered = from.backups.filter(({ key }) => !skipped.has(key));
+  const renamed = offered.map((backup) => ({ ...backup, key: keyBelow(prefix, backup.key) }));
+  const inSource = new Set(renamed.map(({ key }) => key));
+  const others = to.backups.filter(({ key }) => !inSource.has(key));
+  const all = [...renamed, ...others];
+  const latest = latestBackup(all, now, { origin }) ?? newestBackup(all, now);
+  const modified = new Map(all.map(({ key, stored, finished }) => [key, stored ?? finished]));
+  const end = endOfAges(from.lastModified > to.lastModified ? from : to, now);
+  const lists = { source: renamed, copy: others, latest, modified, accepted, addresses };
+  const kept = new Set(wantedInCopy(lists, policy, end).map(({ key }) => key));
+  const timeOf = ({ stored, finished }: ListedBackup): number => (stored ?? finished).getTime();
+  return offered.filter(({ key }) => kept.has(keyBelow(prefix, key))).sort((a, b) => timeOf(a) - timeOf(b));
+}

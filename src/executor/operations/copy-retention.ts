@@ -1,0 +1,79 @@
+import { asFailure, Failure } from '../../base/failure.ts';
+import type { RetentionPlan } from '../../snapshot/retention.ts';
+import { applyPlan, isOnlyProtected } from '../maintenance/apply-plan.ts';
+import { planFor, type CheckedPlan } from '../maintenance/plan.ts';
+import { updateIndex } from '../maintenance/update-index.ts';
+import { endOfAges, type ListedBackup } from '../repository/catalogue.ts';
+import { latestBackup } from '../repository/latest.ts';
+import { sidecarKey } from '../repository/sidecars.ts';
+import type { Transfer } from './copy-backup.ts';
+import { keyBelow, type CopyPlanning } from './copy-plan.ts';
+
+/** The destination of a copy after its retention. */
+export interface Retained {
+  readonly held?: RetentionPlan['held'];
+  readonly holdsAll?: RetentionPlan['holdsAll'];
+  /** The backups that it has now. */
+  readonly backups: readonly ListedBackup[];
+  readonly deleted: readonly string[];
+  readonly notes: readonly string[];
+  /** Why old backups could not be deleted. */
+  readonly failure?: Failure | undefined;
+}
+
+/**
+ * Applies the destination's own retention, with the same checks and the same guard as after a backup.
+ * @param wanted the source's backups that the next run would copy again. They are never deleted.
+ * @param copied keys in the destination that this run has copied, and so verified
+ */
+export async function retainCopy(
+  run: Transfer & CopyPlanning,
+  { wanted, copied }: { readonly wanted: readonly ListedBackup[]; readonly copied: readonly string[] },
+): Promise<Retained> {
+  const { destination: repository, policy, now, signal } = run;
+  const catalogue = await repository.list(signal);
+  const latest = latestBackup(catalogue.backups, now, run);
+  const made = latest !== undefined && copied.includes(latest.key) ? latest : undefined;
+  const checked = withoutWanted(
+    run,
+    await planFor({ ...run, repository, catalogue, ...(made && { made }) }),
+    wanted,
+  );
+  const deleted: string[] = [];
+  const notes = [...checked.notes];
+  let failure: Failure | undefined;
+  try {
+    await applyPlan(repository, checked, { deleted: (key) => deleted.push(key), signal });
+  } catch (error) {
+    signal.throwIfAborted();
+    const cause = asFailure(error);
+    if (isOnlyProtected(cause)) notes.push(`retention: not permitted (${cause.message})`);
+    else
+      failure = new Failure('retention-failed', `retention: ${cause.message}`, { hint: cause.hint, cause });
+  }
+  notes.push(...(await updateIndex(repository, checked.catalogue, deleted, signal)));
+  const before = new Date(endOfAges(catalogue, now).getTime() - policy.abandonedAfter);
+  await repository.abortStaleUploads(before, signal).catch((error: unknown) => {
+    notes.push(`abandoned uploads: ${asFailure(error).message}`);
+  });
+  const gone = new Set(deleted);
+  const backups = checked.catalogue.backups.filter(({ key }) => !gone.has(key));
+  const { held, holdsAll } = checked.plan;
+  return { backups, deleted: deleted.sort(), notes, held, holdsAll, failure };
+}
+
+/** A plan that removes neither a backup nor a marker that the next run would bring back. */
+function withoutWanted(
+  { from, prefix }: CopyPlanning,
+  checked: CheckedPlan,
+  wanted: readonly ListedBackup[],
+): CheckedPlan {
+  const { plan, released } = checked;
+  const keys = new Set(wanted.map(({ key }) => keyBelow(prefix, key)));
+  const sidecars = new Set([...from.sidecars].map((key) => keyBelow(prefix, key)));
+  return {
+    ...checked,
+    plan: { ...plan, delete: plan.delete.filter(({ key }) => !keys.has(key)) },
+    released: released.filter((key) => !sidecars.has(sidecarKey({ key, kind: 'keep' }))),
+  };
+}

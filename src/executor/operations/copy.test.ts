@@ -1,0 +1,176 @@
+import { expect, jest, test } from '@jest/globals';
+import { buffer, json } from 'node:stream/consumers';
+import { Failure } from '../../base/failure.ts';
+import type { Limits } from '../../snapshot/retention-limits.ts';
+import { selectBackup } from '../repository/select.ts';
+import { ago, LOCATION, NOW, repositoryIn } from '../testing/backups.ts';
+import { CopyStore } from '../testing/copy-store.ts';
+import { copyBackups, type CopyInput, type CopyResult } from './copy.ts';
+
+const HOUR = 3_600_000;
+const { signal } = new AbortController();
+
+/** A source with hourly backups, oldest first, and an empty destination. */
+async function stores(count: number) {
+  const [from, to] = [new CopyStore(), new CopyStore()];
+  const keys: string[] = [];
+  for (let at = 0; at < count; at += 1) keys.push(await from.addBackup((count + 5 - at) * HOUR, 100 + at));
+  const copy = (limits: Limits = {}, more: Partial<CopyInput> = {}): Promise<CopyResult> =>
+    copyBackups({
+      source: repositoryIn(from),
+      destination: repositoryIn(to),
+      policy: { abandonedAfter: 24 * HOUR, ...limits },
+      now: NOW,
+      dryRun: false,
+      log: () => undefined,
+      progress: () => undefined,
+      signal,
+      ...more,
+    });
+  return { from, to, keys: keys as [string, string, string, ...string[]], copy };
+}
+
+const bytesOf = async (store: CopyStore, key: string) => buffer((await store.read(key)).chunks);
+const writes = ({ requests }: CopyStore) =>
+  requests.splice(0).filter((each) => /^(put|delete|begin)/.test(each));
+const latestIn = async (store: CopyStore) =>
+  (await selectBackup(repositoryIn(store), { wanted: 'latest', withoutManifest: false, now: NOW }, signal))
+    .key;
+
+async function damage(store: CopyStore, key: string): Promise<void> {
+  const bytes = await bytesOf(store, key);
+  bytes.writeUInt8(bytes.readUInt8(200) ^ 1, 200);
+  store.set(key, bytes, ago(HOUR));
+}
+
+test('COPY-2: a deletion in the source deletes nothing in the copy, and a copy never writes to the source', async () => {
+  const { from, to, keys, copy } = await stores(3);
+  expect((await copy()).copied).toEqual(keys);
+  expect(writes(from)).toEqual([]);
+  await repositoryIn(from).delete(keys[0], signal);
+  expect(await copy({ maxCount: 3 })).toMatchObject({ copied: [], deleted: [] });
+  expect(await to.snapshots()).toEqual(keys);
+});
+
+test('only what the retention of the copy keeps is copied, and nothing is copied and deleted in turn', async () => {
+  const { from, to, keys, copy } = await stores(5);
+  expect((await copy({ maxCount: 2 })).copied).toEqual(keys.slice(3));
+  const next = await from.addBackup(HOUR, 200);
+  expect(await copy({ maxCount: 2 })).toMatchObject({ copied: [next], deleted: [keys[3]] });
+  writes(to);
+  await copy({ maxCount: 2 });
+  expect(writes(to)).toEqual([]);
+});
+
+test('COPY-3: a damaged backup is reported and not copied, and an older one takes its place', async () => {
+  const { from, to, keys, copy } = await stores(3);
+  await damage(from, keys[2]);
+  for (const copied of [[keys[1]], []]) {
+    const done = await copy({ maxCount: 1 });
+    expect(done).toMatchObject({ copied, deleted: [] });
+    expect([...done.skipped]).toEqual([[keys[2], expect.objectContaining({ code: 'snapshot-unproven' })]]);
+  }
+  expect(await to.snapshots()).toEqual([keys[1]]);
+});
+
+test('COPY-2: a backup that was overwritten in the source is reported, and the copy keeps its own', async () => {
+  const { from, to, keys, copy } = await stores(1);
+  await copy();
+  const before = await bytesOf(to, keys[0]);
+  await from.addBackup(6 * HOUR, 999);
+  expect((await copy()).skipped.get(keys[0])).toMatchObject({ code: 'object-exists' });
+  expect(await bytesOf(to, keys[0])).toEqual(before);
+});
+
+test('a snapshot that an interrupted run has left is verified, and one with other bytes gets no manifest', async () => {
+  const { from, to, keys, copy } = await stores(2);
+  to.set(keys[0], await bytesOf(from, keys[0]));
+  to.set(keys[1], await bytesOf(from, keys[0]));
+  const done = await copy();
+  expect(done.copied).toEqual([keys[0]]);
+  expect([...done.skipped.keys()]).toEqual([keys[1]]);
+  expect(writes(to)).toEqual([`put ${keys[0]}.json`]);
+});
+
+test('a destination that refuses writes fails the run, and no backup is called damaged', async () => {
+  const { to, copy } = await stores(2);
+  jest.spyOn(to, 'putNew').mockRejectedValue(new Failure('store-forbidden', 'no'));
+  await expect(copy()).rejects.toMatchObject({ code: 'store-forbidden' });
+});
+
+test('a manifest names its key in the copy, and keeps the fields of later versions', async () => {
+  const { from, to, copy } = await stores(0);
+  const key = await from.addBackup(HOUR, 1, { later: 'kept' } as object);
+  await copy({}, { destination: repositoryIn(to, { ...LOCATION, pathPrefix: 'far' }) });
+  expect(await json((await to.read(`far/${key}.json`)).chunks)).toMatchObject({
+    key: `far/${key}`,
+    later: 'kept',
+  });
+});
+
+test('latest is as doubtful in the copy as in the source if a clock was behind', async () => {
+  const { from, to, copy } = await stores(0);
+  await from.addBackup(2 * HOUR, 100);
+  await from.addBackup(9 * HOUR, 200, {}, ago(HOUR));
+  await copy();
+  for (const store of [from, to])
+    await expect(latestIn(store)).rejects.toThrow('latest can mean two backups');
+});
+
+test('the retention of the copy is held if the log went back, in whatever order the backups arrived', async () => {
+  const { from, to, keys, copy } = await stores(2);
+  const good = keys[1];
+  const bytes = await bytesOf(from, good);
+  await damage(from, good);
+  const rewound = await from.addBackup(HOUR, 5);
+  await copy();
+  from.set(good, bytes, ago(6 * HOUR));
+  const done = await copy({ maxCount: 1 });
+  expect(done).toMatchObject({
+    copied: [good],
+    deleted: [],
+    held: { reason: 'LogWentBack', lastGood: good },
+  });
+  expect(await latestIn(to)).toBe(rewound);
+});
+
+test('the record of a restore follows its backup, also a second one, without overwriting the first', async () => {
+  const { from, to, keys, copy } = await stores(1);
+  const key = await from.addBackup(HOUR, 200, { kind: 'pre-restore' });
+  await copy();
+  for (const clusterId of ['first', 'second']) {
+    const record = { key: keys[0], raftIndex: 100, clusterId, addresses: [], proven: true };
+    from.set(`${key}.replaced`, Buffer.from(JSON.stringify(record)));
+    await copy();
+    expect((await repositoryIn(to).list(signal)).backups.at(-1)?.replacedBy).toEqual(record);
+  }
+  expect(await json((await to.read(`${key}.replaced`)).chunks)).toMatchObject({ clusterId: 'first' });
+});
+
+test('a destination that is the source under another address is refused before its retention deletes anything', async () => {
+  const { from, keys, copy } = await stores(3);
+  await expect(copy({ maxCount: 1 }, { destination: repositoryIn(from) })).rejects.toThrow('same location');
+  expect(await Array.fromAsync(from.list(''))).toHaveLength(2 * keys.length);
+});
+
+test('an empty source is an error, and a dry run writes nothing', async () => {
+  await expect((await stores(0)).copy()).rejects.toMatchObject({ code: 'object-missing' });
+  const { to, keys, copy } = await stores(2);
+  expect((await copy({}, { dryRun: true })).copied).toEqual(keys);
+  expect(writes(to)).toEqual([]);
+});
+
+test('with nothing to copy, the requests do not grow with the history', async () => {
+  const requestsWith = async (count: number): Promise<number> => {
+    const { from, to, copy } = await stores(count);
+    // As the last backup run has left it.
+    const source = repositoryIn(from);
+    await source.list(signal);
+    await source.saveIndex(signal);
+    await copy({ maxCount: 100 });
+    const before = from.requests.length + to.requests.length;
+    await copy({ maxCount: 100 });
+    return from.requests.length + to.requests.length - before;
+  };
+  expect(await requestsWith(40)).toBe(await requestsWith(8));
+});

@@ -1,0 +1,132 @@
+import { Failure } from '../../base/failure.ts';
+import { sameLocation } from '../../api/target-location.ts';
+import type { Catalogue, ListedBackup } from '../repository/catalogue.ts';
+import { latestBackup } from '../repository/latest.ts';
+import { conflict, copyBackup, copySidecars, type Transfer } from './copy-backup.ts';
+import { keyBelow, wantedBackups, type CopyPlanning } from './copy-plan.ts';
+import { retainCopy, type Retained } from './copy-retention.ts';
+
+/** What `copy` works with. */
+export interface CopyInput
+  extends Omit<Transfer, 'from' | 'to'>, Omit<CopyPlanning, 'from' | 'to' | 'prefix'> {
+  /** Only plan, and write nothing. */
+  readonly dryRun: boolean;
+  readonly log: (line: string) => void;
+}
+
+/** What `copy` did. */
+export interface CopyResult extends Retained {
+  /** Keys in the destination; in a dry run those that would be copied. */
+  readonly copied: readonly string[];
+  /** Why backups were not copied, by their keys in the source, newest first. */
+  readonly skipped: ReadonlyMap<string, Failure>;
+}
+
+/**
+ * Copies the backups that the destination lacks and would keep, then applies its retention. The oldest goes first, so an interrupted
+ * run leaves a history without gaps. What the source has deleted is of no concern here.
+ * @throws {Failure} of either store; `object-missing` if the source has no backup; `config` if the two are one location
+ */
+export async function copyBackups(input: CopyInput): Promise<CopyResult> {
+  const { source, destination, dryRun, signal } = input;
+  const from = await source.list(signal);
+  requireBackups(input, from);
+  const run = { ...input, from, to: await destination.list(signal), prefix: destination.prefix };
+  if (!dryRun) await requireTwoLocations(run);
+  const skipped = findUnusable(run);
+  const copied: string[] = [];
+  const notes: string[] = [];
+  const wanted = await copyWanted(run, { skipped, copied, notes });
+  const retained = dryRun
+    ? { backups: run.to.backups, deleted: [], notes: [] }
+    : await retainCopy(run, { wanted, copied });
+  return {
+    ...retained,
+    copied,
+    skipped: new Map([...skipped].sort(([a], [b]) => (a < b ? 1 : -1))),
+    notes: [...notes, ...retained.notes],
+  };
+}
+
+type Run = CopyInput & Transfer & CopyPlanning;
+
+/** What a run has done so far. */
+interface Done {
+  readonly skipped: Map<string, Failure>;
+  readonly copied: string[];
+  readonly notes: string[];
+}
+
+/** An empty source is more likely a wrong setting than nothing to do. */
+function requireBackups({ source }: CopyInput, { backups, unusable }: Catalogue): void {
+  if (backups.length > 0) return;
+  throw (
+    unusable.at(-1)?.failure ??
+    new Failure('object-missing', `there is no backup below ${source.prefix} in ${source.url}`, {
+      hint: 'Check --path-prefix, --namespace and --cluster.',
+    })
+  );
+}
+
+/** One store can have two addresses. That is only possible if the destination has the very manifest of the source. */
+async function requireTwoLocations({ source, destination, from, to, prefix, signal }: Run): Promise<void> {
+  const own = new Map(to.backups.map((backup) => [backup.key, backup]));
+  const shared = from.backups.findLast(({ key }) => own.has(keyBelow(prefix, key)));
+  if (shared === undefined) return;
+  if (own.get(keyBelow(prefix, shared.key))?.firstStored?.getTime() !== shared.firstStored?.getTime()) return;
+  if (await destination.isSameAs(source, signal)) throw sameLocation();
+}
+
+/** The backups that the listings alone rule out: unusable in the source and not copied before, or in conflict with the destination. */
+function findUnusable({ destination, from, to, prefix }: Run): Map<string, Failure> {
+  const own = new Map(to.backups.map(({ key, sha256 }) => [key, sha256]));
+  const isBroken = ({ reason }: Catalogue['unusable'][number]): boolean =>
+    reason === 'damaged' || reason === 'unreadable';
+  const broken = new Map(to.unusable.filter(isBroken).map(({ key, failure }) => [key, failure.message]));
+  const found = new Map<string, Failure>();
+  for (const { key, failure } of from.unusable.filter(isBroken))
+    if (!own.has(keyBelow(prefix, key))) found.set(key, failure);
+  for (const { key: original, sha256 } of from.backups) {
+    const key = keyBelow(prefix, original);
+    const difference = (own.get(key) ?? sha256) === sha256 ? broken.get(key) : 'its SHA-256 differs';
+    if (difference !== undefined) found.set(original, conflict(destination, key, difference));
+  }
+  return found;
+}
+
+/** @returns the source's backups that the destination should have */
+async function copyWanted(run: Run, done: Done): Promise<ListedBackup[]> {
+  const { to, prefix, dryRun } = run;
+  const present = new Set([...to.backups, ...to.archived].map(({ key }) => key));
+  const leftOut = new Set(done.skipped.keys());
+  const isPresent = ({ key }: ListedBackup): boolean => present.has(keyBelow(prefix, key));
+  if (!dryRun) {
+    for (const backup of run.from.backups.filter((each) => isPresent(each) && !leftOut.has(each.key)))
+      await copySidecars(run, backup);
+  }
+  for (;;) {
+    const wanted = wantedBackups(run, leftOut);
+    const before = leftOut.size;
+    for (const backup of wanted.filter((each) => !isPresent(each))) {
+      if (await copyOne(run, backup, done)) present.add(keyBelow(prefix, backup.key));
+      else leftOut.add(backup.key);
+    }
+    // An older backup may take the place of one that was left out.
+    if (leftOut.size === before) return wanted;
+  }
+}
+
+/** @returns whether the destination has the backup now */
+async function copyOne(run: Run, backup: ListedBackup, { skipped, copied, notes }: Done): Promise<boolean> {
+  const { source, from, prefix, now, dryRun, signal } = run;
+  const { key } = backup;
+  if (!dryRun) run.log(`copying ${key}`);
+  const failure = dryRun ? undefined : await copyBackup(run, backup);
+  if (failure === undefined) copied.push(keyBelow(prefix, key));
+  else if (failure.code === 'object-missing' && !(await source.exists(key, signal)))
+    notes.push(`${key}: was deleted in the source before it could be copied`);
+  else if (failure.code === 'object-archived' && backup !== latestBackup(from.backups, now, run))
+    notes.push(`${key}: is archived in the source, and was not copied`);
+  else skipped.set(key, failure);
+  return failure === undefined;
+}
