@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import { SERVER_ENV } from '../api/cluster/rehearsal.ts';
 import { asFailure, Failure } from '../base/failure.ts';
 import { KEY_ENTRIES, readCoreEntries } from './core-entries.ts';
-import { withNetwork } from './no-network.ts';
 import { initializeWithSeal, makeRootToken, sendSnapshot, takeSnapshot } from './requests.ts';
 import { snapshotOf } from './rewrite-backup.ts';
 import { sealStanzas, type Seal } from './seal-configuration.ts';
@@ -20,7 +20,7 @@ export interface MigratedSeal {
 }
 
 /** A seal, and the backup whose root key it decrypts. */
-export interface MigrationInput extends Omit<ServerInput, 'stanzas' | 'confine'> {
+export interface MigrationInput extends Omit<ServerInput, 'stanzas'> {
   readonly seal: Seal;
   readonly chunks: () => Promise<AsyncIterable<Buffer>>;
 }
@@ -38,7 +38,6 @@ export async function migrateSeal(input: MigrationInput): Promise<MigratedSeal> 
     startServer({
       ...input,
       stanzas: sealStanzas({ ...seal, options }),
-      confine: withNetwork,
     });
   try {
     const unsealKey = await restoreKeys(await start(seal.options), keys, signal);
@@ -53,7 +52,8 @@ export async function migrateSeal(input: MigrationInput): Promise<MigratedSeal> 
         cause: error,
         hint:
           'Check that the rehearsal reaches the seal, that its credentials or workload identity may encrypt and decrypt with the key, ' +
-          'and that this is the key under which the backup was made.',
+          'and that this is the key under which the backup was made. ' +
+          `The seal does not get the login to the store or to the cluster: give it a variable with a prefix, such as ${SERVER_ENV}VAULT_TOKEN.`,
       },
     );
   }

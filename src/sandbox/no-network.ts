@@ -1,11 +1,11 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { createServer, type AddressInfo } from 'node:net';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { Failure, messageOf } from '../base/failure.ts';
+import { launchers, type Confine, type Launcher } from './launchers.ts';
 
 /** The seccomp ID of each architecture, and its numbers of the filtered system calls. */
 const PROCESSORS = {
@@ -94,35 +94,45 @@ function encode({ code, value, yes, no }: Step, index: number, steps: readonly S
   return bytes;
 }
 
-/** A command line that runs a program with restrictions. */
-export type Confine = (program: string, ...args: readonly string[]) => readonly [string, readonly string[]];
-
-/** The kernel kills the program when this process ends, because it has a cluster's keys in memory. */
-function setpriv(...options: readonly string[]): Confine {
-  const own = join(dirname(process.execPath), 'setpriv');
-  return (program, ...args) => [
-    existsSync(own) ? own : 'setpriv',
-    ['--no-new-privs', '--pdeathsig=KILL', ...options, program, ...args],
-  ];
-}
-
 /** Name of the filter in the folder of a sandbox. */
 export const FILTER_FILE = 'no-network.bpf';
 
-/** For a server that has no data to act on. */
-export const withNetwork: Confine = setpriv();
+/** The two ways to run a server. */
+export interface Confinement {
+  readonly withoutNetwork: Confine;
+  /** For a server that has no data to act on. */
+  readonly withNetwork: Confine;
+}
+
+/** Input of {@link confineNetwork}. */
+export interface ConfinementInput {
+  /** For the filter. */
+  readonly folder: string;
+  /** The command that repeats the run in our image. */
+  readonly containerCommand?: (() => string) | undefined;
+  readonly signal: AbortSignal;
+}
 
 /**
  * Prepares to run programs without a network, and verifies the isolation: a probe must fail to reach an open port.
- * @param folder for the filter
- * @throws {Failure} `config` if this machine has no `setpriv` that supports filters; `network-open` if the network stays open
+ * @param candidates the first that runs the probe is used
+ * @throws {Failure} `config` if none of them can load a filter on this machine; `network-open` if the network stays open
  */
-export async function confineNetwork(folder: string, signal: AbortSignal): Promise<Confine> {
+export async function confineNetwork(
+  { folder, containerCommand, signal }: ConfinementInput,
+  candidates: readonly Launcher[] = launchers(),
+): Promise<Confinement> {
+  if (process.platform !== 'linux' || !(process.arch in PROCESSORS))
+    throw notConfined([`this is ${process.platform} on ${process.arch}`], containerCommand);
   const filter = join(folder, FILTER_FILE);
   await writeFile(filter, networkFilter(process.arch as keyof typeof PROCESSORS));
-  const confine = setpriv('--seccomp-filter', filter);
-  await verifyIsolation(confine, signal);
-  return confine;
+  const problems: string[] = [];
+  for (const { name, confine } of candidates) {
+    const problem = await verifyIsolation(confine(filter), signal);
+    if (problem === undefined) return { withoutNetwork: confine(filter), withNetwork: confine() };
+    problems.push(`${name}: ${problem.replace(`${name}: `, '')}`);
+  }
+  throw notConfined(problems, containerCommand);
 }
 
 /** Prints why a connection to a port of this machine failed, or that it did not. */
@@ -130,24 +140,14 @@ const PROBE = `require('node:net').connect(Number(process.argv[1]), '127.0.0.1')
   .on('connect', () => { console.log('connected'); process.exit(); })
   .on('error', ({ code }) => console.log(code))`;
 
-async function verifyIsolation(confine: Confine, signal: AbortSignal): Promise<void> {
+/** @returns why the probe did not run; undefined if it ran, and was refused */
+async function verifyIsolation(confine: Confine, signal: AbortSignal): Promise<string | undefined> {
   const open = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
   try {
     await once(open, 'listening');
-    const { port } = open.address() as AddressInfo;
-    const [program, args] = confine(process.execPath, '-e', PROBE, String(port));
-    const probe = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'], signal });
-    const [stdout, stderr] = await Promise.all([
-      text(probe.stdout),
-      text(probe.stderr),
-      once(probe, 'spawn'),
-    ]).catch((error: unknown) => {
-      signal.throwIfAborted();
-      throw notConfined(messageOf(error));
-    });
-    const result = stdout.trim();
-    if (result === 'EACCES') return;
-    if (result === '') throw notConfined(stderr.trim());
+    const { result, problem } = await runProbe(confine, (open.address() as AddressInfo).port, signal);
+    if (result === 'EACCES') return undefined;
+    if (result === '') return problem;
     throw new Failure(
       'network-open',
       `the network of the sandbox is open: a connection ended with "${result}"`,
@@ -160,8 +160,37 @@ async function verifyIsolation(confine: Confine, signal: AbortSignal): Promise<v
   }
 }
 
-function notConfined(reason: string): Failure {
-  return new Failure('config', `setpriv: cannot run a program without a network: ${reason}`, {
-    hint: 'It needs util-linux 2.40 or later, which the image of the backup executor has.',
+async function runProbe(
+  confine: Confine,
+  port: number,
+  signal: AbortSignal,
+): Promise<{ readonly result: string; readonly problem: string }> {
+  const [program, args] = confine(process.execPath, '-e', PROBE, String(port));
+  try {
+    // The launcher starts as it will for a server, without the user's options for Perl or Node.
+    const { PATH, LD_LIBRARY_PATH } = process.env;
+    const probe = spawn(program, args, {
+      stdio: ['ignore', 'pipe', 'pipe'],
+      env: { PATH, LD_LIBRARY_PATH },
+      signal,
+    });
+    const [stdout, stderr] = await Promise.all([
+      text(probe.stdout),
+      text(probe.stderr),
+      once(probe, 'close'),
+    ]);
+    return { result: stdout.trim(), problem: stderr.trim().split('\n')[0] || 'ended without a message' };
+  } catch (error) {
+    signal.throwIfAborted();
+    const isMissing = (error as NodeJS.ErrnoException).code === 'ENOENT';
+    return { result: '', problem: isMissing ? 'not installed' : messageOf(error) };
+  }
+}
+
+function notConfined(problems: readonly string[], containerCommand?: () => string): Failure {
+  const needs = 'It needs Linux with seccomp, and one of Perl, Python 3 and util-linux 2.40 or later.';
+  return new Failure('config', `cannot run a sandbox without a network here (${problems.join('; ')})`, {
+    hint:
+      containerCommand === undefined ? needs : `${needs} Or run it in our image:\n\n${containerCommand()}`,
   });
 }

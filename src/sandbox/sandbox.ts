@@ -24,6 +24,8 @@ export interface SandboxInput {
   readonly seal: Seal | undefined;
   /** Environment variables for the seal. */
   readonly env: Readonly<Record<string, string>>;
+  /** The command that repeats the run in our image, for a machine that cannot run a sandbox. */
+  readonly containerCommand?: () => string;
   /** The bytes of the backup. For a seal that needs a network, its beginning is read twice. */
   readonly chunks: () => Promise<AsyncIterable<Buffer>>;
   /** Called when the backup is verified, and when OpenBao has accepted it. */
@@ -82,18 +84,20 @@ async function startSandbox(input: SandboxInput): Promise<Sandbox> {
   await sweepWorkFolders(input.folder, new Date());
   await using resources = new AsyncDisposableStack();
   const { path: folder } = resources.use(await createWorkFolder(input.folder));
-  const confine = await confineNetwork(folder, signal);
+  const { withoutNetwork, withNetwork } = await confineNetwork({ ...input, folder });
   const isStatic = seal?.type === 'static';
   const migrated =
     seal === undefined || isStatic
       ? undefined
-      : await migrateSeal({ ...input, seal, folder: join(folder, 'seal') }).catch(asFailure);
+      : await migrateSeal({ ...input, seal, folder: join(folder, 'seal'), confine: withNetwork }).catch(
+          asFailure,
+        );
   signal.throwIfAborted();
   const serverInput = {
     ...input,
     stanzas: isStatic ? sealStanzas({ ...seal, plugins: [] }) : {},
     folder,
-    confine,
+    confine: withoutNetwork,
   };
   const server = resources.use(await startServer(serverInput));
   const { node } = server;

@@ -9,7 +9,8 @@ import { sleep } from '../base/time.ts';
 import { formatDuration } from '../base/units.ts';
 import { OpenBaoNode, type Health } from '../openbao/node.ts';
 import { programName } from './engines.ts';
-import type { Confine } from './no-network.ts';
+import { NOT_EXECUTED, type Confine } from './launchers.ts';
+import { killGroup, watchGroup } from './process-group.ts';
 import { serverConfiguration, unnamedFile } from './server-configuration.ts';
 import { socketIn } from './work-folder.ts';
 
@@ -67,7 +68,7 @@ export async function startServer(input: ServerInput): Promise<Server> {
   throw serverFailure(
     server,
     problem,
-    server.errors().startsWith('setpriv:')
+    NOT_EXECUTED.test(server.errors())
       ? `Check that ${program} exists, is executable, and is not on a volume mounted with noexec.`
       : 'Check that its version fits the backup, and the settings of the seal.',
   );
@@ -104,15 +105,17 @@ async function spawnServer({
   createInterface(child.stderr as Readable).on('line', (line) => (lastLine = line.trim() || lastLine));
   const ended = once(child, 'close').catch((error: unknown) => errors.push(messageOf(error)));
   const node = new OpenBaoNode({ timeout: REQUEST_TIMEOUT, socketPath: socket.path }, 'http://localhost');
+  const stopWatching = watchGroup(child.pid);
   resources.defer(async () => {
     node.close();
+    stopWatching();
     killGroup(child.pid);
     await ended;
   });
   const kept = resources.move();
   return {
     node,
-    // A program that cannot be run, and `setpriv`, print their error in another form than the log has.
+    // A program that cannot be run, and its launcher, print their error in another form than the log has.
     errors: () => errors.join('; ') || (child.exitCode === null ? '' : lastLine.slice(0, MAX_ERROR_LENGTH)),
     hasEnded: () => child.exitCode !== null || child.signalCode !== null,
     [Symbol.asyncDispose]: () => kept.disposeAsync(),
@@ -130,15 +133,6 @@ function keepErrors(log: Readable, errors: string[]): void {
     errors.push(text.replace(/\s+/g, ' ').trim().slice(0, MAX_ERROR_LENGTH));
     errors.splice(0, errors.length - MAX_QUOTED_ERRORS);
   });
-}
-
-/** Raft has persisted every acknowledged write, so no graceful shutdown is needed. */
-function killGroup(leader: number | undefined): void {
-  try {
-    if (leader !== undefined) process.kill(-leader, 'SIGKILL');
-  } catch {
-    // All of them have ended.
-  }
 }
 
 /** Calls `find` until it returns something. Undefined if the server ends, or the timeout expires, first. */
