@@ -19,25 +19,60 @@ function blocksIn(value: unknown): z.output<typeof blockSchema>[] {
   return z.array(blockSchema).safeParse([value].flat()).data ?? [];
 }
 
+/** One stanza `seal`. */
+export interface SealStanza extends Pick<Seal, 'type' | 'options'> {
+  /** It is the seal that a migration leaves. */
+  readonly isDisabled: boolean;
+}
+
+/** All seals in a server's configuration. */
+export function sealsIn(configuration: unknown): SealStanza[] {
+  return blocksIn(blockSchema.safeParse(configuration).data?.seal)
+    .flatMap((stanza) => Object.entries(stanza))
+    .flatMap(([type, block]) =>
+      blocksIn(block).map(({ disabled, ...options }) => ({
+        type: type.toLowerCase(),
+        options,
+        isDisabled: /^(1|t|true)$/i.test(String(disabled)),
+      })),
+    );
+}
+
+/** What decides between the seals of a configuration. */
+export interface SealChoice {
+  /** Type of the backup's seal. A backup from before a migration needs the disabled one. */
+  readonly type?: string | undefined;
+  /** `BAO_SEAL_TYPE`, which replaces the type of the enabled seal, or makes one. */
+  readonly override?: string | undefined;
+}
+
 /**
  * Extracts the seal from a server's configuration. Other plugins are not needed to read the data.
- * @returns undefined if it has none that is enabled
+ * @returns undefined if it has none that is enabled or of the backup's type, or a Shamir seal
  */
-export function sealIn(configuration: unknown): Seal | undefined {
+export function sealIn(configuration: unknown, choice: SealChoice = {}): Seal | undefined {
   const settings = blockSchema.safeParse(configuration).data ?? {};
-  const enabled = blocksIn(settings.seal)
-    .flatMap((stanza) => Object.entries(stanza))
-    .flatMap(([type, block]) => blocksIn(block).map((options) => ({ type, options })))
-    .find(({ options }) => String(options.disabled) !== 'true');
-  return (
-    enabled && {
-      ...enabled,
-      plugins: blocksIn(settings.plugin).flatMap(({ kms }) => (kms === undefined ? [] : [{ kms }])),
-      pluginSettings: Object.fromEntries(
-        Object.entries(settings).filter(([name]) => name.startsWith('plugin_')),
-      ),
-    }
-  );
+  const chosen = choose(sealsIn(configuration), choice);
+  if (chosen === undefined || chosen.type === 'shamir') return undefined;
+  return {
+    type: chosen.type,
+    options: chosen.options,
+    plugins: blocksIn(settings.plugin).flatMap(({ kms }) => (kms === undefined ? [] : [{ kms }])),
+    pluginSettings: Object.fromEntries(
+      Object.entries(settings).filter(([name]) => name.startsWith('plugin_')),
+    ),
+  };
+}
+
+function choose(seals: readonly SealStanza[], { type, override }: SealChoice): SealStanza | undefined {
+  const written = seals.find(({ isDisabled }) => !isDisabled);
+  const enabled = override ? { options: {}, ...written, type: override, isDisabled: false } : written;
+  return [enabled, ...seals].find((each) => each !== undefined && each.type === type) ?? enabled;
+}
+
+/** The variables that the options of a seal name with `env://`. */
+export function variablesOf({ options }: Seal): string[] {
+  return Object.values(options).flatMap((value) => /^env:\/\/(.+)$/.exec(String(value))?.[1] ?? []);
 }
 
 /** Advice for a seal with an `env://` option whose variable the sandbox does not get. */
@@ -45,9 +80,7 @@ export function unsetVariableHint(
   seal: Seal | undefined,
   env: Readonly<Record<string, string>>,
 ): string | undefined {
-  const name = Object.values(seal?.options ?? {})
-    .map((value) => /^env:\/\/(.+)$/.exec(String(value))?.[1])
-    .find((each) => each !== undefined && env[each] === undefined);
+  const name = seal && variablesOf(seal).find((each) => env[each] === undefined);
   return (
     name &&
     `The sandbox does not inherit ${name}: set ${SERVER_ENV}${name} (in Kubernetes, ${name} in spec.backup.rehearsal.env).`

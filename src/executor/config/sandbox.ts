@@ -1,15 +1,16 @@
-import { existsSync, readFileSync, statfsSync } from 'node:fs';
+import { existsSync, statfsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import { SERVER_ENV, SPACE_FACTOR } from '../../api/cluster/rehearsal.ts';
+import { SPACE_FACTOR } from '../../api/cluster/rehearsal.ts';
 import type { SettingName, Settings } from '../../api/settings.ts';
 import { Failure, messageOf } from '../../base/failure.ts';
-import { parseJson } from '../../base/json.ts';
 import { formatBytes } from '../../base/units.ts';
 import type { BackupFacts } from '../../snapshot/facts.ts';
 import { programName } from '../../sandbox/engines.ts';
-import { sealIn, type Seal } from '../../sandbox/seal-configuration.ts';
+import type { Seal } from '../../sandbox/seal-configuration.ts';
 import type { SandboxSettings } from '../operations/open-backup.ts';
+import { sandboxEnvironment } from './sandbox-environment.ts';
+import { readSeal, requireReferences } from './sandbox-seal.ts';
 
 /** Settings of commands that start a sandbox. */
 export const SANDBOX_SETTINGS = [
@@ -18,15 +19,6 @@ export const SANDBOX_SETTINGS = [
   'pluginDir',
   'workDir',
 ] as const satisfies SettingName[];
-
-/** Variables that clouds give to a pod with a workload identity, and those that lead through a proxy. A seal needs them as the store does. */
-const SHARED_ENV = [
-  /^AWS_(ROLE_ARN|WEB_IDENTITY_TOKEN_FILE|(DEFAULT_)?REGION|STS_REGIONAL_ENDPOINTS|CONTAINER_\w+)$/,
-  /^AZURE_(CLIENT_ID|TENANT_ID|FEDERATED_TOKEN_FILE|AUTHORITY_HOST)$/,
-  /^ALIBABA_CLOUD_(ROLE_ARN|OIDC_\w+)$/,
-  /^GOOGLE_APPLICATION_CREDENTIALS$/,
-  /^(HTTPS?|NO)_PROXY$/i,
-];
 
 /**
  * Reads the settings of a sandbox.
@@ -38,15 +30,19 @@ export function sandboxSettings(
   env: NodeJS.ProcessEnv,
   manifest?: BackupFacts,
 ): SandboxSettings {
-  const { serverBinary, sealFile, pluginDir, workDir: folder = tmpdir() } = settings;
+  const { serverBinary, jobName, workDir: folder = tmpdir() } = settings;
   requireSpace(folder, manifest);
-  const canOpen = sealFile !== undefined && manifest?.seal.type !== 'shamir';
+  const seal = sealFor(settings, env, manifest);
+  const variables = sandboxEnvironment(settings, env, seal);
+  // A Job goes on, so that the operator learns how far the backup gets. Only the backup decides which seal is needed.
+  if (seal !== undefined && manifest !== undefined && jobName === undefined)
+    requireReferences(seal, variables);
   return {
     program: serverBinary ?? findProgram(env.PATH ?? '', manifest),
     maker: manifest && programName(manifest.product, manifest.openbao.version),
     folder,
-    seal: canOpen ? readSeal(sealFile, pluginDir) : undefined,
-    env: serverEnvironment(env),
+    seal,
+    env: variables,
   };
 }
 
@@ -71,40 +67,36 @@ function requireSpace(folder: string, manifest: BackupFacts | undefined): void {
   );
 }
 
-function serverEnvironment(env: NodeJS.ProcessEnv): SandboxSettings['env'] {
-  const all = Object.entries(env).map(([name, value = '']) => [name, value] as const);
-  return Object.fromEntries([
-    ...all.filter(([name]) => SHARED_ENV.some((shared) => shared.test(name))),
-    ...all.flatMap(([name, value]) =>
-      name.startsWith(SERVER_ENV) ? [[name.slice(SERVER_ENV.length), value] as const] : [],
-    ),
-  ]);
-}
-
 /** Prefers the product that made the backup. */
 function findProgram(path: string, manifest: BackupFacts | undefined): string {
   const found = (manifest?.product === 'vault' ? ['vault', 'bao'] : ['bao', 'vault'])
     .flatMap((name) => path.split(delimiter).map((folder) => join(folder, name)))
     .find((file) => existsSync(file));
   if (found !== undefined) return found;
+  // Other systems cannot run a sandbox, and get the command for a container instead.
+  if (process.platform !== 'linux') return 'bao';
   throw new Failure('config', '--server-binary is missing, and neither bao nor vault is on the PATH', {
     hint: 'Install the version of OpenBao that the cluster runs: the sandbox needs only its program.',
   });
 }
 
-function readSeal(file: string, pluginDir: string | undefined): Seal {
-  let text: string;
-  try {
-    text = readFileSync(file, 'utf8');
-  } catch (error) {
-    throw new Failure('config', `--seal-file: ${messageOf(error)}`, { cause: error });
+function sealFor(
+  { sealFile, pluginDir }: Settings,
+  env: NodeJS.ProcessEnv,
+  manifest: BackupFacts | undefined,
+): Seal | undefined {
+  const type = manifest?.seal.type;
+  if (sealFile === undefined || type === 'shamir') return undefined;
+  const seal = readSeal(sealFile, env, type);
+  if (seal === undefined && type !== undefined) {
+    throw new Failure(
+      'config',
+      `--seal-file: ${sealFile} has no seal, but the backup needs its ${type} seal`,
+      {
+        hint: 'Name the file with the stanza seal, or the whole folder that the servers get as -config.',
+      },
+    );
   }
-  const seal = sealIn(parseJson(text));
-  if (seal === undefined) {
-    throw new Failure('config', `--seal-file: ${file} has no seal in JSON`, {
-      hint: 'Write it like {"seal": [{"transit": {"address": "…"}}]}, with the settings that the servers have.',
-    });
-  }
-  if (pluginDir === undefined) return seal;
+  if (seal === undefined || pluginDir === undefined) return seal;
   return { ...seal, pluginSettings: { ...seal.pluginSettings, plugin_directory: pluginDir } };
 }

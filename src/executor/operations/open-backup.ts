@@ -6,7 +6,10 @@ import type { Candidate } from '../repository/select.ts';
 import type { SnapshotReader } from '../repository/snapshot-reader.ts';
 
 /** The part of a sandbox's input that comes from the settings. */
-export type SandboxSettings = Pick<SandboxInput, 'program' | 'maker' | 'folder' | 'seal' | 'env'>;
+export type SandboxSettings = Pick<
+  SandboxInput,
+  'program' | 'maker' | 'folder' | 'seal' | 'env' | 'containerCommand'
+>;
 
 /** A backup to open, which need not have a manifest. */
 export interface SandboxCandidate extends Pick<Candidate, 'skipped'> {

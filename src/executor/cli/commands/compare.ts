@@ -8,6 +8,7 @@ import { LATEST } from '../../repository/select.ts';
 import { LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
 import { factsOf, openSource, selectFrom, type BackupSource } from '../backup-source.ts';
 import { LOCATION_SETTINGS, STORE_SETTINGS, type Command, type CommandInput } from '../command.ts';
+import { sandboxSettingsFor } from '../container-command.ts';
 
 /** `compare`: shows how the contents of two backups differ. */
 export const compareCommand: Command = {
@@ -60,9 +61,10 @@ interface Side extends Pick<BackupFacts, 'key' | 'started'> {
   readonly read: () => Promise<Contents>;
 }
 
-async function sideOf(source: BackupSource, { settings, env, log, signal }: CommandInput): Promise<Side> {
+async function sideOf(source: BackupSource, input: CommandInput): Promise<Side> {
+  const { log, signal } = input;
   const facts = await factsOf(source, await selectFrom(source, signal), signal);
-  const withSandbox = sandboxOpener(source.reader, (each) => sandboxSettings(settings, env, each), signal);
+  const withSandbox = sandboxOpener(source.reader, sandboxSettingsFor(input), signal);
   const read = (): Promise<Contents> => {
     log(`looking into ${facts.key}`);
     return withSandbox(facts, contentsOf);

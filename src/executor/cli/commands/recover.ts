@@ -18,6 +18,7 @@ import {
   type CommandInput,
   type CommandResult,
 } from '../command.ts';
+import { sandboxSettingsFor } from '../container-command.ts';
 
 /** `recover`: gets one secret out of a backup. */
 export const recoverCommand: Command = {
@@ -114,7 +115,7 @@ async function searchSource(input: CommandInput, path: string): Promise<SearchRe
   const { repository, reader, selector } = source;
   const last = typeof fallback === 'string' ? fallback : undefined;
   const backups = candidatesOf(source, (stored) => backupsToSearch(stored, selector, last, signal), signal);
-  const withSandbox = sandboxOpener(reader, (manifest) => sandboxSettings(settings, env, manifest), signal);
+  const withSandbox = sandboxOpener(reader, sandboxSettingsFor(input), signal);
   const findReplaced = async () => repository && (await findPreRestore(repository, selector, signal));
   return await searchSecret({ backups, withSandbox, findReplaced, log }, path);
 }

@@ -13,6 +13,7 @@ import { backupsToTry, LATEST, type BackupSelector } from '../../repository/sele
 import { BACKUP_ARGUMENT, BEFORE, LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
 import { candidatesOf, openSource } from '../backup-source.ts';
 import { LOCATION_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
+import { sandboxSettingsFor } from '../container-command.ts';
 
 /** `rehearse`: shows that a backup can be restored, and how long that takes. */
 export const rehearseCommand: Command = {
@@ -55,7 +56,7 @@ export const rehearseCommand: Command = {
     const { rehearsal, failure } = await rehearse({
       reader: source.reader,
       backups: candidatesOf(source, (repository) => backupsToTry(repository, selector, signal), signal),
-      settingsFor: (manifest) => sandboxSettings(settings, env, manifest),
+      settingsFor: sandboxSettingsFor(input),
       secret: settings.knownSecret,
       namespace: namespaceIn(env),
       now,
@@ -69,7 +70,7 @@ export const rehearseCommand: Command = {
     if (failure === undefined && rehearsal !== undefined && rehearsal.level < 3)
       requireNoSecret(settings, rehearsal.why ?? 'it stayed sealed');
     const inventory = await readInventory(source.repository, { ...selector, now: now() }, signal);
-    const text = rehearsal === undefined ? 'Nothing was rehearsed.' : describe(rehearsal);
+    const text = describeRun(rehearsal, failure);
     return { data: { rehearsal, inventory }, text, ...(failure !== undefined && { failure }) };
   },
 };
@@ -106,6 +107,12 @@ const LEVELS = [
   'OpenBao opened the backup, and its secrets engines are mounted',
   'OpenBao opened the backup, and a known secret was read',
 ] as const;
+
+/** A wrong setting shows nothing about the backup. */
+function describeRun(rehearsal: ReportedRehearsal | undefined, failure: Failure | undefined): string {
+  const isUntried = rehearsal === undefined || (rehearsal.level === 0 && failure?.code === 'config');
+  return isUntried ? 'Nothing was rehearsed.' : describe(rehearsal);
+}
 
 function describe(rehearsal: ReportedRehearsal): string {
   const { key, level, seconds, entries, mounts, canary, why } = rehearsal;

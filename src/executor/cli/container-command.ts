@@ -1,0 +1,126 @@
+import { existsSync, realpathSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import process from 'node:process';
+import { SERVER_ENV } from '../../api/cluster/rehearsal.ts';
+import { SETTINGS, type Setting, type SettingName, type Settings } from '../../api/settings.ts';
+import { shellWord } from '../../base/shell.ts';
+import { withoutPassword } from '../../base/urls.ts';
+import { manifestKey } from '../../snapshot/keys.ts';
+import type { BackupFacts } from '../../snapshot/facts.ts';
+import { sandboxSettings } from '../config/sandbox.ts';
+import { filesOf } from '../config/sandbox-seal.ts';
+import type { SandboxSettings } from '../operations/open-backup.ts';
+import { hasStore } from './backup-source.ts';
+import type { CommandInput } from './command.ts';
+
+type Input = Pick<CommandInput, 'settings' | 'env' | 'argument' | 'options' | 'version'>;
+
+/** How this program was started. */
+export type Invocation = Pick<NodeJS.Process, 'argv' | 'cwd' | 'platform' | 'getuid' | 'getgid'>;
+
+const IMAGE = 'openbao/backup-executor';
+const WRITTEN: ReadonlySet<string> = new Set(['reportFile', 'metricsFile'] satisfies SettingName[]);
+/** Variables of the stores' libraries, and others that select a seal or a namespace. */
+const OTHER_VARIABLES = /^((AWS|AZURE|GOOGLE)_\w+|(BAO|VAULT)_(NAMESPACE|SEAL_TYPE|ADDR))$/;
+/** Folders in which the libraries of the clouds look for a login. */
+const LOGIN_FOLDERS = ['.aws', '.config/gcloud'];
+
+/** Reads the settings of a command's sandboxes, with the advice for a machine that cannot run any. */
+export function sandboxSettingsFor(input: Input): (facts: BackupFacts) => SandboxSettings {
+  const { settings, env } = input;
+  return (facts) => {
+    const sandbox = sandboxSettings(settings, env, facts);
+    if (settings.jobName !== undefined) return sandbox;
+    return { ...sandbox, containerCommand: () => containerCommand(input, sandbox, process) };
+  };
+}
+
+/**
+ * The command that repeats this run in our image: as the same user, with the same paths and variables. It names variables, but
+ * has none of their values. The container has the network of the machine, for the store and the seal; the sandbox in it has none.
+ */
+export function containerCommand(input: Input, sandbox: SandboxSettings, invocation: Invocation): string {
+  const absolute = (path: string): string => resolve(invocation.cwd(), path);
+  const written = new Set(writtenFolders(input, sandbox).map(absolute));
+  const program = invocation.platform === 'linux' ? absolute(sandbox.program) : undefined;
+  const read = new Set([...readPaths(input, sandbox), program ?? []].flat().map(absolute));
+  const lines = [
+    [
+      'docker',
+      'run',
+      '--rm',
+      '--network=host',
+      `--user=${invocation.getuid?.() ?? 0}:${invocation.getgid?.() ?? 0}`,
+    ],
+    [`--workdir=${invocation.cwd()}`, ...variableNames(input, sandbox).map((name) => `--env=${name}`)],
+    ...[...written].map((path) => [mount(path)]),
+    ...[...read]
+      .filter((path) => !written.has(path) && existsSync(path))
+      .map((path) => [`${mount(path)},readonly`]),
+    ...(program === undefined ? [[`--mount=type=volume,source=${VOLUME},target=/server,readonly`]] : []),
+    [`${IMAGE}:v${input.version}`, ...invocation.argv.slice(2).map(withoutPassword)],
+    [`--work-dir=${absolute(sandbox.folder)}`, `--server-binary=${program ?? '/server/program'}`],
+  ];
+  const run = lines.map((words) => words.map(shellWord).join(' ')).join(' \\\n  ');
+  return program === undefined ? `${copyProgram(sandbox)} &&\n${run}` : run;
+}
+
+/** Holds the server's program for Linux, on a machine that has another system. */
+const VOLUME = 'backup-executor-server';
+
+function copyProgram({ maker = '' }: SandboxSettings): string {
+  const [product, version = 'latest'] = maker.split(' ');
+  const [image, name] = product === 'Vault' ? ['hashicorp/vault', 'vault'] : ['openbao/openbao', 'bao'];
+  const options = ['--rm', '--user=0', `--volume=${VOLUME}:/server`, '--entrypoint=sh'];
+  const script = `cp "$(command -v ${name})" /server/program`;
+  return ['docker', 'run', ...options, `${image}:${version}`, '-c', script].map(shellWord).join(' ');
+}
+
+/** Unlike `--volume`, this takes the colons of a time in a file name. Its fields are CSV. */
+function mount(path: string): string {
+  const field = (text: string): string => (/[,"\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text);
+  const source = existsSync(path) ? realpathSync(path) : path;
+  return `--mount=type=bind,${field(`source=${source}`)},${field(`target=${path}`)}`;
+}
+
+function pathSettings(settings: Settings, isWritten: boolean): string[] {
+  return Object.entries<Setting<unknown>>(SETTINGS)
+    .filter(([name, { value }]) => (value === 'FILE' || value === 'DIR') && WRITTEN.has(name) === isWritten)
+    .map(([name]) => settings[name as SettingName])
+    .filter((path) => typeof path === 'string');
+}
+
+function writtenFolders({ settings, options: { file } }: Input, { folder }: SandboxSettings): string[] {
+  const files = [...pathSettings(settings, true), ...(typeof file === 'string' ? [file] : [])];
+  return [folder, ...files.map((path) => dirname(path))];
+}
+
+function readPaths(input: Input, { seal }: SandboxSettings): string[] {
+  const { settings, argument, options, env } = input;
+  const snapshots = typeof options.backup === 'string' ? [options.backup] : argument.split('\n');
+  return [
+    ...snapshots.flatMap((path) => [path, manifestKey(path)]),
+    ...pathSettings(settings, false),
+    ...(seal === undefined ? [] : [...filesOf(seal), seal.pluginSettings.plugin_directory]),
+    ...(settings.provider === 'file' ? [settings.bucket] : []),
+    ...Object.entries(env).map(([name, path]) => (NAMES_FILE.test(name) ? path : undefined)),
+    ...LOGIN_FOLDERS.map((name) => (usesHome(input) ? resolve(env.HOME ?? '/', name) : undefined)),
+  ].filter((path): path is string => typeof path === 'string' && path !== '');
+}
+
+/** Variables whose value is a path. */
+const NAMES_FILE =
+  /(^|_)((AWS|AZURE)_\w+_(FILE|BUNDLE|PATH)|GOOGLE_APPLICATION_CREDENTIALS|(BAO|VAULT)_(CACERT|CAPATH|CLIENT_CERT|CLIENT_KEY))$/;
+
+function usesHome({ settings }: Input): boolean {
+  return hasStore(settings) && settings.provider !== 'file';
+}
+
+function variableNames(input: Input, sandbox: SandboxSettings): string[] {
+  const ofSettings = new Set(Object.values<Setting<unknown>>(SETTINGS).map(({ env }) => env));
+  const isNeeded = (name: string): boolean =>
+    ofSettings.has(name) || name in sandbox.env || name.startsWith(SERVER_ENV) || OTHER_VARIABLES.test(name);
+  // The image has its own CAs.
+  const names = Object.keys(input.env).filter((name) => isNeeded(name) && !name.startsWith('SSL_CERT_'));
+  return [...new Set([...names, ...(usesHome(input) ? ['HOME'] : [])])].sort();
+}

@@ -1,0 +1,133 @@
+import { accessSync, constants, existsSync, readdirSync, statSync } from 'node:fs';
+import { dirname, isAbsolute, join, resolve } from 'node:path';
+import { baoVariable } from '../../base/environment.ts';
+import { Failure, messageOf } from '../../base/failure.ts';
+import { readNamedFile } from '../../base/named-file.ts';
+import { joinItems, parseConfiguration, type Block } from '../../sandbox/hcl.ts';
+import { sealIn, sealsIn, type Seal } from '../../sandbox/seal-configuration.ts';
+
+const FLAG = '--seal-file';
+const FILE_URL = 'file://';
+/** Options of the built-in seals that are plain paths. */
+const PATH_OPTIONS = /^((tls_)?(ca_cert|client_cert|client_key)|tls_ca_path|server_ca|credentials|lib)$/;
+
+/**
+ * Reads the seal from the configuration of a server: a file, or a folder as `-config` takes it.
+ * @param type of the seal under which the backup was made, if that is known
+ * @returns undefined if it has none, as with a Shamir seal
+ * @throws {Failure} `config`
+ */
+export function readSeal(path: string, env: NodeJS.ProcessEnv, type?: string): Seal | undefined {
+  const isFolder = existsSync(path) && statSync(path).isDirectory();
+  const items = (isFolder ? filesIn(path) : [path]).flatMap((file) => Object.entries(readFile(file)));
+  // The server ignores the case of these names.
+  const configuration = joinItems(items.map(([name, value]) => [name.toLowerCase(), value]));
+  requireOneSeal(path, configuration);
+  const seal = sealIn(configuration, { type, override: baoVariable(env, 'SEAL_TYPE') });
+  return seal && withPaths(seal, isFolder ? path : dirname(path));
+}
+
+function filesIn(folder: string): string[] {
+  let names: string[];
+  try {
+    names = readdirSync(folder).sort();
+  } catch (error) {
+    throw new Failure('config', `${FLAG}: ${messageOf(error)}`, { cause: error });
+  }
+  const files = names
+    .filter((name) => /\.(hcl|json)$/.test(name) && !name.startsWith('.#'))
+    .map((name) => join(folder, name))
+    .map((file) => ({ file, stats: statSync(file, { throwIfNoEntry: false }) }))
+    .filter(({ stats }) => stats?.isDirectory() !== true && stats?.size !== 0);
+  if (files.length > 0) return files.map(({ file }) => file);
+  throw new Failure('config', `${FLAG}: the folder ${folder} has no .hcl or .json file`, {
+    hint: 'Name what the servers get as -config.',
+  });
+}
+
+function readFile(file: string): Block {
+  const text = readNamedFile(file, FLAG, 'document');
+  try {
+    return parseConfiguration(text);
+  } catch (error) {
+    throw new Failure('config', `${FLAG}: ${file}, ${messageOf(error)}`, {
+      cause: error,
+      hint: 'Name the configuration of the servers, in HCL or JSON. The key of a static seal is named in it.',
+    });
+  }
+}
+
+function requireOneSeal(path: string, configuration: Block): void {
+  const enabled = sealsIn(configuration).filter(({ isDisabled }) => !isDisabled);
+  if (enabled.length < 2) return;
+  const types = enabled.map(({ type }) => type).join(', ');
+  throw new Failure('config', `${FLAG}: ${path} has ${enabled.length} seals that are enabled: ${types}`, {
+    hint: 'A server takes only one. Remove the others, or give them disabled = true.',
+  });
+}
+
+/** The server reads a relative path from its working directory, which is often the folder of its configuration. */
+function withPaths(seal: Seal, folder: string): Seal {
+  const locate = (path: string): string =>
+    isAbsolute(path) || existsSync(path) || !existsSync(join(folder, path)) ? path : resolve(folder, path);
+  const options = Object.entries(seal.options).map(([name, value]): [string, unknown] => {
+    const path = pathIn(name, value);
+    return [name, path === undefined ? value : String(value).slice(0, -path.length) + locate(path)];
+  });
+  const { plugin_directory: plugins } = seal.pluginSettings;
+  return {
+    ...seal,
+    options: Object.fromEntries(options),
+    pluginSettings: {
+      ...seal.pluginSettings,
+      ...(typeof plugins === 'string' && { plugin_directory: locate(plugins) }),
+    },
+  };
+}
+
+function pathIn(option: string, value: unknown): string | undefined {
+  if (typeof value !== 'string') return undefined;
+  if (value.startsWith(FILE_URL)) return value.slice(FILE_URL.length) || undefined;
+  return PATH_OPTIONS.test(option) && value !== '' ? value : undefined;
+}
+
+/** The files that the options of a seal name, as far as they exist. */
+export function filesOf({ options }: Seal): string[] {
+  return Object.entries(options)
+    .flatMap(([name, value]) => pathIn(name, value) ?? [])
+    .filter((path) => existsSync(path));
+}
+
+/**
+ * Fails early if a seal names a file or a variable that is missing. Otherwise that would look like a fault of the backup.
+ * @param env of the sandbox
+ * @throws {Failure} `config`
+ */
+export function requireReferences({ type, options }: Seal, env: Readonly<Record<string, string>>): void {
+  for (const [option, value] of Object.entries(options)) {
+    // A variable such as BAO_STATIC_SEAL_CURRENT_KEY replaces its option.
+    if (Object.keys(env).some((name) => name.endsWith(`_SEAL_${option.toUpperCase()}`))) continue;
+    const subject = `${FLAG}: ${option} of the ${type} seal`;
+    const [, scheme, name = ''] = /^(env|file):\/\/(.+)$/.exec(String(value)) ?? [];
+    if (scheme === 'file') requireReadable(subject, name);
+    if (scheme !== 'env' || env[name] !== undefined) continue;
+    throw new Failure('config', `${subject} is in the variable ${name}, which is not set`, {
+      hint: `Export ${name} as the servers have it, for example from the EnvironmentFile of their unit. sudo drops it without -E.`,
+    });
+  }
+}
+
+function requireReadable(subject: string, path: string): void {
+  try {
+    accessSync(path, constants.R_OK);
+  } catch (error) {
+    const { code = 'error' } = error as NodeJS.ErrnoException;
+    const ifMissing = isAbsolute(path)
+      ? 'Copy it from a server.'
+      : 'It is neither in this folder nor next to the configuration: run the command in the working directory of the server.';
+    throw new Failure('config', `${subject}: cannot read ${path} (${code})`, {
+      cause: error,
+      hint: code === 'EACCES' ? 'Run the command as the user of the server.' : ifMissing,
+    });
+  }
+}

@@ -1,0 +1,92 @@
+import { HclError, tokensOf, type Token } from './hcl-tokens.ts';
+
+/** The attributes and blocks in a configuration, or in one of its blocks. */
+export type Block = Record<string, unknown>;
+
+/**
+ * Reads a server's configuration, in HCL 1 or JSON. The result has the JSON form: `seal "static" { … }` is
+ * `{ seal: { static: { … } } }`, and a block that is repeated is a list.
+ * @throws {HclError} with the line
+ */
+export function parseConfiguration(text: string): Block {
+  const tokens = new Tokens(tokensOf(text));
+  if (tokens.take('{') === undefined) return itemsUntil('end', tokens);
+  const block = itemsUntil('}', tokens);
+  tokens.require('end', 'text follows the last }');
+  return block;
+}
+
+/** Joins the items of a block, or of several files: blocks add up, and of other values the last one counts. */
+export function joinItems(items: readonly (readonly [name: string, value: unknown])[]): Block {
+  const joined = new Map<string, unknown>();
+  for (const [name, value] of items) {
+    const before = joined.get(name);
+    joined.set(name, isBlocks(before) && isBlocks(value) ? [before, value].flat() : value);
+  }
+  return Object.fromEntries(joined);
+}
+
+function isBlocks(value: unknown): boolean {
+  return [value].flat().every((each) => typeof each === 'object' && each !== null);
+}
+
+class Tokens {
+  readonly #tokens: readonly Token[];
+  #at = 0;
+
+  constructor(tokens: readonly Token[]) {
+    this.#tokens = tokens;
+  }
+
+  /** The next token, if it is of one of these kinds. */
+  take(...kinds: readonly string[]): Token | undefined {
+    const token = this.#tokens[this.#at];
+    if (token === undefined || !kinds.includes(token.kind)) return undefined;
+    this.#at += 1;
+    return token;
+  }
+
+  require(kind: string, problem: string): void {
+    if (this.take(kind) === undefined) throw this.error(problem);
+  }
+
+  error(problem: string): HclError {
+    const token = this.#tokens[this.#at];
+    return new HclError(token?.line ?? 0, token?.kind === 'end' ? `the file ends, but ${problem}` : problem);
+  }
+}
+
+function itemsUntil(end: '}' | 'end', tokens: Tokens): Block {
+  const items: [string, unknown][] = [];
+  while (tokens.take(end) === undefined) {
+    const name = tokens.take('name', 'string');
+    if (name === undefined)
+      throw tokens.error(end === '}' ? 'a name or } is expected' : 'a name is expected');
+    items.push([String(name.value), tokens.take('=') === undefined ? block(tokens) : value(tokens)]);
+    tokens.take(',');
+  }
+  return joinItems(items);
+}
+
+/** Each label nests the block once more. */
+function block(tokens: Tokens): Block {
+  const label = tokens.take('name', 'string');
+  if (label !== undefined) return { [String(label.value)]: block(tokens) };
+  tokens.require('{', 'a value or a block is expected');
+  return itemsUntil('}', tokens);
+}
+
+function value(tokens: Tokens): unknown {
+  const simple = tokens.take('string', 'literal');
+  if (simple !== undefined) return simple.value;
+  if (tokens.take('{') !== undefined) return itemsUntil('}', tokens);
+  tokens.require('[', 'a value is expected: text needs double quotes');
+  const list: unknown[] = [];
+  while (tokens.take(']') === undefined) {
+    list.push(value(tokens));
+    if (tokens.take(',') !== undefined) continue;
+    tokens.require(']', 'a comma or ] is expected');
+    break;
+  }
+  return list;
+}
