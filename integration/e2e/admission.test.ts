@@ -213,9 +213,23 @@ test.each<[rule: string, allowed: unknown, refused: unknown, message: string]>([
     'exactly one way to log in to OpenBao',
   ],
   [
-    'one login, not none',
-    backup({ jwtAuthRole: 'backup' }),
+    'one login, not none, with selfInit',
     backup({ jwtAuthRole: undefined }),
+    merge(backup({ jwtAuthRole: undefined }), {
+      spec: { selfInit: { requests: [{ name: 'mounts', operation: 'read', path: 'sys/mounts' }] } },
+    }),
+    'exactly one way to log in to OpenBao',
+  ],
+  [
+    'one login, not none, with authPath',
+    backup({ authPath: 'kubernetes' }),
+    backup({ authPath: 'kubernetes', jwtAuthRole: undefined }),
+    'exactly one way to log in to OpenBao',
+  ],
+  [
+    'one login, not none, with external',
+    backup({ jwtAuthRole: 'backup' }),
+    merge(backup({ jwtAuthRole: undefined }), { spec: { external: { addresses: ['https://bao:8200'] } } }),
     'exactly one way to log in to OpenBao',
   ],
   [

@@ -207,6 +207,7 @@ test('the cluster that the notes suggest is one that will be served', async () =
 test.each([
   ['iamge.tag=1', "additional properties 'iamge' not allowed"],
   ['openbao.defaultVersion=latest', 'openbao.defaultVersion: "latest" is not a version'],
+  ['platform=ocp', 'platform: ocp is none of auto, kubernetes, openshift'],
   ['controller.replcas=2', "at '/controller': additional properties 'replcas' not allowed"],
   ['controller.replicas=two', "at '/controller/replicas': got string, want integer"],
   ['--kube-version=1.29', 'chart requires kubeVersion: >=1.30.0-0'],
@@ -218,6 +219,15 @@ test.each([
   ['controller.serviceAccount.create=false', 'controller.serviceAccount.name: is empty, and create is false'],
 ])('%s is refused', async (value, message) => {
   await expect(render(value)).rejects.toThrow(message);
+});
+
+test.each([
+  [[], false],
+  [['--api-versions=security.openshift.io/v1'], true],
+  [['--api-versions=security.openshift.io/v1', 'platform=kubernetes'], false],
+  [['platform=openshift'], true],
+])('with %j the operator leaves user IDs to the platform: %s', async (values, isAssigned) => {
+  expect((await render('crds.install=false', ...values)).includes('OPERATOR_PLATFORM')).toBe(isAssigned);
 });
 
 test('one registry, pull secrets and digests reach every image', async () => {

@@ -84,6 +84,15 @@ export const CLUSTER_CONDITIONS = {
         'keep serving, but cannot be removed.',
     },
   },
+  SelfInitApplied: {
+    description:
+      'Whether OpenBao was initialized with all requests of `selfInit`. Only set once they differ.',
+    reasons: {
+      ChangedTooLate:
+        'Requests were added or changed after the initialization, and have no effect. Make the change with `bao`, and remove them.',
+      Applied: 'No request is new.',
+    },
+  },
   MembersJoined: {
     description: 'Whether all members that run are part of the Raft cluster.',
     reasons: {
@@ -282,6 +291,8 @@ export const TENANT_CONDITIONS = {
 
 /** Events that the operator records on a cluster or a restore, beside those that have the reason of `Upgraded`. */
 export const EVENTS: Reasons = {
+  AdminSecretRecreated:
+    'The Secret of the administrator was missing before the first login. It has a new password.',
   BackupSucceeded: 'A run made a verified backup.',
   BackupFailed: 'A run failed, or could not delete old backups.',
   BackupsVanished: 'Backups are gone from the bucket, and retention did not delete them.',
@@ -293,6 +304,7 @@ export const EVENTS: Reasons = {
   RestoreFailed: 'A restore ended, and the data is unchanged.',
   RestoreUnknown: 'A restore ended, and the message names what to check.',
   SelfInitCompleted: 'The operator corrected something in `selfInit`.',
+  SelfInitIgnored: '`selfInit` was changed after the initialization.',
   SetUpFailed: 'OpenBao rejected a request of `selfInit`.',
   TokenKeysUpdated: 'The operator added signing keys of Kubernetes to `auth/jwt`.',
 };

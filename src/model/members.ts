@@ -175,26 +175,29 @@ interface StartObstacle {
   readonly message: string;
 }
 
-function startObstacleOf({ status }: Stored<Pod>): StartObstacle | undefined {
+function startObstacleOf({ spec, status }: Stored<Pod>): StartObstacle | undefined {
   const { conditions = [], initContainerStatuses = [], containerStatuses = [] } = status ?? {};
   const { reason, message } =
     conditions.find(({ type, status: is }) => type === 'PodScheduled' && is === 'False') ?? {};
   if (message !== undefined) return { reason, message };
-  return [...initContainerStatuses, ...containerStatuses].map(whyWaiting).find((why) => why !== undefined);
+  const { runAsUser = USER, fsGroup = GROUP } = spec?.securityContext ?? {};
+  return [...initContainerStatuses, ...containerStatuses]
+    .map((one) => whyWaiting(one, `${runAsUser}:${fsGroup}`))
+    .find((why) => why !== undefined);
 }
 
 /** Reasons for waiting that resolve themselves. */
 const PASSING: ReadonlySet<string | undefined> = new Set(['ContainerCreating', 'PodInitializing']);
 
-function whyWaiting({ state, lastState }: ContainerStatus): StartObstacle | undefined {
+function whyWaiting({ state, lastState }: ContainerStatus, owner: string): StartObstacle | undefined {
   const waiting = state?.waiting;
   if (waiting === undefined || PASSING.has(waiting.reason)) return undefined;
-  const words = errorIn(lastState?.terminated?.message) ?? waiting.message;
+  const words = errorIn(owner, lastState?.terminated?.message) ?? waiting.message;
   return { reason: waiting.reason, message: [waiting.reason, words].filter(Boolean).join(': ') };
 }
 
 /** The error that a program printed before it ended, or else its last line. */
-function errorIn(output = ''): string | undefined {
+function errorIn(owner: string, output = ''): string | undefined {
   const lines = output.split('\n').filter((line) => line.trim() !== '');
   const error = lines.find(
     (line) => !/\[(TRACE|DEBUG|INFO|WARN)\]/.test(line) && /error|fail|invalid/i.test(line),
@@ -202,7 +205,7 @@ function errorIn(output = ''): string | undefined {
   const words = (error ?? lines.at(-1))?.trim().slice(0, 500);
   // Kubernetes gives a volume to the group of its pod, but not one of type hostPath, nor some of NFS.
   const isForeign = words?.includes(PATHS.data) === true && words.includes('permission denied');
-  return isForeign ? `${words}. ${OWNER}` : words;
+  return isForeign
+    ? `${words}. The volume belongs to another user. Run chown -R ${owner} on it, on its server or node`
+    : words;
 }
-
-const OWNER = `The volume belongs to another user. Run chown -R ${USER}:${GROUP} on it, on its server or node`;

@@ -17,6 +17,8 @@ export interface ClusterNames {
   readonly authority: string;
   readonly certificate: string;
   readonly unsealKey: string;
+  /** The Secret with the password of the first administrator. */
+  readonly admin: string;
   /** The CronJob and all that backups need. */
   readonly backup: string;
   /** The Job that makes the snapshot before an upgrade. */
@@ -27,6 +29,8 @@ export interface ClusterNames {
   readonly inventory: string;
   /** The CronJob that rehearses restores. */
   readonly rehearsal: string;
+  /** The CronJob that `recover` and `compare` take their pod from if there are no rehearsals. It never runs. */
+  readonly reader: string;
   readonly isolated: string;
   /** The contract names it, and roles in OpenBao are bound to it. */
   readonly backupAccount: string;
@@ -66,11 +70,13 @@ export function namesOf(
     authority: `${name}-ca`,
     certificate: `${name}-tls`,
     unsealKey: `${name}-unseal-key`,
+    admin: `${name}-admin`,
     backup: `${name}-backup`,
     preUpgrade: `${name}-pre-upgrade`,
     verification: `${name}-verification`,
     inventory: `${name}-inventory`,
     rehearsal: `${name}-rehearsal`,
+    reader: `${name}-reader`,
     isolated: `${name}-isolated`,
     backupAccount: `${name}-backup-serviceaccount`,
     rehearsalAccount: `${name}-rehearsal-serviceaccount`,

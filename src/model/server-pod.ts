@@ -32,7 +32,7 @@ export function certificateIn(set: Stored<StatefulSet> | undefined): readonly st
 
 /** The container of OpenBao in the pod of a member. */
 export const SERVER = 'openbao';
-/** Who members run as. Their volumes have to belong to one of both. */
+/** Who members run as by default. Their volumes have to belong to one of both. */
 export const [USER, GROUP] = [100, 1000];
 
 /** Since when members should have the certificate with this digest, according to their StatefulSet. */

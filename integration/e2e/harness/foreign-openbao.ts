@@ -1,5 +1,5 @@
 import { IMAGES } from '../../../emulators/images.ts';
-import { UNPRIVILEGED } from '../../../src/controller/manifests/executor-pod.ts';
+import { podSecurity } from '../../../src/controller/manifests/security-context.ts';
 import { desired, type Desired } from '../../../src/kube/apply.ts';
 import { ConfigMap, Pod, Service, StatefulSet } from '../../../src/kube/kinds.ts';
 import { until } from '../../servers/until.ts';
@@ -122,7 +122,7 @@ function objects(name: string, { seal = '', secrets = [] }: ForeignOptions): Des
     ],
   };
   const spec = {
-    securityContext: UNPRIVILEGED,
+    securityContext: podSecurity({}),
     containers: [{ ...container, resources: CPU_SHARE }],
     volumes: [
       { name: 'config', configMap: { name } },

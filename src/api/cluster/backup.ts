@@ -79,7 +79,8 @@ export const backupSchema = withRules(
         'Path of the auth method that backups log in with, such as kubernetes. The default is jwt, and approle with appRoleSecretRef.',
       ),
     jwtAuthRole: nonEmptyText(
-      'Role of the JWT or Kubernetes auth method that backups log in with.',
+      'Role of the JWT or Kubernetes auth method that backups log in with. Without a login and without selfInit, the operator ' +
+        'creates the role backup in a new cluster, and starts the first backup.',
     ).optional(),
     tokenSecretRef: secretRef(
       'Secret with an OpenBao token under the key token. Each backup renews it.',
@@ -114,7 +115,7 @@ export const backupSchema = withRules(
       ),
   }),
   {
-    rule: '[has(self.jwtAuthRole), has(self.tokenSecretRef), has(self.appRoleSecretRef)].filter(given, given).size() == 1',
+    rule: '[has(self.jwtAuthRole), has(self.tokenSecretRef), has(self.appRoleSecretRef)].filter(given, given).size() <= 1',
     message: 'give exactly one way to log in to OpenBao: jwtAuthRole, tokenSecretRef or appRoleSecretRef',
   },
   {

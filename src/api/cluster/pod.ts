@@ -106,8 +106,35 @@ export function serviceAccountTemplate(description: string): z.ZodOptional<typeo
   return accountTemplate.optional().describe(description);
 }
 
+const id = (min: number, description: string) =>
+  z
+    .int()
+    .min(min)
+    .max(2 ** 31 - 1)
+    .optional()
+    .describe(description);
+
+const podSecurityContext = withRules(
+  z.object({
+    runAsUser: id(1, 'User ID. No pod runs as root.'),
+    runAsGroup: id(0, 'Primary group ID.'),
+    fsGroup: id(0, 'Group that owns the volumes and may read the Secrets.'),
+  }),
+  {
+    rule: '!has(self.runAsUser) || has(self.fsGroup)',
+    message:
+      'runAsUser needs fsGroup, or pods cannot read their volumes and Secrets: set it, such as to the same ID',
+  },
+);
+
 /** Additions to the pods of members, named as in Kubernetes and other operators. */
 export const podFields = {
+  podSecurityContext: podSecurityContext
+    .optional()
+    .describe(
+      'User and groups of the members and of all Jobs. Those that are left out are assigned by the platform. By default OpenShift ' +
+        'assigns all; elsewhere members run as 100:1000, and Jobs as 65532:65532. Members restart when it changes.',
+    ),
   serviceAccountTemplate: serviceAccountTemplate(
     'ServiceAccount of the members, for a seal that uses workload identity. Members restart when its annotations change.',
   ),

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { foreign, shaped, withRules, nonEmptyText } from '../schema.ts';
+import { foreign, shaped, withRules, nonEmptyText, type CelRule } from '../schema.ts';
 
 const enable = (types: string) =>
   z.object({
@@ -55,6 +55,17 @@ export const selfInitSchema = z.object({
     .default([])
     .describe('Requests that OpenBao runs once, in this order, when it is initialized.'),
 });
+
+/** Rule between `spec.backup` and the fields with which the operator creates no login. */
+export const backupLoginRule: CelRule = {
+  rule:
+    '!has(self.backup) || has(self.backup.jwtAuthRole) || has(self.backup.tokenSecretRef) || has(self.backup.appRoleSecretRef) || ' +
+    '(!has(self.external) && !has(self.backup.authPath) && size(self.selfInit.requests) == 0)',
+  message:
+    'with selfInit, external or authPath, the operator creates no login for backups: give exactly one way to log in to OpenBao: ' +
+    'jwtAuthRole, tokenSecretRef or appRoleSecretRef',
+  fieldPath: '.backup',
+};
 
 /** One request as the user wrote it. */
 export type SelfInitRequest = z.output<typeof requestSchema>;

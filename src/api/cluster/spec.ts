@@ -5,7 +5,7 @@ import { externalRules, externalSchema } from './external.ts';
 import { networkSchema } from './network.ts';
 import { podFields, podRules } from './pod.ts';
 import { rehearsalRule } from './rehearsal.ts';
-import { selfInitSchema } from './self-init.ts';
+import { backupLoginRule, selfInitSchema } from './self-init.ts';
 import { unsealSchema } from './unseal.ts';
 import { upgradeSchema } from './upgrade.ts';
 
@@ -106,7 +106,7 @@ export const clusterSpecSchema = withRules(
       .optional()
       .describe(
         'An existing OpenBao to back up, such as one installed by the official Helm chart. The operator does not run or change ' +
-          'its servers. Of the other fields, only backup, imagePullSecrets and paused apply.',
+          'its servers. Of the other fields, only backup, imagePullSecrets, podSecurityContext and paused apply.',
       ),
     profile: z
       .enum(['Development', 'Hardened'])
@@ -136,7 +136,12 @@ export const clusterSpecSchema = withRules(
     unseal: unsealSchema
       .default({ type: 'static', acceptKeyInSecret: false })
       .describe('Seal of the members.'),
-    selfInit: selfInitSchema.default({ requests: [] }).describe('Initial configuration of OpenBao.'),
+    selfInit: selfInitSchema
+      .default({ requests: [] })
+      .describe(
+        'Initial configuration of OpenBao. Without it, and without a login in backup, the operator creates the login of backups and ' +
+          'an administrator, whose password is in the Secret <cluster>-admin.',
+      ),
     configuration: configuration(
       'Additional settings of the OpenBao server, as in its JSON configuration, except those that the operator writes: ' +
         `${Object.keys(WRITTEN_BY_OPERATOR).join(', ')}.`,
@@ -175,6 +180,7 @@ export const clusterSpecSchema = withRules(
   ...podRules,
   ...externalRules,
   rehearsalRule,
+  backupLoginRule,
   {
     rule: "!self.network.isolated || self.unseal.type == 'static'",
     message: 'network.isolated needs unseal.type static: members could not reach another seal',

@@ -219,6 +219,15 @@ export const clusterStatusSchema = z.object({
   leader: z.string().optional().describe('Pod of the leader.'),
   sealed: z.boolean().optional().describe('Whether any member is sealed.'),
   initialized: z.boolean().optional().describe('Whether OpenBao has been initialized.'),
+  selfInitDigests: z
+    .array(z.string())
+    .optional()
+    .describe('Digests of the requests of selfInit that OpenBao was initialized with.'),
+  awaitsFirstLogin: z
+    .boolean()
+    .optional()
+    .describe('Whether the administrator that the operator created has never logged in.'),
+  assignedIds: z.boolean().optional().describe('Whether the platform assigns the user and groups of pods.'),
   clusterId: z.string().optional().describe('Cluster ID of OpenBao.'),
   certificateExpiry: time
     .optional()

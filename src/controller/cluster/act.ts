@@ -10,6 +10,7 @@ import { STEP_TIMEOUT } from '../model/rollout.ts';
 import type { ClusterSecrets } from '../model/secrets.ts';
 import { bootstrapSecret } from '../openbao/bootstrap.ts';
 import { maintainRaft, NOTHING_DUE } from '../openbao/maintenance.ts';
+import { ensureAdminPassword, isAdminSecretLost, keepAdministrator } from './admin-secret.ts';
 import { actOnBackups } from './backup/act.ts';
 import { backupObjects } from './backup/objects.ts';
 import type { Refusal } from './backup/refusals.ts';
@@ -17,6 +18,7 @@ import type { Wait } from './choose-member.ts';
 import { markSealKeys } from './mark-seal-keys.ts';
 import type { Observed, ObservedRunning } from './observe.ts';
 import type { MembersPlan, Plan } from './plan.ts';
+import { readerObjects } from './reader.ts';
 import { replaceOutdated } from './replace.ts';
 import { scaleMembers, type Scaled } from './scale.ts';
 import { continueSetUp } from './set-up.ts';
@@ -99,7 +101,11 @@ async function apply(
   const policies = kubernetes
     ? networkObjects({ names, spec, home: operator.settings.namespace, kubernetes })
     : [];
-  await operator.applier.apply(cluster, [...ofMembers, ...ofBackups, ...policies], signal);
+  await operator.applier.apply(
+    cluster,
+    [...ofMembers, ...ofBackups, ...readerObjects(ctx), ...policies],
+    signal,
+  );
   return refused;
 }
 
@@ -127,7 +133,12 @@ async function actOnMembers(ctx: ClusterContext, observed: Running, plan: Plan &
 
 async function maintainAndScale(ctx: ClusterContext, { scale }: MembersPlan): Promise<Scaled> {
   if (scale === undefined) return { replicas: 1, maintenance: NOTHING_DUE };
-  const maintenance = await maintainRaft(ctx, { ready: scale.ready, shrinks: scale.removes });
+  if (await isAdminSecretLost(ctx)) ctx.operator.maintenanceSchedule.forget(ctx.cluster.metadata);
+  const maintenance = await maintainRaft(ctx, {
+    ready: scale.ready,
+    shrinks: scale.removes,
+    keepAdministrator: (send) => keepAdministrator(ctx, send),
+  });
   return scaleMembers(ctx, scale, maintenance);
 }
 
@@ -149,7 +160,7 @@ async function objectsOfMembers(
   return [
     ...commonObjects(ctx, secondSet ? [names.members, secondSet.names.members] : [names.members]),
     // Before the first member, which reads it only when it starts.
-    ...(setUp.done ? [] : [desired(Secret, await bootstrapSecret(ctx))]),
+    ...(setUp.done ? [] : [desired(Secret, await bootstrapSecret(ctx, await ensureAdminPassword(ctx)))]),
     ...memberObjects(ctx, names, { secrets, now: { replicas, image, turn: sets.turn } }),
     ...(secondSet ? memberObjects(ctx, secondSet.names, { secrets, now: secondSet.now }) : []),
   ];

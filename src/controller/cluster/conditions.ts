@@ -32,7 +32,11 @@ export function conditionsOf(
   const findings = [
     ...serverFindings(ctx, observed, done, parts),
     ...backups.findings,
-    productionFinding(ctx.spec, backups.findings),
+    productionFinding(
+      ctx.spec,
+      backups.findings,
+      observed.hasGeneratedPassword ? ctx.names.admin : undefined,
+    ),
     ...parts.certificates,
     ...modeFindings(observed.mode),
   ];

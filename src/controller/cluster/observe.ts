@@ -11,6 +11,7 @@ import type { ReadContext } from '../model/context.ts';
 import { readSealKeys, type ClusterSecrets } from '../model/secrets.ts';
 import { membersLosingVolume } from '../model/volumes.ts';
 import { findSplitBrain } from '../openbao/raft.ts';
+import { hasGeneratedPassword } from './admin-secret.ts';
 import { observeBackups, type ObservedBackups } from './backup/observe.ts';
 import { readCertificates, type Certificates } from './certificate-expiry.ts';
 import { readServerStates } from './external/servers.ts';
@@ -31,6 +32,8 @@ export interface Observed extends ObservedServers {
   readonly secrets: ClusterSecrets | undefined;
   readonly sealKeys: SealKeys;
   readonly unusableSecrets: readonly UnusableSecret[];
+  /** Whether profile `Hardened` asks for the administrator's password to be replaced. */
+  readonly hasGeneratedPassword: boolean;
   /** Undefined without `spec.backup`, and for a paused or stalled cluster that has no data yet. */
   readonly backups: ObservedBackups | undefined;
 }
@@ -74,7 +77,15 @@ export async function observe(
     ...(backups?.secrets.unusable ?? []),
     ...(await unusableSealKey(ctx, mode, sealKeys)),
   ];
-  return { ...servers, mode, secrets, sealKeys, unusableSecrets, backups };
+  return {
+    ...servers,
+    mode,
+    secrets,
+    sealKeys,
+    unusableSecrets,
+    backups,
+    hasGeneratedPassword: await hasGeneratedPassword(ctx),
+  };
 }
 
 async function observeServers(

@@ -2,8 +2,10 @@ import type { Member } from '../../model/members.ts';
 import { restoresOf } from '../../model/restores.ts';
 import type { ReadContext } from '../model/context.ts';
 import { isProgressing, isRollingOut } from '../model/rollout.ts';
-import { planBackups, type BackupPlan } from './backup/plan.ts';
+import type { ObservedBackups } from './backup/observe.ts';
+import { planBackups, type BackupFacts, type BackupPlan } from './backup/plan.ts';
 import { isClosed } from './external/servers.ts';
+import { firstBackupSteps } from './first-backup.ts';
 import type { Observed } from './observe.ts';
 import { planScale, type ScalePlan } from './scale.ts';
 import { planUpgrade, type UpgradePlan } from './upgrade/plan.ts';
@@ -45,8 +47,14 @@ export function planFor(ctx: ReadContext, observed: Observed): Plan {
   return {
     members,
     backupsSuspended,
-    backups: observed.backups && planBackups(ctx, observed.backups, facts),
+    backups: observed.backups && planAllBackups(ctx, observed.backups, facts),
   };
+}
+
+function planAllBackups(ctx: ReadContext, observed: ObservedBackups, facts: BackupFacts): BackupPlan {
+  const plan = planBackups(ctx, observed, facts);
+  if (facts.mode.name !== 'running' || facts.backupsSuspended) return plan;
+  return { ...plan, backupSteps: [...plan.backupSteps, ...firstBackupSteps(ctx, observed, plan.status)] };
 }
 
 function planMembers(ctx: ReadContext, { members, isSetUp }: Observed): MembersPlan {

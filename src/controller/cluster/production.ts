@@ -51,14 +51,24 @@ const FOR_BACKUPS: readonly Recommendation[] = [
 /**
  * The condition `ProductionReady`, which lists the recommendations that are not met.
  * @param backups the findings about backups
+ * @param adminSecret the Secret with a generated password that is to be replaced
  */
-export function productionFinding(spec: ClusterSpec, backups: readonly Finding[]): Finding {
+export function productionFinding(
+  spec: ClusterSpec,
+  backups: readonly Finding[],
+  adminSecret?: string,
+): Finding {
   const type = 'ProductionReady';
   const health = backups.find((finding) => finding.type === 'BackupHealthy');
   const recommendations = [...(spec.external === undefined ? FOR_SERVERS : FOR_EXTERNAL), ...FOR_BACKUPS];
   const missing = recommendations
     .filter(([isMissing]) => isMissing(spec))
     .map(([, advice]) => `spec.${advice}`);
+  if (adminSecret !== undefined) {
+    missing.push(
+      `Secret ${adminSecret}: replace the generated password and delete the Secret, as the manual shows under "Log in"`,
+    );
+  }
   if (health !== undefined && health.status !== 'True') missing.push(`a verified backup: ${health.message}`);
   return missing.length === 0
     ? { type, status: 'True', reason: 'Complete', message: 'all recommendations are met' }

@@ -4,6 +4,7 @@ import type { Finding } from '../../kube/conditions.ts';
 import type { EventDetails } from '../../kube/events.ts';
 import type { Member } from '../../model/members.ts';
 import type { ReadContext } from '../model/context.ts';
+import { hasAssignedIds } from '../model/pod-ids.ts';
 import { BACKUP_LOGIN } from '../openbao/backup-role.ts';
 import type { Done } from './act.ts';
 import { backupReport, NO_BACKUP_REPORT, unwantedReport, type BackupReport } from './backup/report.ts';
@@ -12,6 +13,7 @@ import { conditionsOf, lastFinding } from './conditions.ts';
 import { factsIn } from './external/servers.ts';
 import type { Observed } from './observe.ts';
 import type { Plan } from './plan.ts';
+import { reportSelfInit } from './self-init-changes.ts';
 import type { StatusUpdate } from './status.ts';
 import { describeUpgrade, isWarning, UPGRADED } from './upgrade/phases.ts';
 
@@ -32,11 +34,14 @@ export function reportOf(ctx: ReadContext, reconciled: Reconciled): Report {
   const { observed, done } = reconciled;
   const backups = reportBackups(ctx, reconciled);
   const upgrade = reportUpgrade(ctx, reconciled);
+  const selfInit = reportSelfInit(ctx, observed.isSetUp);
   const certificates = observed.certificates && certificateExpiry(ctx, observed.certificates);
   const fields = {
     ...serverFields(ctx, observed),
     ...maintenanceFields(reconciled),
     ...upgrade.fields,
+    ...selfInit.fields,
+    assignedIds: hasAssignedIds(ctx.cluster, ctx.operator.settings) || undefined,
     ...(certificates && { certificateExpiry: certificates.time }),
     ...(backups.status && { backup: backups.status }),
     unusableSecrets: observed.unusableSecrets.length > 0 ? [...observed.unusableSecrets] : undefined,
@@ -46,8 +51,8 @@ export function reportOf(ctx: ReadContext, reconciled: Reconciled): Report {
     upgrade: upgrade.findings,
     certificates: certificates ? [certificates.finding] : [],
   };
-  const findings = conditionsOf(ctx, observed, done, parts);
-  return { fields, findings, events: [...backups.events, ...upgrade.events], backups };
+  const findings = [...conditionsOf(ctx, observed, done, parts), ...selfInit.findings];
+  return { fields, findings, events: [...backups.events, ...upgrade.events, ...selfInit.events], backups };
 }
 
 function reportBackups(ctx: ReadContext, { observed, plan, done }: Reconciled): BackupReport {
@@ -82,11 +87,12 @@ function describeMembers(members: readonly Member[], { spec }: OpenBaoCluster): 
 
 function maintenanceFields({ observed, done }: Reconciled): ClusterStatus {
   if (done.members === undefined) return {};
-  const { tokenKeys, clusterId } = done.members.maintenance;
+  const { tokenKeys, clusterId, awaitsFirstLogin } = done.members.maintenance;
   return {
     initialized: observed.isSetUp,
     ...(tokenKeys && { tokenKeys: [...tokenKeys] }),
     ...(clusterId !== undefined && { clusterId }),
+    ...(awaitsFirstLogin !== undefined && { awaitsFirstLogin: awaitsFirstLogin || undefined }),
   };
 }
 

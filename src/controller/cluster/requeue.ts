@@ -12,6 +12,8 @@ const POLL_INTERVAL = 2_000;
 export const RECHECK_INTERVAL = 15_000;
 /** The same for external servers, whose changes cause no event. */
 const EXTERNAL_INTERVAL = 60_000;
+/** The same while the administrator's Secret has the only way to log in, and may be deleted. */
+const FIRST_LOGIN_INTERVAL = 60_000;
 
 /**
  * Milliseconds after which to reconcile a cluster again although nothing has changed.
@@ -24,6 +26,7 @@ export function requeueAfter(
 ): number {
   return Math.min(
     observed.externalServers ? EXTERNAL_INTERVAL : RESYNC_INTERVAL,
+    status.awaitsFirstLogin === true ? FIRST_LOGIN_INTERVAL : RESYNC_INTERVAL,
     backups.needsPolling ? RECHECK_INTERVAL : RESYNC_INTERVAL,
     observed.running && done.members ? forMembers(observed.running, done.members, status) : RESYNC_INTERVAL,
   );

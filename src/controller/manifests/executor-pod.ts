@@ -15,6 +15,7 @@ import {
   type Component,
 } from '../../model/names.ts';
 import { backupResources } from './job-resources.ts';
+import { podSecurity } from './security-context.ts';
 
 type JobSpec = NonNullable<Job['spec']>;
 type PodSpec = NonNullable<JobSpec['template']['spec']>;
@@ -117,22 +118,13 @@ export function placementOf(
   };
 }
 
-/** For pods whose image names no user of its own. It satisfies the Pod Security level `restricted`. */
-export const UNPRIVILEGED = {
-  runAsNonRoot: true,
-  runAsUser: 65532,
-  runAsGroup: 65532,
-  fsGroup: 65532,
-  seccompProfile: { type: 'RuntimeDefault' },
-} as const;
-
 function podSpec(input: ExecutorInput, args: readonly string[]): PodSpec {
   const { names, spec, backup, account = names.backupAccount, extras = {} } = input;
   return {
     serviceAccountName: account,
     automountServiceAccountToken: false,
     restartPolicy: 'Never',
-    securityContext: UNPRIVILEGED,
+    securityContext: podSecurity(spec),
     initContainers: extras.initContainers,
     containers: [executorContainer(input, args)],
     volumes: [...volumes(input), ...(extras.volumes ?? [])],

@@ -1,4 +1,4 @@
-import { SERVER_ENV, type RehearsalSpec } from '../../api/cluster/rehearsal.ts';
+import { rehearsalSchema, SERVER_ENV, type RehearsalSpec } from '../../api/cluster/rehearsal.ts';
 import { SETTINGS } from '../../api/settings.ts';
 import type { CronJob, Job, ServiceAccount } from '../../kube/kinds.ts';
 import type { KubeManifest } from '../../kube/object.ts';
@@ -54,6 +54,12 @@ export function rehearsalCronJob(input: RehearsalInput): KubeManifest<CronJob> {
       },
     },
   };
+}
+
+/** The pod of `kubectl openbao recover` and `compare` for a cluster without rehearsals, in a CronJob that never runs. */
+export function readerCronJob(input: Omit<RehearsalInput, 'rehearsal'>): KubeManifest<CronJob> {
+  const cronJob = rehearsalCronJob({ ...input, rehearsal: rehearsalSchema.parse({}) });
+  return { ...cronJob, metadata: { ...cronJob.metadata, name: input.names.reader } };
 }
 
 /** The identity of rehearsals, if they have their own: with the right to use the seal, that of backups could read every backup. */

@@ -12,6 +12,7 @@ import {
 import { CERTIFICATE, GROUP, IMAGE, PATHS, RESTART_ON, SERVER, TURN, USER } from '../../model/server-pod.ts';
 import { CONFIGURATION_FILE } from './configuration.ts';
 import { sealPluginOf } from '../../model/seal-plugin.ts';
+import { podSecurity } from './security-context.ts';
 
 type PodSpec = NonNullable<NonNullable<StatefulSet['spec']>['template']['spec']>;
 type Container = PodSpec['containers'][number];
@@ -148,13 +149,7 @@ function podSpec({ names, spec, image, readsFolders = false }: MembersInput): Po
     enableServiceLinks: false,
     // A leader steps down when it is stopped; a snapshot that is being read may delay that.
     terminationGracePeriodSeconds: 60,
-    securityContext: {
-      runAsNonRoot: true,
-      runAsUser: USER,
-      runAsGroup: GROUP,
-      fsGroup: GROUP,
-      seccompProfile: { type: 'RuntimeDefault' },
-    },
+    securityContext: podSecurity(spec, { runAsUser: USER, runAsGroup: GROUP, fsGroup: GROUP }),
     initContainers: spec.initContainers?.map(sidecarOf),
     containers: [server(names, spec, { image, readsFolders }), ...(spec.sidecars ?? []).map(sidecarOf)],
     volumes: [

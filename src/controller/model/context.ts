@@ -2,11 +2,13 @@ import { specOf, type OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import type { Stored } from '../../kube/object.ts';
 import { versionOf } from '../../model/image-version.ts';
+import { withBackupLogin } from './default-logins.ts';
 import { findMemberSets, type MemberSets } from './member-sets.ts';
 import { memberAddresses, namesOf, type ClusterNames } from '../../model/names.ts';
 import type { OpenBao, OpenBaoReader } from './openbao.ts';
 import type { Operator, ReadOperator } from './operator.ts';
 import { imageIn } from '../../model/server-pod.ts';
+import { withPodIds } from './pod-ids.ts';
 import { SecretCache } from './secret-cache.ts';
 import { withPullSecrets } from './settings.ts';
 
@@ -56,7 +58,8 @@ export function contextOf(
   const sets = findMemberSets(operator, cluster);
   // The API server gives a version to every cluster with a spec. One without any keeps what it runs when the default changes.
   const version = versionOf(imageIn(sets.active) ?? '') ?? operator.settings.openbaoVersion;
-  const wanted = withPullSecrets(specOf(cluster, version), operator.settings);
+  const given = withPullSecrets(specOf(cluster, version), operator.settings);
+  const wanted = withPodIds(withBackupLogin(given), cluster, operator.settings);
   const size = (keepsSize && sets.active?.spec?.replicas) || wanted.replicas;
   const spec = { ...wanted, replicas: size as typeof wanted.replicas };
   const names = namesOf(cluster, sets.name);

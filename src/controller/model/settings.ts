@@ -22,6 +22,8 @@ export interface OperatorSettings {
   readonly imagePullSecrets: readonly string[];
   /** Audience of the tokens that backups log in with: OPENBAO_JWT_AUDIENCE. */
   readonly audience: string;
+  /** `openshift` assigns the user and groups of pods, and refuses others. */
+  readonly platform?: string | undefined;
   /** The address of the API server as pods get it; undefined outside of a pod. */
   readonly kubernetesApi?: { readonly host: string; readonly port: number } | undefined;
 }
@@ -48,6 +50,7 @@ export function operatorSettings(env: NodeJS.ProcessEnv): OperatorSettings {
     ),
     imagePullSecrets: namesIn(env.OPERATOR_IMAGE_PULL_SECRETS),
     audience: audienceIn(env),
+    platform: env.OPERATOR_PLATFORM,
     kubernetesApi: host === undefined ? undefined : { host, port: Number(port) },
   };
 }

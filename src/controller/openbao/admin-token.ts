@@ -58,8 +58,11 @@ export async function createLogins(send: Send, plan: LoginPlan): Promise<void> {
   }
 }
 
-/** The login that the manual describes for backups. */
-function backupRequests({ backups, issuer }: LoginPlan): SelfInitRequest[] {
+/** The login that the manual describes for backups; none if Kubernetes does not publish its keys. */
+export function backupRequests({
+  backups,
+  issuer,
+}: Pick<LoginPlan, 'backups' | 'issuer'>): SelfInitRequest[] {
   if (backups === undefined || issuer.keys.length === 0) return [];
   const { role, audience, namespace, account } = backups;
   const policy = 'openbao-operator-backup';

@@ -8,9 +8,12 @@ import { digestOf } from '../../model/seal-keys.ts';
 import { CONFIGURATION_FILE, initializeStanza, serverConfiguration } from '../manifests/configuration.ts';
 import { subjectOf } from '../../model/backup/login.ts';
 import type { ClusterContext } from '../model/context.ts';
+import { DEFAULT_BACKUP_ROLE } from '../model/default-logins.ts';
 import { labelsOf } from '../../model/names.ts';
 import { readSealKey } from '../model/secrets.ts';
 import { wantedImage } from '../model/settings.ts';
+import { backupRequests } from './admin-token.ts';
+import { administratorRequests } from './administrator.ts';
 import {
   closingRequests,
   identityOf,
@@ -24,9 +27,13 @@ import type { TokenIssuer } from '../model/token-issuer.ts';
  * The configuration of the first member with what it sets OpenBao up with: the operator's own login first, then what the user
  * asks for. It exists only until that is done. A member that lost its volume later must join the others, and not set up another
  * OpenBao.
+ * @param adminPassword that of the first administrator, if the operator creates the logins
  * @throws {Failure} `config` for a request that OpenBao refuses in any case
  */
-export async function bootstrapSecret(ctx: ClusterContext): Promise<KubeManifest<Secret>> {
+export async function bootstrapSecret(
+  ctx: ClusterContext,
+  adminPassword?: string,
+): Promise<KubeManifest<Secret>> {
   const { operator, cluster, names, spec, signal } = ctx;
   refuseAuditDevices(spec);
   const issuer = await operator.tokenIssuer.read(names.namespace, signal);
@@ -58,6 +65,7 @@ export async function bootstrapSecret(ctx: ClusterContext): Promise<KubeManifest
     ...initializeStanza({
       operator: loginRequests(identity),
       recovery: sealKey === undefined ? [] : recoveryRequests(recoveryKey(sealKey)),
+      defaults: adminPassword === undefined ? [] : defaultRequests(ctx, issuer, adminPassword),
       user: completed.map(({ request }) => request),
       closing: closingRequests(identity),
     }),
@@ -72,6 +80,30 @@ export async function bootstrapSecret(ctx: ClusterContext): Promise<KubeManifest
       [CONFIGURATION_FILE]: Buffer.from(JSON.stringify(configuration, undefined, 2)).toString('base64'),
     },
   };
+}
+
+/** The logins of backups and of the first administrator. The former comes without `spec.backup` too, so that it can be added later. */
+function defaultRequests(
+  { operator, names, spec }: ClusterContext,
+  issuer: TokenIssuer,
+  adminPassword: string,
+): SelfInitRequest[] {
+  if (spec.backup !== undefined && issuer.keys.length === 0) {
+    const message =
+      'spec.backup: the operator cannot create the login of backups: this Kubernetes cluster does not publish its keys, because its ' +
+      'service account issuer is no https URL';
+    throw new Failure('config', message, {
+      hint: 'Leave spec.backup out until the cluster is ready, then add it with tokenSecretRef, as the manual shows under "The login of backups".',
+    });
+  }
+  const { audience } = operator.settings;
+  const backups = {
+    role: DEFAULT_BACKUP_ROLE,
+    audience,
+    namespace: names.namespace,
+    account: names.backupAccount,
+  };
+  return [...backupRequests({ backups, issuer }), ...administratorRequests(adminPassword)];
 }
 
 /** OpenBao takes audit devices from its configuration only, and rejects a request for one with just "invalid request". */

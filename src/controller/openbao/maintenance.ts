@@ -25,6 +25,8 @@ export interface Maintenance {
   readonly tokenKeys?: readonly string[];
   /** OpenBao's own id of the cluster. */
   readonly clusterId?: string | undefined;
+  /** Whether the first administrator has never logged in; undefined if that was not checked. */
+  readonly awaitsFirstLogin?: boolean | undefined;
   /** Milliseconds after which the next maintenance is due. */
   readonly requeueAfter?: number;
 }
@@ -38,6 +40,8 @@ interface MaintenanceInput {
   readonly ready: readonly string[];
   /** Whether surplus members are taken out of the Raft cluster. */
   readonly shrinks: boolean;
+  /** Keeps the password of the first administrator usable, and returns {@link Maintenance.awaitsFirstLogin}. */
+  readonly keepAdministrator?: (send: Send) => Promise<boolean>;
 }
 
 /**
@@ -80,7 +84,7 @@ const TRANSIENT: ReadonlySet<string> = new Set([
 async function maintain(
   ctx: ClusterContext,
   send: Send,
-  { ready, shrinks }: MaintenanceInput,
+  { ready, shrinks, keepAdministrator }: MaintenanceInput,
 ): Promise<Maintenance> {
   const { names, spec, openbao } = ctx;
   const waits = shrinks
@@ -96,7 +100,14 @@ async function maintain(
   const joined = joinedFinding(ready, peers);
   const { logins, tokenKeys } = await maintainLogins(ctx, send);
   const findings = [accessFinding(undefined), joined, ...logins];
-  const maintenance = { findings, mayShrink: false, tokenKeys, clusterId: await readClusterId(send) };
+  const awaitsFirstLogin = await keepAdministrator?.(send);
+  const maintenance = {
+    findings,
+    mayShrink: false,
+    tokenKeys,
+    awaitsFirstLogin,
+    clusterId: await readClusterId(send),
+  };
   return waits === undefined
     ? maintenance
     : {

@@ -11,6 +11,9 @@ export const OPERATOR_ROLE = 'operator';
 /** The role in {@link OPERATOR_MOUNT} that gives tokens for restores. */
 export const RESTORE_ROLE = 'restore';
 
+/** A second policy of {@link OPERATOR_ROLE}, to set the first administrator's password. It exists only until they have logged in. */
+export const FIRST_LOGIN_POLICY = `${OPERATOR_MOUNT}-first-login`;
+
 /** Who the operator is, as Kubernetes knows it. */
 export interface OperatorIdentity {
   /** ServiceAccount that may do nothing but review tokens: its token is shown to OpenBao. */
@@ -41,6 +44,7 @@ path "sys/step-down" { capabilities = ["update", "sudo"] }
 path "auth/+/config" { capabilities = ["read", "update"] }
 path "auth/+/role/*" { capabilities = ["read"] }
 path "sys/auth" { capabilities = ["read"] }
+path "sys/policies/acl/${FIRST_LOGIN_POLICY}" { capabilities = ["read"] }
 path "auth/token/revoke-self" { capabilities = ["update"] }
 `.trim();
 
@@ -118,15 +122,15 @@ export function firstLoginRequests(
 
 /** It has to outlive the Jobs of a restore, and is revoked after them. */
 const restoreRole = (identity: OperatorIdentity): SelfInitRequest =>
-  roleRequest(identity, RESTORE_ROLE, { policy: RESTORE_POLICY_NAME, life: '24h' });
+  roleRequest(identity, RESTORE_ROLE, { policies: [RESTORE_POLICY_NAME], life: '24h' });
 const operatorRole = (identity: OperatorIdentity): SelfInitRequest =>
-  roleRequest(identity, OPERATOR_ROLE, { policy: OPERATOR_MOUNT, life: '10m' });
+  roleRequest(identity, OPERATOR_ROLE, { policies: [OPERATOR_MOUNT, FIRST_LOGIN_POLICY], life: '10m' });
 
 /** The operator's login in a role. */
 function roleRequest(
   { account, namespace, audience }: OperatorIdentity,
   role: string,
-  { policy, life }: { readonly policy: string; readonly life: string },
+  { policies, life }: { readonly policies: readonly string[]; readonly life: string },
 ): SelfInitRequest {
   return {
     name: `${role}_role`,
@@ -136,7 +140,7 @@ function roleRequest(
       bound_service_account_names: [account],
       bound_service_account_namespaces: [namespace],
       audience,
-      token_policies: [policy],
+      token_policies: policies,
       token_no_default_policy: true,
       token_ttl: life,
       token_max_ttl: life,

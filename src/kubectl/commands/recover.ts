@@ -66,7 +66,7 @@ export function recoverCommand({ connect, output, process, log, signal }: Contex
       'after',
       helpText({
         details:
-          'Shows the versions in the backup, without their values, and asks before it writes one to the running OpenBao. Uses your own token: that of bao login, or BAO_TOKEN. Needs spec.backup.rehearsal, which defines the pod that opens a backup.',
+          'Shows the versions in the backup, without their values, and asks before it writes one to the running OpenBao. Uses your own token: that of bao login, or BAO_TOKEN.',
         examples: [
           {
             comment: 'Recover a secret as it was before it was overwritten',

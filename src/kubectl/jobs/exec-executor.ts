@@ -28,7 +28,7 @@ const IDLE = [
  *
  * The pod idles and the command runs through `kubectl exec`, so that its output does not end up in the pod's log.
  * @returns the report of the command
- * @throws {Failure} that of the command, or `config` without `spec.backup.rehearsal`
+ * @throws {Failure} that of the command, or `config` for external servers without `spec.backup.rehearsal`
  */
 export async function execInSandboxPod(
   access: Access,

@@ -32,16 +32,18 @@ export async function findBackupCronJob(
 }
 
 /**
- * The CronJob of rehearsals, whose pods can open a backup.
+ * The CronJob whose pods can open a backup: that of rehearsals, or the one that the operator keeps in its place.
  * @throws {Failure} `config` if there is none
  */
 export async function findRehearsalCronJob(
   access: Access<Reader>,
   cluster: Stored<OpenBaoCluster>,
 ): Promise<Stored<CronJob>> {
-  const { namespace, rehearsal: name } = namesOf(cluster);
-  const cronJob = await access.client.get(CronJob, { namespace, name });
-  if (cronJob !== undefined) return cronJob;
+  const { namespace, rehearsal, reader } = namesOf(cluster);
+  for (const name of [rehearsal, reader]) {
+    const cronJob = await access.client.get(CronJob, { namespace, name });
+    if (cronJob !== undefined) return cronJob;
+  }
   const patch = '{"spec":{"backup":{"rehearsal":{}}}}';
   const command = `patch openbaocluster ${cluster.metadata.name} --type=merge --patch='${patch}'`;
   throw new Failure(

@@ -3,7 +3,8 @@ import type { UpgradeSpec } from '../../../api/cluster/upgrade.ts';
 import { sentence } from '../../../base/failure.ts';
 import type { Job } from '../../../kube/kinds.ts';
 import type { KubeManifest } from '../../../kube/object.ts';
-import { placementOf, podMetadata, UNPRIVILEGED } from '../../manifests/executor-pod.ts';
+import { placementOf, podMetadata } from '../../manifests/executor-pod.ts';
+import { podSecurity } from '../../manifests/security-context.ts';
 import { runsOf } from '../../model/backup-runs.ts';
 import type { ClusterContext } from '../../model/context.ts';
 import {
@@ -71,7 +72,7 @@ function hookJob({ spec }: ClusterContext, hook: Hook, names: ClusterNames): Kub
           restartPolicy: 'Never',
           automountServiceAccountToken: false,
           activeDeadlineSeconds: timeoutSeconds,
-          securityContext: UNPRIVILEGED,
+          securityContext: podSecurity(spec),
           containers: [
             {
               name: 'verification',

@@ -1,0 +1,40 @@
+import { isTrue } from '../../kube/conditions.ts';
+import type { BackupStatus } from '../../model/backup/history.ts';
+import { targetUrl } from '../../model/backup/target.ts';
+import { digestOf } from '../../model/seal-keys.ts';
+import { isActive } from '../model/backup-runs.ts';
+import type { ReadContext } from '../model/context.ts';
+import { hasDefaultLogins } from '../model/default-logins.ts';
+import { BACKUP_LOGIN } from '../openbao/backup-role.ts';
+import type { ObservedBackups } from './backup/observe.ts';
+import type { Step } from './backup/steps.ts';
+
+/**
+ * Starts a backup ahead of the schedule if the location has none. Manifests that name a login wait for their schedule, as they always
+ * have. The caller checks that backups are not suspended, as they are while a restore is pending.
+ */
+export function firstBackupSteps(
+  { cluster, names }: ReadContext,
+  { spec, secrets, backups, jobs }: ObservedBackups,
+  status: BackupStatus,
+): Step[] {
+  const target = targetUrl(spec.target);
+  // One name for each location, so that a run that fails is not repeated.
+  const name = `${names.cluster}-first-${digestOf(`${cluster.metadata.uid} ${target}`)}`;
+  const isWanted = hasDefaultLogins(cluster) && spec.schedule !== undefined && !spec.suspend;
+  const isPossible = secrets.problem === undefined && isTrue(cluster.status?.conditions, BACKUP_LOGIN);
+  const isStarted = backups.some(isActive) || jobs.some(({ metadata }) => metadata.name === name);
+  return isWanted && isPossible && !isStarted && isEmpty(status, target)
+    ? [{ action: 'startBackup', name }]
+    : [];
+}
+
+/**
+ * Whether a listing has shown that the location has no backup, and it is not known to have had one. A backup of a recreated, empty
+ * cluster would otherwise become the latest one, or hide that backups have vanished.
+ */
+function isEmpty(status: BackupStatus, target: string): boolean {
+  const { count, targetFailure, lastSuccess, predecessor, unusable, lastLoss } = status;
+  const signs = [targetFailure, lastSuccess, predecessor, unusable, lastLoss];
+  return status.target === target && count === 0 && signs.every((sign) => sign === undefined);
+}
