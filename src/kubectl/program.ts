@@ -10,6 +10,7 @@ import { compareCommand } from './commands/compare.ts';
 import type { Context } from './commands/context.ts';
 import { doctorCommand } from './commands/doctor.ts';
 import { listCommand } from './commands/list.ts';
+import { loginCommand } from './commands/login.ts';
 import { logsCommand } from './commands/logs.ts';
 import { recoverCommand } from './commands/recover.ts';
 import { reportCommand } from './commands/report.ts';
@@ -21,6 +22,7 @@ import { globalFlagsIn, globalOptions, normalizeArguments } from './connection/g
 /** In the order of the help. */
 const COMMANDS = [
   statusCommand,
+  loginCommand,
   backupCommand,
   listCommand,
   restoreCommand,

@@ -1,0 +1,114 @@
+import { Command, Option } from 'commander';
+import { isExternal, type OpenBaoCluster } from '../../api/cluster/resource.ts';
+import { asFailure, Failure, sentence } from '../../base/failure.ts';
+import { helpText } from '../../base/help.ts';
+import type { Stored } from '../../kube/object.ts';
+import { ADMIN } from '../../model/administrator.ts';
+import { kubectlCommand, type Access } from '../connection/access.ts';
+import { forwardTo } from '../live/port-forward.ts';
+import { findCluster } from '../state/find-cluster.ts';
+import { clusterArgument, type Context } from './context.ts';
+import { runInSession } from './login-shell.ts';
+import { logIn, readPassword } from './login-token.ts';
+import { openTunnel } from './login-tunnel.ts';
+
+const HELP = helpText({
+  details:
+    'Forwards a port, logs in as the administrator, and starts your shell with BAO_ADDR, BAO_CACERT and BAO_TOKEN. The port is ' +
+    'closed when the shell exits.',
+  examples: [
+    { comment: 'Start a shell', command: 'kubectl openbao login' },
+    { comment: 'Run one command', command: 'kubectl openbao login -- bao secrets list' },
+    { comment: 'Connect, and then run bao login yourself', command: 'kubectl openbao login --connect-only' },
+  ],
+});
+
+interface Flags {
+  readonly connectOnly?: boolean;
+  readonly secret?: string;
+}
+
+/** `kubectl openbao login`. */
+export function loginCommand(context: Context): Command {
+  return new Command('login')
+    .description('start a shell in which bao is logged in')
+    .usage('[options] [CLUSTER] [-- COMMAND...]')
+    .addArgument(clusterArgument())
+    .argument('[COMMAND...]', 'after --: what to run instead of a shell')
+    .addOption(
+      new Option('--secret <name>', 'Secret with the password; default: CLUSTER-admin').conflicts(
+        'connectOnly',
+      ),
+    )
+    .option('--connect-only', 'set address and CA, but do not log in')
+    .addHelpText('after', HELP)
+    .action(async (_name: unknown, _command: unknown, flags: Flags, { args }: Command) => {
+      const { name, command } = splitOperands(args, context.process.argv);
+      if (command.length === 0) refuseCapturedShell(context.process);
+      const access = await context.connect('change');
+      const cluster = await findCluster(access, name);
+      requireServer(access, cluster);
+      context.process.exitCode = await login(access, cluster, { ...flags, command }, context);
+    });
+}
+
+/**
+ * Separates the cluster from the command. Commander drops the `--` between them.
+ * @throws {Failure} `config` for a command without `--`
+ */
+export function splitOperands(
+  operands: readonly string[],
+  argv: readonly string[],
+): { readonly name: string | undefined; readonly command: readonly string[] } {
+  const command = argv.includes('--') ? argv.slice(argv.indexOf('--') + 1) : [];
+  const [name, ...rest] = operands.slice(0, operands.length - command.length);
+  if (rest.length === 0) return { name, command };
+  throw new Failure('config', 'login takes one cluster', {
+    hint: 'Put -- before a command: kubectl openbao login -- bao status',
+  });
+}
+
+/** In `eval "$(…)"` the shell would wait for input without showing any output. */
+function refuseCapturedShell({ stdin, stdout }: NodeJS.Process): void {
+  if (!stdin.isTTY || stdout.isTTY) return;
+  throw new Failure('config', 'login starts a shell, and prints no variables', {
+    hint: 'Run it without eval or a pipe, or give it a command: kubectl openbao login -- bao status',
+  });
+}
+
+function requireServer(access: Access, cluster: Stored<OpenBaoCluster>): void {
+  const { name } = cluster.metadata;
+  if (isExternal(cluster)) {
+    throw new Failure('config', `the servers of ${name} are external: the operator has no login there`, {
+      hint: 'Set BAO_ADDR to an address at which you reach them, and run bao login.',
+    });
+  }
+  if (cluster.status?.initialized === true) return;
+  throw new Failure('config', `${name} is not initialized yet`, {
+    hint: `Wait for it: ${kubectlCommand(access, `wait --for=condition=Ready openbaocluster/${name} --timeout=5m`)}`,
+  });
+}
+
+/** @returns the exit code of the shell or command */
+async function login(
+  access: Access,
+  cluster: Stored<OpenBaoCluster>,
+  { connectOnly, secret, command }: Flags & { readonly command: readonly string[] },
+  { process: { env }, log, signal }: Context,
+): Promise<number> {
+  const password = connectOnly ? undefined : await readPassword(access, cluster, secret, { log, signal });
+  const tunnel = await openTunnel(
+    () => forwardTo(access, cluster, signal),
+    (error) => log(`error: ${sentence(asFailure(error))}`),
+  );
+  try {
+    const token = password && (await logIn(tunnel, password, signal));
+    const state = token === undefined ? 'Not logged in: run bao login' : `Logged in as ${ADMIN.username}`;
+    log(`${cluster.metadata.name} is at ${tunnel.address}. ${state}.`);
+    if (command.length === 0) log('This is a new shell: leave it with exit.');
+    const [program = env.SHELL || 'sh', ...args] = command;
+    return await runInSession([program, ...args], { ...tunnel, token }, { env, signal });
+  } finally {
+    tunnel.close();
+  }
+}
