@@ -3,7 +3,7 @@
  * and restored from the bucket. It shows the commands that a user would type.
  */
 import { formatDuration } from '../src/base/units.ts';
-import { lossAndRestore, play, SECRET, shellIn, type Chapter, type Shell } from './demo/story.ts';
+import { LOSS_AND_RESTORE, play, SECRET, shellIn, type Chapter, type Shell } from './demo/story.ts';
 import { ensureSampleCluster, versionOption } from './kind.ts';
 import { step } from './progress.ts';
 import { checkRequirements } from './requirements.ts';
@@ -36,7 +36,7 @@ await script(async () => {
   await using shell = await shellIn(cluster, NAMESPACE);
   await step(`Create the namespace ${NAMESPACE}`, () => startOver(shell));
   const began = performance.now();
-  const secret = await play([INSTALL, ...lossAndRestore(NAMESPACE)], shell).catch((cause: unknown) => {
+  const secret = await play([INSTALL, ...LOSS_AND_RESTORE], shell).catch((cause: unknown) => {
     throw new Error(
       `The demo failed. \`make kind-status\` shows the pods of ${NAMESPACE}; \`make demo\` starts over.`,
       { cause },

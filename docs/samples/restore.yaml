@@ -1,5 +1,5 @@
-# Restores the latest backup of the cluster `bao` from quickstart.yaml into a new cluster, `copy`. It needs the seal key of `bao`
-# as the Secret copy-unseal-key.
+# Restores the latest backup of the cluster `bao` in the store of test-store.yaml into a new cluster, `copy`. It needs the seal key
+# of `bao` as the Secret copy-unseal-key.
 apiVersion: openbao.org/v1alpha1
 kind: OpenBaoCluster
 metadata:
@@ -21,4 +21,4 @@ spec:
       endpoint: http://seaweedfs:8333
       bucket: openbao-backups
       usePathStyle: true
-      credentialsSecretRef: { name: seaweedfs }
+      credentialsSecretRef: { name: s3 }

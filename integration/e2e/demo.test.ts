@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { lossAndRestore, play, shellIn } from '../../scripts/demo/story.ts';
+import { LOSS_AND_RESTORE, play, shellIn } from '../../scripts/demo/story.ts';
 import { ensureCluster } from '../../scripts/kind.ts';
 import { shared } from '../servers/shared.ts';
 import { TestNamespace } from './harness/namespace.ts';
@@ -8,6 +8,6 @@ const space = shared(() => TestNamespace.create('demo'));
 
 test('the commands of `make demo` lose a cluster with its volumes, and read its secret again', async () => {
   await using shell = await shellIn(await ensureCluster(), space().name);
-  expect(await play(lossAndRestore(space().name), shell)).toBe('hello from the backup');
+  expect(await play(LOSS_AND_RESTORE, shell)).toBe('hello from the backup');
   expect(await shell('kubectl get pvc --output=name')).not.toContain('bao-');
 }, 1_200_000);

@@ -2,6 +2,8 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { parse } from 'yaml';
+import { shellIn } from '../../scripts/demo/story.ts';
+import { ensureCluster } from '../../scripts/kind.ts';
 import { merge, SMALLEST } from '../../src/api/testing/examples.ts';
 import { shared } from '../servers/shared.ts';
 import { TestNamespace } from './harness/namespace.ts';
@@ -51,15 +53,13 @@ test('the API server accepts every sample', async () => {
 });
 
 test('the commands of the README end with a secret that was read from a restored backup', async () => {
-  await space().applyText(await sample('quickstart.yaml'));
-  await space().kubectl('wait', '--for=condition=BackupHealthy', 'obc/bao', '--timeout=10m');
-
-  const key = await space().kubectl('get', 'secret', 'bao-unseal-key', '--output=yaml');
-  await space().applyText(key.replaceAll('bao-', 'copy-'));
-  await space().applyText(await sample('restore.yaml'));
-  await space().kubectl('wait', '--for=condition=Complete', 'openbaorestore/copy', '--timeout=10m');
-  const [, read = ''] = /^kubectl exec copy-0 -- sh -c '([^']*)'/m.exec(await readFile(README, 'utf8')) ?? [];
-  expect(await space().kubectl('exec', 'copy-0', '--', 'sh', '-c', read)).toContain('hello from the backup');
+  const readme = await readFile(README, 'utf8');
+  expect(readme).toContain((await sample('quickstart.yaml')).replace(/^#.*\n/, ''));
+  const steps = readme.slice(readme.indexOf('Start a store for tests')).split('\n## ')[0] ?? '';
+  const blocks = [...steps.matchAll(/^```sh\n([^]*?)^```$/gm)].map(([, block]) => block);
+  expect(blocks).toHaveLength(2);
+  await using shell = await shellIn(await ensureCluster(), space().name);
+  expect(await shell(['set -e', ...blocks].join('\n'))).toMatch(/\nhello from the backup$/);
   // The restored data contains the operator's login for the cluster `bao`.
   const message = await space().kubectl('get', 'openbaorestore/copy', '--output=jsonpath={.status.message}');
   expect(message).not.toContain('cannot log in');

@@ -5,42 +5,54 @@ import type { Cluster } from '../kind.ts';
 import { step } from '../progress.ts';
 import { run } from '../run.ts';
 
-/** What the sample keeps in the secret that is lost and restored. */
+/** The value of the secret that is lost and restored. */
 export const SECRET = 'hello from the backup';
 
 /** A heading, and the commands that a user would type for it. */
 export type Chapter = readonly [what: string, ...commands: string[]];
 
-/** From an installed operator to the restored secret, which the last command prints. */
-export function lossAndRestore(namespace: string): Chapter[] {
-  return [
-    [
-      'Start an OpenBao of three members with a secret in it, and a bucket',
-      `sed 's/:default:/:${namespace}:/' docs/samples/quickstart.yaml | kubectl apply --filename -`,
-      'kubectl wait --for=condition=Ready pod/seaweedfs openbaocluster/bao --timeout=10m',
-    ],
-    [
-      'Wait for a verified backup',
-      'kubectl wait --for=condition=BackupHealthy openbaocluster/bao --timeout=10m',
-    ],
-    [
-      'Lose the cluster with its volumes; the bucket and the seal key are left',
-      'kubectl delete openbaocluster bao',
-      'kubectl delete pvc --selector=app.kubernetes.io/instance=bao',
-    ],
-    [
-      'Restore the backup into a new one',
-      "kubectl get secret bao-unseal-key --output=yaml | sed 's/bao-unseal/copy-unseal/' | kubectl apply -f - -f docs/samples/restore.yaml",
-      'kubectl wait --for=condition=Complete openbaorestore/copy --timeout=10m',
-    ],
-    [
-      'Log in to it, and read the secret',
-      "kubectl exec copy-0 -- sh -c 'export BAO_CACERT=/openbao/tls/ca.crt; " +
-        'export BAO_TOKEN=$(bao login -token-only -method=userpass username=admin password=only-for-trying); ' +
-        "bao read -field=value secret/greeting'",
-    ],
-  ];
+/** Points the sample to the store of `test-store.yaml`. */
+const TEST_STORE = '{"spec":{"backup":{"target":{"endpoint":"http://seaweedfs:8333","usePathStyle":true}}}}';
+
+/** Runs commands in a member as the administrator of `bao`, so that this machine needs neither `bao` nor the plugin. */
+function asAdmin(member: string, commands: string): string {
+  return (
+    "kubectl get secret bao-admin --output=go-template='{{.data.password | base64decode}}' | " +
+    `kubectl exec --stdin ${member} -- sh -c 'export BAO_CACERT=/openbao/tls/ca.crt; ` +
+    `export BAO_TOKEN=$(bao login -token-only -method=userpass username=admin password="$(cat)"); ${commands}'`
+  );
 }
+
+/** From an installed operator to the restored secret, which the last command prints. */
+export const LOSS_AND_RESTORE: readonly Chapter[] = [
+  [
+    'Start a bucket',
+    'kubectl apply --filename docs/samples/test-store.yaml',
+    'kubectl wait --for=condition=Ready pod/seaweedfs --timeout=10m',
+  ],
+  [
+    'Start an OpenBao of three members, and wait for its first verified backup',
+    `kubectl patch --local --filename docs/samples/quickstart.yaml --type=merge --patch='${TEST_STORE}' --output=yaml | kubectl apply --filename -`,
+    'kubectl wait --for=condition=BackupHealthy openbaocluster/bao --timeout=10m',
+  ],
+  [
+    'Write a secret, and back up again',
+    asAdmin('bao-0', `bao secrets enable -path=secret kv && bao write secret/greeting value="${SECRET}"`),
+    'kubectl create job --from=cronjob/bao-backup greeting',
+    'kubectl wait --for=condition=Complete job/greeting --timeout=10m',
+  ],
+  [
+    'Lose the cluster with its volumes; the bucket, the seal key and the password are left',
+    'kubectl delete openbaocluster bao',
+    'kubectl delete pvc --selector=app.kubernetes.io/instance=bao',
+  ],
+  [
+    'Restore the backup into a new one',
+    "kubectl get secret bao-unseal-key --output=yaml | sed 's/bao-unseal/copy-unseal/' | kubectl apply -f - -f docs/samples/restore.yaml",
+    'kubectl wait --for=condition=Complete openbaorestore/copy --timeout=10m',
+  ],
+  ['Log in to it, and read the secret', asAdmin('copy-0', 'bao read -field=value secret/greeting')],
+];
 
 /** Runs a command line in the checkout, and returns what it printed. */
 export type Shell = ((command: string) => Promise<string>) & AsyncDisposable;

@@ -2,6 +2,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { expect, test } from '@jest/globals';
 import { parseAllDocuments } from 'yaml';
 import type { ClusterManifest } from '../../src/api/testing/examples.ts';
+import { hasDefaultLogins } from '../../src/controller/model/default-logins.ts';
 
 /** Its data comes from a backup, and all logins with it. */
 const RESTORED = 'docs/samples/restore.yaml';
@@ -24,7 +25,9 @@ const clusters = globSync('docs/{,samples/}*.{md,yaml}')
   .filter((file) => file !== RESTORED)
   .flatMap((file) => clustersIn(file).map((cluster) => [file, cluster] as const))
   // The logins of external servers are created manually.
-  .filter(([, { spec }]) => !('external' in spec));
+  .filter(([, { spec }]) => !('external' in spec))
+  // The operator creates both logins.
+  .filter(([, cluster]) => !hasDefaultLogins(cluster));
 
 test.each(clusters)('in the cluster of %s people can log in, and backups too', (_file, { spec }) => {
   const { selfInit, backup } = spec as {

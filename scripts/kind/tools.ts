@@ -35,7 +35,8 @@ export async function ensureTools(): Promise<Tools> {
   return tools;
 }
 
-async function copyFromImage(image: string, from: string, to: string): Promise<void> {
+/** Copies a file out of an image. */
+export async function copyFromImage(image: string, from: string, to: string): Promise<void> {
   const labels = Object.entries(ownerLabel).map(([name, value]) => `--label=${name}=${value}`);
   const container = await run('docker', ['create', ...labels, image]);
   try {
