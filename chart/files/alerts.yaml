@@ -108,8 +108,8 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: The latest backup of {{ $labels.namespace }}/{{ $labels.name }} lacks data of an older one ({{ $labels.reason }})
-          description: The last good backup is kept until you accept the latest one. `kubectl describe openbaocluster` shows what differs.
+          summary: Retention of {{ $labels.namespace }}/{{ $labels.name }} is held ({{ $labels.reason }})
+          description: The latest backup lacks data of an older one, or the executor is too old. `kubectl describe openbaocluster` has the details.
           runbook_url: docs/runbooks/retention-held.md
   - name: openbao-clusters
     rules:

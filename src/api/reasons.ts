@@ -177,6 +177,8 @@ export const CLUSTER_CONDITIONS = {
       BackupDamaged:
         'The latest backup cannot be used. Back up now, and see the [runbook](../runbooks/backup-not-restorable.md).',
       BackupMissing: 'See `BackupHealthy`.',
+      OlderBackupDamaged:
+        'The latest backup passed, but an [older one](../backups.md#verify-old-backups) is damaged or unreadable.',
       RehearsalFailed:
         'The last rehearsal failed. The message has its [failure code](../troubleshooting.md#failure-codes) and the fix.',
       SealKeyMissing:
@@ -191,12 +193,14 @@ export const CLUSTER_CONDITIONS = {
   },
   RetentionHeld: {
     description:
-      'Whether old backups are kept although `retention` would delete them, since the latest one has other data. ' +
+      'Whether old backups are kept although `retention` would delete them, usually since the latest one has other data. ' +
       '[Check it, then accept it](../runbooks/retention-held.md).',
     reasons: {
       OtherCluster: 'The latest backup is from another OpenBao cluster than the one before it.',
       LogWentBack: 'The data of the latest backup is older than that of the one before it.',
       EntriesLost: 'The latest backup has lost a secrets engine, most of one, or most of all entries.',
+      ExecutorTooOld:
+        'The executor does not know `keep`, `minAge` and `pinned`, and deletes nothing. Remove or update `executorImage`.',
       NotHeld: 'Old backups are deleted according to `retention`.',
       NotWanted: '`spec.backup` was removed.',
     },

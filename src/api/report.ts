@@ -35,6 +35,8 @@ const backupSchema = z.object({
 const madeSchema = backupSchema.extend({
   /** Set if the key of the root key was read: only then does a missing `rootSealKeyId` mean `sealKeyId`. */
   rootKeyRead: z.boolean().optional(),
+  /** Set by executors that know `keep`, `minAge` and `pinned`. */
+  knowsRules: z.boolean().optional(),
   raftIndex: count.optional(),
   /** Parts as sent to the store. */
   parts: count.optional(),
@@ -56,6 +58,13 @@ const inventorySchema = z.object({
   unusable: z.string().optional(),
   /** Backups of an earlier cluster with this name and other data, until a restore or `--accepted-backup` settles them. */
   predecessor: z.object({ count, newest: z.string(), finished: z.iso.datetime() }).optional(),
+  /** The seal keys that the backups need: how many do, and when the last of them was finished. The oldest comes first. */
+  sealKeys: z
+    .array(z.object({ id: z.string(), count, until: z.iso.datetime() }))
+    .readonly()
+    .optional(),
+  /** How many there are. A termination message may have room for fewer. */
+  sealKeyCount: count.optional(),
 });
 
 const heldSchema = z.object({
@@ -83,6 +92,9 @@ const serverSchema = z.object({
 /** How far a rehearsal came: 1 the archive is verified, 2 a server accepted it, 3 it opened as the right cluster, 4 a known secret was read. */
 const levelSchema = z.union([z.literal(0), z.literal(1), z.literal(2), z.literal(3), z.literal(4)]);
 
+/** The older backup that a rehearsal has read. `result` is `verified`, `damaged`, `unreadable`, `archived` or `gone`. */
+const olderSchema = z.object({ key: z.string(), result: z.string() });
+
 const rehearsalSchema = z.object({
   /** The backup that was restored into a sandbox. */
   key: z.string(),
@@ -102,6 +114,7 @@ const rehearsalSchema = z.object({
   why: z.string().optional(),
   /** Newer backups that could not be used. */
   damaged: z.array(z.string()).readonly().optional(),
+  older: olderSchema.optional(),
   /** What a real restore needs and the sandbox did not try, such as audit devices. */
   notTried: z.array(z.string()).readonly().optional(),
   /** Product and version of the sandbox, such as `OpenBao 2.6.2`. */
@@ -185,6 +198,8 @@ export type ReportedHold = Readonly<z.output<typeof heldSchema>>;
 export type ReportedServer = Readonly<z.output<typeof serverSchema>>;
 /** A rehearsal in a report. */
 export type ReportedRehearsal = Readonly<z.output<typeof rehearsalSchema>>;
+/** The older backup of a rehearsal in a report. */
+export type ReportedOlder = Readonly<z.output<typeof olderSchema>>;
 /** One result of `check`. */
 export type ReportedFinding = Readonly<z.output<typeof findingSchema>>;
 /** What a bucket has of one cluster, in numbers. */

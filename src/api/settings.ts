@@ -90,8 +90,7 @@ export const SETTINGS = {
     value: 'DIR',
     env: 'BACKUP_CREDENTIALS_DIR',
     field: 'spec.backup.target.credentialsSecretRef',
-    description:
-      'folder with a file for each credential: accessKeyId, secretAccessKey, credentials.json, …',
+    description: 'folder with a file for each credential: accessKeyId, secretAccessKey, credentials.json, …',
     default: 'the identity of the pod or of the environment',
     parse: text,
   },
@@ -240,6 +239,14 @@ export const SETTINGS = {
     field: 'spec.backup.rehearsal.secretPath',
     description:
       'API path of a secret that has to be in the backup, such as secret/data/canary; needs --seal-file',
+    parse: text,
+  },
+  verifiedLast: {
+    flag: 'verified-last',
+    value: 'KEY',
+    env: 'REHEARSAL_VERIFIED_LAST',
+    description: 'the older backup that the last rehearsal verified; this one verifies the backup before it',
+    default: 'chosen by the date',
     parse: text,
   },
   workDir: {

@@ -28,7 +28,7 @@ export function limitsOf({ maxAge, minAge, ...others }: RetentionSpec): Limits {
   };
 }
 
-/** A backup that the limits apply to. An archived one has no manifest. */
+/** A backup that the limits apply to. An archived or damaged one has no manifest. */
 export interface Candidate {
   readonly key: string;
   readonly kind: BackupKind;

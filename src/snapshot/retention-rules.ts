@@ -15,10 +15,12 @@ export interface Timed {
   readonly finished: Date;
 }
 
-/** The usable backups of one cluster, and the clocks. */
+/** The backups of one cluster, and the clocks. */
 export interface Timeline {
   /** In the order in which they were made. */
   readonly backups: readonly Timed[];
+  /** Keys of those that are damaged. */
+  readonly damaged?: ReadonlySet<string> | undefined;
   readonly modified?: StoredTimes | undefined;
   /** Whether the store received the backups later than they were made. */
   readonly isCopy?: boolean | undefined;
@@ -65,13 +67,15 @@ export function applyRules(
 function periodsByKey({ keep }: Limits, timeline: Timeline): Map<string, Map<KeepReason, string>> {
   const found = new Map<string, Map<KeepReason, string>>();
   if (keep === undefined) return found;
-  const { now } = timeline;
+  const { damaged = new Set(), now } = timeline;
   // The others have a limit of their own, and one from before a restore may be of other servers.
   const backups = timeline.backups.filter(({ kind }) => !kind.startsWith('pre-'));
   const views = [
     backups.map(({ key, started }) => ({ key, time: started.getTime() })),
     backups.map((backup) => ({ key: backup.key, time: timeByStore(backup, timeline) })),
   ];
+  // A damaged backup keeps its period, since it may be repaired, and the next one gets it too.
+  if (damaged.size > 0) views.push(...views.map((view) => view.filter(({ key }) => !damaged.has(key))));
   for (const { key, period, name } of views.flatMap((view) => firstOfPeriods(view, keep, now))) {
     const periods = found.get(key) ?? new Map<KeepReason, string>();
     found.set(key, periods.set(PERIOD_REASONS[period], ` ${name}`));

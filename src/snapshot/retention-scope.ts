@@ -15,6 +15,7 @@ export interface Scope {
   readonly manifests: readonly KnownBackup[];
   readonly archived: readonly { readonly key: string }[];
   readonly failedChecks: ReadonlyMap<string, string>;
+  readonly damaged?: ReadonlySet<string>;
   readonly accepted?: string | undefined;
   readonly modified?: StoredTimes | undefined;
 }
@@ -25,7 +26,7 @@ type Found = Omit<Candidate, 'mayBeOnlyCopy'>;
 export function splitByScope(scope: Scope): {
   readonly candidates: Candidate[];
   readonly exempt: Assessment[];
-  /** The usable backups of the cluster in the order in which they were made, whatever their dates. */
+  /** The backups of the cluster in the order in which they were made, whatever their dates. */
   readonly timeline: Timed[];
 } {
   const { verified, history, manifests, archived } = scope;
@@ -33,10 +34,10 @@ export function splitByScope(scope: Scope): {
   const exempt: Assessment[] = [];
   const older = new Set(history.filter(({ started }) => started <= verified.started).map(({ key }) => key));
   for (const manifest of manifests) {
-    const { key, kind, started } = manifest;
+    const { key } = manifest;
     const exemption = exemptionOf(manifest, scope);
     if (exemption !== undefined) exempt.push(exemption);
-    else if (older.has(key)) candidates.push({ key, kind, started, manifest });
+    else if (older.has(key)) candidates.push(candidateOf(manifest, scope));
     else exempt.push({ key, reasons: ['AfterVerified'] });
   }
   // A key does not name the origin, so it is not enough where two origins share a cluster ID.
@@ -50,10 +51,18 @@ export function splitByScope(scope: Scope): {
   return { candidates: markOnlyCopies(candidates, scope), exempt, timeline: timelineOf(candidates, scope) };
 }
 
+/** A damaged backup is judged like an archived one: by its date, and it displaces no readable one. */
+function candidateOf(manifest: KnownBackup, { damaged }: Scope): Found {
+  const { key, kind, started } = manifest;
+  return { key, kind, started, ...(damaged?.has(key) !== true && { manifest }) };
+}
+
 /** Archived backups have only the time in their keys, which places them among the others. */
 function timelineOf(candidates: readonly Found[], scope: Scope): Timed[] {
   const timeline: Timed[] = scope.history.filter((each) => exemptionOf(each, scope) === undefined);
-  const archived = candidates.filter(({ manifest }) => manifest === undefined);
+  const archived = candidates.filter(
+    ({ key, manifest }) => manifest === undefined && !scope.damaged?.has(key),
+  );
   for (const { key, kind, started } of archived) {
     // The verified backup is later, so there is always a place.
     const at = timeline.findIndex((each) => each.started > started);

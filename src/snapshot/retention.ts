@@ -11,7 +11,7 @@ import {
 } from './restores.ts';
 import { applyLimits, hasLimit, type Limits } from './retention-limits.ts';
 import { neededLinks, type Guard } from './retention-links.ts';
-import { explain, type Assessment, type KeepReason } from './retention-reasons.ts';
+import { explain, periodsOf, type Assessment, type KeepReason } from './retention-reasons.ts';
 import { applyRules, isPinOf } from './retention-rules.ts';
 import { splitByScope } from './retention-scope.ts';
 
@@ -30,6 +30,8 @@ export interface StoredBackups {
   readonly manifests: readonly KnownBackup[];
   /** Backups that failed a check in this run, with the cause. They are kept, and displace no other. */
   readonly failedChecks?: ReadonlyMap<string, string>;
+  /** Keys of the manifests whose snapshot is marked as damaged. The limits apply to them, but they displace no other. */
+  readonly damaged?: ReadonlySet<string>;
   /** Backups whose manifest is in an archive tier. `isMarked` if an earlier run found data in them that newer ones lack. */
   readonly archived?: readonly { readonly key: string; readonly isMarked: boolean }[];
   /** Manifests without their snapshot, and when they were stored. */
@@ -51,6 +53,8 @@ export interface Decision {
 export interface Kept extends Decision {
   /** Never empty. `because` describes the first. */
   readonly reasons: readonly KeepReason[];
+  /** The periods that it is the first backup of, longest first: `2026`, `2026-01`, `2026-W01`, `2026-01-01`. */
+  readonly periods?: readonly string[];
 }
 
 /** A {@link Decision} to delete. */
@@ -95,15 +99,25 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
   });
   const limited = [...exempt, ...applyLimits(candidates, policy, now)];
   const { modified } = stored;
-  const ruled = applyRules(limited, policy, { backups: timeline, modified, isCopy: policy.isCopy, now });
-  const missingPins = missingPinsOf(policy, ruled);
+  const ruled = applyRules(limited, policy, {
+    backups: timeline,
+    damaged: stored.damaged,
+    modified,
+    isCopy: policy.isCopy,
+    now,
+  });
+  const missingPins = missingPinsOf(policy, [...ruled.map(({ key }) => key), ...(modified?.keys() ?? [])]);
   const pins = missingPins.length > 0 && { missingPins };
   const assessed = addReasons([...leftovers, ...ruled], [['PinMissing', () => missingPins.length > 0]]);
   if (!hasLimit(policy)) return { ...pins, ...planOf(assessed) };
 
   const marked = archived.filter(({ isMarked }) => isMarked).map(({ key }) => key);
+  const doubtful = new Map([
+    ...failedChecks,
+    ...[...(stored.damaged ?? [])].map((key) => [key, ''] as const),
+  ]);
   const lossesIn = (backups: readonly BackupManifest[]): Losses =>
-    findLosses(backups, { ...stored, verified, failedChecks, marked });
+    findLosses(backups, { ...stored, verified, failedChecks: doubtful, marked });
   const losses = lossesIn(ordered);
   const { held, isTotal, withData, evidence } = losses;
   const ofOtherServers = lastOfOtherServers(history, verified, stored);
@@ -123,8 +137,9 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
   return { held: withCause(held, history, plan), holdsAll: isTotal, withLostData: [...withData], ...plan };
 }
 
-function missingPinsOf({ pinned = [] }: Limits, backups: readonly Assessment[]): string[] {
-  return pinned.filter((pin) => !backups.some(({ key }) => isPinOf(pin, key)));
+/** @param keys of all snapshots: a pin of an unusable one is no typo */
+function missingPinsOf({ pinned = [] }: Limits, keys: readonly string[]): string[] {
+  return pinned.filter((pin) => !keys.some((key) => isPinOf(pin, key)));
 }
 
 /** Whether old backups are kept while those between them are deleted. */
@@ -238,7 +253,8 @@ function planOf(assessed: readonly Assessment[]): RetentionPlan {
   for (const each of assessed.toSorted((a, b) => (a.key < b.key ? -1 : 1))) {
     const { key, reasons, newer } = each;
     const because = explain(each);
-    if (reasons.length > 0) keep.push({ key, because, reasons });
+    const periods = periodsOf(each);
+    if (reasons.length > 0) keep.push({ key, because, reasons, ...(periods.length > 0 && { periods }) });
     else deletions.push({ key, because, ...(newer !== undefined && { newer }) });
   }
   return { keep, delete: deletions };

@@ -80,10 +80,18 @@ const rehearsal = z.object({
       time,
       job: z.string().describe('Name of the failed Job.'),
       damaged: z.array(z.string()).optional().describe('Object keys of newer backups that are damaged.'),
+      older: z.string().optional().describe('Object key of an older backup, if only that one failed.'),
       ...failure,
     })
     .optional()
     .describe('Why the last rehearsal failed. Absent if it was successful.'),
+  older: z
+    .object({
+      backup: z.string().describe('Its object key.'),
+      result: z.string().describe('verified, damaged, unreadable, archived or gone.'),
+    })
+    .optional()
+    .describe('The older backup that was read last. Each rehearsal reads one, in turn.'),
   backupsSince: count.optional().describe('Number of backups made since the last rehearsal.'),
   nextRun: time.optional().describe('Time of the next scheduled rehearsal.'),
   dueSince: time.optional().describe('Scheduled time of a rehearsal that has not been successful yet.'),
@@ -142,6 +150,21 @@ const backup = z.object({
     .optional()
     .describe('The latest backup, if it cannot be restored. lastSuccess then names an earlier one.'),
   damaged: z.array(z.string()).optional().describe('Object keys of backups that rehearsals found damaged.'),
+  sealKeys: z
+    .array(
+      z.object({
+        id: z.string().describe('ID of the key.'),
+        count: count.describe('Number of backups that need it.'),
+        until: time.describe('Completion time of the last of them.'),
+      }),
+    )
+    .optional()
+    .describe('Seal keys that the backups in the bucket need. Keep each one while it is listed.'),
+  moreSealKeys: count.optional().describe('Number of further keys that did not fit into sealKeys.'),
+  executorTooOld: z
+    .boolean()
+    .optional()
+    .describe('Whether the last backup ignored retention, since its executor lacks keep, minAge and pinned.'),
   lastLoss: z
     .object({
       time: time.describe('When it was noticed.'),

@@ -1,4 +1,4 @@
-import { rehearsalSchema, SERVER_ENV, type RehearsalSpec } from '../../api/cluster/rehearsal.ts';
+import { rehearsalSchema, SERVER_ENV } from '../../api/cluster/rehearsal.ts';
 import { SETTINGS } from '../../api/settings.ts';
 import type { CronJob, Job, ServiceAccount } from '../../kube/kinds.ts';
 import type { KubeManifest } from '../../kube/object.ts';
@@ -21,6 +21,8 @@ type Mount = NonNullable<Container['volumeMounts']>[number];
 export interface RehearsalInput extends ExecutorInput, SealInput {
   /** Size of the latest backup, as far as it is known. */
   readonly bytes?: number | undefined;
+  /** Key of the older backup that the last rehearsal has read. */
+  readonly verifiedLast?: string | undefined;
 }
 
 /** The sandbox's folder. OpenBao also spools the snapshot there. */
@@ -117,7 +119,7 @@ function sandboxExtras(input: RehearsalInput): PodExtras {
     ],
     resources,
     env: [
-      ...settingsOf(input.rehearsal, seal),
+      ...settingsOf(input, seal),
       ...serverVariables(input),
       ...notifyVariables('rehearse', input.names.rehearsal, input.rehearsal.notifySecretRef),
     ],
@@ -150,13 +152,17 @@ function oneAtATime({ names }: RehearsalInput): PodSpec['affinity'] {
   };
 }
 
-function settingsOf({ secretPath }: RehearsalSpec, seal: RehearsalSeal): Container['env'] & object {
+function settingsOf(
+  { rehearsal: { secretPath }, verifiedLast }: RehearsalInput,
+  seal: RehearsalSeal,
+): Container['env'] & object {
   const settings = [
     [SETTINGS.serverBinary, PROGRAM],
     [SETTINGS.workDir, WORK],
     [SETTINGS.sealFile, seal.file],
     [SETTINGS.pluginDir, seal.plugin && PLUGINS],
     [SETTINGS.knownSecret, secretPath],
+    [SETTINGS.verifiedLast, verifiedLast?.split('/').at(-1)],
   ] as const;
   return settings.flatMap(([{ env: name }, value]) => (value === undefined ? [] : [{ name, value }]));
 }

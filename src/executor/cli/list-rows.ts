@@ -1,11 +1,13 @@
 import type { BackupRow } from '../../api/backup-rows.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
+import type { RetentionPlan } from '../../snapshot/retention.ts';
 import { shortId } from '../../snapshot/short-id.ts';
 import type { Catalogue, ListedBackup, Unusable } from '../repository/catalogue.ts';
 import { findMisdated, isFuture, latestBackup, misdatedMessage } from '../repository/latest.ts';
 import { backupsWithLostData, lostDataMessage } from '../repository/lost-data.ts';
 import { predecessorBackups, type Successor } from '../repository/predecessor.ts';
 import { findUnusable, futureBackups, mayBeRunning } from '../repository/unusable.ts';
+import { retentionMarks } from './retention-marks.ts';
 
 const MARKS: Readonly<Record<Unusable['reason'], string>> = {
   archived: 'archived',
@@ -16,9 +18,10 @@ const MARKS: Readonly<Record<Unusable['reason'], string>> = {
   future: 'dated in the future',
 };
 
-/** One row for everything that is named like a backup, oldest first. */
-export function listRows(catalogue: Catalogue, viewer: Successor): BackupRow[] {
+/** One row for everything that is named like a backup, oldest first. With a plan, each has its reason. */
+export function listRows(catalogue: Catalogue, viewer: Successor, plan?: RetentionPlan): BackupRow[] {
   const marksOf = marker(catalogue, viewer);
+  const fates = retentionMarks(plan);
   const usable = catalogue.backups.map((backup) => {
     const { key, finished, kind, bytes, raft, seal } = backup;
     return {
@@ -38,7 +41,12 @@ export function listRows(catalogue: Catalogue, viewer: Successor): BackupRow[] {
   });
   return [...usable, ...unusable]
     .sort((a, b) => (a.key < b.key ? -1 : 1))
-    .map((row) => ({ id: shortId(row.key), ...row, finished: row.finished.toISOString() }));
+    .map((row) => ({
+      id: shortId(row.key),
+      ...row,
+      finished: row.finished.toISOString(),
+      marks: [...row.marks, ...(fates.get(row.key) ?? [])],
+    }));
 }
 
 function marker(catalogue: Catalogue, viewer: Successor): (backup: ListedBackup) => string[] {

@@ -101,6 +101,7 @@ function describeRehearsal(set: Setter, { data, failure }: EndedRun, lines: Line
 }
 
 function failureReason(rehearsal: ReportedResult['rehearsal']): string {
+  if (rehearsal?.older !== undefined) return 'OlderBackupDamaged';
   return rehearsal?.damaged === undefined ? 'RehearsalFailed' : 'BackupDamaged';
 }
 

@@ -95,7 +95,7 @@ function shrink(report: ExecutorReport): ExecutorReport | undefined {
 }
 
 function withTextLimit(report: ExecutorReport, limit: number): ExecutorReport {
-  const { failure, held, rehearsal } = report;
+  const { failure, held, rehearsal, inventory } = report;
   const half = Math.max(limit / 2, 80);
   const shortened = (text: string | undefined): string | undefined => text && truncate(text, half);
   return {
@@ -104,6 +104,7 @@ function withTextLimit(report: ExecutorReport, limit: number): ExecutorReport {
       failure: { ...failure, message: truncate(failure.message, limit), hint: shortened(failure.hint) },
     }),
     ...(held && { held: { ...held, message: truncate(held.message, limit) } }),
+    ...(inventory?.sealKeys && { inventory: { ...inventory, sealKeys: firstOf(inventory.sealKeys, half) } }),
     ...(rehearsal && {
       rehearsal: {
         ...rehearsal,
@@ -119,7 +120,7 @@ function withTextLimit(report: ExecutorReport, limit: number): ExecutorReport {
 }
 
 /** As many items as fit into `limit` bytes, and at least one: a condition depends on whether there is any. */
-function firstOf(items: readonly string[] | undefined, limit: number): readonly string[] | undefined {
+function firstOf<T>(items: readonly T[] | undefined, limit: number): readonly T[] | undefined {
   let bytes = 0;
   return items?.filter((item, index) => (bytes += sizeOf(item)) <= limit || index === 0);
 }

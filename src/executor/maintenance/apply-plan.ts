@@ -6,6 +6,7 @@ import { forEachConcurrently } from '../repository/concurrently.ts';
 import { snapshotKeyOf } from '../repository/listing.ts';
 import type { Repository } from '../repository/repository.ts';
 import { sidecarKey, SIDECARS } from '../repository/sidecars.ts';
+import { missingPinFailure } from './missing-pins.ts';
 import type { CheckedPlan } from './plan.ts';
 
 const KEEP_TEXT = 'This backup has data that newer ones lack. Retention keeps it until the loss is accepted.';
@@ -14,7 +15,8 @@ const KEEP_TEXT = 'This backup has data that newer ones lack. Retention keeps it
  * Marks the backups with lost data, and carries out the deletions of a plan, several at a time. If one fails, the others still happen.
  *
  * The plan may be hours old, so each deletion checks its precondition again.
- * @throws {Failure} `store-forbidden` when deleting is not permitted, `retention-failed` when some could not be deleted
+ * @throws {Failure} `store-forbidden` when deleting is not permitted, `retention-failed` when some could not be deleted or a pin
+ *   names no backup
  */
 export async function applyPlan(
   repository: Repository,
@@ -24,6 +26,8 @@ export async function applyPlan(
   const { plan, verified, catalogue } = checked;
   const { withLostData = [] } = plan;
   await updateSidecars(repository, checked, signal);
+  const refusal = missingPinFailure(plan);
+  if (refusal !== undefined) throw refusal;
   const needed = [...(verified === undefined ? [] : [verified]), ...withLostData];
   const failures = new Map<Deletion, Failure>();
   await forEachConcurrently(plan.delete, async (deletion) => {

@@ -90,7 +90,7 @@ export async function runMaintenance(input: MaintenanceInput): Promise<Maintenan
     ({ plan, catalogue } = checked);
     done.notes.push(...checked.notes);
     // The backup that is about to be restored may exceed the limits.
-    const due = made.kind === 'pre-restore' ? { ...plan, delete: [] } : plan;
+    const due = made.kind === 'pre-restore' ? { ...plan, delete: [], missingPins: [] } : plan;
     await applyPlan(
       repository,
       { ...checked, plan: due },

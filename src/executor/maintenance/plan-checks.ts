@@ -51,6 +51,7 @@ export class PlanChecks {
     const reliedOn = kept.filter(isReliedOn);
     const again = toCheckAgain(reliedOn, deleted, verified);
     for (const each of kept.filter(({ key }) => withLostData.has(key))) await this.#check(each, 'start');
+    for (const each of firstsBeforeDeletions(older, plan)) await this.#check(each, 'start-once');
     // What made one backup unreadable may affect all. After a failure the plan is made again, and comes back here.
     for (const each of reliedOn)
       await this.#check(each, before > 0 || again.has(each) ? 'start' : 'start-once');
@@ -101,4 +102,12 @@ function lastWithData(
     isNearestDeleted = deleted.has(backup.key) || (isNearestDeleted && backup.kind === 'pre-restore');
   }
   return last;
+}
+
+/** The first backups of periods whose others are to be deleted. If one fails, the next takes its place while it still exists. */
+function firstsBeforeDeletions(older: readonly BackupManifest[], plan: RetentionPlan): BackupManifest[] {
+  const firsts = new Set(plan.keep.filter(({ periods }) => periods !== undefined).map(({ key }) => key));
+  const deleted = new Set(plan.delete.map(({ key }) => key));
+  const involved = older.filter(({ key }) => firsts.has(key) || deleted.has(key));
+  return involved.filter(({ key }, at) => firsts.has(key) && deleted.has(involved[at + 1]?.key ?? ''));
 }

@@ -3,6 +3,7 @@ import { isLegacy } from '../../snapshot/restores.ts';
 import { planRetention, type RetentionPlan, type RetentionPolicy } from '../../snapshot/retention.ts';
 import { hasLimit } from '../../snapshot/retention-limits.ts';
 import { endOfAges, type Catalogue } from '../repository/catalogue.ts';
+import { markedBackups } from '../repository/damage-marks.ts';
 import { latestBackup, newestBackup } from '../repository/latest.ts';
 import type { Repository } from '../repository/repository.ts';
 import { sidecarKey } from '../repository/sidecars.ts';
@@ -53,51 +54,73 @@ export async function planFor(planning: Planning): Promise<CheckedPlan> {
   return planWithChecks({ ...planning, catalogue: await repository.list(signal) });
 }
 
+/** The plan that {@link planFor} makes if all checks pass. It reads no snapshot, and must not be carried out. */
+export async function previewPlan(planning: Planning): Promise<RetentionPlan> {
+  const recounter = new Recounter(planning.repository, planning.signal);
+  await recounter.load(planning.catalogue.backups);
+  return planOnce(planning, recounter.apply(planning.catalogue.backups), new Map()).plan;
+}
+
 /** Before a plan may delete a backup, those that replace it are checked. One that fails is set aside, and the plan is made again. */
 async function planWithChecks(planning: Planning): Promise<CheckedPlan> {
-  const { repository, catalogue, policy, made, accepted, addresses, now, signal } = planning;
-  const { withoutObject, modified, sidecars } = catalogue;
-  const isMarked = (key: string): boolean =>
-    hasLimit(policy) && sidecars.has(sidecarKey({ key, kind: 'keep' }));
-  const archived = catalogue.archived.map(({ key }) => ({ key, isMarked: isMarked(key) }));
+  const { repository, catalogue, policy, made, signal } = planning;
   const checks = new PlanChecks(repository, made, signal);
   const failedChecks = checks.failed;
   const recounter = new Recounter(repository, signal);
   await recounter.load(catalogue.backups);
   for (;;) {
     const manifests = recounter.apply(catalogue.backups);
-    const verified = made ?? newestOfOrigin(manifests, planning, failedChecks);
-    const stored = {
-      verified,
-      manifests,
-      failedChecks,
-      archived,
-      withoutObject,
-      accepted,
-      modified,
-      addresses,
-    };
-    const plan = planRetention(stored, policy, endOfAges(catalogue, now));
+    const { plan, verified } = planOnce(planning, manifests, failedChecks);
     if (verified !== undefined && hasLimit(policy)) {
       const older = olderThan(verified, manifests).filter(({ key }) => !failedChecks.has(key));
       if (await recounter.count(toRecount(plan, verified, older))) continue;
       if (!(await checks.pass(plan, verified, older))) continue;
     }
     const notes = [...failedChecks].map(([key, problem]) => `${key}: does not count as a backup: ${problem}`);
-    const released = releasedBy(plan, planning, isMarked);
+    const released = releasedBy(plan, planning);
     return { plan, catalogue, verified: verified?.key, recounted: recounter.fresh, released, notes };
   }
 }
 
+function planOnce(
+  planning: Planning,
+  usable: readonly BackupManifest[],
+  failedChecks: ReadonlyMap<string, string>,
+): { readonly plan: RetentionPlan; readonly verified: BackupManifest | undefined } {
+  const { catalogue, policy, made, accepted, addresses, now } = planning;
+  const { withoutObject, modified } = catalogue;
+  const archived = catalogue.archived.map(({ key }) => ({ key, isMarked: isMarked(key, planning) }));
+  const verified = made ?? newestOfOrigin(usable, planning, failedChecks);
+  const marked = markedBackups(catalogue.unusable);
+  const [manifests, damaged] = [[...usable, ...marked], new Set(marked.map(({ key }) => key))];
+  const stored = {
+    verified,
+    manifests,
+    failedChecks,
+    damaged,
+    archived,
+    withoutObject,
+    accepted,
+    modified,
+    addresses,
+  };
+  return { plan: planRetention(stored, policy, endOfAges(catalogue, now)), verified };
+}
+
+/** Whether an earlier run has found data in a backup that newer ones lack. */
+function isMarked(key: string, { catalogue, policy }: Planning): boolean {
+  return hasLimit(policy) && catalogue.sidecars.has(sidecarKey({ key, kind: 'keep' }));
+}
+
 /** Only a run that made a backup has seen the whole history, and only that of its own origin. */
-function releasedBy(
-  plan: RetentionPlan,
-  { catalogue, made }: Planning,
-  isMarked: (key: string) => boolean,
-): string[] {
+function releasedBy(plan: RetentionPlan, planning: Planning): string[] {
+  const { catalogue, made } = planning;
   if (made === undefined) return [];
   return catalogue.backups
-    .filter(({ key, origin, started }) => isMarked(key) && origin === made.origin && started <= made.started)
+    .filter(
+      ({ key, origin, started }) =>
+        isMarked(key, planning) && origin === made.origin && started <= made.started,
+    )
     .map(({ key }) => key)
     .filter((key) => !plan.withLostData?.includes(key));
 }

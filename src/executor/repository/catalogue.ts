@@ -4,6 +4,7 @@ import type { BackupManifest } from '../../snapshot/manifest.ts';
 import type { KnownBackup, RestoreRecord } from '../../snapshot/restores.ts';
 import type { ObjectInfo } from '../../stores/store.ts';
 import { forEachConcurrently } from './concurrently.ts';
+import { splitMarked } from './damage-marks.ts';
 import { snapshotKeyOf, type Listing } from './listing.ts';
 import { missingManifest } from './manifest-io.ts';
 
@@ -24,6 +25,8 @@ export interface Unusable {
   readonly failure: Failure;
   /** When the store received it, by the store's clock. */
   readonly stored: Date;
+  /** Its manifest, if only a mark shows that the snapshot is damaged. */
+  readonly backup?: ListedBackup;
 }
 
 /** What a bucket has of one cluster. */
@@ -63,8 +66,10 @@ export async function readCatalogue(listing: Listing, source: CatalogueSource): 
   const whole = snapshots.filter(({ key }) => objects.has(manifestKey(key)));
   const withoutObject = manifests.filter(({ key }) => !objects.has(snapshotKeyOf(key)));
   const modified = new Map(snapshots.map((object) => [object.key, object.modified]));
-  const { backups, failed } = await readBackups(whole, source);
-  for (const { key, stored } of backups) if (stored !== undefined) modified.set(key, stored);
+  const read = await readBackups(whole, source);
+  for (const { key, stored } of read.backups) if (stored !== undefined) modified.set(key, stored);
+  const { usable: backups, marked } = splitMarked(read.backups, listing);
+  const failed = [...read.failed, ...marked];
   const unusable = [...failed, ...orphans.map(withoutManifest), ...withoutObject.map(withoutSnapshot)].sort(
     byKey,
   );

@@ -3,6 +3,7 @@ import type { BackupManifest } from '../../snapshot/manifest.ts';
 import type { Catalogue } from './catalogue.ts';
 import { newestBackup } from './latest.ts';
 import { findPredecessor, type Successor } from './predecessor.ts';
+import { neededSealKeys } from './seal-keys.ts';
 import { findUnusable } from './unusable.ts';
 
 /** The cluster that an inventory is for, and the unusable backups of the catalogue. */
@@ -21,20 +22,21 @@ export function summarizeBackups(
     { now, origin: options.origin },
   );
   const predecessor = findPredecessor(backups, { ...options, now });
-  // Their manifests cannot be read, but they have not vanished.
-  const archived = (options.unusable ?? []).filter(({ reason }) => reason === 'archived');
+  // Archived backups, and those that are marked as damaged, have not vanished.
+  const others = (options.unusable ?? []).filter(({ reason, backup }) => reason === 'archived' || backup);
   const newest = newestBackup(backups, now);
   const oldest = backups.reduce<BackupManifest | undefined>(
     (first, each) => (first === undefined || each.key < first.key ? each : first),
     undefined,
   );
   return {
-    count: backups.length + archived.length,
+    count: backups.length + others.length,
     bytes: backups.reduce((sum, { bytes }) => sum + bytes, 0),
     ...(newest === undefined ? {} : { newest: newest.key }),
     ...(oldest === undefined ? {} : { oldest: oldest.key }),
     ...(unusable === undefined ? {} : { unusable }),
     ...(predecessor === undefined ? {} : { predecessor }),
+    ...neededSealKeys(backups),
   };
 }
 

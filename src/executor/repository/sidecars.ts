@@ -5,8 +5,9 @@
  * - `replacing`: the server has accepted a restore, and the run has not seen the cluster come back.
  * - `revised`: in a copy, where nothing is overwritten: the record that has since replaced `replaced` in the source.
  * - `counts`: its contents per engine, which a manifest of an earlier release lacks.
+ * - `damaged`: it has failed a verification.
  */
-export const SIDECARS = ['keep', 'replaced', 'replacing', 'revised', 'counts'] as const;
+export const SIDECARS = ['keep', 'replaced', 'replacing', 'revised', 'counts', 'damaged'] as const;
 
 /** One sidecar of the backup with this key. */
 export interface Sidecar {

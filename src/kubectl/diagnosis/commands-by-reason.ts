@@ -100,6 +100,7 @@ const EXTERNAL_COMMANDS: Readonly<Record<string, Commands>> = {
 /** Suggested commands by the reason of `BackupRestorable`. */
 const REHEARSAL_COMMANDS: Readonly<Record<string, Commands>> = {
   BackupDamaged: (subject) => [...backUp(subject), ...rehearse(subject)],
+  OlderBackupDamaged: rehearse,
   RehearsalFailed: rehearse,
   TooOld: rehearse,
   PodStuck: describeAll('jobs,pods', 'rehearsal'),

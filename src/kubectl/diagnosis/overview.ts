@@ -66,7 +66,15 @@ type BackupStatus = NonNullable<ClusterStatus['backup']>;
 /** What is shown of backups. */
 export interface Backups extends Pick<
   BackupStatus,
-  'nextRun' | 'dueSince' | 'count' | 'bytes' | 'target' | 'unusable' | 'lastLoss'
+  | 'nextRun'
+  | 'dueSince'
+  | 'count'
+  | 'bytes'
+  | 'target'
+  | 'unusable'
+  | 'lastLoss'
+  | 'sealKeys'
+  | 'moreSealKeys'
 > {
   readonly latest: BackupStatus['lastSuccess'];
   /** The last run, if it failed. */
@@ -157,6 +165,8 @@ function backupsOf(spec: NonNullable<ShownSpec['backup']>, status: BackupStatus)
     target,
     unusable,
     lastLoss,
+    sealKeys: status.sealKeys,
+    moreSealKeys: status.moreSealKeys,
   };
 }
 

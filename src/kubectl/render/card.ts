@@ -1,4 +1,5 @@
 import { formatDuration } from '../../base/units.ts';
+import { describeSealKeys } from '../../model/backup/needed-seal-keys.ts';
 import type { RehearsalStatus } from '../../model/backup/rehearsals.ts';
 import type { Card, CardSeal } from '../state/card.ts';
 import { stepsOf } from './card-steps.ts';
@@ -29,7 +30,7 @@ export function describeCard(card: Card, now: Date): string {
       `${minuteOf(backup.time)}, ${backup.bytes.toLocaleString('en')} bytes, SHA-256`,
       backup.sha256,
     ),
-    ...part('Seal', ...sealIn(card), previousKeyIn(card.seal)),
+    ...part('Seal', ...sealIn(card), previousKeyIn(card.seal), olderKeysIn(card)),
     ...part('Images', images.openbao, images.executor),
     ...part('Rehearsal', rehearsalIn(rehearsal)),
     '',
@@ -83,6 +84,12 @@ function sealIn({ seal, namespace }: Card): (string | undefined)[] {
 
 function previousKeyIn({ previousKeyId }: CardSeal): string | undefined {
   return previousKeyId && `Keep the earlier key ${previousKeyId} too: a restore needs both.`;
+}
+
+function olderKeysIn({ seal, needed = {} }: Card): string | undefined {
+  const sealKeys = needed.sealKeys?.filter(({ id }) => id !== seal.keyId && id !== seal.previousKeyId);
+  const keys = describeSealKeys({ ...needed, sealKeys });
+  return keys === '' ? undefined : `Older backups need other keys. Keep these too: ${keys}`;
 }
 
 const LEVELS = [

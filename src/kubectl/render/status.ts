@@ -1,4 +1,5 @@
 import { formatBytes } from '../../base/units.ts';
+import { describeSealKeys } from '../../model/backup/needed-seal-keys.ts';
 import type { Backups, Overview, ShownMember } from '../diagnosis/overview.ts';
 import { describeAttention, describeUnchecked } from './attention.ts';
 import { ageOf, printable, wrap } from './text.ts';
@@ -132,12 +133,13 @@ function backupsIn(backups: Backups | undefined, now: Date): string[] {
     ...(!count || target === undefined
       ? []
       : [`${count} stored${bytes === undefined ? '' : ` (${formatBytes(bytes)})`} in ${target}`]),
+    ...(backups.sealKeys === undefined ? [] : [`seal keys needed: ${describeSealKeys(backups)}`]),
   ];
 }
 
 function rehearsalIn(rehearsal: Backups['rehearsal'], now: Date): string[] {
   if (rehearsal === undefined) return [];
-  const { time, level = 0, message = '', lastFailure, notTried = [] } = rehearsal;
+  const { time, level = 0, message = '', lastFailure, notTried = [], older } = rehearsal;
   return [
     ...(lastFailure === undefined
       ? []
@@ -145,6 +147,7 @@ function rehearsalIn(rehearsal: Backups['rehearsal'], now: Date): string[] {
     time === undefined
       ? 'no restore has been rehearsed yet'
       : `level ${level} of 4, ${ageOf(time, now)} ago: ${message}`,
+    ...(older === undefined ? [] : [`older backup ${older.result}: ${older.backup}`]),
     ...notTried.map((what) => `not tried: ${what}`),
   ];
 }

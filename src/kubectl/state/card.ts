@@ -10,7 +10,7 @@ import type { Target } from '../../api/target.ts';
 import { Failure } from '../../base/failure.ts';
 import { parseJson } from '../../base/json.ts';
 import { pluginSettings } from '../../model/seal-plugin.ts';
-import { ACCEPTED, type BackupMade } from '../../model/backup/history.ts';
+import { ACCEPTED, type BackupMade, type BackupStatus } from '../../model/backup/history.ts';
 import { targetUrl } from '../../model/backup/target.ts';
 import { EXECUTOR } from '../../model/backup/job-failure.ts';
 import { namesOf } from '../../model/names.ts';
@@ -40,6 +40,8 @@ export interface Card {
   /** The latest verified backup. */
   readonly backup: Pick<BackupMade, 'key' | 'time' | 'bytes' | 'sha256'>;
   readonly seal: CardSeal;
+  /** The seal keys that the backups in the bucket need. */
+  readonly needed?: Pick<BackupStatus, 'sealKeys' | 'moreSealKeys'>;
   readonly images: { readonly openbao: string; readonly executor: string };
   /** The last successful rehearsal of a restore. */
   readonly rehearsal: RehearsalStatus | undefined;
@@ -75,7 +77,7 @@ export async function readCard(access: Access<Reader>, cluster: Stored<OpenBaoCl
   const { key, time, bytes, sha256 } = backup;
   const target = (spec.backup as BackupSpec).target;
   const openbao = await openbaoImage(access, cluster, spec);
-  const { rehearsal } = history;
+  const { rehearsal, sealKeys, moreSealKeys } = history;
   return {
     namespace,
     cluster: name,
@@ -85,6 +87,7 @@ export async function readCard(access: Access<Reader>, cluster: Stored<OpenBaoCl
     credentials: await credentialsOf(access, namespace, target),
     backup: { key, time, bytes, sha256 },
     seal: await sealOf(access, { cluster, spec, openbao, backup }),
+    ...(sealKeys && { needed: { sealKeys, moreSealKeys } }),
     images: { openbao, executor },
     rehearsal: rehearsal?.time === undefined ? undefined : rehearsal,
   };

@@ -6,6 +6,7 @@ import { parseObjectKey } from '../../snapshot/keys.ts';
 import { omittedBackups } from './cut-report.ts';
 import type { Cause } from './job-failure.ts';
 import { problemOf, type Outcome } from './job-outcome.ts';
+import { sealKeyFields } from './needed-seal-keys.ts';
 
 /** `status.backup` of a cluster. */
 export type BackupStatus = NonNullable<ClusterStatus['backup']>;
@@ -206,6 +207,7 @@ function found(before: BackupStatus, { report, target, ended }: Outcome): Backup
     ...(report?.inventory && {
       count: report.inventory.count,
       bytes: report.inventory.bytes,
+      ...sealKeyFields(report.inventory),
       listedTime: ended.toISOString(),
     }),
     recent: recent.filter(({ key }) => before.damaged?.includes(key) !== true).slice(0, RECENT),

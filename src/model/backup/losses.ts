@@ -79,7 +79,16 @@ function unusableIn(before: BackupStatus, report: ReportedResult): BackupStatus[
 function afterEmptying(before: BackupStatus): BackupStatus {
   if (before.count === undefined) return before;
   const unusable = unusableIn(before, { inventory: { count: 0, bytes: 0 } });
-  return { ...before, unusable, lastSuccess: undefined, recent: [], count: 0, bytes: 0 };
+  return {
+    ...before,
+    unusable,
+    lastSuccess: undefined,
+    recent: [],
+    count: 0,
+    bytes: 0,
+    sealKeys: undefined,
+    moreSealKeys: undefined,
+  };
 }
 
 /** Damaged backups that the status remembers. */
@@ -105,17 +114,29 @@ export function afterFindings(before: BackupStatus, outcome: Outcome, isCurrent:
 function afterDamage(before: BackupStatus, outcome: Outcome, isCurrent: boolean): BackupStatus {
   const { lastSuccess, damaged: known = [] } = before;
   const found = damagedIn(outcome, isCurrent ? lastSuccess : undefined);
-  const whole = outcome.failure === undefined ? outcome.report?.rehearsal?.key : undefined;
-  const damaged = [...new Set([...found, ...known])].filter((key) => key !== whole).slice(0, MAX_DAMAGED);
+  const whole = passedIn(outcome);
+  const damaged = [...new Set([...found, ...known])]
+    .filter((key) => !whole.includes(key))
+    .slice(0, MAX_DAMAGED);
   const status = withoutBackups({ ...before, damaged: damaged.length > 0 ? damaged : undefined }, damaged);
   return lastSuccess !== undefined && found.includes(lastSuccess.key)
     ? { ...status, unusable: { reason: 'BackupDamaged', backup: lastSuccess.key } }
     : status;
 }
 
+/** Keys of the backups that a rehearsal has read without a fault. */
+function passedIn({ report, failure }: Outcome): (string | undefined)[] {
+  const { key, older } = report?.rehearsal ?? {};
+  // An older backup is read only after the latest has passed.
+  if (older === undefined) return failure === undefined ? [key] : [];
+  return older.result === 'verified' ? [key, older.key] : [key];
+}
+
 /** A rehearsal that found no usable backup names none, but it has tried the latest. */
 function damagedIn({ report, failure }: Outcome, latest: BackupStatus['lastSuccess']): readonly string[] {
-  if (report?.rehearsal !== undefined) return report.rehearsal.damaged ?? [];
+  const { rehearsal } = report ?? {};
+  if (rehearsal?.older?.result === 'damaged') return [rehearsal.older.key];
+  if (rehearsal !== undefined) return rehearsal.damaged ?? [];
   return DAMAGE.has(failure?.code) && latest !== undefined && latest.kind !== 'pre-restore'
     ? [latest.key]
     : [];

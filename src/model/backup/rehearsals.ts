@@ -22,9 +22,14 @@ export function afterRehearsal(before: BackupStatus, outcome: Outcome, keys: Sea
   const done = report?.rehearsal;
   const known = { ...before.rehearsal, backupsSince: 0 };
   const lastFailure = failureOf(outcome, done?.damaged);
-  if (lastFailure !== undefined) return { ...known, lastFailure };
+  // An older backup is read only after the latest has passed, so that result counts.
+  if (lastFailure !== undefined && done?.older === undefined) return { ...known, lastFailure };
   if (done === undefined) return known;
-  return { ...resultOf(before, done), ...(keys.state === 'present' && { sealKeyIds: [...keys.ids] }) };
+  return {
+    ...resultOf(before, done),
+    ...(lastFailure && { lastFailure }),
+    ...(keys.state === 'present' && { sealKeyIds: [...keys.ids] }),
+  };
 }
 
 function resultOf(before: BackupStatus, done: ReportedRehearsal): RehearsalStatus {
@@ -36,7 +41,13 @@ function resultOf(before: BackupStatus, done: ReportedRehearsal): RehearsalStatu
     dataAgeSeconds: Math.round((Date.parse(finished) - Date.parse(made)) / 1_000),
     ...(sealKeyId !== undefined && { sealKeyId }),
     ...(notTried.length > 0 && { notTried: [...notTried] }),
+    older: done.older && { backup: done.older.key, result: done.older.result },
   };
+}
+
+function failureReason({ damaged, older }: NonNullable<RehearsalStatus['lastFailure']>): Finding['reason'] {
+  if (older !== undefined) return 'OlderBackupDamaged';
+  return damaged === undefined ? 'RehearsalFailed' : 'BackupDamaged';
 }
 
 function failureOf(outcome: Outcome, damaged: readonly string[] = []): RehearsalStatus['lastFailure'] {
@@ -44,10 +55,12 @@ function failureOf(outcome: Outcome, damaged: readonly string[] = []): Rehearsal
   const failure = problemOf(outcome);
   if (failure === undefined) return undefined;
   const { code, message, hint } = failure;
+  const older = outcome.report?.rehearsal?.older;
   return {
     ...{ time: ended.toISOString(), job, code, message },
     ...(hint !== undefined && { hint }),
     ...(damaged.length > 0 && { damaged: [...damaged] }),
+    ...(older && { older: older.key }),
   };
 }
 
@@ -86,11 +99,7 @@ export function restorableFinding(
     because('SealKeyMissing', missingSealKey(seen.sealKeys, status.lastSuccess)),
     because('ScheduleNotValid', rehearsalProblem(backup, rehearsal)),
     because('PodStuck', seen.stuck),
-    lastFailure &&
-      because(
-        lastFailure.damaged === undefined ? 'RehearsalFailed' : 'BackupDamaged',
-        `${lastFailure.job}: ${sentence(lastFailure)}`,
-      ),
+    lastFailure && because(failureReason(lastFailure), `${lastFailure.job}: ${sentence(lastFailure)}`),
     unusableBackup(status),
     because('TooOld', seen.isPaused ? undefined : overdue(status, rehearsal, seen.now)),
   ].find((found) => found !== undefined);

@@ -24,6 +24,7 @@ import type { ReadContext } from '../../model/context.ts';
 import { predecessorEvents, runEvents, vanishedEvents } from './events.ts';
 import { failedAtServer } from './login.ts';
 import type { ObservedBackups } from './observe.ts';
+import { rulesFields } from './old-executor.ts';
 
 /** The next `status.backup`, and the events to record once it is stored. */
 export interface History {
@@ -75,7 +76,10 @@ export function withLoss(
 }
 
 function addBackup(ctx: ReadContext, before: History, outcome: Outcome, target: string): History {
-  const after = afterRun(before.status, outcome, target);
+  const after = {
+    ...afterRun(before.status, outcome, target),
+    ...rulesFields(outcome, ctx.spec.backup?.retention),
+  };
   const { status, events } = withLoss(ctx, before, after, vanishedInRun(before.status, outcome));
   return { status, events: [...events, ...runEvents(outcome, status)] };
 }

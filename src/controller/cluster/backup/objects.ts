@@ -51,9 +51,15 @@ export function backupObjects(ctx: ReadContext, backupsSuspended: boolean): Back
 function rehearsalObjects(ctx: ReadContext, executor: ExecutorInput): Desired[] {
   const { rehearsal } = executor.backup;
   if (rehearsal === undefined) return [];
-  const { lastSuccess, recent = [] } = ctx.cluster.status?.backup ?? {};
+  const { lastSuccess, recent = [], rehearsal: last } = ctx.cluster.status?.backup ?? {};
   const { bytes } = lastSuccess ?? recent[0] ?? {};
-  const input = { ...executor, rehearsal, server: serverImage(ctx, rehearsal), bytes };
+  const input = {
+    ...executor,
+    rehearsal,
+    server: serverImage(ctx, rehearsal),
+    bytes,
+    verifiedLast: last?.older?.backup,
+  };
   const account = rehearsalAccount(input);
   return [...(account ? [desired(ServiceAccount, account)] : []), desired(CronJob, rehearsalCronJob(input))];
 }

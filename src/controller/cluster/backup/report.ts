@@ -15,6 +15,7 @@ import {
 } from './conditions.ts';
 import type { History } from './history.ts';
 import type { ObservedBackups } from './observe.ts';
+import { oldExecutorFinding } from './old-executor.ts';
 import type { BackupPlan } from './plan.ts';
 import { refusedFindings, type Refusal } from './refusals.ts';
 import { stuckRehearsal } from './rehearsals.ts';
@@ -85,7 +86,8 @@ export function backupReport(
     ...(triedLogin ? [triedLogin] : []),
     ready,
     healthFinding(spec, status, health),
-    ...retentionFinding(status, names, cluster.metadata.annotations?.[ACCEPTED]),
+    ...(oldExecutorFinding(spec.retention, status) ??
+      retentionFinding(status, names, cluster.metadata.annotations?.[ACCEPTED])),
     ...predecessorFinding(status, names, cluster.status?.conditions),
     ...rehearsalFindings(ctx, observed, status, sealKeys),
     ...refusedFindings(refused),

@@ -110,6 +110,7 @@ function dataOf({ manifest, stored }: BackupResult, done: MaintenanceResult): Re
     backup: {
       ...summaryOf(manifest),
       ...(manifest.seal.rootKeyId !== undefined && { rootKeyRead: true }),
+      knowsRules: true,
       raftIndex: manifest.raft.index,
       parts: stored.parts,
       clusterId: manifest.cluster.id,

@@ -1,5 +1,10 @@
 import { backupTable } from '../../../api/backup-rows.ts';
+import { RETENTION_SETTING_NAMES } from '../../../api/retention-settings.ts';
+import { hasLimit } from '../../../snapshot/retention-limits.ts';
 import { openRepository } from '../../config/repository.ts';
+import { policyOf } from '../../config/retention.ts';
+import { missingPinFailure } from '../../maintenance/missing-pins.ts';
+import { previewPlan } from '../../maintenance/plan.ts';
 import { newestOf, summarizeBackups } from '../../repository/inventory.ts';
 import { describeOtherClusters } from '../../repository/other-clusters.ts';
 import { LATEST_SETTINGS } from '../backup-selector.ts';
@@ -11,8 +16,15 @@ export const listCommand: Command = {
   name: 'list',
   summary: 'list the backups of a cluster',
   details:
-    'Wherever a key is taken, the ID works too. With --quiet it prints only the keys, and JSON without the manifests.',
-  settings: [...STORE_SETTINGS, ...LOCATION_SETTINGS, ...LATEST_SETTINGS],
+    'Wherever a key is taken, the ID works too. With --quiet it prints only the keys, and JSON without the manifests. ' +
+    'With the retention settings of backup, it shows why each backup is kept.',
+  settings: [
+    ...STORE_SETTINGS,
+    ...LOCATION_SETTINGS,
+    ...LATEST_SETTINGS,
+    ...RETENTION_SETTING_NAMES,
+    'address',
+  ],
   examples: [
     {
       comment: 'List the backups in a bucket',
@@ -24,12 +36,16 @@ export const listCommand: Command = {
     },
   ],
   run: async ({ settings, now, signal }) => {
+    const policy = policyOf(settings);
     await using repository = await openRepository(settings);
     const catalogue = await repository.list(signal);
     const { backups } = catalogue;
     const viewer = { now: now(), origin: settings.origin, accepted: settings.acceptedBackup };
-    const rows = listRows(catalogue, viewer);
-    const notes = listNotes(catalogue, viewer);
+    const planning = { ...viewer, repository, catalogue, policy, addresses: settings.address, signal };
+    const plan = hasLimit(policy) || policy.pinned ? await previewPlan(planning) : undefined;
+    const rows = listRows(catalogue, viewer, plan);
+    const refusal = plan && missingPinFailure(plan);
+    const notes = [...listNotes(catalogue, viewer), ...(refusal ? [refusal.message] : [])];
     // A Job's location is not mistyped, and its report must not name other tenants.
     if (rows.length === 0 && settings.jobName === undefined)
       notes.push(...(await describeOtherClusters(repository, signal)));

@@ -2,6 +2,7 @@ import { RETENTION_SETTING_NAMES } from '../../../api/retention-settings.ts';
 import { Failure } from '../../../base/failure.ts';
 import { openRepository } from '../../config/repository.ts';
 import { policyOf } from '../../config/retention.ts';
+import { missingPinFailure } from '../../maintenance/missing-pins.ts';
 import { prune } from '../../operations/prune.ts';
 import { LOCATION_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
 import { explainHold } from '../explain-hold.ts';
@@ -41,7 +42,9 @@ export const pruneCommand: Command = {
     const dryRun = options.dryRun === true;
     await using repository = await openRepository(settings);
     const plan = await prune({ repository, policy, origin, accepted, addresses, dryRun, now: now(), signal });
+    const failure = missingPinFailure(plan);
     return {
+      ...(failure !== undefined && { failure }),
       data: { dryRun, ...plan },
       text: [
         ...(plan.held === undefined ? [] : [explainHold(plan.held, settings, plan.holdsAll)]),

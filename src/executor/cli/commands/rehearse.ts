@@ -14,6 +14,7 @@ import { BACKUP_ARGUMENT, BEFORE, LATEST_SETTINGS, WITHOUT_MANIFEST } from '../b
 import { candidatesOf, openSource } from '../backup-source.ts';
 import { LOCATION_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
 import { sandboxSettingsFor } from '../container-command.ts';
+import { withOlder } from '../rehearse-older.ts';
 
 /** `rehearse`: shows that a backup can be restored, and how long that takes. */
 export const rehearseCommand: Command = {
@@ -22,7 +23,8 @@ export const rehearseCommand: Command = {
   summary: 'restore a backup into a sandbox (an OpenBao without a network), and check its data',
   details:
     'The sandbox runs on this machine for as long as the command does. It cannot reach anything, so the leases and passwords of the ' +
-    'live cluster stay as they are. If the newest backup is damaged, the command fails, and tries up to two older ones.',
+    'live cluster stay as they are. If the newest backup is damaged, the command fails, and tries up to two older ones. ' +
+    'After the latest backup has passed, one older backup is verified too, and the command fails if that is damaged.',
   argument: BACKUP_ARGUMENT,
   settings: [
     ...STORE_SETTINGS,
@@ -30,6 +32,7 @@ export const rehearseCommand: Command = {
     ...LATEST_SETTINGS,
     ...SANDBOX_SETTINGS,
     'knownSecret',
+    'verifiedLast',
     'metricsFile',
   ],
   options: [BEFORE, WITHOUT_MANIFEST],
@@ -53,7 +56,7 @@ export const rehearseCommand: Command = {
     await sweepWorkFolders(settings.workDir ?? tmpdir(), now());
     await using source = await openSource(input);
     const selector = { ...source.selector, ignorePredecessor: true };
-    const { rehearsal, failure } = await rehearse({
+    const tried = await rehearse({
       reader: source.reader,
       backups: candidatesOf(source, (repository) => backupsToTry(repository, selector, signal), signal),
       settingsFor: sandboxSettingsFor(input),
@@ -67,8 +70,9 @@ export const rehearseCommand: Command = {
       if (asFailure(error).code !== 'object-missing') throw error;
       return { rehearsal: undefined, failure: asFailure(error) };
     });
-    if (failure === undefined && rehearsal !== undefined && rehearsal.level < 3)
-      requireNoSecret(settings, rehearsal.why ?? 'it stayed sealed');
+    if (tried.failure === undefined && tried.rehearsal !== undefined && tried.rehearsal.level < 3)
+      requireNoSecret(settings, tried.rehearsal.why ?? 'it stayed sealed');
+    const { rehearsal, failure } = await withOlder(tried, source, input);
     const inventory = await readInventory(source.repository, { ...selector, now: now() }, signal);
     const text = describeRun(rehearsal, failure);
     return { data: { rehearsal, inventory }, text, ...(failure !== undefined && { failure }) };
@@ -127,12 +131,20 @@ function describe(rehearsal: ReportedRehearsal): string {
   ].join('\n');
 }
 
-function caveats({ key, program, rootSealKeyId, notTried = [], damaged = [] }: ReportedRehearsal): string[] {
+function caveats({
+  key,
+  program,
+  rootSealKeyId,
+  older,
+  notTried = [],
+  damaged = [],
+}: ReportedRehearsal): string[] {
   return [
     ...(program === undefined ? [] : [`  the sandbox ran ${program}`]),
     ...(rootSealKeyId === undefined
       ? []
       : [`  a restore also needs the earlier seal key ${rootSealKeyId}: keep it`]),
+    ...(older === undefined ? [] : [`  older backup ${older.result}: ${older.key}`]),
     ...notTried.map((what) => `  not tried: ${what}`),
     ...damaged.filter((other) => other !== key).map((newer) => `  ${newer} is newer, and damaged`),
   ];

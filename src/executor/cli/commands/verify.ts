@@ -1,42 +1,60 @@
 import { formatBytes } from '../../../base/units.ts';
 import { requireDescribed } from '../../../snapshot/manifest.ts';
 import { BACKUP_ARGUMENT, BEFORE, LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
-import { LOCATION_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
+import {
+  LOCATION_SETTINGS,
+  STORE_SETTINGS,
+  type Command,
+  type CommandInput,
+  type CommandResult,
+} from '../command.ts';
 import { rootKeyWarning, rootSealKeyOf } from '../../operations/root-key.ts';
+import { verifyStored } from '../../operations/verify-stored.ts';
+import { verifyEvery } from '../verify-every.ts';
 import { withBackup } from '../with-backup.ts';
 
 /** `verify`: reads a stored backup to its end and verifies it again. */
 export const verifyCommand: Command = {
   name: 'verify',
   summary: 'read a stored backup completely and verify it again',
+  details:
+    'A damaged backup is marked in the store, so that list and latest no longer treat it as usable. It loses the mark when it passes.',
   argument: BACKUP_ARGUMENT,
   settings: [...STORE_SETTINGS, ...LOCATION_SETTINGS, ...LATEST_SETTINGS],
-  options: [BEFORE, WITHOUT_MANIFEST],
+  options: [
+    BEFORE,
+    WITHOUT_MANIFEST,
+    { flags: '--all', description: 'verify every backup, and continue after a damaged one' },
+  ],
   examples: [
     { comment: 'Verify the latest backup', command: 'backup-executor verify --config bao.yaml' },
     {
       comment: 'Verify one by its ID from list',
       command: 'backup-executor verify kqzmtbxw --config bao.yaml',
     },
+    { comment: 'Verify all backups', command: 'backup-executor verify --all --config bao.yaml' },
   ],
-  run: (input) =>
-    withBackup(input, async ({ key, manifest }, repository) => {
-      const archive = await repository.verify(key, {
-        ...input,
-        progress: (read) => input.progress(read, manifest?.bytes),
-      });
-      if (manifest !== undefined) requireDescribed(manifest, archive);
-      const { bytes, sha256, raft, sealKeyId } = archive;
-      const warning = rootKeyWarning(archive);
-      const rootSealKeyId = rootSealKeyOf(archive);
-      return {
-        data: { verified: { key, bytes, sha256, raftIndex: raft.index, sealKeyId, rootSealKeyId } },
-        brief: warning === undefined ? '' : `note: ${warning}`,
-        text: [
-          `Verified: ${key}`,
-          `  ${formatBytes(bytes)}, sha256 ${sha256}, raft index ${raft.index}`,
-          ...(warning === undefined ? [] : [`  note: ${warning}`]),
-        ].join('\n'),
-      };
-    }),
+  run: (input) => (input.options.all === true ? verifyEvery(input) : verifyOne(input)),
 };
+
+function verifyOne(input: CommandInput): Promise<CommandResult> {
+  return withBackup(input, async ({ key, manifest }, reader, { repository }) => {
+    const isStored = manifest !== undefined && reader === repository;
+    const archive = isStored
+      ? await verifyStored(repository, manifest, input)
+      : await reader.verify(key, { ...input, progress: (read) => input.progress(read, manifest?.bytes) });
+    if (manifest !== undefined) requireDescribed(manifest, archive);
+    const { bytes, sha256, raft, sealKeyId } = archive;
+    const warning = rootKeyWarning(archive);
+    const rootSealKeyId = rootSealKeyOf(archive);
+    return {
+      data: { verified: { key, bytes, sha256, raftIndex: raft.index, sealKeyId, rootSealKeyId } },
+      brief: warning === undefined ? '' : `note: ${warning}`,
+      text: [
+        `Verified: ${key}`,
+        `  ${formatBytes(bytes)}, sha256 ${sha256}, raft index ${raft.index}`,
+        ...(warning === undefined ? [] : [`  note: ${warning}`]),
+      ].join('\n'),
+    };
+  });
+}

@@ -1,0 +1,26 @@
+import { hasRules, type RetentionSpec } from '../../../api/retention.ts';
+import type { Finding } from '../../../kube/conditions.ts';
+import type { BackupStatus } from '../../../model/backup/history.ts';
+import type { Outcome } from '../../../model/backup/job-outcome.ts';
+import { hasLimit, limitsOf } from '../../../snapshot/retention-limits.ts';
+
+/** Whether an earlier executor is given no limit, and so keeps backups that should be deleted. */
+function needsRules(retention: RetentionSpec): boolean {
+  return hasRules(retention) && hasLimit(limitsOf(retention));
+}
+
+/** Whether a run has ignored `retention`. Its report decides, since different executors have had the same version. */
+export function rulesFields({ report }: Outcome, retention: RetentionSpec = {}): BackupStatus {
+  if (report?.backup === undefined) return {};
+  return { executorTooOld: (needsRules(retention) && report.backup.knowsRules !== true) || undefined };
+}
+
+/** The condition RetentionHeld if the executor cannot apply `retention`. A suspected loss of data comes first. */
+export function oldExecutorFinding(retention: RetentionSpec, status: BackupStatus): Finding[] | undefined {
+  if (status.executorTooOld !== true || status.retentionHeld !== undefined || !needsRules(retention))
+    return undefined;
+  const message =
+    'the executor of the last backup is too old for keep, minAge and pinned in spec.backup.retention, so it deletes no backup. ' +
+    'Remove or update spec.backup.executorImage, and back up again';
+  return [{ type: 'RetentionHeld', status: 'True', reason: 'ExecutorTooOld', message }];
+}

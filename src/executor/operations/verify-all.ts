@@ -1,0 +1,63 @@
+import { Failure } from '../../base/failure.ts';
+import type { Unusable } from '../repository/catalogue.ts';
+import { markedBackups } from '../repository/damage-marks.ts';
+import type { Repository } from '../repository/repository.ts';
+import { mayBeRunning } from '../repository/unusable.ts';
+import { isFailed, verdictByKey, type Reading, type Verdict } from './verify-stored.ts';
+
+/** What `verify --all` has found. */
+export interface Verdicts {
+  /** Oldest first. */
+  readonly verdicts: readonly Verdict[];
+  /** Set if a backup failed, or none was verified. */
+  readonly failure: Failure | undefined;
+}
+
+/** Keys that an error names. The output has all. */
+const NAMED = 3;
+
+/**
+ * Verifies every backup of a cluster, one at a time, and continues after a damaged one.
+ * @throws {Failure} if the store itself fails
+ */
+export async function verifyAll(repository: Repository, now: Date, reading: Reading): Promise<Verdicts> {
+  const { log, signal } = reading;
+  const { backups, unusable } = await repository.list(signal);
+  const verdicts = unusable
+    .filter((each) => each.backup === undefined && !mayBeRunning(each, now))
+    .map(verdictWithoutReading);
+  const listed = [...backups, ...markedBackups(unusable)];
+  for (const [at, { key }] of listed.entries()) {
+    log(`verifying ${at + 1} of ${listed.length}: ${key}`);
+    verdicts.push(await verdictByKey(repository, key, reading));
+  }
+  verdicts.sort((a, b) => (a.key < b.key ? -1 : 1));
+  return { verdicts, failure: failureOf(verdicts, repository) };
+}
+
+/** A manifest without its snapshot is what an interrupted deletion leaves. */
+function verdictWithoutReading({ key, reason, failure }: Unusable): Verdict {
+  const results = { damaged: 'damaged', archived: 'archived', 'no-snapshot': 'gone' } as const;
+  return { key, result: reason in results ? results[reason as keyof typeof results] : 'unreadable', failure };
+}
+
+function failureOf(verdicts: readonly Verdict[], { prefix, url }: Repository): Failure | undefined {
+  const failed = verdicts.filter(isFailed);
+  if (failed.length === 0) {
+    if (verdicts.some(({ result }) => result === 'verified')) return undefined;
+    return new Failure('object-missing', `no backup could be verified below ${prefix} in ${url}`, {
+      hint: verdicts[0]?.failure?.hint ?? 'Check --path-prefix, --namespace and --cluster.',
+    });
+  }
+  const more = failed.length > NAMED ? ` and ${failed.length - NAMED} more` : '';
+  const keys = failed.slice(0, NAMED).map(({ key }) => key);
+  const isDamaged = failed.some(({ result }) => result === 'damaged');
+  const code = isDamaged ? 'snapshot-unproven' : (failed[0]?.failure?.code ?? 'not-a-backup');
+  return new Failure(
+    code,
+    `${failed.length} of ${verdicts.length} backups cannot be restored: ${keys.join(', ')}${more}`,
+    {
+      hint: 'Replace them with good copies if you have any, and check the disks of the store.',
+    },
+  );
+}
