@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { partsOf } from '../../../src/model/backup/login.ts';
+import { partsOf } from '../../../src/model/backup/testing/parts.ts';
 import { Pod, StatefulSet } from '../../../src/kube/kinds.ts';
 import { OpenBaoClusters } from '../../../src/model/clusters.ts';
 import { shared } from '../../servers/shared.ts';

@@ -141,6 +141,10 @@ const backup = z.object({
   count: count.optional().describe('Number of backups in the bucket.'),
   bytes: count.optional().describe('Total size in bytes.'),
   recent: z.array(backupMade).optional().describe('Latest backups, newest first.'),
+  loginAudience: z
+    .string()
+    .optional()
+    .describe('While the login of backups fails: the audience of their tokens.'),
   listedTime: time.optional().describe('When the bucket was last listed.'),
   unusable: z
     .object({

@@ -2,7 +2,7 @@ import type { UnusableSecret } from '../../api/cluster/status.ts';
 import type { Condition } from '../../api/condition.ts';
 import { shellWord } from '../../base/shell.ts';
 import { acceptCommand, predecessorCommands } from '../../model/backup/history.ts';
-import { partsOf } from '../../model/backup/login.ts';
+import { withoutCommands } from '../../model/backup/login.ts';
 import type { Member } from '../../model/members.ts';
 import { missingSealKey } from '../../model/seal-keys.ts';
 import { PATHS, UNSEAL_KEY_FILE } from '../../model/server-pod.ts';
@@ -77,7 +77,7 @@ export function adviceOnRetention(
 ): Advice[] {
   if (held?.status !== 'True') return [];
   const { message, backup, lastGood } = status?.backup?.retentionHeld ?? {};
-  if (backup === undefined) return [{ says: partsOf(held.message).description, commands: [] }];
+  if (backup === undefined) return [{ says: withoutCommands(held.message), commands: [] }];
   const source = lastGood === undefined ? '--before=TIME' : `--backup=${shellWord(lastGood)}`;
   const says =
     `Retention is held: ${message ?? held.reason}. If data was lost, recover single secrets or restore everything from ` +
@@ -98,5 +98,5 @@ export function adviceOnPredecessor(
 ): Advice[] {
   const commands = predecessorCommands(status?.backup ?? {}, cluster);
   if (found?.status !== 'True' || commands.length === 0) return [];
-  return [{ says: partsOf(found.message).description, commands: commands.map(kubectl) }];
+  return [{ says: withoutCommands(found.message), commands: commands.map(kubectl) }];
 }

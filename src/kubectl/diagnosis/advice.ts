@@ -1,12 +1,12 @@
 import type { Condition } from '../../api/condition.ts';
 import { isTrue } from '../../kube/conditions.ts';
-import { partsOf } from '../../model/backup/login.ts';
+import { LOGIN_REASONS, withoutCommands } from '../../model/backup/login.ts';
 import type { Member } from '../../model/members.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import { adviceOnPredecessor, adviceOnRetention, adviceOnSealKey, stalledByKey } from './advice-on-data.ts';
 import { adviceOnMembers } from './advice-on-members.ts';
 import { adviceOnListing } from './bucket.ts';
-import { commandsFor, rehearsalCommandsFor } from './commands-by-reason.ts';
+import { commandsFor, loginCommandsFor, rehearsalCommandsFor } from './commands-by-reason.ts';
 import { adviceOnRestores } from './restores.ts';
 import { adviceOnStaleness } from './staleness.ts';
 import { adviceSubject, GRACE_PERIOD, type Advice, type Subject } from './subject.ts';
@@ -83,19 +83,19 @@ function afterGracePeriod(condition: Condition | undefined, now: Date): Conditio
   return age > GRACE_PERIOD ? condition : undefined;
 }
 
-/** Conditions and reasons whose message ends with commands that the operator has built. Other messages may quote a server. */
-const WITH_COMMANDS: ReadonlySet<string> = new Set(
-  ['LoginRefused', 'PolicyMissing', 'RoleMissing', 'AudienceMismatch', 'SubjectMismatch'].map(
-    (reason) => `BackupReady ${reason}`,
-  ),
-);
-
 function adviceOn(condition: Condition | undefined, bad: Condition['status'], subject: Subject): Advice[] {
   if (condition?.status !== bad) return [];
   const { type, reason, message } = condition;
-  const { description, commands } = partsOf(message);
-  if (WITH_COMMANDS.has(`${type} ${reason}`) && commands.length > 0) return [{ says: description, commands }];
+  if (type === 'BackupReady' && LOGIN_REASONS.includes(reason)) return [adviceOnLogin(condition, subject)];
   return [{ says: message, commands: commandsFor(reason, subject) }];
+}
+
+/** The commands are built here, and never taken from the message, which may quote a server. */
+function adviceOnLogin({ reason, message }: Condition, subject: Subject): Advice {
+  const says = withoutCommands(message);
+  // Older operators do not report the audience, so only the commands in their message are right.
+  if (says !== message && subject.loginAudience === undefined) return { says: message, commands: [] };
+  return { says, commands: loginCommandsFor(reason, subject) };
 }
 
 /** @param canBackUp whether there is a leader: a first backup without one would only fail */

@@ -1,7 +1,7 @@
 import { DEFAULT_AUDIENCE } from '../../api/audience.ts';
 import type { UnusableSecret } from '../../api/cluster/status.ts';
 import { shellWord } from '../../base/shell.ts';
-import { loginCommands } from '../../model/backup/login.ts';
+import { commandsToFixLogin } from '../../model/backup/login.ts';
 import type { Component } from '../../model/names.ts';
 import { SEAL_KEY_FIELD, type Subject } from './subject.ts';
 
@@ -53,8 +53,11 @@ function fixSecret({ field, name, exists, missingKeys = [] }: UnusableSecret, { 
   return `patch secret ${shellWord(name)} --patch ${shellWord(JSON.stringify({ stringData }))}`;
 }
 
-const writeRole: Commands = ({ names, spec }) =>
-  loginCommands({ names, backup: spec.backup ?? {}, audience: DEFAULT_AUDIENCE });
+/** The commands for a reason of `BackupReady` that is about the login. */
+export function loginCommandsFor(reason: string, subject: Subject): readonly string[] {
+  const { names, spec, loginAudience: audience = DEFAULT_AUDIENCE } = subject;
+  return commandsToFixLogin(reason, { names, backup: spec.backup ?? {}, audience });
+}
 
 /** Suggested commands by the reason of a condition. */
 const COMMANDS: Readonly<Record<string, Commands>> = {
@@ -64,8 +67,6 @@ const COMMANDS: Readonly<Record<string, Commands>> = {
   MemberStuck: edit,
   NetworkClosed: edit,
   SecretNotUsable: fixSecrets,
-  RoleMissing: writeRole,
-  SubjectMismatch: writeRole,
   AudienceMismatch: ({ spec }) => [
     `bao read ${shellWord(`auth/jwt/role/${spec.backup?.jwtAuthRole ?? 'backup'}`)}`,
   ],

@@ -23,6 +23,8 @@ export interface Subject {
   readonly names: ClusterNames;
   readonly spec: ShownSpec;
   readonly unusableSecrets: readonly UnusableSecret[];
+  /** Audience of the tokens of backups, while their login fails. */
+  readonly loginAudience: string | undefined;
   /** Adds the flags that lead to the cluster. */
   readonly kubectl: (command: string) => string;
 }
@@ -33,6 +35,7 @@ export function adviceSubject({ cluster, typed }: Pick<ClusterState, 'cluster' |
     names: namesOf(cluster),
     spec: shownSpecOf(cluster),
     unusableSecrets: cluster.status?.unusableSecrets ?? [],
+    loginAudience: cluster.status?.backup?.loginAudience,
     kubectl: (command) => kubectlCommand({ typed }, command),
   };
 }

@@ -6,7 +6,7 @@ import { readClusterStates, type ClusterState } from '../state/cluster-state.ts'
 import { changedCluster, forbidden, readerOf, RECORDED, stateOf } from '../testing/states.ts';
 import { describeClusters } from './cluster-table.ts';
 import { describeCluster } from './status.ts';
-import { WIDTH } from './text.ts';
+import { breakCommand, WIDTH } from './text.ts';
 
 const operatorNamespace = 'openbao-system';
 
@@ -371,17 +371,24 @@ test('kinds that may not be listed are named, and not treated as missing', () =>
 
 test('external servers are shown with their state, and with the commands for a refused login', () => {
   const { cluster } = stateOf('prod');
+  const login = { authPath: 'kubernetes', jwtAuthRole: 'backup' };
   const commands = [
-    "echo 'path' | bao policy write backup -",
-    'bao write auth/kubernetes/role/backup audience=a',
+    `echo 'path "sys/storage/raft/snapshot" { capabilities = ["read"] }' | bao policy write backup -`,
+    'bao write auth/kubernetes/role/backup audience=a bound_service_account_names=prod-backup-serviceaccount ' +
+      'bound_service_account_namespaces=prod token_policies=backup',
   ];
-  const message = ['OpenBao refuses the login of backups. Create it:', ...commands].join('\n');
+  const message = ['OpenBao refuses the login of backups. Create it:', ...commands, 'echo quoted'].join('\n');
   const lastTransitionTime = '2026-12-18T09:00:00Z';
   const external = {
     ...cluster,
-    spec: { ...(cluster.spec as object), external: { addresses: ['http://openbao-internal:8200'] } },
+    spec: {
+      ...(cluster.spec as object),
+      backup: login,
+      external: { addresses: ['http://openbao-internal:8200'] },
+    },
     status: {
       ...{ members: '3/3', version: '2.6.2', leader: 'http://openbao-internal:8200 (10.0.0.7)' },
+      backup: { loginAudience: 'a' },
       observedGeneration: 1,
       conditions: [
         { type: 'Ready', status: 'True', reason: 'Serving', message: '', lastTransitionTime },
@@ -393,7 +400,13 @@ test('external servers are shown with their state, and with the commands for a r
   expect(text.replace(/\s+/g, ' ')).toContain(
     'Servers 3/3 unsealed, version 2.6.2, leader http://openbao-internal:8200 (10.0.0.7) run by others at http://openbao-internal:8200',
   );
-  for (const command of commands) expect(text).toContain(`\n     ${command}`);
+  for (const command of commands) expect(text).toContain(`\n${breakCommand(command, '     ')}`);
+  expect(text).not.toContain('echo quoted');
+  const ofOlderOperator = { ...external, status: { ...external.status, backup: {} } };
+  expect(overviewOf(stateOf('prod', { cluster: ofOlderOperator })).attention).toContainEqual({
+    says: message,
+    commands: [],
+  });
   expect(text).not.toContain('Seal');
 });
 

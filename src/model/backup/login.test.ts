@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { expect, test } from '@jest/globals';
-import { loginCommands, partsOf, withCommands } from './login.ts';
+import { loginCommands, withCommands } from './login.ts';
+import { partsOf } from './testing/parts.ts';
 
 const names = { namespace: 'team', backupAccount: 'bao-backup' };
 

@@ -74,6 +74,19 @@ export function loginCommands({ names, backup, audience }: LoginInput): string[]
   return [WRITE_POLICY, bao('write', role, ...binding, 'token_policies=backup')];
 }
 
+/** Reasons of `BackupReady` that {@link commandsToFixLogin} has commands for. */
+export const LOGIN_REASONS: readonly string[] = [
+  'LoginRefused',
+  'PolicyMissing',
+  'RoleMissing',
+  'SubjectMismatch',
+];
+
+/** The commands for one of {@link LOGIN_REASONS}. */
+export function commandsToFixLogin(reason: string, input: LoginInput): string[] {
+  return reason === 'PolicyMissing' ? [WRITE_POLICY] : loginCommands(input);
+}
+
 /** A command on one line. Tenants choose path and role, and an administrator pastes it. */
 function bao(...args: readonly string[]): string {
   return ['bao', ...args.map((argument) => shellWord(argument.replace(/\p{Cc}/gu, '?')))].join(' ');
@@ -85,14 +98,7 @@ export function withCommands(message: string, commands: readonly string[]): stri
   return [`${message.replace(/\s*\p{Cc}+\s*/gu, ' ')}:`, ...commands].join('\n');
 }
 
-/** The two parts of a message that {@link withCommands} has made; others have no commands. */
-export function partsOf(message: string): {
-  readonly description: string;
-  readonly commands: readonly string[];
-} {
-  const [first = '', ...lines] = message.split('\n');
-  // Lists of servers are indented.
-  if (lines.length === 0 || lines.some((line) => line.startsWith(' ')))
-    return { description: message, commands: [] };
-  return { description: first, commands: lines };
+/** A message that {@link withCommands} has made, without its commands. */
+export function withoutCommands(message: string): string {
+  return message.replace(/\n.*/s, '');
 }

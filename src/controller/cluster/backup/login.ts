@@ -1,7 +1,7 @@
 import type { BackupSpec } from '../../../api/cluster/backup.ts';
 import { sentence } from '../../../base/failure.ts';
 import type { Finding } from '../../../kube/conditions.ts';
-import { authPathOf, loginCommands, withCommands } from '../../../model/backup/login.ts';
+import { authPathOf, commandsToFixLogin, withCommands } from '../../../model/backup/login.ts';
 import type { ReadContext } from '../../model/context.ts';
 import type { Cause } from '../../../model/backup/job-failure.ts';
 import type { Outcome } from '../../../model/backup/job-outcome.ts';
@@ -32,15 +32,16 @@ export function loginFinding(ctx: ReadContext, backup: BackupSpec, outcome: Outc
 
 function refusal({ operator, names, spec }: ReadContext, backup: BackupSpec, failure: Cause): Finding {
   const finding = { type: BACKUP_LOGIN, status: 'False' } as const;
-  const commands = loginCommands({ names, backup, audience: operator.settings.audience });
+  const commandsFor = (reason: string): string[] =>
+    commandsToFixLogin(reason, { names, backup, audience: operator.settings.audience });
   const description = sentence({ ...failure, hint: undefined });
   if (failure.code === 'login-refused') {
     const what = `OpenBao refuses the login of backups: ${description}. ${fixFor(backup)}`;
-    return { ...finding, reason: 'LoginRefused', message: withCommands(what, commands) };
+    return { ...finding, reason: 'LoginRefused', message: withCommands(what, commandsFor('LoginRefused')) };
   }
   if (failure.code === 'server-forbidden') {
     const what = `backups can log in, but may not read snapshots: ${description}. Give the login this policy`;
-    return { ...finding, reason: 'PolicyMissing', message: withCommands(what, commands.slice(0, 1)) };
+    return { ...finding, reason: 'PolicyMissing', message: withCommands(what, commandsFor('PolicyMissing')) };
   }
   const field = spec.external === undefined ? '' : '. The addresses are in spec.external.addresses';
   const message = `backups do not reach OpenBao: ${sentence(failure).replace(/\.$/, '')}${field}`;

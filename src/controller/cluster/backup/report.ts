@@ -1,6 +1,6 @@
 import type { Finding } from '../../../kube/conditions.ts';
 import { ACCEPTED, type BackupStatus } from '../../../model/backup/history.ts';
-import { isLoginTried } from '../../../model/backup/login.ts';
+import { isLoginTried, LOGIN_REASONS } from '../../../model/backup/login.ts';
 import { restorableFinding } from '../../../model/backup/rehearsals.ts';
 import type { SealKeys } from '../../../model/seal-keys.ts';
 import { storageBlocked, storageHint } from '../../manifests/network-policies.ts';
@@ -93,8 +93,9 @@ export function backupReport(
     ...refusedFindings(refused),
   ];
   const isBlocked = ready.status === 'False' || refused.length > 0;
+  const loginAudience = LOGIN_REASONS.includes(ready.reason) ? operator.settings.audience : undefined;
   return {
-    status,
+    status: { ...status, loginAudience },
     events,
     findings,
     needsPolling: isBlocked || [...backups, ...inventories, ...rehearsals].some(isActive),

@@ -3,7 +3,7 @@ import type { Condition } from '../../../api/condition.ts';
 import { CronJob, Job, Secret } from '../../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
 import type { CannedResponse } from '../../../openbao/testing/replay-server.ts';
-import { partsOf } from '../../../model/backup/login.ts';
+import { partsOf } from '../../../model/backup/testing/parts.ts';
 import { endJob } from '../../testing/end-job.ts';
 import { MemoryKube } from '../../testing/memory-kube.ts';
 
@@ -168,6 +168,7 @@ test('a login that is refused is named with the commands that create it, and tri
   await kube.reconcile('backups');
   const { description, commands } = partsOf(conditionOf(kube, 'BackupReady')?.message ?? '');
   expect(description).toContain('invalid role name "backup"');
+  expect(kube.get(OpenBaoClusters, 'backups')?.status?.backup?.loginAudience).toBe('openbao-internal');
   expect(commands).toEqual([
     expect.stringContaining('bao policy write backup -'),
     'bao write auth/kubernetes/role/backup audience=openbao-internal ' +
