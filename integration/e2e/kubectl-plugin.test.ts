@@ -9,6 +9,7 @@ import { run } from '../../scripts/run.ts';
 import { startProblemOf } from '../../src/model/members.ts';
 import { Job, Pod, Service, ServiceAccount } from '../../src/kube/kinds.ts';
 import type { Overview } from '../../src/kubectl/diagnosis/overview.ts';
+import { shortId } from '../../src/snapshot/short-id.ts';
 import { shared } from '../servers/shared.ts';
 import { followCard } from './harness/card.ts';
 import { applyCluster, ManagedCluster, untilCondition, type SpecInput } from './harness/managed.ts';
@@ -18,7 +19,12 @@ import { SERVICES } from './harness/stores/manifests.ts';
 import { StoreInCluster } from './harness/stores/store.ts';
 
 /** Planted where users have secrets: none may get into a report. */
-const PLANTED = { password: 'planted-pass"word', variable: 'planted-in-a-variable', url: 'planted-in-a-url' };
+const PLANTED = {
+  password: 'planted-pass"word',
+  variable: 'planted-in-a-variable',
+  url: 'planted-in-a-url',
+  ping: 'planted-in-a-ping',
+};
 
 /** Milliseconds for three pods that open a backup. */
 const TIMEOUT = 600_000;
@@ -31,7 +37,17 @@ const bao = shared(async () => {
     { name: 'OTHER_PASSWORD', value: PLANTED.variable },
     { name: 'DOCUMENTATION', value: `http://user:${PLANTED.url}@localhost` },
   ];
-  return ManagedCluster.start(space(), 'bao', { backup: { ...backup, env, rehearsal: {} } });
+  // Nothing listens there, in the pod of a Job.
+  await space().kubectl(
+    'create',
+    'secret',
+    'generic',
+    'pings',
+    `--from-literal=successUrl=http://127.0.0.1:1/${PLANTED.ping}`,
+  );
+  return ManagedCluster.start(space(), 'bao', {
+    backup: { ...backup, env, notifySecretRef: { name: 'pings' }, rehearsal: {} },
+  });
 });
 /** A folder where kubectl finds the plugin. */
 const folder = shared(async () => {
@@ -159,6 +175,29 @@ test('shows the differences between two backups', async () => {
   const first = status?.backup?.recent?.at(-1)?.key ?? '';
   const { stdout } = await pluginAs(await bao().adminToken(), 'compare', first, 'latest');
   expect(stdout).toContain('  + versioned/app/db');
+});
+
+test('lists all backups with their IDs, which restore takes too, and leaves no Job', async () => {
+  const { status } = await bao().until('has a backup', ({ backup }) => backup?.lastSuccess !== undefined);
+  const key = status?.backup?.lastSuccess?.key ?? '';
+  const { code, stdout, stderr } = await plugin('list', '--quiet');
+  expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
+  expect(stdout).toMatch(/^ID +FINISHED \(UTC\) /);
+  expect(stdout.split('\n').find((line) => line.startsWith(shortId(key)))).toContain(key);
+  // Without a terminal it shows the backup, and restores nothing.
+  const asked = await plugin('restore', `--backup=${shortId(key)}`);
+  expect(asked).toMatchObject({ code: 2, stderr: expect.stringContaining('no terminal to ask on') });
+  expect(asked.stderr).toContain(key);
+  const jobs = await space().client.list(Job, { namespace: space().name });
+  expect(jobs.filter(({ metadata }) => metadata.name.startsWith('bao-list-'))).toEqual([]);
+});
+
+test('NOT-1: a Job with the name of a scheduled one calls the URL in notifySecretRef, and succeeds although that fails', async () => {
+  await space().kubectl('create', 'job', 'bao-backup-29000000', '--from=cronjob/bao-backup');
+  await space().kubectl('wait', '--for=condition=Complete', 'job/bao-backup-29000000', '--timeout=120s');
+  const log = await space().kubectl('logs', 'job/bao-backup-29000000');
+  expect(log).toContain('warning: the success was not reported to BACKUP_SUCCESS_URL: connection refused');
+  expect(log).not.toContain(PLANTED.ping);
 });
 
 test('tests login and bucket from inside the cluster, prints the policy, and leaves no Job', async () => {

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { CRON_JOB_VARIABLE, NOTIFY_VARIABLES } from '../notify.ts';
 import { shaped, withRules, nonEmptyText, type CelRule } from '../schema.ts';
 import { SETTINGS, type Setting, type SettingName } from '../settings.ts';
 
@@ -34,6 +35,8 @@ const GIVEN = [
     field === undefined || WAS_WITHOUT_FIELD.includes(env) ? [] : [env],
   ),
   AWS_TOKEN_FILE,
+  CRON_JOB_VARIABLE,
+  ...Object.values(NOTIFY_VARIABLES).flatMap(({ success, failure }) => [success, failure]),
 ];
 
 const keyOf = (what: string) =>

@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { CRON_JOB_VARIABLE, NOTIFY_VARIABLES } from '../../api/notify.ts';
 import type { Settings } from '../../api/settings.ts';
+import { withoutSecrets } from '../../api/target.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
 import { withoutPassword } from '../../base/urls.ts';
 import { traceRequests } from '../../base/verbose.ts';
@@ -37,8 +38,7 @@ export async function runCommand(command: Command, input: RunInput): Promise<num
   const given = await readSettings(input.flags, env, (source) => sources.push(source));
   const { settings } = given;
   const output = new Output(input.process, settings, mayAsk(command, input));
-  for (const { name, text } of sources)
-    output.debug(`${name} is ${text.split(',').map(withoutPassword).join()}`);
+  for (const { name, text } of sources) output.debug(`${name} is ${withoutSecrets(withoutPassword(text))}`);
   const { result, ...ended } = await attempt(command, input, { ...given, output, signal: stop.signal });
   const failure = ended.failure && output.reworded(ended.failure);
   const report = reportOf(command.name, result, failure);

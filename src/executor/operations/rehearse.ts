@@ -20,7 +20,7 @@ export interface RehearsalInput {
   readonly namespace: string;
   readonly now: () => Date;
   readonly log: (line: string) => void;
-  readonly progress: (bytes: number) => void;
+  readonly progress: (bytes: number, total?: number) => void;
   readonly signal: AbortSignal;
 }
 
@@ -84,7 +84,7 @@ async function tryBackup(input: RehearsalInput, manifest: BackupFacts): Promise<
     log(`restoring ${key} into a sandbox without a network`);
     sandbox = await openSandbox({
       ...input.settingsFor(manifest),
-      chunks: async () => counted(await reader.read(key, signal), progress),
+      chunks: async () => counted(await reader.read(key, signal), (read) => progress(read, manifest.bytes)),
       onStage: (stage) => (level = stage === 'verified' ? 1 : 2),
       signal,
     });

@@ -34,7 +34,7 @@ export interface RestoreInput {
   readonly timeout: number;
   /** Called with a line for people at every step. */
   readonly log: (line: string) => void;
-  readonly progress: (bytes: number) => void;
+  readonly progress: (bytes: number, total?: number) => void;
   /** Called as soon as the server has accepted the snapshot. It has to call `wait`, which waits for the cluster. */
   readonly onAccepted?: (wait: () => Promise<RestoredCluster>) => Promise<RestoredCluster>;
   readonly signal: AbortSignal;
@@ -51,7 +51,8 @@ export async function planRestore(input: RestoreInput): Promise<RestorePlan> {
   leader.close();
   log(`verifying ${backup.key}`);
   const began = performance.now();
-  const archive = await repository.verify(backup.key, { progress: input.progress, signal });
+  const progress = (read: number): void => input.progress(read, backup.manifest?.bytes);
+  const archive = await repository.verify(backup.key, { progress, signal });
   const readingTook = performance.now() - began;
   if (backup.manifest !== undefined) requireDescribed(backup.manifest, archive);
   return { target, backup, facts: input.facts, archive, readingTook };

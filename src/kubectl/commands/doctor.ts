@@ -11,6 +11,7 @@ import { OpenBaoClusters } from '../../model/clusters.ts';
 import type { Access } from '../connection/access.ts';
 import { sealKeyProblem } from '../diagnosis/advice-on-data.ts';
 import { adviceOnBucket, contradictsStatus, missingBackup } from '../diagnosis/bucket.ts';
+import { adviceOnNotify } from '../diagnosis/notify.ts';
 import { overviewOf, type Unchecked } from '../diagnosis/overview.ts';
 import { adviceSubject, type Advice } from '../diagnosis/subject.ts';
 import { checkJob, runForReport } from '../jobs/check.ts';
@@ -60,7 +61,7 @@ export function doctorCommand({ connect, output, process, log, signal }: Context
       const cluster = await findCluster(access, name);
       const state = await readClusterState(access, cluster, { operatorNamespace, now: new Date() });
       const outcome = await checkBackups(access, cluster, { log, signal });
-      const result = doctorResult(state, outcome);
+      const result = doctorResult(state, outcome, await adviceOnNotify(access.client, state));
       output(result, () => describeDoctorResult(result));
       process.exitCode = result.exitCode;
       if (outcome !== undefined) await requestListing(access, cluster, outcome, { log, signal });
@@ -82,7 +83,11 @@ async function checkBackups(
 }
 
 /** Combines the state of a cluster with the outcome of its check. */
-export function doctorResult(state: ClusterState, outcome: Outcome | undefined): DoctorResult {
+export function doctorResult(
+  state: ClusterState,
+  outcome: Outcome | undefined,
+  more: readonly Advice[] = [],
+): DoctorResult {
   const { attention, unchecked } = overviewOf(state);
   const { report } = outcome ?? {};
   return {
@@ -92,6 +97,7 @@ export function doctorResult(state: ClusterState, outcome: Outcome | undefined):
     attention: [
       ...adviceOnBucket(state.cluster, report ?? {}, adviceSubject(state)),
       ...attention.filter((advice) => !onlySuggestsDoctor(advice)),
+      ...more,
     ],
     unchecked,
   };

@@ -1,4 +1,5 @@
 /** What reports and cards may show of free-form fields. Everything else in them counts as a secret. */
+import { CRON_JOB_VARIABLE } from '../../api/notify.ts';
 import { SETTINGS } from '../../api/settings.ts';
 
 /** Options of seals that locate a key, and do not open it. */
@@ -20,6 +21,7 @@ export function isHarmlessSealOption(name: string, value: unknown): boolean {
 
 const VARIABLES: ReadonlySet<string> = new Set([
   ...Object.values(SETTINGS).map(({ env }) => env),
+  CRON_JOB_VARIABLE,
   ...['BAO_API_ADDR', 'BAO_CLUSTER_ADDR', 'BAO_LOG_LEVEL', 'BAO_LOG_FORMAT', 'AWS_REGION', 'AWS_ROLE_ARN'],
   ...['HOME', 'TZ', 'NO_PROXY', 'NODE_OPTIONS', 'GOMAXPROCS', 'GOMEMLIMIT'],
 ]);

@@ -8,6 +8,10 @@ const AZURE_KEY = `${'Ab1+'.repeat(21)}Ab==`;
 /** Texts as they stand in logs and messages, with the secret in them. */
 const FORMS: readonly (readonly [text: string, secret: string])[] = [
   ['put https://admin:hunter22@minio:9000/bucket failed', 'hunter22'],
+  ['curl https://hc-ping.com/5bf66975-d4c7-4bf5-bcc8-b8d8a82ea278/fail', '5bf66975'],
+  ['curl https://checks.example.com/ping/5bf66975-d4c7-4bf5-bcc8-b8d8a82ea278', '5bf66975'],
+  ['curl https://kuma.example.com/api/push/hunter22?status=up', 'hunter22'],
+  ['posts to https://hooks.slack.com/services/T0/B0/hunter22', 'hunter22'],
   ['proxy http://:hunter22@proxy refused', 'hunter22'],
   ['GET https://blob/a?sv=2020&sig=aBc%2Fd3f&se=1', 'aBc%2Fd3f'],
   ['GET /x?X-Amz-Credential=AKXX/2026&X-Amz-Signature=0a1b2c3d', '0a1b2c3d'],
@@ -148,4 +152,16 @@ describe('fields in which users write anything', () => {
       'planted-previous planted-pin planted-option pin-1234 pass-1234 planted-variable planted-flag';
     expect(redactor.text(`${log} debug 3d137fef`)).toBe(`${`${REDACTED} `.repeat(7)}debug 3d137fef`);
   });
+});
+
+test('a URL for notifications is hidden in variables and logs, and the name of the CronJob is not', () => {
+  const url = 'https://receiver.example.com/hunter22';
+  const env = [
+    { name: 'BACKUP_FAILURE_URL', value: url },
+    { name: 'BACKUP_CRON_JOB', value: 'production-backup' },
+  ];
+  const redactor = new Redactor();
+  redactor.learn({ env });
+  expect(redactor.json({ env })).not.toContain('hunter22');
+  expect(redactor.text(`production-backup calls ${url}`)).toBe(`production-backup calls ${REDACTED}`);
 });

@@ -22,10 +22,16 @@ export interface Message {
   readonly command: string;
   readonly namespace: string;
   readonly cluster: string | undefined;
-  /** The failure code, `retention-held` or `secret-not-read`. */
+  /** The failure code, `retention-held`, `predecessor-backups` or `secret-not-read`. */
   readonly code: string | undefined;
   /** The backup that was made or rehearsed. */
   readonly key: string | undefined;
+}
+
+interface Problem {
+  readonly code: string;
+  /** Continues "OpenBao backup of a/b". */
+  readonly text: string;
 }
 
 /** Characters of a text; it may quote a server. */
@@ -60,16 +66,29 @@ export function describeRun(run: NotifiedRun): Message {
   };
 }
 
-/** Two problems leave the exit code at 0, and still need a person. */
-function problemOf({ report, settings }: NotifiedRun): { code: string; text: string } | undefined {
-  const { failure, held, rehearsal } = report;
+/** Some problems leave the exit code at 0, and still need a person. */
+function problemOf(run: NotifiedRun): Problem | undefined {
+  const { failure, held, backup, inventory } = run.report;
   if (failure !== undefined) return { code: failure.code, text: `failed: ${sentence(failure)}` };
-  if (held !== undefined)
-    return { code: 'retention-held', text: `needs attention: retention is held: ${held.message}` };
+  if (held !== undefined) return attention('retention-held', `retention is held: ${held.message}`);
+  if (backup === undefined || inventory?.predecessor === undefined) return unreadSecret(run);
+  return attention(
+    'predecessor-backups',
+    `it may be empty by mistake: ${inventory.predecessor.newest} is of an earlier cluster with this name`,
+  );
+}
+
+function unreadSecret({ report: { rehearsal }, settings }: NotifiedRun): Problem | undefined {
   if (rehearsal === undefined || rehearsal.level === 4 || settings.knownSecret === undefined)
     return undefined;
-  const text = `needs attention: the known secret was not read: ${rehearsal.why ?? 'the sandbox stayed sealed'}`;
-  return { code: 'secret-not-read', text };
+  return attention(
+    'secret-not-read',
+    `the known secret was not read: ${rehearsal.why ?? 'the sandbox stayed sealed'}`,
+  );
+}
+
+function attention(code: string, what: string): Problem {
+  return { code, text: `needs attention: ${what}` };
 }
 
 function describeSuccess({ backup, rehearsal }: ExecutorReport): string {

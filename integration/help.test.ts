@@ -1,0 +1,40 @@
+import { join } from 'node:path';
+import { expect, test } from '@jest/globals';
+import { run } from '../scripts/run.ts';
+import { WIDTH } from '../src/base/layout.ts';
+import { BUNDLES } from './bundles.ts';
+
+/** Commands that libraries add. */
+const FOREIGN = ['help', 'complete'];
+
+const helpOf = (program: string, ...args: string[]): Promise<string> =>
+  run(process.execPath, [join(BUNDLES, `${program}.mjs`), ...args, '--help']);
+
+/** The flags in the examples of a help, up to a pipe or the end of a substitution. */
+function flagsInExamples(help: string, command: string): string[] {
+  const examples = help.slice(help.indexOf('\nExamples:')).replace(/ \\\n/g, '');
+  const lines =
+    examples.match(new RegExp(`(?:backup-executor|kubectl openbao) ${command}\\b[^|)\\n]*`, 'g')) ?? [];
+  expect({ command, examples: lines.length > 0 }).toEqual({ command, examples: true });
+  return lines.flatMap((line) => line.split(' -- ')[0]?.match(/(?<= )--?[a-zA-Z][\w-]*/g) ?? []);
+}
+
+test.each(['backup-executor', 'kubectl-openbao'])(
+  'the help of each command of %s fits 80 columns, and has examples with flags that exist',
+  async (program) => {
+    const root = await helpOf(program);
+    const [, list = ''] = /\nCommands:\n(.*?)\n\n/s.exec(root) ?? [];
+    const commands = (list.match(/(?<=^ {2})[a-z-]+/gm) ?? []).filter((name) => !FOREIGN.includes(name));
+    expect(commands).toEqual(expect.arrayContaining(['backup', 'list', 'restore']));
+    const helps = [root];
+    for (const command of commands) {
+      const help = await helpOf(program, command);
+      const known: readonly string[] = help.match(/(?<=^ {2}|^ {2}-\w, )--?[a-zA-Z][\w-]*/gm) ?? [];
+      const unknown = flagsInExamples(help, command).filter((flag) => !known.includes(flag));
+      expect({ command, unknown }).toEqual({ command, unknown: [] });
+      helps.push(help);
+    }
+    expect(helps.flatMap((help) => help.split('\n')).filter((line) => line.length > WIDTH)).toEqual([]);
+    expect(helps.join()).not.toContain('\x1b');
+  },
+);

@@ -1,0 +1,100 @@
+import { describe, expect, test } from '@jest/globals';
+import type { ReportedResult } from '../../../api/report.ts';
+import type { Settings } from '../../../api/settings.ts';
+import { describeRun, isScheduled, wasCancelled, type NotifiedRun } from './message.ts';
+import { requestFor } from './request.ts';
+
+function runOf(result: object, settings: Settings = {}, more: Partial<NotifiedRun> = {}): NotifiedRun {
+  const report = { version: 1, command: 'backup', ok: true, ...(result as ReportedResult) } as const;
+  return {
+    report,
+    settings: { cluster: 'bao', ...settings },
+    env: {},
+    scheduled: false,
+    took: 1_000,
+    ...more,
+  };
+}
+
+const backup = { key: 'default/bao/new.snap', bytes: 10 };
+const failed = (code: string, message = 'why'): object => ({ failure: { code, message } });
+
+test.each<[string, object, Settings, string | undefined]>([
+  ['a backup', { backup }, {}, undefined],
+  ['failed retention', { backup, ...failed('retention-failed') }, {}, 'retention-failed'],
+  ['held retention', { backup, held: { message: 'lost' } }, {}, 'retention-held'],
+  [
+    'a backup of a recreated cluster',
+    { backup, inventory: { predecessor: { newest: 'old' } } },
+    {},
+    'predecessor-backups',
+  ],
+  ['a sealed sandbox', { rehearsal: { level: 2 } }, {}, undefined],
+  [
+    'a sealed sandbox with a known secret',
+    { rehearsal: { level: 2 } },
+    { knownSecret: 'a/b' },
+    'secret-not-read',
+  ],
+  ['a known secret that was read', { rehearsal: { level: 4 } }, { knownSecret: 'a/b' }, undefined],
+])('the status of %s', (_what, result, settings, code) => {
+  expect(describeRun(runOf(result, settings))).toMatchObject({ code, status: code ? 'failure' : 'success' });
+});
+
+test.each([
+  ['bao-backup-29960820', true],
+  ['bao-backup-1a2b3c4d', true],
+  ['bao-backup-1797562800', false],
+  ['bao-backup-now', false],
+  ['bao-manual-1218093000', false],
+  ['foo-backup-29960820', false],
+])('the Job %s is scheduled: %s', (jobName, expected) => {
+  expect(isScheduled(runOf({}, { jobName }, { env: { BACKUP_CRON_JOB: 'bao-backup' } }))).toBe(expected);
+});
+
+test.each<[string, Settings, Partial<NotifiedRun>, boolean]>([
+  ['a person', {}, {}, true],
+  ['systemd', {}, { scheduled: true }, false],
+  ['a drain', { jobName: 'job' }, {}, true],
+  ['the deadline of its pod', { jobName: 'job', timeBudget: 900 }, {}, false],
+])('a run that is stopped by %s', (_what, settings, more, cancelled) => {
+  expect(wasCancelled(runOf(failed('interrupted'), settings, more))).toBe(cancelled);
+  expect(wasCancelled(runOf(failed('store-failed'), settings, more))).toBe(false);
+});
+
+describe('the request', () => {
+  const failure = describeRun(runOf(failed('store-failed', '<!channel> & "x"')));
+  const UUID = '5bf66975-d4c7-4bf5-bcc8-b8d8a82ea278';
+
+  test('for Slack has a text in which the words of a server stay text', () => {
+    const url = 'https://hooks.slack.com/services/T0/B0/x';
+    expect(JSON.parse(requestFor(url, failure, url).body ?? '')).toMatchObject({
+      text: 'OpenBao backup of default/bao failed: &lt;!channel&gt; &amp; "x" (store-failed)',
+    });
+  });
+
+  test('for Uptime Kuma has status and text in the query, whatever the URL had', () => {
+    const offered = 'https://kuma.example.com/api/push/token?status=up&msg=OK&ping=';
+    const { url, body } = requestFor(offered, failure, offered);
+    expect([body, [...url.searchParams]]).toEqual([
+      undefined,
+      [
+        ['status', 'down'],
+        ['msg', failure.text],
+        ['ping', ''],
+      ],
+    ]);
+    expect(requestFor(offered, describeRun(runOf({ backup })), offered).url.searchParams.get('status')).toBe(
+      'up',
+    );
+  });
+
+  test.each([
+    `https://hc-ping.com/${UUID}`,
+    'https://hc-ping.com/key/slug',
+    `https://checks.example.com/ping/${UUID}`,
+  ])('is refused if %s would record a failure as a success', (url) => {
+    expect(() => requestFor(url, failure, undefined)).toThrow('would record the failure as a success');
+    expect(requestFor(`${url}/fail`, failure, url).url.href).toBe(`${url}/fail`);
+  });
+});

@@ -1,0 +1,97 @@
+import { EventEmitter } from 'node:events';
+import { mkdirSync, mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { PassThrough } from 'node:stream';
+import { describe, expect, test } from '@jest/globals';
+import { Failure } from '../../base/failure.ts';
+import { shortId } from '../../snapshot/short-id.ts';
+import type { GivenFlags } from '../config/settings.ts';
+import { backup, LOCATION } from '../testing/backups.ts';
+import type { Command } from './command.ts';
+import { runCommand } from './run.ts';
+
+const chatty: Command = {
+  name: 'backup',
+  summary: '',
+  settings: [],
+  run: ({ log, debug }) => {
+    log('working');
+    log('warning: careful');
+    debug?.('a detail');
+    return Promise.resolve({ data: {}, text: 'set target.region', brief: '' });
+  },
+};
+
+async function run(command: Partial<Command>, flags: GivenFlags = {}, env = {}, options = {}) {
+  const [stdout, stderr] = [new PassThrough(), new PassThrough()];
+  const process = Object.assign(new EventEmitter(), { stdout, stderr, env }) as never;
+  const code = await runCommand(
+    { ...chatty, ...command },
+    { argument: '', flags, options, version: '1', process },
+  );
+  return { code, stdout: String(stdout.read() ?? ''), stderr: String(stderr.read() ?? '') };
+}
+
+test('--quiet leaves only warnings, and JSON', async () => {
+  expect(await run({}, { quiet: true })).toEqual({ code: 0, stdout: '', stderr: 'warning: careful\n' });
+  expect(JSON.parse((await run({}, { quiet: true, output: 'json' })).stdout)).toMatchObject({ ok: true });
+});
+
+test('--quiet hides nothing from a person who is asked to confirm', async () => {
+  const asking = { options: [{ flags: '--yes', description: '' }] };
+  expect((await run(asking, { quiet: true })).stderr).toContain('working');
+  expect((await run(asking, { quiet: true }, {}, { yes: true })).stderr).not.toContain('working');
+});
+
+test('--verbose adds details, and where each setting comes from, without passwords', async () => {
+  expect((await run({})).stderr).toBe('working\nwarning: careful\n');
+  const { stderr } = await run(
+    {},
+    { verbose: true },
+    { BACKUP_PROXY: 'http://me:hunter,22@proxy:3128?sig=hunter22' },
+  );
+  expect(stderr).toContain('debug: BACKUP_PROXY is http://proxy:3128\n');
+  expect(stderr).toContain('debug: a detail\n');
+});
+
+test('messages name flags, but fields in a Job, and the values of secrets are never reworded', async () => {
+  const failing = { run: () => Promise.reject(new Failure('config', 'target.bucket is wrong')) };
+  expect(await run(failing)).toMatchObject({ code: 2, stderr: 'error (config): --bucket is wrong\n' });
+  expect((await run(failing, {}, { BACKUP_JOB_NAME: 'job' })).stderr).toContain('target.bucket is wrong');
+  expect((await run({})).stdout).toBe('set --region\n');
+  expect((await run({ name: 'recover' })).stdout).toBe('set target.region\n');
+});
+
+describe('an ID as the accepted backup', () => {
+  const { key } = backup(0);
+  const id = shortId(key);
+  const echo: Partial<Command> = {
+    settings: ['acceptedBackup'],
+    run: ({ settings }) => Promise.resolve({ data: {}, text: settings.acceptedBackup ?? 'nothing' }),
+  };
+
+  async function accept(flags: GivenFlags, env = {}): ReturnType<typeof run> {
+    using folder = mkdtempDisposableSync(join(tmpdir(), 'accepted-'));
+    mkdirSync(dirname(join(folder.path, key)), { recursive: true });
+    writeFileSync(join(folder.path, key), 'snap');
+    return await run(echo, { ...LOCATION, provider: 'file', bucket: folder.path, ...flags }, env);
+  }
+
+  test('stands for its key, and one that is stored gets the advice to store the key', async () => {
+    expect(await accept({ acceptedBackup: id })).toEqual({ code: 0, stdout: `${key}\n`, stderr: '' });
+    expect(await accept({}, { BACKUP_ACCEPTED: id })).toMatchObject({
+      stdout: `${key}\n`,
+      stderr: expect.stringContaining(`Replace it with ${key}`),
+    });
+  });
+
+  test('is refused as a flag if no backup has it; stored, it accepts nothing and stops no backup', async () => {
+    expect(await accept({ acceptedBackup: 'bbbbbbbb' })).toMatchObject({ code: 25, stdout: '' });
+    expect(await accept({}, { BACKUP_ACCEPTED: 'bbbbbbbb' })).toMatchObject({
+      code: 0,
+      stdout: 'nothing\n',
+      stderr: expect.stringContaining('warning: the accepted ID bbbbbbbb accepts nothing'),
+    });
+  });
+});
