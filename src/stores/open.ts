@@ -11,6 +11,12 @@ import type { ObjectStore, StoreAccess } from './store.ts';
  * @throws {Failure} `config` for an option that the provider does not support, and for credentials that do not fit it
  */
 export async function openStore(target: Target, access: StoreAccess): Promise<ObjectStore> {
+  const store = await openLive(target, access);
+  if (access.asOf === undefined) return store;
+  return new (await import('./as-of-store.ts')).AsOfStore(store, access.asOf);
+}
+
+async function openLive(target: Target, access: StoreAccess): Promise<ObjectStore> {
   const unsupported = unsupportedIn(target);
   if (unsupported) {
     const { field, description, hint } = unsupported;

@@ -1,6 +1,8 @@
 import type { StoreCredentials } from '../api/credentials.ts';
+import type { Protection } from '../api/protection.ts';
 import type { Provider } from '../api/target.ts';
 import type { Failure } from '../base/failure.ts';
+import type { Versions } from './versions.ts';
 
 /**
  * Stores backups. There is one implementation for each {@link Provider}, and one suite of tests for all of them
@@ -22,6 +24,10 @@ export interface ObjectStore extends AsyncDisposable {
   readonly location: string;
   /** How many parts are really sent at the same time, and why if that differs from the target. */
   readonly parallel: { readonly parts: number; readonly because?: string };
+  /** Only S3 has them. */
+  readonly versions?: Versions;
+  /** Of a view of a bucket's past: the bucket as it is now. */
+  readonly live?: ObjectStore;
 
   /**
    * Begins an object that is invisible until {@link Upload.commit}. An existing object is never replaced: the call or the
@@ -55,6 +61,9 @@ export interface ObjectStore extends AsyncDisposable {
     signal: AbortSignal,
     only: KeyFilter,
   ): Promise<StaleUploads>;
+
+  /** What keeps deleted and overwritten objects. Absent where the store cannot report it, as for a folder. */
+  protection?(signal: AbortSignal): Promise<Protection>;
 
   /** Closes all connections. Disposing of the store does the same. */
   close(): void;
@@ -125,4 +134,6 @@ export interface StoreAccess {
   readonly timeout: number;
   /** Milliseconds before the first retry of a request, doubled for each further one. The default is 500. */
   readonly retryDelay?: number;
+  /** Opens a read-only view of the bucket as it was just before this time. */
+  readonly asOf?: Date | undefined;
 }

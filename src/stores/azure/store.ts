@@ -1,4 +1,5 @@
 import {
+  BlobServiceClient,
   ContainerClient,
   newPipeline,
   type BlobDownloadResponseParsed,
@@ -8,6 +9,7 @@ import {
 } from '@azure/storage-blob';
 import type { Agent } from 'node:http';
 import { buffer } from 'node:stream/consumers';
+import type { Protection } from '../../api/protection.ts';
 import type { Target } from '../../api/target.ts';
 import { Failure, messageOf } from '../../base/failure.ts';
 import { MEANINGS } from '../common/failure.ts';
@@ -38,6 +40,7 @@ export class AzureStore implements ObjectStore {
   readonly parallel: ObjectStore['parallel'];
   readonly #requests: Requests;
   readonly #client: ContainerClient;
+  readonly #service: BlobServiceClient;
   readonly #sending: { readonly partSize: number; readonly concurrency: number; readonly timeout: number };
   readonly #marks: BlobMarks;
   readonly #tier: string | undefined;
@@ -64,8 +67,10 @@ export class AzureStore implements ObjectStore {
       agent: transport.agentFor(new URL(service)),
       retryOptions: { maxTries: 1 },
     };
-    const url = `${service}/${encodeURIComponent(name)}${signature === undefined ? '' : `?${signature}`}`;
-    this.#client = new ContainerClient(url, newPipeline(credential, options));
+    const query = signature === undefined ? '' : `?${signature}`;
+    const pipeline = newPipeline(credential, options);
+    this.#client = new ContainerClient(`${service}/${encodeURIComponent(name)}${query}`, pipeline);
+    this.#service = new BlobServiceClient(`${service}${query}`, pipeline);
   }
 
   /** Checks first whether the object exists: Azure itself checks that only at the commit, when everything is sent. */
@@ -165,6 +170,28 @@ export class AzureStore implements ObjectStore {
       if (await this.#requests.runUnlessMissing({ signal, key }, () => blob.delete(old))) ended.push(key);
     }
     return { ended, finished: [] };
+  }
+
+  /** The Blob service reports neither the period of an immutability policy, nor whether it is locked, nor versioning. */
+  async protection(signal: AbortSignal): Promise<Protection> {
+    const options = { abortSignal: signal };
+    try {
+      const container = await this.#requests.run({ signal }, () => this.#client.getProperties(options));
+      if (container.hasImmutabilityPolicy === true) return { kind: 'lock' };
+      if (container.hasLegalHold === true) return { kind: 'lock', removable: true };
+      const { deleteRetentionPolicy } = await this.#requests.run({ signal }, () =>
+        this.#service.getProperties(options),
+      );
+      if (deleteRetentionPolicy?.enabled === true)
+        return { kind: 'soft-delete', days: deleteRetentionPolicy.days };
+      return {
+        kind: 'unknown',
+        error: 'It has no immutability policy and no soft delete. Azure does not report versioning.',
+      };
+    } catch (error) {
+      if (!isRefused(error)) throw error;
+      return { kind: 'unknown', needs: 'Microsoft.Storage/storageAccounts/blobServices/read on the account' };
+    }
   }
 
   close(): void {

@@ -1,5 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import type { GetFilesOptions } from '@google-cloud/storage';
+import type { Protection } from '../../api/protection.ts';
 import type { Target } from '../../api/target.ts';
 import { Failure } from '../../base/failure.ts';
 import { crc32c, encodeCrc } from '../common/checksum.ts';
@@ -10,6 +11,7 @@ import type { ObjectBody, ObjectInfo, ObjectStore, StaleUploads, Upload } from '
 import { GcsRequests, GOOGLE, type GcsObject } from './client.ts';
 import { identityFor } from './credentials.ts';
 import { isExisting } from './failure.ts';
+import { protectionIn } from './protection.ts';
 import { GcsUpload } from './upload.ts';
 
 /** All chunks of a resumable upload but the last must be a multiple of this. */
@@ -123,6 +125,18 @@ export class GcsStore implements ObjectStore {
   /** Does nothing: sessions cannot be listed. Google deletes them after a week, and they cost nothing until then. */
   abortStaleUploads(): Promise<StaleUploads> {
     return Promise.resolve({ ended: [], finished: [] });
+  }
+
+  async protection(signal: AbortSignal): Promise<Protection> {
+    const permission = 'storage.buckets.get';
+    const bucket = this.#requests.bucket(signal);
+    try {
+      const [metadata] = await this.#requests.run({ permission, signal }, () => bucket.getMetadata());
+      return protectionIn(metadata);
+    } catch (error) {
+      if (!(error instanceof Failure && error.code === 'store-forbidden')) throw error;
+      return { kind: 'unknown', needs: permission };
+    }
   }
 
   close(): void {

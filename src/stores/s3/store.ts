@@ -1,19 +1,16 @@
 import {
   DeleteObjectCommand,
-  GetObjectCommand,
   ListMultipartUploadsCommand,
   ListObjectsV2Command,
   ListPartsCommand,
   PutObjectCommand,
-  type _Object,
-  type GetObjectCommandOutput,
   type ListMultipartUploadsCommandOutput,
   type ListObjectsV2CommandOutput,
   type MultipartUpload,
 } from '@aws-sdk/client-s3';
 import { createHash } from 'node:crypto';
-import type { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
+import type { Protection } from '../../api/protection.ts';
 import type { Target } from '../../api/target.ts';
 import { Failure } from '../../base/failure.ts';
 import type { StoreContext } from '../common/transport.ts';
@@ -22,7 +19,9 @@ import type { KeyFilter, ObjectBody, ObjectInfo, ObjectStore, StaleUploads, Uplo
 import { S3Requests } from './client.ts';
 import type { Encryption } from './encryption.ts';
 import { blameStorageClass, ignoreForbidden, statusOf } from './failure.ts';
+import { infoOf, readObject } from './objects.ts';
 import { abortMultipart, S3Upload, type Multipart } from './upload.ts';
+import { S3Versions } from './versions.ts';
 
 /** The most parts that S3 accepts in one object. */
 const MAX_PARTS = 10_000;
@@ -32,6 +31,7 @@ export class S3Store implements ObjectStore {
   readonly provider = 's3';
   readonly location: string;
   readonly parallel: ObjectStore['parallel'];
+  readonly versions: S3Versions;
   readonly #requests: S3Requests;
   readonly #target: Target;
   readonly #timeout: number;
@@ -44,6 +44,7 @@ export class S3Store implements ObjectStore {
    */
   constructor(target: Target, context: StoreContext) {
     this.#requests = new S3Requests(target, context);
+    this.versions = new S3Versions(this.#requests);
     this.#target = target;
     this.#timeout = context.timeout;
     this.#endpointInDoubt =
@@ -71,7 +72,7 @@ export class S3Store implements ObjectStore {
     await this.#requests.refuseExisting(key, signal);
     const ContentMD5 = createHash('md5').update(body).digest('base64');
     const command = { Bucket: this.#requests.bucket, Key: key, Body: body, ContentMD5 };
-    const made = await this.#requests.make<Encryption>(
+    const made = await this.#requests.make<Encryption & { readonly VersionId?: string | undefined }>(
       { permission: 's3:PutObject', key, signal },
       {
         send: (condition) =>
@@ -84,6 +85,7 @@ export class S3Store implements ObjectStore {
         },
       },
     );
+    this.versions.observe(made.VersionId);
     try {
       await this.#requests.verifyEncryption(key, [made], signal);
     } catch (error) {
@@ -106,23 +108,8 @@ export class S3Store implements ObjectStore {
   }
 
   async read(key: string, signal: AbortSignal): Promise<ObjectBody> {
-    const purpose = { permission: 's3:GetObject', key, signal };
-    const get = (
-      range: { Range?: string; IfMatch?: string | undefined } = {},
-    ): Promise<GetObjectCommandOutput> =>
-      this.#requests.client.send(
-        new GetObjectCommand({ Bucket: this.#requests.bucket, Key: key, ...range }),
-        { abortSignal: signal },
-      );
-    const first = await this.#requests.run(purpose, () => get());
-    const bytes = first.ContentLength ?? 0;
-    const chunks = this.#requests.resume(first.Body as Readable, {
-      ...purpose,
-      bytes,
-      // The ETag pins the content: what comes now belongs to what came before.
-      openAt: async (offset) =>
-        (await get({ Range: `bytes=${offset}-`, IfMatch: first.ETag })).Body as Readable,
-    });
+    const { bytes, chunks, versionId } = await readObject(this.#requests, { key, signal });
+    this.versions.observe(versionId);
     return { bytes, chunks };
   }
 
@@ -175,6 +162,10 @@ export class S3Store implements ObjectStore {
       else if (await abortMultipart(this.#requests, multipart, signal)) ended.push(Key);
     }
     return { ended, finished };
+  }
+
+  protection(signal: AbortSignal): Promise<Protection> {
+    return this.versions.protection(signal);
   }
 
   close(): void {
@@ -257,9 +248,4 @@ export class S3Store implements ObjectStore {
     }
     return found;
   }
-}
-
-function infoOf({ Key, Size, LastModified, StorageClass }: _Object): ObjectInfo {
-  const info = { key: Key ?? '', bytes: Size ?? 0, modified: LastModified ?? new Date(0) };
-  return StorageClass === 'GLACIER' || StorageClass === 'DEEP_ARCHIVE' ? { ...info, archived: true } : info;
 }

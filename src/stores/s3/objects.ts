@@ -1,0 +1,44 @@
+import { GetObjectCommand, type _Object, type GetObjectCommandOutput } from '@aws-sdk/client-s3';
+import type { Readable } from 'node:stream';
+import type { ObjectBody, ObjectInfo } from '../store.ts';
+import type { S3Requests } from './client.ts';
+
+interface ObjectRead {
+  readonly key: string;
+  /** The default is the current version. */
+  readonly versionId?: string;
+  readonly signal: AbortSignal;
+}
+
+/** Reads an object. In a versioned bucket, the result names the version. */
+export async function readObject(
+  requests: S3Requests,
+  { key, versionId, signal }: ObjectRead,
+): Promise<ObjectBody & { readonly versionId: string | undefined }> {
+  const purpose = {
+    permission: versionId === undefined ? 's3:GetObject' : 's3:GetObjectVersion',
+    key,
+    signal,
+  };
+  const object = { Bucket: requests.bucket, Key: key, VersionId: versionId };
+  const get = (
+    range: { Range?: string; IfMatch?: string | undefined } = {},
+  ): Promise<GetObjectCommandOutput> =>
+    requests.client.send(new GetObjectCommand({ ...object, ...range }), { abortSignal: signal });
+  const first = await requests.run(purpose, () => get());
+  const bytes = first.ContentLength ?? 0;
+  const chunks = requests.resume(first.Body as Readable, {
+    ...purpose,
+    bytes,
+    // The ETag pins the content: what comes now belongs to what came before.
+    openAt: async (offset) =>
+      (await get({ Range: `bytes=${offset}-`, IfMatch: first.ETag })).Body as Readable,
+  });
+  return { bytes, chunks, versionId: first.VersionId };
+}
+
+/** An entry of a list of objects or versions. */
+export function infoOf({ Key, Size, LastModified, StorageClass }: _Object): ObjectInfo {
+  const info = { key: Key ?? '', bytes: Size ?? 0, modified: LastModified ?? new Date(0) };
+  return StorageClass === 'GLACIER' || StorageClass === 'DEEP_ARCHIVE' ? { ...info, archived: true } : info;
+}
