@@ -36,7 +36,7 @@ export const CLUSTER_METRICS = {
   openbao_backup_stored_copies: { help: 'Number of backups in the bucket.' },
   openbao_backup_stored_bytes: { help: 'Total size of the backups in the bucket in bytes.' },
   openbao_backup_last_loss_timestamp_seconds: {
-    help: 'Unix time at which more than half of the backups were found gone, although retention had not deleted them.',
+    help: 'Unix time at which backups were last found gone or overwritten, although retention had not done it.',
   },
   openbao_backup_copy_healthy: {
     help: '1 while a copy is up to date; 0 if its last run failed, it is behind, or it cannot run.',
@@ -62,6 +62,9 @@ export const CLUSTER_METRICS = {
 
 /** Metrics only for the file, which nothing updates between runs. Prometheus compares them with the current time. */
 export const FILE_METRICS = {
+  openbao_backup_accounted_copies: {
+    help: 'Number of backups in the bucket, plus those that prune has deleted. Only in the metrics file, to detect a loss.',
+  },
   openbao_backup_expected_timestamp_seconds: {
     help: 'Unix time by which the next run of backup-executor should have ended. Only in its metrics file.',
   },

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { productSchema } from './product.ts';
+import { protectionSchema, splitPoliciesSchema } from './protection.ts';
 import { parseJson } from '../base/json.ts';
 
 const count = z.int().min(0);
@@ -54,6 +55,12 @@ const inventorySchema = z.object({
   oldest: z.string().optional(),
   /** Backups that retention deleted in this run. */
   deleted: count.optional(),
+  /** Backups that `prune` has ever deleted here. Missing from older executors. */
+  pruned: count.optional(),
+  /** Backups that got other content in the last week, and when, by the store's clock. */
+  overwritten: z.object({ count, first: z.iso.datetime(), last: z.iso.datetime() }).optional(),
+  /** Set if the bucket keeps versions, which `--as-of` reads. */
+  versioned: z.boolean().optional(),
   /** Key of the newest object that is named like a backup, is newer than `newest`, and cannot be used. */
   unusable: z.string().optional(),
   /** Backups of an earlier cluster with this name and other data, until a restore or `--accepted-backup` settles them. */
@@ -166,6 +173,12 @@ const resultSchema = z.looseObject({
   latest: z.string().optional().catch(undefined),
   /** What `check` has tested. */
   findings: z.array(findingSchema).readonly().optional().catch(undefined),
+  /** For `check`: what protects the bucket. */
+  protection: protectionSchema.optional().catch(undefined),
+  /** For `check`: the policies of the set-up in which backups cannot delete. */
+  policies: splitPoliciesSchema.optional().catch(undefined),
+  /** The time of `--as-of`: the report is about the bucket's past. */
+  asOf: z.string().optional().catch(undefined),
   /** The backup that was made. */
   backup: madeSchema.optional().catch(undefined),
   /** The server that `check` found: the leader, or else the first that responded. */

@@ -18,3 +18,18 @@ export function parseTime(text: string, field: string): Date {
     hint: 'Write it like 2026-12-18T09:30:00Z or 2026-12-18T10:30:00+01:00.',
   });
 }
+
+/** Milliseconds by which the clock of a store may be ahead of this machine's. S3 refuses requests beyond that. */
+const STORE_SKEW = 15 * 60_000;
+
+/**
+ * Parses the time of `--as-of`. One in the future, as from a wrong zone, would exclude nothing.
+ * @throws {Failure} `config`
+ */
+export function parseAsOf(text: string, now: Date): Date {
+  const time = parseTime(text, '--as-of');
+  if (time.getTime() <= now.getTime() + STORE_SKEW) return time;
+  throw new Failure('config', `--as-of: ${time.toISOString()} is in the future`, {
+    hint: `Give a time before the backups were changed, and check its zone. It is ${now.toISOString()} now.`,
+  });
+}

@@ -11,16 +11,21 @@ import packageJson from '../../package.json' with { type: 'json' };
 // Wait until the code is loaded: once a flag has changed, V8 rejects all cached bytecode.
 setTimeout(() => setFlagsFromString('--semi-space-growth-factor=1'), 1_000).unref();
 
+/** A command that reads backups, with `--as-of`. */
+async function readsAsOf(command: Command): Promise<Command> {
+  return (await import('../executor/cli/as-of.ts')).withAsOf(command);
+}
+
 /** The commands by their names. A run loads only its own, since startup is most of the time of a small backup. */
 const COMMANDS = new Map<string, () => Promise<Command>>([
   ['backup', async () => (await import('../executor/cli/commands/backup.ts')).backupCommand],
-  ['list', async () => (await import('../executor/cli/commands/list.ts')).listCommand],
-  ['verify', async () => (await import('../executor/cli/commands/verify.ts')).verifyCommand],
-  ['rehearse', async () => (await import('../executor/cli/commands/rehearse.ts')).rehearseCommand],
-  ['recover', async () => (await import('../executor/cli/commands/recover.ts')).recoverCommand],
-  ['compare', async () => (await import('../executor/cli/commands/compare.ts')).compareCommand],
-  ['restore', async () => (await import('../executor/cli/commands/restore.ts')).restoreCommand],
-  ['copy', async () => (await import('../executor/cli/commands/copy.ts')).copyCommand],
+  ['list', async () => readsAsOf((await import('../executor/cli/commands/list.ts')).listCommand)],
+  ['verify', async () => readsAsOf((await import('../executor/cli/commands/verify.ts')).verifyCommand)],
+  ['rehearse', async () => readsAsOf((await import('../executor/cli/commands/rehearse.ts')).rehearseCommand)],
+  ['recover', async () => readsAsOf((await import('../executor/cli/commands/recover.ts')).recoverCommand)],
+  ['compare', async () => readsAsOf((await import('../executor/cli/commands/compare.ts')).compareCommand)],
+  ['restore', async () => readsAsOf((await import('../executor/cli/commands/restore.ts')).restoreCommand)],
+  ['copy', async () => readsAsOf((await import('../executor/cli/commands/copy.ts')).copyCommand)],
   ['prune', async () => (await import('../executor/cli/commands/prune.ts')).pruneCommand],
   ['check', async () => (await import('../executor/cli/commands/check.ts')).checkCommand],
   [

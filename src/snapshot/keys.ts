@@ -124,11 +124,27 @@ export function indexNumber(key: string, prefix: string): number | undefined {
   return digits !== undefined && key === indexKey(prefix, Number(digits)) ? Number(digits) : undefined;
 }
 
-/** Whether a key is that of a snapshot, a manifest, an index or an object of `check`, directly below a cluster's prefix. */
-export function isOwnKey(key: string, prefix: string): boolean {
-  if (indexNumber(key, prefix) !== undefined) return true;
+/** The key of the record of what `prune` has deleted. Each new one gets the next number. */
+export function pruneRecordKey(prefix: string, number: number): string {
+  return `${prefix}pruned-${String(number).padStart(10, '0')}.json`;
+}
+
+/** The number in the key of a record of `prune`; undefined for any other key. */
+export function pruneRecordNumber(key: string, prefix: string): number | undefined {
+  const [, digits] = /pruned-(\d{10})\.json$/.exec(key) ?? [];
+  return digits !== undefined && key === pruneRecordKey(prefix, Number(digits)) ? Number(digits) : undefined;
+}
+
+/** Whether a key is that of an object of `check`. */
+export function isProbeKey(key: string, prefix: string): boolean {
   const check = checkPrefix(prefix);
-  if (key.startsWith(check)) return /^[0-9a-f]{8}(-upload)?$/.test(key.slice(check.length));
+  return key.startsWith(check) && /^[0-9a-f]{8}(-upload)?$/.test(key.slice(check.length));
+}
+
+/** Whether a key is that of a snapshot, a manifest, an index, or an object of `check` or `prune`, directly below a cluster's prefix. */
+export function isOwnKey(key: string, prefix: string): boolean {
+  if ((indexNumber(key, prefix) ?? pruneRecordNumber(key, prefix)) !== undefined) return true;
+  if (isProbeKey(key, prefix)) return true;
   const parts = parseObjectKey(key.replace(/\.json$/, ''));
   return parts !== undefined && clusterPrefix(parts) === prefix;
 }

@@ -45,13 +45,20 @@ export async function openSource(input: CommandInput): Promise<BackupSource> {
   };
   // A resource must not be able to name the files of its pod, which include credentials.
   const mayBeFile = argument !== LATEST && settings.jobName === undefined;
-  if (mayBeFile && isPath(argument, settings)) return file;
+  if (mayBeFile && isPath(argument, settings)) return withoutAsOf(file, input);
   await using resources = new AsyncDisposableStack();
   const repository = resources.use(await openRepository(settings));
-  if (mayBeFile && (await isOnlyFile(repository, input))) return file;
+  if (mayBeFile && (await isOnlyFile(repository, input))) return withoutAsOf(file, input);
   const kept = resources.move();
   const reader = selector.withoutManifest ? unwrapping(repository) : repository;
   return { selector, reader, repository, [Symbol.asyncDispose]: () => kept.disposeAsync() };
+}
+
+function withoutAsOf(file: BackupSource, { argument, options }: CommandInput): BackupSource {
+  if (options.asOf === undefined) return file;
+  throw new Failure('config', `--as-of works only with a bucket, but ${argument} is a file`, {
+    hint: 'Remove --as-of.',
+  });
 }
 
 /** Whether a name is a file, as far as that is known without the store. A key may be written with a slash at its start. */

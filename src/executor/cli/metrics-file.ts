@@ -7,6 +7,9 @@ import type { ReportedResult } from '../../api/report.ts';
 import { SETTINGS, type Settings } from '../../api/settings.ts';
 import { FAILURES, type Failure } from '../../base/failure.ts';
 import { parseDuration } from '../../base/units.ts';
+import { hasLimit } from '../../snapshot/retention-limits.ts';
+import { policyOf } from '../config/retention.ts';
+import { lossMetrics } from './loss-metrics.ts';
 
 const METRICS = { ...CLUSTER_METRICS, ...FILE_METRICS };
 type MetricName = keyof typeof METRICS;
@@ -33,6 +36,8 @@ const GRACE = 60 * 60_000;
  * success after a failure, stays as it was.
  */
 export async function saveMetrics(path: string, settings: Settings, run: EndedRun): Promise<void> {
+  // The bucket's past shows nothing about its present.
+  if (run.data?.asOf !== undefined) return;
   const cluster = { namespace: settings.namespace ?? 'default', name: settings.cluster ?? '' };
   const lines = readLines(path, cluster);
   const set: Setter = (name, value, labels = {}) => {
@@ -72,6 +77,18 @@ function describeBackups(set: Setter, run: EndedRun, settings: Settings, lines: 
   set('openbao_cluster_condition', 1, readiness(run));
   if (run.command === 'backup') describeRun(set, run, settings, lines);
   set('openbao_cluster_condition', 1, health(lines));
+  describeLoss(set, run, settings, lines);
+}
+
+function describeLoss(set: Setter, { data, now }: EndedRun, settings: Settings, lines: Lines): void {
+  if (data === undefined) return;
+  const before = {
+    accounted: lines.get('openbao_backup_accounted_copies')?.value,
+    lastLoss: lines.get('openbao_backup_last_loss_timestamp_seconds')?.value,
+  };
+  const after = lossMetrics(before, data, { now, hasRetention: hasLimit(policyOf(settings)) });
+  set('openbao_backup_accounted_copies', after.accounted);
+  set('openbao_backup_last_loss_timestamp_seconds', after.lastLoss);
 }
 
 /** The lowest level at which the sandbox was unsealed. */

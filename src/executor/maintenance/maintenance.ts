@@ -5,6 +5,7 @@ import type { BackupManifest } from '../../snapshot/manifest.ts';
 import type { RetentionPlan, RetentionPolicy } from '../../snapshot/retention.ts';
 import { hasLimit } from '../../snapshot/retention-limits.ts';
 import { endOfAges, type Catalogue } from '../repository/catalogue.ts';
+import type { Changes } from '../repository/changes.ts';
 import { newestOf, summarizeBackups } from '../repository/inventory.ts';
 import type { Repository } from '../repository/repository.ts';
 import { adoptOrphans } from './adopt-orphans.ts';
@@ -57,6 +58,7 @@ export async function runMaintenance(input: MaintenanceInput): Promise<Maintenan
   const failures: Failure[] = [];
   let catalogue: Catalogue | undefined;
   let plan: RetentionPlan | undefined;
+  let changes: Promise<Changes> | undefined;
   const { repository, made, policy, signal, now } = input;
   /** Does one step. A missing optional permission becomes a note; any other failure is kept, and the next step runs. */
   const step = async (
@@ -80,6 +82,8 @@ export async function runMaintenance(input: MaintenanceInput): Promise<Maintenan
 
   const retain = async (): Promise<void> => {
     catalogue = await repository.list(signal);
+    // Awaited last, so that its requests add no time.
+    changes = repository.readChanges(now, signal);
     end = endOfAges(catalogue, now);
     const { adopted, notes } = await adoptOrphans(repository, catalogue, made, signal);
     const backups = [...catalogue.backups, ...adopted].sort((a, b) => (a.key < b.key ? -1 : 1));
@@ -114,7 +118,7 @@ export async function runMaintenance(input: MaintenanceInput): Promise<Maintenan
     deleted: done.deleted.sort(),
     held: plan?.held,
     holdsAll: plan?.holdsAll ?? false,
-    ...(catalogue && describeRest(catalogue, done.deleted, input)),
+    ...(catalogue && describeRest(catalogue, done.deleted, input, await changes)),
     ...(failures[0] === undefined ? {} : { failure: failures[0] }),
   };
 }
@@ -124,12 +128,14 @@ function describeRest(
   catalogue: Catalogue,
   deleted: readonly string[],
   { made, accepted, now }: MaintenanceInput,
+  changes: Changes | undefined,
 ): Pick<MaintenanceResult, 'inventory' | 'recent'> {
   const gone = new Set(deleted);
   const left = catalogue.backups.filter(({ key }) => !gone.has(key));
   const unusable = catalogue.unusable.filter(({ key }) => !gone.has(key) && !gone.has(`${key}.json`));
   const inventory = summarizeBackups(left, now, {
     unusable,
+    changes,
     origin: made.origin,
     clusterId: made.cluster.id,
     accepted,

@@ -1,4 +1,5 @@
 import type { ReportedResult } from '../../api/report.ts';
+import { messageOf } from '../../base/failure.ts';
 import { newestOf, summarizeBackups } from '../repository/inventory.ts';
 import { latestBackup } from '../repository/latest.ts';
 import { PERMISSIONS, type Permission } from '../repository/permissions.ts';
@@ -7,8 +8,14 @@ import type { Repository } from '../repository/repository.ts';
 import { runCheck, type Finding } from './finding.ts';
 
 /** The findings about the store, and its backups. */
-export interface StoreCheck extends Pick<ReportedResult, 'inventory' | 'recent' | 'latest'> {
+export interface StoreCheck extends Pick<ReportedResult, 'inventory' | 'recent' | 'latest' | 'protection'> {
   readonly findings: readonly Finding[];
+}
+
+/** The cluster that a check is for. */
+export interface CheckedCluster extends Successor {
+  /** Whether its backups have retention limits, and so have to delete. */
+  readonly hasRetention: boolean;
 }
 
 /** What happens without each permission. */
@@ -17,13 +24,13 @@ const CONSEQUENCES: Readonly<Record<Permission, string>> = {
   abort: 'parts of broken uploads stay until a lifecycle rule removes them',
   read: 'no restore, no verify, and no retention',
   list: 'no list, no retention, and no inventory in the status',
-  delete: 'no retention: old backups stay until a lifecycle rule removes them',
+  delete: 'retention fails: remove its limits, and run prune elsewhere',
 };
 
 /** Tests each permission on the store, and summarizes the backups in it. */
 export async function checkStore(
   open: () => Promise<Repository>,
-  viewer: Successor,
+  viewer: CheckedCluster,
   signal: AbortSignal,
 ): Promise<StoreCheck> {
   let opened: Repository | undefined;
@@ -33,9 +40,30 @@ export async function checkStore(
   });
   if (opened === undefined) return { findings: [settings] };
   await using repository = opened;
-  const findings = await checkPermissions(repository, signal);
-  const mayList = findings.some(({ check, ok }) => check === 'list' && ok);
-  return { findings, ...(mayList && (await summarize(repository, viewer, signal))) };
+  const tested = await checkPermissions(repository, signal);
+  const passed = new Set(tested.filter(({ ok }) => ok).map(({ check }) => check));
+  // A key without delete is recommended, as long as another program can read and prune what it writes.
+  const mayLackDelete = !viewer.hasRetention && passed.has('read') && passed.has('list');
+  return {
+    findings: mayLackDelete ? tested.map(acceptMissingDelete) : tested,
+    ...(passed.has('write') && { protection: await readProtection(repository, signal) }),
+    ...(passed.has('list') && (await summarize(repository, viewer, signal))),
+  };
+}
+
+function acceptMissingDelete(finding: Finding): Finding {
+  const { side, check, optional, failure } = finding;
+  if (check !== 'delete' || failure?.code !== 'store-forbidden') return finding;
+  const description =
+    'not permitted, and not needed without retention: run prune elsewhere, with its own key';
+  return { side, check, optional, ok: true, description };
+}
+
+function readProtection(repository: Repository, signal: AbortSignal): Promise<StoreCheck['protection']> {
+  return repository.protection(signal).catch((error: unknown) => {
+    signal.throwIfAborted();
+    return { kind: 'unknown', error: messageOf(error) };
+  });
 }
 
 async function checkPermissions(repository: Repository, signal: AbortSignal): Promise<Finding[]> {
@@ -60,8 +88,9 @@ async function summarize(
   const { now, origin } = viewer;
   try {
     const { backups, unusable } = await repository.list(signal);
+    const changes = await repository.readChanges(now, signal);
     return {
-      inventory: summarizeBackups(backups, now, { ...viewer, unusable }),
+      inventory: summarizeBackups(backups, now, { ...viewer, unusable, changes }),
       latest: latestBackup(backups, now, { origin })?.key,
       recent: newestOf(backups, now, origin),
     };

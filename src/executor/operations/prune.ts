@@ -2,7 +2,9 @@ import { asFailure } from '../../base/failure.ts';
 import type { RetentionPlan } from '../../snapshot/retention.ts';
 import { applyPlan, isOnlyProtected } from '../maintenance/apply-plan.ts';
 import { planFor, type Planning } from '../maintenance/plan.ts';
+import { recordPrune, sweepLeftovers } from '../maintenance/prune-traces.ts';
 import { updateIndex } from '../maintenance/update-index.ts';
+import { endOfAges } from '../repository/catalogue.ts';
 
 /** What `prune` works with. */
 export interface PruneInput extends Omit<Planning, 'catalogue' | 'made'> {
@@ -25,6 +27,7 @@ export async function prune(input: PruneInput): Promise<PruneResult> {
   const { plan, catalogue } = checked;
   const notes = [...checked.notes];
   if (dryRun) return { ...plan, notes };
+  notes.push(...(await recordPrune(repository, plan, signal)));
   const deleted = new Set<string>();
   try {
     await applyPlan(repository, checked, { deleted: (key) => deleted.add(key), signal });
@@ -34,5 +37,7 @@ export async function prune(input: PruneInput): Promise<PruneResult> {
     notes.push(`retention: not permitted (${failure.message})`);
   }
   notes.push(...(await updateIndex(repository, catalogue, [...deleted], signal)));
+  const abandoned = new Date(endOfAges(catalogue, input.now).getTime() - input.policy.abandonedAfter);
+  notes.push(...(await sweepLeftovers(repository, abandoned, signal)));
   return { ...plan, delete: plan.delete.filter(({ key }) => deleted.has(key)), notes };
 }

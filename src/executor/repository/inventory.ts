@@ -1,6 +1,7 @@
 import type { Inventory, ReportedBackup } from '../../api/report.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
 import type { Catalogue } from './catalogue.ts';
+import type { Changes } from './changes.ts';
 import { newestBackup } from './latest.ts';
 import { findPredecessor, type Successor } from './predecessor.ts';
 import { neededSealKeys } from './seal-keys.ts';
@@ -9,6 +10,7 @@ import { findUnusable } from './unusable.ts';
 /** The cluster that an inventory is for, and the unusable backups of the catalogue. */
 export interface InventoryOptions extends Omit<Successor, 'now'> {
   readonly unusable?: Catalogue['unusable'];
+  readonly changes?: Changes | undefined;
 }
 
 /** Counts backups, and points out a newer one that is unusable and those of a predecessor. */
@@ -37,6 +39,7 @@ export function summarizeBackups(
     ...(unusable === undefined ? {} : { unusable }),
     ...(predecessor === undefined ? {} : { predecessor }),
     ...neededSealKeys(backups),
+    ...options.changes,
   };
 }
 

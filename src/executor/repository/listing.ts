@@ -1,4 +1,4 @@
-import { indexNumber, parseObjectKey } from '../../snapshot/keys.ts';
+import { indexNumber, isProbeKey, parseObjectKey, pruneRecordNumber } from '../../snapshot/keys.ts';
 import type { ObjectInfo, ObjectStore } from '../../stores/store.ts';
 import { SIDECARS } from './sidecars.ts';
 
@@ -12,7 +12,11 @@ export interface Listing {
   readonly sidecars: ReadonlySet<string>;
   /** The manifest indexes, oldest first. */
   readonly indexes: readonly ObjectInfo[];
-  /** When the store last received an object other than an index, by its own clock. */
+  /** The records of `prune`, oldest first. */
+  readonly pruneRecords: readonly ObjectInfo[];
+  /** Objects that `check` has not deleted. */
+  readonly probes: readonly ObjectInfo[];
+  /** When the store last received an object other than an index or such a record, by its own clock. */
   readonly lastModified: Date;
 }
 
@@ -28,12 +32,19 @@ export async function listObjects(store: ObjectStore, prefix: string, signal: Ab
   const folder = prefix.slice(0, prefix.lastIndexOf('/') + 1);
   const own: ObjectInfo[] = [];
   const indexes: ObjectInfo[] = [];
+  const pruneRecords: ObjectInfo[] = [];
+  const probes: ObjectInfo[] = [];
   let lastModified = new Date(0);
   for await (const object of store.list(prefix, signal)) {
     if (indexNumber(object.key, folder) !== undefined) {
       indexes.push(object);
       continue;
     }
+    if (pruneRecordNumber(object.key, folder) !== undefined) {
+      pruneRecords.push(object);
+      continue;
+    }
+    if (isProbeKey(object.key, folder)) probes.push(object);
     if (object.modified > lastModified) lastModified = object.modified;
     const isInFolder = !object.key.includes('/', folder.length);
     if (isInFolder && parseObjectKey(snapshotKeyOf(object.key)) !== undefined) own.push(object);
@@ -45,6 +56,8 @@ export async function listObjects(store: ObjectStore, prefix: string, signal: Ab
     manifests,
     sidecars: new Set(sidecars.map(({ key }) => key)),
     indexes,
+    pruneRecords,
+    probes,
     lastModified,
   };
 }

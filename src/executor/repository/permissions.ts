@@ -39,7 +39,7 @@ export function permissionTests(store: ObjectStore, prefix: string, signal: Abor
     },
     delete: async () => {
       await store.delete(key, signal);
-      return 'the object is gone';
+      return store.versions?.isSeen === true ? 'a delete marker hides the object' : 'the object is gone';
     },
   };
 }

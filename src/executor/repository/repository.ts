@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import type * as z from 'zod';
+import type { Protection } from '../../api/protection.ts';
 import type { Target } from '../../api/target.ts';
 import { asFailure, type Failure } from '../../base/failure.ts';
 import { parseJson } from '../../base/json.ts';
@@ -18,12 +19,15 @@ import { verifyStream } from '../../snapshot/verify-stream.ts';
 import { openStore } from '../../stores/open.ts';
 import type { ObjectStore, StaleUploads, StoreAccess, Upload } from '../../stores/store.ts';
 import { readCatalogue, type Catalogue } from './catalogue.ts';
+import { readChanges, type Changes, type ListedFolder } from './changes.ts';
 import { requireStart } from './check-start.ts';
 import { listObjects, type Listing } from './listing.ts';
+import { fatesIn, type Fate } from './lost-backups.ts';
 import { ManifestIndex } from './manifest-index.ts';
 import { readManifest, writeManifest } from './manifest-io.ts';
 import { isFaultOfObject } from './object-faults.ts';
 import { permissionTests, type PermissionTests } from './permissions.ts';
+import { deleteLeftovers, writePruneRecord } from './prune-record.ts';
 import { sidecarKey, type Sidecar } from './sidecars.ts';
 import { ignoreRefusal, readText } from './small-objects.ts';
 
@@ -67,6 +71,11 @@ export class Repository implements AsyncDisposable {
   /** Another cluster's backups in the same target. It uses this repository's connections, so do not dispose of it. */
   at(location: BackupLocation): Repository {
     return new Repository(this.#store, () => location);
+  }
+
+  /** The repository as it is now, if this is a view of its past. Do not dispose of it. */
+  get live(): Repository {
+    return this.#store.live === undefined ? this : new Repository(this.#store.live, this.#locate);
   }
 
   /** For people: `s3://bucket at https://…`. */
@@ -288,6 +297,36 @@ export class Repository implements AsyncDisposable {
   /** Whether an error is about this one object, and not about the store. */
   isFaultOfObject(error: unknown, key: string, signal: AbortSignal): Promise<boolean> {
     return isFaultOfObject(error, { store: this.#store, key, signal });
+  }
+
+  /** What `prune` has deleted and what was overwritten, as of the last {@link list}. Never rejects. */
+  readChanges(now: Date, signal: AbortSignal): Promise<Changes> {
+    return readChanges(this.#listed, now, signal);
+  }
+
+  /** What has happened to each backup that the bucket has versions of. */
+  async readFates(signal: AbortSignal): Promise<Fate[]> {
+    return fatesIn((await this.#store.versions?.list(this.prefix, signal)) ?? new Map(), this.prefix);
+  }
+
+  /** Records listed backups that `prune` is about to delete. */
+  recordPrune(keys: readonly string[], signal: AbortSignal): Promise<void> {
+    return writePruneRecord(this.#listed, keys, signal);
+  }
+
+  /** Deletes listed indexes that are outdated, and objects of `check` from before a time. */
+  deleteLeftovers(before: Date, signal: AbortSignal): Promise<void> {
+    return deleteLeftovers(this.#listed, before, signal);
+  }
+
+  get #listed(): ListedFolder {
+    if (this.#listing === undefined) throw new Error('the repository has not been listed');
+    return { store: this.#store, prefix: this.prefix, listing: this.#listing };
+  }
+
+  /** What protects the bucket; undefined for a folder. */
+  async protection(signal: AbortSignal): Promise<Protection | undefined> {
+    return this.#store.protection?.(signal);
   }
 
   /** The tests of `check`. */

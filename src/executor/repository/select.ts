@@ -3,6 +3,7 @@ import type { BackupManifest } from '../../snapshot/manifest.ts';
 import type { Catalogue, ListedBackup, Unusable } from './catalogue.ts';
 import { keyOf } from './find-by-id.ts';
 import { findMisdated, latestBackup, misdatedMessage } from './latest.ts';
+import { overwrittenMessage } from './lost-backups.ts';
 import { backupsWithLostData, lostDataMessage } from './lost-data.ts';
 import { missingManifest } from './manifest-io.ts';
 import { doubtsAbout, type Doubts } from './predecessor.ts';
@@ -61,6 +62,8 @@ export async function selectBackup(
   const { manifest, skipped } = selectLatest(repository, history, selector);
   const [kept] = backupsWithLostData(history, manifest, selector.accepted);
   if (kept !== undefined) selector.warn?.(lostDataMessage(manifest, kept));
+  const { overwritten } = await repository.readChanges(selector.now, signal);
+  if (overwritten !== undefined) selector.warn?.(overwrittenMessage(overwritten));
   const [newer] = skipped;
   if (newer === undefined) return { key: manifest.key, manifest };
   const { message, hint } = newer.failure;

@@ -1,10 +1,13 @@
+import { describePolicies, describeProtection } from '../../../api/describe-protection.ts';
 import type { Inventory, ReportedFinding } from '../../../api/report.ts';
+import { hasLimit } from '../../../snapshot/retention-limits.ts';
 import { locationOf, openRepository, targetOf } from '../../config/repository.ts';
+import { policyOf } from '../../config/retention.ts';
 import { clusterAccess, loginCredentials } from '../../config/server.ts';
 import { checkServer } from '../../operations/check-server.ts';
 import { checkStore } from '../../operations/check-store.ts';
 import type { Finding } from '../../operations/finding.ts';
-import { smallestPolicy } from '../../operations/iam-policy.ts';
+import { smallestPolicy, splitPolicies } from '../../operations/iam-policy.ts';
 import { LOCATION_SETTINGS, SERVER_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
 
 /** `check`: tests what backups need from OpenBao and from the store. */
@@ -12,7 +15,8 @@ export const checkCommand: Command = {
   name: 'check',
   summary: 'test the login, the snapshot permission and each permission on the store',
   details:
-    'Writes a small object and removes it again. Prints the smallest policy for this bucket and prefix.',
+    'Writes a small object and removes it again. Reports what protects the bucket. Prints the smallest policy for this bucket ' +
+    'and prefix, and a pair of policies with which backups cannot delete.',
   settings: [
     ...SERVER_SETTINGS,
     ...STORE_SETTINGS,
@@ -28,11 +32,13 @@ export const checkCommand: Command = {
     const cluster = clusterAccess(settings);
     // Fail early if the cluster's name is missing.
     locationOf(settings);
-    const policy = smallestPolicy(targetOf(settings));
+    const target = targetOf(settings);
+    const access = { policy: smallestPolicy(target), policies: splitPolicies(target) };
+    const hasRetention = hasLimit(policyOf(settings));
     const { server, ...ofServer } = await checkServer(cluster, () => loginCredentials(settings, env), signal);
-    const { inventory, recent, latest, ...ofStore } = await checkStore(
+    const { inventory, recent, latest, protection, ...ofStore } = await checkStore(
       () => openRepository(settings),
-      { now: now(), origin: settings.origin, accepted: settings.acceptedBackup },
+      { now: now(), origin: settings.origin, accepted: settings.acceptedBackup, hasRetention },
       signal,
     );
     const findings = [...ofServer.findings, ...ofStore.findings];
@@ -50,14 +56,14 @@ export const checkCommand: Command = {
         recent,
         latest,
         findings: reported,
-        policy,
+        protection,
+        ...access,
       },
       text: [
         ...lines,
         ...describeInventory(inventory, latest),
-        '',
-        'The smallest policy for all of it:',
-        policy,
+        ...describeProtection(protection),
+        ...describePolicies(access),
       ].join('\n'),
       ...(worst === undefined ? {} : { failure: worst }),
     };

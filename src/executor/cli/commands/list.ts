@@ -41,6 +41,7 @@ export const listCommand: Command = {
     const catalogue = await repository.list(signal);
     const { backups } = catalogue;
     const viewer = { now: now(), origin: settings.origin, accepted: settings.acceptedBackup };
+    const changes = await repository.readChanges(now(), signal);
     const planning = { ...viewer, repository, catalogue, policy, addresses: settings.address, signal };
     const plan = hasLimit(policy) || policy.pinned ? await previewPlan(planning) : undefined;
     const rows = listRows(catalogue, viewer, plan);
@@ -51,7 +52,7 @@ export const listCommand: Command = {
       notes.push(...(await describeOtherClusters(repository, signal)));
     return {
       data: {
-        inventory: summarizeBackups(backups, now(), { ...viewer, unusable: catalogue.unusable }),
+        inventory: summarizeBackups(backups, now(), { ...viewer, unusable: catalogue.unusable, changes }),
         recent: newestOf(backups, now(), settings.origin),
         ...(settings.quiet !== true && { backups }),
         unusable: catalogue.unusable.map(({ key, reason }) => ({ key, reason })),

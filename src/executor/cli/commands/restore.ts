@@ -125,7 +125,7 @@ async function destinationOf(
   if (repository === undefined)
     return hasStore(settings) ? resources.use(await openRepository(settings)) : undefined;
   const location = settings.cluster === undefined ? parseObjectKey(key) : undefined;
-  return location === undefined ? repository : repository.at(location);
+  return location === undefined ? repository.live : repository.live.at(location);
 }
 
 function undoCommand(key: string, { flags = {} }: CommandInput): string {

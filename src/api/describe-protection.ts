@@ -1,0 +1,43 @@
+import type { Protection } from './protection.ts';
+import type { ReportedResult } from './report.ts';
+
+/** The lines of `check` and `doctor` about what protects the bucket. */
+export function describeProtection(protection: Protection | undefined): string[] {
+  if (protection === undefined) return [];
+  const { needs, error } = protection;
+  return [
+    '',
+    `Protection of the bucket: ${summaryOf(protection)}`,
+    ...(needs === undefined ? [] : [`  To see all of its protection, allow ${needs}.`]),
+    ...(error === undefined ? [] : [`  ${error}`]),
+  ];
+}
+
+function summaryOf({ kind, days, removable }: Protection): string {
+  const period = days === undefined ? '' : ` of ${days} day${days === 1 ? '' : 's'}`;
+  const lift = removable === true ? ', which an administrator can lift' : '';
+  return {
+    nothing: 'nothing. A deleted or overwritten backup is lost.',
+    'soft-delete': `soft delete${period}, but no lock. A deleted backup can be undeleted.`,
+    versions: 'versions, but no lock. A deleted backup stays until its version is deleted.',
+    lock: `a lock${period}${lift}.`,
+    unknown: 'unknown.',
+  }[kind];
+}
+
+/** The lines of `check` and `doctor` with the policies for the store. */
+export function describePolicies({ policy, policies }: ReportedResult): string[] {
+  return [
+    ...(typeof policy === 'string' ? ['', 'The smallest policy for all of it:', policy] : []),
+    ...(policies === undefined
+      ? []
+      : [
+          '',
+          'Or, so that a stolen key cannot delete: this one for backups without retention,',
+          policies.writer,
+          '',
+          'and this one for a backup-executor prune that runs elsewhere:',
+          policies.prune,
+        ]),
+  ];
+}

@@ -1,0 +1,32 @@
+import { messageOf } from '../../base/failure.ts';
+import type { RetentionPlan } from '../../snapshot/retention.ts';
+import type { Repository } from '../repository/repository.ts';
+
+/**
+ * Records the backups that `prune` is about to delete. Never rejects: without a record they are only reported as vanished.
+ * @returns notes about a failure
+ */
+export async function recordPrune(
+  repository: Repository,
+  plan: RetentionPlan,
+  signal: AbortSignal,
+): Promise<string[]> {
+  const keys = plan.delete.filter(({ newer }) => newer !== undefined).map(({ key }) => key);
+  try {
+    if (keys.length > 0) await repository.recordPrune(keys, signal);
+    return [];
+  } catch (error) {
+    return [`the deletions were not recorded, so monitoring may report them as a loss: ${messageOf(error)}`];
+  }
+}
+
+/**
+ * Deletes outdated indexes, and objects of `check` from before a time. Never rejects.
+ * @returns notes about a failure
+ */
+export function sweepLeftovers(repository: Repository, before: Date, signal: AbortSignal): Promise<string[]> {
+  return repository.deleteLeftovers(before, signal).then(
+    () => [],
+    (error: unknown) => [`old indexes and objects of check were not deleted: ${messageOf(error)}`],
+  );
+}

@@ -1,0 +1,55 @@
+import * as z from 'zod';
+import type { Inventory } from '../../api/report.ts';
+import { parseJson } from '../../base/json.ts';
+import type { ObjectStore } from '../../stores/store.ts';
+import { MAX_INDEX } from './index-format.ts';
+import type { Listing } from './listing.ts';
+import { fatesIn, overwritesIn, summarizeOverwrites } from './lost-backups.ts';
+import { readSmall } from './small-objects.ts';
+
+/** A cluster's folder in a store, and what a listing has found in it. */
+export interface ListedFolder {
+  readonly store: ObjectStore;
+  readonly prefix: string;
+  readonly listing: Listing;
+}
+
+/** What distinguishes the deletions of a `prune` from a loss, and shows overwritten backups. */
+export type Changes = Pick<Inventory, 'pruned' | 'overwritten' | 'versioned'>;
+
+const pruneRecordSchema = z.object({
+  /** How many backups earlier runs of `prune` have deleted. */
+  earlier: z.int().min(0),
+  /** File names of the backups that the last run was about to delete. */
+  names: z.array(z.string()),
+});
+
+/** What `prune` stores before it deletes. */
+export type PruneRecord = z.output<typeof pruneRecordSchema>;
+
+/** Reads what has changed in a folder. It takes no request unless the bucket has versions or a `prune` has run, and never rejects. */
+export async function readChanges(folder: ListedFolder, now: Date, signal: AbortSignal): Promise<Changes> {
+  const { store, prefix, listing } = folder;
+  const versions = store.versions?.isSeen === false ? undefined : store.versions;
+  const [pruned, histories] = await Promise.all([
+    countPruned(folder, signal).catch(() => undefined),
+    // The permission to list versions is optional.
+    versions?.list(prefix, signal).catch(() => undefined),
+  ]);
+  const isVersioned = versions?.isSeen === true;
+  const fates = histories !== undefined && isVersioned ? fatesIn(histories, prefix) : overwritesIn(listing);
+  const overwritten = summarizeOverwrites(fates, now);
+  return { pruned, ...(overwritten && { overwritten }), ...(isVersioned && { versioned: true }) };
+}
+
+/** How many backups `prune` has ever deleted here. Those of its last run count once they are gone, so it may still be running. */
+export async function countPruned(
+  { store, prefix, listing }: ListedFolder,
+  signal: AbortSignal,
+): Promise<number> {
+  const { key } = listing.pruneRecords.at(-1) ?? {};
+  if (key === undefined) return 0;
+  const text = (await readSmall(store, key, MAX_INDEX, signal)).toString('utf8');
+  const { earlier = 0, names = [] } = pruneRecordSchema.safeParse(parseJson(text)).data ?? {};
+  return earlier + names.filter((name) => !listing.objects.has(prefix + name)).length;
+}
