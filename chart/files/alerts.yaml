@@ -78,8 +78,8 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: Most backups of {{ $labels.namespace }}/{{ $labels.name }} vanished from the bucket
-          description: Retention did not delete them. The alert ends after six hours.
+          summary: Backups of {{ $labels.namespace }}/{{ $labels.name }} vanished from the bucket, or were overwritten
+          description: Neither retention nor prune did it. The alert ends after six hours.
           runbook_url: docs/runbooks/backup-vanished.md
       - alert: OpenBaoBackupTooOld
         expr: |-

@@ -29,9 +29,9 @@ export class ExecutorHarness {
     this.bucket = bucket;
   }
 
-  /** Takes servers that others may share, and a new bucket. */
-  static async on(openbao: OpenBaoServer, store: StoreServer): Promise<ExecutorHarness> {
-    return new ExecutorHarness(openbao, store, await store.newBucket());
+  /** Takes servers that others may share, and a bucket: by default a new one. */
+  static async on(openbao: OpenBaoServer, store: StoreServer, bucket?: string): Promise<ExecutorHarness> {
+    return new ExecutorHarness(openbao, store, bucket ?? (await store.newBucket()));
   }
 
   /** The same bucket with another cluster, such as a fresh one to restore into. */

@@ -16,6 +16,8 @@ import { ExecutorHarness } from './harness.ts';
 const openbao = shared(() => OpenBaoServer.start());
 const folder = shared(() => Folder.start());
 
+const PRUNE_RECORD = 'default/tested/pruned-0000000001.json';
+
 const keysOf = async (harness: ExecutorHarness): Promise<string[]> =>
   (await harness.objects()).map(({ key }) => key);
 const keyOf = (report: Awaited<ReturnType<ExecutorHarness['run']>>['report']): string =>
@@ -72,7 +74,7 @@ describe('retention', () => {
     expect((await harness.run(['prune', '--max-count', '1'])).report).toMatchObject({
       delete: [{ key: first }],
     });
-    expect(await keysOf(harness)).toHaveLength(2);
+    expect(await keysOf(harness)).toEqual([...before.slice(2), PRUNE_RECORD]);
   });
 
   test('the last backup with a small engine stays, and cubbyholes and certificates are no data', async () => {
@@ -115,7 +117,7 @@ describe('retention', () => {
       inventory: { count: 2, deleted: 1 },
     });
     await harness.run(['prune', '--max-count=1', `--accepted-backup=${keyOf(last)}`]);
-    expect(await keysOf(harness)).toEqual([keyOf(last), `${keyOf(last)}.json`]);
+    expect(await keysOf(harness)).toEqual([keyOf(last), `${keyOf(last)}.json`, PRUNE_RECORD]);
   });
 
   test('backups of an earlier release are counted again: cubbyholes are no loss, and an emptied engine is one', async () => {

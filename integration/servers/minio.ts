@@ -83,15 +83,20 @@ export class MinioServer extends S3Server {
    * Temporary credentials (`sessionToken` included) that allow these actions and nothing else.
    * @param actions such as `s3:PutObject`; `s3:*` for all
    */
-  async temporaryCredentials(...actions: readonly string[]): Promise<Record<string, string>> {
+  temporaryCredentials(...actions: readonly string[]): Promise<Record<string, string>> {
     const statement = { Effect: 'Allow', Action: actions, Resource: ['arn:aws:s3:::*'] };
+    return this.credentialsWith(JSON.stringify({ Version: '2012-10-17', Statement: [statement] }));
+  }
+
+  /** Temporary credentials that allow what a policy in JSON allows. */
+  async credentialsWith(policy: string): Promise<Record<string, string>> {
     const assume = fromTemporaryCredentials({
       masterCredentials: KEYS,
       params: {
         // MinIO asks for no role here: the policy is all that counts.
         RoleArn: 'arn:minio:iam:::role/none',
         RoleSessionName: 'test',
-        Policy: JSON.stringify({ Version: '2012-10-17', Statement: [statement] }),
+        Policy: policy,
       },
       clientConfig: this.clientSettings(),
     });

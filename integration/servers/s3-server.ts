@@ -1,5 +1,10 @@
 import https from 'node:https';
-import { CreateBucketCommand, S3Client } from '@aws-sdk/client-s3';
+import {
+  CreateBucketCommand,
+  PutBucketVersioningCommand,
+  PutObjectLockConfigurationCommand,
+  S3Client,
+} from '@aws-sdk/client-s3';
 import type { TargetInput } from '../../src/api/target.ts';
 import { newBucketName, type Reach, type StoreServer } from './store-server.ts';
 
@@ -29,6 +34,31 @@ export class S3Server implements StoreServer {
   async newBucket(name = newBucketName()): Promise<string> {
     await this.client.send(new CreateBucketCommand({ Bucket: name }));
     return name;
+  }
+
+  /** A bucket with versioning, or with a lock of 30 days in compliance mode. */
+  async newProtectedBucket(protection: 'versions' | 'lock'): Promise<string> {
+    const Bucket = newBucketName();
+    await this.client.send(
+      new CreateBucketCommand({ Bucket, ...(protection === 'lock' && { ObjectLockEnabledForBucket: true }) }),
+    );
+    if (protection === 'versions') await this.enableVersioning(Bucket);
+    else {
+      const Rule = { DefaultRetention: { Mode: 'COMPLIANCE', Days: 30 } } as const;
+      await this.client.send(
+        new PutObjectLockConfigurationCommand({
+          Bucket,
+          ObjectLockConfiguration: { ObjectLockEnabled: 'Enabled', Rule },
+        }),
+      );
+    }
+    return Bucket;
+  }
+
+  async enableVersioning(Bucket: string): Promise<void> {
+    await this.client.send(
+      new PutBucketVersioningCommand({ Bucket, VersioningConfiguration: { Status: 'Enabled' } }),
+    );
   }
 
   target(bucket: string, overrides: Partial<TargetInput> = {}): TargetInput {

@@ -205,6 +205,16 @@ export const CLUSTER_CONDITIONS = {
       NotWanted: '`spec.backup` was removed.',
     },
   },
+  BackupsIntact: {
+    description:
+      'Whether no backup has vanished or changed in the last 24 hours, except by retention or `prune`. Only set once one has.',
+    reasons: {
+      Vanished: 'Backups are gone or unreadable: see the [runbook](../runbooks/backup-vanished.md).',
+      Overwritten: 'Backups were overwritten: see the [runbook](../runbooks/backup-vanished.md).',
+      NoRecentLoss: 'The last loss was noticed more than 24 hours ago.',
+      NotWanted: '`spec.backup` was removed.',
+    },
+  },
   PredecessorBackups: {
     description:
       'Whether the bucket has backups of an earlier cluster with this name and other data. Only set once such backups were found.',
@@ -299,6 +309,7 @@ export const EVENTS: Reasons = {
     'The Secret of the administrator was missing before the first login. It has a new password.',
   BackupSucceeded: 'A run made a verified backup.',
   BackupFailed: 'A run failed, or could not delete old backups.',
+  BackupsOverwritten: 'Backups in the bucket got other content.',
   BackupsVanished: 'Backups are gone from the bucket, and retention did not delete them.',
   PredecessorFound: 'The bucket has backups of an earlier cluster with this name and other data.',
   RehearsalSucceeded: 'A rehearsal of a restore was successful.',

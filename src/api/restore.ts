@@ -18,6 +18,11 @@ const source = withRules(
       .describe(
         'Restore the latest backup that was finished before this time, such as 2026-12-18T09:30:00Z.',
       ),
+    asOf: time
+      .optional()
+      .describe(
+        'Read a versioned S3 bucket as it was before this time, by the clock of the store: later deletions, overwrites and new objects do not count.',
+      ),
     target: bucketSchema
       .optional()
       .describe('Bucket with the backup. The default is spec.backup.target of the cluster.'),
@@ -129,7 +134,7 @@ export interface OpenBaoRestore extends Pick<OpenBaoCluster, 'apiVersion' | 'met
   /** As stored, possibly under an older CRD: see {@link restoreSpecOf}. */
   readonly spec?: {
     readonly cluster?: string;
-    readonly source?: { readonly key?: string; readonly before?: string };
+    readonly source?: { readonly key?: string; readonly before?: string; readonly asOf?: string };
   };
   readonly status?: RestoreStatus;
 }

@@ -146,6 +146,15 @@ export class KubeClient {
     return this.#write('create', kind, object, { signal });
   }
 
+  /** Like {@link create}, but a field that the server does not know is refused instead of dropped. */
+  async createStrictly<T extends KubeObject>(
+    kind: Kind<T>,
+    object: KubeManifest<T>,
+    signal?: AbortSignal,
+  ): Promise<Stored<T>> {
+    return this.#write('create', kind, object, { signal, fieldValidation: 'Strict' });
+  }
+
   /** Server-side apply, forced: takes over fields that others have set. Give only fields that are ours. */
   async apply<T extends KubeObject>(
     kind: Kind<T>,
@@ -279,11 +288,15 @@ export class KubeClient {
     verb: 'create' | 'apply' | 'replace',
     kind: Kind<T>,
     object: KubeManifest<KubeObject>,
-    { signal, subresource }: { signal: AbortSignal | undefined; subresource?: 'status' },
+    {
+      signal,
+      subresource,
+      fieldValidation,
+    }: { signal: AbortSignal | undefined; subresource?: 'status'; fieldValidation?: 'Strict' },
   ): Promise<Stored<T>> {
     const request = {
       ...requestFor(verb, kind, object.metadata, subresource),
-      query: { fieldManager: this.#manager, force: verb === 'apply' ? true : undefined },
+      query: { fieldManager: this.#manager, force: verb === 'apply' ? true : undefined, fieldValidation },
       body: { ...object, apiVersion: kind.apiVersion, kind: kind.kind },
     };
     return stored(kind, await this.#transport.json(request, signal));

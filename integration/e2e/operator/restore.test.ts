@@ -181,3 +181,24 @@ test('a restore whose pod is deleted before it could send anything has changed n
   expect(status).toMatchObject({ phase: 'Failed', message: expect.stringContaining('was deleted') });
   expect(await prod().secret('greeting')).toBe('kept');
 });
+
+// This test empties the bucket, so it comes last.
+test('KEY-1, KEY-2: after the bucket was emptied, the cluster names the time, and source.asOf restores from its versions', async () => {
+  await s3().enableVersioning(bucket);
+  const key = await backUp('behind a marker');
+  const counted = await prod().until('has counted it', ({ backup }) => backup?.lastSuccess?.key === key);
+  // The operator allows a second for the rounded end of the Job.
+  const intact = Date.parse(counted.status?.backup?.lastListing?.time ?? '') + 1_000;
+  await until('that second has passed', () => Date.now() > intact);
+  await s3().empty(bucket);
+  await prod().setSecret('greeting', 'later');
+
+  const missed = await restore(space(), 'missed', { cluster: 'prod' });
+  expect(missed).toMatchObject({ phase: 'Failed', message: expect.stringContaining('source.asOf') });
+  const { message } = await untilCondition(space(), 'prod', { type: 'BackupsIntact', status: 'False' });
+  const [, asOf = ''] = /--as-of=(\S+)/.exec(message) ?? [];
+  const status = await restore(space(), 'as-of', { cluster: 'prod', source: { asOf } });
+  expect(status).toMatchObject({ phase: 'Completed', key });
+  expect(await prod().secret('greeting')).toBe('behind a marker');
+  expect((await s3().objects(bucket)).map((object) => object.key)).toContain(status.snapshot);
+});

@@ -173,11 +173,24 @@ const backup = z.object({
     .object({
       time: time.describe('When it was noticed.'),
       count: count.describe('Number of backups that vanished.'),
+      overwritten: count.optional().describe('Number of backups that were overwritten.'),
+      asOf: time
+        .optional()
+        .describe(
+          'For a versioned bucket: the last time at which it was seen intact. Use it as source.asOf of a restore.',
+        ),
     })
     .optional()
-    .describe(
-      'The last time that more than half of the backups vanished, and retention had not deleted them.',
-    ),
+    .describe('The last time that backups vanished or changed, and retention had not done it.'),
+  lastListing: z
+    .object({
+      time: time.describe('When its Job ended.'),
+      oldest: z.string().optional().describe('Object key of the oldest backup.'),
+      pruned: count.optional().describe('Number of backups that backup-executor prune has ever deleted.'),
+      versioned: z.boolean().optional().describe('True if the bucket keeps versions.'),
+    })
+    .optional()
+    .describe('What the next listing is compared with, to detect a loss.'),
   rehearsal: rehearsal.optional().describe('Rehearsals of a restore.'),
   copies: z.array(copy).optional().describe('Copies in other stores.'),
   retentionHeld: z

@@ -20,10 +20,11 @@ export function failedMessage(
   { metadata, spec }: Stored<OpenBaoRestore>,
   sourceFailure: string | undefined,
 ): string {
-  const { key, before = metadata.creationTimestamp } = spec?.source ?? {};
+  const { key, asOf, before = metadata.creationTimestamp } = spec?.source ?? {};
   const from = key === undefined ? ` with source.before: '${before}'` : '';
   const advice = SOURCE_ADVICE[sourceFailure ?? ''] ?? `To retry, create a new OpenBaoRestore${from}`;
-  return `${withoutStop(cause)}. The cluster's data is unchanged. ${advice}`;
+  const keep = asOf === undefined ? '' : '. Set source.asOf there too';
+  return `${withoutStop(cause)}. The cluster's data is unchanged. ${advice}${keep}`;
 }
 
 /** A sentence without its final period. */

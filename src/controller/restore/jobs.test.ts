@@ -42,3 +42,11 @@ test('a backup is looked for where another cluster had its own', () => {
   expect(containerOf(job)?.env).toContainEqual({ name: 'BACKUP_BUCKET', value: 'elsewhere' });
   expect(() => checkJob(aContext({ spec: {} }))).toThrow('spec.source.target is missing');
 });
+
+test('KEY-1: both Jobs that read the backup get source.asOf as a flag, which an older executor refuses', () => {
+  const ctx = aContext({ wanted: { source: { asOf: '2026-12-18T09:30:00Z' } } });
+  const flag = '--as-of=2026-12-18T09:30:00Z';
+  expect(containerOf(checkJob(ctx))?.args).toContain(flag);
+  expect(containerOf(restoreJob(ctx, 'a.snap', loginOf(ctx)))?.args).toContain(flag);
+  expect(containerOf(snapshotJob(ctx, BACKUP))?.args).not.toContain(flag);
+});

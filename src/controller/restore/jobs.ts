@@ -38,6 +38,7 @@ export function checkJob(ctx: RestoreContext): KubeManifest<Job> {
     sourceOf(ctx, {}),
     'verify',
     ...which,
+    ...asOfFlags(ctx),
     `--namespace=${namespace}`,
     `--cluster=${cluster}`,
   );
@@ -76,8 +77,13 @@ export function snapshotJob(
 export function restoreJob(ctx: RestoreContext, key: string, login: Login): KubeManifest<Job> {
   const force = ctx.wanted.force ? ['--force'] : [];
   const options = serversOf(ctx).restoreOptions(ctx.wanted);
-  const spec = executorJob(sourceOf(ctx, login), 'restore', key, ...force, ...options);
+  const spec = executorJob(sourceOf(ctx, login), 'restore', key, ...asOfFlags(ctx), ...force, ...options);
   return jobOf(ctx, 'restore', { spec: { ...spec, podFailurePolicy: undefined, suspend: true } });
+}
+
+/** A flag, never a variable: an older executor has to refuse it, and not use the present content of the bucket. */
+function asOfFlags({ wanted: { source } }: RestoreContext): string[] {
+  return source.asOf === undefined ? [] : [`--as-of=${source.asOf}`];
 }
 
 function jobOf(

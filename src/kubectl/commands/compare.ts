@@ -10,6 +10,7 @@ import { execInSandboxPod } from '../jobs/exec-executor.ts';
 import { readPermissions } from '../live/permissions.ts';
 import { withLiveServer } from '../live/session.ts';
 import { findCluster } from '../state/find-cluster.ts';
+import { asOfFlags, asOfOption, type AsOfFlag } from './as-of.ts';
 import { clusterArgument, type Context } from './context.ts';
 
 /** A token that may read snapshots can read all data, and so may see all names. */
@@ -22,6 +23,7 @@ export function compareCommand(context: Context): Command {
     .argument('<KEY>', 'key or ID of a backup, or latest')
     .argument('<KEY>', 'key or ID of the other backup')
     .addArgument(clusterArgument())
+    .addOption(asOfOption())
     .addHelpText(
       'after',
       helpText({
@@ -31,9 +33,10 @@ export function compareCommand(context: Context): Command {
         ],
       }),
     )
-    .action(async (one: string, other: string, name: string | undefined) => {
+    .action(async (one: string, other: string, name: string | undefined, options: AsOfFlag) => {
+      const args = [...asOfFlags(options), '--', one, other];
       const access = await context.connect('change');
-      const compared = await compare(access, await findCluster(access, name), [one, other], context);
+      const compared = await compare(access, await findCluster(access, name), args, context);
       context.output(compared, () => describeCompared(compared));
     });
 }
@@ -45,7 +48,7 @@ export function compareCommand(context: Context): Command {
 async function compare(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
-  keys: readonly [string, string],
+  args: readonly string[],
   { process, log, signal }: Context,
 ): Promise<Compared> {
   await withLiveServer(access, cluster, { env: process.env, signal }, async (live) => {
@@ -55,7 +58,7 @@ async function compare(
       hint: `Its policy needs: path "${SNAPSHOT}" { capabilities = ["read"] }`,
     });
   });
-  const { compared } = await execInSandboxPod(access, cluster, ['compare', '--', ...keys], { log, signal });
+  const { compared } = await execInSandboxPod(access, cluster, ['compare', ...args], { log, signal });
   const found = readCompared(compared);
   if (found !== undefined) return found;
   throw new Failure('config', 'the backup executor sent no result that this plugin can read', {

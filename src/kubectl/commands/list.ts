@@ -4,11 +4,13 @@ import { helpText } from '../../base/help.ts';
 import { listBackups, type BackupList } from '../jobs/list.ts';
 import { printable, wrap } from '../render/text.ts';
 import { findCluster } from '../state/find-cluster.ts';
+import { asOfFlags, asOfOption, type AsOfFlag } from './as-of.ts';
 import { clusterCommand, type Context } from './context.ts';
 
 /** `kubectl openbao list`. */
 export function listCommand({ connect, output, log, signal }: Context): Command {
   return clusterCommand('list', 'list all backups in the bucket')
+    .addOption(asOfOption())
     .addHelpText(
       'after',
       helpText({
@@ -19,9 +21,10 @@ export function listCommand({ connect, output, log, signal }: Context): Command 
         ],
       }),
     )
-    .action(async (name: string | undefined) => {
+    .action(async (name: string | undefined, options: AsOfFlag) => {
+      const flags = asOfFlags(options);
       const access = await connect('change');
-      const list = await listBackups(access, await findCluster(access, name), { log, signal });
+      const list = await listBackups(access, await findCluster(access, name), { log, signal }, flags);
       output(list, () => describeList(list));
     });
 }

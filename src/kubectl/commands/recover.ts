@@ -14,10 +14,11 @@ import { liveLocation, readCurrent, writeBack, writeMetadata, type CurrentSecret
 import { readPermissions, type Permissions } from '../live/permissions.ts';
 import { withLiveServer, type LiveServer } from '../live/session.ts';
 import { findCluster } from '../state/find-cluster.ts';
+import { asOfFlags, asOfOption, type AsOfFlag } from './as-of.ts';
 import { clusterArgument, type Context } from './context.ts';
 
 /** The flags of `recover`. */
-export interface RecoverOptions {
+export interface RecoverOptions extends AsOfFlag {
   readonly before?: string;
   readonly backup?: string;
   readonly secretVersion?: string;
@@ -59,6 +60,7 @@ export function recoverCommand({ connect, output, process, log, signal }: Contex
       'use a backup from before a time, such as 2026-12-18T09:30:00Z; default: the latest',
     )
     .option('--backup <key>', 'key or ID of the backup to use')
+    .addOption(asOfOption())
     .option('--secret-version <number>', 'version to recover; default: the latest in the backup')
     .option('--file <path>', 'write its values to a new JSON file instead of OpenBao')
     .option('--yes', 'do not ask for confirmation')
@@ -100,7 +102,7 @@ export async function recoverInto(
   terminal: Terminal,
 ): Promise<Recovered> {
   const path = secretPath(live.namespace, options.path);
-  const flags = searchFlags(options, source);
+  const flags = [...searchFlags(options, source), ...asOfFlags(options)];
   const permissions = await readPermissions(live);
   const key = await createOneTimeKey();
   // Older executors refuse --envelope at once. They do not escape paths, so they could return another secret.

@@ -47,6 +47,18 @@ test('leaves the choice to the operator where the status knows no backup', () =>
   expect(chooseBackup({ status: {} }, {})).toEqual({ source: {}, known: undefined });
 });
 
+test('with --as-of leaves the choice to the executor, whatever the status has', () => {
+  const asOf = '2020-01-01T00:00:00.000Z';
+  const emptied = { backup: { count: 0, lastLoss: { time: newest.time, count: 2, asOf } } };
+  expect(() => chooseBackup({ status: emptied }, {})).toThrow(
+    expect.objectContaining({ hint: expect.stringContaining(`--as-of=${asOf}`) }),
+  );
+  expect(chooseBackup({ status: emptied }, { asOf })).toEqual({ source: { asOf }, known: undefined });
+  expect(chooseBackup({ status }, { asOf }).source).toEqual({ asOf });
+  expect(chooseBackup({ status }, { asOf, backup: 'x' }).source).toEqual({ asOf, key: 'x' });
+  expect(() => chooseBackup({ status }, { asOf: '2999-01-01' })).toThrow('is in the future');
+});
+
 test('refuses an invalid time', () => {
   expect(() => chooseBackup({ status }, { before: 'friday' })).toThrow('--before: "friday" is not a time');
 });

@@ -15,6 +15,7 @@ import type { Progress } from '../jobs/wait-for-job.ts';
 import { describeRestore } from '../render/restore.ts';
 import { chooseBackup, type BackupSelector, type SelectedBackup } from '../state/choose-backup.ts';
 import { findCluster } from '../state/find-cluster.ts';
+import { asOfFlags, asOfOption } from './as-of.ts';
 import { clusterCommand, type Context } from './context.ts';
 
 interface RestoreFlags extends BackupSelector, Login {
@@ -27,6 +28,7 @@ export function restoreCommand({ connect, output, process, log, signal }: Contex
   return clusterCommand('restore', 'replace all data of a cluster with a backup')
     .option('--backup <key>', 'key or ID of the backup; default: the latest')
     .option('--before <time>', 'use the latest backup before a time, such as 2026-12-18T09:30:00Z')
+    .addOption(asOfOption())
     .option(
       '--token-secret <name>',
       'Secret with an OpenBao token that may restore; needed for external servers',
@@ -54,7 +56,14 @@ export function restoreCommand({ connect, output, process, log, signal }: Contex
       const cluster = await findCluster(access, name);
       requireLogin(cluster, options);
       // The question and the OpenBaoRestore name the key.
-      const backup = options.backup && (await keyOf(access, cluster, options.backup, { log, signal }));
+      const backup =
+        options.backup &&
+        (await keyOf(
+          access,
+          cluster,
+          { keyOrId: options.backup, flags: asOfFlags(options) },
+          { log, signal },
+        ));
       const selected = chooseBackup(cluster, { ...options, backup });
       log(describeRestore(cluster, selected, new Date()));
       if (options.yes !== true) await confirm(restoreQuestion(cluster), process, signal);
@@ -122,7 +131,8 @@ async function createRestore(
     } as Stored<OpenBaoRestore>['metadata'],
     spec: { cluster: name, source, ...(tokenSecret && { tokenSecretRef: { name: tokenSecret } }) },
   };
-  return client.create(OpenBaoRestores, restore, signal);
+  // The CRD of an older operator would drop source.asOf, and another backup would be restored.
+  return client.createStrictly(OpenBaoRestores, restore, signal);
 }
 
 /**

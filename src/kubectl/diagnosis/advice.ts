@@ -5,7 +5,7 @@ import type { Member } from '../../model/members.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import { adviceOnPredecessor, adviceOnRetention, adviceOnSealKey, stalledByKey } from './advice-on-data.ts';
 import { adviceOnMembers } from './advice-on-members.ts';
-import { adviceOnListing } from './bucket.ts';
+import { adviceOnListing, adviceOnLoss } from './bucket.ts';
 import { commandsFor, loginCommandsFor, rehearsalCommandsFor } from './commands-by-reason.ts';
 import { adviceOnRestores } from './restores.ts';
 import { adviceOnStaleness } from './staleness.ts';
@@ -32,6 +32,7 @@ export function adviceFor(state: ClusterState, members: readonly Member[]): Advi
     ...adviceOnRetention(state, conditions.get('RetentionHeld'), subject),
     ...adviceOnListing(cluster, subject),
     ...adviceOnBackups(conditions, subject, hasLeader),
+    ...adviceOnLoss(cluster, subject),
     ...adviceOnRehearsals(conditions, subject),
     ...adviceOn(conditions.get('CertificatesValid'), 'False', subject),
     ...adviceOnRestores(state, subject),

@@ -1,6 +1,9 @@
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { ReportedResult } from '../../api/report.ts';
+import { shellWord } from '../../base/shell.ts';
 import type { Stored } from '../../kube/object.ts';
+import { BACKUPS_INTACT } from '../../model/backup/intact.ts';
+import { withoutCommands } from '../../model/backup/login.ts';
 import { isMissingFrom, LIST_BACKUPS } from '../../model/backup/losses.ts';
 import type { Advice, Subject } from './subject.ts';
 
@@ -33,6 +36,16 @@ export function adviceOnBucket(
   if (lastSuccess === undefined || missingBackup(cluster, report) !== lastSuccess.key) return [];
   const says = `The latest backup, ${lastSuccess.key}, is not in the bucket, which has ${report.inventory?.count ?? 0} of ${count}. Back up now, and find out who deleted it.`;
   return [{ says, commands: [kubectl(`openbao backup ${cluster.metadata.name} --wait`)] }];
+}
+
+/** Advice on backups that have recently vanished or were overwritten. */
+export function adviceOnLoss({ metadata, status }: Cluster, { kubectl }: Pick<Subject, 'kubectl'>): Advice[] {
+  const condition = status?.conditions?.find(({ type }) => type === BACKUPS_INTACT);
+  if (condition?.status !== 'False') return [];
+  const { asOf } = status?.backup?.lastLoss ?? {};
+  const command =
+    asOf === undefined ? `list ${metadata.name}` : `restore ${metadata.name} --as-of=${shellWord(asOf)}`;
+  return [{ says: withoutCommands(condition.message), commands: [kubectl(`openbao ${command}`)] }];
 }
 
 /** Advice for the time between a listing that `doctor` has requested and its result in the status. */

@@ -98,11 +98,11 @@ export function readList(report: ReportedResult | undefined): BackupList {
 export async function keyOf(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
-  keyOrId: string,
+  { keyOrId, flags = [] }: { readonly keyOrId: string; readonly flags?: readonly string[] },
   progress: Progress,
 ): Promise<string> {
   if (!isShortId(keyOrId)) return keyOrId;
-  const { backups } = await listBackups(access, cluster, progress);
+  const { backups } = await listBackups(access, cluster, progress, flags);
   const found = findById(
     keyOrId,
     backups.map(({ key }) => key),

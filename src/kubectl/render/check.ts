@@ -1,13 +1,14 @@
+import { describePolicies, describeProtection } from '../../api/describe-protection.ts';
 import type { Inventory, ReportedResult } from '../../api/report.ts';
 import { printable } from './text.ts';
 
-/** Formats the report of `backup-executor check`: its findings, the backups in the bucket, and the smallest policy. */
+/** Formats the report of `backup-executor check`: its findings, the backups in the bucket, its protection, and policies. */
 export function describeCheck(report: ReportedResult): string[] {
-  const { policy } = report;
   return [
     ...findingsIn(report).map(printable),
     ...inventoryIn(report.inventory),
-    ...(typeof policy === 'string' ? ['', 'The smallest policy for all of it:', policy] : []),
+    ...describeProtection(report.protection).map(printable),
+    ...describePolicies(report),
   ];
 }
 

@@ -21,7 +21,9 @@ export function describeRestore(
     ),
     '',
     ...describeBackup({ source, known }, now),
-    ...warningsOf(cluster, source.key ?? known?.key).map((warning) => wrap(warning, 10, 'Warning')),
+    ...(source.asOf === undefined
+      ? warningsOf(cluster, source.key ?? known?.key).map((warning) => wrap(warning, 10, 'Warning'))
+      : [wrap(`as it was before ${source.asOf}`, 10, 'Bucket')]),
     wrap(`everything written since ${since ?? 'that backup'}`, 10, 'Lost'),
     wrap(
       hasBackups

@@ -103,15 +103,18 @@ function certificateIn({ certificateExpiry: time }: Overview, now: Date): string
 /** Milliseconds for which vanished backups are mentioned. */
 const LOSS_SHOWN = 7 * 24 * 3_600_000;
 
+function describeLoss({ count, overwritten }: NonNullable<Backups['lastLoss']>): string {
+  const vanished = count > 0 ? [`${count} vanished from the bucket`] : [];
+  return [...vanished, ...(overwritten === undefined ? [] : [`${overwritten} overwritten`])].join(', ');
+}
+
 function lossesIn({ unusable, lastLoss }: Backups, now: Date): string[] {
   const isRecent = lastLoss !== undefined && now.getTime() - Date.parse(lastLoss.time) < LOSS_SHOWN;
   return [
     ...(unusable === undefined
       ? []
       : [`${unusable.reason === 'BackupMissing' ? 'missing' : 'damaged'}: ${unusable.backup}`]),
-    ...(isRecent
-      ? [`${lastLoss.count} vanished from the bucket, noticed ${ageOf(lastLoss.time, now)} ago`]
-      : []),
+    ...(isRecent ? [`${describeLoss(lastLoss)}, noticed ${ageOf(lastLoss.time, now)} ago`] : []),
   ];
 }
 

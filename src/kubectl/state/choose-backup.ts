@@ -1,6 +1,6 @@
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { Failure } from '../../base/failure.ts';
-import { parseTime } from '../../base/parse-time.ts';
+import { parseAsOf, parseTime } from '../../base/parse-time.ts';
 import { shellWord } from '../../base/shell.ts';
 import { failedRuns, type BackupMade } from '../../model/backup/history.ts';
 import { REPORT_LOST } from '../../model/backup/job-outcome.ts';
@@ -12,11 +12,12 @@ type BackupStatus = NonNullable<NonNullable<OpenBaoCluster['status']>['backup']>
 export interface BackupSelector {
   readonly backup?: string | undefined;
   readonly before?: string | undefined;
+  readonly asOf?: string | undefined;
 }
 
 /** `spec.source` of an OpenBaoRestore, and the status entry of that backup. */
 export interface SelectedBackup {
-  readonly source: { readonly key?: string; readonly before?: string };
+  readonly source: { readonly key?: string; readonly before?: string; readonly asOf?: string };
   /** Without `source.key` it is only the likely match: the executor chooses. */
   readonly known: BackupMade | undefined;
 }
@@ -32,13 +33,24 @@ export function chooseBackup(
   selector: BackupSelector,
 ): SelectedBackup {
   const status = cluster.status?.backup ?? {};
-  const { backup, before } = selector;
+  const { backup, before, asOf } = selector;
+  if (asOf !== undefined && (backup === undefined || before === undefined)) return inPast(selector, asOf);
   if (backup === undefined)
     return before === undefined ? latest(status, cluster) : latestBefore(before, status);
   if (before === undefined) return byKey(backup, status);
   throw new Failure('config', '--before: has no effect with --backup, which names one backup', {
     hint: 'Remove one of them.',
   });
+}
+
+/** The status describes the bucket as it is now, so the choice is left to the executor. */
+function inPast({ backup, before }: BackupSelector, asOf: string): SelectedBackup {
+  const source = {
+    ...(backup !== undefined && { key: backup }),
+    ...(before !== undefined && { before: parseTime(before, '--before').toISOString() }),
+    asOf: parseAsOf(asOf, new Date()).toISOString(),
+  };
+  return { source, known: undefined };
 }
 
 function byKey(key: string, { recent = [] }: BackupStatus): SelectedBackup {
@@ -101,11 +113,14 @@ function latestBefore(before: string, status: BackupStatus): SelectedBackup {
 
 /** Fails early if the bucket was empty. */
 function requireBackups(status: BackupStatus): void {
-  const { count, recent = [], listedTime } = status;
+  const { count, recent = [], listedTime, lastLoss } = status;
   if (count !== 0 || recent.length > 0 || isReportLost(status)) return;
   const listed = listedTime === undefined ? '' : ` when it was listed at ${listedTime}`;
   throw new Failure('config', `nothing was restored, because the bucket had no backup to restore${listed}`, {
-    hint: 'If backups were put there since, name one with --backup, or run kubectl openbao doctor to have the bucket listed again.',
+    hint:
+      lastLoss?.asOf === undefined
+        ? 'If backups were put there since, name one with --backup, or run kubectl openbao doctor to have the bucket listed again.'
+        : `It has versions of the deleted ones: run this command again with --as-of=${lastLoss.asOf}`,
   });
 }
 
@@ -164,7 +179,17 @@ export function warningsAbout(key: string, status: BackupStatus = {}): string[] 
     ...(key === retentionHeld?.backup ? ['it may lack data that earlier backups have'] : []),
     ...(isOfSuccessor ? ['it was made after the cluster was created again'] : []),
     ...unusableWarnings(key, status),
+    ...lossWarnings(made, status),
   ];
+}
+
+/** A backup that appeared while others vanished may be forged. */
+function lossWarnings(made: number, { lastLoss }: BackupStatus): string[] {
+  if (lastLoss?.asOf === undefined) return [];
+  const { asOf, time } = lastLoss;
+  return made >= Date.parse(asOf) && made <= Date.parse(time)
+    ? [`it appeared while backups vanished or were overwritten; --as-of=${asOf} uses the bucket from before`]
+    : [];
 }
 
 function unusableWarnings(key: string, status: BackupStatus): string[] {

@@ -159,16 +159,6 @@ export function vanishedInListing(before: BackupStatus, after: BackupStatus): nu
   return Math.max(0, before.count - after.count);
 }
 
-/** `lastLoss` if most backups have vanished. A lifecycle rule or `prune` deletes a few at a time, which needs no alert. */
-export function lossFields(
-  before: BackupStatus,
-  vanished: number,
-  now: Date,
-): Pick<BackupStatus, 'lastLoss'> {
-  const { count = vanished } = before;
-  return 2 * vanished > count ? { lastLoss: { time: now.toISOString(), count: vanished } } : {};
-}
-
 /** Why the latest backup cannot be restored, for a condition. */
 export function unusableBackup({
   unusable,

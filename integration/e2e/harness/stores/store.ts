@@ -90,6 +90,12 @@ export class StoreInCluster implements StoreServer {
     return this.#inside(bucket, (store) => Array.fromAsync(store.list('', neverAborted)));
   }
 
+  /** Makes an S3 bucket keep what is deleted from now on. */
+  enableVersioning(bucket: string): Promise<void> {
+    if (!(this.#local instanceof MinioServer)) throw new Error(`${this.name} has no versions`);
+    return this.#local.enableVersioning(bucket);
+  }
+
   /** Deletes every object in a bucket. */
   async empty(bucket: string): Promise<void> {
     const objects = await this.objects(bucket);

@@ -1,6 +1,7 @@
 import { sentence } from '../../../base/failure.ts';
 import type { EventDetails } from '../../../kube/events.ts';
 import type { BackupStatus } from '../../../model/backup/history.ts';
+import type { Assessment } from '../../../model/backup/intact.ts';
 import { problemOf, type Outcome } from '../../../model/backup/job-outcome.ts';
 
 const action = 'Backup';
@@ -24,14 +25,21 @@ export function runEvents(outcome: Outcome, { retentionHeld }: BackupStatus): Ev
   return events;
 }
 
-/** The event for `count` backups that are gone although retention did not delete them. */
-export function vanishedEvents(before: BackupStatus, count: number): EventDetails[] {
-  if (count === 0) return [];
-  const { count: stored = count, target = 'the bucket' } = before;
-  const note =
-    `${count} of ${stored} backups are gone from ${target}, and retention did not delete them. Unless you pruned them, check the ` +
-    'lifecycle rules of the bucket and who has its credentials';
-  return [{ type: 'Warning', reason: 'BackupsVanished', action, note }];
+/** The events for backups that are gone although retention did not delete them, and for overwritten ones. */
+export function lossEvents(before: BackupStatus, { vanished, overwritten }: Assessment): EventDetails[] {
+  const { count = vanished, target = 'the bucket' } = before;
+  const events: EventDetails[] = [];
+  if (vanished > 0) {
+    const note =
+      `${vanished} of ${count} backups are gone from ${target}, and retention did not delete them. Check the ` +
+      'lifecycle rules of the bucket and who has its credentials';
+    events.push({ type: 'Warning', reason: 'BackupsVanished', action, note });
+  }
+  if (overwritten > 0) {
+    const note = `${overwritten} backup(s) in ${target} were overwritten. Check who has its credentials`;
+    events.push({ type: 'Warning', reason: 'BackupsOverwritten', action, note });
+  }
+  return events;
 }
 
 /** The event for backups of an earlier cluster, when they are first found. */

@@ -243,6 +243,19 @@ describe('the bucket', () => {
     expect(bao.condition('BackupHealthy')).toMatch(health);
   });
 
+  test('KEY-2: is intact after a prune elsewhere, and not after another deletion', async () => {
+    const bao = await Fixture.start();
+    await bao.list(bucket([3, 2, 1], { pruned: 0 }));
+    await bao.list(bucket([3], { pruned: 2 }));
+    await bao.run('backup', { backup: made(4), ...bucket([4, 3], { pruned: 2, deleted: 0 }) });
+    expect(bao.events).not.toContain('BackupsVanished');
+    expect(bao.status.lastLoss).toBeUndefined();
+    await bao.list(bucket([4], { pruned: 2, versioned: true }));
+    expect(bao.condition('BackupsIntact')).toMatch(
+      /^False Vanished: 1 backup.*\nkubectl openbao restore .* --as-of=/,
+    );
+  });
+
   test('is not listed again with credentials that may not', async () => {
     const bao = await Fixture.start();
     await bao.list({ failure: { code: 'store-forbidden', exitCode: 22, message: 'no' } });

@@ -9,19 +9,20 @@ import {
   withoutSettled,
   type BackupStatus,
 } from '../../../model/backup/history.ts';
+import { assessLoss, type Sighting } from '../../../model/backup/intact.ts';
 import type { Outcome } from '../../../model/backup/job-outcome.ts';
 import {
   afterListing,
   foundNoBackup,
-  lossFields,
   vanishedInListing,
   vanishedInRun,
 } from '../../../model/backup/losses.ts';
 import { timesOf } from '../../../model/backup/schedule.ts';
 import { targetUrl } from '../../../model/backup/target.ts';
+import { hasLimit, limitsOf } from '../../../snapshot/retention-limits.ts';
 import { isOverlapped, outcomesOf } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
-import { predecessorEvents, runEvents, vanishedEvents } from './events.ts';
+import { lossEvents, predecessorEvents, runEvents } from './events.ts';
 import { failedAtServer } from './login.ts';
 import type { ObservedBackups } from './observe.ts';
 import { rulesFields } from './old-executor.ts';
@@ -41,7 +42,7 @@ export function updateHistory(ctx: ReadContext, observed: ObservedBackups): Hist
   let history: History = { status: before, events: [] };
   // Backups come first: a listing that overlaps one is out of date, and any other listing is newer.
   for (const outcome of uncountedOutcomes(before, backups))
-    history = addBackup(ctx, history, outcome, target);
+    history = addBackup(ctx, history, outcome, observed);
   for (const outcome of uncountedOutcomes(before, listings))
     history = addListing(ctx, history, outcome, observed);
   const { clusterId } = stored;
@@ -62,25 +63,39 @@ export function updateHistory(ctx: ReadContext, observed: ObservedBackups): Hist
   };
 }
 
-/** The history with a new status, in which `vanished` backups are gone although retention did not delete them. */
+/** The history with a new status, and with the backups that are gone or changed although retention did not do it. */
 export function withLoss(
   { operator }: ReadContext,
   { status: before, events }: History,
   after: BackupStatus,
-  vanished = vanishedInListing(before, after),
+  seen: Partial<Sighting> = {},
 ): History {
-  return {
-    status: { ...after, ...lossFields(before, vanished, operator.now()) },
-    events: [...events, ...vanishedEvents(before, vanished)],
-  };
+  const loss = assessLoss(before, { missing: vanishedInListing(before, after), ...seen }, operator.now());
+  return { status: { ...after, ...loss.fields }, events: [...events, ...lossEvents(before, loss)] };
 }
 
-function addBackup(ctx: ReadContext, before: History, outcome: Outcome, target: string): History {
+/** What a Job has found, unless it used an earlier target. */
+function sightingOf({ report, target, ended }: Outcome, spec: ObservedBackups['spec']): Partial<Sighting> {
+  const inventory = target === targetUrl(spec.target) ? report?.inventory : undefined;
+  return { inventory, ended, hasRetention: hasLimit(limitsOf(spec.retention)) };
+}
+
+function addBackup(
+  ctx: ReadContext,
+  before: History,
+  outcome: Outcome,
+  { spec, backups }: ObservedBackups,
+): History {
   const after = {
-    ...afterRun(before.status, outcome, target),
-    ...rulesFields(outcome, ctx.spec.backup?.retention),
+    ...afterRun(before.status, outcome, targetUrl(spec.target)),
+    ...rulesFields(outcome, spec.retention),
   };
-  const { status, events } = withLoss(ctx, before, after, vanishedInRun(before.status, outcome));
+  const others = backups.filter((run) => run.outcome !== outcome);
+  const { status, events } = withLoss(ctx, before, after, {
+    ...sightingOf(outcome, spec),
+    missing: vanishedInRun(before.status, outcome),
+    isAlone: !backups.some((run) => run.outcome === outcome && isOverlapped(run, others, before.status)),
+  });
   return { status, events: [...events, ...runEvents(outcome, status)] };
 }
 
@@ -97,5 +112,8 @@ function addListing(
   const listing = isAtServer ? { ...outcome, failure: undefined } : outcome;
   return inventories.some((run) => run.outcome === outcome && isOverlapped(run, backups, before.status))
     ? { ...before, status: afterInventory(before.status, listing, target, origin) }
-    : withLoss(ctx, before, afterListing(before.status, listing, target, origin));
+    : withLoss(ctx, before, afterListing(before.status, listing, target, origin), {
+        ...sightingOf(listing, spec),
+        isAlone: true,
+      });
 }

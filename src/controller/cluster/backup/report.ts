@@ -1,6 +1,7 @@
 import type { Finding } from '../../../kube/conditions.ts';
 import { ACCEPTED, type BackupStatus } from '../../../model/backup/history.ts';
 import { isLoginTried, LOGIN_REASONS } from '../../../model/backup/login.ts';
+import { intactFinding } from '../../../model/backup/intact.ts';
 import { restorableFinding } from '../../../model/backup/rehearsals.ts';
 import type { SealKeys } from '../../../model/seal-keys.ts';
 import { storageBlocked, storageHint } from '../../manifests/network-policies.ts';
@@ -89,6 +90,7 @@ export function backupReport(
     ...(oldExecutorFinding(spec.retention, status) ??
       retentionFinding(status, names, cluster.metadata.annotations?.[ACCEPTED])),
     ...predecessorFinding(status, names, cluster.status?.conditions),
+    ...intactFinding(status, names, operator.now()),
     ...rehearsalFindings(ctx, observed, status, sealKeys),
     ...refusedFindings(refused),
   ];
