@@ -63,3 +63,6 @@ COPY-2: A backup that is deleted or overwritten in the first store stays as it i
 COPY-3: A damaged backup is reported and not copied, and the others still are.
 NOT-1: With notifySecretRef, or its variables under systemd, a scheduled run reports success to one URL, and any run its failure to another.
 NOT-2: A URL that hangs, redirects or fails changes no exit code, and is never shown.
+KEY-1: --as-of and source.asOf read a versioned S3 bucket as it was then, whatever was deleted, overwritten or added since.
+KEY-2: Backups that vanish or are overwritten raise the condition BackupsIntact and an alert, unless retention or prune did it.
+KEY-3: check reports what protects the bucket, and prints policies with which backups cannot delete and stay green.
