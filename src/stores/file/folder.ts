@@ -126,7 +126,7 @@ const MEANING_OF: Readonly<Record<string, Meaning>> = {
   EROFS: {
     code: 'store-forbidden',
     description: 'the file system is read-only',
-    hint: 'Mount the volume without readOnly.',
+    hint: 'Mount it writable. In a systemd unit with ProtectSystem=strict, add the folder to ReadWritePaths=.',
   },
   ESTALE: { code: 'store-unreachable', description: 'the file server no longer knows this mount' },
   EIO: { code: 'store-failed', description: 'the disk reports an error' },

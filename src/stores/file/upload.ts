@@ -159,9 +159,13 @@ async function renameOnce(partial: string, path: string, cause: unknown): Promis
 
 /** Makes a folder and the missing ones above it, and writes their names to disk. */
 async function makeFolders(folder: string): Promise<void> {
-  const first = await mkdir(folder, { recursive: true, mode: 0o750 });
-  if (first === undefined) return;
-  for (let made = folder; made.length >= first.length; made = dirname(made)) await syncNames(dirname(made));
+  // A recursive mkdir reports a read-only file system as ENOENT.
+  if (await exists(folder)) return;
+  await makeFolders(dirname(folder));
+  await mkdir(folder, { mode: 0o750 }).catch((error: unknown) => {
+    if (codeOf(error) !== 'EEXIST') throw error;
+  });
+  await syncNames(dirname(folder));
 }
 
 /** Writes the names of the files in a folder to disk. */
