@@ -56,7 +56,8 @@ export async function startExecutor(options: RunOptions): Promise<RunningExecuto
   const variables = Object.fromEntries(env) as Record<string, string>;
   const [command = '', ...args] = commandLine(options);
   const child = spawn(command, args, {
-    env: { PATH: process.env.PATH, BACKUP_REPORT_FILE: reportFile, ...variables },
+    // Without HOME it would find the token of the developer's own last login.
+    env: { PATH: process.env.PATH, HOME: folder, BACKUP_REPORT_FILE: reportFile, ...variables },
   });
   const typed = [...(options.typed ?? [])];
   if (options.typed === undefined) child.stdin.end();

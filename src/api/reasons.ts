@@ -25,6 +25,10 @@ export const CLUSTER_CONDITIONS = {
       NotOpenBao: '`spec.external`: another service responds at the address. Correct it.',
       CertificateNotTrusted:
         '`spec.external`: the CA in `caSecretRef` has not signed the certificate of the servers.',
+      WrongServerName:
+        '`spec.external`: the certificate of the servers is for other names. Set `tlsServerName` to one of them.',
+      ClientCertificateRefused:
+        '`spec.external`: the servers demand a client certificate, and that of `clientCertSecretRef` is missing, unusable or not accepted.',
       Unreachable:
         '`spec.external`: no server responds to the operator. `Unknown` instead of `False` while backups reach them.',
     },

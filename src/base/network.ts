@@ -115,8 +115,11 @@ function hostIn(error: unknown): string | undefined {
  * A TLS context that trusts these certificates (PEM) in addition to the CAs of the process. An intermediate CA is enough without
  * its root, as for curl.
  */
-export function trustAlso(certificates: readonly string[]): tls.SecureContext {
-  const trust = tls.createSecureContext({ allowPartialTrustChain: true });
+export function trustAlso(
+  certificates: readonly string[],
+  options?: tls.SecureContextOptions,
+): tls.SecureContext {
+  const trust = tls.createSecureContext({ ...options, allowPartialTrustChain: true });
   // The option `ca` replaces the public CAs, and passing them too would parse them all again: 22 ms instead of 1.
   for (const pem of certificates) (trust.context as { addCACert(pem: string): void }).addCACert(pem);
   return trust;

@@ -1,51 +1,42 @@
 import { once } from 'node:events';
 import http from 'node:http';
 import https from 'node:https';
-import net, { isIP } from 'node:net';
+import net from 'node:net';
 import tls from 'node:tls';
 import { Failure } from '../base/failure.ts';
 import { requirePlainPath } from '../base/api-path.ts';
-import { trustAlso } from '../base/network.ts';
 import { withoutPassword } from '../base/urls.ts';
-
-/** To whom requests go, and how. */
-export interface Route {
-  /** Such as `https://bao-0.bao:8200`, without a slash at its end. */
-  readonly url: string;
-  /** The IP address to connect to, instead of what the name resolves to. Certificates are still checked against the name. */
-  readonly ip?: string | undefined;
-  /** PEM of the only authorities to trust; without it the public ones are trusted. */
-  readonly ca?: string | undefined;
-  /** PEM certificates to trust in addition to the public ones. Ignored with `ca`. */
-  readonly extraCas?: readonly string[] | undefined;
-  /** Unix socket to connect to, instead of the host and port of `url`. */
-  readonly socketPath?: string | undefined;
-}
+import { endpointOf, requestBase, type RequestBase, type Route } from './route.ts';
+import { tlsOptionsFor } from './tls.ts';
+import { connectThrough } from './tunnel.ts';
 
 /**
- * Opens a socket to a server. All requests to OpenBao connect through this function, and never through a proxy.
+ * Opens a socket to a server. All requests to OpenBao connect through this function.
  * @param onread for a reader that brings its own buffer
  */
 export function connect(route: Route, onread?: net.OnReadOpts): net.Socket {
-  const { protocol, hostname, port } = new URL(route.url);
-  const isSecure = protocol === 'https:';
-  const name = hostname.replace(/^\[|\]$/g, '');
+  const url = new URL(route.url);
+  const { host, port } = endpointOf(url);
+  const secure = url.protocol === 'https:' ? tlsOptionsFor(host, route) : undefined;
+  if (route.proxy !== undefined) {
+    // The proxy has a name of its own, and does not get the client certificate.
+    const toProxy = {
+      url: route.proxy,
+      ca: route.ca,
+      extraCas: route.extraCas,
+      skipVerify: route.skipVerify,
+    };
+    if (secure === undefined) return connect(toProxy, onread);
+    const [proxy, target] = [new URL(route.proxy), `${url.hostname}:${port}`];
+    return connectThrough({ proxy, target, open: () => connect(toProxy), options: secure, onread });
+  }
   const options = {
     ...(route.socketPath !== undefined && { path: route.socketPath }),
-    host: route.ip ?? name,
-    port: Number(port) || (isSecure ? 443 : 80),
+    host: route.ip ?? host,
+    port,
     ...(onread && { onread }),
   };
-  const socket = isSecure
-    ? tls.connect({ ...options, ...trustOf(route), ...(isIP(name) === 0 && { servername: name }) })
-    : net.connect(options);
-  return socket.setNoDelay();
-}
-
-/** As for curl, an intermediate CA is enough without its root, and so is the certificate of the server itself. */
-function trustOf({ ca, extraCas }: Route): tls.ConnectionOptions {
-  if (ca !== undefined) return { ca, allowPartialTrustChain: true };
-  return extraCas === undefined ? {} : { secureContext: trustAlso(extraCas) };
+  return (secure ? tls.connect({ ...options, ...secure }) : net.connect(options)).setNoDelay();
 }
 
 /** A request of any size. */
@@ -68,12 +59,14 @@ export interface Call {
  */
 export class Connection {
   readonly #url: string;
+  readonly #base: RequestBase;
   readonly #agent: http.Agent;
 
   /** @param single whether all requests share one connection, one after the other */
   constructor(route: Route, single: boolean) {
     const options = { keepAlive: true, ...(single && { maxSockets: 1 }) };
     this.#url = route.url;
+    this.#base = requestBase(route);
     this.#agent = route.url.startsWith('https:') ? new https.Agent(options) : new http.Agent(options);
     this.#agent.createConnection = () => connect(route);
   }
@@ -83,8 +76,14 @@ export class Connection {
    * @throws {Failure} `config` for a path with the segment `.` or `..`
    */
   begin({ method, path, query, headers, signal, sameConnection = false }: Call): http.ClientRequest {
-    const url = `${this.#url}/v1/${requestTarget(path, query)}`;
-    const options = { method, headers, signal, agent: this.#agent };
+    const url = this.#url;
+    const options = {
+      method,
+      path: this.#base.prefix + requestTarget(path, query),
+      headers: { ...this.#base.headers, ...headers },
+      signal,
+      agent: this.#agent,
+    };
     const request = url.startsWith('https:') ? https.request(url, options) : http.request(url, options);
     // Once the response has begun, it emits errors too. Without a listener it would end the process.
     request.on('error', () => undefined);
@@ -114,12 +113,13 @@ export async function responseTo(request: http.ClientRequest): Promise<http.Inco
   return response;
 }
 
-function connectionLost(url: string): Failure {
+/** The failure for a connection that had to stay open. */
+export function connectionLost(url: string): Failure {
   return new Failure(
     'no-leader',
     `${withoutPassword(url)}: closed the connection on which it had reported being the active server`,
     {
-      hint: 'If a proxy responds there, give the addresses of the servers behind it.',
+      hint: 'If a proxy responds there, turn on its keep-alive, or give the addresses of the servers behind it.',
     },
   );
 }

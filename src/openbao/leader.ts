@@ -3,7 +3,10 @@ import { isIP } from 'node:net';
 import { Failure, type FailureCode } from '../base/failure.ts';
 import { parseJson } from '../base/json.ts';
 import { sleep } from '../base/time.ts';
+import { connectionLost } from './connection.ts';
 import { leadershipSchema, OpenBaoNode, type ClusterAccess, type Leadership } from './node.ts';
+import { withinQuota } from './rate-limit.ts';
+import { socketPathOf } from './route.ts';
 import { LEADER, type Role } from './role.ts';
 import { shortText, STATE_LIMIT } from './short-text.ts';
 import { readState, type ServerState } from './state.ts';
@@ -35,7 +38,7 @@ export async function findLeader(cluster: ClusterAccess, search: LeaderSearch): 
     for (const node of nodes) if (node !== active) node.close();
     if (active) return active;
     search.signal.throwIfAborted();
-    const failure = noLeader(cluster.addresses, states);
+    const failure = noLeader(cluster.addresses, states, cluster.hints);
     if (failure.code !== 'no-leader' || performance.now() > end) throw failure;
     await sleep(POLL_INTERVAL, search.signal);
   }
@@ -87,9 +90,12 @@ export async function connectForSnapshot(
     { server, role },
     () => server.snapshotConnection(signal),
     async (connection) => {
-      const { body } = await connection.get('sys/leader');
+      const { body, headers } = await withinQuota(() => connection.get('sys/leader'), signal);
       // A sealed or failing server responds with an error, and has no role.
-      return leadershipSchema.safeParse(parseJson(await shortText(body, STATE_LIMIT))).data;
+      const leadership = leadershipSchema.safeParse(parseJson(await shortText(body, STATE_LIMIT))).data;
+      if (leadership && role.fits(leadership) && headers.connection === 'close')
+        throw connectionLost(server.address);
+      return leadership;
     },
   );
   return connection;
@@ -128,6 +134,8 @@ async function firstToFit<T extends { close(): void }>(
 export async function nodesOf(cluster: ClusterAccess): Promise<OpenBaoNode[]> {
   if (cluster.standIn !== undefined) return cluster.addresses.map(cluster.standIn.open);
   const nodes = cluster.addresses.map(async (address) => {
+    // A proxy resolves names itself.
+    if (cluster.proxy !== undefined || socketPathOf(address)) return [new OpenBaoNode(cluster, address)];
     const { hostname } = new URL(address);
     const { namespace } = cluster;
     // Pods of that namespace look there first, too.
@@ -214,8 +222,13 @@ async function ipsOf(host: string): Promise<string[]> {
 }
 
 /** Why there is no active server among these. */
-export function noLeader(given: readonly string[], states: readonly ServerState[]): Failure {
-  const { code, hint } = diagnose(given, states);
+export function noLeader(
+  given: readonly string[],
+  states: readonly ServerState[],
+  hints: ClusterAccess['hints'] = {},
+): Failure {
+  const { code, hint: fix } = diagnose(given, states);
+  const hint = [fix, hints[code]].filter(Boolean).join(' ') || undefined;
   const lines = states.map(({ address, description }) => `${address}: ${description}`);
   const message =
     lines.length === 1 ? lines.join() : ['none of these addresses is the leader', ...lines].join('\n  ');
@@ -248,7 +261,7 @@ function diagnose(
 
 function whereToLook(given: readonly string[], standbys: readonly ServerState[]): string {
   const known = standbys.map(({ leaderAddress }) => leaderAddress).find(Boolean);
-  if (known === undefined || given.some((address) => new URL(address).host === new URL(known).host)) {
+  if (known === undefined || given.some((address) => URL.parse(address)?.host === URL.parse(known)?.host)) {
     return 'An election is in progress, or the cluster has lost quorum. Check its pods.';
   }
   return `Add the address of the leader (--address). The standbys know it as ${known}.`;

@@ -1,11 +1,18 @@
-import * as z from 'zod';
 import { Failure } from '../base/failure.ts';
 import { trimSlashes } from '../base/paths.ts';
 import type { OpenBaoNode } from './node.ts';
+import { renewToken, verifyToken, type GivenToken } from './token.ts';
 
 /** What we log in with. */
 export type Credentials =
-  | { readonly kind: 'token'; readonly token: string }
+  | GivenToken
+  | {
+      /** By the client certificate of the connection. */
+      readonly kind: 'cert';
+      /** Path of the auth method. */
+      readonly mount: string;
+      readonly role: string;
+    }
   | {
       readonly kind: 'jwt';
       /** Path of the auth method; `jwt` when left out. */
@@ -38,7 +45,12 @@ export interface Session {
 export function login(node: OpenBaoNode, credentials: Credentials, signal: AbortSignal): Promise<Session> {
   switch (credentials.kind) {
     case 'token':
-      return useToken(node, credentials.token, signal);
+      return useToken(node, credentials, signal);
+    case 'cert': {
+      const { mount, role } = credentials;
+      const attempt = { method: 'certificate', path: loginPath(mount), role: `role "${role}"` };
+      return useMethod(node, attempt, { name: role }, signal);
+    }
     case 'jwt': {
       const { mount = 'jwt', role, jwt } = credentials;
       const attempt = { method: 'JWT', path: loginPath(mount), role: `role "${role}"`, jwt };
@@ -46,7 +58,7 @@ export function login(node: OpenBaoNode, credentials: Credentials, signal: Abort
     }
     case 'approle': {
       const { mount = 'approle', roleId, secretId } = credentials;
-      const attempt = { method: 'AppRole', path: loginPath(mount), role: 'the AppRole' };
+      const attempt = { method: 'AppRole', path: loginPath(mount), role: 'the AppRole', secretId };
       return useMethod(node, attempt, { role_id: roleId, secret_id: secretId }, signal);
     }
   }
@@ -54,64 +66,39 @@ export function login(node: OpenBaoNode, credentials: Credentials, signal: Abort
 
 const loginPath = (mount: string): string => `auth/${trimSlashes(mount)}/login`;
 
-async function useToken(node: OpenBaoNode, token: string, signal: AbortSignal): Promise<Session> {
-  try {
-    // The one request that every good token may make, whatever its policies are.
-    await node.request('GET', 'sys/internal/ui/mounts', { token, signal });
-  } catch (error) {
-    if (!(error instanceof Failure) || error.code !== 'server-forbidden') throw error;
-    const description = isOfNamespace(token) ? 'belongs to an OpenBao namespace' : 'is not valid';
-    throw new Failure('login-refused', `${node.address}: the token ${description}`, {
-      hint: isOfNamespace(token)
-        ? 'Snapshots can be read only in the root namespace: create a token there, without BAO_NAMESPACE.'
-        : 'It has expired, was revoked, or belongs to another cluster: create a new one.',
-      cause: error,
-    });
-  }
-  // A periodic token lives for as long as it is renewed. One that cannot be renewed is used as it is.
-  const isRenewed = await node.request('POST', 'auth/token/renew-self', { token, signal }).then(
-    () => true,
-    () => false,
-  );
+async function useToken(node: OpenBaoNode, given: GivenToken, signal: AbortSignal): Promise<Session> {
+  await verifyToken(node, given, signal);
+  const warning = await renewToken(node, given, signal);
   signal.throwIfAborted();
-  const warning = await endOfToken(node, token, isRenewed, signal);
-  return { token, warning, end: () => Promise.resolve() };
+  return { token: given.token, warning, end: () => Promise.resolve() };
 }
 
-/** Tokens of all namespaces but the root end with the ID of theirs. */
-const isOfNamespace = (token: string): boolean => /^[a-z]+\.[^.]+\.[^.]+$/.test(token);
-
-const tokenSchema = z.object({
-  data: z.object({
-    /** Null for a token that never expires. */
-    expire_time: z.string().nullish(),
-    /** Seconds. */
-    ttl: z.number(),
-    period: z.number().default(0),
-    explicit_max_ttl: z.number().default(0),
-  }),
-});
-
-/** Seconds before the end of a token from which on it is named. */
-const SOON = 14 * 86_400;
-const MAKE_PERIODIC = 'Create one that each run renews: bao token create -orphan -policy=backup -period=168h';
-
-/** The warning about a token that will expire although backups use it; undefined for any other. */
-async function endOfToken(
+/**
+ * Logs in, does the work, and ends the session. A given token is renewed afterwards, and verified only if the work is forbidden: it may be
+ * good for a single request.
+ * @returns the result of the work, and why a later run may be unable to log in
+ * @throws {Failure} as {@link login} and the work do
+ */
+export async function withLogin<T>(
   node: OpenBaoNode,
-  token: string,
-  isRenewed: boolean,
+  credentials: Credentials,
   signal: AbortSignal,
-): Promise<string | undefined> {
-  const found = await node.request('GET', 'auth/token/lookup-self', { token, signal }).catch(() => undefined);
-  signal.throwIfAborted();
-  const { data } = tokenSchema.safeParse(found).data ?? {};
-  if (data === undefined) {
-    return isRenewed ? undefined : `the token may not renew itself, and may expire. ${MAKE_PERIODIC}`;
+  work: (token: string) => Promise<T>,
+): Promise<{ readonly result: T; readonly warning?: string | undefined }> {
+  if (credentials.kind !== 'token') {
+    const session = await login(node, credentials, signal);
+    return { result: await work(session.token).finally(() => session.end()) };
   }
-  const { expire_time: end, ttl, period, explicit_max_ttl: limit } = data;
-  if (!end || (isRenewed && ((period > 0 && limit === 0) || ttl > SOON))) return undefined;
-  return `the token expires at ${end}${isRenewed ? '' : ' and cannot be renewed'}. ${MAKE_PERIODIC}`;
+  try {
+    const result = await work(credentials.token);
+    return { result, warning: await renewToken(node, credentials, signal) };
+  } catch (error) {
+    const code = error instanceof Failure ? error.code : undefined;
+    if (code === 'server-forbidden') await verifyToken(node, credentials, signal);
+    // A periodic token has to outlive an outage of the store.
+    if (code !== 'server-unreachable') await renewToken(node, credentials, signal);
+    throw error;
+  }
 }
 
 async function useMethod(
@@ -143,10 +130,10 @@ async function useMethod(
 const REFUSALS: ReadonlySet<string> = new Set(['server-failed', 'server-forbidden']);
 
 /**
- * Errors that do not refuse a login: a server that has just lost the leadership could not store it, or a proxy
- * reaches no server.
+ * Errors that do not refuse a login: a server that has just lost the leadership could not store it, a quota
+ * has rejected it, or a proxy reaches no server.
  */
-const UNDECIDED = /: 500 internal error|: 50[234] |leadership lost|not the leader/;
+const UNDECIDED = /: 500 internal error|: (429|50[234]) |leadership lost|not the leader/;
 
 /** A login that was refused. */
 interface Attempt {
@@ -156,6 +143,7 @@ interface Attempt {
   /** For messages, such as `role "backup"`. */
   readonly role: string;
   readonly jwt?: string;
+  readonly secretId?: string | undefined;
 }
 
 /** The fix for common refusals, by the server's message. */
@@ -177,8 +165,15 @@ const FIXES: readonly [RegExp, (attempt: Attempt) => string][] = [
   [/source address .* unauthorized/i, ({ role }) => `Add this machine to the bound CIDRs of ${role}.`],
   [
     /invalid (role or secret|role_id|secret[ _]id)|missing secret_id/i,
-    () =>
-      'The role ID or the secret ID is wrong, or the secret ID has expired or was used up: create a new one.',
+    ({ secretId = '' }) =>
+      /^(hv)?s\./.test(secretId)
+        ? 'The secret ID is wrapped, and can be unwrapped only once: give what bao unwrap -field=secret_id prints.'
+        : 'The role ID or the secret ID is wrong, or the secret ID has expired or was used up: create a new one.',
+  ],
+  [
+    /client certificate|no chain matching|failed to match all constraints|tls connection required/i,
+    ({ role }) =>
+      `The ${role} must exist and accept the client certificate, and OpenBao itself must terminate TLS: compare its certificate and allowed names.`,
   ],
   [/role .*could not be found|invalid role name/i, ({ role }) => `Create the ${role}, or name another one.`],
   [
@@ -201,6 +196,8 @@ const FIXES: readonly [RegExp, (attempt: Attempt) => string][] = [
 ];
 
 function hintFor(message: string, attempt: Attempt): { hint?: string } {
+  if (attempt.path.startsWith('auth/auth/'))
+    return { hint: 'Write the path of the auth method without auth/.' };
   const fix = FIXES.find(([pattern]) => pattern.test(message));
   return fix ? { hint: fix[1](attempt) } : {};
 }

@@ -1,26 +1,24 @@
 import type { ClientRequest, OutgoingHttpHeaders } from 'node:http';
 import * as z from 'zod';
-import { Failure, messageOf } from '../base/failure.ts';
+import { Failure, type FailureCode } from '../base/failure.ts';
 import { parseExactJson, parseJson } from '../base/json.ts';
-import { networkProblem } from '../base/network.ts';
 import { withoutPassword } from '../base/urls.ts';
-import { responseTo, Connection, type Call, type Route } from './connection.ts';
+import { responseTo, Connection, type Call } from './connection.ts';
+import { withinQuota } from './rate-limit.ts';
+import { routeTo, type ClientOptions, type Route } from './route.ts';
+import { connectionProblemOf } from './tls.ts';
 import { shortText, STATE_LIMIT } from './short-text.ts';
 import { isNotFound, refused, STATE_PATH, notOpenBao } from './refusal.ts';
 import { SnapshotConnection } from './snapshot-connection.ts';
 
 /** How the servers of one OpenBao cluster are reached. */
-export interface ClusterAccess {
-  /** URLs of its servers, such as `https://bao-0.bao:8200`; a name that stands for several servers is fine too. */
+export interface ClusterAccess extends ClientOptions {
+  /** URLs of its servers, such as `https://bao-0.bao:8200` or `unix:///run/agent.sock`; a name that stands for several servers is fine too. */
   readonly addresses: readonly string[];
   /** Namespace of Kubernetes whose Services are named without it, such as `http://openbao-internal:8200`. */
   readonly namespace?: string;
-  /** PEM of the only authorities to trust; without it the public ones are trusted. */
-  readonly ca?: string;
-  /** PEM certificates to trust in addition to the public ones. Ignored with `ca`. */
-  readonly extraCas?: readonly string[];
-  /** Unix socket to connect to, instead of the host and port of an address. */
-  readonly socketPath?: string;
+  /** Sentences that are added to the hint when no leader is found, by the code of the failure. */
+  readonly hints?: Partial<Record<FailureCode, string | undefined>>;
   /** Milliseconds after which a request without a response has failed. */
   readonly timeout: number;
   /** Replaces the network and waiting in unit tests. */
@@ -44,7 +42,8 @@ export interface RawResponse {
 // is never zero in a real response, which distinguishes OpenBao from another service.
 
 // These texts end up in status fields, image names and printed commands, so a server must not be able to send just anything.
-const versionSchema = z.string().regex(/^[\w.+~-]{1,64}$/);
+// A version is empty where a listener of Vault has redact_version.
+const versionSchema = z.string().regex(/^[\w.+~-]{0,64}$/);
 const addressSchema = z.string().regex(/^[^\s\p{C}]{0,512}$/u);
 const labelSchema = z.string().regex(/^\P{Cc}{0,256}$/u);
 
@@ -63,9 +62,11 @@ export const healthSchema = z
   .refine(({ initialized, sealed }) => initialized || sealed) // One that is not initialized reports being sealed.
   .transform(({ cluster_id: clusterId, cluster_name: clusterName, enterprise, ...health }) => ({
     ...health,
-    // The first release of OpenBao was 2.0.
+    // The first release of OpenBao was 2.0, and it cannot hide its version.
     product:
-      enterprise === undefined && !/^[01]\./.test(health.version) ? ('openbao' as const) : ('vault' as const),
+      enterprise === undefined && !/^([01]\.|$)/.test(health.version)
+        ? ('openbao' as const)
+        : ('vault' as const),
     ...(clusterId !== undefined && { clusterId }),
     ...(clusterName !== undefined && { clusterName }),
   }));
@@ -143,6 +144,7 @@ export class OpenBaoNode {
   /** Its URL as it was given, with the IP address where the name stands for several servers. */
   readonly address: string;
   readonly #access: Omit<ClusterAccess, 'addresses'>;
+  readonly #given: string;
   readonly #route: Route;
   readonly #connection: Connection;
 
@@ -154,9 +156,9 @@ export class OpenBaoNode {
   ) {
     const { ip, single = false } = options;
     this.#access = access;
-    const { ca, extraCas, socketPath } = access;
-    this.#route = { url: address.replace(/\/+$/, ''), ip, ca, extraCas, socketPath };
-    const shown = withoutPassword(this.#route.url);
+    this.#given = address;
+    this.#route = routeTo(address, access, ip);
+    const shown = withoutPassword(address.replace(/\/+$/, ''));
     this.address = ip === undefined ? shown : `${shown} (${ip})`;
     this.#connection = new Connection(this.#route, single);
   }
@@ -205,7 +207,7 @@ export class OpenBaoNode {
 
   /** The same server over one new connection, which all its requests share. */
   pinned(): OpenBaoNode {
-    return new OpenBaoNode(this.#access, this.#route.url, { ip: this.#route.ip, single: true });
+    return new OpenBaoNode(this.#access, this.#given, { ip: this.#route.ip, single: true });
   }
 
   /** One new connection for large responses. */
@@ -221,7 +223,7 @@ export class OpenBaoNode {
   /** Names this server in an error of the network. */
   connectionFailure(error: unknown): Failure {
     if (error instanceof Failure) return error;
-    const { description, hint } = networkProblem(error) ?? { description: messageOf(error) };
+    const { description, hint } = connectionProblemOf(error, this.#route);
     return new Failure('server-unreachable', `${this.address}: ${description}`, {
       cause: error,
       ...(hint !== undefined && { hint }),
@@ -247,11 +249,14 @@ export class OpenBaoNode {
     signal.throwIfAborted();
     const content = body === undefined ? undefined : Buffer.from(JSON.stringify(body));
     const headers: OutgoingHttpHeaders = {
-      ...(token !== undefined && { 'x-vault-token': token }),
+      ...(token && { 'x-vault-token': token }),
       ...(content && { 'content-type': 'application/json', 'content-length': content.length }),
     };
     const limit = maxBytes ?? (STATE_PATH.test(path) ? STATE_LIMIT : undefined);
-    const response = await this.send({ method, path, query, headers, signal }, content, limit);
+    const response = await withinQuota(
+      () => this.send({ method, path, query, headers, signal }, content, limit),
+      signal,
+    );
     return this.#parse(method, path, response, reading);
   }
 

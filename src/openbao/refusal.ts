@@ -65,6 +65,8 @@ const CAPABILITIES: Record<string, string> = { GET: 'read', LIST: 'list', DELETE
 /** The hint for a response that is not from OpenBao. */
 const CHECK_ADDRESS = 'Check the address (--address): a proxy or another service seems to respond there.';
 
+const RAISE_QUOTA = 'Raise the rate-limit quota of the server: bao list sys/quotas/rate-limit.';
+
 /** The failure of a server whose successful response is not from OpenBao. */
 export function notOpenBao(server: string, path: string): Failure {
   const message = `${server}: its response to ${path} is not from OpenBao`;
@@ -88,6 +90,7 @@ export function refused(refusal: Refusal): Failure {
       hint: `The token's policy needs: path "${path}" { capabilities = ["${CAPABILITIES[method] ?? 'update'}"] }`,
     });
   }
+  if (status === 429) return new Failure('server-failed', description, { hint: RAISE_QUOTA });
   if (/\bis sealed\b/i.test(reason)) return new Failure('server-sealed', `${server}: ${reason}`);
   if (/active (cluster )?node not found|no active/i.test(reason)) {
     return new Failure('no-leader', `${server}: ${reason}`);

@@ -2,7 +2,8 @@ import { validateHeaderValue } from 'node:http';
 import type { Socket } from 'node:net';
 import { addAbortSignal } from 'node:stream';
 import { ResponseParser, type ResponseHead } from './response-parser.ts';
-import { connect, type Route } from './connection.ts';
+import { connect } from './connection.ts';
+import { requestBase, type RequestBase, type Route } from './route.ts';
 
 /** Bytes that are read at a time at the most. */
 const READ = 2 ** 16;
@@ -22,7 +23,7 @@ export interface StreamedResponse extends ResponseHead {
  * gives at a time, which costs more than all decryption.
  */
 export class SnapshotConnection {
-  readonly #host: string;
+  readonly #base: RequestBase;
   readonly #socket: Socket;
   #reader = new ResponseParser(() => undefined);
   #failure: Error | undefined;
@@ -35,7 +36,7 @@ export class SnapshotConnection {
 
   /** @param signal breaks the connection */
   constructor(route: Route, signal: AbortSignal) {
-    this.#host = new URL(route.url).host;
+    this.#base = requestBase(route);
     this.#socket = connect(route, {
       buffer: Buffer.allocUnsafeSlow(READ),
       callback: (length, buffer) => this.#take(buffer as Buffer, length),
@@ -53,10 +54,10 @@ export class SnapshotConnection {
     const reader = new ResponseParser((from, start, end) => this.#keep(from, start, end));
     this.#reader = reader;
     this.#received = 0;
-    const lines = Object.entries({ host: this.#host, ...headers }).map(
+    const lines = Object.entries({ ...this.#base.headers, ...headers }).map(
       ([name, value]) => `${name}: ${value}`,
     );
-    this.#socket.write([`GET /v1/${path} HTTP/1.1`, ...lines, '', ''].join('\r\n'));
+    this.#socket.write([`GET ${this.#base.prefix}${path} HTTP/1.1`, ...lines, '', ''].join('\r\n'));
     while (!reader.head) await this.#waitForData();
     return { ...reader.head, body: this.#bodyOf(reader) };
   }

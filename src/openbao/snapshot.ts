@@ -5,6 +5,7 @@ import { shortText } from './short-text.ts';
 import { connectForSnapshot } from './leader.ts';
 import type { SnapshotLimits } from './limits.ts';
 import type { OpenBaoNode } from './node.ts';
+import { withinQuota } from './rate-limit.ts';
 import { refused, errorTextOf } from './refusal.ts';
 import { LEADER, STANDBY, type Role } from './role.ts';
 import type { SnapshotConnection, StreamedResponse } from './snapshot-connection.ts';
@@ -59,7 +60,8 @@ export async function readSnapshot(
   let connection: SnapshotConnection | undefined;
   try {
     connection = await connectForSnapshot(server, stop, standby?.role);
-    const response = await connection.get(PATH, { 'x-vault-token': token });
+    const opened = connection;
+    const response = await withinQuota(() => opened.get(PATH, { 'x-vault-token': token }), stop);
     await requireSnapshot(response, server.address);
     watchdog.begins(connection);
     return {

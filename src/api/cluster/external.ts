@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { secretRef, shaped, withRules, type CelRule } from '../schema.ts';
+import { secretRef, shaped, withRules, nonEmptyText, type CelRule } from '../schema.ts';
 
 const address = shaped(
   /^https?:\/\/[^\s/\\?#@,]+\/?$/,
@@ -21,11 +21,23 @@ export const externalSchema = withRules(
     caSecretRef: secretRef(
       'Secret with the CA certificate of the servers under the key ca.crt. The default is to trust public CAs.',
     ).optional(),
+    tlsServerName: nonEmptyText(
+      'Name to verify in the certificate, instead of the host of an address.',
+    ).optional(),
+    clientCertSecretRef: secretRef(
+      'Secret with a client certificate under the keys tls.crt and tls.key.',
+    ).optional(),
+    certAuthRole: nonEmptyText('Role of the cert auth method that backups log in with.').optional(),
   }),
   {
-    rule: "!has(self.caSecretRef) || self.addresses.exists(one, one.startsWith('https://'))",
-    message: 'caSecretRef is only for addresses with https: leave it out, or write https://',
-    fieldPath: '.caSecretRef',
+    rule:
+      '!(has(self.caSecretRef) || has(self.tlsServerName) || has(self.clientCertSecretRef)) || ' +
+      "self.addresses.exists(one, one.startsWith('https://'))",
+    message: 'caSecretRef, tlsServerName and clientCertSecretRef are only for addresses with https',
+  },
+  {
+    rule: '!has(self.certAuthRole) || has(self.clientCertSecretRef)',
+    message: 'certAuthRole needs a certificate: set clientCertSecretRef',
   },
 );
 
@@ -81,6 +93,12 @@ export const externalRules: readonly CelRule[] = [
       'external cannot be added to or removed from an existing cluster, whose servers and data would be left behind: create ' +
       'another OpenBaoCluster',
     fieldPath: '.external',
+  },
+  {
+    rule:
+      '!has(self.external) || !has(self.external.certAuthRole) || !has(self.backup) || ' +
+      '!(has(self.backup.jwtAuthRole) || has(self.backup.tokenSecretRef) || has(self.backup.appRoleSecretRef))',
+    message: 'give external.certAuthRole or a login in backup, not both',
   },
   ...Object.entries(ONLY_OWN).map(([field, instead]) => refused(field, `!has(self.${field})`, instead)),
   ...Object.entries(UNSET).map(([field, isUnset]) => refused(field, `(${isUnset})`)),

@@ -60,7 +60,7 @@ export const selfInitSchema = z.object({
 export const backupLoginRule: CelRule = {
   rule:
     '!has(self.backup) || has(self.backup.jwtAuthRole) || has(self.backup.tokenSecretRef) || has(self.backup.appRoleSecretRef) || ' +
-    '(!has(self.external) && !has(self.backup.authPath) && size(self.selfInit.requests) == 0)',
+    '(has(self.external) ? has(self.external.certAuthRole) : !has(self.backup.authPath) && size(self.selfInit.requests) == 0)',
   message:
     'with selfInit, external or authPath, the operator creates no login for backups: give exactly one way to log in to OpenBao: ' +
     'jwtAuthRole, tokenSecretRef or appRoleSecretRef',

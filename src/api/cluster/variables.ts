@@ -27,7 +27,12 @@ export type GivenSetting =
 export const AWS_TOKEN_FILE = 'AWS_WEB_IDENTITY_TOKEN_FILE';
 
 /** Variables that users set before there was a field for them. Their own value takes precedence. */
-const WAS_WITHOUT_FIELD: readonly string[] = [SETTINGS.jwtMount.env];
+const WAS_WITHOUT_FIELD: readonly string[] = [
+  SETTINGS.jwtMount.env,
+  SETTINGS.tlsServerName.env,
+  SETTINGS.clientCert.env,
+  SETTINGS.clientKey.env,
+];
 
 const GIVEN = [
   ...KNOWN.map((name) => SETTINGS[name].env),

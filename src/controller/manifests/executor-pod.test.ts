@@ -122,3 +122,14 @@ test.each([
   const { resources } = podOf({}, { resources: { limits: { cpu } } });
   expect([resources?.requests?.cpu, resources?.limits?.cpu]).toEqual([request, limit]);
 });
+
+test('a Job with a token, as a restore has, presents the client certificate but does not log in with it', () => {
+  const external = {
+    addresses: ['https://bao'],
+    clientCertSecretRef: { name: 'client' },
+    certAuthRole: 'backup',
+  };
+  const { values } = podOf({ jwtAuthRole: undefined, tokenSecretRef: { name: 'token' } }, { external });
+  expect(values).toMatchObject({ BAO_CLIENT_CERT: expect.any(String), BAO_TOKEN_FILE: expect.any(String) });
+  expect(values).not.toHaveProperty('BAO_CERT_ROLE');
+});

@@ -14,6 +14,7 @@ import {
   type ClusterNames,
   type Component,
 } from '../../model/names.ts';
+import { CLIENT_FOLDER, externalTlsSettings } from './external-tls.ts';
 import { backupResources } from './job-resources.ts';
 import { podSecurity } from './security-context.ts';
 
@@ -54,6 +55,7 @@ const SHUTDOWN_GRACE_MS = 60_000;
 /** Where volumes are mounted, by their names. */
 const FOLDERS = {
   ca: '/var/run/openbao/ca',
+  client: CLIENT_FOLDER,
   credentials: '/var/run/openbao/credentials',
   token: '/var/run/openbao/token',
   approle: '/var/run/openbao/approle',
@@ -168,9 +170,13 @@ function volumes({ names, spec, backup, audience, isOffline = false }: ExecutorI
     ...(target.credentialsSecretRef === undefined
       ? []
       : [secret('credentials', target.credentialsSecretRef.name)]),
-    ...(isOffline ? [] : [loginVolume(backup, audience)]),
+    ...(isOffline ? [] : [loginVolume(backup, audience), ...clientVolumes(spec)]),
     ...(target.roleArn === undefined ? [] : [identity('aws', 'sts.amazonaws.com')]),
   ];
+}
+
+function clientVolumes({ external }: ClusterSpec): Volume[] {
+  return external?.clientCertSecretRef ? [secret('client', external.clientCertSecretRef.name)] : [];
 }
 
 /** What pods log in to OpenBao with. */
@@ -212,6 +218,7 @@ function serverSettings({ names, spec, backup, isOffline }: ExecutorInput): Valu
   if (isOffline === true) return {};
   return {
     caFile: caSecretOf(names, spec) && `${FOLDERS.ca}/ca.crt`,
+    ...externalTlsSettings(spec, backup),
     jwtRole: backup.jwtAuthRole,
     tokenFile: backup.tokenSecretRef && `${FOLDERS.token}/token`,
     jwtMount: backup.jwtAuthRole && backup.authPath,

@@ -4,7 +4,8 @@ import type { ClusterSpec } from '../../api/cluster/spec.ts';
 /** The role at `auth/jwt` that backups log in with if the spec names no login. */
 export const DEFAULT_BACKUP_ROLE = 'backup';
 
-function namesLogin({ backup }: Partial<ClusterSpec>): boolean {
+function namesLogin({ backup, external }: Partial<ClusterSpec>): boolean {
+  if (external?.certAuthRole !== undefined) return true;
   return (backup?.jwtAuthRole ?? backup?.tokenSecretRef ?? backup?.appRoleSecretRef) !== undefined;
 }
 

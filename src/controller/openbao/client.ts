@@ -13,6 +13,7 @@ import { leaveMarker, type RestoreMarker } from '../../openbao/restore-marker.ts
 import { addressOf } from '../../model/names.ts';
 import type { Lagging, OpenBao, OpenBaoTarget, Replication, Send } from '../model/openbao.ts';
 import type { Operator } from '../model/operator.ts';
+import { readExternalAccess } from '../model/external-access.ts';
 import { readCa, readSealKey } from '../model/secrets.ts';
 import { aboutAdminToken, ADMIN_TOKEN, adminTokenHint, adminTokenRef, createLogins } from './admin-token.ts';
 import {
@@ -173,13 +174,12 @@ export class OpenBaoClient implements OpenBao {
   }
 
   async access(): Promise<ClusterAccess> {
-    const { addresses, names, spec } = this.#target;
+    const { addresses } = this.#target;
     const ca = await readCa(this.#target);
     return {
       addresses,
       timeout: REQUEST_TIMEOUT,
-      // Users write addresses as the pods of backups reach them.
-      ...(spec.external && { namespace: names.namespace }),
+      ...(await readExternalAccess(this.#target)),
       ...(ca !== undefined && { ca }),
       ...(this.#standIn && { standIn: this.#standIn }),
     };

@@ -68,12 +68,17 @@ export interface Command {
 export const SERVER_SETTINGS = [
   'address',
   'caFile',
+  'tlsServerName',
+  'clientCert',
+  'clientKey',
   'jwtRole',
   'jwtMount',
   'jwtFile',
   'roleIdFile',
   'secretIdFile',
   'appRoleMount',
+  'certRole',
+  'certMount',
   'tokenFile',
 ] as const satisfies SettingName[];
 

@@ -73,7 +73,7 @@ function isLoginOf({ options }: Seal, settings: Settings, env: NodeJS.ProcessEnv
   const prefixed = [`${SERVER_ENV}BAO_TOKEN`, `${SERVER_ENV}VAULT_TOKEN`];
   if (options.token !== undefined || prefixed.some((name) => env[name])) return false;
   const plain = (address: unknown): string => String(address).replace(/\/+$/, '');
-  return [settings.address, env.BAO_ADDR, env.VAULT_ADDR]
+  return [settings.address, env.BAO_ADDR, env.VAULT_ADDR, env.BAO_AGENT_ADDR, env.VAULT_AGENT_ADDR]
     .flat()
     .every((address) => !address || plain(address) === plain(options.address));
 }

@@ -1,95 +1,117 @@
 import { SETTINGS, type Settings } from '../../api/settings.ts';
+import { list } from '../../api/setting-parsers.ts';
 import { readCertificates } from '../../base/certificates.ts';
-import { Failure } from '../../base/failure.ts';
-import { readText } from '../../base/given-text.ts';
-import { urlProblem, withoutPassword, withPlainScheme } from '../../base/urls.ts';
-import type { Credentials } from '../../openbao/login.ts';
+import { clientOptionsIn, type Warn } from '../../openbao/environment/client-options.ts';
+import { DEFAULT_ADDRESS, serverAddress } from '../../openbao/environment/address.ts';
+import {
+  OF_THE_CONNECTION,
+  unobeyedIn,
+  variableIn,
+  type Variable,
+} from '../../openbao/environment/variables.ts';
 import type { ClusterAccess } from '../../openbao/node.ts';
-import { missingSetting, requireSetting } from './settings.ts';
-import { readNamedFile } from '../../base/named-file.ts';
 import { readSecretFolder } from './secret-folder.ts';
+import { addressesOf, hasOwnLogin } from './server-addresses.ts';
+import { missingSetting } from './settings.ts';
 
 const REQUEST_TIMEOUT = 10_000;
 
-/** How the OpenBao servers are reached. */
-export function clusterAccess(settings: Settings): ClusterAccess {
-  const addresses = requireSetting(settings, 'address').map(serverUrl);
-  const { caFile } = settings;
-  return {
-    addresses,
-    timeout: REQUEST_TIMEOUT,
-    ...(caFile === undefined ? storeCas(settings) : { ca: authoritiesIn(caFile) }),
-  };
-}
-
-/** Without a CA of its own, OpenBao may have a certificate from the store's `caCert`: one company CA often signs both. */
-function storeCas({ credentialsDir }: Settings): Pick<ClusterAccess, 'extraCas'> {
-  try {
-    const pem = credentialsDir === undefined ? undefined : readSecretFolder(credentialsDir)['caCert'];
-    return pem ? { extraCas: readCertificates(pem, 'caCert') } : {};
-  } catch {
-    return {}; // Opening the store reports it.
-  }
-}
-
-function serverUrl(given: string): string {
-  const problem = urlProblem(given) ?? (/\/\/[^/]+\/*$/.test(given) ? undefined : 'has a path');
-  if (problem === undefined) return withPlainScheme(given);
-  throw new Failure('config', `--address: "${withoutPassword(given)}" ${problem}`, {
-    hint: 'Write it like https://openbao-0.openbao:8200, with commas between several.',
-  });
-}
-
-function authoritiesIn(file: string): string {
-  return readCertificates(readNamedFile(file, '--ca-file', 'pem'), `--ca-file: ${file}`).join('');
+/** What {@link clusterAccess} needs besides the settings. */
+export interface ServerInput {
+  readonly env: NodeJS.ProcessEnv;
+  /** Gets a warning for each variable of `bao` that is not obeyed. */
+  readonly log: (line: string) => void;
+  /** Whether the address has no default, as for a command that replaces data. */
+  readonly needsAddress?: boolean;
 }
 
 /**
- * What to log in to OpenBao with. Read again for every login, since Kubernetes replaces projected tokens while a pod runs.
- * The token in BAO_TOKEN counts only where no other login is given.
+ * How the OpenBao servers are reached: by the settings, and where they are silent, as `bao` or `vault` would in this environment.
+ * @throws {Failure} `config`
  */
-export function loginCredentials(settings: Settings, env: NodeJS.ProcessEnv): Credentials {
-  const { jwtRole, tokenFile, roleIdFile } = settings;
-  const logins = {
-    '--jwt-role': jwtRole,
-    '--token-file': tokenFile,
-    '--role-id-file': roleIdFile,
-    BAO_ROLE_ID: env.BAO_ROLE_ID || undefined,
+export function clusterAccess(settings: Settings, input: ServerInput): ClusterAccess {
+  const warn: Warn = (line) => input.log(`warning: ${line}`);
+  const { env, others } = withoutOtherServer(settings, input.env);
+  for (const line of [...unobeyedIn(env), ...others, ...unusedIn(settings, env)]) warn(line);
+  const addresses = requireAddresses(settings, input, warn);
+  const file = (name: 'caFile' | 'clientCert' | 'clientKey'): Variable | undefined => {
+    const { flag, env: variable } = SETTINGS[name];
+    const value = settings[name];
+    return value === undefined
+      ? undefined
+      : { name: value === env[variable] ? variable : `--${flag}`, value };
   };
-  const given = Object.entries(logins).flatMap(([name, value]) => (value === undefined ? [] : [name]));
-  if (given.length > 1) {
-    throw new Failure('config', `${given.join(' and ')} are both given`, { hint: 'Remove one of them.' });
-  }
-  if (jwtRole !== undefined) return jwtCredentials(settings, jwtRole);
-  const roleId = secretOf('roleIdFile', 'BAO_ROLE_ID', settings, env);
-  const secretId = secretOf('secretIdFile', 'BAO_SECRET_ID', settings, env);
-  if (roleId !== undefined) {
-    const mount = settings.appRoleMount ?? SETTINGS.appRoleMount.default;
-    return { kind: 'approle', mount, roleId, ...(secretId !== undefined && { secretId }) };
-  }
-  const token = secretOf('tokenFile', 'BAO_TOKEN', settings, env);
-  if (token !== undefined) return { kind: 'token', token };
-  if (secretId !== undefined) throw missingSetting('roleIdFile');
-  throw new Failure('config', 'no login for OpenBao is configured', {
-    hint:
-      'Set --jwt-role (spec.backup.jwtAuthRole), --role-id-file (spec.backup.appRoleSecretRef), --token-file ' +
-      '(spec.backup.tokenSecretRef), or BAO_TOKEN.',
-  });
+  const files = { caFile: file('caFile'), clientCert: file('clientCert'), clientKey: file('clientKey') };
+  const options = clientOptionsIn(env, { addresses, ...files, serverName: settings.tlsServerName }, warn);
+  const ofStore = files.caFile === undefined ? storeCas(settings) : [];
+  return {
+    ...options,
+    ...(ofStore.length > 0 && { extraCas: [...ofStore, ...(options.extraCas ?? [])] }),
+    addresses,
+    timeout: REQUEST_TIMEOUT,
+    hints: {
+      'no-leader': overrideHint(settings, env),
+      'server-unreachable': options.proxy === undefined ? proxyHint(addresses, env) : undefined,
+    },
+  };
 }
 
-function jwtCredentials({ jwtFile, jwtMount }: Settings, role: string): Credentials {
-  const jwt = readNamedFile(jwtFile ?? SETTINGS.jwtFile.default, '--jwt-file', 'line');
-  return { kind: 'jwt', role, jwt, mount: jwtMount ?? SETTINGS.jwtMount.default };
+function requireAddresses(settings: Settings, { env, needsAddress }: ServerInput, warn: Warn): string[] {
+  const { name, addresses } = addressesOf(settings, env);
+  if (addresses.length > 0) return addresses.map((address) => serverAddress(address, name));
+  if (needsAddress === true) throw missingSetting('address');
+  warn(`neither --address nor BAO_ADDR is set: using ${DEFAULT_ADDRESS}, as bao does`);
+  return [DEFAULT_ADDRESS];
 }
 
-/** A secret from the file that a setting names, else from a variable that contains it; undefined if there is neither. */
-function secretOf(
-  name: 'tokenFile' | 'roleIdFile' | 'secretIdFile',
-  variable: string,
+/** Settings with an address and a login of their own must not get the certificate or proxy of another server, such as that of a seal. */
+function withoutOtherServer(
   settings: Settings,
   env: NodeJS.ProcessEnv,
-): string | undefined {
-  const file = settings[name];
-  if (file !== undefined) return readNamedFile(file, `--${SETTINGS[name].flag}`, 'line');
-  return readText(Buffer.from(env[variable] ?? ''), variable, 'line') || undefined;
+): { readonly env: NodeJS.ProcessEnv; readonly others: readonly string[] } {
+  const { address = [] } = settings;
+  const plain = (url = ''): string => url.replace(/\/+$/, '');
+  const isOther = address.length > 0 && !['', ...address.map(plain)].includes(plain(env.VAULT_ADDR));
+  if (!isOther || !hasOwnLogin(settings, env)) return { env, others: [] };
+  const names = OF_THE_CONNECTION.map((name) => `VAULT_${name}`).filter((name) => env[name]);
+  return {
+    env: { ...env, ...Object.fromEntries(names.map((name) => [name, undefined])) },
+    others: names.map((name) => `${name} is not obeyed: VAULT_ADDR names another server`),
+  };
+}
+
+/** A line for each variable that has no effect with these settings. */
+function unusedIn(settings: Settings, env: NodeJS.ProcessEnv): string[] {
+  const [agent, namespace] = [variableIn(env, 'AGENT_ADDR'), variableIn(env, 'NAMESPACE')];
+  return [
+    ...(agent && agent.name !== addressesOf(settings, env).name
+      ? [`${agent.name} is not obeyed: an address and a login are given`]
+      : []),
+    ...(namespace && !/^\/*(root)?\/*$/.test(namespace.value)
+      ? [
+          `${namespace.name} is not obeyed: a snapshot has all namespaces, and the login is in the root namespace`,
+        ]
+      : []),
+  ];
+}
+
+function overrideHint({ address, config }: Settings, env: NodeJS.ProcessEnv): string | undefined {
+  const isFromVariable = address?.join() === list(env.BAO_ADDR ?? '').join();
+  return config !== undefined && isFromVariable ? `BAO_ADDR overrides any address in ${config}.` : undefined;
+}
+
+function proxyHint(addresses: readonly string[], env: NodeJS.ProcessEnv): string | undefined {
+  const variable = addresses.some((address) => address.startsWith('https:')) ? 'HTTPS_PROXY' : 'HTTP_PROXY';
+  const name = [variable, variable.toLowerCase()].find((each) => env[each]);
+  return name && `${name} applies only to the store: if OpenBao is behind a proxy, set BAO_PROXY_ADDR.`;
+}
+
+/** Without a CA of its own, OpenBao may have a certificate from the store's `caCert`: one company CA often signs both. */
+function storeCas({ credentialsDir }: Settings): string[] {
+  try {
+    const pem = credentialsDir === undefined ? undefined : readSecretFolder(credentialsDir)['caCert'];
+    return pem ? readCertificates(pem, 'caCert') : [];
+  } catch {
+    return []; // Opening the store reports it.
+  }
 }

@@ -4,7 +4,7 @@ import { parseDuration } from '../../base/units.ts';
 import { DEFAULT_SNAPSHOT_LIMITS } from '../../openbao/limits.ts';
 import { kindOf } from './backup-kind.ts';
 import { targetOf } from './repository.ts';
-import { loginCredentials } from './server.ts';
+import { loginCredentials } from './server-login.ts';
 import { requireSetting, readSettings } from './settings.ts';
 
 const failure = (work: () => unknown): unknown => {
@@ -107,7 +107,7 @@ describe('loginCredentials', () => {
     expect(failure(() => loginCredentials({ tokenFile: 'f' }, { BAO_ROLE_ID: 'r' }))).toMatchObject({
       message: '--token-file and BAO_ROLE_ID are both given',
     });
-    expect(failure(() => loginCredentials({}, {}))).toMatchObject({
+    expect(failure(() => loginCredentials({}, { HOME: '/nonexistent' }))).toMatchObject({
       hint: expect.stringContaining('spec.backup.jwtAuthRole') as unknown,
     });
   });

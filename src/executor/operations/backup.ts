@@ -1,7 +1,7 @@
 import { Failure, type FailureCode } from '../../base/failure.ts';
 import { retry } from '../../base/time.ts';
 import { findLeader } from '../../openbao/leader.ts';
-import { login, type Credentials } from '../../openbao/login.ts';
+import { withLogin, type Credentials } from '../../openbao/login.ts';
 import type { ClusterAccess, OpenBaoNode } from '../../openbao/node.ts';
 import type { SnapshotLimits } from '../../openbao/snapshot.ts';
 import { openSnapshot } from '../../openbao/snapshot-source.ts';
@@ -90,14 +90,11 @@ interface Attempt extends BackupInput {
 async function tryBackup(input: Attempt): Promise<BackupResult> {
   const leader = await findLeader(input.cluster, { signal: input.signal });
   try {
-    const session = await login(leader, input.credentials(), input.signal);
-    const { warning } = session;
+    const { result, warning } = await withLogin(leader, input.credentials(), input.signal, (token) =>
+      storeBackup(input, leader, token),
+    );
     if (warning !== undefined) input.log(`warning: ${warning}`);
-    try {
-      return { ...(await storeBackup(input, leader, session.token)), warning };
-    } finally {
-      await session.end();
-    }
+    return { ...result, warning };
   } finally {
     leader.close();
   }

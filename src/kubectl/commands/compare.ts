@@ -51,7 +51,7 @@ async function compare(
   args: readonly string[],
   { process, log, signal }: Context,
 ): Promise<Compared> {
-  await withLiveServer(access, cluster, { env: process.env, signal }, async (live) => {
+  await withLiveServer(access, cluster, { env: process.env, log, signal }, async (live) => {
     const permissions = await readPermissions(live);
     if (await permissions.allow('read', SNAPSHOT)) return;
     throw new Failure('server-forbidden', 'your token may not see the names of all secrets', {

@@ -84,7 +84,7 @@ export function recoverCommand({ connect, output, process, log, signal }: Contex
         runExecutor: (args) => execInSandboxPod(access, cluster, args, { log, signal }),
         lastGood: cluster.status?.backup?.retentionHeld?.lastGood,
       };
-      const result = await withLiveServer(access, cluster, { env: process.env, signal }, (live) =>
+      const result = await withLiveServer(access, cluster, { env: process.env, log, signal }, (live) =>
         recoverInto(live, source, { ...options, path }, { process, log, signal }),
       );
       output(result);

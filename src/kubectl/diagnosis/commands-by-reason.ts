@@ -34,6 +34,7 @@ const LOGIN_DATA: Readonly<Record<string, string>> = {
   'spec.backup.tokenSecretRef': '--from-literal=token=…',
   'spec.backup.appRoleSecretRef': '--from-literal=roleId=… --from-literal=secretId=…',
   'spec.external.caSecretRef': '--from-file=ca.crt',
+  'spec.external.clientCertSecretRef': '--from-file=tls.crt --from-file=tls.key',
 };
 
 /** Creates or completes the Secrets that the status lists. Older operators list none. */
@@ -56,7 +57,8 @@ function fixSecret({ field, name, exists, missingKeys = [] }: UnusableSecret, { 
 /** The commands for a reason of `BackupReady` that is about the login. */
 export function loginCommandsFor(reason: string, subject: Subject): readonly string[] {
   const { names, spec, loginAudience: audience = DEFAULT_AUDIENCE } = subject;
-  return commandsToFixLogin(reason, { names, backup: spec.backup ?? {}, audience });
+  const backup = { ...spec.backup, certAuthRole: spec.external?.certAuthRole };
+  return commandsToFixLogin(reason, { names, backup, audience });
 }
 
 /** Suggested commands by the reason of a condition. */
@@ -88,6 +90,8 @@ const COMMANDS: Readonly<Record<string, Commands>> = {
 const EXTERNAL_COMMANDS: Readonly<Record<string, Commands>> = {
   NoLeader: edit,
   NotOpenBao: edit,
+  WrongServerName: edit,
+  ClientCertificateRefused: edit,
   Unreachable: doctor,
   CertificateNotTrusted: ({ kubectl, spec }) => {
     const { name } = spec.external?.caSecretRef ?? { name: 'openbao-ca' };

@@ -1,14 +1,16 @@
-import { readFileSync } from 'node:fs';
-import { homedir } from 'node:os';
-import { join } from 'node:path';
-import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import { isExternal, type OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { namespaceIn } from '../../recovery/kv-path.ts';
-import { baoVariable } from '../../base/environment.ts';
-import { Failure, messageOf } from '../../base/failure.ts';
+import { Failure } from '../../base/failure.ts';
 import type { Stored } from '../../kube/object.ts';
+import { DEFAULT_ADDRESS, serverAddress } from '../../openbao/environment/address.ts';
+import { clientOptionsIn, type Warn } from '../../openbao/environment/client-options.ts';
+import { tokenIn } from '../../openbao/environment/saved-token.ts';
+import { unobeyedIn, variableIn, type Variable } from '../../openbao/environment/variables.ts';
+import type { ClientOptions } from '../../openbao/route.ts';
+import { verifyToken } from '../../openbao/token.ts';
 import { OpenBaoNode } from '../../openbao/node.ts';
 import type { Access } from '../connection/access.ts';
-import { forwardTo } from './port-forward.ts';
+import { forwardTo, type Endpoint } from './port-forward.ts';
 
 /** Milliseconds for each request. */
 const TIMEOUT = 30_000;
@@ -16,37 +18,40 @@ const TIMEOUT = 30_000;
 /** The running OpenBao of a cluster, with the user's token. */
 export interface LiveServer {
   readonly node: Pick<OpenBaoNode, 'request' | 'address'>;
+  /** Empty where an agent adds its own. */
   readonly token: string;
   /** The user's namespace of OpenBao, with a trailing slash; empty for the root namespace. */
   readonly namespace: string;
   readonly signal: AbortSignal;
 }
 
+/** What a session gets from its command. */
+export interface LiveInput {
+  readonly env: NodeJS.ProcessEnv;
+  readonly log: (line: string) => void;
+  readonly signal: AbortSignal;
+}
+
 /**
- * Connects as `bao` does: by BAO_ADDR, BAO_CACERT, BAO_NAMESPACE and BAO_TOKEN, or the token of the last `bao login`. Without BAO_ADDR
- * it uses `kubectl port-forward`.
+ * Connects as `bao` does in this environment, with its token. Without BAO_ADDR it uses `kubectl port-forward`.
  * @throws {Failure} `config` without a token, or if the servers cannot be reached
  */
 export async function withLiveServer<T>(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
-  { env, signal }: { readonly env: NodeJS.ProcessEnv; readonly signal: AbortSignal },
+  { env, log, signal }: LiveInput,
   work: (live: LiveServer) => Promise<T>,
 ): Promise<T> {
-  const token = baoVariable(env, 'TOKEN') ?? savedToken();
-  if (token === undefined) {
-    throw new Failure('config', 'you have no token for OpenBao', {
-      hint: 'Run bao login, or set BAO_TOKEN.',
-    });
-  }
+  const warn: Warn = (line) => log(`warning: ${line}`);
+  for (const line of unobeyedIn(env)) warn(line);
+  const { given, token } = serverIn(env, isExternal(cluster), warn);
+  if (given === undefined && token === '') throw noToken();
   const namespace = namespaceIn(env);
-  const given = baoVariable(env, 'ADDR');
-  const { address, ca, close } =
-    given === undefined
-      ? await forwardTo(access, cluster, signal)
-      : { address: given, ca: fileIn(baoVariable(env, 'CACERT')), close: () => undefined };
-  const node = new OpenBaoNode({ timeout: TIMEOUT, ...(ca !== undefined && { ca }) }, address);
+  const { address, close, ...options } =
+    given === undefined ? await forwardTo(access, cluster, signal) : endpointAt(given, env, warn);
+  const node = new OpenBaoNode({ ...options, timeout: TIMEOUT }, address);
   try {
+    if (token === '') await requireAgent(node, signal);
     return await work({ node, token, namespace, signal });
   } finally {
     node.close();
@@ -54,19 +59,34 @@ export async function withLiveServer<T>(
   }
 }
 
-/** The token that `bao login` has saved. */
-function savedToken(): string | undefined {
+/** An agent may lead to any cluster, so it is used only where there is no other way. */
+function serverIn(
+  env: NodeJS.ProcessEnv,
+  isExternalCluster: boolean,
+  warn: Warn,
+): { readonly given: Variable | undefined; readonly token: string } {
+  const [address, agent] = [variableIn(env, 'ADDR'), variableIn(env, 'AGENT_ADDR')];
+  const token = tokenIn(env, address?.value ?? DEFAULT_ADDRESS)?.value ?? '';
+  if (agent === undefined) return { given: address, token };
+  if (token === '' || (address === undefined && isExternalCluster)) return { given: agent, token };
+  warn(`${agent.name} is not obeyed: you have a token of your own`);
+  return { given: address, token };
+}
+
+function endpointAt({ name, value }: Variable, env: NodeJS.ProcessEnv, warn: Warn): Endpoint & ClientOptions {
+  const address = serverAddress(value, name);
+  const options = clientOptionsIn(env, { addresses: [address], caFile: variableIn(env, 'CACERT') }, warn);
+  return { ...options, ca: options.ca, address, close: () => undefined };
+}
+
+async function requireAgent(node: OpenBaoNode, signal: AbortSignal): Promise<void> {
   try {
-    return readFileSync(join(homedir(), '.vault-token'), 'utf8').trim() || undefined;
-  } catch {
-    return undefined;
+    await verifyToken(node, { kind: 'token', token: '' }, signal);
+  } catch (error) {
+    throw error instanceof Failure && error.code === 'config' ? noToken() : error;
   }
 }
 
-function fileIn(path: string | undefined): string | undefined {
-  try {
-    return path && readFileSync(path, 'utf8');
-  } catch (error) {
-    throw new Failure('config', `BAO_CACERT: ${messageOf(error)}`, { cause: error });
-  }
+function noToken(): Failure {
+  return new Failure('config', 'you have no token for OpenBao', { hint: 'Run bao login, or set BAO_TOKEN.' });
 }

@@ -7,6 +7,7 @@ export interface ShownSpec {
   readonly external?: {
     readonly addresses?: readonly string[];
     readonly caSecretRef?: { readonly name: string };
+    readonly certAuthRole?: string;
   };
   readonly backup?: {
     readonly schedule?: string;

@@ -4,10 +4,14 @@ import { trimSlashes } from '../../base/paths.ts';
 import { shellWord } from '../../base/shell.ts';
 import type { ClusterNames } from '../names.ts';
 
-type Login = Pick<BackupSpec, 'authPath' | 'jwtAuthRole' | 'tokenSecretRef' | 'appRoleSecretRef'>;
+type Login = Pick<BackupSpec, 'authPath' | 'jwtAuthRole' | 'tokenSecretRef' | 'appRoleSecretRef'> & {
+  /** From `spec.external`. */
+  readonly certAuthRole?: string | undefined;
+};
 
 /** Where the auth method is mounted that backups log in with. */
-export function authPathOf({ authPath, appRoleSecretRef }: Login): string {
+export function authPathOf({ authPath, appRoleSecretRef, certAuthRole }: Login): string {
+  if (certAuthRole !== undefined) return trimSlashes(authPath ?? 'cert');
   return trimSlashes(authPath ?? (appRoleSecretRef === undefined ? 'jwt' : 'approle'));
 }
 
@@ -47,6 +51,10 @@ export function loginCommands({ names, backup, audience }: LoginInput): string[]
   const path = authPathOf(backup);
   if (backup.tokenSecretRef !== undefined)
     return [WRITE_POLICY, 'bao token create -orphan -period=168h -policy=backup -field=token'];
+  if (backup.certAuthRole !== undefined) {
+    const role = `auth/${path}/certs/${backup.certAuthRole}`;
+    return [WRITE_POLICY, bao('write', role, 'certificate=@tls.crt', 'token_policies=backup')];
+  }
   if (backup.appRoleSecretRef !== undefined) {
     const role = `auth/${path}/role/backup`;
     return [

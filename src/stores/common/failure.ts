@@ -159,7 +159,7 @@ export function connectionFailure(error: unknown, location: string, proxies?: Pr
   const problem = connectionProblem(error, proxies);
   if (problem === undefined) return undefined;
   const hint = problem.untrusted
-    ? 'Add the CA certificate that signed it to the credentials Secret, as caCert.'
+    ? 'Add the CA certificate that signed it to the credentials Secret, as caCert, or name its file in SSL_CERT_FILE.'
     : problem.hint;
   return new Failure('store-unreachable', `${location}: ${problem.description}`, {
     ...(hint !== undefined && { hint }),

@@ -4,6 +4,7 @@ import type tls from 'node:tls';
 import type { Target } from '../../api/target.ts';
 import { readCertificates } from '../../base/certificates.ts';
 import { trustAlso } from '../../base/network.ts';
+import { privateCertificatesIn } from '../../base/system-certificates.ts';
 import type { StoreAccess } from '../store.ts';
 import { failWhenIdle } from './connection.ts';
 import { proxiesFor, type Proxies } from './proxy.ts';
@@ -93,7 +94,12 @@ export class Transport {
   }
 
   #trust(): tls.SecureContext {
-    return (this.#context ??= trustAlso(this.#certificates));
+    return (this.#context ??= trustAlso([...this.#certificates, ...this.#bundles()]));
+  }
+
+  /** The CAs that the clouds' own programs would trust here. */
+  #bundles(): string[] {
+    return privateCertificatesIn([this.#environment.AWS_CA_BUNDLE, this.#environment.SSL_CERT_FILE]);
   }
 }
 

@@ -150,7 +150,7 @@ function wrongRegion({ Region, $response }: SdkError, region: string): Meaning |
   return {
     code: 'config',
     description: `the bucket is in region ${right}, not in ${region}`,
-    hint: `Set target.region, or region in the credentials Secret, to ${right}.`,
+    hint: `Set target.region, or region in the credentials Secret, to ${right}. AWS_REGION and profiles do not set it.`,
   };
 }
 

@@ -45,6 +45,12 @@ export async function checkSecrets(
     await check(ctx, 'spec.backup.tokenSecretRef', tokenSecretRef, needs('token')),
     await check(ctx, 'spec.backup.appRoleSecretRef', appRoleSecretRef, needs('roleId', 'secretId')),
     await check(ctx, 'spec.external.caSecretRef', ctx.spec.external?.caSecretRef, needs('ca.crt')),
+    await check(
+      ctx,
+      'spec.external.clientCertSecretRef',
+      ctx.spec.external?.clientCertSecretRef,
+      needs('tls.crt', 'tls.key'),
+    ),
   ];
   const versions = (isLoginTried(ctx.spec) ? all : [store]).map(({ version }) => version);
   return {

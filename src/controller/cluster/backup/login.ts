@@ -20,7 +20,8 @@ export function failedAtServer({ failure, report }: Outcome): boolean {
 }
 
 /** What a run shows about the login of backups; undefined if it did not get that far. */
-export function loginFinding(ctx: ReadContext, backup: BackupSpec, outcome: Outcome): Finding | undefined {
+export function loginFinding(ctx: ReadContext, given: BackupSpec, outcome: Outcome): Finding | undefined {
+  const backup = { ...given, certAuthRole: ctx.spec.external?.certAuthRole };
   const { failure, report, succeeded } = outcome;
   if (failure !== undefined && failedAtServer(outcome)) return refusal(ctx, backup, failure);
   const isIn = succeeded || report?.backup !== undefined || report?.server !== undefined;

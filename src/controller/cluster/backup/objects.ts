@@ -70,8 +70,8 @@ function serverImage({ operator, cluster, sets, spec }: ReadContext, { image }: 
   if (image !== undefined) return image;
   if (spec.external === undefined) return imageIn(sets.active) ?? wantedImage(spec, settings);
   const { product, version = settings.openbaoVersion } = cluster.status ?? {};
-  // A tag cannot contain build metadata, such as +hsm.
-  const tag = version.replace(/\+.*/s, '');
+  // A tag cannot contain build metadata, such as +hsm. A listener of Vault can hide the version.
+  const tag = version.replace(/\+.*/s, '') || 'latest';
   const { vaultImage = 'hashicorp/vault' } = settings;
   return product === 'vault' ? `${vaultImage}:${tag}` : imageOf(tag, settings);
 }

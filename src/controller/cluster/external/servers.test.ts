@@ -50,6 +50,35 @@ test('only the objects of backups are made, and nothing is written to the server
   });
 });
 
+test('a client certificate and a server name reach the Jobs, which can log in with that certificate', async () => {
+  const tls = {
+    tlsServerName: 'bao.example.com',
+    clientCertSecretRef: { name: 'client' },
+    certAuthRole: 'backup',
+  };
+  const kube = external({
+    external: { ...SPEC.external, ...tls },
+    backup: { target: { bucket: 'backups' } },
+  });
+  await kube.reconcile('backups');
+  expect(conditionOf(kube, 'BackupReady')?.message).toContain(
+    'spec.external.clientCertSecretRef: Secret client does not exist. Create it with tls.crt and tls.key',
+  );
+  const pod = kube.get(CronJob, 'backups-backup')?.spec.jobTemplate.spec?.template.spec;
+  const variables =
+    pod?.containers[0]?.env?.filter(({ name, value }) => name.startsWith('BAO_') && value) ?? [];
+  expect(Object.fromEntries(variables.map(({ name, value }) => [name, value]))).toEqual({
+    BAO_TLS_SERVER_NAME: 'bao.example.com',
+    BAO_CLIENT_CERT: '/var/run/openbao/client/tls.crt',
+    BAO_CLIENT_KEY: '/var/run/openbao/client/tls.key',
+    BAO_CERT_ROLE: 'backup',
+  });
+  expect(pod?.volumes).toContainEqual({
+    name: 'client',
+    secret: { secretName: 'client', defaultMode: 0o440 },
+  });
+});
+
 test('the status has the state of the servers, and is written only when that changes', async () => {
   const kube = external();
   await kube.reconcile('backups');
@@ -72,6 +101,7 @@ const responding =
 test.each([
   [{ version: '1.14.8' }, /^hashicorp\/vault:1\.14\.8$/],
   [{ version: '2.0.1', enterprise: false }, /^hashicorp\/vault:2\.0\.1$/],
+  [{ version: '' }, /^hashicorp\/vault:latest$/],
   [{ version: '2.0.1' }, /openbao:2\.0\.1$/],
   [{ version: '2.6.2+hsm' }, /openbao:2\.6\.2$/],
 ])('backups of servers that report %j are rehearsed with %s', async (description, image) => {

@@ -4,6 +4,7 @@ import { isAboutCertificate } from '../../../base/network.ts';
 import type { Finding } from '../../../kube/conditions.ts';
 import { readStates } from '../../../openbao/leader.ts';
 import type { ServerState } from '../../../openbao/state.ts';
+import { tlsProblemOf } from '../../../openbao/tls.ts';
 import type { ReadContext } from '../../model/context.ts';
 
 /** Timeout of each request in milliseconds. Other clusters wait meanwhile. */
@@ -115,6 +116,17 @@ function whereTheLeaderIs(states: readonly ServerState[]): string {
     : `Add the leader to ${ADDRESSES}, which the standbys know as ${leader}, or name the headless Service of all servers there`;
 }
 
+const TLS_DIAGNOSES = {
+  name: {
+    reason: 'WrongServerName',
+    fix: 'Set spec.external.tlsServerName to a name that the certificate has',
+  },
+  client: {
+    reason: 'ClientCertificateRefused',
+    fix: 'Put a certificate that the listener accepts into the Secret of spec.external.clientCertSecretRef, as tls.crt and tls.key',
+  },
+} as const satisfies Record<string, Diagnosis>;
+
 function diagnoseFailure(failure: Failure | undefined): Diagnosis {
   const [code, hint = ''] = [failure?.code, failure?.hint];
   if (code === 'config') {
@@ -122,6 +134,8 @@ function diagnoseFailure(failure: Failure | undefined): Diagnosis {
     return { reason: 'NoSnapshots', fix };
   }
   if (code === 'server-failed') return { reason: 'NotOpenBao', fix: `Correct ${ADDRESSES}` };
+  const problem = tlsProblemOf(failure);
+  if (problem !== undefined) return TLS_DIAGNOSES[problem.about];
   if (isAboutCertificate(failure)) {
     const fix =
       'Put the CA of its certificate into the Secret of spec.external.caSecretRef, under the key ca.crt';

@@ -7,7 +7,8 @@ import { shortId } from '../../../snapshot/short-id.ts';
 import { kindOf } from '../../config/backup-kind.ts';
 import { locationOf, openRepository } from '../../config/repository.ts';
 import { policyOf } from '../../config/retention.ts';
-import { clusterAccess, loginCredentials } from '../../config/server.ts';
+import { loginCredentials } from '../../config/server-login.ts';
+import { clusterAccess } from '../../config/server.ts';
 import { runMaintenance, type MaintenanceResult } from '../../maintenance/maintenance.ts';
 import { makeBackup, type BackupResult } from '../../operations/backup.ts';
 import { summaryOf } from '../../repository/inventory.ts';
@@ -51,7 +52,7 @@ export const backupCommand: Command = {
     },
   ],
   run: async ({ settings, env, version, now, log, progress, signal }) => {
-    const cluster = clusterAccess(settings);
+    const cluster = clusterAccess(settings, { env, log });
     const kind = kindOf(settings);
     const policy = policyOf(settings);
     const credentials = () => loginCredentials(settings, env);

@@ -3,7 +3,8 @@ import type { Inventory, ReportedFinding } from '../../../api/report.ts';
 import { hasLimit } from '../../../snapshot/retention-limits.ts';
 import { locationOf, openRepository, targetOf } from '../../config/repository.ts';
 import { policyOf } from '../../config/retention.ts';
-import { clusterAccess, loginCredentials } from '../../config/server.ts';
+import { loginCredentials } from '../../config/server-login.ts';
+import { clusterAccess } from '../../config/server.ts';
 import { checkServer } from '../../operations/check-server.ts';
 import { checkStore } from '../../operations/check-store.ts';
 import type { Finding } from '../../operations/finding.ts';
@@ -28,8 +29,8 @@ export const checkCommand: Command = {
   examples: [
     { comment: 'Test the login and the bucket', command: 'backup-executor check --config bao.yaml' },
   ],
-  run: async ({ settings, env, now, signal }) => {
-    const cluster = clusterAccess(settings);
+  run: async ({ settings, env, log, now, signal }) => {
+    const cluster = clusterAccess(settings, { env, log });
     // Fail early if the cluster's name is missing.
     locationOf(settings);
     const target = targetOf(settings);

@@ -6,7 +6,8 @@ import { DEFAULT_SNAPSHOT_LIMITS } from '../../../openbao/snapshot.ts';
 import type { RestoredCluster } from '../../../openbao/wait-until-restored.ts';
 import { parseObjectKey } from '../../../snapshot/keys.ts';
 import { openRepository } from '../../config/repository.ts';
-import { clusterAccess, loginCredentials } from '../../config/server.ts';
+import { loginCredentials } from '../../config/server-login.ts';
+import { clusterAccess } from '../../config/server.ts';
 import { missingSetting } from '../../config/settings.ts';
 import { makeBackup } from '../../operations/backup.ts';
 import type { Repository } from '../../repository/repository.ts';
@@ -71,7 +72,7 @@ export const restoreCommand: Command = {
   ],
   run: async (input) => {
     const { settings, options, env, log: log, progress, signal } = input;
-    const cluster = clusterAccess(settings);
+    const cluster = clusterAccess(settings, { env, log, needsAddress: true });
     const credentials = () => loginCredentials(settings, env);
     // Fail early if credentials are missing.
     credentials();

@@ -1,0 +1,28 @@
+import type { Settings } from '../../api/settings.ts';
+import { list } from '../../api/setting-parsers.ts';
+import { variableIn } from '../../openbao/environment/variables.ts';
+
+/** Addresses as they were given, and the flag or variable that has them. */
+export interface GivenAddresses {
+  readonly name: string;
+  readonly addresses: readonly string[];
+}
+
+/**
+ * The addresses of the servers; none if nothing names them. As for `bao`, an agent takes precedence, unless the settings have both an
+ * address and a login.
+ */
+export function addressesOf(settings: Settings, env: NodeJS.ProcessEnv): GivenAddresses {
+  const { address } = settings;
+  const isComplete = address !== undefined && hasOwnLogin(settings, env);
+  const agent = isComplete ? undefined : variableIn(env, 'AGENT_ADDR');
+  const variable = agent ?? (address === undefined ? variableIn(env, 'ADDR') : undefined);
+  if (variable === undefined) return { name: '--address', addresses: address ?? [] };
+  return { name: variable.name, addresses: list(variable.value) };
+}
+
+/** Whether a login is given by a setting or a `BAO_` variable, and not merely found. */
+export function hasOwnLogin(settings: Settings, env: NodeJS.ProcessEnv): boolean {
+  const { jwtRole, tokenFile, roleIdFile, certRole } = settings;
+  return [jwtRole, tokenFile, roleIdFile, certRole, env.BAO_ROLE_ID, env.BAO_TOKEN].some(Boolean);
+}

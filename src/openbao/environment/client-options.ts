@@ -1,0 +1,137 @@
+import { validateHeaderName, validateHeaderValue } from 'node:http';
+import tls from 'node:tls';
+import * as z from 'zod';
+import { readCertificates } from '../../base/certificates.ts';
+import { Failure, messageOf } from '../../base/failure.ts';
+import { parseJson } from '../../base/json.ts';
+import { readNamedFile } from '../../base/named-file.ts';
+import { filesBelow, readOrSkip, systemCertificates } from '../../base/system-certificates.ts';
+import { urlProblem } from '../../base/urls.ts';
+import type { ClientCertificate, ClientOptions } from '../route.ts';
+import { tlsProblemOf } from '../tls.ts';
+import { isOn, variableIn, type Variable } from './variables.ts';
+
+/** What a program has from its own flags. It takes precedence over the environment. */
+export interface GivenOptions {
+  readonly addresses: readonly string[];
+  /** With it, neither public CAs nor those of the machine are trusted. */
+  readonly caFile?: Variable | undefined;
+  readonly clientCert?: Variable | undefined;
+  readonly clientKey?: Variable | undefined;
+  readonly serverName?: string | undefined;
+}
+
+/** Gets a warning, without that word. */
+export type Warn = (line: string) => void;
+
+/**
+ * How `bao` or `vault` would connect in this environment.
+ * @throws {Failure} `config`, naming the variable
+ */
+export function clientOptionsIn(env: NodeJS.ProcessEnv, given: GivenOptions, warn: Warn): ClientOptions {
+  const options = { proxy: proxyIn(env), headers: headersIn(env) };
+  const usesTls = [...given.addresses, options.proxy].some((url) => url?.startsWith('https:'));
+  if (!usesTls) return { ...options, ca: given.caFile && authoritiesIn(given.caFile).join('') };
+  const skip = variableIn(env, 'SKIP_VERIFY');
+  const skipVerify = isOn(skip);
+  if (skipVerify) warn(`${skip?.name ?? ''} is set: the certificate of OpenBao is not verified`);
+  return {
+    ...options,
+    ...trustIn(env, given.caFile, warn),
+    skipVerify,
+    serverName: given.serverName ?? variableIn(env, 'TLS_SERVER_NAME')?.value,
+    clientCertificate: clientCertificateIn(env, given),
+  };
+}
+
+function authoritiesIn({ name, value }: Variable): string[] {
+  return readCertificates(readNamedFile(value, name, 'pem'), `${name}: ${value}`);
+}
+
+/** Readers of the variables that add CAs. */
+const CA_SOURCES: Readonly<Record<string, (variable: Variable) => string[]>> = {
+  CACERT: authoritiesIn,
+  CACERT_BYTES: ({ name, value }) => readCertificates(value, name),
+  CAPATH: ({ name, value }) => {
+    const texts = [value, ...filesBelow(value)].map(readOrSkip);
+    return readCertificates(texts.join('\n'), `${name}: ${value}`);
+  },
+};
+
+function trustIn(env: NodeJS.ProcessEnv, caFile: Variable | undefined, warn: Warn): ClientOptions {
+  const added = Object.entries(CA_SOURCES).flatMap(([name, read]) => {
+    const variable = variableIn(env, name);
+    if (variable === undefined || (name === 'CACERT' && caFile !== undefined)) return [];
+    try {
+      return read(variable);
+    } catch (error) {
+      // The server's certificate may not need it. If it does, the connection fails.
+      warn(`${messageOf(error)}, so it is not obeyed`);
+      return [];
+    }
+  });
+  if (caFile !== undefined)
+    return { ca: [...authoritiesIn(caFile), ...added].join(''), caSource: caFile.name };
+  const extraCas = [...added, ...systemCertificates(env)];
+  return extraCas.length === 0 ? {} : { extraCas };
+}
+
+function clientCertificateIn(env: NodeJS.ProcessEnv, given: GivenOptions): ClientCertificate | undefined {
+  const cert = pemIn(env, 'CLIENT_CERT', given.clientCert);
+  const key = pemIn(env, 'CLIENT_KEY', given.clientKey);
+  if (cert === undefined || key === undefined) {
+    const half = cert ?? key;
+    if (half === undefined) return undefined;
+    throw new Failure('config', `${half.name} is set without ${cert ? 'its key' : 'its certificate'}`, {
+      hint: 'Set both BAO_CLIENT_CERT and BAO_CLIENT_KEY, or neither.',
+    });
+  }
+  const pair = { cert: cert.value, key: key.value };
+  try {
+    tls.createSecureContext(pair);
+  } catch (error) {
+    const description = tlsProblemOf(error)?.description ?? messageOf(error);
+    throw new Failure('config', `${cert.name} and ${key.name}: ${description}`, { cause: error });
+  }
+  return pair;
+}
+
+/** The text of the file that a flag or `<name>` names, else that of `<name>_BYTES`. */
+function pemIn(env: NodeJS.ProcessEnv, name: string, file = variableIn(env, name)): Variable | undefined {
+  if (file === undefined) return variableIn(env, `${name}_BYTES`);
+  return { name: file.name, value: readNamedFile(file.value, file.name, 'pem') };
+}
+
+/** HTTPS_PROXY is for the store: where it is set for that, OpenBao is rarely behind it. */
+function proxyIn(env: NodeJS.ProcessEnv): string | undefined {
+  const proxy = variableIn(env, 'PROXY_ADDR') ?? variableIn(env, 'HTTP_PROXY');
+  if (proxy === undefined) return undefined;
+  if (urlProblem(proxy.value) === undefined) return new URL(proxy.value).href;
+  throw new Failure('config', `${proxy.name}: is not the URL of an HTTP proxy`, {
+    hint: 'Write it like http://proxy.example.com:3128. SOCKS is not supported.',
+  });
+}
+
+/** Headers that we set ourselves. `vault` refuses the first kind too. */
+const RESERVED = /^(x-vault-|(host|content-length|transfer-encoding|connection|expect)$)/;
+
+function headersIn(env: NodeJS.ProcessEnv): Record<string, string> | undefined {
+  const variable = variableIn(env, 'HEADERS');
+  if (variable === undefined) return undefined;
+  const { data } = z.record(z.string(), z.string()).safeParse(parseJson(variable.value));
+  const headers = Object.entries(data ?? {}).map(([name, value]) => [name.toLowerCase(), value] as const);
+  if (data !== undefined && headers.every(isAllowed)) return Object.fromEntries(headers);
+  throw new Failure('config', `${variable.name}: is not a JSON object of HTTP headers that may be added`, {
+    hint: 'Write it like {"X-Gateway-Key": "…"}, without headers that begin with X-Vault-.',
+  });
+}
+
+function isAllowed([name, value]: readonly [string, string]): boolean {
+  try {
+    validateHeaderName(name);
+    validateHeaderValue(name, value);
+    return !RESERVED.test(name);
+  } catch {
+    return false;
+  }
+}
