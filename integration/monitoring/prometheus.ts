@@ -1,12 +1,12 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { stringify } from 'yaml';
 import { ensurePrometheus } from '../../scripts/prometheus.ts';
+import { freePort } from '../servers/free-port.ts';
 import { until } from '../servers/until.ts';
 
 /** A series in a response: its labels, and its values with their times in seconds since 1970. */
@@ -95,13 +95,4 @@ export class PrometheusServer implements AsyncDisposable {
     await ended;
     await rm(this.#folder, { recursive: true });
   }
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  server.close();
-  await once(server, 'close');
-  return port;
 }

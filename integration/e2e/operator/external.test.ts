@@ -1,7 +1,9 @@
 import { expect, test } from '@jest/globals';
 import { partsOf } from '../../../src/model/backup/testing/parts.ts';
-import { Pod, StatefulSet } from '../../../src/kube/kinds.ts';
+import { desired } from '../../../src/kube/apply.ts';
+import { Pod, Secret, StatefulSet } from '../../../src/kube/kinds.ts';
 import { OpenBaoClusters } from '../../../src/model/clusters.ts';
+import { authority } from '../../servers/certificates.ts';
 import { shared } from '../../servers/shared.ts';
 import { endOf, restoreJob } from '../harness/job.ts';
 import { applyCluster, untilCondition, type SpecInput } from '../harness/managed.ts';
@@ -71,6 +73,32 @@ test('an OpenBao that others run is backed up after one manifest and the command
   expect(await endOf(space(), 'restore')).toMatchObject({ succeeded: true });
   expect(await copy.secret('greeting')).toBe('as it was');
   await copy[Symbol.asyncDispose]();
+});
+
+test('servers are reached under another name than their certificate has, and backups log in by certificate', async () => {
+  const ca = await authority();
+  const { cert, key } = await ca.issue('backups');
+  await openbao().write('sys/auth/cert', { type: 'cert' });
+  await openbao().write('auth/cert/certs/backup', { certificate: ca.pem, token_policies: ['backup'] });
+  const stringData = { 'tls.crt': cert, 'tls.key': key };
+  await space().apply(store().secret('store'), desired(Secret, { metadata: { name: 'client' }, stringData }));
+  const target = { ...store().target(await store().newBucket()), credentialsSecretRef: { name: 'store' } };
+  const apply = (more: object): Promise<void> => {
+    const external = {
+      addresses: ['https://theirs-internal:8200'],
+      caSecretRef: { name: openbao().names.certificate },
+      ...{ clientCertSecretRef: { name: 'client' }, certAuthRole: 'backup', ...more },
+    };
+    return applyCluster(space(), 'by-cert', { external, backup: { target } } as SpecInput);
+  };
+  await expect(apply({ clientCertSecretRef: undefined })).rejects.toThrow('set clientCertSecretRef');
+  await apply({});
+  await untilCondition(space(), 'by-cert', { type: 'Ready', status: 'False', reason: 'WrongServerName' });
+
+  await apply({ tlsServerName: 'localhost' });
+  await untilCondition(space(), 'by-cert', { type: 'Ready', status: 'True', reason: 'Serving' });
+  await space().kubectl('create', 'job', 'with-cert', '--from=cronjob/by-cert-backup');
+  expect(await endOf(space(), 'with-cert')).toMatchObject({ succeeded: true });
 });
 
 test('fields of servers are refused beside external, and external cannot be added or removed', async () => {
