@@ -227,9 +227,17 @@ describe('verification rejects', () => {
 
   test('every call after the first failure', async () => {
     const verifier = new ArchiveVerifier();
-    await verifier.write(Buffer.concat([snapshot(), Buffer.alloc(1)]));
+    await verifier.write(Buffer.concat([snapshot(FILES, 6), Buffer.alloc(1)]));
     await expect(verifier.end()).rejects.toThrow('after its end');
     await expect(verifier.write(Buffer.alloc(1))).rejects.toThrow('after its end');
+    await expect(verifier.end()).rejects.toThrow('after its end');
+    verifier.destroy();
+  });
+
+  test('every call after a failure in uncompressed blocks, which is found at once', async () => {
+    const verifier = new ArchiveVerifier();
+    const extended = Buffer.concat([snapshot(FILES, 0), Buffer.alloc(1)]);
+    await expect(verifier.write(extended)).rejects.toThrow('after its end');
     await expect(verifier.end()).rejects.toThrow('after its end');
     verifier.destroy();
   });

@@ -32,7 +32,7 @@ export class ArchiveVerifier {
   /** @param listener gets the files as well, each piece after it was verified as far as that can be done by then */
   constructor(listener?: TarListener) {
     const tar = new TarReader(listener === undefined ? this.#contents : both(this.#contents, listener));
-    this.#gzip = new GzipReader((bytes) => tar.write(bytes));
+    this.#gzip = new GzipReader((bytes) => tar.write(bytes), { inPlace: listener === undefined });
   }
 
   /** Takes the next bytes; resolves when the chunk may be reused and the next one can follow. */

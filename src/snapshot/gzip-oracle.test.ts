@@ -7,7 +7,7 @@ import { GzipReader } from './gzip.ts';
 /** Undefined if the input is refused or incomplete. */
 async function unpack(chunks: readonly Buffer[]): Promise<Buffer | undefined> {
   const output: Buffer[] = [];
-  const reader = new GzipReader((bytes) => output.push(Buffer.from(bytes)));
+  const reader = new GzipReader((bytes) => output.push(Buffer.from(bytes)), { inPlace: true });
   try {
     for (const chunk of chunks) {
       await reader.write(chunk);

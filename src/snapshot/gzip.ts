@@ -2,6 +2,7 @@ import { crc32 } from 'node:zlib';
 import type { Failure } from '../base/failure.ts';
 import { Inflater } from './inflater.ts';
 import { invalidSnapshot } from './invalid-snapshot.ts';
+import { StoredBlocks } from './stored-blocks.ts';
 
 /** The signature, the method "deflate", and no flags: OpenBao writes no optional fields. */
 const SIGNATURE = Buffer.from([0x1f, 0x8b, 8, 0]);
@@ -12,21 +13,28 @@ const TRAILER_BYTES = 8;
 /** Unpacks one gzip member and checks all of it: signature, CRC-32, length, and that nothing follows. */
 export class GzipReader {
   readonly #sink: (bytes: Buffer) => void;
-  readonly #inflater = new Inflater((bytes) => this.#emit(bytes));
+  readonly #stored = new StoredBlocks((bytes) => this.#emit(bytes));
+  /** Undefined as long as the blocks are read in place. */
+  #inflater: Inflater | undefined;
   #header = Buffer.alloc(0);
   #trailer: Buffer | undefined;
   #crc = 0;
   #length = 0;
 
-  /** @param sink gets the unpacked bytes, which are valid only until it returns */
-  constructor(sink: (bytes: Buffer) => void) {
+  /**
+   * @param sink gets the unpacked bytes, which are valid only until it returns
+   * @param options `inPlace`: the sink changes no bytes, so it may get those of the input, which is faster
+   */
+  constructor(sink: (bytes: Buffer) => void, { inPlace }: { readonly inPlace: boolean }) {
     this.#sink = sink;
+    if (!inPlace) this.#inflater = new Inflater((bytes) => this.#emit(bytes));
   }
 
   /** Takes the next bytes; the chunk may be reused when this resolves. */
   async write(chunk: Buffer): Promise<void> {
     let bytes = chunk.subarray(this.#takeHeader(chunk));
-    while (bytes.length > 0 && this.#trailer === undefined) {
+    if (this.#inflater === undefined && this.#trailer === undefined) bytes = this.#takeStored(bytes);
+    while (this.#inflater && bytes.length > 0 && this.#trailer === undefined) {
       bytes = bytes.subarray(this.#inflater.take(bytes));
       if (this.#inflater.full) await this.#inflate();
     }
@@ -48,7 +56,7 @@ export class GzipReader {
 
   /** Frees the memory. */
   close(): void {
-    this.#inflater.close();
+    this.#inflater?.close();
   }
 
   /** Returns how many of the bytes belong to the header. */
@@ -61,8 +69,17 @@ export class GzipReader {
     return taken;
   }
 
+  /** Returns the bytes that follow the stored blocks. */
+  #takeStored(bytes: Buffer): Buffer {
+    const rest = this.#stored.write(bytes);
+    if (rest === undefined) return Buffer.alloc(0);
+    if (rest.hasEnded) this.#trailer = Buffer.alloc(0);
+    else this.#inflater = new Inflater((unpacked) => this.#emit(unpacked), rest.window);
+    return rest.bytes;
+  }
+
   async #inflate(): Promise<void> {
-    const beyond = await this.#inflater.run();
+    const beyond = await this.#inflater?.run();
     if (beyond !== undefined) this.#takeTrailer(Buffer.alloc(0), beyond);
   }
 

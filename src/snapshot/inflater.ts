@@ -1,4 +1,4 @@
-import { createInflateRaw } from 'node:zlib';
+import { createInflateRaw, type InflateRaw } from 'node:zlib';
 import { invalidSnapshot } from './invalid-snapshot.ts';
 
 /** Bytes that go to zlib in one call. Each call crosses to another thread and back, so small ones cost most of the time. */
@@ -10,15 +10,19 @@ const BATCH_BYTES = 2 ** 20;
  * Call {@link take} until it is {@link full}, then {@link run}; call {@link run} once more after the last byte.
  */
 export class Inflater {
-  readonly #zlib = createInflateRaw({ chunkSize: BATCH_BYTES });
+  readonly #zlib: InflateRaw;
   readonly #batch = Buffer.allocUnsafeSlow(BATCH_BYTES);
   readonly #ended: Promise<unknown>;
   #filled = 0;
   #bytesIn = 0;
   #fail: (error: Error) => void = () => undefined;
 
-  /** @param sink gets the unpacked bytes, which are valid only until it returns */
-  constructor(sink: (bytes: Buffer) => void) {
+  /**
+   * @param sink gets the unpacked bytes, which are valid only until it returns
+   * @param window the last bytes that were unpacked before, if the data begins in the middle
+   */
+  constructor(sink: (bytes: Buffer) => void, window?: Buffer) {
+    this.#zlib = createInflateRaw({ chunkSize: BATCH_BYTES, ...(window?.length && { dictionary: window }) });
     this.#ended = new Promise((resolve) => this.#zlib.once('end', resolve).once('close', resolve));
     this.#zlib.on('error', (error) => {
       this.#fail(invalidSnapshot(`is damaged: its compressed data is invalid (${error.message})`));

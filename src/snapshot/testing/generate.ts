@@ -93,7 +93,7 @@ function sha256({ content, times = 1 }: PlainFile): string {
 }
 
 /** Mostly noise, as the encrypted values of OpenBao are, with a little text, as its keys are. Always the same. */
-function noise(bytes: number): Buffer {
+export function noise(bytes: number): Buffer {
   const cipher = createCipheriv('aes-128-ctr', Buffer.alloc(16), Buffer.alloc(16));
   const content = cipher.update(Buffer.alloc(bytes));
   for (let at = 0; at < bytes; at += 1_024) {
