@@ -8,13 +8,16 @@ const HEARTBEAT = 500;
 
 /**
  * Servers that do not have all data yet, or do not report it. All are read twice: by the second time each must have applied what
- * any of them had at the first.
+ * any of them had at the first. The second time is left out if they have that already.
  */
 export function readLagging(cluster: ClusterAccess, signal: AbortSignal): Promise<ServerState[]> {
   return withNodes(cluster, async (nodes) => {
     const readAll = () => Promise.all(nodes.map((node) => readState(node, signal)));
-    const newest = Math.max(...(await readAll()).map(({ appliedIndex = 0 }) => appliedIndex));
+    const first = await readAll();
+    const newest = Math.max(...first.map(({ appliedIndex = 0 }) => appliedIndex));
+    const isBehind = ({ appliedIndex = -1 }: ServerState): boolean => appliedIndex < newest;
+    if (!first.some(isBehind)) return [];
     await (cluster.standIn?.sleep ?? sleep)(HEARTBEAT, signal);
-    return (await readAll()).filter(({ appliedIndex = -1 }) => appliedIndex < newest);
+    return (await readAll()).filter(isBehind);
   });
 }
