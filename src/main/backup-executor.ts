@@ -1,6 +1,7 @@
 import process from 'node:process';
 import { setFlagsFromString } from 'node:v8';
 import { Command as Program, CommanderError } from 'commander';
+import { config as configureZod } from 'zod';
 import { FAILURES } from '../base/failure.ts';
 import { addCommand, describeProgram } from '../executor/cli/command-line.ts';
 import type { Command } from '../executor/cli/command.ts';
@@ -15,6 +16,9 @@ setTimeout(() => setFlagsFromString('--semi-space-growth-factor=1'), 1_000).unre
 async function readsAsOf(command: Command): Promise<Command> {
   return (await import('../executor/cli/as-of.ts')).withAsOf(command);
 }
+
+// Most schemas parse one value in a run, so compiling them costs more than it saves.
+configureZod({ jitless: true });
 
 /** The commands by their names. A run loads only its own, since startup is most of the time of a small backup. */
 const COMMANDS = new Map<string, () => Promise<Command>>([

@@ -102,7 +102,9 @@ async function tryBackup(input: Attempt): Promise<BackupResult> {
 
 async function storeBackup(input: Attempt, leader: OpenBaoNode, token: string): Promise<BackupResult> {
   const { repository, kind, origin, progress, signal } = input;
-  const [health, seal] = await Promise.all([leader.health(signal), leader.sealStatus(signal)]);
+  // One after the other: a second connection costs more than a round trip.
+  const health = await leader.health(signal);
+  const seal = await leader.sealStatus(signal);
   const { clusterId } = health;
   if (clusterId === undefined) throw new Failure('server-sealed', `${leader.address}: reports no cluster id`);
   const started = input.now();
