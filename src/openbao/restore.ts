@@ -1,6 +1,5 @@
 import { once } from 'node:events';
-import type { IncomingMessage } from 'node:http';
-import { pipeline } from 'node:stream/promises';
+import type { ClientRequest, IncomingMessage } from 'node:http';
 import * as z from 'zod';
 import { asFailure, Failure, messageOf } from '../base/failure.ts';
 import { parseDuration } from '../base/units.ts';
@@ -14,7 +13,10 @@ import { leaveMarker, type RestoreMarker } from './restore-marker.ts';
 /** A verified snapshot to send. */
 export interface SnapshotUpload {
   readonly bytes: number;
-  /** Sent only if it comes to its end: when it fails, the server gets no whole snapshot and keeps its data. */
+  /**
+   * Sent only if it comes to its end: when it fails, the server gets no whole snapshot and keeps its data. The memory of a chunk
+   * may be reused for the next.
+   */
   readonly chunks: AsyncIterable<Buffer>;
 }
 
@@ -182,7 +184,7 @@ async function upload(
   const consent = once(request, 'continue', { signal: AbortSignal.timeout(CONSENT) }).catch(() => undefined);
   const early = await Promise.race([response, consent.then(() => undefined)]);
   if (early) return early;
-  const sent = pipeline(snapshot.chunks, request).then(
+  const sent = sendBody(request, snapshot.chunks).then(
     () => response,
     (error: unknown) => {
       // The server may have closed the connection because it has responded already.
@@ -191,6 +193,27 @@ async function upload(
     },
   );
   return Promise.race([response, sent]);
+}
+
+/** Unlike `pipeline`, this requests a chunk only when the one before it has left the process. */
+async function sendBody(request: ClientRequest, chunks: AsyncIterable<Buffer>): Promise<void> {
+  try {
+    for await (const chunk of chunks) {
+      await new Promise<void>((resolve, reject) => {
+        const onClose = (): void => reject(new Error('the connection was closed'));
+        // Node drops the callback of a write to a socket that is destroyed.
+        request.once('close', onClose).write(chunk, (error) => {
+          request.off('close', onClose);
+          if (error) reject(error);
+          else resolve();
+        });
+      });
+    }
+    request.end();
+  } catch (error) {
+    request.destroy(error as Error);
+    throw error;
+  }
 }
 
 /** A restore can do without its mark, unless nothing reaches the server. */

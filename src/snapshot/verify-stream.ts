@@ -1,3 +1,4 @@
+import { borrow } from '../base/borrow.ts';
 import { ArchiveVerifier, type VerifiedArchive } from './archive.ts';
 
 /** Receives a stream. A chunk is valid only until `write` resolves. */
@@ -18,7 +19,7 @@ export async function verifyStream(
   const verifier = new ArchiveVerifier();
   let bytes = 0;
   try {
-    for await (const chunk of chunks) {
+    for await (const chunk of borrow(chunks)) {
       await Promise.all([verifier.write(chunk), sink?.write(chunk)]);
       bytes += chunk.length;
       progress?.(bytes);

@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto';
 import { Failure } from '../../base/failure.ts';
 import { retry } from '../../base/time.ts';
 import { formatBytes, formatDuration } from '../../base/units.ts';
@@ -16,6 +15,7 @@ import {
 import { waitUntilRestored, type RestoredCluster } from '../../openbao/wait-until-restored.ts';
 import type { BackupFacts } from '../../snapshot/facts.ts';
 import { requireDescribed } from '../../snapshot/manifest.ts';
+import { verifiedBytes } from '../../snapshot/verified-bytes.ts';
 import type { SelectedBackup } from '../repository/select.ts';
 import type { SnapshotReader } from '../repository/snapshot-reader.ts';
 import type { RestorePlan, RestoreTarget } from './restore-plan.ts';
@@ -107,8 +107,8 @@ async function replaceData(input: RestoreInput, plan: RestorePlan): Promise<Rest
     try {
       await warnOfTimeout(leader, session.token, { bytes: archive.bytes, readingTook }, input);
       log(`sending ${formatBytes(archive.bytes)} to ${leader.address}`);
-      const chunks = await repository.read(backup.key, signal);
-      const snapshot = { bytes: archive.bytes, chunks: verifiedBytes(chunks, archive.sha256, backup.key) };
+      const chunks = await repository.read(backup.key, signal, { borrowed: true });
+      const snapshot = { bytes: archive.bytes, chunks: verifiedBytes(chunks, archive, backup.key) };
       const sealType = (backup.manifest ?? input.facts)?.seal.type;
       posted = await postSnapshot(leader, session.token, snapshot, { force: input.force, sealType, signal });
     } catch (error) {
@@ -206,26 +206,4 @@ async function warnOfTimeout(
       `OpenBao limits an upload to ${formatDuration(limit)}${known === undefined ? ' unless configured otherwise' : ''}. ` +
       'If it fails with a timeout, raise http_read_timeout of the listener, or copy the backup closer first.',
   );
-}
-
-/** Passes chunks on, one behind, so that the last one is only sent if all bytes are those that were verified. */
-async function* verifiedBytes(
-  chunks: AsyncIterable<Buffer>,
-  sha256: string,
-  key: string,
-): AsyncGenerator<Buffer> {
-  const hash = createHash('sha256');
-  let previous: Buffer | undefined;
-  for await (const chunk of chunks) {
-    if (previous !== undefined) yield previous;
-    hash.update(chunk);
-    previous = Buffer.from(chunk);
-  }
-  if (hash.digest('hex') !== sha256) {
-    throw new Failure(
-      'snapshot-unproven',
-      `${key}: changed while it was being read; the server did not get a complete snapshot`,
-    );
-  }
-  if (previous !== undefined) yield previous;
 }

@@ -1,12 +1,20 @@
 import { pipeline, Readable } from 'node:stream';
 import { constants, createGunzip, gunzipSync } from 'node:zlib';
+import { borrow } from '../../base/borrow.ts';
 import { Failure, messageOf } from '../../base/failure.ts';
 import { invalidSnapshot } from '../../snapshot/invalid-snapshot.ts';
 import { verifyStream } from '../../snapshot/verify-stream.ts';
 import type { Repository } from './repository.ts';
 
 /** Reads snapshots by their keys or paths. */
-export type SnapshotReader = Pick<Repository, 'url' | 'read' | 'verify'>;
+export interface SnapshotReader extends Pick<Repository, 'url' | 'verify'> {
+  /** With `borrowed` it is faster, but each chunk is valid only until the next one is requested. */
+  readonly read: (
+    key: string,
+    signal: AbortSignal,
+    options?: { readonly borrowed: boolean },
+  ) => Promise<AsyncIterable<Buffer>>;
+}
 
 /** Packed bytes that contain the first tar header, even after a long file name in the gzip header. */
 const HEAD_BYTES = 2_048;
@@ -14,14 +22,16 @@ const GZIP_SIGNATURE = Buffer.from([0x1f, 0x8b, 8]);
 
 /** Also reads a snapshot that a script has gzipped again, as if it had not. */
 export function unwrapping(source: Pick<SnapshotReader, 'url' | 'read'>): SnapshotReader {
-  const read: SnapshotReader['read'] = async (key, signal) => {
-    const { head, chunks } = await peek(await source.read(key, signal));
+  const read: SnapshotReader['read'] = async (key, signal, options) => {
+    const body = await source.read(key, signal);
+    const { head, chunks } = await peek(options?.borrowed ? borrow(body) : body);
     return head.subarray(0, GZIP_SIGNATURE.length).equals(GZIP_SIGNATURE) ? gunzip(chunks) : chunks;
   };
   return {
     url: source.url,
     read,
-    verify: async (key, { progress, signal }) => verifyStream(await read(key, signal), progress),
+    verify: async (key, { progress, signal }) =>
+      verifyStream(await read(key, signal, { borrowed: true }), progress),
   };
 }
 

@@ -1,5 +1,7 @@
+import type { LendingChunks } from '../../base/borrow.ts';
 import { Failure } from '../../base/failure.ts';
 import { retry, sleep, untilAborted } from '../../base/time.ts';
+import { batchesOf } from './batches.ts';
 import { isRetryable, storeFailure, type Dialect } from './failure.ts';
 import type { Transport } from './transport.ts';
 
@@ -88,7 +90,16 @@ export class Requests {
    * The chunks of an object from its first to its last byte. Where a connection breaks or ends early, the rest is requested
    * again; every chunk that arrives resets the count of retries.
    */
-  async *resume(first: AsyncIterable<Buffer>, reading: Reading): AsyncGenerator<Buffer, void, undefined> {
+  resume(
+    first: AsyncIterable<Buffer>,
+    reading: Reading,
+  ): AsyncGenerator<Buffer, void, undefined> & LendingChunks {
+    const openAt: Reading['openAt'] = async (offset) => batchesOf(await reading.openAt(offset));
+    const lend = (): AsyncIterable<Buffer> => this.#readToEnd(batchesOf(first), { ...reading, openAt });
+    return Object.assign(this.#readToEnd(first, reading), { lend });
+  }
+
+  async *#readToEnd(first: AsyncIterable<Buffer>, reading: Reading): AsyncGenerator<Buffer, void, undefined> {
     const { bytes, openAt, signal } = reading;
     let offset = 0;
     let body: AsyncIterable<Buffer> | undefined = first;

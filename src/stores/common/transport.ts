@@ -6,7 +6,7 @@ import { readCertificates } from '../../base/certificates.ts';
 import { trustAlso } from '../../base/network.ts';
 import { privateCertificatesIn } from '../../base/system-certificates.ts';
 import type { StoreAccess } from '../store.ts';
-import { failWhenIdle } from './connection.ts';
+import { failWhenIdle, reuseReadBuffer } from './connection.ts';
 import { proxiesFor, type Proxies } from './proxy.ts';
 
 /** Milliseconds before a request is sent for the second time. */
@@ -90,6 +90,8 @@ export class Transport {
         connect({ ...to, secureContext: this.#trust() } as https.RequestOptions, done);
     }
     if (proxy?.startsWith('https:')) trustProxyBy(agent, this.#trust());
+    // Node reads the response of a proxy from the socket's stream.
+    if (proxy === undefined) reuseReadBuffer(agent);
     return failWhenIdle(agent, this.#timeout);
   }
 
