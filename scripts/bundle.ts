@@ -25,6 +25,8 @@ export interface BundledPackage {
   readonly name: string;
   readonly version: string;
   readonly license?: string;
+  /** Where it is installed. */
+  readonly folder: string;
 }
 
 /**
@@ -117,7 +119,7 @@ async function packagesIn({ outputs }: Metafile): Promise<BundledPackage[]> {
       .map(async (folder) => {
         const text = await readFile(join(ROOT, folder, 'package.json'), 'utf8');
         const { name, version, license } = JSON.parse(text) as BundledPackage;
-        return { name, version, ...(typeof license === 'string' && { license }) };
+        return { name, version, folder: join(ROOT, folder), ...(typeof license === 'string' && { license }) };
       }),
   );
   const byName = new Map(packages.map((each) => [`${each.name}@${each.version}`, each]));

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { appendFile, cp, readdir, readFile, rm } from 'node:fs/promises';
+import { appendFile, cp, mkdir, readdir, readFile, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { parse } from 'yaml';
@@ -12,6 +12,7 @@ import type { Verdict } from '../../scripts/conformance/judge.ts';
 import { readPromises } from '../../scripts/conformance/promises.ts';
 import { asJson } from '../../scripts/conformance/show.ts';
 import { buildCandidate, publish } from '../../scripts/release.ts';
+import { archiveName } from '../../scripts/release/archives.ts';
 import { CandidateRun } from '../../scripts/release/candidate-run.ts';
 import {
   CANDIDATE_FILE,
@@ -22,6 +23,7 @@ import {
 } from '../../scripts/release/candidate.ts';
 import type { Checkout } from '../../scripts/release/checkout.ts';
 import { VERDICT_FILE, type Tested } from '../../scripts/release/gate.ts';
+import { KREW_FILE } from '../../scripts/release/krew.ts';
 import { run } from '../../scripts/run.ts';
 import { ensureTool } from '../../scripts/tools.ts';
 import { ExecutorHarness } from '../executor/harness.ts';
@@ -91,7 +93,7 @@ const published = shared(async () => {
   const scratch = resources.use(await Folder.start()).address;
   const host = await startRegistry(scratch, resources);
   const [candidate, folder] = [join(scratch, 'candidate'), join(scratch, 'release')];
-  await buildCandidate(candidate, CHECKOUT, CANDIDATE_IMAGES);
+  await buildCandidate(candidate, CHECKOUT, CANDIDATE_IMAGES, { compression: 1 });
   resources.defer(async () => {
     await run('docker', ['rmi', ...Object.values(CANDIDATE_IMAGES)]);
   });
@@ -194,6 +196,11 @@ test.each([
   await run('npm', ['install', '--global', `--prefix=${prefix.address}`, '--prefer-offline', source()], {
     cwd: prefix.address,
   });
+  await expectWorkingPrograms(prefix);
+});
+
+/** Backs up, lists and restores with the programs in the `bin` of a folder. */
+async function expectWorkingPrograms(prefix: Folder): Promise<void> {
   const installed = (name: string): string => join(prefix.address, 'bin', name);
   expect(await run(installed('kubectl-openbao'), ['--version'])).toBe(version);
 
@@ -208,6 +215,61 @@ test.each([
   const restore = await harness.with(fresh).run(['restore'], { program, token: await fresh.adminToken() });
   expect(restore).toMatchObject({ exitCode: 0 });
   expect(await fresh.secret('greeting')).toBe('as it was');
+}
+
+test('the programs of an archive need no Node, and work through links into a path with spaces', async () => {
+  await using prefix = await Folder.start();
+  const top = archiveName(`linux-${NATIVE_ARCHITECTURE}`);
+  const [unpacked, bin] = [join(prefix.address, 'my programs'), join(prefix.address, 'bin')];
+  await Promise.all([mkdir(unpacked), mkdir(bin)]);
+  await run('tar', ['-xf', join(published().folder, `${top}.tar.gz`), `--directory=${unpacked}`]);
+  for (const name of ['backup-executor', 'kubectl-openbao'])
+    await symlink(join(unpacked, top, 'bin', name), join(bin, name));
+  await symlink('kubectl-openbao', join(bin, 'kubectl_complete-openbao'));
+
+  const env = { PATH: '/nonexistent' };
+  expect(await run(join(bin, 'backup-executor'), ['--version'], { env })).toBe(version);
+  expect(await run(join(bin, 'kubectl_complete-openbao'), ['sta'], { env })).toContain('status');
+  expect(await readFile(join(unpacked, top, 'LICENSE-packages'), 'utf8')).toMatch(
+    /^==== zod \S+ \(MIT\)\n\nMIT License/m,
+  );
+  await expectWorkingPrograms(prefix);
+});
+
+test.each([
+  // The start of an ELF or Mach-O file, up to the number of its processor.
+  ['linux', 'amd64', /^7f454c46.{28}3e00/],
+  ['linux', 'arm64', /^7f454c46.{28}b700/],
+  ['darwin', 'amd64', /^cffaedfe07000001/],
+  ['darwin', 'arm64', /^cffaedfe0c000001/],
+] as const)('krew finds a checksummed archive with the Node for %s on %s', async (os, arch, header) => {
+  const { spec } = parse(await read(KREW_FILE)) as {
+    readonly spec: {
+      readonly platforms: readonly {
+        readonly selector: { readonly matchLabels: Readonly<Record<string, string>> };
+        readonly uri: string;
+        readonly sha256: string;
+        readonly bin: string;
+      }[];
+    };
+  };
+  const found = spec.platforms.find(
+    ({ selector: { matchLabels } }) => matchLabels.os === os && matchLabels.arch === arch,
+  );
+  const top = archiveName(`${os}-${arch}`);
+  expect(found?.uri.split('/').at(-1)).toBe(`${top}.tar.gz`);
+  expect(await read('SHA256SUMS')).toContain(`${found?.sha256}  ${top}.tar.gz\n`);
+
+  await using unpacked = await Folder.start();
+  const archive = join(published().folder, `${top}.tar.gz`);
+  const lines = (await run('tar', ['-xvvf', archive, `--directory=${unpacked.address}`])).split('\n');
+  // krew refuses links. All users may read every file.
+  expect(lines.filter((line) => !/^[d-]rw.r-.r-. 0\/0 /.test(line))).toEqual([]);
+  expect(lines.find((line) => line.endsWith(` ${found?.bin}`))).toMatch(/^-rwxr-xr-x/);
+  const folder = join(unpacked.address, top);
+  expect(await readdir(folder)).toEqual(['LICENSE', 'LICENSE-node', 'LICENSE-packages', 'bin', 'lib']);
+  expect((await readdir(join(folder, 'bin'))).includes('backup-executor')).toBe(os === 'linux');
+  expect((await readFile(join(folder, 'lib/node'))).toString('hex', 0, 20)).toMatch(header);
 });
 
 test('what is published is not published again, and a registry has to be one', async () => {
@@ -247,6 +309,10 @@ test.each<[string, (folder: string) => Promise<unknown>]>([
   ['(flaky)', (folder) => giveVerdict(folder, 'flaky')],
   ['is for commit 1111111', (folder) => giveVerdict(folder, 'kept', { commit: '1'.repeat(40) })],
   [`was built: ${chartFile(version)}`, (folder) => appendFile(join(folder, chartFile(version)), ' ')],
+  [
+    `was built: ${archiveName('darwin-arm64')}.tar.gz`,
+    (folder) => appendFile(join(folder, `${archiveName('darwin-arm64')}.tar.gz`), ' '),
+  ],
   [
     'was built: the image backup-executor',
     async (folder) => {

@@ -1,6 +1,6 @@
 #!/bin/sh
-# The commands of the npm package: runs the program named like this link, with the Node that npm has installed beside it (on
-# Linux), or else with that of the system.
+# The commands of the npm package: runs the program named like this link, with the Node that npm has installed beside it,
+# or else with that of the system.
 name=$(basename "$0")
 package=$(dirname "$(readlink -f "$0")")/../..
 if [ "$name" = kubectl_complete-openbao ]; then
@@ -11,7 +11,7 @@ fi
 # Stores read the proxy variables themselves. With this one, the AWS SDK would ask the proxy for the identity of the machine.
 if [ "$name" = backup-executor ]; then unset NODE_USE_ENV_PROXY; fi
 node=node
-for own in "$package"/node_modules/node-linux-*/bin/node; do
+for own in "$package"/node_modules/node-*/bin/node; do
   if [ -x "$own" ]; then node=$own; fi
 done
 # The archive of a release has bundles. An installation from Git has the source, since npm cannot build what it installs globally.

@@ -1,5 +1,8 @@
 import type { BundledPackage } from '../bundle.ts';
 
+/** A package of npm in a release. */
+type Part = Omit<BundledPackage, 'folder'>;
+
 /** What a bill of materials is of. */
 export interface Product {
   readonly name: string;
@@ -10,12 +13,8 @@ export interface Product {
   readonly bases: readonly string[];
 }
 
-/** What the images are made of, in the format SPDX 2.3: the packages that are in the bundles, Node, and the bases. */
-export function billOfMaterials(
-  product: Product,
-  packages: readonly BundledPackage[],
-  created: Date,
-): string {
+/** What images and archives are made of, in the format SPDX 2.3: the packages that are in the bundles, Node, and the bases. */
+export function billOfMaterials(product: Product, packages: readonly Part[], created: Date): string {
   const { name, version, node, bases } = product;
   const parts = [
     part({ name, version, license: 'Apache-2.0' }, `pkg:generic/${name}@${version}`),
@@ -46,7 +45,7 @@ export function billOfMaterials(
   return `${JSON.stringify(bill, undefined, 2)}\n`;
 }
 
-function part({ name, version, license = 'NOASSERTION' }: BundledPackage, locator: string) {
+function part({ name, version, license = 'NOASSERTION' }: Part, locator: string) {
   return {
     name,
     SPDXID: `SPDXRef-${`${name}-${version}`.replaceAll(/[^\w.-]+/g, '-').replaceAll('_', '-')}`,

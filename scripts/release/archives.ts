@@ -1,0 +1,109 @@
+/**
+ * Packs the programs with their Node, one archive for each platform.
+ *
+ * `node scripts/release/archives.ts FOLDER [PLATFORM…]` builds only these, without the rest of a release.
+ */
+import { cp, mkdir, mkdtempDisposable, rename, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { basename, join, resolve } from 'node:path';
+import { NATIVE_ARCHITECTURE } from '../../emulators/images.ts';
+import packageJson from '../../package.json' with { type: 'json' };
+import { bundle, type BundledPackage } from '../bundle.ts';
+import { pinnedNode } from '../pinned-node.ts';
+import { step } from '../progress.ts';
+import { run } from '../run.ts';
+import { script } from '../script.ts';
+import { fileDigests } from './candidate.ts';
+import { readRepositoryUrl } from './checkout.ts';
+import { KREW_FILE, krewManifest, type PluginArchive } from './krew.ts';
+import { licensesOf } from './licenses.ts';
+import { NODE_PACKAGES, unpackNode, type Platform } from './node.ts';
+
+const ROOT = join(import.meta.dirname, '../..');
+const { name, version } = packageJson;
+
+/** All platforms of a release. */
+export const PLATFORMS = Object.keys(NODE_PACKAGES) as Platform[];
+
+/** The one folder in an archive, and its file name without `.tar.gz`. */
+export const archiveName = (platform: Platform): string => `${name}-${version}-${platform}`;
+
+/** Which archives to pack, and how. */
+export interface ArchiveOptions {
+  readonly platforms?: readonly Platform[];
+  /** The level of gzip. 1 takes a third of the time. */
+  readonly compression?: number;
+}
+
+/**
+ * Writes the archives of the bundles in `dist/` into a folder, and the manifest for krew.
+ * @param packages those in the bundles
+ */
+export async function packArchives(
+  folder: string,
+  packages: readonly BundledPackage[],
+  { platforms = PLATFORMS, compression = 6 }: ArchiveOptions = {},
+): Promise<void> {
+  const licenses = await licensesOf(packages);
+  const archives: PluginArchive[] = [];
+  for (const platform of platforms) {
+    const top = archiveName(platform);
+    const file = `${top}.tar.gz`;
+    await using scratch = await mkdtempDisposable(join(tmpdir(), 'archive-'));
+    await collect(platform, join(scratch.path, top), licenses);
+    await step(`Pack ${file}`, () =>
+      run('tar', [
+        ...['--create', `--file=${resolve(folder, file)}`, `--use-compress-program=gzip -${compression}`],
+        // Unpacked by root, the files belong to root and can be run by all, whatever the builder's umask was.
+        ...['--owner=0', '--group=0', '--numeric-owner', '--mode=u=rwX,go=rX', '--sort=name'],
+        ...[`--directory=${scratch.path}`, top],
+      ]),
+    );
+    const { [file]: digest = '' } = await fileDigests(folder, [file]);
+    archives.push({
+      platform,
+      file,
+      sha256: digest.replace('sha256:', ''),
+      bin: `${top}/bin/kubectl-openbao`,
+    });
+  }
+  const manifest = krewManifest(version, archives, await readRepositoryUrl(process.env));
+  await writeFile(join(folder, KREW_FILE), manifest);
+}
+
+/** Fills the folder of one archive. It has no links, since krew refuses them. */
+async function collect(platform: Platform, top: string, licenses: string): Promise<void> {
+  const lib = join(top, 'lib');
+  const isNative = platform === `linux-${NATIVE_ARCHITECTURE}`;
+  // The executor's sandbox needs Linux.
+  const programs = ['kubectl-openbao', ...(platform.startsWith('linux-') ? ['backup-executor'] : [])];
+  await mkdir(lib, { recursive: true });
+  if (isNative) {
+    await cp(pinnedNode(), join(lib, 'node'));
+    await cp(join(pinnedNode(), '../../LICENSE'), join(lib, 'LICENSE'));
+  } else await unpackNode(platform, ['bin/node', 'LICENSE'], lib);
+  await rename(join(lib, 'LICENSE'), join(top, 'LICENSE-node'));
+  await cp(join(ROOT, 'LICENSE'), join(top, 'LICENSE'));
+  await writeFile(join(top, 'LICENSE-packages'), licenses);
+  await cp(join(ROOT, 'dist/chunks'), join(lib, 'chunks'), {
+    recursive: true,
+    // Bytecode fits only the Node that has compiled it.
+    filter: (path) => isNative || !basename(path).startsWith('bytecode-'),
+  });
+  for (const program of programs) await cp(join(ROOT, `dist/${program}.mjs`), join(lib, `${program}.mjs`));
+  for (const command of [...programs, 'kubectl_complete-openbao']) {
+    await cp(join(ROOT, 'scripts/package/standalone.sh'), join(top, 'bin', command));
+  }
+}
+
+if (import.meta.main) {
+  await script(async () => {
+    const [folder, ...given] = process.argv.slice(2);
+    const platforms = PLATFORMS.filter((each) => given.length === 0 || given.includes(each));
+    if (folder === undefined || given.some((each) => !(each in NODE_PACKAGES))) {
+      throw new Error(`Give a folder, and any of these platforms: ${PLATFORMS.join(', ')}.`);
+    }
+    await mkdir(folder, { recursive: true });
+    await packArchives(folder, await step('Bundle the programs', bundle), { platforms });
+  });
+}
