@@ -1,5 +1,6 @@
 import { ListObjectsV2Command, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
 import { describe, expect, jest, test } from '@jest/globals';
+import { borrow } from '../../src/base/borrow.ts';
 import { randomBytes } from 'node:crypto';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -313,6 +314,12 @@ describe.each(KINDS)('ObjectStore: $name', (kind) => {
       behind.proxy.inject({ when: ({ method }) => method === 'GET', response: cutAfter(MIB), times: 3 });
       expect(await content(store, 'one.snap')).toEqual(object);
       expect(behind.proxy.requests.filter(({ received }) => received === MIB).length).toBeGreaterThan(1);
+
+      behind.proxy.inject({ when: ({ method }) => method === 'GET', response: cutAfter(MIB), times: 2 });
+      const borrowed: Buffer[] = [];
+      const { chunks } = await store.read('one.snap', AbortSignal.timeout(30_000));
+      for await (const chunk of borrow(chunks)) borrowed.push(Buffer.from(chunk));
+      expect(Buffer.concat(borrowed).equals(object)).toBe(true);
     });
   }
 });
