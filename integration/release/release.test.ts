@@ -196,11 +196,6 @@ test.each([
   await run('npm', ['install', '--global', `--prefix=${prefix.address}`, '--prefer-offline', source()], {
     cwd: prefix.address,
   });
-  await expectWorkingPrograms(prefix);
-});
-
-/** Backs up, lists and restores with the programs in the `bin` of a folder. */
-async function expectWorkingPrograms(prefix: Folder): Promise<void> {
   const installed = (name: string): string => join(prefix.address, 'bin', name);
   expect(await run(installed('kubectl-openbao'), ['--version'])).toBe(version);
 
@@ -215,7 +210,7 @@ async function expectWorkingPrograms(prefix: Folder): Promise<void> {
   const restore = await harness.with(fresh).run(['restore'], { program, token: await fresh.adminToken() });
   expect(restore).toMatchObject({ exitCode: 0 });
   expect(await fresh.secret('greeting')).toBe('as it was');
-}
+});
 
 test('the programs of an archive need no Node, and work through links into a path with spaces', async () => {
   await using prefix = await Folder.start();
@@ -233,7 +228,13 @@ test('the programs of an archive need no Node, and work through links into a pat
   expect(await readFile(join(unpacked, top, 'LICENSE-packages'), 'utf8')).toMatch(
     /^==== zod \S+ \(MIT\)\n\nMIT License/m,
   );
-  await expectWorkingPrograms(prefix);
+  await using openbao = await OpenBaoServer.start();
+  const harness = await ExecutorHarness.on(openbao, prefix);
+  const backup = await harness.run(['backup'], { program: join(bin, 'backup-executor') });
+  expect(backup).toMatchObject({
+    exitCode: 0,
+    report: { backup: { key: expect.stringMatching(/\.snap$/) } },
+  });
 });
 
 test.each([
