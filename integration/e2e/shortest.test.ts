@@ -122,3 +122,22 @@ test('a replaced password is never reset, and a selfInit that comes too late is 
   });
   expect(stdout).not.toContain('first-login');
 });
+
+test('after a restore of the first backup the shell still reaches the cluster, and the Secret has a password again', async () => {
+  const { status } = await space().until(OpenBaoClusters, 'bao', 'is there', () => true);
+  const first = status?.backup?.recent?.at(-1)?.key ?? '';
+  const script = `set -e
+    bao status
+    kubectl openbao restore --namespace=${space().name} --yes --backup=${first}
+    kubectl wait --namespace=${space().name} --for=condition=Ready pod/bao-0
+    bao status`;
+  expect(await plugin(['login'], script)).toMatchObject({ code: 0 });
+  await space().until(
+    OpenBaoClusters,
+    'bao',
+    'awaits a login',
+    (now) => now.status?.awaitsFirstLogin === true,
+  );
+  const { stdout } = await plugin(['login', '--', 'bao', 'token', 'lookup', '-format=json']);
+  expect(JSON.parse(stdout)).toMatchObject({ data: { policies: ['admin', 'default'] } });
+}, 300_000);

@@ -60,15 +60,18 @@ describe('a new cluster', () => {
 });
 
 /** A cluster whose maintenance is due, and the passwords that OpenBao is given. */
-async function maintained(state: 'unused' | 'used' | 'earlier release', password?: string) {
+async function maintained(state: 'unused' | 'used' | 'their own' | 'forbidden', password?: string) {
   const kube = new MemoryKube();
   const passwords: unknown[] = [];
+  const description = state === 'their own' ? '' : 'First administrator, created by the OpenBao operator';
   const responses: Record<string, { status?: number; body: unknown }> = {
     [POLICY]:
-      state === 'earlier release'
+      state === 'forbidden'
         ? { status: 403, body: { errors: ['permission denied'] } }
         : { body: { data: {} } },
-    'sys/auth': { body: { data: { 'userpass/': { type: 'userpass', accessor: 'auth_userpass_1' } } } },
+    'sys/auth': {
+      body: { data: { 'userpass/': { type: 'userpass', accessor: 'auth_userpass_1', description } } },
+    },
     'identity/lookup/entity': state === 'used' ? { body: { data: { id: 'e' } } } : { status: 204, body: '' },
   };
   kube.openbao.intercept = ({ path, body }) => {
@@ -105,11 +108,14 @@ describe('a running cluster', () => {
     },
   );
 
-  test('of an earlier release is left as it is', async () => {
-    const { kube, passwords } = await maintained('earlier release');
-    expect([passwords, kube.get(Secret, 'bao-admin')]).toEqual([[], undefined]);
-    expect(conditionOf(kube, 'OperatorAccess')?.status).toBe('True');
-  });
+  test.each(['their own', 'forbidden'] as const)(
+    'is left as it is if the administrator is %s',
+    async (state) => {
+      const { kube, passwords } = await maintained(state);
+      expect([passwords, kube.get(Secret, 'bao-admin')]).toEqual([[], undefined]);
+      expect(conditionOf(kube, 'OperatorAccess')?.status).toBe('True');
+    },
+  );
 });
 
 test.each([

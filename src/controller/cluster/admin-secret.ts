@@ -9,7 +9,7 @@ import { MANAGED_BY } from '../../model/names.ts';
 import type { ClusterContext, ReadContext } from '../model/context.ts';
 import { hasDefaultLogins } from '../model/default-logins.ts';
 import type { Send } from '../model/openbao.ts';
-import { setUnusedPassword } from '../openbao/administrator.ts';
+import { findAdministrator, setUnusedPassword } from '../openbao/administrator.ts';
 import { adoptSecret, createSecret } from './kept-secrets.ts';
 
 /**
@@ -33,9 +33,10 @@ export async function ensureAdminPassword(ctx: ClusterContext): Promise<string |
  */
 export async function keepAdministrator(ctx: ClusterContext, send: Send): Promise<boolean> {
   const { operator, cluster, names } = ctx;
-  if (!hasDefaultLogins(cluster) && cluster.status?.awaitsFirstLogin !== true) return false;
+  const accessor = await findAdministrator(send);
+  if (accessor === undefined) return false;
   const secret = await adopt(ctx);
-  return setUnusedPassword(send, async () => {
+  return setUnusedPassword(send, accessor, async () => {
     if (secret !== undefined) return passwordIn(secret);
     const password = passwordIn(await generate(ctx));
     const note = `Secret ${names.admin} was missing before the first login: it has a new password`;

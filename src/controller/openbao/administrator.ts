@@ -9,6 +9,9 @@ const USER_PATH = `auth/${ADMIN.mount}/users/${ADMIN.username}`;
 const POLICY_PATH = `sys/policies/acl/${FIRST_LOGIN_POLICY}`;
 const LOOKUP_PATH = 'identity/lookup/entity';
 
+/** Marks the auth method as ours. The data decides, not the spec: a restore may bring it into any cluster. */
+const DESCRIPTION = 'First administrator, created by the OpenBao operator';
+
 const ALL_RIGHTS =
   'path "*" { capabilities = ["create", "read", "update", "patch", "delete", "list", "scan", "sudo"] }';
 
@@ -22,7 +25,12 @@ path "${POLICY_PATH}" { capabilities = ["read", "delete"] }
 export function administratorRequests(password: string): SelfInitRequest[] {
   const operation = 'update';
   return [
-    { name: 'users', operation, path: `sys/auth/${ADMIN.mount}`, authMethod: { type: 'userpass' } },
+    {
+      name: 'users',
+      operation,
+      path: `sys/auth/${ADMIN.mount}`,
+      authMethod: { type: 'userpass', description: DESCRIPTION },
+    },
     {
       name: 'admin_policy',
       operation,
@@ -34,19 +42,33 @@ export function administratorRequests(password: string): SelfInitRequest[] {
   ];
 }
 
-const mountsSchema = z.object({ data: z.record(z.string(), z.object({ accessor: z.string() })) });
+const mountsSchema = z.object({
+  data: z.object({ 'userpass/': z.object({ accessor: z.string(), description: z.literal(DESCRIPTION) }) }),
+});
+
+/** The accessor of the first administrator's auth method; undefined if the operator has not created one in this data. */
+export async function findAdministrator(send: Send): Promise<string | undefined> {
+  return mountsSchema.safeParse(await send('GET', 'sys/auth')).data?.data[`${ADMIN.mount}/`].accessor;
+}
 
 /**
  * Sets the password of the first administrator, unless they have ever logged in. Then the operator gives up its right to do so, for good.
+ * @param accessor see {@link findAdministrator}
  * @param readPassword called only before the first login; undefined leaves the password as it is
  * @returns whether that login is still to come
  */
 export async function setUnusedPassword(
   send: Send,
+  accessor: string,
   readPassword: () => Promise<string | undefined>,
 ): Promise<boolean> {
   if (!(await maySetPassword(send))) return false;
-  if (await hasLoggedIn(send)) {
+  // OpenBao creates an entity at a user's first successful login.
+  const entity = await send('POST', LOOKUP_PATH, {
+    alias_name: ADMIN.username,
+    alias_mount_accessor: accessor,
+  });
+  if (entity !== undefined) {
     await send('DELETE', POLICY_PATH);
     return false;
   }
@@ -59,17 +81,8 @@ async function maySetPassword(send: Send): Promise<boolean> {
   try {
     return (await send('GET', POLICY_PATH)) !== undefined;
   } catch (error) {
-    // In data that an earlier release has set up, the operator may not even look.
+    // An administrator may have narrowed the operator's policy.
     if (error instanceof Failure && error.code === 'server-forbidden') return false;
     throw error;
   }
-}
-
-/** OpenBao creates an entity at a user's first successful login. */
-async function hasLoggedIn(send: Send): Promise<boolean> {
-  const mount = mountsSchema.parse(await send('GET', 'sys/auth')).data[`${ADMIN.mount}/`];
-  // Only an administrator can have removed it.
-  if (mount === undefined) return true;
-  const alias = { alias_name: ADMIN.username, alias_mount_accessor: mount.accessor };
-  return (await send('POST', LOOKUP_PATH, alias)) !== undefined;
 }
