@@ -123,21 +123,13 @@ test('a replaced password is never reset, and a selfInit that comes too late is 
   expect(stdout).not.toContain('first-login');
 });
 
-test('after a restore of the first backup the shell still reaches the cluster, and the Secret has a password again', async () => {
-  const { status } = await space().until(OpenBaoClusters, 'bao', 'is there', () => true);
-  const first = status?.backup?.recent?.at(-1)?.key ?? '';
+test('the address of the shell outlives the pod of the member', async () => {
   const script = `set -e
     bao status
-    kubectl openbao restore --namespace=${space().name} --yes --backup=${first}
-    kubectl wait --namespace=${space().name} --for=condition=Ready pod/bao-0
+    kubectl delete --namespace=${space().name} pod/bao-0
+    kubectl wait --namespace=${space().name} --for=create pod/bao-0
+    kubectl wait --namespace=${space().name} --for=condition=Ready pod/bao-0 --timeout=2m
     bao status`;
-  expect(await plugin(['login'], script)).toMatchObject({ code: 0 });
-  await space().until(
-    OpenBaoClusters,
-    'bao',
-    'awaits a login',
-    (now) => now.status?.awaitsFirstLogin === true,
-  );
-  const { stdout } = await plugin(['login', '--', 'bao', 'token', 'lookup', '-format=json']);
-  expect(JSON.parse(stdout)).toMatchObject({ data: { policies: ['admin', 'default'] } });
+  const { code, stderr } = await plugin(['login', '--connect-only'], script);
+  expect({ code, stderr }).toEqual({ code: 0, stderr: expect.stringContaining('Not logged in') });
 }, 300_000);

@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
+import { Failure } from '../../base/failure.ts';
 import type { Endpoint } from '../live/port-forward.ts';
 
 const HOST = '127.0.0.1';
@@ -16,26 +17,25 @@ export async function openTunnel(
 ): Promise<Endpoint> {
   const first = await forward();
   let current = Promise.resolve(first);
-  const reach = async (): Promise<Socket> => {
+  const serve = async (client: Socket, sent: Buffer[]): Promise<void> => {
     const tried = current;
     try {
-      return await connectTo(await tried);
+      await relay(client, sent, await tried);
     } catch {
       // Another connection may have started the next one already.
       if (current === tried) current = end(tried).then(forward);
-      return connectTo(await current);
+      await relay(client, sent, await current);
     }
   };
   const clients = new Set<Socket>();
   const server = createServer((client) => {
     clients.add(client.on('error', () => undefined).on('close', () => clients.delete(client)));
-    reach().then(
-      (upstream) => join(client, upstream),
-      (error: unknown) => {
+    client.once('data', (chunk: Buffer) => {
+      serve(client.pause(), [chunk]).catch((error: unknown) => {
         client.destroy();
         onFailure(error);
-      },
-    );
+      });
+    });
   });
   await once(server.listen(0, HOST), 'listening');
   const close = (): void => {
@@ -55,15 +55,36 @@ function end(forward: Promise<Endpoint>): Promise<void> {
   );
 }
 
-async function connectTo({ address }: Endpoint): Promise<Socket> {
-  const socket = connect(Number(new URL(address).port), HOST);
-  await once(socket, 'connect');
-  return socket;
-}
-
-function join(client: Socket, upstream: Socket): void {
-  upstream.on('error', () => client.destroy());
-  if (client.destroyed) upstream.destroy();
-  client.on('close', () => upstream.destroy());
-  client.pipe(upstream).pipe(client);
+/**
+ * Connects a client to a port-forward, and resolves with the first response. kubectl notices that its pod is gone only when it is used.
+ * @param sent what the client has sent so far. Before a response that is only the start of TLS, so it is safe to send again
+ */
+function relay(client: Socket, sent: Buffer[], { address }: Endpoint): Promise<void> {
+  if (client.destroyed) return Promise.resolve();
+  return new Promise((resolve, reject) => {
+    const upstream = connect(Number(new URL(address).port), HOST).on('error', () => undefined);
+    const pass = (chunk: Buffer): void => {
+      sent.push(chunk);
+      upstream.write(chunk);
+    };
+    const fail = (): void => {
+      client.pause().off('data', pass);
+      if (client.destroyed) resolve();
+      else
+        reject(
+          new Failure('server-unreachable', 'kubectl port-forward closed the connection without a response'),
+        );
+    };
+    upstream.write(Buffer.concat(sent));
+    client
+      .on('data', pass)
+      .once('close', () => upstream.destroy())
+      .resume();
+    upstream.once('close', fail).once('data', (chunk: Buffer) => {
+      upstream.off('close', fail).on('error', () => client.destroy());
+      client.off('data', pass).write(chunk);
+      client.pipe(upstream).pipe(client);
+      resolve();
+    });
+  });
 }
