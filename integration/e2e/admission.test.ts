@@ -207,6 +207,12 @@ test.each<[rule: string, allowed: unknown, refused: unknown, message: string]>([
     'needs spec.backup',
   ],
   [
+    'a user ID with the group of its volumes',
+    merge(SMALLEST, { spec: { podSecurityContext: { runAsUser: 7, runAsGroup: 0, fsGroup: 7 } } }),
+    merge(SMALLEST, { spec: { podSecurityContext: { runAsUser: 7 } } }),
+    'runAsUser needs fsGroup',
+  ],
+  [
     'one login, not two',
     backup({ jwtAuthRole: undefined, tokenSecretRef: { name: 'token' } }),
     backup({ tokenSecretRef: { name: 'token' } }),

@@ -17,6 +17,6 @@ export function hasDefaultLogins(cluster: Pick<OpenBaoCluster, 'spec'>): boolean
 
 /** A spec with the default role where its backups name no login. */
 export function withBackupLogin(spec: ClusterSpec): ClusterSpec {
-  if (spec.backup === undefined || namesLogin(spec)) return spec;
+  if (spec.backup === undefined || spec.external !== undefined || namesLogin(spec)) return spec;
   return { ...spec, backup: { ...spec.backup, jwtAuthRole: DEFAULT_BACKUP_ROLE } };
 }

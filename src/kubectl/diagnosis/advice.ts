@@ -35,6 +35,7 @@ export function adviceFor(state: ClusterState, members: readonly Member[]): Advi
     ...adviceOnLoss(cluster, subject),
     ...adviceOnRehearsals(conditions, subject),
     ...adviceOn(conditions.get('CertificatesValid'), 'False', subject),
+    ...adviceOn(conditions.get('SelfInitApplied'), 'False', subject),
     ...adviceOnRestores(state, subject),
   ];
 }

@@ -65,6 +65,7 @@ export function loginCommandsFor(reason: string, subject: Subject): readonly str
 const COMMANDS: Readonly<Record<string, Commands>> = {
   NeedsAttention: edit,
   ScheduleNotValid: edit,
+  ChangedTooLate: edit,
   StorageCannotGrow: edit,
   MemberStuck: edit,
   NetworkClosed: edit,
