@@ -180,10 +180,15 @@ function startObstacleOf({ spec, status }: Stored<Pod>): StartObstacle | undefin
   const { reason, message } =
     conditions.find(({ type, status: is }) => type === 'PodScheduled' && is === 'False') ?? {};
   if (message !== undefined) return { reason, message };
-  const { runAsUser = USER, fsGroup = GROUP } = spec?.securityContext ?? {};
   return [...initContainerStatuses, ...containerStatuses]
-    .map((one) => whyWaiting(one, `${runAsUser}:${fsGroup}`))
+    .map((one) => whyWaiting(one, ownerIn(spec)))
     .find((why) => why !== undefined);
+}
+
+/** The user and group that the volumes of a pod have to belong to, as chown takes them. */
+function ownerIn(spec: Pod['spec']): string {
+  const { runAsUser = USER, fsGroup = GROUP } = spec?.securityContext ?? {};
+  return `${runAsUser}:${fsGroup}`;
 }
 
 /** Reasons for waiting that resolve themselves. */

@@ -25,7 +25,7 @@ export function firstBackupSteps(
   const isPossible = secrets.problem === undefined && isTrue(cluster.status?.conditions, BACKUP_LOGIN);
   const isStarted = backups.some(isActive) || jobs.some(({ metadata }) => metadata.name === name);
   return isWanted && isPossible && !isStarted && isEmpty(status, target)
-    ? [{ action: 'startBackup', name }]
+    ? [{ action: 'startRun', from: 'backup', name }]
     : [];
 }
 

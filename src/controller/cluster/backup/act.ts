@@ -68,8 +68,7 @@ async function perform(ctx: ClusterContext, step: Step): Promise<unknown> {
         { uid: step.pod.metadata.uid, gracePeriodSeconds: 0 },
         signal,
       );
-    case 'startBackup':
-    case 'startRehearsal':
+    case 'startRun':
       return startRun(ctx, step);
     case 'startInventory':
       return replaceJob(ctx, step.job, step.previous);
@@ -83,12 +82,12 @@ async function suspendJob({ operator, signal }: ClusterContext, job: Stored<Job>
 /** The CronJob is read now, since this reconcile may have just changed its template. */
 async function startRun(
   ctx: ClusterContext,
-  { action, name }: Extract<Step, { name: string }>,
+  { from, name }: Extract<Step, { action: 'startRun' }>,
 ): Promise<void> {
   const { operator, names, signal } = ctx;
   const cronJob = await operator.client.get(
     CronJob,
-    { namespace: names.namespace, name: action === 'startBackup' ? names.backup : names.rehearsal },
+    { namespace: names.namespace, name: names[from] },
     signal,
   );
   if (cronJob !== undefined) await createJob(ctx, jobFromCronJob(cronJob, name, false));

@@ -91,7 +91,7 @@ export function planRehearsals(
   // One name per backup, so a reconcile that has not seen the Job yet cannot start a second one.
   return key === undefined
     ? steps
-    : [...steps, { action: 'startRehearsal', name: `${ctx.names.rehearsal}-${digestOf(key)}` }];
+    : [...steps, { action: 'startRun', from: 'rehearsal', name: `${ctx.names.rehearsal}-${digestOf(key)}` }];
 }
 
 /** Suspends rehearsals while a backup has no room beside them, and resumes them when no backup is active. */

@@ -11,7 +11,7 @@ export type Step =
   | { readonly action: 'resumeJob' | 'suspendJob' | 'deleteJob'; readonly job: Stored<Job> }
   | { readonly action: 'endSidecars'; readonly run: Run }
   | { readonly action: 'forceDeletePod'; readonly pod: Stored<Pod> }
-  | { readonly action: 'startBackup' | 'startRehearsal'; readonly name: string }
+  | { readonly action: 'startRun'; readonly from: 'backup' | 'rehearsal'; readonly name: string }
   | {
       readonly action: 'startInventory';
       readonly job: KubeManifest<Job>;
