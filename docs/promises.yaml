@@ -61,6 +61,8 @@ REC-2: kubectl openbao card shows without secrets where the latest backup is, wh
 COPY-1: backup-executor copy copies backups between any two of S3, Google, Azure and a folder, and a copy restores the secrets.
 COPY-2: A backup that is deleted or overwritten in the first store stays as it is in the copy.
 COPY-3: A damaged backup is reported and not copied, and the others still are.
+COPY-4: A second store that is down blocks no backup and no upgrade; it has its own condition, and its copy catches up.
+COPY-5: When the first store is gone for good, a new cluster is restored from the copy at another provider, and only if the restore names it.
 NOT-1: With notifySecretRef, or its variables under systemd, a scheduled run reports success to one URL, and any run its failure to another.
 NOT-2: A URL that hangs, redirects or fails changes no exit code, and is never shown.
 KEY-1: --as-of and source.asOf read a versioned S3 bucket as it was then, whatever was deleted, overwritten or added since.

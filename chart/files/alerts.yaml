@@ -94,6 +94,19 @@ groups:
           summary: The latest backup of {{ $labels.namespace }}/{{ $labels.name }} is {{ $value | humanizeDuration }} old
           description: The schedule may be suspended or not set.
           runbook_url: docs/runbooks/backup-too-old.md
+      - alert: OpenBaoBackupCopyFailing
+        expr: |-
+          max by (namespace, name, copy) (openbao_backup_copy_healthy) == 0
+          or on (namespace, name, copy)
+          max by (namespace, name) (openbao_backup_last_success_timestamp_seconds)
+          - on (namespace, name) group_right
+          max by (namespace, name, copy) (openbao_backup_copy_latest_timestamp_seconds) > 2 * 86400
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: The copy {{ $labels.copy }} of the backups of {{ $labels.namespace }}/{{ $labels.name }} is failing or behind
+          description: Backups are still made. `kubectl openbao status` shows the cause and the fix.
+          runbook_url: docs/runbooks/copy-failing.md
       - alert: OpenBaoPredecessorBackups
         expr: |-
           max by (namespace, name) (openbao_cluster_condition{type="PredecessorBackups", status="True"})

@@ -23,6 +23,31 @@ tests:
             value: 1
       - { expr: ALERTS, eval_time: 25m, exp_samples: [] }
 
+  - name: one copy fails for 40 minutes, and the timer of another has stopped
+    interval: 1m
+    input_series:
+      - series: openbao_operator_leader
+        values: 1x60
+      - series: openbao_backup_last_success_timestamp_seconds{namespace="prod", name="bao"}
+        values: 0x60
+      - series: openbao_backup_copy_healthy{namespace="prod", name="bao", copy="offsite"}
+        values: 0x39 1x20
+      - series: openbao_backup_copy_latest_timestamp_seconds{namespace="prod", name="bao", copy="offsite"}
+        values: -3600x60
+      - series: openbao_backup_copy_healthy{namespace="prod", name="bao", copy="nas"}
+        values: 1x60
+      - series: openbao_backup_copy_latest_timestamp_seconds{namespace="prod", name="bao", copy="nas"}
+        values: -259200x39 0x20
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 35m
+        exp_samples:
+          - labels: ALERTS{alertname="OpenBaoBackupCopyFailing", alertstate="firing", copy="offsite", namespace="prod", name="bao", severity="warning"}
+            value: 1
+          - labels: ALERTS{alertname="OpenBaoBackupCopyFailing", alertstate="firing", copy="nas", namespace="prod", name="bao", severity="warning"}
+            value: 1
+      - { expr: ALERTS, eval_time: 45m, exp_samples: [] }
+
   - name: a schedule cannot be read, and no run is ever due
     interval: 1m
     input_series:

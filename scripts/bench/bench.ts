@@ -13,6 +13,7 @@ import { bundlePrograms } from '../bundle.ts';
 import { ensureEngine } from '../engine.ts';
 import { step } from '../progress.ts';
 import { script } from '../script.ts';
+import { benchCopies } from './copies.ts';
 import { benchHistory } from './history.ts';
 import type { Usage } from './measure.ts';
 import { measureExecutor, type Bench } from './setup.ts';
@@ -51,7 +52,7 @@ async function main(): Promise<void> {
   };
   const machine = `${cpus().length} × ${cpus()[0]?.model ?? 'unknown'}, load ${loadavg()[0]?.toFixed(1)}`;
   process.stdout.write(`Node ${process.version}, ${IMAGES.openbao}, ${machine}\n`);
-  for (const section of [benchStart, benchTransfers, benchHistory]) await section(bench);
+  for (const section of [benchStart, benchTransfers, benchCopies, benchHistory]) await section(bench);
 }
 
 await script(main);

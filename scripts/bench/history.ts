@@ -3,6 +3,8 @@ import { FaultProxy } from '../../integration/faults/proxy.ts';
 import { MinioServer } from '../../integration/servers/minio.ts';
 import { manifestKey, objectKey, parseObjectKey } from '../../src/snapshot/keys.ts';
 import { step } from '../progress.ts';
+import { idleCopyOf } from './copies.ts';
+import type { Usage } from './measure.ts';
 import { createSetup, measureExecutor, type Bench, type Executor } from './setup.ts';
 import { realSource } from './sources.ts';
 import { printHeader, printRow, USAGE_COLUMNS, usageCells } from './table.ts';
@@ -25,20 +27,23 @@ export async function benchHistory(bench: Bench): Promise<void> {
   const env = { ...setup.env, BACKUP_ENDPOINT: proxy.address };
   await measureExecutor(current, 'backup', env);
   const seed = await seederOf(minio, setup.bucket);
+  const idleCopy = await idleCopyOf(bench, setup, proxy);
   printHeader('stored backups', 'command', 'requests', 'of these, listing', ...USAGE_COLUMNS);
   let stored = 1;
   for (const count of counts) {
-    const row = async (name: string, executor: Executor, command: string): Promise<void> => {
-      const usage = await measureExecutor(executor, command, env);
+    const print = (name: string, usage: Usage): void => {
       const requests = proxy.requests.splice(0);
       const pages = requests.filter(({ query }) => query.has('list-type'));
       const figures = [`${requests.length}`, `${pages.length}`, ...usageCells([usage])];
-      printRow(`${count}`, name + executor.suffix, ...figures);
+      printRow(`${count}`, name, ...figures);
     };
+    const row = async (name: string, executor: Executor, command: string): Promise<void> =>
+      print(name + executor.suffix, await measureExecutor(executor, command, env));
     await step(`Store ${count} backups`, () => seed(count - stored));
     stored = count;
     proxy.requests.length = 0;
     await row('first backup', current, `backup --max-count=${count}`);
+    print('copy with nothing to copy', await idleCopy(current));
     for (const executor of bench.executors) {
       await row('backup', executor, `backup --max-count=${stored}`);
       await row('restore latest', executor, 'restore latest --dry-run');

@@ -1,4 +1,4 @@
-import { stringify } from 'yaml';
+import { Document, isCollection, visit } from 'yaml';
 import { DEFAULT_OPENBAO_VERSION } from '../../src/api/cluster/spec.ts';
 import { crdOf, type KindDefinition } from '../../src/api/crd.ts';
 
@@ -13,7 +13,7 @@ const MAX_BYTES = 150_000;
 export function crdTemplate(definition: KindDefinition): string {
   const { apiVersion, kind, metadata, spec } = crdOf(definition);
   const { name } = metadata as { name: string };
-  const text = stringify({ spec }, { lineWidth: 0, aliasDuplicateObjects: false });
+  const text = compactYaml({ spec });
   if (text.length > MAX_BYTES) throw new Error(`the CRD ${name} has more than ${MAX_BYTES} bytes`);
   return `{{- /* Made by "make docs" from src/api: change it there. */}}
 {{- if .Values.crds.install }}
@@ -27,6 +27,20 @@ metadata:
   {{- end }}
 ${chosenDefaults(escape(text))}{{- end }}
 `;
+}
+
+/** YAML with each plain field and each rule on one line: otherwise half of a deep schema is indentation. */
+function compactYaml(value: object): string {
+  const document = new Document(value, { aliasDuplicateObjects: false });
+  visit(document, {
+    Map: (_key, map) => {
+      const isPlain =
+        (map.has('type') || map.has('rule')) && !map.items.some((pair) => isCollection(pair.value));
+      // The default version is replaced by its line.
+      if (isPlain && map.get('default') !== DEFAULT_OPENBAO_VERSION) map.flow = true;
+    },
+  });
+  return document.toString({ lineWidth: 0 });
 }
 
 /** The version of OpenBao is the one default that an installation may choose. */

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { bucketSchema } from './cluster/backup.ts';
+import { bucketSchema } from './cluster/bucket.ts';
 import { CREDENTIAL_KEYS } from './credentials.ts';
 
 test('the API reference names every key that a credentials Secret may have', () => {

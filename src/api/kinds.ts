@@ -1,3 +1,4 @@
+import { copyJobNameRule } from './cluster/copies.ts';
 import { clusterSpecSchema } from './cluster/spec.ts';
 import { clusterStatusSchema } from './cluster/status.ts';
 import type { Column, KindDefinition } from './crd.ts';
@@ -45,6 +46,7 @@ export const KINDS: readonly KindDefinition[] = [
           `with spec.backup.rehearsal, the name must have at most ${MAX_REHEARSED_NAME} characters, to leave room for the CronJob ` +
           '<name>-rehearsal: leave rehearsal out, or create the cluster under a shorter name',
       },
+      copyJobNameRule,
     ],
     columns: [
       { name: 'Ready', type: 'string', jsonPath: `${condition('Ready')}.status` },

@@ -195,6 +195,30 @@ export const CLUSTER_CONDITIONS = {
       NotWanted: '`spec.backup.rehearsal` was removed.',
     },
   },
+  BackupCopied: {
+    description:
+      'Whether all [copies](../copies.md) are up to date. Only with `spec.backup.copies`. Nothing waits for it; see the ' +
+      '[runbook](../runbooks/copy-failing.md).',
+    reasons: {
+      Copied: 'Each has the latest backup, or is receiving it.',
+      Copying: 'The first run of a copy has not ended yet.',
+      NothingToCopy: 'No backup is known in the first store.',
+      CopyFailed:
+        'The last run failed, and is repeated. The message has its [failure code](../troubleshooting.md#failure-codes) and the fix.',
+      BackupSkipped:
+        'A backup is damaged, or the copy has another object with its key. All others were copied.',
+      CopyBehind: 'A backup has been waiting for longer than `timeout` allows a run.',
+      CopyRetentionHeld: 'The copy keeps more than its `retention` allows. See `RetentionHeld`.',
+      CopyBlocked:
+        'A Secret is not usable, or the network policy allows no store. Correct the field in the message.',
+      SameLocation:
+        'A copy has the location of `target` or of another copy, and does not run. Name another bucket.',
+      ExecutorTooOld: '`executorImage` has no command `copy`. Remove the field, or name a newer image.',
+      PodStuck: 'The pod of a copy cannot start: image, node or quota.',
+      Refused: 'Kubernetes rejects the Job of a copy. Correct what the message names.',
+      NotWanted: '`spec.backup.copies` was removed.',
+    },
+  },
   RetentionHeld: {
     description:
       'Whether old backups are kept although `retention` would delete them, usually since the latest one has other data. ' +
@@ -315,6 +339,7 @@ export const EVENTS: Reasons = {
   BackupFailed: 'A run failed, or could not delete old backups.',
   BackupsOverwritten: 'Backups in the bucket got other content.',
   BackupsVanished: 'Backups are gone from the bucket, and retention did not delete them.',
+  CopyFailed: 'A run of a copy failed, or skipped a backup.',
   PredecessorFound: 'The bucket has backups of an earlier cluster with this name and other data.',
   RehearsalSucceeded: 'A rehearsal of a restore was successful.',
   RehearsalFailed: 'A rehearsal of a restore failed.',

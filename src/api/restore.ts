@@ -1,5 +1,6 @@
 import * as z from 'zod';
-import { bucketSchema } from './cluster/backup.ts';
+import { bucketSchema } from './cluster/bucket.ts';
+import { copyName } from './cluster/copies.ts';
 import type { OpenBaoCluster } from './cluster/resource.ts';
 import { commonStatus } from './condition.ts';
 import { parseSpec, secretRef, withRules, nonEmptyText } from './schema.ts';
@@ -26,6 +27,11 @@ const source = withRules(
     target: bucketSchema
       .optional()
       .describe('Bucket with the backup. The default is spec.backup.target of the cluster.'),
+    copy: copyName
+      .optional()
+      .describe(
+        'Restore from this entry of spec.backup.copies. The backup of the current data goes there too, so the first store is not needed.',
+      ),
     namespace: nonEmptyText(
       'Namespace of the cluster that was backed up. The default is the namespace of this resource.',
     )
@@ -38,6 +44,10 @@ const source = withRules(
   {
     rule: '!has(self.key) || !(has(self.before) || has(self.cluster) || has(self.namespace))',
     message: 'key already identifies the backup: leave before, cluster and namespace out',
+  },
+  {
+    rule: '!has(self.copy) || !has(self.target)',
+    message: 'copy already names the bucket: leave target out',
   },
 );
 
@@ -134,7 +144,12 @@ export interface OpenBaoRestore extends Pick<OpenBaoCluster, 'apiVersion' | 'met
   /** As stored, possibly under an older CRD: see {@link restoreSpecOf}. */
   readonly spec?: {
     readonly cluster?: string;
-    readonly source?: { readonly key?: string; readonly before?: string; readonly asOf?: string };
+    readonly source?: {
+      readonly key?: string;
+      readonly before?: string;
+      readonly asOf?: string;
+      readonly copy?: string;
+    };
   };
   readonly status?: RestoreStatus;
 }

@@ -53,6 +53,16 @@ export function targetRules(rows = TARGET_ROWS): CelRule[] {
   return [...new Map(rules.map((each) => [each.rule, each])).values()];
 }
 
+/** The same rule for a target whose defaults are not filled in. */
+export function withoutDefaults({ rule, ...rest }: CelRule): CelRule {
+  const guarded = rule.replace(/has\((self\.\w+)\.\w+\)/g, '(has($1) && $&)');
+  const filled = guarded.replace(/self\.(\w+)(?= [!=]= )/g, (field, path: string) => {
+    const standard = TARGET_ROWS.find((row) => row.path === path)?.default;
+    return standard === undefined ? field : `(has(${field}) ? ${field} : ${JSON.stringify(standard)})`;
+  });
+  return { rule: filled, ...rest };
+}
+
 /** The path that rules and messages name. `assumeRole` has no default, so CEL cannot look into it; it counts as a whole. */
 function subjectOf({ path }: TargetRow): string {
   return path.replace(/^(assumeRole)\..*/, '$1');

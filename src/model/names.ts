@@ -95,7 +95,7 @@ export function caSecretOf(names: ClusterNames, spec: ClusterSpec): string | und
 
 /** The part that an object plays in its cluster. Services and budgets select by it, so that no Job's pod is taken for a server. */
 export type Component =
-  'server' | 'backup' | 'inventory' | 'verification' | 'restore' | 'rehearsal' | 'isolation';
+  'server' | 'backup' | 'inventory' | 'verification' | 'restore' | 'rehearsal' | 'isolation' | 'copy';
 
 /** Labels that select the objects of one part of a cluster. They never change. */
 export function selectorOf(cluster: string, component: Component): Record<string, string> {

@@ -1,27 +1,12 @@
 import * as z from 'zod';
 import { retentionSchema } from '../retention.ts';
 import { duration, resources, secretRef, shaped, textMap, withRules, nonEmptyText } from '../schema.ts';
-import { CLOUD_PROVIDERS } from '../target-fields.ts';
-import { targetRules } from '../target-rules.ts';
-import { targetSchema } from '../target.ts';
+import { bucketSchema } from './bucket.ts';
+import { copiesSchema, rehearsedCopyRule } from './copies.ts';
 import { notifySecretRef } from './notify.ts';
 import { rehearsalSchema } from './rehearsal.ts';
 import { schedule } from './schedule.ts';
 import { variablesSchema } from './variables.ts';
-
-/** A bucket that pods reach, with the Secret that opens it. */
-export const bucketSchema = withRules(
-  targetSchema.extend({
-    provider: z.enum(CLOUD_PROVIDERS).default('s3').describe('Kind of store.'),
-    bucket: nonEmptyText('Bucket (s3, gcs) or container (azure).'),
-    credentialsSecretRef: secretRef(
-      'Secret with the credentials of the store: accessKeyId, secretAccessKey, sessionToken, region (s3); credentials.json ' +
-        '(gcs); accountKey, connectionString, sasToken, or tenantId, clientId and clientSecret (azure); caCert for a private ' +
-        'CA; proxy for a proxy URL with a password. The default is the identity of the pod.',
-    ).optional(),
-  }),
-  ...targetRules(),
-);
 
 const toleration = withRules(
   z.object({
@@ -91,6 +76,7 @@ export const backupSchema = withRules(
     target: bucketSchema.describe('Bucket for the backups.'),
     retention: retentionSchema.default({}).describe('When to delete old backups. Without it, all are kept.'),
     notifySecretRef: notifySecretRef('backup'),
+    copies: copiesSchema.optional().describe('Other stores that each backup is copied to afterwards.'),
     timeout: duration('Maximum duration of a backup run.').default('1h'),
     resources: resources('Resource requests and limits of the backup pod.'),
     serviceAccountAnnotations: textMap('Annotations of the ServiceAccount, for workload identity.'),
@@ -123,6 +109,7 @@ export const backupSchema = withRules(
     message: 'authPath is not for tokenSecretRef, which needs no auth method: leave it out',
     fieldPath: '.authPath',
   },
+  rehearsedCopyRule,
 );
 
 /** `spec.backup` with all defaults filled in. */

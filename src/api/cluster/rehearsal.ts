@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { duration, resources, secretRef, shaped, withRules, nonEmptyText, type CelRule } from '../schema.ts';
 import { notifySecretRef } from './notify.ts';
+import { copyName } from './copies.ts';
 import { serverVariables, serviceAccountTemplate } from './pod.ts';
 import { schedule } from './schedule.ts';
 
@@ -33,6 +34,7 @@ export const rehearsalSchema = z.object({
     .max(10_000, 'must be at most 10000')
     .optional()
     .describe('Rehearse after this many backups since the last rehearsal.'),
+  copy: copyName.optional().describe('Rehearse from this entry of copies, instead of from target.'),
   secretPath: secretPath
     .optional()
     .describe(

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { foreign, resources, secretRef, shaped, textMap, withRules, nonEmptyText } from '../schema.ts';
 import { backupSchema } from './backup.ts';
+import { hardenedCopiesRule } from './copies.ts';
 import { externalRules, externalSchema } from './external.ts';
 import { networkSchema } from './network.ts';
 import { podFields, podRules } from './pod.ts';
@@ -206,6 +207,7 @@ export const clusterSpecSchema = withRules(
       'profile Hardened needs an endpoint with https: http does not encrypt the traffic with the store',
     fieldPath: '.backup.target.endpoint',
   },
+  hardenedCopiesRule,
 );
 
 /** `spec` with all defaults filled in. */

@@ -46,6 +46,10 @@ const FOR_BACKUPS: readonly Recommendation[] = [
     ({ backup }) => backup?.target.endpoint?.startsWith('http:') === true,
     'backup.target.endpoint: use https to encrypt credentials in transit',
   ],
+  [
+    ({ backup }) => backup?.copies?.some(({ target }) => target.endpoint?.startsWith('http:')) === true,
+    'backup.copies: use endpoints with https to encrypt credentials in transit',
+  ],
 ];
 
 /**

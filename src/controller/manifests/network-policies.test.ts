@@ -75,3 +75,13 @@ test('members of an isolated cluster reach no database, whatever the spec allows
   expect(hardened['bao-isolated']).toMatchObject(components('In', 'server', 'isolation'));
   expect(policiesOf({})).toEqual({});
 });
+
+test('the pods of copies reach only DNS, the members and the stores that are allowed', () => {
+  const storage = [to(443, '192.0.2.0/24')];
+  const { podSelector, egress } =
+    policiesOf({ ...HARDENED, network: { allow: { storage } } })['bao-backup'] ?? {};
+  expect(podSelector?.matchExpressions).toMatchObject([
+    { operator: 'NotIn', values: expect.not.arrayContaining(['copy']) },
+  ]);
+  expect(egress?.slice(2)).toEqual(storage);
+});

@@ -57,7 +57,7 @@ test('a backup on a lost node blocks nothing for longer than a pod takes to term
 test('its Job is deleted once the status includes it, so that the CronJob continues', async () => {
   const deletedAt = async (time: string, counted: string[]): Promise<string[]> => {
     const { ctx, runs, deleted } = runsAt(time, counted);
-    await actOnBackups(ctx, { backupSteps: cleanUpSteps(ctx, runs), rehearsalSteps: [] });
+    await actOnBackups(ctx, { backupSteps: cleanUpSteps(ctx, runs), rehearsalSteps: [], copySteps: [] });
     return deleted;
   };
   expect(await deletedAt('2026-01-02T03:10:30Z', ['j'])).toEqual([]);

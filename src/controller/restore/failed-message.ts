@@ -10,6 +10,15 @@ const SOURCE_ADVICE: Readonly<Record<string, string>> = {
     'The bucket has no such backup: create a new OpenBaoRestore with an existing one in source.key, or with another source.target',
 };
 
+/** Failures of a store that may be gone. A copy is never used in its place, since it may lack the latest backups. */
+const STORE_LOST: ReadonlySet<string | undefined> = new Set([
+  'store-unreachable',
+  'store-login',
+  'bucket-missing',
+]);
+const TRY_A_COPY =
+  'If the cluster has spec.backup.copies, name one in source.copy; it may lack the latest backups';
+
 /**
  * The message of a restore that has changed nothing. Backups resume then, and the latest one may contain the data that was to be
  * replaced, so a retry needs `source.before`.
@@ -20,11 +29,12 @@ export function failedMessage(
   { metadata, spec }: Stored<OpenBaoRestore>,
   sourceFailure: string | undefined,
 ): string {
-  const { key, asOf, before = metadata.creationTimestamp } = spec?.source ?? {};
+  const { key, asOf, copy, before = metadata.creationTimestamp } = spec?.source ?? {};
   const from = key === undefined ? ` with source.before: '${before}'` : '';
   const advice = SOURCE_ADVICE[sourceFailure ?? ''] ?? `To retry, create a new OpenBaoRestore${from}`;
   const keep = asOf === undefined ? '' : '. Set source.asOf there too';
-  return `${withoutStop(cause)}. The cluster's data is unchanged. ${advice}${keep}`;
+  const other = copy === undefined && STORE_LOST.has(sourceFailure) ? `. ${TRY_A_COPY}` : '';
+  return `${withoutStop(cause)}. The cluster's data is unchanged. ${advice}${keep}${other}`;
 }
 
 /** A sentence without its final period. */

@@ -50,3 +50,17 @@ test('KEY-1: both Jobs that read the backup get source.asOf as a flag, which an 
   expect(containerOf(restoreJob(ctx, 'a.snap', loginOf(ctx)))?.args).toContain(flag);
   expect(containerOf(snapshotJob(ctx, BACKUP))?.args).not.toContain(flag);
 });
+
+test('a restore from a copy finds a key of the first store there, and backs up the current data there', () => {
+  const key = 'team/bao/20261218T030000.000Z-scheduled-56153d23.snap';
+  const copies = [{ name: 'offsite', target: { bucket: 'far', pathPrefix: 'p' } }];
+  const from = (copy: string) =>
+    aContext({ wanted: { source: { copy, key } }, spec: { backup: { ...BACKUP, copies } } });
+  const ctx = from('offsite');
+  expect(containerOf(checkJob(ctx))?.args).toContain(`p/${key}`);
+  for (const job of [checkJob(ctx), snapshotJob(ctx, BACKUP), restoreJob(ctx, key, loginOf(ctx))])
+    expect(containerOf(job)?.env).toContainEqual({ name: 'BACKUP_BUCKET', value: 'far' });
+  expect(() => checkJob(from('other'))).toThrow(
+    'spec.source.copy: spec.backup.copies has no copy named other',
+  );
+});

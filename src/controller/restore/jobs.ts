@@ -1,10 +1,12 @@
 import { backupSchema, type BackupSpec } from '../../api/cluster/backup.ts';
+import type { CopySpec } from '../../api/cluster/copies.ts';
 import { Failure } from '../../base/failure.ts';
 import { controllerReference } from '../../kube/apply.ts';
 import type { Job } from '../../kube/kinds.ts';
 import type { KubeManifest } from '../../kube/object.ts';
 import { executorInput } from '../cluster/backup/objects.ts';
 import { executorJob, type ExecutorInput } from '../manifests/executor-pod.ts';
+import { findCopy, keyInCopy } from '../../model/backup/copies.ts';
 import { targetUrl, TARGET } from '../../model/backup/target.ts';
 import { labelsOf } from '../../model/names.ts';
 import type { RestoreContext } from './context.ts';
@@ -33,7 +35,9 @@ export function checkJob(ctx: RestoreContext): KubeManifest<Job> {
   const { names, wanted } = ctx;
   const { key, before, namespace = names.namespace, cluster = names.cluster } = wanted.source;
   const which =
-    key === undefined ? ['latest', ...(before === undefined ? [] : [`--before=${before}`])] : [key];
+    key === undefined
+      ? ['latest', ...(before === undefined ? [] : [`--before=${before}`])]
+      : [keyInSource(ctx, key)];
   const spec = executorJob(
     sourceOf(ctx, {}),
     'verify',
@@ -61,12 +65,14 @@ export function snapshotJob(
   token?: { readonly name: string },
 ): KubeManifest<Job> {
   const login = token === undefined ? {} : { ...NO_LOGIN, tokenSecretRef: token };
-  const input = podsOf(ctx, { ...backup, ...login, retention: {} });
+  // The first store may be gone, and the restore is recorded beside this backup.
+  const { target } = copyOf(ctx) ?? backup;
+  const input = podsOf(ctx, { ...backup, ...login, target, retention: {} });
   return jobOf(ctx, 'snapshot', {
     spec: executorJob(input, 'backup', '--kind=pre-restore'),
     // It counts as a backup of the cluster, and is in its status.
     component: 'backup',
-    annotations: { [TARGET]: targetUrl(backup.target) },
+    annotations: { [TARGET]: targetUrl(target) },
   });
 }
 
@@ -111,7 +117,7 @@ function jobOf(
 /** Pods that read the backup have the settings of the cluster's own backups, if any, except for the bucket. */
 function sourceOf(ctx: RestoreContext, login: Login): ExecutorInput {
   const { names, spec, wanted } = ctx;
-  const target = wanted.source.target ?? spec.backup?.target;
+  const target = wanted.source.target ?? (copyOf(ctx) ?? spec.backup)?.target;
   if (target === undefined) {
     throw new Failure('config', 'spec.source.target is missing', {
       hint: `The OpenBaoCluster ${names.cluster} has no spec.backup, so the location of the backups is unknown.`,
@@ -119,6 +125,17 @@ function sourceOf(ctx: RestoreContext, login: Login): ExecutorInput {
   }
   const usual = spec.backup ?? backupSchema.parse({ jwtAuthRole: 'none', target });
   return podsOf(ctx, { ...usual, target, ...NO_LOGIN, ...login });
+}
+
+/** @throws {Failure} `config` if `source.copy` is not a copy of the cluster */
+function copyOf({ spec, wanted: { source } }: RestoreContext): CopySpec | undefined {
+  return source.copy === undefined ? undefined : findCopy(spec.backup, source.copy, 'spec.source.copy');
+}
+
+/** The status of a cluster has the keys of the first store. */
+function keyInSource(ctx: RestoreContext, key: string): string {
+  const [{ backup }, copy] = [ctx.spec, copyOf(ctx)];
+  return backup && copy ? keyInCopy(key, backup, copy) : key;
 }
 
 function podsOf(ctx: RestoreContext, backup: BackupSpec): ExecutorInput {

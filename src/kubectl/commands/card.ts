@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import { helpText } from '../../base/help.ts';
+import { copyOption, type CopyFlag } from '../jobs/use-copy.ts';
 import { stepsOf } from '../render/card-steps.ts';
 import { describeCard } from '../render/card.ts';
 import { readCard } from '../state/card.ts';
@@ -9,6 +10,7 @@ import { clusterCommand, type Context } from './context.ts';
 /** `kubectl openbao card`. */
 export function cardCommand({ connect, output }: Context): Command {
   return clusterCommand('card', 'print instructions for a restore without Kubernetes')
+    .addOption(copyOption())
     .addHelpText(
       'after',
       helpText({
@@ -19,9 +21,9 @@ export function cardCommand({ connect, output }: Context): Command {
         ],
       }),
     )
-    .action(async (name: string | undefined) => {
+    .action(async (name: string | undefined, { copy }: CopyFlag) => {
       const access = await connect('read');
-      const card = await readCard(access, await findCluster(access, name));
+      const card = await readCard(access, await findCluster(access, name), copy);
       output({ ...card, steps: stepsOf(card) }, () => describeCard(card, new Date()));
     });
 }

@@ -5,6 +5,7 @@ import { FAILURES, sentence } from '../../base/failure.ts';
 import { helpText } from '../../base/help.ts';
 import { isRefusal } from '../../kube/failure.ts';
 import type { Stored } from '../../kube/object.ts';
+import { isFailing } from '../../model/backup/copies.ts';
 import { problemOf, type Outcome } from '../../model/backup/job-outcome.ts';
 import { LIST_BACKUPS } from '../../model/backup/losses.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
@@ -15,9 +16,11 @@ import { adviceOnNotify } from '../diagnosis/notify.ts';
 import { overviewOf, type Unchecked } from '../diagnosis/overview.ts';
 import { adviceSubject, type Advice } from '../diagnosis/subject.ts';
 import { checkJob, runForReport } from '../jobs/check.ts';
+import { checkCopies, type CopyCheck } from '../jobs/check-copies.ts';
 import { failureOf, type Progress } from '../jobs/wait-for-job.ts';
 import { describeAttention, describeUnchecked } from '../render/attention.ts';
 import { describeCheck } from '../render/check.ts';
+import { describeCopyCheck } from '../render/copies.ts';
 import { wrap } from '../render/text.ts';
 import { readClusterState, type ClusterState } from '../state/cluster-state.ts';
 import { findBackupCronJob } from '../state/cron-jobs.ts';
@@ -32,6 +35,8 @@ export interface DoctorResult {
   /** Why the Job failed, if it did. */
   readonly failure: Outcome['failure'];
   readonly exitCode: number;
+  /** Absent for a cluster without copies. */
+  readonly copies?: readonly CopyCheck[];
   readonly attention: readonly Advice[];
   readonly unchecked: readonly Unchecked[];
 }
@@ -47,7 +52,7 @@ export function doctorCommand({ connect, output, process, log, signal }: Context
       'after',
       helpText({
         details:
-          'Runs a temporary Job, which writes a small object to the bucket and deletes it. Fails if the latest backup or its seal key is gone. If the bucket differs from the status, it annotates the cluster so that the operator lists the bucket again.',
+          'Runs a temporary Job, which writes a small object to the bucket and deletes it, and one more for each copy. Fails if the latest backup or its seal key is gone. If the bucket differs from the status, it annotates the cluster so that the operator lists the bucket again.',
         examples: [
           {
             comment: 'Find out why backups of the cluster bao fail',
@@ -61,7 +66,8 @@ export function doctorCommand({ connect, output, process, log, signal }: Context
       const cluster = await findCluster(access, name);
       const state = await readClusterState(access, cluster, { operatorNamespace, now: new Date() });
       const outcome = await checkBackups(access, cluster, { log, signal });
-      const result = doctorResult(state, outcome, await adviceOnNotify(access.client, state));
+      const copies = outcome === undefined ? [] : await checkCopies(access, cluster, { log, signal });
+      const result = doctorResult(state, outcome, await adviceOnNotify(access.client, state), copies);
       output(result, () => describeDoctorResult(result));
       process.exitCode = result.exitCode;
       if (outcome !== undefined) await requestListing(access, cluster, outcome, { log, signal });
@@ -87,13 +93,15 @@ export function doctorResult(
   state: ClusterState,
   outcome: Outcome | undefined,
   more: readonly Advice[] = [],
+  copies: readonly CopyCheck[] = [],
 ): DoctorResult {
   const { attention, unchecked } = overviewOf(state);
   const { report } = outcome ?? {};
   return {
     check: report,
     failure: outcome && problemOf(outcome),
-    exitCode: exitCodeOf(state, outcome),
+    exitCode: exitCodeOf(state, outcome) || exitCodeOfCopies(state, copies),
+    ...(copies.length > 0 && { copies }),
     attention: [
       ...adviceOnBucket(state.cluster, report ?? {}, adviceSubject(state)),
       ...attention.filter((advice) => !onlySuggestsDoctor(advice)),
@@ -117,6 +125,12 @@ function exitCodeOf(state: ClusterState, outcome: Outcome | undefined): number {
   return sealKeyProblem(state) !== undefined || hasReason(state.cluster, 'NotApplied')
     ? FAILURES.config.exit
     : 0;
+}
+
+/** A copy can fail although its store works, such as for a damaged backup. */
+function exitCodeOfCopies({ cluster }: ClusterState, checks: readonly CopyCheck[]): number {
+  const isAnyFailing = cluster.status?.backup?.copies?.some(({ reason }) => isFailing(reason)) === true;
+  return checks.find(({ exitCode }) => exitCode !== 0)?.exitCode ?? (isAnyFailing ? FAILURES.config.exit : 0);
 }
 
 function hasReason({ status }: OpenBaoCluster, wanted: string): boolean {
@@ -146,7 +160,13 @@ export async function requestListing(
 }
 
 /** Formats the result for a terminal. */
-export function describeDoctorResult({ check, failure, attention, unchecked }: DoctorResult): string {
+export function describeDoctorResult({
+  check,
+  failure,
+  copies = [],
+  attention,
+  unchecked,
+}: DoctorResult): string {
   const withoutFindings =
     failure === undefined
       ? 'Login and bucket were not tested: spec.backup is not set, or a Secret that it names is not usable.'
@@ -154,6 +174,7 @@ export function describeDoctorResult({ check, failure, attention, unchecked }: D
   const hasFindings = check !== undefined && (check.findings !== undefined || failure === undefined);
   return [
     ...(hasFindings ? describeCheck(check) : [withoutFindings]),
+    ...copies.flatMap(describeCopyCheck),
     ...unchecked.flatMap((what) => ['', wrap(describeUnchecked(what), 11, 'Unchecked:')]),
     ...describeAttention(attention),
   ].join('\n');

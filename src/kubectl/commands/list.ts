@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import { backupTable } from '../../api/backup-rows.ts';
 import { helpText } from '../../base/help.ts';
 import { listBackups, type BackupList } from '../jobs/list.ts';
+import { copyOption, type CopyFlag } from '../jobs/use-copy.ts';
 import { printable, wrap } from '../render/text.ts';
 import { findCluster } from '../state/find-cluster.ts';
 import { asOfFlags, asOfOption, type AsOfFlag } from './as-of.ts';
@@ -11,6 +12,7 @@ import { clusterCommand, type Context } from './context.ts';
 export function listCommand({ connect, output, log, signal }: Context): Command {
   return clusterCommand('list', 'list all backups in the bucket')
     .addOption(asOfOption())
+    .addOption(copyOption())
     .addHelpText(
       'after',
       helpText({
@@ -21,10 +23,15 @@ export function listCommand({ connect, output, log, signal }: Context): Command 
         ],
       }),
     )
-    .action(async (name: string | undefined, options: AsOfFlag) => {
+    .action(async (name: string | undefined, options: AsOfFlag & CopyFlag) => {
       const flags = asOfFlags(options);
       const access = await connect('change');
-      const list = await listBackups(access, await findCluster(access, name), { log, signal }, flags);
+      const list = await listBackups(
+        access,
+        await findCluster(access, name),
+        { log, signal, copy: options.copy },
+        flags,
+      );
       output(list, () => describeList(list));
     });
 }

@@ -9,6 +9,7 @@ import { createOneTimeKey } from '../../recovery/envelope.ts';
 import { apiPath, folderPath, secretPath } from '../../recovery/kv-path.ts';
 import { chooseVersion, describeKeys, describeSecret } from '../../recovery/versions.ts';
 import { execInSandboxPod } from '../jobs/exec-executor.ts';
+import { copyOption, keyWith, type CopyFlag } from '../jobs/use-copy.ts';
 import { failureFrom, type Progress } from '../jobs/wait-for-job.ts';
 import { liveLocation, readCurrent, writeBack, writeMetadata, type CurrentSecret } from '../live/kv.ts';
 import { readPermissions, type Permissions } from '../live/permissions.ts';
@@ -18,9 +19,9 @@ import { asOfFlags, asOfOption, type AsOfFlag } from './as-of.ts';
 import { clusterArgument, type Context } from './context.ts';
 
 /** The flags of `recover`. */
-export interface RecoverOptions extends AsOfFlag {
+export interface RecoverOptions extends AsOfFlag, CopyFlag {
   readonly before?: string;
-  readonly backup?: string;
+  readonly backup?: string | undefined;
   readonly secretVersion?: string;
   readonly file?: string;
   readonly yes?: boolean;
@@ -61,6 +62,7 @@ export function recoverCommand({ connect, output, process, log, signal }: Contex
     )
     .option('--backup <key>', 'key or ID of the backup to use')
     .addOption(asOfOption())
+    .addOption(copyOption())
     .option('--secret-version <number>', 'version to recover; default: the latest in the backup')
     .option('--file <path>', 'write its values to a new JSON file instead of OpenBao')
     .option('--yes', 'do not ask for confirmation')
@@ -80,12 +82,18 @@ export function recoverCommand({ connect, output, process, log, signal }: Contex
     .action(async (path: string, name: string | undefined, options: RecoverOptions) => {
       const access = await connect('change');
       const cluster = await findCluster(access, name);
+      const inCopy = (key: string | undefined) => key && keyWith(cluster, options, key);
       const source: BackupSource = {
-        runExecutor: (args) => execInSandboxPod(access, cluster, args, { log, signal }),
-        lastGood: cluster.status?.backup?.retentionHeld?.lastGood,
+        runExecutor: (args) => execInSandboxPod(access, cluster, args, { log, signal, copy: options.copy }),
+        lastGood: inCopy(cluster.status?.backup?.retentionHeld?.lastGood),
       };
       const result = await withLiveServer(access, cluster, { env: process.env, log, signal }, (live) =>
-        recoverInto(live, source, { ...options, path }, { process, log, signal }),
+        recoverInto(
+          live,
+          source,
+          { ...options, backup: inCopy(options.backup), path },
+          { process, log, signal },
+        ),
       );
       output(result);
     });

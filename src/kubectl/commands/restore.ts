@@ -11,6 +11,7 @@ import { hasEnded, OpenBaoRestores } from '../../model/restores.ts';
 import type { Access } from '../connection/access.ts';
 import { stampOf } from '../jobs/ad-hoc-job.ts';
 import { keyOf } from '../jobs/list.ts';
+import { copyOption } from '../jobs/use-copy.ts';
 import type { Progress } from '../jobs/wait-for-job.ts';
 import { describeRestore } from '../render/restore.ts';
 import { chooseBackup, type BackupSelector, type SelectedBackup } from '../state/choose-backup.ts';
@@ -33,6 +34,7 @@ export function restoreCommand({ connect, output, process, log, signal }: Contex
       '--token-secret <name>',
       'Secret with an OpenBao token that may restore; needed for external servers',
     )
+    .addOption(copyOption())
     .option('--yes', 'do not ask for confirmation')
     .option('--wait', 'wait until the cluster serves the data of the backup')
     .addHelpText(
@@ -62,7 +64,7 @@ export function restoreCommand({ connect, output, process, log, signal }: Contex
           access,
           cluster,
           { keyOrId: options.backup, flags: asOfFlags(options) },
-          { log, signal },
+          { log, signal, copy: options.copy },
         ));
       const selected = chooseBackup(cluster, { ...options, backup });
       log(describeRestore(cluster, selected, new Date()));

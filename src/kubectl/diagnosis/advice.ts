@@ -3,6 +3,7 @@ import { isTrue } from '../../kube/conditions.ts';
 import { LOGIN_REASONS, withoutCommands } from '../../model/backup/login.ts';
 import type { Member } from '../../model/members.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
+import { adviceOnCopies } from './advice-on-copies.ts';
 import { adviceOnPredecessor, adviceOnRetention, adviceOnSealKey, stalledByKey } from './advice-on-data.ts';
 import { adviceOnMembers } from './advice-on-members.ts';
 import { adviceOnListing, adviceOnLoss } from './bucket.ts';
@@ -34,6 +35,7 @@ export function adviceFor(state: ClusterState, members: readonly Member[]): Advi
     ...adviceOnBackups(conditions, subject, hasLeader),
     ...adviceOnLoss(cluster, subject),
     ...adviceOnRehearsals(conditions, subject),
+    ...adviceOnCopies(cluster, subject),
     ...adviceOn(conditions.get('CertificatesValid'), 'False', subject),
     ...adviceOn(conditions.get('SelfInitApplied'), 'False', subject),
     ...adviceOnRestores(state, subject),

@@ -73,6 +73,7 @@ export interface Backups extends Pick<
   | 'target'
   | 'unusable'
   | 'lastLoss'
+  | 'copies'
   | 'sealKeys'
   | 'moreSealKeys'
 > {
@@ -165,6 +166,7 @@ function backupsOf(spec: NonNullable<ShownSpec['backup']>, status: BackupStatus)
     target,
     unusable,
     lastLoss,
+    ...(status.copies && { copies: status.copies }),
     sealKeys: status.sealKeys,
     moreSealKeys: status.moreSealKeys,
   };

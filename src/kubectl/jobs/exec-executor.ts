@@ -7,6 +7,7 @@ import type { Access } from '../connection/access.ts';
 import { runKubectl } from '../connection/kubectl.ts';
 import { findRehearsalCronJob } from '../state/cron-jobs.ts';
 import { adHocJob, stampOf, withJob } from './ad-hoc-job.ts';
+import { withCopy, type CopyFlag } from './use-copy.ts';
 import { failureFrom, untilRuns, type Progress } from './wait-for-job.ts';
 
 /** Milliseconds to wait for the pod to start. */
@@ -34,12 +35,12 @@ export async function execInSandboxPod(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
   [command, ...args]: readonly [string, ...string[]],
-  { log, signal }: Progress,
+  { log, signal, copy }: Progress & CopyFlag,
 ): Promise<Readonly<Record<string, unknown>>> {
   const cronJob = await findRehearsalCronJob(access, cluster);
   const name = `${cluster.metadata.name}-recover-${stampOf(new Date())}`;
   const manifest = adHocJob(cronJob, name, DEADLINE_SECONDS, { command: IDLE, args: [] });
-  return withJob(access, manifest, signal, async (job) => {
+  return withJob(access, withCopy(manifest, cluster, { copy }), signal, async (job) => {
     const pod = await untilRuns(access, job, { log, signal, startTimeout: START_TIMEOUT });
     log('opening the backup');
     const exec = ['exec', pod, `--container=${EXECUTOR}`, ...access.flags, '--', ...PROGRAM];

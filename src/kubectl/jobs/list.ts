@@ -13,6 +13,7 @@ import type { Access } from '../connection/access.ts';
 import { findBackupCronJob } from '../state/cron-jobs.ts';
 import { adHocJob, stampOf } from './ad-hoc-job.ts';
 import { runForReport } from './check.ts';
+import { withCopy, type CopyFlag } from './use-copy.ts';
 import { failureOf, type Progress } from './wait-for-job.ts';
 
 /** The listing's deadline. */
@@ -49,11 +50,11 @@ export function listJob(
 export async function listBackups(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
-  progress: Progress,
+  progress: Progress & CopyFlag,
   flags: readonly string[] = [],
 ): Promise<BackupList> {
   const job = listJob(await findBackupCronJob(access, cluster), cluster.metadata.name, flags);
-  const outcome = await runForReport(access, job, progress);
+  const outcome = await runForReport(access, withCopy(job, cluster, progress), progress);
   const failure = failureOf(outcome);
   if (failure !== undefined) throw failure;
   return readList(outcome.report);
@@ -99,7 +100,7 @@ export async function keyOf(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
   { keyOrId, flags = [] }: { readonly keyOrId: string; readonly flags?: readonly string[] },
-  progress: Progress,
+  progress: Progress & CopyFlag,
 ): Promise<string> {
   if (!isShortId(keyOrId)) return keyOrId;
   const { backups } = await listBackups(access, cluster, progress, flags);

@@ -34,7 +34,7 @@ export function isHarmlessVariable(name: string): boolean {
 }
 
 /** The commands of our own containers. */
-const COMMANDS = /^(bao|server|controller|provisioner|backup|list|check|verify|restore|rehearse)$/;
+const COMMANDS = /^(bao|server|controller|provisioner|backup|list|check|verify|restore|rehearse|copy)$/;
 
 /** The part of a container's argument that can be shown: one of our commands, or the name of a long flag. */
 export function harmlessPartOf(argument: string): string {

@@ -17,7 +17,7 @@ const ASSIGNED =
 const FORMS: readonly RegExp[] = [
   // Before the host of a URL, and in its query.
   /(\b[a-z][a-z0-9+.-]*:\/\/)[^\s/@"']*:[^\s/"']*(?=@)/gi,
-  /([?&](?:sig|[a-z-]*signature|[a-z-]*credential|[a-z-]*token|password|key)=)[^&\s"']+/gi,
+  /([?&](?:sig|[a-z-]*signature|[a-z-]*credential|[a-z-]*token|password|key)=)(?:[^&\s"'\\]|\\(?!"))+/gi,
   // URLs of healthchecks, Uptime Kuma and Slack, whose path is the credential.
   /(hc-ping\.com\/|hooks\.slack\.com\/|\/api\/push\/|\/ping\/(?=[\w-]{22}))[^\s"'\\]+/gi,
   // Assigned to a name: password=…, "secretKey": "…", AccountKey=…;

@@ -24,6 +24,7 @@ export function describeCard(card: Card, now: Date): string {
     '',
     ...part('Cluster', `${cluster} in the namespace ${namespace}`, clusterId && `ID ${clusterId}`),
     ...part('Bucket', target, isInside(card) ? INSIDE : undefined),
+    ...part('Copies', ...copiesOn(card)),
     ...part(
       'Backup',
       backup.key,
@@ -39,6 +40,10 @@ export function describeCard(card: Card, now: Date): string {
     // Not indented: an indented END would not close its here-document.
     ...stepsOf(card).flatMap(({ title, commands }, at) => ['', `# ${at + 1}. ${title}`, ...commands]),
   ].join('\n');
+}
+
+function copiesOn({ copies = [] }: Card): string[] {
+  return copies.map(({ name, target }) => `${target}. Its card: --copy ${name}`);
 }
 
 /** Whether the store seems to run in the Kubernetes cluster whose loss the card is for. */

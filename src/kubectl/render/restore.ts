@@ -21,6 +21,7 @@ export function describeRestore(
     ),
     '',
     ...describeBackup({ source, known }, now),
+    ...describeCopy(cluster, source.copy),
     ...(source.asOf === undefined
       ? warningsOf(cluster, source.key ?? known?.key).map((warning) => wrap(warning, 10, 'Warning'))
       : [wrap(`as it was before ${source.asOf}`, 10, 'Bucket')]),
@@ -42,6 +43,14 @@ function describeBackup({ source, known }: SelectedBackup, now: Date): string[] 
   if (known === undefined) return [which];
   const details = `made ${ageOf(known.time, now)} ago (${known.time}), ${known.kind}, ${formatBytes(known.bytes)}`;
   return [which, ...(source.key === undefined ? [wrap(`probably ${known.key}`, 10)] : []), wrap(details, 10)];
+}
+
+function describeCopy({ status }: Stored<OpenBaoCluster>, name: string | undefined): string[] {
+  if (name === undefined) return [];
+  const { latest } = status?.backup?.copies?.find((copy) => copy.name === name) ?? {};
+  const age =
+    latest === undefined ? 'which may lack the latest backups' : `whose latest backup is from ${latest.time}`;
+  return [wrap(`the copy ${name}, ${age}. The present data is backed up there too`, 10, 'From')];
 }
 
 function warningsOf(cluster: Stored<OpenBaoCluster>, key: string | undefined): string[] {

@@ -2,6 +2,7 @@ import { formatBytes } from '../../base/units.ts';
 import { describeSealKeys } from '../../model/backup/needed-seal-keys.ts';
 import type { Backups, Overview, ShownMember } from '../diagnosis/overview.ts';
 import { describeAttention, describeUnchecked } from './attention.ts';
+import { copiesIn } from './copies.ts';
 import { ageOf, printable, wrap } from './text.ts';
 
 /** Width of the label column. */
@@ -28,6 +29,7 @@ export function describeCluster(overview: Overview, now: Date): string {
       : [...part('Members', membersIn(overview)), ...part('Seal', [sealIn(overview)])]),
     ...part('TLS', certificateIn(overview, now)),
     ...part('Backups', backupsIn(overview.backups, now)),
+    ...part('Copies', copiesIn(overview.backups?.copies ?? [], now)),
     ...part('Rehearsal', rehearsalIn(overview.backups?.rehearsal, now)),
     ...part('Upgrade', upgradeIn(overview, now)),
     ...part('Restore', restoreIn(overview, now)),

@@ -10,6 +10,8 @@ import type { Target } from '../../api/target.ts';
 import { Failure } from '../../base/failure.ts';
 import { parseJson } from '../../base/json.ts';
 import { pluginSettings } from '../../model/seal-plugin.ts';
+import { backupName } from '../../snapshot/acceptance.ts';
+import { findCopy, usingCopy } from '../../model/backup/copies.ts';
 import { ACCEPTED, type BackupMade, type BackupStatus } from '../../model/backup/history.ts';
 import { targetUrl } from '../../model/backup/target.ts';
 import { EXECUTOR } from '../../model/backup/job-failure.ts';
@@ -33,6 +35,8 @@ export interface Card {
   readonly clusterId: string | undefined;
   /** The bucket with prefix and endpoint. */
   readonly target: string;
+  /** The other stores, each of which has a card of its own. */
+  readonly copies?: readonly { readonly name: string; readonly target: string }[];
   /** What `backup-executor` needs to find the backups, as in its configuration file. */
   readonly settings: Readonly<Record<string, string>>;
   /** The Secret with the credentials of the bucket, and its keys as far as they are known. */
@@ -68,14 +72,18 @@ export interface CardSeal {
  * Reads the contents of a recovery card.
  * @throws {Failure} `config` where there is no backup to recover from
  */
-export async function readCard(access: Access<Reader>, cluster: Stored<OpenBaoCluster>): Promise<Card> {
+export async function readCard(
+  access: Access<Reader>,
+  cluster: Stored<OpenBaoCluster>,
+  copy?: string,
+): Promise<Card> {
   const executor = await executorImage(access, cluster);
   const { namespace, name } = cluster.metadata;
   const { version, clusterId, backup: history = {} } = cluster.status ?? {};
   const spec = specOf(cluster, version);
-  const backup = latestIn(history, access, name);
+  const backup = copy === undefined ? latestIn(history, access, name) : latestInCopy(spec, history, copy);
   const { key, time, bytes, sha256 } = backup;
-  const target = (spec.backup as BackupSpec).target;
+  const { target, copies } = usingCopy(spec.backup as BackupSpec, copy, '--copy');
   const openbao = await openbaoImage(access, cluster, spec);
   const { rehearsal, sealKeys, moreSealKeys } = history;
   return {
@@ -83,6 +91,10 @@ export async function readCard(access: Access<Reader>, cluster: Stored<OpenBaoCl
     cluster: name,
     clusterId,
     target: targetUrl(target),
+    ...(copies &&
+      copy === undefined && {
+        copies: copies.map((one) => ({ name: one.name, target: targetUrl(one.target) })),
+      }),
     settings: { ...settingsFor(target), namespace, cluster: name, ...acceptedIn(cluster) },
     credentials: await credentialsOf(access, namespace, target),
     backup: { key, time, bytes, sha256 },
@@ -112,6 +124,26 @@ function latestIn(
     `the cluster ${cluster} has no verified backup yet, so there is nothing to put on a card`,
     {
       hint: `Back up first: ${kubectlCommand(access, `openbao backup ${cluster} --wait`)}`,
+    },
+  );
+}
+
+/** The latest backup in a copy. Its size and seal keys are known while the status has it among the recent ones. */
+function latestInCopy(
+  spec: ClusterSpec,
+  history: NonNullable<ClusterStatus['backup']>,
+  name: string,
+): BackupMade {
+  findCopy(spec.backup, name, '--copy');
+  const { lastSuccess, recent = [], copies } = history;
+  const { key = '' } = copies?.find((copy) => copy.name === name)?.latest ?? {};
+  const made = [lastSuccess, ...recent].find((each) => each && backupName(each.key) === backupName(key));
+  if (made !== undefined) return { ...made, key };
+  throw new Failure(
+    'config',
+    `--copy: the copy ${name} has none of the recent backups, so there is nothing to put on a card`,
+    {
+      hint: 'kubectl openbao status shows why. Print the card when the copy is up to date.',
     },
   );
 }

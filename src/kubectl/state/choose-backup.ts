@@ -2,9 +2,11 @@ import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { Failure } from '../../base/failure.ts';
 import { parseAsOf, parseTime } from '../../base/parse-time.ts';
 import { shellWord } from '../../base/shell.ts';
+import { findCopy } from '../../model/backup/copies.ts';
 import { failedRuns, type BackupMade } from '../../model/backup/history.ts';
 import { REPORT_LOST } from '../../model/backup/job-outcome.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
+import { shownSpecOf } from './shown-spec.ts';
 
 type BackupStatus = NonNullable<NonNullable<OpenBaoCluster['status']>['backup']>;
 
@@ -13,11 +15,18 @@ export interface BackupSelector {
   readonly backup?: string | undefined;
   readonly before?: string | undefined;
   readonly asOf?: string | undefined;
+  /** Name of the copy to restore from. */
+  readonly copy?: string | undefined;
 }
 
 /** `spec.source` of an OpenBaoRestore, and the status entry of that backup. */
 export interface SelectedBackup {
-  readonly source: { readonly key?: string; readonly before?: string; readonly asOf?: string };
+  readonly source: {
+    readonly key?: string;
+    readonly before?: string;
+    readonly asOf?: string;
+    readonly copy?: string;
+  };
   /** Without `source.key` it is only the likely match: the executor chooses. */
   readonly known: BackupMade | undefined;
 }
@@ -29,9 +38,10 @@ export interface SelectedBackup {
  * backup is in doubt
  */
 export function chooseBackup(
-  cluster: Pick<OpenBaoCluster, 'status'>,
+  cluster: Pick<OpenBaoCluster, 'status' | 'spec'>,
   selector: BackupSelector,
 ): SelectedBackup {
+  if (selector.copy !== undefined) return inCopy(cluster, selector, selector.copy);
   const status = cluster.status?.backup ?? {};
   const { backup, before, asOf } = selector;
   if (asOf !== undefined && (backup === undefined || before === undefined)) return inPast(selector, asOf);
@@ -51,6 +61,21 @@ function inPast({ backup, before }: BackupSelector, asOf: string): SelectedBacku
     asOf: parseAsOf(asOf, new Date()).toISOString(),
   };
   return { source, known: undefined };
+}
+
+/** The status describes the first store, so the executor chooses. Only a suspected loss is true of a copy too. */
+function inCopy(
+  cluster: Pick<OpenBaoCluster, 'status' | 'spec'>,
+  { backup, before, asOf }: BackupSelector,
+  copy: string,
+): SelectedBackup {
+  findCopy(shownSpecOf(cluster).backup, copy, '--copy');
+  const status = cluster.status?.backup ?? {};
+  const held = (status.retentionHeld ?? status.copies?.find(({ name }) => name === copy)?.retentionHeld)
+    ?.message;
+  if (held !== undefined && (backup ?? before ?? asOf) === undefined)
+    throw ambiguous(`the latest backup may have lost data: ${held}`, status);
+  return { source: { ...chooseBackup({}, { backup, before, asOf }).source, copy }, known: undefined };
 }
 
 function byKey(key: string, { recent = [] }: BackupStatus): SelectedBackup {

@@ -11,6 +11,7 @@ const SOURCE_OF: Readonly<Record<Component, 'members' | 'backups'>> = {
   verification: 'backups',
   rehearsal: 'backups',
   isolation: 'backups',
+  copy: 'backups',
 };
 
 function selectorFor(source: 'members' | 'backups'): string {

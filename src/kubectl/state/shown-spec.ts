@@ -12,7 +12,8 @@ export interface ShownSpec {
   readonly backup?: {
     readonly schedule?: string;
     readonly suspend?: boolean;
-    readonly rehearsal?: object;
+    readonly rehearsal?: { readonly copy?: string };
+    readonly copies?: readonly { readonly name: string }[];
     readonly authPath?: string;
     readonly jwtAuthRole?: string;
     readonly tokenSecretRef?: { readonly name: string };

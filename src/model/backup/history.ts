@@ -247,6 +247,6 @@ function madeOf(backup: ReportedBackup & Pick<BackupMade, 'rootKeyRead'>): Backu
 }
 
 /** Copies field by field: the API server refuses a status with unknown fields. */
-function causeFields({ code, message, hint }: Cause): Cause {
+export function causeFields({ code, message, hint }: Cause): Cause {
   return { code, message, ...(hint !== undefined && { hint }) };
 }

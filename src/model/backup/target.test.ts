@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { bucketSchema } from '../../api/cluster/backup.ts';
+import { bucketSchema } from '../../api/cluster/bucket.ts';
 import { targetUrl } from './target.ts';
 
 test.each([

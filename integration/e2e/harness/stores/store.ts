@@ -1,4 +1,9 @@
-import { ListMultipartUploadsCommand, ListPartsCommand, type MultipartUpload } from '@aws-sdk/client-s3';
+import {
+  DeleteBucketCommand,
+  ListMultipartUploadsCommand,
+  ListPartsCommand,
+  type MultipartUpload,
+} from '@aws-sdk/client-s3';
 import type { TargetInput } from '../../../../src/api/target.ts';
 import { desired, type Desired } from '../../../../src/kube/apply.ts';
 import { Secret } from '../../../../src/kube/kinds.ts';
@@ -102,6 +107,13 @@ export class StoreInCluster implements StoreServer {
     await this.#inside(bucket, (store) =>
       Promise.all(objects.map(({ key }) => store.delete(key, neverAborted))),
     );
+  }
+
+  /** Deletes a bucket of MinIO with everything in it. */
+  async destroy(bucket: string): Promise<void> {
+    if (!(this.#local instanceof MinioServer)) throw new Error('only buckets of MinIO can be destroyed');
+    await this.empty(bucket);
+    await this.#local.client.send(new DeleteBucketCommand({ Bucket: bucket }));
   }
 
   /** Changes one byte in the middle of an object. */

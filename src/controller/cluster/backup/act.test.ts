@@ -30,6 +30,6 @@ test('only a rehearsal pod that is long overdue, and whose Job is gone, is delet
   const rehearsalSteps = lostRehearsalPods(ctx).map(
     (lost) => ({ action: 'forceDeletePod', pod: lost }) as const,
   );
-  await actOnBackups(ctx, { backupSteps: [], rehearsalSteps });
+  await actOnBackups(ctx, { backupSteps: [], copySteps: [], rehearsalSteps });
   expect(deleted).toEqual([{ uid: 'lost', gracePeriodSeconds: 0 }]);
 });

@@ -18,11 +18,16 @@ const SUSPEND = { metadata: { annotations: { [SUSPENDED_BY_OPERATOR]: 'true' } }
  */
 export async function actOnBackups(
   ctx: ClusterContext,
-  { backupSteps, rehearsalSteps }: Pick<BackupPlan, 'backupSteps' | 'rehearsalSteps'>,
+  {
+    backupSteps,
+    rehearsalSteps,
+    copySteps,
+  }: Pick<BackupPlan, 'backupSteps' | 'rehearsalSteps' | 'copySteps'>,
 ): Promise<Refusal[]> {
   return [
     ...(await performAll(ctx, backupSteps, 'BackupReady')),
     ...(await performAll(ctx, rehearsalSteps, 'BackupRestorable')),
+    ...(await performAll(ctx, copySteps, 'BackupCopied')),
   ];
 }
 
@@ -71,6 +76,7 @@ async function perform(ctx: ClusterContext, step: Step): Promise<unknown> {
     case 'startRun':
       return startRun(ctx, step);
     case 'startInventory':
+    case 'startCopy':
       return replaceJob(ctx, step.job, step.previous);
   }
 }

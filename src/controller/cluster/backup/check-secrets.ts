@@ -34,7 +34,7 @@ export async function checkSecrets(
     (...required: readonly string[]) =>
     (keys: Keys) =>
       lacks(required, keys);
-  const store = await check(
+  const store = await checkSecret(
     ctx,
     'spec.backup.target.credentialsSecretRef',
     target.credentialsSecretRef,
@@ -42,10 +42,10 @@ export async function checkSecrets(
   );
   const all = [
     store,
-    await check(ctx, 'spec.backup.tokenSecretRef', tokenSecretRef, needs('token')),
-    await check(ctx, 'spec.backup.appRoleSecretRef', appRoleSecretRef, needs('roleId', 'secretId')),
-    await check(ctx, 'spec.external.caSecretRef', ctx.spec.external?.caSecretRef, needs('ca.crt')),
-    await check(
+    await checkSecret(ctx, 'spec.backup.tokenSecretRef', tokenSecretRef, needs('token')),
+    await checkSecret(ctx, 'spec.backup.appRoleSecretRef', appRoleSecretRef, needs('roleId', 'secretId')),
+    await checkSecret(ctx, 'spec.external.caSecretRef', ctx.spec.external?.caSecretRef, needs('ca.crt')),
+    await checkSecret(
       ctx,
       'spec.external.clientCertSecretRef',
       ctx.spec.external?.clientCertSecretRef,
@@ -60,7 +60,8 @@ export async function checkSecrets(
   };
 }
 
-async function check(
+/** Checks the Secret that a field refers to. */
+export async function checkSecret(
   { secrets }: ReadContext,
   field: string,
   ref: { readonly name: string } | undefined,

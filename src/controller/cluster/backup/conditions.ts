@@ -206,8 +206,8 @@ export function predecessorFinding(
  */
 export function unwantedFindings(known: readonly Pick<Condition, 'type'>[] = []): Finding[] {
   const message = 'no backups are made: spec.backup is not set';
-  const others = ['BackupRestorable', 'BackupsIntact', 'RetentionHeld', PREDECESSOR].filter((one) =>
-    known.some(({ type }) => type === one),
+  const others = ['BackupRestorable', 'BackupsIntact', 'BackupCopied', 'RetentionHeld', PREDECESSOR].filter(
+    (one) => known.some(({ type }) => type === one),
   );
   return ['BackupReady', 'BackupHealthy', ...others].map((type) => ({
     type,

@@ -2,6 +2,7 @@ import type { BackupSpec } from '../../../api/cluster/backup.ts';
 import type { RehearsalSpec } from '../../../api/cluster/rehearsal.ts';
 import { desired, type Desired } from '../../../kube/apply.ts';
 import { CronJob, ServiceAccount } from '../../../kube/kinds.ts';
+import { usingCopy } from '../../../model/backup/copies.ts';
 import { ACCEPTED } from '../../../model/backup/history.ts';
 import { imageIn } from '../../../model/server-pod.ts';
 import { backupAccount, backupCronJob } from '../../manifests/backup-cron-job.ts';
@@ -55,6 +56,7 @@ function rehearsalObjects(ctx: ReadContext, executor: ExecutorInput): Desired[] 
   const { bytes } = lastSuccess ?? recent[0] ?? {};
   const input = {
     ...executor,
+    backup: usingCopy(executor.backup, rehearsal.copy, 'spec.backup.rehearsal.copy'),
     rehearsal,
     server: serverImage(ctx, rehearsal),
     bytes,

@@ -12,6 +12,7 @@ import {
 import type { ReadContext } from '../../model/context.ts';
 import type { Mode } from '../mode.ts';
 import { checkSecrets, type SecretsCheck } from './check-secrets.ts';
+import { observeCopies, type ObservedCopies } from './observe-copies.ts';
 import { readUnapplied } from './unapplied.ts';
 
 /** The Jobs and Secrets of a cluster's backups. */
@@ -25,6 +26,7 @@ export interface ObservedBackups {
   readonly inventories: readonly Run[];
   /** Empty without `spec.backup.rehearsal`. */
   readonly rehearsals: readonly Run[];
+  readonly copies: ObservedCopies;
   /** Runs of OpenBaoRestores that read the bucket. */
   readonly restores: readonly Run[];
   /** Rehearsal pods on lost nodes whose Job is gone. */
@@ -48,6 +50,7 @@ export async function observeBackups(
     backups: runsOf(ctx, 'backup'),
     inventories: runsOf(ctx, 'inventory'),
     rehearsals: isRehearsed ? runsOf(ctx, 'rehearsal') : [],
+    copies: await observeCopies(ctx, spec),
     restores: runsOf(ctx, 'restore'),
     lostPods: isRehearsed ? lostRehearsalPods(ctx) : [],
   };

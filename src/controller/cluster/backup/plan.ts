@@ -2,6 +2,7 @@ import type { Finding } from '../../../kube/conditions.ts';
 import type { SealKeys } from '../../../model/seal-keys.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { appliesObjects, type Mode } from '../mode.ts';
+import { addCopies, planCopies } from './copies.ts';
 import { updateHistory, type History } from './history.ts';
 import { planInventory } from './inventory.ts';
 import type { ObservedBackups } from './observe.ts';
@@ -24,12 +25,17 @@ export interface BackupPlan extends History {
   readonly triedLogin: Finding | undefined;
   readonly backupSteps: readonly Step[];
   readonly rehearsalSteps: readonly Step[];
+  readonly copySteps: readonly Step[];
 }
 
 /** Counts the runs that have ended, and decides which Jobs to resume, end and start. */
 export function planBackups(ctx: ReadContext, observed: ObservedBackups, facts: BackupFacts): BackupPlan {
   const { mode, backupsSuspended, isClosed, sealKeys } = facts;
-  const history = addRehearsals(ctx, observed, updateHistory(ctx, observed), sealKeys);
+  const history = addCopies(
+    ctx,
+    observed,
+    addRehearsals(ctx, observed, updateHistory(ctx, observed), sealKeys),
+  );
   const inventory = planInventory(ctx, observed, history.status);
   // The CronJob may have been suspended for a change that does not continue in this mode.
   const resumeCronJob: Step[] = appliesObjects(mode) ? [] : [{ action: 'resumeBackupCronJob' }];
@@ -42,5 +48,6 @@ export function planBackups(ctx: ReadContext, observed: ObservedBackups, facts: 
       ...(backupsSuspended || isClosed ? [] : inventory.steps),
     ],
     rehearsalSteps: planRehearsals(ctx, observed, history.status, mode),
+    copySteps: planCopies(ctx, observed, history.status),
   };
 }

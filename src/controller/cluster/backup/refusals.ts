@@ -4,7 +4,7 @@ import type { Finding } from '../../../kube/conditions.ts';
 /** Something that Kubernetes has rejected, which stops nothing else. */
 export interface Refusal {
   /** The condition that it is reported in. */
-  readonly type: 'BackupReady' | 'BackupRestorable';
+  readonly type: 'BackupReady' | 'BackupRestorable' | 'BackupCopied';
   readonly failure: Failure;
 }
 

@@ -104,8 +104,11 @@ function yieldSteps({ operator }: ReadContext, { backups, rehearsals }: Observed
 /** Key of the latest backup, if `afterBackups` is reached and all earlier rehearsals have ended. */
 function dueBackup(
   { spec, rehearsals }: ObservedBackups,
-  { rehearsal, lastSuccess }: BackupStatus,
+  { rehearsal, lastSuccess, copies }: BackupStatus,
 ): string | undefined {
+  // A rehearsal from a copy waits until that has the backup.
+  if (copies?.some(({ name, dueSince }) => name === spec.rehearsal?.copy && dueSince !== undefined))
+    return undefined;
   const isReached = (rehearsal?.backupsSince ?? 0) >= (spec.rehearsal?.afterBackups ?? Infinity);
   return isReached && rehearsals.every(({ outcome }) => outcome !== undefined) ? lastSuccess?.key : undefined;
 }

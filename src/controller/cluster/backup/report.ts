@@ -1,4 +1,5 @@
 import type { Finding } from '../../../kube/conditions.ts';
+import { isFailing } from '../../../model/backup/copies.ts';
 import { ACCEPTED, type BackupStatus } from '../../../model/backup/history.ts';
 import { isLoginTried, LOGIN_REASONS } from '../../../model/backup/login.ts';
 import { intactFinding } from '../../../model/backup/intact.ts';
@@ -14,6 +15,7 @@ import {
   retentionFinding,
   unwantedFindings,
 } from './conditions.ts';
+import { copiedFindings } from './copy-state.ts';
 import type { History } from './history.ts';
 import type { ObservedBackups } from './observe.ts';
 import { oldExecutorFinding } from './old-executor.ts';
@@ -43,7 +45,13 @@ export function unwantedReport({ cluster }: Pick<ReadContext, 'cluster'>): Backu
   const { backup: before, conditions } = cluster.status ?? {};
   if (before === undefined) return NO_BACKUP_REPORT;
   // Otherwise backups that are turned on again would be late from the start.
-  const status = { ...before, nextRun: undefined, dueSince: undefined, rehearsal: undefined };
+  const status = {
+    ...before,
+    nextRun: undefined,
+    dueSince: undefined,
+    rehearsal: undefined,
+    copies: undefined,
+  };
   return { ...NO_BACKUP_REPORT, status, findings: unwantedFindings(conditions) };
 }
 
@@ -92,6 +100,7 @@ export function backupReport(
     ...predecessorFinding(status, names, cluster.status?.conditions),
     ...intactFinding(status, names, operator.now()),
     ...rehearsalFindings(ctx, observed, status, sealKeys),
+    ...copiedFindings(ctx, status.copies),
     ...refusedFindings(refused),
   ];
   const isBlocked = ready.status === 'False' || refused.length > 0;
@@ -100,8 +109,14 @@ export function backupReport(
     status: { ...status, loginAudience },
     events,
     findings,
-    needsPolling: isBlocked || [...backups, ...inventories, ...rehearsals].some(isActive),
+    needsPolling:
+      isBlocked || isCopyPending(status) || [...backups, ...inventories, ...rehearsals].some(isActive),
   };
+}
+
+/** A copy is retried after a time, and its Secret is not watched. */
+function isCopyPending({ copies = [] }: BackupStatus): boolean {
+  return copies.some(({ reason, dueSince }) => isFailing(reason) || dueSince !== undefined);
 }
 
 function rehearsalFindings(

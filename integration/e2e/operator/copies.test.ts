@@ -1,0 +1,65 @@
+import { expect, test } from '@jest/globals';
+import { join } from 'node:path';
+import { run } from '../../../scripts/run.ts';
+import { desired } from '../../../src/kube/apply.ts';
+import { Secret } from '../../../src/kube/kinds.ts';
+import { shared } from '../../servers/shared.ts';
+import { endOf } from '../harness/job.ts';
+import { applyCluster, ManagedCluster, untilCondition, type SpecInput } from '../harness/managed.ts';
+import { TestNamespace } from '../harness/namespace.ts';
+import { restore } from '../harness/restored.ts';
+import { StoreInCluster } from '../harness/stores/store.ts';
+
+const space = shared(() => TestNamespace.create('copies'));
+const s3 = shared(() => StoreInCluster.open('s3'));
+const azure = shared(() => StoreInCluster.open('azure'));
+
+const PLUGIN = join(import.meta.dirname, '../../../src/main/kubectl-openbao.ts');
+
+test.each([
+  ['two copies with one name', [{ bucket: 'a' }, { bucket: 'b' }], 'Duplicate value'],
+  ['a copy at Azure without its account', [{ provider: 'azure', bucket: 'a' }], 'storageAccount is required'],
+  [
+    'an option of another provider than the default',
+    [{ bucket: 'a', gcs: { project: 'p' } }],
+    'only for provider gcs',
+  ],
+])('%s is refused when it is applied', async (_what, targets, message) => {
+  const backup = {
+    target: { bucket: 'first' },
+    copies: targets.map((target) => ({ name: 'offsite', target })),
+  };
+  const applying = applyCluster(space(), 'refused', { backup } as SpecInput, '--dry-run=server');
+  await expect(applying).rejects.toThrow(message);
+});
+
+test('COPY-5: the first store is destroyed, and a new cluster is restored from the copy at another provider', async () => {
+  const first = await s3().backupFrom(space());
+  const { target } = await azure().backupFrom(space());
+  const copies = [{ name: 'offsite', target: { ...target, pathPrefix: 'far' } }];
+  const spec = { backup: { ...first, copies } } as SpecInput;
+  await using lost = await ManagedCluster.start(space(), 'lost', spec);
+  await lost.setSecret('greeting', 'survived');
+  await space().kubectl('create', 'job', '--from=cronjob/lost-backup', 'now');
+  const { key = '' } = (await endOf(space(), 'now')).report?.backup ?? {};
+  await untilCondition(space(), 'lost', { type: 'BackupCopied', status: 'True' });
+
+  await s3().destroy(first.target.bucket);
+  const list = ['list', 'lost', '--copy=offsite', `--namespace=${space().name}`];
+  expect(await run(process.execPath, [PLUGIN, ...list])).toContain(`far/${key}`);
+  const sealKey = await space().client.get(Secret, { namespace: space().name, name: lost.names.unsealKey });
+  await space().kubectl('delete', 'openbaocluster', 'lost');
+
+  await space().apply(desired(Secret, { metadata: { name: 'rebuilt-unseal-key' }, data: sealKey?.data }));
+  await using rebuilt = await ManagedCluster.start(space(), 'rebuilt', spec);
+  const refused = await restore(space(), 'from-first', { cluster: 'rebuilt', source: { cluster: 'lost' } });
+  expect(refused).toMatchObject({ phase: 'Failed', message: expect.stringContaining('source.copy') });
+  const source = { cluster: 'lost', copy: 'offsite' };
+  const status = await restore(space(), 'from-copy', { cluster: 'rebuilt', source });
+  expect(status).toMatchObject({
+    phase: 'Completed',
+    key: `far/${key}`,
+    snapshot: expect.stringMatching(/^far\//),
+  });
+  expect(await rebuilt.secret('greeting')).toBe('survived');
+});

@@ -1,0 +1,166 @@
+import { FAILURES } from '../../../base/failure.ts';
+import type { EventDetails } from '../../../kube/events.ts';
+import type { Job } from '../../../kube/kinds.ts';
+import type { KubeManifest } from '../../../kube/object.ts';
+import type { CopyStatus } from '../../../model/backup/copies.ts';
+import { causeFields, type BackupStatus } from '../../../model/backup/history.ts';
+import { terminatedOf, type Cause } from '../../../model/backup/job-failure.ts';
+import { problemOf, type Outcome } from '../../../model/backup/job-outcome.ts';
+import { targetUrl } from '../../../model/backup/target.ts';
+import { isBeingRestored } from '../../../model/restores.ts';
+import { copyJob } from '../../manifests/copy-job.ts';
+import { isCounted, type Run } from '../../model/backup-runs.ts';
+import type { ReadContext } from '../../model/context.ts';
+import { hasSameDigest, withDigest } from '../../model/job-digest.ts';
+import { copyObstacle, copyState, EXECUTOR_TOO_OLD, type CopyHistory } from './copy-state.ts';
+import type { History } from './history.ts';
+import { executorInput } from './objects.ts';
+import type { ObservedCopy } from './observe-copies.ts';
+import type { ObservedBackups } from './observe.ts';
+import { cleanUpSteps, type Step } from './steps.ts';
+
+/** Annotation of a copy's Job: the newest backup of the first store when it was created. */
+const UP_TO = 'openbao.org/copies-up-to';
+
+/** Milliseconds before a failed run is repeated: doubled with each failure, up to the maximum. */
+const [FIRST_RETRY, MAX_RETRY] = [60_000, 3_600_000];
+/** Milliseconds after which a copy runs without a new backup, to replace what it has lost. */
+const RECHECK = 24 * 3_600_000;
+
+const newestIn = ({ lastSuccess, recent }: BackupStatus): string | undefined =>
+  (lastSuccess ?? recent?.[0])?.key;
+
+/** The history plus all runs of copies that have ended since the status was written. */
+export function addCopies(ctx: ReadContext, observed: ObservedBackups, { status, events }: History): History {
+  const { wanted } = observed.copies;
+  const updates = wanted.map((copy) => updateCopy(ctx, observed, copy, newestIn(status)));
+  const ended = wanted.flatMap(({ run }) => run?.outcome?.uid ?? []);
+  return {
+    status: {
+      ...status,
+      copies: wanted.length === 0 ? undefined : updates.map((update) => update.status),
+      countedJobs: [...(status.countedJobs ?? []), ...ended].sort(),
+    },
+    events: [...events, ...updates.flatMap((update) => update.events)],
+  };
+}
+
+function updateCopy(
+  ctx: ReadContext,
+  observed: ObservedBackups,
+  copy: ObservedCopy,
+  newest: string | undefined,
+): { readonly status: CopyStatus; readonly events: EventDetails[] } {
+  const { spec, run } = copy;
+  const before = storedHistory(ctx, copy);
+  const outcome =
+    run?.outcome?.target === before.target && !isCounted(ctx, run.outcome) ? run.outcome : undefined;
+  const after = run && outcome ? afterRun(before, run, outcome) : before;
+  const isDue = newest !== undefined && newest !== after.copiedUpTo;
+  const history = {
+    ...after,
+    dueSince: isDue ? (after.dueSince ?? ctx.operator.now().toISOString()) : undefined,
+  };
+  const status = { ...history, ...copyState(ctx, observed, copy, history) };
+  const note = `copy ${spec.name}: ${status.message}`;
+  const hasFailed = outcome !== undefined && status.lastFailure !== undefined;
+  return {
+    status,
+    events: hasFailed ? [{ type: 'Warning', reason: 'CopyFailed', action: 'Copy', note }] : [],
+  };
+}
+
+/** What was known about another location does not count. */
+function storedHistory({ cluster }: ReadContext, { spec }: ObservedCopy): CopyHistory {
+  const [name, target] = [spec.name, targetUrl(spec.target)];
+  const stored = cluster.status?.backup?.copies?.find((copy) => copy.name === name && copy.target === target);
+  return stored ?? { name, target };
+}
+
+function afterRun(before: CopyHistory, run: Run, outcome: Outcome): CopyHistory {
+  const { copy, held } = outcome.report ?? {};
+  const failure = failureOf(run, outcome);
+  return {
+    ...before,
+    ...(copy && {
+      latest: copy.latest && { key: copy.latest.key, time: copy.latest.finished },
+      count: copy.count,
+      bytes: copy.bytes,
+      retentionHeld: held && { message: held.message, backup: held.key },
+    }),
+    ...(failure === undefined && { copiedUpTo: run.job.metadata.annotations?.[UP_TO], dueSince: undefined }),
+    skipped: copy?.skipped?.slice(),
+    lastAttemptTime: outcome.ended.toISOString(),
+    lastFailure: failure && causeFields(failure),
+    consecutiveFailures: failure === undefined ? 0 : (before.consecutiveFailures ?? 0) + 1,
+  };
+}
+
+/** An executor exits with the code of `config`, and without a report, only for an unknown command or flag. */
+function failureOf({ pod }: Run, outcome: Outcome): Cause | undefined {
+  if (outcome.report !== undefined || terminatedOf(pod)?.exitCode !== FAILURES.config.exit)
+    return problemOf(outcome);
+  return {
+    code: EXECUTOR_TOO_OLD,
+    message: 'the image of the executor is too old for copies',
+    hint: 'Remove spec.backup.executorImage, or set it to the version of the operator.',
+  };
+}
+
+/** Decides which Jobs of copies to start and to end. Nothing else ever waits for them. */
+export function planCopies(ctx: ReadContext, observed: ObservedBackups, status: BackupStatus): Step[] {
+  const { wanted, removed } = observed.copies;
+  const newest = newestIn(status);
+  // A run may delete the backup that is being restored, and the record of the restore is still to come.
+  const mayStart = newest !== undefined && !isBeingRestored(ctx.operator, ctx.names);
+  const starts = (mayStart ? wanted : []).flatMap((copy, at): Step[] => {
+    if (copyObstacle(ctx, observed, copy) !== undefined) return [];
+    const job = wantedJob(ctx, observed, copy, newest ?? '');
+    return isDue(ctx, copy.run, job, status.copies?.[at])
+      ? [{ action: 'startCopy', job, previous: copy.run?.job }]
+      : [];
+  });
+  return [
+    ...removed.map(({ job }) => ({ action: 'deleteJob', job }) as const),
+    ...cleanUpSteps(
+      ctx,
+      wanted.flatMap(({ run }) => run ?? []),
+    ),
+    ...starts,
+  ];
+}
+
+function wantedJob(
+  ctx: ReadContext,
+  observed: ObservedBackups,
+  copy: ObservedCopy,
+  newest: string,
+): KubeManifest<Job> {
+  const versions = [observed.secrets.version, copy.secret.version].join();
+  const { metadata, ...job } = withDigest(copyJob(executorInput(ctx, observed.spec), copy.spec), versions);
+  return { ...job, metadata: { ...metadata, annotations: { ...metadata.annotations, [UP_TO]: newest } } };
+}
+
+/** The last Job stays for its log. Deleting it starts the next one at once. */
+function isDue(
+  ctx: ReadContext,
+  run: Run | undefined,
+  job: KubeManifest<Job>,
+  status: CopyStatus | undefined,
+): boolean {
+  if (run === undefined) return true;
+  const { outcome } = run;
+  const isChanged = !hasSameDigest(run.job, job);
+  // A run with outdated settings is stopped: the next one continues its work.
+  if (outcome === undefined) return isChanged;
+  if (!isCounted(ctx, outcome)) return false;
+  const age = ctx.operator.now().getTime() - outcome.ended.getTime();
+  if (isChanged || age > intervalAfter(status)) return true;
+  const hasNewBackup = run.job.metadata.annotations?.[UP_TO] !== job.metadata.annotations?.[UP_TO];
+  return hasNewBackup && status?.lastFailure?.code !== EXECUTOR_TOO_OLD;
+}
+
+function intervalAfter({ lastFailure, consecutiveFailures = 1 }: Partial<CopyStatus> = {}): number {
+  if (lastFailure === undefined || lastFailure.code === EXECUTOR_TOO_OLD) return RECHECK;
+  return Math.min(FIRST_RETRY * 2 ** (consecutiveFailures - 1), MAX_RETRY);
+}
