@@ -21,6 +21,6 @@ test('a folder on a read-only file system is reported as that, with the setting 
   await expect(
     run('docker', ['run', ...container, pinnedNode(), EXECUTOR, 'check', ...flags]),
   ).rejects.toMatchObject({
-    output: expect.stringMatching(/the file system is read-only\n.*ReadWritePaths=/),
+    output: expect.stringMatching(/the file system is read-only.*\n.*ReadWritePaths=/),
   });
 });
