@@ -1,7 +1,7 @@
 import { text } from 'node:stream/consumers';
 import { describe, expect, test } from '@jest/globals';
 import { decodeJwt } from 'jose';
-import { login, type Credentials, type Session } from '../../src/openbao/login.ts';
+import { login, withLogin, type Credentials, type Session } from '../../src/openbao/login.ts';
 import { OpenBaoNode } from '../../src/openbao/node.ts';
 import { DEFAULT_SNAPSHOT_LIMITS, readSnapshot } from '../../src/openbao/snapshot.ts';
 import { authority } from '../servers/certificates.ts';
@@ -196,6 +196,16 @@ describe('a token that is used again and again', () => {
     const { warning } = await login(node(), { kind: 'token', token }, testTimeout());
     expect(await left()).toBeGreaterThanOrEqual(3_599);
     expect(warning).toBeUndefined();
+  });
+
+  test.each([
+    ['succeeds', () => Promise.resolve()],
+    ['fails', () => Promise.reject(new Error('the store is down'))],
+  ])('is renewed after a backup that %s', async (_what, work) => {
+    const { token } = await make({ policies: ['backup'], no_parent: true, period: '1h' });
+    await Promise.allSettled([withLogin(node(), { kind: 'token', token }, testTimeout(), work)]);
+    const found = await server().request('POST', 'auth/token/lookup', { token });
+    expect(JSON.parse(found.body.toString())).toHaveProperty('data.last_renewal_time');
   });
 
   test.each([

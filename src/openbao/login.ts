@@ -73,6 +73,9 @@ async function useToken(node: OpenBaoNode, given: GivenToken, signal: AbortSigna
   return { token: given.token, warning, end: () => Promise.resolve() };
 }
 
+/** Milliseconds for renewing a token at a server that may be the cause of the failure. */
+const RENEWAL_AFTER_FAILURE = 3_000;
+
 /**
  * Logs in, does the work, and ends the session. A given token is renewed afterwards, and verified only if the work is forbidden: it may be
  * good for a single request.
@@ -93,10 +96,14 @@ export async function withLogin<T>(
     const result = await work(credentials.token);
     return { result, warning: await renewToken(node, credentials, signal) };
   } catch (error) {
-    const code = error instanceof Failure ? error.code : undefined;
-    if (code === 'server-forbidden') await verifyToken(node, credentials, signal);
+    if (error instanceof Failure && error.code === 'server-forbidden')
+      await verifyToken(node, credentials, signal);
     // A periodic token has to outlive an outage of the store.
-    if (code !== 'server-unreachable') await renewToken(node, credentials, signal);
+    await renewToken(
+      node,
+      credentials,
+      AbortSignal.any([signal, AbortSignal.timeout(RENEWAL_AFTER_FAILURE)]),
+    );
     throw error;
   }
 }
