@@ -342,6 +342,14 @@ describe('logins', () => {
     expect(found).toMatchObject({ data: { policies: ['backup', 'default'] } });
   });
 
+  test('a proxy that refuses the login is named, without the password', async () => {
+    const proxy = (await valueOf('proxy')).replace('p%40ss', 'wrong');
+    const node = new OpenBaoNode({ timeout: 30_000, proxy }, await valueOf('tls-behind'));
+    await expect(node.health().finally(() => node.close())).rejects.toThrow(
+      /^bao\.test:\d+: the proxy http:\/\/127\.0\.0\.1:\d+: responds with 407$/,
+    );
+  });
+
   // Last, since the quota stays.
   test('a backup keeps to a quota of three requests a second in its first attempt', async () => {
     await machine().post('sys/quotas/rate-limit/all', { rate: 3 });

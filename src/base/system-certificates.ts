@@ -1,4 +1,3 @@
-import { X509Certificate } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import tls from 'node:tls';
@@ -25,13 +24,13 @@ export function systemCertificates(env: NodeJS.ProcessEnv): string[] {
   return [...keychain, ...privateCertificatesIn([bundle, ...folders.flatMap(filesBelow)])];
 }
 
-/** The certificates in these files that Node does not have. Like Go, it skips what cannot be read. */
+/** The certificates in these files that Node does not have. Files that cannot be read are skipped, and TLS skips damaged certificates. */
 export function privateCertificatesIn(files: readonly (string | undefined)[]): string[] {
   const found = files.flatMap((file) => (file ? (readOrSkip(file).match(PEM) ?? []) : []));
   if (found.length === 0) return [];
   const fresh = new Map(found.map((pem) => [compact(pem), pem]));
   for (const pem of tls.rootCertificates) fresh.delete(compact(pem));
-  return [...fresh.values()].filter(isCertificate);
+  return [...fresh.values()];
 }
 
 const PEM = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
@@ -53,14 +52,5 @@ export function readOrSkip(file: string): string {
     return readFileSync(file, 'latin1');
   } catch {
     return '';
-  }
-}
-
-function isCertificate(pem: string): boolean {
-  try {
-    new X509Certificate(pem);
-    return true;
-  } catch {
-    return false;
   }
 }

@@ -1,4 +1,5 @@
 import { unescape } from 'node:querystring';
+import type { SecureContext } from 'node:tls';
 
 /** A certificate that a client presents, and its private key, both as PEM. */
 export interface ClientCertificate {
@@ -14,6 +15,8 @@ export interface ClientOptions {
   readonly caSource?: string | undefined;
   /** PEM certificates to trust in addition to the public ones. Ignored with `ca`. */
   readonly extraCas?: readonly string[] | undefined;
+  /** Made from `extraCas` and the client certificate, so that each connection need not parse them again. */
+  readonly secureContext?: SecureContext | undefined;
   /** The name that the server's certificate must have, instead of the host of the address. */
   readonly serverName?: string | undefined;
   /** Accept any certificate. */

@@ -16,10 +16,10 @@ export function tlsOptionsFor(host: string, options: ClientOptions): tls.Connect
 }
 
 /** As for curl, an intermediate CA is enough without its root, and so is the certificate of the server itself. */
-function contextOf({ ca, extraCas, clientCertificate }: ClientOptions): tls.ConnectionOptions {
+function contextOf({ ca, extraCas, clientCertificate, secureContext }: ClientOptions): tls.ConnectionOptions {
   if (ca !== undefined) return { ...clientCertificate, ca, allowPartialTrustChain: true };
   if (extraCas === undefined) return { ...clientCertificate };
-  return { secureContext: trustAlso(extraCas, clientCertificate) };
+  return { secureContext: secureContext ?? trustAlso(extraCas, clientCertificate) };
 }
 
 /**

@@ -42,11 +42,14 @@ export function clusterAccess(settings: Settings, input: ServerInput): ClusterAc
       : { name: value === env[variable] ? variable : `--${flag}`, value };
   };
   const files = { caFile: file('caFile'), clientCert: file('clientCert'), clientKey: file('clientKey') };
-  const options = clientOptionsIn(env, { addresses, ...files, serverName: settings.tlsServerName }, warn);
-  const ofStore = files.caFile === undefined ? storeCas(settings) : [];
+  const extraCas = files.caFile === undefined ? storeCas(settings) : [];
+  const options = clientOptionsIn(
+    env,
+    { addresses, ...files, extraCas, serverName: settings.tlsServerName },
+    warn,
+  );
   return {
     ...options,
-    ...(ofStore.length > 0 && { extraCas: [...ofStore, ...(options.extraCas ?? [])] }),
     addresses,
     timeout: REQUEST_TIMEOUT,
     hints: {

@@ -5,6 +5,7 @@ import { readCertificates } from '../../base/certificates.ts';
 import { Failure, messageOf } from '../../base/failure.ts';
 import { parseJson } from '../../base/json.ts';
 import { readNamedFile } from '../../base/named-file.ts';
+import { trustAlso } from '../../base/network.ts';
 import { filesBelow, readOrSkip, systemCertificates } from '../../base/system-certificates.ts';
 import { urlProblem } from '../../base/urls.ts';
 import type { ClientCertificate, ClientOptions } from '../route.ts';
@@ -16,6 +17,8 @@ export interface GivenOptions {
   readonly addresses: readonly string[];
   /** With it, neither public CAs nor those of the machine are trusted. */
   readonly caFile?: Variable | undefined;
+  /** PEM certificates to trust as well, unless there is a `caFile`. */
+  readonly extraCas?: readonly string[];
   readonly clientCert?: Variable | undefined;
   readonly clientKey?: Variable | undefined;
   readonly serverName?: string | undefined;
@@ -35,12 +38,15 @@ export function clientOptionsIn(env: NodeJS.ProcessEnv, given: GivenOptions, war
   const skip = variableIn(env, 'SKIP_VERIFY');
   const skipVerify = isOn(skip);
   if (skipVerify) warn(`${skip?.name ?? ''} is set: the certificate of OpenBao is not verified`);
+  const trust = trustIn(env, given, warn);
+  const clientCertificate = clientCertificateIn(env, given);
   return {
     ...options,
-    ...trustIn(env, given.caFile, warn),
+    ...trust,
+    secureContext: trust.extraCas && trustAlso(trust.extraCas, clientCertificate),
     skipVerify,
     serverName: given.serverName ?? variableIn(env, 'TLS_SERVER_NAME')?.value,
-    clientCertificate: clientCertificateIn(env, given),
+    clientCertificate,
   };
 }
 
@@ -58,7 +64,11 @@ const CA_SOURCES: Readonly<Record<string, (variable: Variable) => string[]>> = {
   },
 };
 
-function trustIn(env: NodeJS.ProcessEnv, caFile: Variable | undefined, warn: Warn): ClientOptions {
+function trustIn(
+  env: NodeJS.ProcessEnv,
+  { caFile, extraCas: given = [] }: GivenOptions,
+  warn: Warn,
+): ClientOptions {
   const added = Object.entries(CA_SOURCES).flatMap(([name, read]) => {
     const variable = variableIn(env, name);
     if (variable === undefined || (name === 'CACERT' && caFile !== undefined)) return [];
@@ -72,7 +82,7 @@ function trustIn(env: NodeJS.ProcessEnv, caFile: Variable | undefined, warn: War
   });
   if (caFile !== undefined)
     return { ca: [...authoritiesIn(caFile), ...added].join(''), caSource: caFile.name };
-  const extraCas = [...added, ...systemCertificates(env)];
+  const extraCas = [...given, ...added, ...systemCertificates(env)];
   return extraCas.length === 0 ? {} : { extraCas };
 }
 
