@@ -90,7 +90,12 @@ export function refused(refusal: Refusal): Failure {
       hint: `The token's policy needs: path "${path}" { capabilities = ["${CAPABILITIES[method] ?? 'update'}"] }`,
     });
   }
-  if (status === 429) return new Failure('server-failed', description, { hint: RAISE_QUOTA });
+  return status === 429
+    ? new Failure('server-failed', description, { hint: RAISE_QUOTA })
+    : failureByReason(server, reason, description);
+}
+
+function failureByReason(server: string, reason: string, description: string): Failure {
   if (/\bis sealed\b/i.test(reason)) return new Failure('server-sealed', `${server}: ${reason}`);
   if (/active (cluster )?node not found|no active/i.test(reason)) {
     return new Failure('no-leader', `${server}: ${reason}`);

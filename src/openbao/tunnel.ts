@@ -45,13 +45,14 @@ export function connectThrough({ proxy, open, target, options, onread }: Tunnel)
 }
 
 /** Node ignores `onread` for TLS over a stream. Returns whether the reader wants more. */
-function deliver(chunk: Buffer, { buffer, callback }: net.OnReadOpts): boolean {
+function deliver(chunk: Buffer, onread: net.OnReadOpts): boolean {
+  const { buffer } = onread;
   let wantsMore = true;
   for (let at = 0; at < chunk.length;) {
     const into = typeof buffer === 'function' ? buffer() : buffer;
     const copied = chunk.copy(into, 0, at);
     at += copied;
-    wantsMore = callback(copied, into);
+    wantsMore = onread.callback(copied, into);
   }
   return wantsMore;
 }
