@@ -1,132 +1,15 @@
 import { parseBytes, parseDuration } from '../base/units.ts';
 import { RETENTION_SETTINGS } from './retention-settings.ts';
+import { OPENBAO_SETTINGS } from './server-settings.ts';
 import type { Setting } from './setting.ts';
 import { TARGET_SETTINGS } from './target-settings.ts';
-import { list, text, trueOrFalse } from './setting-parsers.ts';
+import { text, trueOrFalse } from './setting-parsers.ts';
 
 export type { Setting };
 
 /** Every setting of the executor. */
 export const SETTINGS = {
-  address: {
-    flag: 'address',
-    value: 'URLS',
-    env: 'BAO_ADDR',
-    description: 'addresses of the OpenBao nodes, separated by commas; the leader is found among them',
-    default: 'VAULT_ADDR, or https://127.0.0.1:8200',
-    parse: list,
-  },
-  caFile: {
-    flag: 'ca-file',
-    value: 'FILE',
-    env: 'BAO_CACERT',
-    description: 'CA certificate (PEM) of the OpenBao nodes',
-    default: 'the public ones and those of this machine',
-    parse: text,
-  },
-  tlsServerName: {
-    flag: 'tls-server-name',
-    value: 'NAME',
-    env: 'BAO_TLS_SERVER_NAME',
-    field: 'spec.external.tlsServerName',
-    description: 'name that the certificate of the OpenBao nodes must have',
-    default: 'the host of the address',
-    parse: text,
-  },
-  clientCert: {
-    flag: 'client-cert',
-    value: 'FILE',
-    env: 'BAO_CLIENT_CERT',
-    field: 'spec.external.clientCertSecretRef',
-    description: 'client certificate (PEM) for OpenBao',
-    parse: text,
-  },
-  clientKey: {
-    flag: 'client-key',
-    value: 'FILE',
-    env: 'BAO_CLIENT_KEY',
-    field: 'spec.external.clientCertSecretRef',
-    description: 'private key (PEM) of the client certificate',
-    parse: text,
-  },
-  tokenFile: {
-    flag: 'token-file',
-    value: 'FILE',
-    env: 'BAO_TOKEN_FILE',
-    field: 'spec.backup.tokenSecretRef',
-    description: 'file with an OpenBao token; the variable BAO_TOKEN may contain the token itself',
-    parse: text,
-  },
-  jwtRole: {
-    flag: 'jwt-role',
-    value: 'ROLE',
-    env: 'BAO_JWT_ROLE',
-    field: 'spec.backup.jwtAuthRole',
-    description: 'role of the JWT or Kubernetes auth method to log in with',
-    parse: text,
-  },
-  jwtMount: {
-    flag: 'jwt-mount',
-    value: 'PATH',
-    env: 'BAO_JWT_MOUNT',
-    field: 'spec.backup.authPath',
-    description: 'where the JWT or Kubernetes auth method is mounted',
-    default: 'jwt',
-    parse: text,
-  },
-  jwtFile: {
-    flag: 'jwt-file',
-    value: 'FILE',
-    env: 'BAO_JWT_FILE',
-    description: 'file with the JWT, as Kubernetes projects it',
-    default: '/var/run/secrets/tokens/openbao-token',
-    parse: text,
-  },
-  roleIdFile: {
-    flag: 'role-id-file',
-    value: 'FILE',
-    env: 'BAO_ROLE_ID_FILE',
-    field: 'spec.backup.appRoleSecretRef',
-    description:
-      'file with the role ID of an AppRole to log in with; the variable BAO_ROLE_ID may contain the ID itself',
-    parse: text,
-  },
-  secretIdFile: {
-    flag: 'secret-id-file',
-    value: 'FILE',
-    env: 'BAO_SECRET_ID_FILE',
-    field: 'spec.backup.appRoleSecretRef',
-    description:
-      'file with the secret ID of the AppRole; the variable BAO_SECRET_ID may contain the ID itself',
-    parse: text,
-  },
-  appRoleMount: {
-    flag: 'approle-mount',
-    value: 'PATH',
-    env: 'BAO_APPROLE_MOUNT',
-    field: 'spec.backup.authPath',
-    description: 'where the AppRole auth method is mounted',
-    default: 'approle',
-    parse: text,
-  },
-  certRole: {
-    flag: 'cert-role',
-    value: 'ROLE',
-    env: 'BAO_CERT_ROLE',
-    field: 'spec.external.certAuthRole',
-    description: 'role of the cert auth method to log in with, by the client certificate',
-    parse: text,
-  },
-  certMount: {
-    flag: 'cert-mount',
-    value: 'PATH',
-    env: 'BAO_CERT_MOUNT',
-    field: 'spec.backup.authPath',
-    description: 'where the cert auth method is mounted',
-    default: 'cert',
-    parse: text,
-  },
-
+  ...OPENBAO_SETTINGS,
   ...TARGET_SETTINGS,
   credentialsDir: {
     flag: 'credentials-dir',
