@@ -8,7 +8,7 @@ export interface SourceAndCopy {
   readonly copy: readonly KnownBackup[];
   /** The latest backup of the cluster, from either list. Without it, all are wanted. */
   readonly latest: KnownBackup | undefined;
-  /** When backups were first stored. One that is missing here counts as stored now. */
+  /** When each backup was first stored. A copy's manifest records that, so its own retention will decide the same. */
   readonly modified?: StoredTimes | undefined;
   readonly accepted?: string | undefined;
   readonly addresses?: readonly string[] | undefined;
@@ -16,16 +16,11 @@ export interface SourceAndCopy {
 
 /** The backups of the source that the copy lacks, and that its retention would keep if it had them all. */
 export function wantedInCopy(lists: SourceAndCopy, policy: RetentionPolicy, now: Date): KnownBackup[] {
-  const { source, copy, latest: verified, accepted, addresses } = lists;
+  const { source, copy, latest: verified, modified, accepted, addresses } = lists;
   const present = new Set(copy.map(({ key }) => key));
-  const missing = source.filter(({ key }) => !present.has(key));
   // The source comes last: it may have the record of a restore that the copy still lacks.
   const manifests = [...new Map([...copy, ...source].map((each) => [each.key, each])).values()];
-  const modified = new Map([...missing.map(({ key }) => [key, now] as const), ...(lists.modified ?? [])]);
   const stored = { verified, manifests, modified, accepted, addresses, withoutObject: [] };
-  // By the store's clock, everything that is copied now would be younger than minAge.
-  const { keep } = planRetention(stored, { ...policy, minAge: 0, isCopy: true }, now);
-  const kept = new Set(keep.map(({ key }) => key));
-  const { minAge = 0 } = policy;
-  return missing.filter(({ key, started }) => kept.has(key) || now.getTime() - started.getTime() < minAge);
+  const kept = new Set(planRetention(stored, policy, now).keep.map(({ key }) => key));
+  return source.filter(({ key }) => kept.has(key) && !present.has(key));
 }

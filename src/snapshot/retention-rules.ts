@@ -22,8 +22,6 @@ export interface Timeline {
   /** Keys of those that are damaged. */
   readonly damaged?: ReadonlySet<string> | undefined;
   readonly modified?: StoredTimes | undefined;
-  /** Whether the store received the backups later than they were made. */
-  readonly isCopy?: boolean | undefined;
   readonly now: Date;
 }
 
@@ -84,8 +82,8 @@ function periodsByKey({ keep }: Limits, timeline: Timeline): Map<string, Map<Kee
 }
 
 /** When a backup started, unless the store's clock contradicts that. */
-function timeByStore({ key, started, finished }: Timed, { modified, isCopy = false }: Timeline): number {
+function timeByStore({ key, started, finished }: Timed, { modified }: Timeline): number {
   const stored = (modified?.get(key) ?? started).getTime();
-  const isLate = !isCopy && stored > finished.getTime() + SKEW;
+  const isLate = stored > finished.getTime() + SKEW;
   return isLate || stored < started.getTime() - SKEW ? stored : started.getTime();
 }

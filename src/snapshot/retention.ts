@@ -19,8 +19,6 @@ import { splitByScope } from './retention-scope.ts';
 export interface RetentionPolicy extends Limits {
   /** Milliseconds after which something unfinished counts as abandoned. */
   readonly abandonedAfter: number;
-  /** Whether the target is a copy, which receives backups later than they were made. */
-  readonly isCopy?: boolean;
 }
 
 /** The backups of a cluster that exist. */
@@ -103,7 +101,6 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
     backups: timeline,
     damaged: stored.damaged,
     modified,
-    isCopy: policy.isCopy,
     now,
   });
   const missingPins = missingPinsOf(policy, [...ruled.map(({ key }) => key), ...(modified?.keys() ?? [])]);

@@ -415,3 +415,11 @@ test('with another key in the Secret, all keys of a member are saved, and no Sec
   expect(commands).toContain('tar -chf - -C /openbao/unseal . > rescued-seal-keys.tar');
   expect(commands).not.toContain('create secret');
 });
+
+test('OLD-3: the status shows the seal keys that the backups need', () => {
+  const sealKeys = [{ id: '0ddba115', count: 1, until: '2026-03-01T03:00:00Z' }];
+  const cluster = changedCluster({ backup: { sealKeys, moreSealKeys: 2 } });
+  expect(shown('prod', { cluster })).toContain(
+    'seal keys needed: 0ddba115 (1 backup, until 2026-03-01), 2 more',
+  );
+});

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { SMALLEST } from '../../../api/testing/examples.ts';
+import { merge, SMALLEST } from '../../../api/testing/examples.ts';
 import { CronJob, Job, Pod } from '../../../kube/kinds.ts';
 import type { BackupMade, BackupStatus } from '../../../model/backup/history.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
@@ -48,12 +48,12 @@ test.each([
 });
 
 /** A cluster that serves, and whose bucket was listed; `notes` receives its events. */
-async function withBackups(notes: string[] = []): Promise<MemoryKube> {
+async function withBackups(notes: string[] = [], backup: object = {}): Promise<MemoryKube> {
   const kube = new MemoryKube();
   const events = { record: (_object: unknown, { note }: { readonly note: string }) => notes.push(note) };
   Object.assign(kube.operator, { events });
   kube.putSealKey('bao');
-  kube.putCluster('bao', SMALLEST.spec, { initialized: true });
+  kube.putCluster('bao', merge(SMALLEST.spec, { backup }), { initialized: true });
   for (const ordinal of [0, 1, 2]) kube.putVolume('bao', `bao-${ordinal}`);
   await kube.reconcile('bao');
   for (const ordinal of [0, 1, 2]) kube.putMember('bao', `bao-${ordinal}`, { ready: true });
@@ -133,4 +133,36 @@ test.each([
   expect(conditions?.find(({ type }) => type === 'BackupHealthy')).toMatchObject({
     ...{ status: 'False', reason: 'PodStuck', message: `Job slow has not started: ${why}` },
   });
+});
+
+test.each([
+  [{ maxCount: 2, keep: { daily: 7 } }, 'ExecutorTooOld'],
+  [{ maxCount: 2 }, 'NotHeld'],
+  [{ minAge: '1h' }, 'NotHeld'],
+])(
+  'RET-6: with %j, the run of an earlier executor gives %s until a current one has run',
+  async (retention, reason) => {
+    const kube = await withBackups([], { retention });
+    const reasonAfter = async (job: string, backup: object): Promise<string | undefined> => {
+      putRun(kube, job);
+      endJob(kube, job, { backup });
+      await kube.reconcile('bao');
+      return kube
+        .get(OpenBaoClusters, 'bao')
+        ?.status?.conditions?.find(({ type }) => type === 'RetentionHeld')?.reason;
+    };
+    expect(await reasonAfter('earlier', MADE)).toBe(reason);
+    expect(await reasonAfter('current', { ...MADE, knowsRules: true })).toBe('NotHeld');
+  },
+);
+
+test('OLD-3: the status names the seal keys that the backups need, and counts those that the report had no room for', async () => {
+  const kube = await withBackups();
+  const sealKeys = [{ id: 'old', count: 2, until: MADE.finished }];
+  endJob(kube, 'bao-inventory', {
+    inventory: { count: 3, bytes: 7, sealKeys, sealKeyCount: 2 },
+    recent: [MADE],
+  });
+  await kube.reconcile('bao');
+  expect(statusOf(kube)).toMatchObject({ sealKeys, moreSealKeys: 1 });
 });

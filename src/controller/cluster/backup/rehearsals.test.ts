@@ -148,3 +148,32 @@ test('without spec.backup.rehearsal the condition is NotWanted, if it existed', 
     expect(restorable(kube)).toMatchObject({ status: 'Unknown', reason: 'NotWanted' });
   }
 });
+
+test('OLD-2: a damaged older backup reaches the status, and the next rehearsal goes on from it', async () => {
+  const kube = await withRehearsals({});
+  await backUp(kube, 'one');
+  const rehearse = async (name: string, result: string, more: object = {}): Promise<void> => {
+    putJob(kube, name, 'rehearsal');
+    endJob(kube, name, {
+      ...more,
+      rehearsal: { ...OPENED.rehearsal, older: { key: `team/bao/${name}.snap`, result } },
+    });
+    for (let times = 0; times < 2; times += 1) await kube.reconcile('bao');
+  };
+  await rehearse('rotten', 'damaged', {
+    failure: { code: 'snapshot-unproven', exitCode: 17, message: 'is cut off' },
+  });
+  expect(restorable(kube)).toMatchObject({ status: 'False', reason: 'OlderBackupDamaged' });
+  expect(statusOf(kube)).toMatchObject({
+    level: 4,
+    older: { backup: 'team/bao/rotten.snap', result: 'damaged' },
+  });
+  expect(JSON.stringify(kube.get(CronJob, 'bao-rehearsal'))).toContain(
+    '{"name":"REHEARSAL_VERIFIED_LAST","value":"rotten.snap"}',
+  );
+
+  await rehearse('whole', 'verified');
+  expect(restorable(kube)).toMatchObject({ status: 'True', reason: 'Opened' });
+  const { damaged, unusable, lastSuccess } = kube.get(OpenBaoClusters, 'bao')?.status?.backup ?? {};
+  expect([damaged, unusable, lastSuccess?.key]).toEqual([['team/bao/rotten.snap'], undefined, MADE.key]);
+});

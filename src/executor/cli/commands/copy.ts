@@ -43,7 +43,7 @@ export const copyCommand: Command = {
     }
     const to = await destinationOf(options.to, settings, env);
     const { origin, acceptedBackup: accepted, address: addresses } = to;
-    const policy = { ...policyOf(to), isCopy: true };
+    const policy = policyOf(to);
     const dryRun = options.dryRun === true;
     await using source = await openRepository(settings);
     await using destination = await openRepository(to);

@@ -1,0 +1,55 @@
+import { expect, test } from '@jest/globals';
+import { retentionSchema } from '../../api/retention.ts';
+import { retentionSettings } from '../../api/retention-settings.ts';
+import { policyOf } from './retention.ts';
+import { readSettings, type GivenFlags } from './settings.ts';
+
+const HOUR = 3_600_000;
+const PIN = 'a,$(HOME)/ns/bao/20261218T030000.123Z-manual-1a2b3c4d.snap';
+
+async function policy(flags: GivenFlags, env: NodeJS.ProcessEnv = {}): Promise<object> {
+  const { settings, failure } = await readSettings(flags, env);
+  if (failure !== undefined) throw failure;
+  return policyOf(settings);
+}
+
+test.each([{ minAge: '1h' }, { keep: { daily: 1 } }, { pinned: [PIN] }])(
+  'RET-6: with %j, a Job gets no variable that makes an earlier executor delete',
+  (rule) => {
+    expect(Object.keys(retentionSettings({ maxCount: 24, maxAge: '168h', ...rule }))).toEqual(['retention']);
+  },
+);
+
+test('without rules, a Job gets the variables that every executor knows', () => {
+  expect(retentionSettings({ maxCount: 24, maxAge: '1h', pinned: [] })).toEqual({
+    maxCount: 24,
+    maxAge: '1h',
+  });
+});
+
+test('the block of a resource reaches the executor, and single settings add to it', async () => {
+  const block = { maxCount: 24, minAge: '72h', keep: { daily: 14, yearly: 3 }, pinned: [PIN] };
+  const env = { BACKUP_RETENTION: String(retentionSettings(block).retention) };
+  expect(env.BACKUP_RETENTION).not.toContain('$');
+  expect(await policy({}, env)).toEqual({ ...block, minAge: 72 * HOUR, abandonedAfter: 24 * HOUR });
+  expect(await policy({ maxCount: '2', keepDaily: '0', pinned: 'kqzmtbxw' }, env)).toMatchObject({
+    maxCount: 2,
+    keep: { daily: 0, yearly: 3 },
+    pinned: [PIN, 'kqzmtbxw'],
+  });
+});
+
+test.each<[GivenFlags, RegExp]>([
+  [{ keepDaily: '0', keepYearly: '0' }, /^--keep-daily: is 0, and no other period/],
+  [{ pinned: 'yesterday' }, /^--pin: "yesterday" is not the key or ID/],
+  [{ retention: '{"keep":{"daily":0}}' }, /^--retention: keep: keeps no backup/],
+  [{ retention: '{"maxCount":1,"keep":{"daily":1,"quarterly":4}}' }, /^--retention: keep: .*quarterly/],
+  [{ retention: '{"maxCount":1,"pins":[]}' }, /^--retention: .*pins/],
+  [{ retention: '24' }, /^--retention: /],
+])('%j is refused', async (flags, message) => {
+  await expect(policy(flags)).rejects.toThrow(message);
+});
+
+test.each([{}, { daily: 0, weekly: 0 }])('a resource with keep: %j is refused', (keep) => {
+  expect(retentionSchema.safeParse({ keep }).error?.issues[0]?.message).toMatch(/^keeps no backup/);
+});

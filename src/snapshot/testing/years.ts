@@ -1,0 +1,144 @@
+import type { Random } from '../../base/testing/oracle.ts';
+import { objectKey, type BackupKind } from '../keys.ts';
+import type { KnownBackup } from '../restores.ts';
+import { planRetention, type RetentionPlan, type RetentionPolicy } from '../retention.ts';
+import { contentsOf, DAY } from './days.ts';
+import { aManifest } from './manifest.ts';
+
+/** Milliseconds. */
+export const HOUR = DAY / 24;
+const YEAR = 365 * DAY;
+const LOCATION = { pathPrefix: '', namespace: 'default', cluster: 'bao', clusterId: aManifest().cluster.id };
+
+/** A backup, with the real time and that of the store in milliseconds. */
+export interface Simulated {
+  manifest: KnownBackup;
+  readonly time: number;
+  readonly stored: Date;
+  readonly entries: number;
+}
+
+/** Whether retention has to be held after a backup. */
+type Hold = 'none' | 'possible' | 'due';
+
+/** Years of backups with gaps, clock faults, losses and restores, pruned after each one. */
+export class Years {
+  /** Every backup that was ever made. */
+  readonly all: Simulated[] = [];
+  /** Those that are left. */
+  kept: Simulated[] = [];
+  accepted: string | undefined;
+  readonly events = { gaps: 0, faults: 0, restores: 0, losses: 0 };
+  readonly #random: Random;
+  readonly #policy: RetentionPolicy;
+  /** Milliseconds between two backups. */
+  readonly #step: number;
+  /** The clock that is sometimes wrong. */
+  readonly #faulty: 'executor' | 'store';
+  #time = Date.UTC(2021, 11, 1);
+  #skew = 0;
+  #entries = 100;
+
+  constructor(random: Random, policy: RetentionPolicy, step: number) {
+    this.#random = random;
+    this.#policy = policy;
+    this.#step = step;
+    this.#faulty = random.pick(['executor', 'store']);
+  }
+
+  /** @throws Error if retention is held without a loss, or not held after one */
+  run(years: number): void {
+    const random = this.#random;
+    const end = this.#time + years * YEAR;
+    const perYear = (count: number): boolean => random.chance((count * this.#step) / YEAR);
+    while (this.#time < end) {
+      this.#backUp(perYear(4) ? 'pre-upgrade' : 'scheduled');
+      if (perYear(3)) this.#pause();
+      else if (perYear(2)) this.#jump();
+      else if (perYear(2)) this.#restore(random.pick(this.#regular));
+      else if (perYear(2)) this.#lose();
+    }
+    // The limits count from a clock that is right again.
+    for (let runs = 0; runs < 30; runs += 1) this.#backUp('scheduled');
+  }
+
+  /** The plan for some of the backups, as the last run would make it. */
+  planFor(backups: readonly Simulated[]): RetentionPlan {
+    const manifests = backups.map(({ manifest }) => manifest);
+    const modified = new Map(backups.map(({ manifest, stored }) => [manifest.key, stored]));
+    const verified = manifests.at(-1);
+    const lastModified = backups.reduce((last, { stored }) => Math.max(last, stored.getTime()), 0);
+    const now = new Date(Math.min(lastModified, verified?.finished.getTime() ?? 0));
+    return planRetention(
+      { verified, manifests, modified, withoutObject: [], accepted: this.accepted },
+      this.#policy,
+      now,
+    );
+  }
+
+  get #regular(): Simulated[] {
+    return this.kept.filter(
+      ({ manifest, time }) => manifest.kind === 'scheduled' && manifest.started.getTime() === time,
+    );
+  }
+
+  #pause(): void {
+    this.events.gaps += 1;
+    this.#time += this.#random.pick([1, 3, 20, 70]) * DAY;
+  }
+
+  #jump(): void {
+    this.events.faults += 1;
+    this.#skew = this.#random.pick([-YEAR, -3 * DAY, 3 * DAY, YEAR]) + this.#random.int(1, 999);
+    for (let runs = this.#random.int(1, 30); runs > 0; runs -= 1)
+      this.#backUp('scheduled', this.#skew < 0 ? 'possible' : 'none');
+    const wasBehind = this.#skew < 0;
+    this.#skew = 0;
+    // That looks like a Raft log that went back in a bucket that was then moved, so a person has to accept it.
+    const { manifest } = this.#backUp('scheduled', wasBehind ? 'possible' : 'none');
+    if (wasBehind) this.accepted = manifest.key;
+  }
+
+  /** An engine loses most of its entries. A few backups later, that is accepted or undone. */
+  #lose(): void {
+    const good = this.#backUp('scheduled');
+    this.events.losses += 1;
+    this.#entries = Math.floor(good.entries / 3);
+    for (let runs = this.#random.int(1, 4); runs > 0; runs -= 1) this.#backUp('scheduled', 'due');
+    if (!this.kept.includes(good))
+      throw new Error(`deleted ${good.manifest.key}, the last one before a loss`);
+    if (this.#random.chance()) this.#restore(good, 'due');
+    else this.accepted = this.all.at(-1)?.manifest.key;
+  }
+
+  #restore({ manifest: { key, raft, cluster }, entries }: Simulated, hold: Hold = 'none'): void {
+    this.events.restores += 1;
+    const saved = this.#backUp('pre-restore', hold);
+    const replacedBy = { key, raftIndex: raft.index, clusterId: cluster.id, addresses: [], proven: true };
+    saved.manifest = { ...saved.manifest, replacedBy };
+    this.#entries = entries;
+    this.#backUp('scheduled');
+  }
+
+  #backUp(kind: BackupKind, hold: Hold = 'none'): Simulated {
+    const time = (this.#time += this.#step);
+    if (hold !== 'due') this.#entries += (200 * this.#step) / YEAR;
+    const clockOf = (clock: string): Date => new Date(time + (clock === this.#faulty ? this.#skew : 0));
+    const started = clockOf('executor');
+    const manifest = aManifest({
+      key: objectKey({ ...LOCATION, kind, time: started }),
+      ...{ kind, started, finished: started, raft: { index: this.all.length + 1, term: 1 } },
+      contents: contentsOf(`a:${Math.floor(this.#entries)} b:5000`),
+    });
+    const made = { manifest, time, stored: clockOf('store'), entries: this.#entries };
+    this.all.push(made);
+    this.kept.push(made);
+    const plan = this.planFor(this.kept);
+    if (hold !== 'possible' && (plan.held !== undefined) !== (hold === 'due'))
+      throw new Error(`after ${manifest.key}: ${plan.held?.message ?? 'no hold'}`);
+    // As in a real run: the backup that is about to be restored may exceed the limits.
+    const deleted = new Set(kind === 'pre-restore' ? [] : plan.delete.map(({ key }) => key));
+    this.kept = this.kept.filter((each) => !deleted.has(each.manifest.key));
+    return made;
+  }
+}
