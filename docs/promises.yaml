@@ -35,6 +35,12 @@ AZ-7: caCert of the credentials Secret makes a private CA trusted.
 RET-1: retention.maxCount keeps that many of the newest backups.
 RET-2: retention.maxAge deletes older ones.
 RET-3: Retention deletes nothing while the newest backups seem to have lost data, until a person accepts them.
+RET-4: retention.keep keeps the first backup of each period, also after gaps, restores and a wrong clock.
+RET-5: Retention deletes no pinned backup and none that is younger than minAge, and nothing while a pin names no backup.
+RET-6: An earlier executor deletes nothing that keep, minAge or pinned keep, and a condition reports that it is too old.
+OLD-1: verify --all reads every backup, and one that fails no longer counts as usable.
+OLD-2: Each rehearsal also verifies one older backup in turn, and a damaged one reaches the status.
+OLD-3: The status and the recovery card name the seal keys that the kept backups need.
 TUNE-1: target.partSize is the size of the parts that the store gets.
 TUNE-2: target.concurrency is how many parts are uploaded at once (s3, azure; Google Cloud Storage takes one after the other).
 UPG-1: With upgrade.preUpgradeSnapshot a backup comes before a rolling update, and nothing is changed when it fails.

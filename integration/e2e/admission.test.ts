@@ -284,6 +284,20 @@ test.each<[rule: string, allowed: unknown, refused: unknown, message: string]>([
   ['schedule', backup({ schedule: '0 3 * * *' }), backup({ schedule: 'daily' }), 'write five fields'],
   ['count', backup({ retention: { maxCount: 0 } }), backup({ retention: { maxCount: -1 } }), 'equal to 0'],
   ['age', backup({ retention: { maxAge: '168h' } }), backup({ retention: { maxAge: '-1h' } }), 'like 168h'],
+  [
+    'calendar',
+    backup({ retention: { keep: { daily: 0, yearly: 1 } } }),
+    backup({ retention: { keep: { daily: 0 } } }),
+    'keeps no backup',
+  ],
+  [
+    'pin',
+    backup({
+      retention: { minAge: '72h', pinned: ['a/b/20261218T030000.123Z-manual-1a2b3c4d.snap', 'kqzmtbxw'] },
+    }),
+    backup({ retention: { pinned: ['latest'] } }),
+    'is not the key or ID of a backup',
+  ],
   ['timeout', backup({ timeout: '1h30m' }), backup({ timeout: '90' }), 'is not a duration'],
   [
     'variables of backups',

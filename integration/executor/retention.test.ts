@@ -1,8 +1,11 @@
 import { randomBytes } from 'node:crypto';
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { describe, expect, test } from '@jest/globals';
 import { Folder } from '../servers/folder.ts';
 import type { ExecutorReport } from '../../src/api/report.ts';
+import { retentionSettings } from '../../src/api/retention-settings.ts';
 import { parseEngineList } from '../../src/snapshot/engine-list.ts';
 import { parseManifest, type BackupManifest } from '../../src/snapshot/manifest.ts';
 import { AzuriteServer } from '../servers/azurite.ts';
@@ -75,6 +78,59 @@ describe('retention', () => {
       delete: [{ key: first }],
     });
     expect(await keysOf(harness)).toEqual([...before.slice(2), PRUNE_RECORD]);
+  });
+
+  test('RET-4, RET-5: the calendar and a pin keep backups beyond the limit, and list and prune give the reasons', async () => {
+    const harness = await ExecutorHarness.on(openbao(), folder());
+    const made: string[] = [];
+    for (let run = 0; run < 3; run += 1) made.push(keyOf((await harness.run(['backup'])).report));
+    const [first = '', second = '', third = ''] = made;
+    const typo = await harness.run([
+      'prune',
+      '--max-count=1',
+      `--pin=${second.replace(/\d{8}T/, '20200101T')}`,
+    ]);
+    expect(typo.report?.failure).toMatchObject({
+      code: 'retention-failed',
+      hint: expect.stringContaining(first),
+    });
+
+    const rules = { maxCount: 1, keep: { yearly: 2 }, pinned: [second] };
+    const env = { BACKUP_RETENTION: String(retentionSettings(rules).retention) };
+    const last = keyOf((await harness.run(['backup'], { env })).report);
+    expect(await keysOf(harness)).not.toContain(third);
+    const { stdout } = await harness.run(['list'], { env });
+    expect(stdout).toContain(`${first}  (kept: first of 20`);
+    expect(stdout).toContain(`${second}  (kept: pinned)`);
+    expect(stdout).toContain(`${last}  (latest)  (kept: newest)`);
+    const plan = await harness.run(['prune', '--dry-run', '--keep-yearly=2']);
+    expect(plan.stdout).toContain(`would delete  ${second}: is not the newest backup`);
+    expect(plan.stdout).toContain(
+      `would keep  ${first}: is not the newest backup, but it is the first backup of 20`,
+    );
+  });
+
+  test('OLD-1: verify --all continues after a damaged backup, which list then shows as unusable', async () => {
+    const harness = await ExecutorHarness.on(openbao(), folder());
+    const first = keyOf((await harness.run(['backup'])).report);
+    const second = keyOf((await harness.run(['backup'])).report);
+    const file = join(harness.bucket, first);
+    const whole = await readFile(file);
+    await writeFile(file, Buffer.from(whole).fill(7, whole.length - 110, whole.length - 100));
+    expect(await harness.run(['verify', '--all'])).toMatchObject({
+      exitCode: 17,
+      report: {
+        results: [
+          { key: first, result: 'damaged' },
+          { key: second, result: 'verified' },
+        ],
+      },
+    });
+    expect((await harness.run(['list'])).stdout).toContain(`${first}  (unusable: damaged)`);
+    expect((await harness.run(['verify', '--all', first])).exitCode).toBe(2);
+    await writeFile(file, whole);
+    expect((await harness.run(['verify', first])).exitCode).toBe(0);
+    expect(await keysOf(harness)).not.toContain(`${first}.damaged`);
   });
 
   test('the last backup with a small engine stays, and cubbyholes and certificates are no data', async () => {

@@ -69,7 +69,12 @@ test('a static seal opens the sandbox, in which a known secret is read; a damage
   ]);
 
   expect(await harness.run(['backup'])).toMatchObject({ exitCode: 0 });
+  const withOlder = await rehearse(harness, seal, secret);
   const [older, newer] = await damageLatest(harness);
+  expect(withOlder).toMatchObject({
+    exitCode: 0,
+    rehearsal: { key: newer, older: { key: older, result: 'verified' } },
+  });
   expect(await rehearse(harness, seal, secret)).toMatchObject({
     exitCode: 17,
     failure: { code: 'snapshot-unproven', message: expect.stringContaining(`${older} reached level 4`) },

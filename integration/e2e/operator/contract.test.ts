@@ -126,6 +126,33 @@ test.each(EARLIER)('the executor of $commit, which had the same tag, makes backu
   await bao().until(`reports the backup ${key ?? ''}`, ({ backup }) => backup?.lastSuccess?.key === key);
 });
 
+test('RET-6: the pinned executor deletes nothing while there are rules, and the current one applies them', async () => {
+  const snapshots = async (): Promise<string[]> =>
+    (await store().objects(NAMED.bucket))
+      .map(({ key }) => key)
+      .filter((key) => key.endsWith('.snap'))
+      .sort();
+  const before = await snapshots();
+  const patch = JSON.stringify({
+    spec: { backup: { retention: { maxCount: 1, pinned: before.slice(0, 1) } } },
+  });
+  await space().kubectl('patch', 'obc', NAMED.cluster, '--type=merge', `--patch=${patch}`);
+  await space().until(CronJob, 'backup-cluster-backup', 'has the rules', ({ spec }) =>
+    JSON.stringify(spec).includes('"BACKUP_RETENTION"'),
+  );
+  await backUp('with-rules');
+  expect(await snapshots()).toEqual(expect.arrayContaining(before));
+  await untilCondition(space(), NAMED.cluster, {
+    type: 'RetentionHeld',
+    status: 'True',
+    reason: 'ExecutorTooOld',
+  });
+
+  await backUpWith('knows-rules', null);
+  await untilCondition(space(), NAMED.cluster, { type: 'RetentionHeld', status: 'False' });
+  expect(await snapshots()).toEqual([before[0], expect.any(String)]);
+});
+
 test('IMG-1, HELM-1: executorImage names the image of backups, and the chart does where it is left out', async () => {
   const standard = APP_IMAGES['backup-executor'];
   const inFull = `docker.io/${standard}`;

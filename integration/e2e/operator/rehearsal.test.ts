@@ -93,6 +93,15 @@ test('REH-1, REH-5: the second backup after it starts one, and another waits for
   expect(second.succeeded).toBe(true);
 });
 
+test('OLD-2, OLD-3: those rehearsals have verified the older backup too, and the status names the seal key of both', async () => {
+  const status = await counted(await endOf(space(), 'waits'));
+  expect(status.rehearsal?.older).toEqual({ backup: keysIn(status)[1], result: 'verified' });
+  expect(status.sealKeys).toMatchObject([{ id: status.lastSuccess?.sealKeyId, count: 2 }]);
+  await space().until(CronJob, 'bao-rehearsal', 'has the turn', ({ spec }) =>
+    JSON.stringify(spec).includes('REHEARSAL_VERIFIED_LAST'),
+  );
+});
+
 test('REH-4: the condition is not green while the seal key is lost', async () => {
   const { namespace, unsealKey: name } = bao().names;
   const key = await space().client.get(Secret, { namespace, name });

@@ -19,6 +19,9 @@ export function describeCard(card: Card, now: Date): string {
           ? breakCommand(line, ' '.repeat(LABEL))
           : wrap(line, LABEL, at === 0 ? label : ''),
       );
+  const olderKeys = olderKeysIn(card);
+  // The page is full, so those keys take the room between the steps.
+  const gap = olderKeys === undefined ? [''] : [];
   return [
     `RECOVERY CARD of the OpenBao cluster ${cluster}`.padEnd(WIDTH - 10) + now.toISOString().slice(0, 10),
     '',
@@ -31,14 +34,14 @@ export function describeCard(card: Card, now: Date): string {
       `${minuteOf(backup.time)}, ${backup.bytes.toLocaleString('en')} bytes, SHA-256`,
       backup.sha256,
     ),
-    ...part('Seal', ...sealIn(card), previousKeyIn(card.seal), olderKeysIn(card)),
+    ...part('Seal', ...sealIn(card), previousKeyIn(card.seal), olderKeys),
     ...part('Images', images.openbao, images.executor),
     ...part('Rehearsal', rehearsalIn(rehearsal)),
     '',
     'WHEN KUBERNETES IS GONE: keep the manifest for a new one (manual: Restore).',
     'Until then, on a machine with Docker, in an empty folder. Replace each … first.',
     // Not indented: an indented END would not close its here-document.
-    ...stepsOf(card).flatMap(({ title, commands }, at) => ['', `# ${at + 1}. ${title}`, ...commands]),
+    ...stepsOf(card).flatMap(({ title, commands }, at) => [...gap, `# ${at + 1}. ${title}`, ...commands]),
   ].join('\n');
 }
 
