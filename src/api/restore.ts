@@ -10,7 +10,7 @@ const time = z.string().meta({ format: 'date-time' });
 const source = withRules(
   z.object({
     key: nonEmptyText(
-      'Object key of the backup, from the status of its cluster or from backup-executor list.',
+      'Object key of the backup, from the status of its cluster or from backup-executor list; or that of a snapshot that another tool has saved.',
     )
       .max(1_024)
       .optional(),

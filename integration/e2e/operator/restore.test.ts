@@ -141,6 +141,21 @@ test('a backup of a foreign seal is refused before anything is touched', async (
   expect(await other.secret('greeting')).toBe('mine');
 });
 
+test('a snapshot of another tool is restored by its key', async () => {
+  const key = 'agent/last night $(BACKUP_BUCKET).snapshot.gz';
+  await s3().copyAsForeign(bucket, await backUp('saved by a script'), key);
+  await prod().setSecret('greeting', 'later');
+  const status = await restore(space(), 'script', {
+    cluster: 'prod',
+    source: { key },
+    preRestoreSnapshot: false,
+  });
+  expect(status).toMatchObject({ phase: 'Completed', key });
+  expect(await prod().secret('greeting')).toBe('saved by a script');
+  await untilCondition(space(), 'prod', SERVES);
+  await untilCondition(space(), 'prod', OPEN_TO_OPERATOR);
+});
+
 test('a restore whose program is killed after the data was sent is found to be complete, and not done again', async () => {
   await backUp('before the kill');
   await prod().setSecret('greeting', 'later');

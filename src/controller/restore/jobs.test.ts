@@ -64,3 +64,10 @@ test('a restore from a copy finds a key of the first store there, and backs up t
     'spec.source.copy: spec.backup.copies has no copy named other',
   );
 });
+
+test('a foreign key becomes neither a flag nor the value of a variable', () => {
+  const key = '-$(BACKUP_BUCKET) old.snap';
+  const ctx = aContext({ wanted: { source: { key } } });
+  for (const job of [checkJob(ctx), restoreJob(ctx, key, loginOf(ctx))])
+    expect(containerOf(job)?.args?.[1]).toBe('/-$$(BACKUP_BUCKET) old.snap');
+});

@@ -37,7 +37,7 @@ export function checkJob(ctx: RestoreContext): KubeManifest<Job> {
   const which =
     key === undefined
       ? ['latest', ...(before === undefined ? [] : [`--before=${before}`])]
-      : [keyInSource(ctx, key)];
+      : [keyArgument(keyInSource(ctx, key))];
   const spec = executorJob(
     sourceOf(ctx, {}),
     'verify',
@@ -83,13 +83,25 @@ export function snapshotJob(
 export function restoreJob(ctx: RestoreContext, key: string, login: Login): KubeManifest<Job> {
   const force = ctx.wanted.force ? ['--force'] : [];
   const options = serversOf(ctx).restoreOptions(ctx.wanted);
-  const spec = executorJob(sourceOf(ctx, login), 'restore', key, ...asOfFlags(ctx), ...force, ...options);
+  const spec = executorJob(
+    sourceOf(ctx, login),
+    'restore',
+    keyArgument(key),
+    ...asOfFlags(ctx),
+    ...force,
+    ...options,
+  );
   return jobOf(ctx, 'restore', { spec: { ...spec, podFailurePolicy: undefined, suspend: true } });
 }
 
 /** A flag, never a variable: an older executor has to refuse it, and not use the present content of the bucket. */
 function asOfFlags({ wanted: { source } }: RestoreContext): string[] {
   return source.asOf === undefined ? [] : [`--as-of=${source.asOf}`];
+}
+
+/** A foreign key can be any text. Kubernetes expands `$(NAME)` in arguments, and the executor drops a slash before a key. */
+function keyArgument(key: string): string {
+  return key.replace(/^-/, '/-').replaceAll('$', () => '$$');
 }
 
 function jobOf(

@@ -1,3 +1,4 @@
+import { gzipSync } from 'node:zlib';
 import {
   DeleteBucketCommand,
   ListMultipartUploadsCommand,
@@ -116,11 +117,17 @@ export class StoreInCluster implements StoreServer {
     await this.#local.client.send(new DeleteBucketCommand({ Bucket: bucket }));
   }
 
+  /** Stores a backup again as a script would: under any key, gzipped once more, and without a manifest. */
+  copyAsForeign(bucket: string, key: string, foreignKey: string): Promise<void> {
+    return this.#inside(bucket, async (store) =>
+      store.putNew(foreignKey, gzipSync(await contentOf(store, key)), neverAborted),
+    );
+  }
+
   /** Changes one byte in the middle of an object. */
   damage(bucket: string, key: string): Promise<void> {
     return this.#inside(bucket, async (store) => {
-      const { chunks } = await store.read(key, neverAborted);
-      const content = Buffer.concat(await Array.fromAsync(chunks, (chunk) => Buffer.from(chunk)));
+      const content = await contentOf(store, key);
       const middle = content.length >> 1;
       content.writeUInt8(content.readUInt8(middle) ^ 1, middle);
       await store.delete(key, neverAborted);
@@ -159,4 +166,9 @@ export class StoreInCluster implements StoreServer {
     await this.#local[Symbol.asyncDispose]();
     await this.#space[Symbol.asyncDispose]();
   }
+}
+
+async function contentOf(store: ObjectStore, key: string): Promise<Buffer> {
+  const { chunks } = await store.read(key, neverAborted);
+  return Buffer.concat(await Array.fromAsync(chunks, (chunk) => Buffer.from(chunk)));
 }
