@@ -118,7 +118,10 @@ export class Repository implements AsyncDisposable {
   }
 
   /** The objects below any prefix of the target, for a search that needs no manifests. */
-  objectsBelow(prefix: string, signal: AbortSignal): AsyncIterable<{ readonly key: string }> {
+  objectsBelow(
+    prefix: string,
+    signal: AbortSignal,
+  ): AsyncIterable<{ readonly key: string; readonly modified: Date }> {
     return this.#store.list(prefix, signal);
   }
 

@@ -5,6 +5,7 @@ import { openRepository } from '../../config/repository.ts';
 import { policyOf } from '../../config/retention.ts';
 import { missingPinFailure } from '../../maintenance/missing-pins.ts';
 import { previewPlan } from '../../maintenance/plan.ts';
+import { describeForeignSnapshots } from '../../repository/foreign-snapshots.ts';
 import { newestOf, summarizeBackups } from '../../repository/inventory.ts';
 import { describeOtherClusters } from '../../repository/other-clusters.ts';
 import { LATEST_SETTINGS } from '../backup-selector.ts';
@@ -48,8 +49,9 @@ export const listCommand: Command = {
     const refusal = plan && missingPinFailure(plan);
     const notes = [...listNotes(catalogue, viewer), ...(refusal ? [refusal.message] : [])];
     // A Job's location is not mistyped, and its report must not name other tenants.
-    if (rows.length === 0 && settings.jobName === undefined)
-      notes.push(...(await describeOtherClusters(repository, signal)));
+    const isWide = rows.length === 0 && settings.jobName === undefined;
+    if (isWide) notes.push(...(await describeOtherClusters(repository, signal)));
+    notes.push(...(await describeForeignSnapshots(repository, isWide, signal)));
     return {
       data: {
         inventory: summarizeBackups(backups, now(), { ...viewer, unusable: catalogue.unusable, changes }),

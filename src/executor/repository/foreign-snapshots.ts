@@ -1,0 +1,62 @@
+import { printable } from '../../base/layout.ts';
+import { shellWord } from '../../base/shell.ts';
+import { isForeignKey } from '../../snapshot/foreign-key.ts';
+import type { Repository } from './repository.ts';
+
+/** The bucket may be large and shared: twenty pages of a listing. */
+const MAX_OBJECTS = 20_000;
+/** How other tools name their snapshots. */
+const SNAPSHOT_NAME = /\.(snap|snapshot)(\.gz)?$/i;
+
+/**
+ * A note about the snapshots of other tools, if there are any. They are no backups: `latest` and retention ignore them.
+ * @param isWide whether to look below the whole path prefix, and not only in the cluster's folder
+ */
+export async function describeForeignSnapshots(
+  repository: Repository,
+  isWide: boolean,
+  signal: AbortSignal,
+): Promise<string[]> {
+  const { pathPrefix } = repository.location;
+  const wide = isWide ? await search(repository, pathPrefix && `${pathPrefix}/`, signal) : undefined;
+  const {
+    count = 0,
+    newest = '',
+    isComplete,
+  } = wide ?? (await search(repository, repository.prefix, signal)) ?? {};
+  if (count === 0) return [];
+  const many = `${isComplete === true ? '' : 'at least '}${count} snapshot${count === 1 ? '' : 's'}`;
+  return [
+    `${many} of another tool, which latest and retention ignore. To try the newest: ` +
+      `backup-executor rehearse ${shellWord(printable(newest))}`,
+  ];
+}
+
+interface Found {
+  readonly count: number;
+  /** Key of the one that the store received last. */
+  readonly newest: string;
+  readonly isComplete: boolean;
+}
+
+/** Undefined if the listing fails: the smallest policy allows none beyond the cluster's own folder. */
+async function search(
+  repository: Repository,
+  prefix: string,
+  signal: AbortSignal,
+): Promise<Found | undefined> {
+  let newest = { key: '', modified: new Date(0) };
+  let [count, seen] = [0, 0];
+  try {
+    for await (const object of repository.objectsBelow(prefix, signal)) {
+      if (++seen > MAX_OBJECTS) break;
+      if (!SNAPSHOT_NAME.test(object.key) || !isForeignKey(object.key)) continue;
+      count += 1;
+      if (object.modified >= newest.modified) newest = object;
+    }
+  } catch {
+    signal.throwIfAborted();
+    return undefined;
+  }
+  return { count, newest: newest.key, isComplete: seen <= MAX_OBJECTS };
+}
