@@ -1,8 +1,8 @@
-import { mkdtemp, rm } from 'node:fs/promises';
+import { chmod, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { GenericContainer, type StartedTestContainer } from 'testcontainers';
-import { IMAGES, NATIVE_BASE } from '../../emulators/images.ts';
+import { IMAGES, NATIVE_BASE, type ImageKey } from '../../emulators/images.ts';
 import { ensureImages } from '../../scripts/images.ts';
 import { pinnedNode } from '../../scripts/pinned-node.ts';
 import { run } from '../../scripts/run.ts';
@@ -27,6 +27,12 @@ export async function copyProgram(program: ServerProgram, folder: string): Promi
   await run('docker', ['run', ...options, '--entrypoint=sh', SERVER_IMAGES[program], '-c', copy]);
 }
 
+/** Where and as whom a command runs; by default in `/`, as root. */
+export interface RunOptions {
+  readonly cwd?: string;
+  readonly user?: string;
+}
+
 /** The result of a command in a container. */
 export interface CommandResult {
   readonly exitCode: number;
@@ -34,8 +40,7 @@ export interface CommandResult {
 }
 
 /**
- * The base of the executor's image, with the executor of this checkout. Rehearsals need a newer `setpriv` than this
- * machine may have. The server's program is in `/openbao`. Its network is open.
+ * The base of the executor's image, with the executor of this checkout. The server's program is in `/openbao`. Its network is open.
  */
 export class ExecutorContainer implements AsyncDisposable {
   readonly #container: StartedTestContainer;
@@ -55,14 +60,23 @@ export class ExecutorContainer implements AsyncDisposable {
   }
 
   /** As {@link start}, with the program of either server. */
-  static async startWith(program: ServerProgram, ...folders: readonly string[]): Promise<ExecutorContainer> {
-    await ensureImages([NATIVE_BASE]);
+  static startWith(program: ServerProgram, ...folders: readonly string[]): Promise<ExecutorContainer> {
+    return ExecutorContainer.startOn(NATIVE_BASE, [program], folders);
+  }
+
+  /** As {@link start}, on another image. */
+  static async startOn(
+    image: ImageKey,
+    programs: readonly ServerProgram[],
+    folders: readonly string[],
+  ): Promise<ExecutorContainer> {
+    await ensureImages([image]);
     await using resources = new AsyncDisposableStack();
     const bin = await mkdtemp(join(tmpdir(), 'openbao-'));
     resources.defer(() => rm(bin, { recursive: true }));
-    await copyProgram(program, bin);
+    await Promise.all([chmod(bin, 0o755), ...programs.map((program) => copyProgram(program, bin))]);
     const mounts = [REPOSITORY, ...folders].map((path) => ({ source: path, target: path }));
-    const started = await new GenericContainer(IMAGES[NATIVE_BASE])
+    const started = await new GenericContainer(IMAGES[image])
       .withLabels(ownerLabel)
       .withBindMounts([...mounts, { source: bin, target: '/openbao' }])
       .withEntrypoint(['sleep', 'infinity'])
@@ -74,12 +88,24 @@ export class ExecutorContainer implements AsyncDisposable {
   }
 
   /** Runs the executor. */
-  execute(args: readonly string[], env: Readonly<Record<string, string>>): Promise<CommandResult> {
-    return this.run([pinnedNode(), EXECUTOR, ...args], env);
+  execute(
+    args: readonly string[],
+    env: Readonly<Record<string, string>>,
+    options: RunOptions = {},
+  ): Promise<CommandResult> {
+    return this.run([pinnedNode(), EXECUTOR, ...args], env, options);
   }
 
-  async run(command: string[], env: Readonly<Record<string, string>> = {}): Promise<CommandResult> {
-    const { exitCode, output } = await this.#container.exec(command, { env: { ...env } });
+  async run(
+    command: string[],
+    env: Readonly<Record<string, string>> = {},
+    { cwd = '/', user = '0' }: RunOptions = {},
+  ): Promise<CommandResult> {
+    const { exitCode, output } = await this.#container.exec(command, {
+      env: { ...env },
+      workingDir: cwd,
+      user,
+    });
     return { exitCode, output };
   }
 

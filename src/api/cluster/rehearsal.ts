@@ -44,7 +44,7 @@ export const rehearsalSchema = z.object({
     'OpenBao image of the sandbox. The default is that of the members; with external, the version that the servers report.',
   ).optional(),
   sealSecretRef: secretRef(
-    'external: Secret with seal.json, which has the seal stanza of the servers in JSON, and the files that it names, under ' +
+    'external: Secret with seal.json, which has the seal stanza of the servers in JSON or HCL, and the files that it names, under ' +
       '/openbao/unseal. Without it, the sandbox stays sealed.',
   ).optional(),
   serviceAccountTemplate: serviceAccountTemplate(

@@ -41,38 +41,52 @@ export function sandboxSettingsFor(input: Input): (facts: BackupFacts) => Sandbo
  */
 export function containerCommand(input: Input, sandbox: SandboxSettings, invocation: Invocation): string {
   const absolute = (path: string): string => resolve(invocation.cwd(), path);
-  const written = new Set(writtenFolders(input, sandbox).map(absolute));
-  const program = invocation.platform === 'linux' ? absolute(sandbox.program) : undefined;
-  const read = new Set([...readPaths(input, sandbox), program ?? []].flat().map(absolute));
+  const isLinux = invocation.platform === 'linux';
+  const [program, folder] = isLinux
+    ? [absolute(sandbox.program), absolute(sandbox.folder)]
+    : [ELSEWHERE.program, ELSEWHERE.folder];
+  const written = new Set([...(isLinux ? [folder] : []), ...writtenFolders(input)].map(absolute));
+  const read = [...new Set([...readPaths(input, sandbox), program].map(absolute))];
   const lines = [
-    [
-      'docker',
-      'run',
-      '--rm',
-      '--network=host',
-      `--user=${invocation.getuid?.() ?? 0}:${invocation.getgid?.() ?? 0}`,
-    ],
+    dockerRun(sandbox, invocation),
     [`--workdir=${invocation.cwd()}`, ...variableNames(input, sandbox).map((name) => `--env=${name}`)],
     ...[...written].map((path) => [mount(path)]),
-    ...[...read]
+    ...read
       .filter((path) => !written.has(path) && existsSync(path))
       .map((path) => [`${mount(path)},readonly`]),
-    ...(program === undefined ? [[`--mount=type=volume,source=${VOLUME},target=/server,readonly`]] : []),
+    ...(isLinux ? [] : [[`${ELSEWHERE.volume}:ro`, `--tmpfs=${folder}:exec,mode=1777`]]),
     [`${IMAGE}:v${input.version}`, ...invocation.argv.slice(2).map(withoutPassword)],
-    [`--work-dir=${absolute(sandbox.folder)}`, `--server-binary=${program ?? '/server/program'}`],
+    [`--work-dir=${folder}`, `--server-binary=${program}`],
   ];
   const run = lines.map((words) => words.map(shellWord).join(' ')).join(' \\\n  ');
-  return program === undefined ? `${copyProgram(sandbox)} &&\n${run}` : run;
+  return isLinux ? run : `${copyProgram(sandbox)} &&\n${run}`;
 }
 
-/** Holds the server's program for Linux, on a machine that has another system. */
-const VOLUME = 'backup-executor-server';
+/** Other systems have no program for Linux, and the folders that they share with a container cannot have sockets. */
+const ELSEWHERE = {
+  volume: '--volume=backup-executor-server:/server',
+  program: '/server/program',
+  folder: '/sandbox',
+} as const;
+
+function dockerRun({ maker = '' }: SandboxSettings, { getuid, getgid }: Invocation): string[] {
+  // Vault's published program has this file capability, and cannot be executed without it.
+  const capabilities = maker.startsWith('Vault') ? ['--cap-add=IPC_LOCK'] : [];
+  return [
+    'docker',
+    'run',
+    '--rm',
+    '--network=host',
+    `--user=${getuid?.() ?? 0}:${getgid?.() ?? 0}`,
+    ...capabilities,
+  ];
+}
 
 function copyProgram({ maker = '' }: SandboxSettings): string {
   const [product, version = 'latest'] = maker.split(' ');
   const [image, name] = product === 'Vault' ? ['hashicorp/vault', 'vault'] : ['openbao/openbao', 'bao'];
-  const options = ['--rm', '--user=0', `--volume=${VOLUME}:/server`, '--entrypoint=sh'];
-  const script = `cp "$(command -v ${name})" /server/program`;
+  const options = ['--rm', '--user=0', ELSEWHERE.volume, '--entrypoint=sh'];
+  const script = `cp "$(command -v ${name})" ${ELSEWHERE.program}`;
   return ['docker', 'run', ...options, `${image}:${version}`, '-c', script].map(shellWord).join(' ');
 }
 
@@ -90,9 +104,9 @@ function pathSettings(settings: Settings, isWritten: boolean): string[] {
     .filter((path) => typeof path === 'string');
 }
 
-function writtenFolders({ settings, options: { file } }: Input, { folder }: SandboxSettings): string[] {
+function writtenFolders({ settings, options: { file } }: Input): string[] {
   const files = [...pathSettings(settings, true), ...(typeof file === 'string' ? [file] : [])];
-  return [folder, ...files.map((path) => dirname(path))];
+  return files.map((path) => dirname(path));
 }
 
 function readPaths(input: Input, { seal }: SandboxSettings): string[] {

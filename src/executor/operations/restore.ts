@@ -143,7 +143,7 @@ async function findTarget(
   const leader = await findLeaderWithRetries(input);
   try {
     const health = await leader.health(input.signal);
-    if (!input.force) requireNewEnough(health, input);
+    if (!input.force) requireNewEnough(health, input.backup.key, input.backup.manifest ?? input.facts);
     return {
       leader,
       target: { address: leader.address, version: health.version, clusterId: health.clusterId },
@@ -166,8 +166,11 @@ function findLeaderWithRetries({ cluster, signal }: RestoreInput): Promise<OpenB
 }
 
 /** Data that a newer OpenBao has written may not be understood by an older one, and nothing in the server prevents it. */
-function requireNewEnough({ version, product }: Health, { backup, facts }: RestoreInput): void {
-  const { key, manifest = facts } = backup;
+function requireNewEnough(
+  { version, product }: Health,
+  key: string,
+  manifest: BackupFacts | undefined,
+): void {
   const made = manifest?.openbao.version;
   const maker = manifest?.product ?? 'openbao';
   if (maker === 'vault' && product === 'openbao') {

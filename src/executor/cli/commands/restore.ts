@@ -95,7 +95,7 @@ export const restoreCommand: Command = {
         signal,
       };
       const plan = await planRestore(restore);
-      if (options.dryRun === true) return dryRun(input, restore, plan);
+      if (options.dryRun === true) return await dryRun(input, restore, plan);
       if (process.stdin.isTTY) {
         await requirePermission(restore);
         log(`\n${describePlan(plan, undoOf(input), input.now())}`);
