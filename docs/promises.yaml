@@ -57,6 +57,7 @@ REH-5: One rehearsal of a cluster runs at a time, and none blocks a backup.
 REH-6: A rehearsal revokes no lease and rotates no password of a live cluster.
 REH-7: With spec.network.isolated data is restored only where network policies are enforced, so that a second cluster cannot harm a live one.
 REH-8: A rehearsal unseals backups with a seal that needs a network, although its sandbox has none.
+REH-9: A snapshot that bao or vault has saved is rehearsed from its file, with the server's own HCL, as any user on Debian 12.
 IMG-1: spec.backup.executorImage names the image that makes backups.
 HELM-1: helm install brings the controller, the provisioner, and the name of the backup executor's image.
 KIT-1: Tests get a cluster of kind with OpenBao, MinIO, fake-gcs-server and Azurite from a TypeScript harness.
