@@ -1,6 +1,6 @@
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
 import { describe, expect, test } from '@jest/globals';
@@ -149,6 +149,14 @@ describe('a bucket with versions', () => {
     const list = await harness.run(['list', asOf], options);
     expect(list.report?.recent?.map(({ key }) => key)).toEqual([third, keyOf(second)]);
 
+    const [folder, to] = [join(scratch().path, 'copy'), join(scratch().path, 'to.json')];
+    await mkdir(folder);
+    await writeFile(to, JSON.stringify({ provider: 'file', bucket: folder }));
+    expect(await harness.run(['copy', `--to=${to}`, asOf], options)).toMatchObject({ exitCode: 0 });
+    expect(await readdir(join(folder, 'default', CLUSTER))).toEqual(
+      [keyOf(second), third].flatMap((key) => [basename(key), basename(manifestKey(key))]),
+    );
+
     const deleted = await harness.run(['verify', first, asOf], options);
     expect(deleted.exitCode).toBe(25);
     const earlier = await harness.run(suggestedIn(deleted.stderr), options);
@@ -194,6 +202,7 @@ test('--as-of is refused for a bucket without versions, another provider, and a 
   expect(await harness.run(['list', '--as-of=2999-01-01'])).toMatchObject(refusal('is in the future'));
   await using folder = await Folder.start();
   const other = await ExecutorHarness.on(openbao(), folder);
+  expect(await harness.run(['verify', './a.snap', now])).toMatchObject(refusal('is a file'));
   expect(await other.run(['list', now])).toMatchObject(refusal('works only with versioned S3 buckets'));
   expect((await harness.run(['check'])).stdout).toContain('Protection of the bucket: nothing.');
 });
