@@ -1,6 +1,6 @@
 import { Failure } from '../base/failure.ts';
-import type { ObjectBody, ObjectInfo, ObjectStore } from './store.ts';
-import { versionAt, type ObjectVersion, type Versions } from './versions.ts';
+import type { ObjectBody, ObjectInfo, ObjectStore, ObjectVersion, Versions } from './store.ts';
+import { versionAt } from './versions.ts';
 
 /**
  * A versioned bucket as it was just before a time, by the store's clock. It is read-only. Every read names its version, so nothing

@@ -2,7 +2,6 @@ import type { StoreCredentials } from '../api/credentials.ts';
 import type { Protection } from '../api/protection.ts';
 import type { Provider } from '../api/target.ts';
 import type { Failure } from '../base/failure.ts';
-import type { Versions } from './versions.ts';
 
 /**
  * Stores backups. There is one implementation for each {@link Provider}, and one suite of tests for all of them
@@ -124,6 +123,28 @@ export interface ObjectInfo {
 export interface ObjectBody {
   readonly bytes: number;
   readonly chunks: AsyncIterable<Buffer>;
+}
+
+/** One version of an object, or the marker that a deletion has left. */
+export interface ObjectVersion extends ObjectInfo {
+  readonly id: string;
+  /** Differs between versions with other content. Absent for a delete marker. */
+  readonly etag?: string;
+}
+
+/** The versions and delete markers of each key, oldest first. */
+export type Histories = ReadonlyMap<string, readonly ObjectVersion[]>;
+
+/** Reads the versions that a bucket keeps of deleted and overwritten objects. */
+export interface Versions {
+  /** Whether responses so far have shown that the bucket has versions; undefined before the first that could. */
+  readonly isSeen: boolean | undefined;
+  /** Whether the bucket keeps versions, or once did. */
+  isEnabled(signal: AbortSignal): Promise<boolean>;
+  /** The histories of all keys that begin with `prefix`. */
+  list(prefix: string, signal: AbortSignal): Promise<Histories>;
+  /** Like {@link ObjectStore.read}. */
+  read(version: ObjectVersion, signal: AbortSignal): Promise<ObjectBody>;
 }
 
 /** What a store needs in addition to its target. */

@@ -1,4 +1,4 @@
-import type { ReportedResult } from '../../api/report.ts';
+import type { Inventory, ReportedResult } from '../../api/report.ts';
 
 /** The values of the metrics file that show vanished and overwritten backups. */
 export interface LossMetrics {
@@ -18,11 +18,14 @@ export function lossMetrics(
   { now, hasRetention }: { readonly now: Date; readonly hasRetention: boolean },
 ): LossMetrics {
   if (inventory?.pruned === undefined) return before;
-  const { count, pruned, deleted = 0, overwritten } = inventory;
+  const { count, pruned, deleted = 0 } = inventory;
   const made = backup === undefined ? 0 : 1;
   const vanished = (before.accounted ?? -Infinity) + made - deleted - count - pruned;
   const tolerated = hasRetention || pruned > 0 ? 0 : count - made;
-  const changed = overwritten !== undefined && Date.parse(overwritten.last) / 1_000 > (before.lastLoss ?? 0);
-  const isLoss = changed || vanished > tolerated;
+  const isLoss = vanished > tolerated || isOverwrittenSince(inventory, before.lastLoss);
   return { accounted: count + pruned, lastLoss: isLoss ? now.getTime() / 1_000 : before.lastLoss };
+}
+
+function isOverwrittenSince({ overwritten }: Inventory, seconds = 0): boolean {
+  return overwritten !== undefined && Date.parse(overwritten.last) / 1_000 > seconds;
 }

@@ -46,8 +46,7 @@ export async function listObjects(store: ObjectStore, prefix: string, signal: Ab
     }
     if (isProbeKey(object.key, folder)) probes.push(object);
     if (object.modified > lastModified) lastModified = object.modified;
-    const isInFolder = !object.key.includes('/', folder.length);
-    if (isInFolder && parseObjectKey(snapshotKeyOf(object.key)) !== undefined) own.push(object);
+    if (isOfBackup(object.key, folder)) own.push(object);
   }
   const { snapshots = [], manifests = [], sidecars = [] } = Object.groupBy(own, groupOf);
   return {
@@ -60,6 +59,10 @@ export async function listObjects(store: ObjectStore, prefix: string, signal: Ab
     probes,
     lastModified,
   };
+}
+
+function isOfBackup(key: string, folder: string): boolean {
+  return !key.includes('/', folder.length) && parseObjectKey(snapshotKeyOf(key)) !== undefined;
 }
 
 function groupOf({ key }: ObjectInfo): 'snapshots' | 'manifests' | 'sidecars' {

@@ -1,6 +1,7 @@
 import type { Inventory } from '../../api/report.ts';
 import { manifestKey, parseObjectKey } from '../../snapshot/keys.ts';
-import { isMarker, type Histories, type ObjectVersion } from '../../stores/versions.ts';
+import type { Histories, ObjectVersion } from '../../stores/store.ts';
+import { isMarker } from '../../stores/versions.ts';
 import type { Listing } from './listing.ts';
 
 /** Milliseconds for which an overwritten backup is reported. */

@@ -40,19 +40,25 @@ export interface Assessment {
 /** Compares what a Job has found with the status. */
 export function assessLoss(before: BackupStatus, seen: Sighting, now: Date): Assessment {
   const vanished = Math.max(0, seen.missing - prunedSince(before, seen.inventory));
-  const found = seen.inventory?.overwritten;
-  const isNews =
-    Date.parse(found?.last ?? '') > Date.parse(before.lastLoss?.time ?? new Date(0).toISOString());
-  const overwritten = found !== undefined && isNews ? found.count : 0;
+  const { count: overwritten = 0, first } = newOverwrites(before, seen) ?? {};
   const lastLoss = {
     time: now.toISOString(),
     count: vanished,
     ...(overwritten > 0 && { overwritten }),
-    ...intactTime(before, seen, now, isNews ? found?.first : undefined),
+    ...intactTime(before, seen, now, first),
   };
   const isLoss = overwritten > 0 || isAlarming(before, seen, vanished);
   return { vanished, overwritten, fields: { ...listingIn(before, seen), ...(isLoss && { lastLoss }) } };
 }
+
+/** Executors report an overwrite for a week. */
+function newOverwrites({ lastLoss }: BackupStatus, { inventory }: Sighting): Inventory['overwritten'] {
+  const found = inventory?.overwritten;
+  return found && timeOf(found.last) <= timeOf(lastLoss?.time) ? undefined : found;
+}
+
+/** Milliseconds since 1970; NaN without a time. */
+const timeOf = (time = ''): number => Date.parse(time);
 
 function prunedSince({ lastListing }: BackupStatus, inventory: Inventory | undefined): number {
   const [earlier, pruned] = [lastListing?.pruned, inventory?.pruned];
@@ -94,9 +100,9 @@ function intactTime(
   if ((inventory?.versioned ?? lastListing?.versioned) !== true) return {};
   const times = [
     // Kubernetes rounds the end of a Job down to a second, in which its manifest may have been stored.
-    Date.parse(lastListing?.time ?? '') + 1_000,
-    Date.parse(firstOverwrite ?? ''),
-    isRecent(lastLoss, now) ? Date.parse(lastLoss.asOf ?? '') : NaN,
+    timeOf(lastListing?.time) + 1_000,
+    timeOf(firstOverwrite),
+    isRecent(lastLoss, now) ? timeOf(lastLoss.asOf) : NaN,
   ].filter((time) => !Number.isNaN(time));
   return times.length === 0 ? {} : { asOf: new Date(Math.min(...times)).toISOString() };
 }

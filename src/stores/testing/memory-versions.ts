@@ -1,5 +1,4 @@
-import type { ObjectBody } from '../store.ts';
-import type { Histories, ObjectVersion, Versions } from '../versions.ts';
+import type { Histories, ObjectBody, ObjectVersion, Versions } from '../store.ts';
 
 /** Versions in memory, for tests of what is done with them. Those of S3 are tested with MinIO. */
 export class MemoryVersions implements Versions {
