@@ -210,6 +210,8 @@ test('KEY-1, KEY-2: after the bucket was emptied, the cluster names the time, an
 
   const missed = await restore(space(), 'missed', { cluster: 'prod' });
   expect(missed).toMatchObject({ phase: 'Failed', message: expect.stringContaining('source.asOf') });
+  // The damaged backup of an earlier test may have set the condition already.
+  await prod().until('has noticed the loss', ({ backup }) => backup?.lastLoss?.asOf !== undefined);
   const { message } = await untilCondition(space(), 'prod', { type: 'BackupsIntact', status: 'False' });
   const [, asOf = ''] = /--as-of=(\S+)/.exec(message) ?? [];
   const status = await restore(space(), 'as-of', { cluster: 'prod', source: { asOf } });
