@@ -14,6 +14,9 @@ const PHRASES: readonly (readonly [RegExp, string])[] = [
   [/\bthe ServiceAccount of the (?:pod|backup)\b/g, 'this machine'],
   [/\bof the pod(?: or node| or of the environment)?\b/g, 'of this machine'],
   [/\bCheck its pods\b/g, 'Check its servers'],
+  [/\banother OpenBaoCluster\b/g, 'another origin'],
+  [/\bWith usePathStyle false\b/g, 'Without --use-path-style'],
+  [/\b(remove|with) roleArn\b/g, '$1 --role-arn'],
 ];
 
 /** Rewords a message for a run without Kubernetes: flags in place of fields, and no pods or Secrets. */
@@ -21,7 +24,9 @@ export function withFlagWording(text: string): string {
   const reworded = PHRASES.reduce((rest, [phrase, other]) => rest.replace(phrase, other), text);
   return reworded.replace(FIELD, (name) => {
     const field = name.startsWith('target.') ? `spec.backup.${name}` : name;
-    const setting = Object.values<Setting<unknown>>(SETTINGS).find((each) => each.field === field);
+    const setting = Object.values<Setting<unknown>>(SETTINGS).find(
+      (each) => each.field === field || each.field === `${field}.arn`,
+    );
     return setting === undefined ? name : `--${setting.flag}`;
   });
 }
