@@ -1,5 +1,5 @@
-import type { V1EnvVar } from '@kubernetes/client-node';
 import { CRON_JOB_VARIABLE, NOTIFY_KEYS, NOTIFY_VARIABLES, type NotifyingCommand } from '../../api/notify.ts';
+import type { PodExtras } from './executor-pod.ts';
 
 /**
  * The variables with which the Jobs of a CronJob report to the URLs in a `notifySecretRef`; none without one. Older executors
@@ -9,7 +9,7 @@ export function notifyVariables(
   command: NotifyingCommand,
   cronJob: string,
   ref: { readonly name: string } | undefined,
-): V1EnvVar[] {
+): NonNullable<PodExtras['env']> {
   if (ref === undefined) return [];
   const urls = (['success', 'failure'] as const).map((status) => ({
     name: NOTIFY_VARIABLES[command][status],

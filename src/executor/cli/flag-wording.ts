@@ -25,7 +25,7 @@ export function withFlagWording(text: string): string {
   return reworded.replace(FIELD, (name) => {
     const field = name.startsWith('target.') ? `spec.backup.${name}` : name;
     const setting = Object.values<Setting<unknown>>(SETTINGS).find(
-      (each) => each.field === field || each.field === `${field}.arn`,
+      (each) => each.field === field || each.field === `${field}.roleArn`,
     );
     return setting === undefined ? name : `--${setting.flag}`;
   });

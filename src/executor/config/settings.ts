@@ -33,9 +33,9 @@ export async function readSettings(
       return undefined;
     }
   };
-  const file = flags.config ?? env[SETTINGS.config.env];
+  const file = configFileOf(flags, env);
   let configured: Partial<Record<SettingName, ConfiguredSetting>> | undefined;
-  if (typeof file === 'string' && file !== '') {
+  if (file !== undefined) {
     // Most runs have no file, and need not load the YAML parser.
     const { readConfigFile } = await import('./config-file.ts');
     configured = attempt(() => readConfigFile(file));
@@ -49,6 +49,10 @@ export async function readSettings(
   }
   const [failure] = failures;
   return { settings: settings as Settings, ...(failure !== undefined && { failure }) };
+}
+
+function configFileOf(flags: GivenFlags, env: NodeJS.ProcessEnv): string | undefined {
+  return givenText(SETTINGS.config, flags.config, env)?.text || undefined;
 }
 
 /** The text of a setting on the command line or in the environment, and what the user calls it there. */

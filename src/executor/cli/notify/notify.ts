@@ -15,8 +15,7 @@ export async function notify(
 ): Promise<string | undefined> {
   const { env } = run;
   const variables = NOTIFY_VARIABLES[command];
-  // A Secret made from a file ends with a line break.
-  const urls = { success: env[variables.success]?.trim(), failure: env[variables.failure]?.trim() };
+  const urls = { success: urlIn(env, variables.success), failure: urlIn(env, variables.failure) };
   if (!urls.success && !urls.failure) return withoutUrls(env);
   const message = describeRun(run);
   const { status } = message;
@@ -32,6 +31,11 @@ export async function notify(
     const { message: cause, hint = '' } = asFailure(error);
     return `warning: the ${status} was not reported to ${variables[status]}: ${cause}. ${hint}`.trim();
   }
+}
+
+/** A Secret made from a file ends with a line break. */
+function urlIn(env: NodeJS.ProcessEnv, variable: string): string | undefined {
+  return env[variable]?.trim();
 }
 
 function withoutUrls(env: NodeJS.ProcessEnv): string | undefined {

@@ -1,0 +1,65 @@
+import { parseDuration } from '../base/units.ts';
+import type { Setting } from './setting.ts';
+import { text, trueOrFalse } from './setting-parsers.ts';
+
+/** The settings for where a run gets its configuration, and how it reports. */
+export const RUN_SETTINGS = {
+  config: {
+    flag: 'config',
+    value: 'FILE',
+    env: 'BACKUP_CONFIG',
+    group: 'General',
+    description: 'file with settings, in YAML or JSON; its keys are the flags without their dashes',
+    parse: text,
+  },
+  metricsFile: {
+    flag: 'metrics-file',
+    value: 'FILE',
+    env: 'BACKUP_METRICS_FILE',
+    group: 'Monitoring',
+    description:
+      'file for the textfile collector of the Prometheus node exporter; its name has to end in .prom',
+    parse: text,
+  },
+  interval: {
+    flag: 'interval',
+    value: 'DURATION',
+    env: 'BACKUP_INTERVAL',
+    group: 'Monitoring',
+    description:
+      'time between two scheduled runs, for the metrics file: an hour after it a missing run counts as late',
+    default: '24h',
+    parse: parseDuration,
+  },
+  reportFile: {
+    flag: 'report-file',
+    value: 'FILE',
+    env: 'BACKUP_REPORT_FILE',
+    group: 'General',
+    description: 'file to write the JSON report to as well, such as /dev/termination-log',
+    parse: text,
+  },
+  output: {
+    flag: 'output',
+    value: 'FORMAT',
+    env: 'BACKUP_OUTPUT',
+    group: 'General',
+    description: 'text or json',
+    default: 'text',
+    parse: text,
+  },
+  quiet: {
+    flag: 'quiet',
+    env: 'BACKUP_QUIET',
+    group: 'General',
+    description: 'print no progress, and no summary of a backup or verification; warnings and errors remain',
+    parse: trueOrFalse,
+  },
+  verbose: {
+    flag: 'verbose',
+    env: 'BACKUP_VERBOSE',
+    group: 'General',
+    description: 'also log the settings, each request, and the causes of an error',
+    parse: trueOrFalse,
+  },
+} as const satisfies Record<string, Setting<unknown>>;
