@@ -70,7 +70,8 @@ function assessGroup(group: readonly Candidate[], limits: Limits, now: Date): As
   return group.map((candidate) => {
     const { key } = candidate;
     const count = counts.get(candidate) ?? 0;
-    const exceeds = exceededLimit(candidate, count, limits, now);
+    const isThinned = isCalendarOnly(limits) && !candidate.kind.startsWith('pre-');
+    const exceeds = isThinned ? 'is not the newest backup' : exceededLimit(candidate, count, limits, now);
     if (count === 0) return { key, reasons: ['Newest'] };
     if (exceeds === undefined)
       return { key, reasons: [candidate.mayBeOnlyCopy ? 'ReplacedData' : 'WithinLimits'] };
@@ -83,11 +84,9 @@ function assessGroup(group: readonly Candidate[], limits: Limits, now: Date): As
 function exceededLimit(
   { kind, started, mayBeOnlyCopy }: Candidate,
   count: number,
-  limits: Limits,
+  { maxCount = 0, maxAge = 0 }: Limits,
   now: Date,
 ): string | undefined {
-  const { maxCount = 0, maxAge = 0 } = limits;
-  if (isCalendarOnly(limits) && !kind.startsWith('pre-')) return 'is not the newest backup';
   const limit = kind.startsWith('pre-') ? KEPT_BEFORE_CHANGES : maxCount || Infinity;
   if (count >= limit && !mayBeOnlyCopy) return `${count} backups are newer, and the limit is ${limit}`;
   const isOld = maxAge > 0 && now.getTime() - started.getTime() > maxAge;

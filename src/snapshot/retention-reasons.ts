@@ -64,22 +64,24 @@ export function explain({ reasons: [first], details = {}, exceeds }: Assessment)
 const OF_PERIODS: ReadonlySet<KeepReason> = new Set(Object.values(PERIOD_REASONS));
 
 /** The names of the periods that a backup is the first of, longest first. */
-export function periodsOf({ reasons, details = {} }: Assessment): string[] {
-  return reasons.flatMap((reason) => (OF_PERIODS.has(reason) ? (details[reason]?.trim() ?? []) : []));
+export function periodsOf({ details = {} }: Assessment): string[] {
+  return [...OF_PERIODS].reverse().flatMap((reason) => details[reason]?.trim() ?? []);
 }
 
 /** All reasons of a kept backup in few words, for a table: `within limits`, `first of 2026 and 2026-01`. */
 export function labelsOf(kept: {
+  readonly key: string;
   readonly reasons: readonly KeepReason[];
   readonly periods?: readonly string[];
 }): string[] {
-  const { reasons, periods = [] } = kept;
+  const { key, reasons, periods = [] } = kept;
   // A listing has verified nothing.
   const others = reasons.filter(
     (reason) => !OF_PERIODS.has(reason) && (reason !== 'Verified' || reasons.length === 1),
   );
+  const newest = /Z-pre-[^/]*$/.test(key) ? 'newest of its kind' : 'newest';
   const words = others.map((reason) =>
-    (reason === 'Verified' ? 'Newest' : reason).replace(/\B[A-Z]/g, ' $&').toLowerCase(),
+    reason === 'Verified' || reason === 'Newest' ? newest : reason.replace(/\B[A-Z]/g, ' $&').toLowerCase(),
   );
   return [...words, ...(periods.length === 0 ? [] : [`first of ${periods.join(' and ')}`])];
 }

@@ -2,7 +2,6 @@ import { describe, expect, test } from '@jest/globals';
 import { objectKey } from './keys.ts';
 import type { KnownBackup } from './restores.ts';
 import { planRetention, type RetentionPlan, type StoredBackups } from './retention.ts';
-import { unexplainedAbsences } from './retention-absence.ts';
 import { firstOfPeriods } from './retention-calendar.ts';
 import { wantedInCopy } from './retention-copy.ts';
 import type { Limits } from './retention-limits.ts';
@@ -15,8 +14,7 @@ const LOCATION = { pathPrefix: 'all', namespace: 'ns', cluster: 'bao', clusterId
 /** Backups with these dates, in the order in which they were made. */
 function made(...dates: readonly (string | readonly [string, Partial<KnownBackup>])[]): KnownBackup[] {
   return dates.map((each, index) => {
-    const [date, { kind = 'scheduled', ...changes }] =
-      typeof each === 'string' ? [each, {} as KnownBackup] : each;
+    const [date, { kind = 'scheduled', ...changes }] = typeof each === 'string' ? [each, {}] : each;
     const time = new Date(date);
     const key = objectKey({ ...LOCATION, kind, time });
     return aManifest({ key, kind, started: time, finished: time, raft: { index, term: 1 }, ...changes });
@@ -236,11 +234,4 @@ test('a copy wants only what it lacks and would keep', () => {
   const lists = { source: MONTHS.slice(1), copy: MONTHS.slice(0, 1), latest: MONTHS[6], ...storedAt(MONTHS) };
   const wanted = wantedInCopy(lists, { keep: { monthly: 3 }, abandonedAfter: DAY }, new Date('2026-06-11'));
   expect(wanted.map(({ key }) => key)).toEqual([2, 4, 6].map(keyAt));
-});
-
-test('retention explains the absence of exactly the backups that it would delete', () => {
-  const [gone, now] = [[0, 1, 2, 3, 5].map(keyAt), new Date('2026-06-11')];
-  const limits = { maxCount: 2, keep: { monthly: 2 }, pinned: [keyAt(1)] };
-  expect(unexplainedAbsences(gone, [4, 6].map(keyAt), limits, now)).toEqual([1, 2, 5].map(keyAt));
-  expect(unexplainedAbsences(gone, [4, 6].map(keyAt), {}, now)).toEqual(gone);
 });

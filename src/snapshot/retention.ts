@@ -103,16 +103,13 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
     modified,
     now,
   });
-  const missingPins = missingPinsOf(policy, [...ruled.map(({ key }) => key), ...(modified?.keys() ?? [])]);
+  const missingPins = missingPinsOf(policy, ruled, modified);
   const pins = missingPins.length > 0 && { missingPins };
   const assessed = addReasons([...leftovers, ...ruled], [['PinMissing', () => missingPins.length > 0]]);
   if (!hasLimit(policy)) return { ...pins, ...planOf(assessed) };
 
   const marked = archived.filter(({ isMarked }) => isMarked).map(({ key }) => key);
-  const doubtful = new Map([
-    ...failedChecks,
-    ...[...(stored.damaged ?? [])].map((key) => [key, ''] as const),
-  ]);
+  const doubtful = doubtfulOf(stored);
   const lossesIn = (backups: readonly BackupManifest[]): Losses =>
     findLosses(backups, { ...stored, verified, failedChecks: doubtful, marked });
   const losses = lossesIn(ordered);
@@ -134,8 +131,21 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
   return { held: withCause(held, history, plan), holdsAll: isTotal, withLostData: [...withData], ...plan };
 }
 
-/** @param keys of all snapshots: a pin of an unusable one is no typo */
-function missingPinsOf({ pinned = [] }: Limits, keys: readonly string[]): string[] {
+/** The backups that must neither hide a loss nor be needed to see one. */
+function doubtfulOf({ failedChecks, damaged }: StoredBackups): ReadonlyMap<string, string> {
+  return new Map([
+    ...(failedChecks ?? []),
+    ...[...(damaged ?? [])].map((key) => [key, 'is damaged'] as const),
+  ]);
+}
+
+/** @param modified has all snapshots: a pin of an unusable one is no typo */
+function missingPinsOf(
+  { pinned = [] }: Limits,
+  backups: readonly Assessment[],
+  modified?: StoredTimes,
+): string[] {
+  const keys = [...backups.map(({ key }) => key), ...(modified?.keys() ?? [])];
   return pinned.filter((pin) => !keys.some((key) => isPinOf(pin, key)));
 }
 

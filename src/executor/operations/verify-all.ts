@@ -1,6 +1,5 @@
 import { Failure } from '../../base/failure.ts';
-import type { Unusable } from '../repository/catalogue.ts';
-import { markedBackups } from '../repository/damage-marks.ts';
+import { markedBackups, type Unusable } from '../repository/catalogue.ts';
 import type { Repository } from '../repository/repository.ts';
 import { mayBeRunning } from '../repository/unusable.ts';
 import { isFailed, verdictByKey, type Reading, type Verdict } from './verify-stored.ts';
@@ -49,13 +48,17 @@ function failureOf(verdicts: readonly Verdict[], { prefix, url }: Repository): F
       hint: verdicts[0]?.failure?.hint ?? 'Check --path-prefix, --namespace and --cluster.',
     });
   }
+  return errorFor(failed, verdicts.length);
+}
+
+function errorFor(failed: readonly Verdict[], total: number): Failure {
   const more = failed.length > NAMED ? ` and ${failed.length - NAMED} more` : '';
   const keys = failed.slice(0, NAMED).map(({ key }) => key);
   const isDamaged = failed.some(({ result }) => result === 'damaged');
   const code = isDamaged ? 'snapshot-unproven' : (failed[0]?.failure?.code ?? 'not-a-backup');
   return new Failure(
     code,
-    `${failed.length} of ${verdicts.length} backups cannot be restored: ${keys.join(', ')}${more}`,
+    `${failed.length} of ${total} backups cannot be restored: ${keys.join(', ')}${more}`,
     {
       hint: 'Replace them with good copies if you have any, and check the disks of the store.',
     },

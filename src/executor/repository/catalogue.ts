@@ -4,9 +4,9 @@ import type { BackupManifest } from '../../snapshot/manifest.ts';
 import type { KnownBackup, RestoreRecord } from '../../snapshot/restores.ts';
 import type { ObjectInfo } from '../../stores/store.ts';
 import { forEachConcurrently } from './concurrently.ts';
-import { splitMarked } from './damage-marks.ts';
 import { snapshotKeyOf, type Listing } from './listing.ts';
 import { missingManifest } from './manifest-io.ts';
+import { sidecarKey } from './sidecars.ts';
 
 /** A backup in a catalogue. Its `key` is where it was found. */
 export type ListedBackup = KnownBackup & {
@@ -147,4 +147,36 @@ async function readBackup(snapshot: ObjectInfo, source: CatalogueSource): Promis
   const stored = firstStored < modified ? firstStored : modified;
   const replacedBy = await source.restoreRecord(key);
   return { ...manifest, stored, archived, ...(replacedBy && { replacedBy }) };
+}
+
+/** Separates the backups that have failed a verification. A mark does not count for a snapshot that was stored again since. */
+function splitMarked(
+  backups: readonly ListedBackup[],
+  { objects }: Listing,
+): { readonly usable: ListedBackup[]; readonly marked: Unusable[] } {
+  const usable: ListedBackup[] = [];
+  const marked: Unusable[] = [];
+  for (const backup of backups) {
+    const { key, finished } = backup;
+    const stored = objects.get(key)?.modified ?? finished;
+    const mark = objects.get(sidecarKey({ key, kind: 'damaged' }));
+    if (mark === undefined || mark.modified < stored) usable.push(backup);
+    else marked.push({ key, reason: 'damaged', failure: failedAt(key, mark.modified), stored, backup });
+  }
+  return { usable, marked };
+}
+
+function failedAt(key: string, time: Date): Failure {
+  return new Failure(
+    'snapshot-unproven',
+    `${key}: is damaged: it failed a verification at ${time.toISOString()}`,
+    {
+      hint: 'Replace it with a good copy if you have one. To test it again, verify it by its key.',
+    },
+  );
+}
+
+/** The backups that are marked as damaged. Their manifests are still valid. */
+export function markedBackups(unusable: readonly Unusable[]): ListedBackup[] {
+  return unusable.flatMap(({ backup }) => backup ?? []);
 }

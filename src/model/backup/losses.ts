@@ -132,11 +132,14 @@ function passedIn({ report, failure }: Outcome): (string | undefined)[] {
   return older.result === 'verified' ? [key, older.key] : [key];
 }
 
+function namedIn({ older, damaged = [] }: NonNullable<ReportedResult['rehearsal']>): readonly string[] {
+  return older?.result === 'damaged' ? [older.key] : damaged;
+}
+
 /** A rehearsal that found no usable backup names none, but it has tried the latest. */
 function damagedIn({ report, failure }: Outcome, latest: BackupStatus['lastSuccess']): readonly string[] {
   const { rehearsal } = report ?? {};
-  if (rehearsal?.older?.result === 'damaged') return [rehearsal.older.key];
-  if (rehearsal !== undefined) return rehearsal.damaged ?? [];
+  if (rehearsal !== undefined) return namedIn(rehearsal);
   return DAMAGE.has(failure?.code) && latest !== undefined && latest.kind !== 'pre-restore'
     ? [latest.key]
     : [];

@@ -1,11 +1,10 @@
+import type { ClusterStatus } from '../../api/cluster/status.ts';
 import type { Inventory } from '../../api/report.ts';
-import type { BackupStatus } from './history.ts';
+
+type Needed = Pick<NonNullable<ClusterStatus['backup']>, 'sealKeys' | 'moreSealKeys'>;
 
 /** The seal keys in a listing, for the status. An earlier executor reports none, and what was known may no longer be true. */
-export function sealKeyFields({
-  sealKeys = [],
-  sealKeyCount = 0,
-}: Inventory): Pick<BackupStatus, 'sealKeys' | 'moreSealKeys'> {
+export function sealKeyFields({ sealKeys = [], sealKeyCount = 0 }: Inventory): Needed {
   const more = sealKeyCount - sealKeys.length;
   return {
     sealKeys:
@@ -15,10 +14,7 @@ export function sealKeyFields({
 }
 
 /** Seal keys for people: `1215f4fd (30 backups, until 2026-12-18)`. Empty if there are none. */
-export function describeSealKeys({
-  sealKeys = [],
-  moreSealKeys,
-}: Pick<BackupStatus, 'sealKeys' | 'moreSealKeys'>): string {
+export function describeSealKeys({ sealKeys = [], moreSealKeys }: Needed): string {
   const keys = sealKeys.map(
     ({ id, count, until }) => `${id} (${count} backup${count === 1 ? '' : 's'}, until ${until.slice(0, 10)})`,
   );

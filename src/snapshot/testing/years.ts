@@ -51,12 +51,15 @@ export class Years {
     const random = this.#random;
     const end = this.#time + years * YEAR;
     const perYear = (count: number): boolean => random.chance((count * this.#step) / YEAR);
+    const events = [
+      [3, () => this.#pause()],
+      [2, () => this.#jump()],
+      [2, () => this.#restore(random.pick(this.#regular))],
+      [2, () => this.#lose()],
+    ] as const;
     while (this.#time < end) {
       this.#backUp(perYear(4) ? 'pre-upgrade' : 'scheduled');
-      if (perYear(3)) this.#pause();
-      else if (perYear(2)) this.#jump();
-      else if (perYear(2)) this.#restore(random.pick(this.#regular));
-      else if (perYear(2)) this.#lose();
+      events.find(([count]) => perYear(count))?.[1]();
     }
     // The limits count from a clock that is right again.
     for (let runs = 0; runs < 30; runs += 1) this.#backUp('scheduled');

@@ -95,8 +95,7 @@ export function backupReport(
     ...(triedLogin ? [triedLogin] : []),
     ready,
     healthFinding(spec, status, health),
-    ...(oldExecutorFinding(spec.retention, status) ??
-      retentionFinding(status, names, cluster.metadata.annotations?.[ACCEPTED])),
+    ...heldFindings(ctx, observed, status),
     ...predecessorFinding(status, names, cluster.status?.conditions),
     ...intactFinding(status, names, operator.now()),
     ...rehearsalFindings(ctx, observed, status, sealKeys),
@@ -117,6 +116,15 @@ export function backupReport(
 /** A copy is retried after a time, and its Secret is not watched. */
 function isCopyPending({ copies = [] }: BackupStatus): boolean {
   return copies.some(({ reason, dueSince }) => isFailing(reason) || dueSince !== undefined);
+}
+
+function heldFindings(
+  { cluster, names }: ReadContext,
+  { spec }: ObservedBackups,
+  status: BackupStatus,
+): Finding[] {
+  const accepted = cluster.metadata.annotations?.[ACCEPTED];
+  return oldExecutorFinding(spec.retention, status) ?? retentionFinding(status, names, accepted);
 }
 
 function rehearsalFindings(
