@@ -52,6 +52,11 @@ test.each([
   expect(isScheduled(runOf({}, { jobName }, { env: { BACKUP_CRON_JOB: 'bao-backup' } }))).toBe(expected);
 });
 
+test('the Job of a copy has no CronJob, and is marked as scheduled by its flag', () => {
+  const more = { env: { BACKUP_CRON_JOB: 'bao-copy-offsite' }, scheduled: true };
+  expect(isScheduled(runOf({}, { jobName: 'bao-copy-offsite' }, more))).toBe(true);
+});
+
 test.each<[string, Settings, Partial<NotifiedRun>, boolean]>([
   ['a person', {}, {}, true],
   ['systemd', {}, { scheduled: true }, false],

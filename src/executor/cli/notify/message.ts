@@ -40,7 +40,7 @@ const MAX_TEXT = 1_500;
 /** Jobs of a schedule end with the minutes since 1970, and rehearsals that the operator starts with a digest. */
 export function isScheduled({ scheduled, settings: { jobName }, env }: NotifiedRun): boolean {
   const cronJob = env[CRON_JOB_VARIABLE];
-  if (!cronJob || jobName === undefined) return scheduled;
+  if (scheduled || !cronJob || jobName === undefined) return scheduled;
   return jobName.startsWith(cronJob) && /^-[0-9a-f]{8}$/.test(jobName.slice(cronJob.length));
 }
 
