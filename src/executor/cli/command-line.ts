@@ -18,7 +18,7 @@ const SHORT_FLAGS: Partial<Record<SettingName, string>> = { output: '-o, ', quie
 const GROUPS_BY_VARIABLE = [
   ['BAO_', 'OpenBao'],
   ['REHEARSAL_', 'Sandbox'],
-  ['BACKUP_RETENTION_', 'Retention'],
+  ['BACKUP_RETENTION', 'Retention'],
 ] as const;
 
 /** Only a flag: in a variable or a shared file, it would also mark manual runs. */

@@ -24,7 +24,7 @@ export const compareCommand: Command = {
     {
       comment: 'What has changed since a backup?',
       command:
-        'backup-executor compare kqzmtbxw latest --config bao.yaml --seal-file /etc/openbao/openbao.hcl',
+        'backup-executor compare kqzmtbxw latest --config bao.yaml --seal-file=/etc/openbao/openbao.hcl',
     },
   ],
   run: async (input) => {

@@ -33,7 +33,7 @@ export const listCommand: Command = {
     },
     {
       comment: 'List those in a folder, as JSON',
-      command: 'backup-executor list --provider file --bucket /srv/backups --cluster production -o json',
+      command: 'backup-executor list --provider file --bucket /srv/backups --cluster=production -o json',
     },
   ],
   run: async ({ settings, now, signal }) => {

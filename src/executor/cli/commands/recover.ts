@@ -55,7 +55,7 @@ export const recoverCommand: Command = {
     {
       comment: 'Find a secret as it was before it was overwritten',
       command:
-        'backup-executor recover secret/app/db --config bao.yaml --seal-file /etc/openbao/openbao.hcl --before 2026-12-18T09:30:00Z',
+        'backup-executor recover secret/app/db --config bao.yaml --seal-file=/etc/openbao/openbao.hcl --before 2026-12-18T09:30:00Z',
     },
   ],
   run: (input) => runRecover(input, (path) => searchSource(input, path)),

@@ -39,12 +39,12 @@ export const rehearseCommand: Command = {
   examples: [
     {
       comment: 'Does this snapshot open?',
-      command: 'backup-executor rehearse ./any.snap --seal-file /etc/openbao/openbao.hcl',
+      command: 'backup-executor rehearse ./any.snap --seal-file=/etc/openbao/openbao.hcl',
     },
     {
       comment: 'Rehearse the latest backup, and read a known secret',
       command:
-        'backup-executor rehearse --config bao.yaml --seal-file /etc/openbao/openbao.hcl --secret secret/data/canary',
+        'backup-executor rehearse --config bao.yaml --seal-file=/etc/openbao/openbao.hcl --secret=secret/data/canary',
     },
   ],
   run: async (input) => {
