@@ -124,7 +124,7 @@ async function destinationOf(
   resources: AsyncDisposableStack,
 ): Promise<Repository | undefined> {
   if (repository === undefined)
-    return hasStore(settings) ? resources.use(await openRepository(settings)) : undefined;
+    return hasStore(settings) ? resources.use(await openRepository(settings)).live : undefined;
   const location = settings.cluster === undefined ? parseObjectKey(key) : undefined;
   return location === undefined ? repository.live : repository.live.at(location);
 }
