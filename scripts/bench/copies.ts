@@ -6,6 +6,7 @@ import { MinioServer } from '../../integration/servers/minio.ts';
 import type { StoreServer } from '../../integration/servers/store-server.ts';
 import { parseTarget } from '../../src/api/parse-target.ts';
 import { configFrom } from '../../src/api/target-settings.ts';
+import { COPY_PART_SIZE } from '../../src/api/target.ts';
 import { step } from '../progress.ts';
 import { succeeds } from '../run.ts';
 import { measure, type Usage } from './measure.ts';
@@ -69,7 +70,7 @@ export async function idleCopyOf(
 
 async function destinationFile({ store, bucket, folder, env }: Setup, endpoint?: string): Promise<string> {
   const file = join(folder, 'to.json');
-  const settings = configFrom(parseTarget(store.target(bucket, endpoint === undefined ? {} : { endpoint })));
+  const settings = configFrom(parseTarget(store.target(bucket, { partSize: COPY_PART_SIZE, ...(endpoint && { endpoint }) })));
   await writeFile(file, JSON.stringify({ ...settings, 'credentials-dir': env.BACKUP_CREDENTIALS_DIR }));
   return file;
 }

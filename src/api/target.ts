@@ -38,6 +38,9 @@ export const targetSchema = z.object({
   azure: z.object(shapeBelow('azure.')).default({}).describe(TARGET_GROUPS.azure),
 });
 
+/** Default size of the parts of a copy. It is smaller than that of a backup, since two SDKs share 150 MiB of memory. */
+export const COPY_PART_SIZE = 8 * 2 ** 20;
+
 /** A valid target with all defaults filled in. */
 export type Target = z.output<typeof targetSchema>;
 /** A target as a user writes it. */

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { nonEmptyText, secretRef, withRules } from '../schema.ts';
 import { CLOUD_PROVIDERS } from '../target-fields.ts';
 import { targetRules, withoutDefaults } from '../target-rules.ts';
-import { targetSchema } from '../target.ts';
+import { COPY_PART_SIZE, targetSchema } from '../target.ts';
 
 const fields = targetSchema.extend({
   provider: z.enum(CLOUD_PROVIDERS).default('s3').describe('Kind of store.'),
@@ -17,5 +17,10 @@ const fields = targetSchema.extend({
 /** A bucket that pods reach, with the Secret that opens it. */
 export const bucketSchema = withRules(fields, ...targetRules());
 
-/** The same in an entry of a list, where the API server fills in no defaults. */
-export const bucketInListSchema = withRules(fields, ...targetRules().map(withoutDefaults));
+const partSize = fields.shape.partSize
+  .unwrap()
+  .default(COPY_PART_SIZE)
+  .describe('Size of an uploaded part in bytes. The default is 8 MiB.');
+
+/** The bucket of a copy. That is an entry of a list, where the API server fills in no defaults. */
+export const copyBucketSchema = withRules(fields.extend({ partSize }), ...targetRules().map(withoutDefaults));

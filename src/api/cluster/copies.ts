@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { retentionSchema } from '../retention.ts';
 import { shaped, type CelRule } from '../schema.ts';
-import { bucketInListSchema } from './bucket.ts';
+import { copyBucketSchema } from './bucket.ts';
 import { notifySecretRef } from './notify.ts';
 
 /** The name of a copy, which is part of the name of its Job. */
@@ -13,7 +13,7 @@ export const copyName = shaped(
 
 const copySchema = z.object({
   name: copyName.describe('Name of the copy, such as offsite.'),
-  target: bucketInListSchema.describe('Bucket of the copy, with its own credentials.'),
+  target: copyBucketSchema.describe('Bucket of the copy, with its own credentials.'),
   retention: retentionSchema
     .default({})
     .describe('Which backups the copy keeps, whatever the first store deletes. Without it, all.'),

@@ -1,7 +1,7 @@
 import { loginKeysIn } from '../../api/credentials.ts';
 import type { Settings } from '../../api/settings.ts';
 import { isSameLocation, isSameService, sameLocation } from '../../api/target-location.ts';
-import type { Target } from '../../api/target.ts';
+import { COPY_PART_SIZE, type Target } from '../../api/target.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
 import { locationOf, targetOf } from './repository.ts';
 import { readSecretFolder } from './secret-folder.ts';
@@ -36,7 +36,15 @@ export async function destinationOf(
     const { settings: own, failure } = await readSettings({ config: file }, {});
     if (failure !== undefined) throw failure;
     const { origin, address, acceptedBackup } = source;
-    const settings = { namespace, cluster, origin, address, acceptedBackup, ...own } as Settings;
+    const settings = {
+      namespace,
+      cluster,
+      origin,
+      address,
+      acceptedBackup,
+      partSize: COPY_PART_SIZE,
+      ...own,
+    } as Settings;
     if (settings.namespace !== namespace || settings.cluster !== cluster) {
       throw new Failure('config', `names another cluster than ${namespace}/${cluster}`, {
         hint: 'A copy keeps the namespace and the name of its cluster. To separate it from others, set path-prefix.',

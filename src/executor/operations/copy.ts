@@ -74,7 +74,7 @@ async function requireTwoLocations({ source, destination, from, to, prefix, sign
   const shared = from.backups.findLast(({ key }) => own.has(keyBelow(prefix, key)));
   if (shared === undefined) return;
   if (own.get(keyBelow(prefix, shared.key))?.firstStored?.getTime() !== shared.firstStored?.getTime()) return;
-  if (await destination.isSameAs(source, signal)) throw sameLocation();
+  if (await destination.isSameAs(source.live, signal)) throw sameLocation();
 }
 
 /** The backups that the listings alone rule out: unusable in the source and not copied before, or in conflict with the destination. */

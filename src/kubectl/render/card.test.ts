@@ -194,3 +194,27 @@ test('OLD-3: the card names the other seal keys that older backups need', async 
   expectOnePage(text);
   expect((await cardOf(changed({}, { sealKeys: sealKeys.slice(1) }))).text).not.toContain('Older backups');
 });
+
+test('a card names the copies, and each has a card of its own once it has a recent backup', async () => {
+  const { backup } = cluster.spec as { readonly backup: object };
+  const spec = {
+    backup: {
+      ...backup,
+      copies: [{ name: 'offsite', target: { provider: 'gcs', bucket: 'far', pathPrefix: 'p' } }],
+    },
+  };
+  expect((await cardOf(changed(spec))).text).toMatch(/Copies +gcs:\/\/far\/p\. Its card: --copy offsite/);
+  await expect(readCard(accessTo(), changed(spec), 'offsite')).rejects.toThrow('none of the recent backups');
+  const key = `p/${cluster.status?.backup?.lastSuccess?.key ?? ''}`;
+  const card = await readCard(
+    accessTo(),
+    changed(spec, { copies: [{ name: 'offsite', latest: { key } }] }),
+    'offsite',
+  );
+  expect(card).toMatchObject({
+    settings: { provider: 'gcs', bucket: 'far' },
+    backup: { key },
+    seal: { keyId: KEY_ID },
+  });
+  expectOnePage(describeCard(card, NOW));
+});

@@ -8,6 +8,7 @@ import { policyOf } from '../../config/retention.ts';
 import { copyBackups, type CopyResult } from '../../operations/copy.ts';
 import { latestBackup } from '../../repository/latest.ts';
 import { isDamage } from '../../repository/object-faults.ts';
+import { garbageCollector } from '../collect-garbage.ts';
 import { LOCATION_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
 import { explainHold } from '../explain-hold.ts';
 
@@ -48,7 +49,12 @@ export const copyCommand: Command = {
     await using source = await openRepository(settings);
     await using destination = await openRepository(to);
     const plan = { policy, origin, accepted, addresses, now: now() };
-    const done = await copyBackups({ source, destination, ...plan, dryRun, log, progress, signal });
+    const collectGarbage = garbageCollector();
+    const onBytes = (bytes: number, total: number): void => {
+      collectGarbage(bytes);
+      progress(bytes, total);
+    };
+    const done = await copyBackups({ source, destination, ...plan, dryRun, log, progress: onBytes, signal });
     const failure = skippedFailure(done) ?? done.failure;
     const copy = summarize(done, plan);
     // A loss is accepted for the cluster, so in the source's settings unless the file has its own.
