@@ -70,7 +70,9 @@ export async function idleCopyOf(
 
 async function destinationFile({ store, bucket, folder, env }: Setup, endpoint?: string): Promise<string> {
   const file = join(folder, 'to.json');
-  const settings = configFrom(parseTarget(store.target(bucket, { partSize: COPY_PART_SIZE, ...(endpoint && { endpoint }) })));
+  const settings = configFrom(
+    parseTarget(store.target(bucket, { partSize: COPY_PART_SIZE, ...(endpoint && { endpoint }) })),
+  );
   await writeFile(file, JSON.stringify({ ...settings, 'credentials-dir': env.BACKUP_CREDENTIALS_DIR }));
   return file;
 }

@@ -9,6 +9,7 @@ import { CountingStore } from './counting-store.ts';
 
 /** A store in memory that takes uploads, and has backups with valid snapshots. */
 export class CopyStore extends CountingStore {
+  /** Collects an object in memory until its commit. */
   override begin(key = ''): Promise<Upload> {
     this.requests.push(`begin ${key}`);
     const chunks: Buffer[] = [];

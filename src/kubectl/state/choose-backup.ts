@@ -73,7 +73,7 @@ function inCopy(
   const status = cluster.status?.backup ?? {};
   const held = (status.retentionHeld ?? status.copies?.find(({ name }) => name === copy)?.retentionHeld)
     ?.message;
-  if (held !== undefined && (backup ?? before ?? asOf) === undefined)
+  if (held !== undefined && [backup, before, asOf].every((given) => given === undefined))
     throw ambiguous(`the latest backup may have lost data: ${held}`, status);
   return { source: { ...chooseBackup({}, { backup, before, asOf }).source, copy }, known: undefined };
 }

@@ -1,13 +1,15 @@
-import type { V1EnvVar, V1VolumeMount } from '@kubernetes/client-node';
 import type { CopySpec } from '../../api/cluster/copies.ts';
 import { AWS_TOKEN_FILE } from '../../api/cluster/variables.ts';
 import type { Pod } from '../../kube/kinds.ts';
 
+type PodSpec = NonNullable<Pod['spec']>;
+type Container = PodSpec['containers'][number];
+
 /** What a pod needs to log in to the store of a copy. */
 export interface CopyAccess {
-  readonly volumes: NonNullable<NonNullable<Pod['spec']>['volumes']>;
-  readonly volumeMounts: V1VolumeMount[];
-  readonly env: V1EnvVar[];
+  readonly volumes: NonNullable<PodSpec['volumes']>;
+  readonly volumeMounts: NonNullable<Container['volumeMounts']>;
+  readonly env: NonNullable<Container['env']>;
   /** Where its Secret is mounted. */
   readonly credentialsDir: string | undefined;
 }

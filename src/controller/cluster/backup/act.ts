@@ -75,8 +75,7 @@ async function perform(ctx: ClusterContext, step: Step): Promise<unknown> {
       );
     case 'startRun':
       return startRun(ctx, step);
-    case 'startInventory':
-    case 'startCopy':
+    case 'replaceJob':
       return replaceJob(ctx, step.job, step.previous);
   }
 }

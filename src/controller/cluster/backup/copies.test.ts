@@ -133,7 +133,7 @@ test.each([
     'Secret no',
   ],
 ])('a copy with the target of %s does not run', async (_what, copies, reason, message) => {
-  const { condition, backUp, uid } = await withCopies(copies as object[]);
+  const { condition, backUp, uid } = await withCopies(copies);
   await backUp('one');
   expect(uid()).toBeUndefined();
   expect(condition()).toMatchObject({ status: 'False', reason, message: expect.stringContaining(message) });

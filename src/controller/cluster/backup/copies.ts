@@ -1,3 +1,4 @@
+import type { ReportedResult } from '../../../api/report.ts';
 import { FAILURES } from '../../../base/failure.ts';
 import type { EventDetails } from '../../../kube/events.ts';
 import type { Job } from '../../../kube/kinds.ts';
@@ -27,6 +28,9 @@ const [FIRST_RETRY, MAX_RETRY] = [60_000, 3_600_000];
 /** Milliseconds after which a copy runs without a new backup, to replace what it has lost. */
 const RECHECK = 24 * 3_600_000;
 
+const upToOf = ({ metadata }: Pick<KubeManifest<Job>, 'metadata'>): string | undefined =>
+  metadata.annotations?.[UP_TO];
+
 const newestIn = ({ lastSuccess, recent }: BackupStatus): string | undefined =>
   (lastSuccess ?? recent?.[0])?.key;
 
@@ -53,8 +57,7 @@ function updateCopy(
 ): { readonly status: CopyStatus; readonly events: EventDetails[] } {
   const { spec, run } = copy;
   const before = storedHistory(ctx, copy);
-  const outcome =
-    run?.outcome?.target === before.target && !isCounted(ctx, run.outcome) ? run.outcome : undefined;
+  const outcome = uncountedOutcome(ctx, run, before.target);
   const after = run && outcome ? afterRun(before, run, outcome) : before;
   const isDue = newest !== undefined && newest !== after.copiedUpTo;
   const history = {
@@ -70,6 +73,11 @@ function updateCopy(
   };
 }
 
+function uncountedOutcome(ctx: ReadContext, run: Run | undefined, target: string): Outcome | undefined {
+  const { outcome } = run ?? {};
+  return outcome?.target === target && !isCounted(ctx, outcome) ? outcome : undefined;
+}
+
 /** What was known about another location does not count. */
 function storedHistory({ cluster }: ReadContext, { spec }: ObservedCopy): CopyHistory {
   const [name, target] = [spec.name, targetUrl(spec.target)];
@@ -78,21 +86,27 @@ function storedHistory({ cluster }: ReadContext, { spec }: ObservedCopy): CopyHi
 }
 
 function afterRun(before: CopyHistory, run: Run, outcome: Outcome): CopyHistory {
-  const { copy, held } = outcome.report ?? {};
   const failure = failureOf(run, outcome);
   return {
     ...before,
-    ...(copy && {
-      latest: copy.latest && { key: copy.latest.key, time: copy.latest.finished },
-      count: copy.count,
-      bytes: copy.bytes,
-      retentionHeld: held && { message: held.message, backup: held.key },
-    }),
-    ...(failure === undefined && { copiedUpTo: run.job.metadata.annotations?.[UP_TO], dueSince: undefined }),
-    skipped: copy?.skipped?.slice(),
+    ...contentsIn(outcome.report ?? {}),
+    ...(failure === undefined && { copiedUpTo: upToOf(run.job), dueSince: undefined }),
     lastAttemptTime: outcome.ended.toISOString(),
     lastFailure: failure && causeFields(failure),
     consecutiveFailures: failure === undefined ? 0 : (before.consecutiveFailures ?? 0) + 1,
+  };
+}
+
+/** A run that failed early has not seen the copy. */
+function contentsIn({ copy, held }: ReportedResult): Partial<CopyHistory> {
+  if (copy === undefined) return { skipped: undefined };
+  const { latest, count, bytes, skipped } = copy;
+  return {
+    latest: latest && { key: latest.key, time: latest.finished },
+    count,
+    bytes,
+    skipped: skipped?.slice(),
+    retentionHeld: held && { message: held.message, backup: held.key },
   };
 }
 
@@ -117,7 +131,7 @@ export function planCopies(ctx: ReadContext, observed: ObservedBackups, status: 
     if (copyObstacle(ctx, observed, copy) !== undefined) return [];
     const job = wantedJob(ctx, observed, copy, newest ?? '');
     return isDue(ctx, copy.run, job, status.copies?.[at])
-      ? [{ action: 'startCopy', job, previous: copy.run?.job }]
+      ? [{ action: 'replaceJob', job, previous: copy.run?.job }]
       : [];
   });
   return [
@@ -156,7 +170,7 @@ function isDue(
   if (!isCounted(ctx, outcome)) return false;
   const age = ctx.operator.now().getTime() - outcome.ended.getTime();
   if (isChanged || age > intervalAfter(status)) return true;
-  const hasNewBackup = run.job.metadata.annotations?.[UP_TO] !== job.metadata.annotations?.[UP_TO];
+  const hasNewBackup = upToOf(run.job) !== upToOf(job);
   return hasNewBackup && status?.lastFailure?.code !== EXECUTOR_TOO_OLD;
 }
 

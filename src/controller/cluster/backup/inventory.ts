@@ -42,7 +42,7 @@ export function planInventory(
   const job = isChecked ? dueListing(ctx, observed, status) : dueCheck(ctx, observed, firstCheck);
   return {
     triedLogin,
-    steps: job ? [{ action: 'startInventory', job, previous: observed.inventories[0]?.job }] : [],
+    steps: job ? [{ action: 'replaceJob', job, previous: observed.inventories[0]?.job }] : [],
   };
 }
 

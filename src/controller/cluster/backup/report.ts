@@ -102,14 +102,13 @@ export function backupReport(
     ...copiedFindings(ctx, status.copies),
     ...refusedFindings(refused),
   ];
-  const isBlocked = ready.status === 'False' || refused.length > 0;
+  const isBlocked = [ready.status === 'False', refused.length > 0, isCopyPending(status)].includes(true);
   const loginAudience = LOGIN_REASONS.includes(ready.reason) ? operator.settings.audience : undefined;
   return {
     status: { ...status, loginAudience },
     events,
     findings,
-    needsPolling:
-      isBlocked || isCopyPending(status) || [...backups, ...inventories, ...rehearsals].some(isActive),
+    needsPolling: isBlocked || [...backups, ...inventories, ...rehearsals].some(isActive),
   };
 }
 

@@ -13,7 +13,7 @@ export type Step =
   | { readonly action: 'forceDeletePod'; readonly pod: Stored<Pod> }
   | { readonly action: 'startRun'; readonly from: 'backup' | 'rehearsal'; readonly name: string }
   | {
-      readonly action: 'startInventory' | 'startCopy';
+      readonly action: 'replaceJob';
       readonly job: KubeManifest<Job>;
       readonly previous: Stored<Job> | undefined;
     };
