@@ -1,4 +1,5 @@
-import { CLUSTER_CONDITIONS, EVENTS, TENANT_CONDITIONS } from '../../src/api/reasons.ts';
+import { EVENTS } from '../../src/api/events.ts';
+import { CLUSTER_CONDITIONS, TENANT_CONDITIONS } from '../../src/api/reasons.ts';
 
 /** The reference of conditions, their reasons, and events. */
 export function conditionsPage(made: string): string {

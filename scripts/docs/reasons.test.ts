@@ -1,7 +1,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import { EVENTS } from '../../src/api/reasons.ts';
+import { EVENTS } from '../../src/api/events.ts';
 import { FAILURES } from '../../src/base/failure.ts';
 import { REPORT_LOST } from '../../src/model/backup/job-outcome.ts';
 

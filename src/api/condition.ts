@@ -27,3 +27,12 @@ export const commonStatus = {
       'x-kubernetes-list-map-keys': ['type'],
     }),
 };
+
+/** Reasons of one condition, each with its meaning and its fix in Markdown: `docs/reference/conditions.md` is made of them. */
+export type Reasons = Readonly<Record<string, string>>;
+
+/** One type of condition. */
+export interface ConditionType {
+  readonly description: string;
+  readonly reasons: Reasons;
+}

@@ -1,0 +1,157 @@
+import type { ConditionType } from './condition.ts';
+
+/** The conditions of an OpenBaoCluster that are about its backups. */
+export const BACKUP_CONDITIONS = {
+  BackupHealthy: {
+    description:
+      'Whether backups are being made, the latest one is in the bucket, and the cluster has its seal keys. Use it for alerts.',
+    reasons: {
+      Proven: 'The last run made a verified backup.',
+      SealKeyMissing:
+        'The Secret with the seal key is gone, or the latest backup needs a key that the cluster does not have. Restart no member: ' +
+        '[copy the key from a running one](../troubleshooting.md#the-secret-with-the-seal-key-is-gone).',
+      BackupMissing: 'The latest backup is not in the bucket. Back up now, and find out who deleted it.',
+      BackupDamaged: 'The latest backup is in the bucket, but cannot be restored. Back up now.',
+      TooOld: 'The schedule is suspended or not set, and the latest backup is more than seven days old.',
+      LastRunFailed:
+        'The last run failed, or could not delete old backups: see its [failure code](../troubleshooting.md#failure-codes).',
+      Late: 'A scheduled backup is missing ten minutes after `timeout`: see the [runbook](../runbooks/backup-late.md).',
+      PodStuck: 'The pod of a run cannot start. Run `kubectl describe pod` for the pod in the message.',
+      ScheduleNotValid: '`schedule` or `timeZone` is not valid, so only backups on demand work. Correct it.',
+      NoBackupYet:
+        'This cluster has made no backup that it could restore. Those of an earlier cluster with its name count only if they hold ' +
+        'the same data. Back up on demand.',
+      NotWanted: '`spec.backup` was removed.',
+    },
+  },
+  BackupReady: {
+    description: 'Whether a backup could be made now.',
+    reasons: {
+      Ready: 'Login and bucket work.',
+      NotApplied:
+        'The cluster is paused or stalled, and its CronJob is missing or differs from `spec.backup`.',
+      SecretNotUsable: 'A Secret, or a key in it, is missing. Create it in the namespace of the cluster.',
+      RoleMissing: 'OpenBao has no such role at `auth/jwt`. [Create it](../backups.md#the-login-of-backups).',
+      AudienceMismatch: 'The role expects another audience. [Use the same](../backups.md#the-audience).',
+      SubjectMismatch:
+        'The role is bound to another ServiceAccount, as after a restore from a cluster with another name. Bind it to the one in ' +
+        'the message.',
+      LoginRefused:
+        'OpenBao refuses the login. The message has the commands that create it, with its policy.',
+      PolicyMissing: 'The login may not read snapshots. The message has the command that creates the policy.',
+      Unreachable:
+        'The pods of backups do not reach a leader: check addresses, network policies and the seal.',
+      NetworkClosed:
+        'Profile `Hardened` blocks egress of backups. Set [`network.allow.storage`](../production.md#network-policies).',
+      TargetNotUsable:
+        'The bucket does not exist, does not respond, or refuses access: see its [failure code](../troubleshooting.md#object-store).',
+      PodStuck:
+        'A pod cannot start: image, node or quota. Run `kubectl describe pod` for the pod in the message.',
+      ScheduleNotValid: '`schedule` or `timeZone` is not valid. Correct it.',
+      Refused:
+        'Kubernetes rejects the CronJob, a Job or the ServiceAccount. Correct the field, quota or policy in the message.',
+      NotAsked: 'Not checked yet. If it stays for more than a minute, see `OperatorAccess`.',
+      NotWanted: '`spec.backup` was removed.',
+    },
+  },
+  BackupRestorable: {
+    description:
+      'Whether a [rehearsal](../rehearsals.md) has restored a recent backup. Only with `spec.backup.rehearsal`.',
+    reasons: {
+      Opened: 'A sandbox has unsealed a backup with the current seal key.',
+      NotOpened:
+        'The backup is complete and a server accepts it, but nothing could unseal it: the message describes what is missing, such as ' +
+        '[unseal keys](../rehearsals.md#seals) that only people have.',
+      NotRehearsed:
+        'No rehearsal has opened a backup yet, or the seal keys have changed since. Rehearse on demand.',
+      BackupDamaged:
+        'The latest backup cannot be used. Back up now, and see the [runbook](../runbooks/backup-not-restorable.md).',
+      BackupMissing: 'See `BackupHealthy`.',
+      OlderBackupDamaged:
+        'The latest backup passed, but an [older one](../backups.md#verify-old-backups) is damaged or unreadable.',
+      RehearsalFailed:
+        'The last rehearsal failed. The message has its [failure code](../troubleshooting.md#failure-codes) and the fix.',
+      SealKeyMissing:
+        'The latest backup needs a seal key that the cluster does not have. See `BackupHealthy`.',
+      PodStuck:
+        'The pod of a rehearsal cannot start: quota, disk space or image. See the message, or set `rehearsal.resources`.',
+      TooOld: 'The last rehearsal is older than `rehearsal.schedule` or `afterBackups` allow.',
+      ScheduleNotValid: '`rehearsal.schedule` or `timeZone` is not valid. Correct it.',
+      Refused: 'Kubernetes rejects the CronJob or a Job of rehearsals. Correct what the message names.',
+      NotWanted: '`spec.backup.rehearsal` was removed.',
+    },
+  },
+  BackupCopied: {
+    description:
+      'Whether all [copies](../copies.md) are up to date. Only with `spec.backup.copies`. Nothing waits for it; see the ' +
+      '[runbook](../runbooks/copy-failing.md).',
+    reasons: {
+      Copied: 'Each has the latest backup, or is receiving it.',
+      Copying: 'The first run of a copy has not ended yet.',
+      NothingToCopy: 'No backup is known in the first store.',
+      CopyFailed:
+        'The last run failed, and is repeated. The message has its [failure code](../troubleshooting.md#failure-codes) and the fix.',
+      BackupSkipped:
+        'A backup is damaged, or the copy has another object with its key. All others were copied.',
+      CopyBehind: 'A backup has been waiting for longer than `timeout` allows a run.',
+      CopyRetentionHeld: 'The copy keeps more than its `retention` allows. See `RetentionHeld`.',
+      CopyBlocked:
+        'A Secret is not usable, or the network policy allows no store. Correct the field in the message.',
+      SameLocation:
+        'A copy has the location of `target` or of another copy, and does not run. Name another bucket.',
+      ExecutorTooOld: '`executorImage` has no command `copy`. Remove the field, or name a newer image.',
+      PodStuck: 'The pod of a copy cannot start: image, node or quota.',
+      Refused: 'Kubernetes rejects the Job of a copy. Correct what the message names.',
+      NotWanted: '`spec.backup.copies` was removed.',
+    },
+  },
+  RetentionHeld: {
+    description:
+      'Whether old backups are kept although `retention` would delete them, usually since the latest one has other data. ' +
+      '[Check it, then accept it](../runbooks/retention-held.md).',
+    reasons: {
+      OtherCluster: 'The latest backup is from another OpenBao cluster than the one before it.',
+      LogWentBack: 'The data of the latest backup is older than that of the one before it.',
+      EntriesLost: 'The latest backup has lost a secrets engine, most of one, or most of all entries.',
+      ExecutorTooOld:
+        'The executor does not know `keep`, `minAge` and `pinned`, and deletes nothing. Remove or update `executorImage`.',
+      NotHeld: 'Old backups are deleted according to `retention`.',
+      NotWanted: '`spec.backup` was removed.',
+    },
+  },
+  BackupsIntact: {
+    description:
+      'Whether no backup has vanished or changed in the last 24 hours, except by retention or `prune`. Only set once one has.',
+    reasons: {
+      Vanished: 'Backups are gone or unreadable: see the [runbook](../runbooks/backup-vanished.md).',
+      Overwritten: 'Backups were overwritten: see the [runbook](../runbooks/backup-vanished.md).',
+      NoRecentLoss: 'The last loss was noticed more than 24 hours ago.',
+      NotWanted: '`spec.backup` was removed.',
+    },
+  },
+  PredecessorBackups: {
+    description:
+      'Whether the bucket has backups of an earlier cluster with this name and other data. Only set once such backups were found.',
+    reasons: {
+      Undecided:
+        'It has, so this cluster may have been recreated empty. Restore the backup in the message, or accept the present data.',
+      Settled: 'A backup was restored, the present data was accepted, or those backups are gone.',
+      NotWanted: '`spec.backup` was removed.',
+    },
+  },
+  BackupLogin: {
+    description:
+      'Whether OpenBao would let backups log in. Part of `BackupReady`, which has the same reasons when it would not.',
+    reasons: {
+      RoleFits: 'It would.',
+      LoggedIn: 'A Job has logged in: with `spec.external`, or another auth method than `auth/jwt`.',
+      RoleMissing: 'See `BackupReady`.',
+      AudienceMismatch: 'See `BackupReady`.',
+      SubjectMismatch: 'See `BackupReady`.',
+      LoginRefused:
+        'See `BackupReady`. It is tried again every 30 seconds, and every five minutes after an hour.',
+      PolicyMissing: 'See `BackupReady`.',
+      Unreachable: 'See `BackupReady`.',
+    },
+  },
+} as const satisfies Readonly<Record<string, ConditionType>>;

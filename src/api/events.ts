@@ -1,0 +1,23 @@
+import type { Reasons } from './condition.ts';
+
+/** Events that the operator records on a cluster or a restore, beside those that have the reason of `Upgraded`. */
+export const EVENTS: Reasons = {
+  AdminSecretRecreated:
+    'The Secret of the administrator was missing before the first login. It has a new password.',
+  BackupSucceeded: 'A run made a verified backup.',
+  BackupFailed: 'A run failed, or could not delete old backups.',
+  BackupsOverwritten: 'Backups in the bucket got other content.',
+  BackupsVanished: 'Backups are gone from the bucket, and retention did not delete them.',
+  CopyFailed: 'A run of a copy failed, or skipped a backup.',
+  PredecessorFound: 'The bucket has backups of an earlier cluster with this name and other data.',
+  RehearsalSucceeded: 'A rehearsal of a restore was successful.',
+  RehearsalFailed: 'A rehearsal of a restore failed.',
+  RetentionHeld: 'Old backups are not deleted until the latest one is accepted.',
+  RestoreCompleted: 'The cluster has the data of the backup.',
+  RestoreFailed: 'A restore ended, and the data is unchanged.',
+  RestoreUnknown: 'A restore ended, and the message names what to check.',
+  SelfInitCompleted: 'The operator corrected something in `selfInit`.',
+  SelfInitIgnored: '`selfInit` was changed after the initialization.',
+  SetUpFailed: 'OpenBao rejected a request of `selfInit`.',
+  TokenKeysUpdated: 'The operator added signing keys of Kubernetes to `auth/jwt`.',
+};
