@@ -28,3 +28,14 @@ test('a backup is not called the latest if one from a slow clock may be newer', 
   expect(await list(store)).toContain(`${first.key}  (latest by date)`);
   expect(await list(store)).toContain(`but ${behind.key} was stored later`);
 });
+
+test('latest is reported as refused if a restore has replaced its data, without advice to accept it', async () => {
+  const only = backup(HOUR);
+  const store = storeWith(only);
+  const record = { key: 'other', raftIndex: 1, clusterId: 'f'.repeat(12), addresses: [], proven: true };
+  store.set(`${only.key}.replaced`, Buffer.from(JSON.stringify(record)), only.finished);
+  expect(await list(store, only.key)).toContain(
+    `latest would be ${only.key}, whose data a restore has since replaced`,
+  );
+  expect(await list(store)).not.toContain('--accepted-backup');
+});

@@ -5,7 +5,12 @@ import { shortId } from '../../snapshot/short-id.ts';
 import type { Catalogue, ListedBackup, Unusable } from '../repository/catalogue.ts';
 import { findMisdated, isFuture, latestBackup, misdatedMessage } from '../repository/latest.ts';
 import { backupsWithLostData, lostDataMessage } from '../repository/lost-data.ts';
-import { predecessorBackups, type Successor } from '../repository/predecessor.ts';
+import {
+  discardedNote,
+  predecessorBackups,
+  unusablePredecessorNote,
+  type Successor,
+} from '../repository/predecessor.ts';
 import { findUnusable, futureBackups, mayBeRunning } from '../repository/unusable.ts';
 import { retentionMarks } from './retention-marks.ts';
 
@@ -68,7 +73,6 @@ function marker(catalogue: Catalogue, viewer: Successor): (backup: ListedBackup)
 /** What the marks of {@link listRows} mean in each case. */
 export function listNotes(catalogue: Catalogue, viewer: Successor): string[] {
   const { backups, orphans, withoutObject, invalid } = catalogue;
-  const earlier = predecessorBackups(backups, viewer).length;
   return [
     ...orphans.map(({ key }) => `${key} has no manifest yet; the next backup run verifies it and writes one`),
     ...withoutObject.map(
@@ -77,12 +81,18 @@ export function listNotes(catalogue: Catalogue, viewer: Successor): string[] {
     ...invalid,
     ...notesOnLatest(catalogue, viewer),
     ...futureBackups(backups, viewer.now).map(({ failure }) => failure.message),
-    ...(earlier === 0
-      ? []
-      : [
-          `${earlier} backup(s) are of an earlier cluster with this name, so latest is ambiguous. Restore one by its key, ` +
-            'or keep the new data: set --accepted-backup to the key of its latest backup',
-        ]),
+    ...notesOnClusters(backups, viewer),
+  ];
+}
+
+function notesOnClusters(backups: readonly ListedBackup[], viewer: Successor): string[] {
+  const discarded = discardedNote(backups, viewer);
+  if (discarded !== undefined) return [discarded];
+  const earlier = predecessorBackups(backups, viewer).length;
+  if (earlier === 0) return [];
+  return [
+    `${earlier} backup(s) are of an earlier cluster with this name, so latest is ambiguous. Restore one by its key, ` +
+      'or keep the new data: set --accepted-backup to the key of its latest backup',
   ];
 }
 
@@ -91,7 +101,9 @@ function notesOnLatest(catalogue: Catalogue, viewer: Successor): string[] {
   if (latest === undefined) return [];
   const misdated = findMisdated(catalogue.backups, latest);
   const [kept] = backupsWithLostData(catalogue, latest, viewer.accepted);
-  return [misdated && misdatedMessage(latest, misdated), kept && lostDataMessage(latest, kept)].filter(
-    (note) => note !== undefined,
-  );
+  return [
+    misdated && misdatedMessage(latest, misdated),
+    kept && lostDataMessage(latest, kept),
+    unusablePredecessorNote(catalogue, latest, viewer.accepted),
+  ].filter((note) => note !== undefined);
 }

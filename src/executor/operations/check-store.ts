@@ -3,13 +3,15 @@ import { messageOf } from '../../base/failure.ts';
 import { newestOf, summarizeBackups } from '../repository/inventory.ts';
 import { latestBackup } from '../repository/latest.ts';
 import { PERMISSIONS, type Permission } from '../repository/permissions.ts';
-import type { Successor } from '../repository/predecessor.ts';
+import { discardedNote, type Successor } from '../repository/predecessor.ts';
 import type { Repository } from '../repository/repository.ts';
 import { runCheck, type Finding } from './finding.ts';
 
 /** The findings about the store, and its backups. */
 export interface StoreCheck extends Pick<ReportedResult, 'inventory' | 'recent' | 'latest' | 'protection'> {
   readonly findings: readonly Finding[];
+  /** Why `latest` is refused, if a restore has replaced its data. */
+  readonly discarded?: string | undefined;
 }
 
 /** The cluster that a check is for. */
@@ -92,6 +94,7 @@ async function summarize(
     return {
       inventory: summarizeBackups(backups, now, { ...viewer, unusable, changes }),
       latest: latestBackup(backups, now, { origin })?.key,
+      discarded: discardedNote(backups, viewer),
       recent: newestOf(backups, now, origin),
     };
   } catch {

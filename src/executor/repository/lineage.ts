@@ -19,7 +19,7 @@ export interface Decisions {
 
 /**
  * The backups that lead to a cluster, oldest first: all of its origin, and those of other origins from before its first one. What
- * other origins did later, such as a test restore, decides nothing for it.
+ * other origins did later decides nothing for it, and neither does a test restore.
  */
 export function lineageOf(
   backups: readonly ListedBackup[],
@@ -27,7 +27,46 @@ export function lineageOf(
 ): ListedBackup[] {
   const ordered = backups.toSorted(byFinish);
   const first = ordered.findIndex((each) => each.origin === origin && each.cluster.id === clusterId);
-  return ordered.filter((each, at) => first < 0 || at < first || each.origin === origin);
+  return withoutTests(ordered.filter((each, at) => first < 0 || at < first || each.origin === origin));
+}
+
+/** Leaves out the restores into scratch servers: the ordinary backups before and after them came from other servers. */
+function withoutTests(lineage: readonly ListedBackup[]): ListedBackup[] {
+  const elsewhere = restoresElsewhere(lineage);
+  const kept: ListedBackup[] = [];
+  let next: ListedBackup | undefined;
+  for (const backup of lineage.toReversed()) {
+    const isTest = elsewhere.has(backup) && next !== undefined && wentElsewhere(backup, next);
+    if (!isTest) kept.push(backup);
+    if (backup.kind === 'pre-restore') continue;
+    if (isTest) kept.push({ ...backup, replacedBy: undefined });
+    next = backup;
+  }
+  return kept.reverse();
+}
+
+/** The backups that show a restore into other servers than the one that sent the last ordinary backup until then. */
+function restoresElsewhere(lineage: readonly ListedBackup[]): Set<ListedBackup> {
+  const found = new Set<ListedBackup>();
+  let last: ListedBackup | undefined;
+  for (const backup of lineage) {
+    if (backup.kind !== 'pre-restore') last = backup;
+    if (last !== undefined && wentElsewhere(backup, last)) found.add(backup);
+  }
+  return found;
+}
+
+/** Whether a restore followed a backup, and is known to have gone to other servers than the one that sent `ordinary`. */
+function wentElsewhere(backup: ListedBackup, ordinary: ListedBackup): boolean {
+  const sender = backup.kind === 'pre-restore' ? serverOf(backup) : undefined;
+  const servers = [sender ?? [], backup.replacedBy?.addresses ?? []].flat();
+  return servers.length > 0 && isFromElsewhere(ordinary, servers);
+}
+
+/** The restores into other servers that no ordinary backup has followed yet. Only the next one shows whether they were tests. */
+function possibleTests(lineage: readonly ListedBackup[]): Set<ListedBackup> {
+  const last = lineage.findLastIndex(({ kind }) => kind !== 'pre-restore');
+  return restoresElsewhere(lineage.slice(Math.max(last, 0)));
 }
 
 /**
@@ -37,18 +76,25 @@ export function lineageOf(
  */
 export function decisionsIn(lineage: readonly ListedBackup[], accepted: string | undefined): Decisions {
   const chosen = firstBackupsAfterRestores(lineage);
+  const unconfirmed = possibleTests(lineage);
   const firstAccepted = lineage.find(({ key }) => acceptsBackup(accepted, key));
   const [open, replaced] = [new Set<string>(), new Set<string>()];
   for (const backup of lineage) {
-    if (backup === firstAccepted || chosen.has(backup)) open.clear();
+    const mayBeTest = unconfirmed.has(backup);
+    const isChosen = chosen.has(backup) && !(mayBeTest && backup.kind === 'pre-restore');
+    if (backup === firstAccepted || isChosen) open.clear();
     const { id } = backup.cluster;
-    const next = backup.replacedBy?.clusterId ?? id;
-    open.delete(id);
+    const next = idAfter(backup);
+    if (!mayBeTest) open.delete(id);
     open.add(next);
     replaced.add(id);
     replaced.delete(next);
   }
   return { open, replaced };
+}
+
+function idAfter({ cluster, replacedBy }: ListedBackup): string {
+  return replacedBy?.clusterId ?? cluster.id;
 }
 
 /** What is known of the backups of one origin. */
@@ -68,7 +114,7 @@ function firstBackupsAfterRestores(lineage: readonly ListedBackup[]): Set<Listed
   const known = new Set<string>();
   const origins = new Map<string | undefined, OriginState>();
   for (const [at, backup] of lineage.entries()) {
-    const { origin, cluster, replacedBy } = backup;
+    const { origin, cluster } = backup;
     const state = origins.get(origin) ?? { ids: new Set(), last: lineage[at - 1] ?? backup };
     origins.set(origin, state);
     if (state.last.cluster.id !== cluster.id)
@@ -79,7 +125,7 @@ function firstBackupsAfterRestores(lineage: readonly ListedBackup[]): Set<Listed
     }
     state.last = backup;
     state.ids.add(cluster.id);
-    known.add(cluster.id).add(replacedBy?.clusterId ?? cluster.id);
+    known.add(cluster.id).add(idAfter(backup));
   }
   return found;
 }

@@ -1,5 +1,7 @@
 import type { Inventory } from '../../api/report.ts';
-import type { ListedBackup } from './catalogue.ts';
+import { acceptsBackup, backupName } from '../../snapshot/acceptance.ts';
+import { parseObjectKey } from '../../snapshot/keys.ts';
+import type { Catalogue, ListedBackup } from './catalogue.ts';
 import { latestBackup, newestBackup } from './latest.ts';
 import { decisionsIn, lineageOf } from './lineage.ts';
 
@@ -64,6 +66,45 @@ export function doubtsAbout(
     predecessors: backupsOfOthers(backups.filter(isEarlier), open, id),
     isDiscarded: !open.has(id) || today.replaced.has(id),
   };
+}
+
+/** Why `latest` refuses a backup whose data was discarded, for people. */
+export function discardedMessage({ key }: ListedBackup, earlier: ListedBackup | undefined): string {
+  const other = earlier === undefined ? '' : `. The latest backup of that one is ${earlier.key}`;
+  return `latest would be ${key}, whose data a restore has since replaced with that of another cluster${other}`;
+}
+
+/** For `list` and `check`: that `latest` is refused because its data was discarded. No setting changes that. */
+export function discardedNote(backups: readonly ListedBackup[], viewer: Successor): string | undefined {
+  const { now, origin, accepted } = viewer;
+  const latest = latestBackup(backups, now, { origin });
+  if (latest === undefined) return undefined;
+  const { predecessors, isDiscarded } = doubtsAbout(latest, backups, { accepted });
+  if (!isDiscarded) return undefined;
+  return `${discardedMessage(latest, latestBackup(predecessors, now))}. Restore a backup by its key, or make a new one`;
+}
+
+/**
+ * Points out an earlier cluster that has only unusable backups, such as archived ones. Without their manifests it is not known
+ * whether a person has decided against it, so `latest` only warns.
+ */
+export function unusablePredecessorNote(
+  { backups, unusable }: Pick<Catalogue, 'backups' | 'unusable'>,
+  latest: ListedBackup,
+  accepted: string | undefined,
+): string | undefined {
+  const known = new Set(backups.map(({ key }) => parseObjectKey(key)?.clusterId));
+  const first = backups.find(({ cluster }) => cluster.id === latest.cluster.id) ?? latest;
+  const decided = acceptsBackup(accepted, latest.key) ? backupName(accepted ?? '') : '';
+  const found = unusable.findLast(({ key }) => {
+    const { kind, clusterId } = parseObjectKey(key) ?? {};
+    return kind !== 'pre-restore' && !known.has(clusterId) && key < first.key && backupName(key) > decided;
+  });
+  return (
+    found &&
+    `${latest.key} may lack the data of an earlier cluster with this name, whose backups cannot be used: ` +
+      `${found.failure.message}. If that data is no longer needed, set --accepted-backup to ${latest.key}`
+  );
 }
 
 /** Pre-restore backups are left out: `latest` never selects one. */

@@ -331,6 +331,69 @@ describe('a cluster that was created again', () => {
     expect(await outcome(storeWith(...before, restored))).toBe(restored.key);
   });
 
+  describe('and restores into a scratch server', () => {
+    const on = (address: string, each: BackupManifest): BackupManifest => ({
+      ...each,
+      source: { role: 'leader', address },
+    });
+    const live = (hours: number, id: string): BackupManifest => on('https://live', made(hours, 'old', id));
+    const saved = (hours: number, id: string): BackupManifest =>
+      on('https://scratch', made(hours, 'old', id, 'pre-restore'));
+    const [first, rebuilt, next] = [live(8, 'a'), live(7, 'b'), live(1, 'b')];
+    const record = (store: MemoryStore, from: BackupManifest, { key, cluster }: BackupManifest): unknown =>
+      store.set(
+        `${from.key}.replaced`,
+        Buffer.from(
+          JSON.stringify({
+            key,
+            raftIndex: 1,
+            clusterId: cluster.id,
+            addresses: ['https://scratch'],
+            proven: true,
+          }),
+        ),
+        from.finished,
+      );
+
+    test.each([[[]], [[next]]])(
+      'stays in doubt after both candidates were tried there (%#)',
+      async (later) => {
+        const [fresh, tried] = [saved(5, 'c'), saved(4, 'a')];
+        const store = storeWith(first, rebuilt, fresh, tried, ...later);
+        record(store, fresh, first);
+        record(store, tried, rebuilt);
+        expect(await outcome(store)).toMatch(new RegExp(`two backups: .* or ${first.key} `));
+        // Without a terminal, the record is next to the last backup with the scratch server's ID.
+        const scripted = storeWith(first, rebuilt, ...later);
+        record(scripted, first, rebuilt);
+        expect(await outcome(scripted)).toMatch(new RegExp(`two backups: .* or ${first.key} `));
+      },
+    );
+
+    test('stays accepted after the earlier data was tried there', async () => {
+      const fresh = saved(5, 'c');
+      const store = storeWith(first, rebuilt, fresh, next);
+      record(store, fresh, first);
+      expect(await outcome(store, { accepted: rebuilt.key })).toBe(next.key);
+    });
+
+    test('is settled if that server makes the backups from then on', async () => {
+      const [fresh, moved] = [saved(5, 'c'), on('https://scratch', live(1, 'a'))];
+      const store = storeWith(first, rebuilt, fresh, moved);
+      record(store, fresh, first);
+      expect(await outcome(store)).toBe(moved.key);
+    });
+  });
+
+  test('warns of a predecessor whose backups are all archived, until the new data is accepted', async () => {
+    const store = storeWith(lost, empty);
+    archive(store, lost.key);
+    const warn = jest.fn();
+    expect(await outcome(store, { warn })).toBe(empty.key);
+    await outcome(store, { warn, accepted: empty.key });
+    expect(warn.mock.calls).toEqual([[expect.stringMatching(`earlier cluster .*${lost.key}`)]]);
+  });
+
   test('is no predecessor of the cluster before it', async () => {
     expect(await outcome(storeWith(...all), { origin: 'old' })).toBe(lost.key);
   });

@@ -6,7 +6,7 @@ import { findMisdated, latestBackup, misdatedMessage } from './latest.ts';
 import { overwrittenMessage } from './lost-backups.ts';
 import { backupsWithLostData, lostDataMessage } from './lost-data.ts';
 import { missingManifest } from './manifest-io.ts';
-import { doubtsAbout, type Doubts } from './predecessor.ts';
+import { discardedMessage, doubtsAbout, unusablePredecessorNote, type Doubts } from './predecessor.ts';
 import type { Repository } from './repository.ts';
 import {
   futureBackups,
@@ -157,19 +157,25 @@ function stepBack(history: BackupHistory, query: LatestQuery): Candidate | undef
 }
 
 function selectLatest(repository: Repository, history: BackupHistory, selector: BackupSelector): Candidate {
-  const { now, warn } = selector;
   const found = stepBack(history, selector);
   if (found === undefined) throw noBackup(repository, history, selector);
   requireDecided(history, found.manifest, selector);
   requireOrder(history, found.manifest, selector);
+  warnOfOthers(history, found, selector);
+  return found;
+}
+
+function warnOfOthers(history: BackupHistory, found: Candidate, selector: BackupSelector): void {
+  const { now, warn = () => undefined } = selector;
+  const note = unusablePredecessorNote(history, found.manifest, selector.accepted);
+  if (note !== undefined) warn(note);
   for (const each of newerUnusable(history, found.manifest, selector)) {
     if (mayBeRunning(each, now))
-      warn?.(`${each.key} is newer and has no manifest yet; its run may still be in progress`);
+      warn(`${each.key} is newer and has no manifest yet; its run may still be in progress`);
   }
   for (const { key, failure } of futureBackups(history.backups, now)) {
-    if (!found.skipped.some((each) => each.key === key)) warn?.(failure.message);
+    if (!found.skipped.some((each) => each.key === key)) warn(failure.message);
   }
-  return found;
 }
 
 function noBackup(repository: Repository, history: BackupHistory, selector: BackupSelector): Failure {
@@ -200,17 +206,14 @@ function requireDecided({ backups }: BackupHistory, selected: ListedBackup, sele
 }
 
 function undecided(
-  { key }: ListedBackup,
+  selected: ListedBackup,
   { predecessors, isDiscarded }: Doubts,
   { now, before }: BackupSelector,
 ): Failure | undefined {
+  const { key } = selected;
   const earlier = latestBackup(predecessors, now, { before });
   const hint = 'Name the key of the one that you want (source.key of an OpenBaoRestore).';
-  if (isDiscarded) {
-    const other = earlier === undefined ? '' : `. The latest backup of that one is ${earlier.key}`;
-    const message = `${LATEST} would be ${key}, whose data a restore has since replaced with that of another cluster${other}`;
-    return new Failure('config', message, { hint });
-  }
+  if (isDiscarded) return new Failure('config', discardedMessage(selected, earlier), { hint });
   if (earlier === undefined) return undefined;
   const message =
     `${LATEST} can mean two backups: ${key} of the newest cluster with this name, ` +

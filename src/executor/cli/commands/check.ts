@@ -62,7 +62,7 @@ export const checkCommand: Command = {
       },
       text: [
         ...lines,
-        ...describeInventory(inventory, latest),
+        ...describeInventory(inventory, latest, ofStore.discarded),
         ...describeProtection(protection),
         ...describePolicies(access),
       ].join('\n'),
@@ -76,21 +76,30 @@ function reportFinding({ side, check, ok, optional, description, failure }: Find
   return { side, check, what, ok, optional, says: description, code: failure?.code, hint: failure?.hint };
 }
 
-function describeInventory(inventory: Inventory | undefined, latest: string | undefined): string[] {
+function describeInventory(
+  inventory: Inventory | undefined,
+  latest: string | undefined,
+  discarded: string | undefined,
+): string[] {
   if (inventory === undefined) return [];
-  const { count, unusable, predecessor } = inventory;
+  const { count, unusable } = inventory;
   if (count === 0 && unusable === undefined) return ['', 'The bucket has no backup of this cluster.'];
-  const isAmbiguous = predecessor !== undefined && predecessor.newest !== latest;
   return [
     '',
-    ...(isAmbiguous
-      ? [
-          `The bucket has ${count} backup(s), and latest can mean two: ${latest ?? ''} of the newest cluster with this name, or ${predecessor.newest} of an earlier one.`,
-          'Restore one by its key, or keep the new data: set --accepted-backup to the first key.',
-        ]
-      : [
-          `The bucket has ${count} backup(s), ${latest === undefined ? 'but none that latest would take' : `the latest is ${latest}`}.`,
-        ]),
+    ...(discarded === undefined
+      ? describeLatest(inventory, latest)
+      : [`The bucket has ${count} backup(s), but ${discarded}.`]),
     ...(unusable === undefined ? [] : [`${unusable} is newer, and cannot be used.`]),
   ];
+}
+
+function describeLatest({ count, predecessor }: Inventory, latest: string | undefined): string[] {
+  return predecessor !== undefined && predecessor.newest !== latest
+    ? [
+        `The bucket has ${count} backup(s), and latest can mean two: ${latest ?? ''} of the newest cluster with this name, or ${predecessor.newest} of an earlier one.`,
+        'Restore one by its key, or keep the new data: set --accepted-backup to the first key.',
+      ]
+    : [
+        `The bucket has ${count} backup(s), ${latest === undefined ? 'but none that latest would take' : `the latest is ${latest}`}.`,
+      ];
 }
