@@ -100,3 +100,18 @@ test('two runs at the same time have no order', () => {
   const [first, second] = [backup(1, 'A 101'), backup(2, 'A 100')];
   expect(findClusterLoss([first, { ...second, started: first.started }])).toBeUndefined();
 });
+
+test('a restore into a scratch server does not excuse another cluster ID of the live servers', () => {
+  const rebuilt = { ...backup(2, 'B 30'), source: { role: 'leader', address: 'https://live' } } as const;
+  const after = (address: string): string | undefined => {
+    const replacedBy = {
+      key: rebuilt.key,
+      raftIndex: 30,
+      clusterId: rebuilt.cluster.id,
+      addresses: [address],
+      proven: true,
+    };
+    return findClusterLoss([{ ...backup(1, 'A 700'), replacedBy }, rebuilt])?.reason;
+  };
+  expect([after('https://live'), after('https://scratch')]).toEqual([undefined, 'OtherCluster']);
+});

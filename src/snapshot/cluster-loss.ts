@@ -3,6 +3,7 @@ import { LOST, REGAINED } from './engine-loss.ts';
 import type { BackupManifest } from './manifest.ts';
 import {
   comparableContents,
+  isFromElsewhere,
   isLegacy,
   restoresDataOf,
   serverOf,
@@ -48,8 +49,10 @@ function loss(
   // What a restore replaced is in the backup that was made before it. `findUnrecordedRestores` checks that there was one.
   if (previous.kind === 'pre-restore' || next.contents === undefined) return undefined;
   const found = differenceOf(good, next);
-  const isRestored = found?.reason === 'OtherCluster' && previous.replacedBy?.clusterId === next.cluster.id;
-  return isRestored ? undefined : found;
+  const { replacedBy: record } = previous;
+  // A restore into a scratch server does not explain why the live cluster has another ID.
+  const isRestored = record?.clusterId === next.cluster.id && !isFromElsewhere(next, record.addresses);
+  return isRestored && found?.reason === 'OtherCluster' ? undefined : found;
 }
 
 /** What is left of a loss. Only a restore ends it: a log or an engine that grows brings nothing back. */
