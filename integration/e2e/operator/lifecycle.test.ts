@@ -70,6 +70,8 @@ test('members that are wanted again while they go come back as new ones', async 
 
 test('members that were scaled down manually come back with their data', async () => {
   await bao().change({ paused: true });
+  // A reconcile that began earlier would scale them up again.
+  await untilCondition(space(), 'bao', { type: 'Reconciling', status: 'False', reason: 'Paused' });
   await space().kubectl('scale', 'statefulset', 'bao', '--replicas=0');
   await space().kubectl(
     'wait',
