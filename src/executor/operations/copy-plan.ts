@@ -24,6 +24,22 @@ export function keyBelow(prefix: string, key: string): string {
 }
 
 /**
+ * The source without the claims of its manifests that the destination contradicts. A backup that the destination lacks, although it
+ * has later ones, gets the time of the source's own clock: a backdated one must not take over the period of a real one.
+ */
+export function withCredibleTimes(from: Catalogue, to: Catalogue, prefix: string): Catalogue {
+  const own = new Map(to.backups.map(({ key, stored }) => [key, stored]));
+  const last = to.backups.reduce((time, { stored }) => Math.max(time, stored?.getTime() ?? 0), 0);
+  const backups = from.backups.map((backup) => {
+    const { key, firstStored } = backup;
+    if (firstStored === undefined) return backup;
+    const received = firstStored.getTime() < last ? from.received.get(key) : backup.stored;
+    return { ...backup, stored: own.get(keyBelow(prefix, key)) ?? received };
+  });
+  return { ...from, backups };
+}
+
+/**
  * The source's backups that the destination's retention would keep, whether or not it has them, in the order in which the source received them. Retention is
  * planned over both lists, so nothing is copied only to be deleted.
  * @param skipped keys of the source's backups that cannot be copied. They displace no other.

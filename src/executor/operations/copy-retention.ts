@@ -1,5 +1,5 @@
 import { asFailure, Failure } from '../../base/failure.ts';
-import type { RetentionPlan } from '../../snapshot/retention.ts';
+import type { Kept, RetentionPlan } from '../../snapshot/retention.ts';
 import { applyPlan, isOnlyProtected } from '../maintenance/apply-plan.ts';
 import { planFor, type CheckedPlan } from '../maintenance/plan.ts';
 import { updateIndex } from '../maintenance/update-index.ts';
@@ -17,7 +17,7 @@ export interface Retained {
   readonly backups: readonly ListedBackup[];
   readonly deleted: readonly string[];
   readonly notes: readonly string[];
-  /** Why old backups could not be deleted. */
+  /** Why one of its backups is unusable, or old ones could not be deleted. */
   readonly failure?: Failure | undefined;
 }
 
@@ -48,18 +48,44 @@ export async function retainCopy(
     signal.throwIfAborted();
     const cause = asFailure(error);
     if (isOnlyProtected(cause)) notes.push(`retention: not permitted (${cause.message})`);
-    else
-      failure = new Failure('retention-failed', `retention: ${cause.message}`, { hint: cause.hint, cause });
+    else failure = retentionFailure(cause);
   }
   notes.push(...(await updateIndex(repository, checked.catalogue, deleted, signal)));
   const before = new Date(endOfAges(catalogue, now).getTime() - policy.abandonedAfter);
   await repository.abortStaleUploads(before, signal).catch((error: unknown) => {
     notes.push(`abandoned uploads: ${asFailure(error).message}`);
   });
-  const gone = new Set(deleted);
+  const damaged = damagedIn(checked);
+  const gone = new Set([...deleted, ...damaged.map(({ key }) => key)]);
   const backups = checked.catalogue.backups.filter(({ key }) => !gone.has(key));
   const { held, holdsAll } = checked.plan;
-  return { backups, deleted: deleted.sort(), notes, held, holdsAll, failure };
+  return {
+    backups,
+    deleted: deleted.sort(),
+    notes,
+    held,
+    holdsAll,
+    failure: damageFailure(run, damaged) ?? failure,
+  };
+}
+
+function retentionFailure(cause: Failure): Failure {
+  const hint = cause.hint?.replace('spec.backup.retention.pinned', 'the retention of the copy');
+  return new Failure('retention-failed', `retention: ${cause.message}`, { hint, cause });
+}
+
+/** The backups that have failed a check of this run. A lifecycle rule may archive any of them. */
+function damagedIn({ plan, catalogue }: CheckedPlan): Kept[] {
+  const archived = new Set(catalogue.backups.filter((each) => each.archived).map(({ key }) => key));
+  return plan.keep.filter(({ key, reasons }) => reasons.includes('FailedCheck') && !archived.has(key));
+}
+
+function damageFailure({ destination }: Transfer, damaged: readonly Kept[]): Failure | undefined {
+  const newest = damaged.at(-1);
+  if (newest === undefined) return undefined;
+  return new Failure('snapshot-unproven', `${newest.key} in ${destination.url} ${newest.because}`, {
+    hint: 'Verify it there. If it is damaged, delete it with its manifest: the next run copies it again if the source has it.',
+  });
 }
 
 /** A plan that removes neither a backup nor a marker that the next run would bring back. */

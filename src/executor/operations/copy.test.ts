@@ -174,3 +174,53 @@ test('with nothing to copy, the requests do not grow with the history', async ()
   };
   expect(await requestsWith(40)).toBe(await requestsWith(8));
 });
+
+test('a backdated backup does not take over the month of one that the copy has', async () => {
+  const { from, to, copy } = await stores(0);
+  const DAY = 24 * HOUR;
+  const real = await from.addBackup(38 * DAY, 100);
+  await from.addBackup(HOUR, 200);
+  const limits = { keep: { monthly: 12 } };
+  await copy(limits);
+  await from.addBackup(45 * DAY, 99, { firstStored: ago(45 * DAY) }, NOW);
+  await copy(limits);
+  expect(await copy(limits)).toMatchObject({ copied: [], deleted: [] });
+  expect(await to.snapshots()).toContain(real);
+});
+
+test('a copy of a copy has the times of the first store', async () => {
+  const { from, to, copy } = await stores(0);
+  for (const age of [9, 8]) {
+    await from.addBackup(age * HOUR, 100 - age, { firstStored: ago(age * HOUR) }, NOW);
+    await copy();
+  }
+  const { backups } = await repositoryIn(to).list(signal);
+  expect(backups.map(({ firstStored }) => firstStored)).toEqual([ago(9 * HOUR), ago(8 * HOUR)]);
+});
+
+test('a backup in the copy that fails a check fails the run, and does not count', async () => {
+  const { to, keys, copy } = await stores(3);
+  await copy();
+  await damage(to, keys[2]);
+  const done = await copy({ maxCount: 2 });
+  expect(done.failure).toMatchObject({
+    code: 'snapshot-unproven',
+    message: expect.stringContaining(keys[2]),
+  });
+  expect(done.backups.map(({ key }) => key)).toEqual(keys.slice(0, 2));
+  expect(await to.snapshots()).toEqual(keys);
+});
+
+test.each(['', '.json'])('the newest backup is reported if the source has lost its .snap%s', async (end) => {
+  const { from, keys, copy } = await stores(3);
+  // An older one is what an interrupted deletion leaves.
+  for (const key of [keys[0], keys[2]]) await from.delete(key + end);
+  const done = await copy();
+  expect([done.copied, [...done.skipped.keys()]]).toEqual([[keys[1]], [keys[2]]]);
+});
+
+test('a backup that is still being made is not reported', async () => {
+  const { from, copy } = await stores(1);
+  await from.delete(`${await from.addBackup(60_000, 200)}.json`);
+  expect((await copy()).skipped.size).toBe(0);
+});

@@ -2,8 +2,9 @@ import { Failure } from '../../base/failure.ts';
 import { sameLocation } from '../../api/target-location.ts';
 import type { Catalogue, ListedBackup } from '../repository/catalogue.ts';
 import { latestBackup } from '../repository/latest.ts';
+import { mayBeRunning, newerUnusable } from '../repository/unusable.ts';
 import { conflict, copyBackup, copySidecars, type Transfer } from './copy-backup.ts';
-import { keyBelow, wantedBackups, type CopyPlanning } from './copy-plan.ts';
+import { keyBelow, wantedBackups, withCredibleTimes, type CopyPlanning } from './copy-plan.ts';
 import { retainCopy, type Retained } from './copy-retention.ts';
 
 /** What `copy` works with. */
@@ -29,9 +30,10 @@ export interface CopyResult extends Retained {
  */
 export async function copyBackups(input: CopyInput): Promise<CopyResult> {
   const { source, destination, dryRun, signal } = input;
-  const from = await source.list(signal);
-  requireBackups(input, from);
-  const run = { ...input, from, to: await destination.list(signal), prefix: destination.prefix };
+  const listed = await source.list(signal);
+  requireBackups(input, listed);
+  const [to, prefix] = [await destination.list(signal), destination.prefix];
+  const run = { ...input, from: withCredibleTimes(listed, to, prefix), to, prefix };
   if (!dryRun) await requireTwoLocations(run);
   const skipped = findUnusable(run);
   const copied: string[] = [];
@@ -78,13 +80,14 @@ async function requireTwoLocations({ source, destination, from, to, prefix, sign
 }
 
 /** The backups that the listings alone rule out: unusable in the source and not copied before, or in conflict with the destination. */
-function findUnusable({ destination, from, to, prefix }: Run): Map<string, Failure> {
+function findUnusable(run: Run): Map<string, Failure> {
+  const { destination, from, to, prefix } = run;
   const own = new Map(to.backups.map(({ key, sha256 }) => [key, sha256]));
   const isBroken = ({ reason }: Catalogue['unusable'][number]): boolean =>
     reason === 'damaged' || reason === 'unreadable';
   const broken = new Map(to.unusable.filter(isBroken).map(({ key, failure }) => [key, failure.message]));
   const found = new Map<string, Failure>();
-  for (const { key, failure } of from.unusable.filter(isBroken))
+  for (const { key, failure } of [...from.unusable.filter(isBroken), ...newerIncomplete(run)])
     if (!own.has(keyBelow(prefix, key))) found.set(key, failure);
   for (const { key: original, sha256 } of from.backups) {
     const key = keyBelow(prefix, original);
@@ -92,6 +95,13 @@ function findUnusable({ destination, from, to, prefix }: Run): Map<string, Failu
     if (difference !== undefined) found.set(original, conflict(destination, key, difference));
   }
   return found;
+}
+
+/** Backups that lack their snapshot or manifest, and would be the latest. In the copy, nothing would show that they are missing. */
+function newerIncomplete({ from, now, origin }: Run): Catalogue['unusable'] {
+  return newerUnusable(from, latestBackup(from.backups, now, { origin }), { now, origin }).filter(
+    (each) => ['no-snapshot', 'no-manifest'].includes(each.reason) && !mayBeRunning(each, now),
+  );
 }
 
 /** @returns the source's backups that the destination should have */

@@ -49,6 +49,8 @@ export interface Catalogue {
   readonly lastModified: Date;
   /** When it received each snapshot, by their keys. */
   readonly modified: ReadonlyMap<string, Date>;
+  /** The same by the listing alone. In `modified`, a manifest can claim an earlier time. */
+  readonly received: ReadonlyMap<string, Date>;
 }
 
 /** How the objects of a listing are read. */
@@ -65,7 +67,8 @@ export async function readCatalogue(listing: Listing, source: CatalogueSource): 
   const orphans = snapshots.filter(({ key }) => !objects.has(manifestKey(key)));
   const whole = snapshots.filter(({ key }) => objects.has(manifestKey(key)));
   const withoutObject = manifests.filter(({ key }) => !objects.has(snapshotKeyOf(key)));
-  const modified = new Map(snapshots.map((object) => [object.key, object.modified]));
+  const received = new Map(snapshots.map((object) => [object.key, object.modified]));
+  const modified = new Map(received);
   const read = await readBackups(whole, source);
   for (const { key, stored } of read.backups) if (stored !== undefined) modified.set(key, stored);
   const { usable: backups, marked } = splitMarked(read.backups, listing);
@@ -76,7 +79,8 @@ export async function readCatalogue(listing: Listing, source: CatalogueSource): 
   const invalid = failed.map(({ failure }) => failure.message).sort();
   const archivedKeys = new Set(failed.filter(({ reason }) => reason === 'archived').map(({ key }) => key));
   const archived = whole.filter(({ key }) => archivedKeys.has(key));
-  return { backups, orphans, withoutObject, invalid, archived, unusable, sidecars, lastModified, modified };
+  const times = { lastModified, modified, received };
+  return { backups, orphans, withoutObject, invalid, archived, unusable, sidecars, ...times };
 }
 
 const byKey = (a: { readonly key: string }, b: { readonly key: string }): number => (a.key < b.key ? -1 : 1);
