@@ -54,12 +54,12 @@ async function withCopies(copies: readonly object[] = [OFFSITE], more: object = 
     uid: () => kube.get(Job, JOB)?.metadata.uid,
     wait: (minutes: number) => ((now += minutes * 60_000), reconcile()),
     end: (report: object) => (endJob(kube, JOB, report), reconcile()),
-    backUp: (name: string) => {
+    backUp: (name: string, key = name) => {
       const ownerReferences = [{ apiVersion: 'v1', kind: 'OpenBaoCluster', name: 'bao', uid: 'cluster bao' }];
       const annotations = { [TARGET]: targetUrl(FIRST) };
       const metadata = { name, labels: labelsOf('bao', 'backup'), annotations, ownerReferences };
       kube.put(Job, { metadata, spec: { template: {} } });
-      const made = { key: name, kind: 'scheduled', bytes: 9, sha256: 'ab', provenBy: 'crc32', ...TIMES };
+      const made = { key, kind: 'scheduled', bytes: 9, sha256: 'ab', provenBy: 'crc32', ...TIMES };
       endJob(kube, name, { backup: made });
       return reconcile();
     },
@@ -179,4 +179,19 @@ test('a rehearsal from a copy reads only that, and waits until it has the backup
   expect(rehearsals()).toEqual([]);
   await end(copied('one'));
   expect(rehearsals()).toHaveLength(1);
+});
+
+test('a copy is behind if the first store has lost a backup before it was copied', async () => {
+  const { condition, backUp, end, wait, copy } = await withCopies();
+  const keyOf = (hour: string) => `team/bao/20261218T${hour}0000.000Z-scheduled-38298fa9.snap`;
+  await backUp('one', keyOf('01'));
+  await end(copied(`far/${keyOf('01')}`));
+  await backUp('two', keyOf('02'));
+  await end(copied(`far/${keyOf('01')}`));
+  expect(copy()?.copiedUpTo).toBe(keyOf('01'));
+  await wait(71);
+  expect(condition()).toMatchObject({ status: 'False', reason: 'CopyBehind' });
+  await backUp('three', keyOf('03'));
+  await end(copied(`far/${keyOf('03')}`));
+  expect(condition()).toMatchObject({ status: 'True' });
 });

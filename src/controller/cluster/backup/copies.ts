@@ -9,6 +9,7 @@ import { terminatedOf, type Cause } from '../../../model/backup/job-failure.ts';
 import { problemOf, type Outcome } from '../../../model/backup/job-outcome.ts';
 import { targetUrl } from '../../../model/backup/target.ts';
 import { isBeingRestored } from '../../../model/restores.ts';
+import { parseObjectKey } from '../../../snapshot/keys.ts';
 import { copyJob } from '../../manifests/copy-job.ts';
 import { isCounted, type Run } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
@@ -87,14 +88,23 @@ function storedHistory({ cluster }: ReadContext, { spec }: ObservedCopy): CopyHi
 
 function afterRun(before: CopyHistory, run: Run, outcome: Outcome): CopyHistory {
   const failure = failureOf(run, outcome);
+  const upTo = upToOf(run.job);
+  const isComplete = failure === undefined && !isLacking(outcome.report ?? {}, upTo);
   return {
     ...before,
     ...contentsIn(outcome.report ?? {}),
-    ...(failure === undefined && { copiedUpTo: upToOf(run.job), dueSince: undefined }),
+    ...(isComplete && { copiedUpTo: upTo, dueSince: undefined }),
     lastAttemptTime: outcome.ended.toISOString(),
     lastFailure: failure && causeFields(failure),
     consecutiveFailures: failure === undefined ? 0 : (before.consecutiveFailures ?? 0) + 1,
   };
+}
+
+/** Whether the copy ends before the backup that a run was started for, which the first store has lost meanwhile. */
+function isLacking({ copy }: ReportedResult, upTo = ''): boolean {
+  const [wanted, latest] = [upTo, copy?.latest?.key ?? ''].map(parseObjectKey);
+  if (wanted === undefined || latest === undefined) return false;
+  return wanted.kind !== 'pre-restore' && latest.time < wanted.time;
 }
 
 /** A run that failed early has not seen the copy. */
