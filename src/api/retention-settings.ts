@@ -18,7 +18,8 @@ function keepSetting(period: Period, name: string): Setting<number> & { readonly
 
 function parsePins(text: string, name: string): string[] {
   const pins = list(text);
-  const invalid = pins.find((pin) => !PIN.test(pin));
+  // An empty value is usually a shell variable that is not set.
+  const invalid = pins.length === 0 ? text : pins.find((pin) => !PIN.test(pin));
   if (invalid === undefined) return pins;
   throw new Failure('config', `${name}: "${invalid}" is not the key or ID of a backup`, {
     hint: 'Copy it from backup-executor list.',
@@ -75,7 +76,9 @@ export const RETENTION_SETTINGS = {
     value: 'KEYS',
     env: 'BACKUP_RETENTION_PINNED',
     field: 'spec.backup.retention.pinned',
-    description: 'keys or IDs of backups that are never deleted, separated by commas',
+    description:
+      'keys or IDs of backups that are never deleted, separated by commas; flags, variable and file add up',
+    adds: true,
     parse: parsePins,
   },
   retention: {
@@ -104,4 +107,18 @@ export function retentionSettings(
   return hasRules(retention)
     ? { retention: JSON.stringify(retention).replaceAll('$', '\\u0024') }
     : { maxCount, maxAge };
+}
+
+/**
+ * Refuses a variable that resembles a rule and is none: the limits would delete what it is meant to keep.
+ * @throws {Failure} `config`
+ */
+export function requireKnownRules(env: Readonly<Record<string, string | undefined>>): void {
+  const isRule = (name: string): boolean => /^BACKUP_RETENTION_(KEEP|PIN|MIN)/.test(name);
+  const known: string[] = Object.values(RETENTION_SETTINGS).map((setting) => setting.env);
+  const unknown = Object.keys(env).find((name) => isRule(name) && env[name] && !known.includes(name));
+  if (unknown === undefined) return;
+  throw new Failure('config', `${unknown}: is not a retention rule`, {
+    hint: `Use one of ${known.filter(isRule).join(', ')}.`,
+  });
 }

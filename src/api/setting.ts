@@ -30,6 +30,8 @@ export interface Setting<T> {
   /** Its heading in `--help`, where that does not follow from its variable or field. */
   readonly group?: SettingGroup;
   readonly description: string;
+  /** Whether it is a list to which repeated flags, the variable and the configuration file all add. */
+  readonly adds?: true;
   /** The default, for people. */
   readonly default?: string;
   /** The value from its text. `name` is what the user calls the setting, for messages. */

@@ -114,6 +114,8 @@ function optionFor(name: SettingName): Option {
   const option = new Option(flags, `${setting.description} [${setting.env}${standard}]`);
   // Commander keeps the sign of `-o=json`.
   if (name === 'output') option.argParser((text) => text.replace(/^=/, ''));
+  // Commander keeps only the last of repeated flags.
+  if (setting.adds) option.argParser((text, earlier?: string) => (earlier ? `${earlier},${text}` : text));
   return name === 'quiet' ? option.conflicts('verbose') : option;
 }
 

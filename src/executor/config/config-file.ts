@@ -54,15 +54,25 @@ function plainSpaces(text: string): string {
 }
 
 /** The text that the flag would be given. */
-function textOf(node: Node | null, { parse, value }: Setting<unknown>, name: string): string | undefined {
+function textOf(
+  node: Node | null,
+  { parse, value, adds }: Setting<unknown>,
+  name: string,
+): string | undefined {
   if (node === null) return undefined;
   if (isScalar(node)) return scalarText(node);
-  if (isSeq(node) && parse === list) return list(String(node.toJSON())).join();
+  if (isSeq(node) && (adds || parse === list)) return listText(node, adds);
   if (isMap(node) && parse === pairs) return formatPairs(node.toJSON() as Record<string, string>);
   const what = isMap(node) ? 'has keys of its own' : 'is a list';
   throw new Failure('config', `${name}: ${what}, but takes a single value${value ? ` (${value})` : ''}`, {
     hint: `Write it like "${name.split(': ').at(-1) ?? ''}: …", on one line.`,
   });
+}
+
+/** An empty list adds nothing. */
+function listText(node: Node, adds: boolean | undefined): string | undefined {
+  const text = list(String(node.toJSON())).join();
+  return adds && text === '' ? undefined : text;
 }
 
 function scalarText({ value, source }: Scalar): string | undefined {

@@ -1,3 +1,6 @@
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { retentionSchema } from '../../api/retention.ts';
 import { retentionSettings } from '../../api/retention-settings.ts';
@@ -53,3 +56,27 @@ test.each<[GivenFlags, RegExp]>([
 test.each([{}, { daily: 0, weekly: 0 }])('a resource with keep: %j is refused', (keep) => {
   expect(retentionSchema.safeParse({ keep }).error?.issues[0]?.message).toMatch(/^keeps no backup/);
 });
+
+test.each([
+  ['kqzmtbxw', ['bbbbbbbb', 'cccccccc', 'kqzmtbxw']],
+  ['[kqzmtbxw, dddddddd]', ['bbbbbbbb', 'cccccccc', 'kqzmtbxw', 'dddddddd']],
+  ['[]', ['bbbbbbbb', 'cccccccc']],
+])('the pins of a flag and a variable add to those of the file: %s', async (inFile, pinned) => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'pins-'));
+  const config = join(folder.path, 'bao.yaml');
+  writeFileSync(config, `pin: ${inFile}`);
+  const env = { BACKUP_RETENTION_PINNED: 'cccccccc' };
+  expect(await policy({ config, pinned: 'bbbbbbbb' }, env)).toMatchObject({ pinned });
+});
+
+test('an empty pin is refused', async () => {
+  await expect(policy({ pinned: '' })).rejects.toThrow('--pin: "" is not the key or ID of a backup');
+});
+
+test.each(['BACKUP_RETENTION_PIN', 'BACKUP_RETENTION_KEEP_MONTLY', 'BACKUP_RETENTION_MINAGE'])(
+  'the misspelled rule %s is refused',
+  async (name) => {
+    await expect(policy({}, { [name]: '3' })).rejects.toThrow(`${name}: is not a retention rule`);
+    expect(await policy({}, { [name]: '', BACKUP_RETENTION_DAYS: '3' })).toEqual(await policy({}));
+  },
+);

@@ -1,3 +1,4 @@
+import { requireKnownRules } from '../../api/retention-settings.ts';
 import { SETTINGS, type Setting, type SettingName, type Settings } from '../../api/settings.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
 import type { ConfiguredSetting } from './config-file.ts';
@@ -41,14 +42,31 @@ export async function readSettings(
     configured = attempt(() => readConfigFile(file));
   }
   for (const [name, setting] of Object.entries(SETTINGS) as [SettingName, Setting<unknown>][]) {
-    const given = givenText(setting, flags[name], env) ?? configured?.[name];
-    const value = given && attempt(() => setting.parse(given.text, given.name));
+    const sources = sourcesOf(setting, flags[name], env, configured?.[name]);
+    const value = attempt(() => valueOf(setting, sources));
     if (value === undefined) continue;
     settings[name] = value;
-    onGiven(given as ConfiguredSetting);
+    for (const given of sources) onGiven(given);
   }
+  attempt(() => requireKnownRules(env));
   const [failure] = failures;
   return { settings: settings as Settings, ...(failure !== undefined && { failure }) };
+}
+
+/** Where a setting is given. Only the first counts, unless they add up. */
+function sourcesOf(
+  setting: Setting<unknown>,
+  onCommandLine: GivenFlags[string],
+  env: NodeJS.ProcessEnv,
+  configured: ConfiguredSetting | undefined,
+): ConfiguredSetting[] {
+  const all = [givenText(setting, onCommandLine, {}), givenText(setting, undefined, env), configured];
+  return all.filter((each) => each !== undefined).slice(0, setting.adds ? undefined : 1);
+}
+
+function valueOf({ parse }: Setting<unknown>, sources: readonly ConfiguredSetting[]): unknown {
+  const values = sources.map(({ text, name }) => parse(text, name));
+  return values.length > 1 ? values.flat() : values[0];
 }
 
 function configFileOf(flags: GivenFlags, env: NodeJS.ProcessEnv): string | undefined {
