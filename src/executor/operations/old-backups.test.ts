@@ -105,6 +105,16 @@ describe('verify --all', () => {
     expect(await bucket.usable()).toHaveLength(4);
   });
 
+  test('fails for a manifest without its snapshot, unless retention is just deleting both', async () => {
+    const bucket = await Bucket.with(2);
+    await bucket.store.delete(bucket.key(0));
+    const [results, failure] = await bucket.verifyAll();
+    expect([results, failure?.code]).toEqual([['unreadable', 'verified'], 'object-missing']);
+    const log = (): void => void bucket.store.delete(manifestKey(bucket.key(0)));
+    const during = await verifyAll(repositoryIn(bucket.store), NOW, { log, signal });
+    expect([during.verdicts[0]?.result, during.failure]).toEqual(['gone', undefined]);
+  });
+
   test('fails for a snapshot without a manifest, and for an empty location', async () => {
     const bucket = await Bucket.with(2);
     await bucket.store.delete(manifestKey(bucket.key(0)));

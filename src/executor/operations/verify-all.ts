@@ -1,4 +1,5 @@
 import { Failure } from '../../base/failure.ts';
+import { manifestKey } from '../../snapshot/keys.ts';
 import { markedBackups, type Unusable } from '../repository/catalogue.ts';
 import type { Repository } from '../repository/repository.ts';
 import { mayBeRunning } from '../repository/unusable.ts';
@@ -22,22 +23,27 @@ const NAMED = 3;
 export async function verifyAll(repository: Repository, now: Date, reading: Reading): Promise<Verdicts> {
   const { log, signal } = reading;
   const { backups, unusable } = await repository.list(signal);
-  const verdicts = unusable
-    .filter((each) => each.backup === undefined && !mayBeRunning(each, now))
-    .map(verdictWithoutReading);
+  const verdicts: Verdict[] = [];
   const listed = [...backups, ...markedBackups(unusable)];
   for (const [at, { key }] of listed.entries()) {
     log(`verifying ${at + 1} of ${listed.length}: ${key}`);
     verdicts.push(await verdictByKey(repository, key, reading));
   }
+  for (const each of unusable.filter((one) => one.backup === undefined && !mayBeRunning(one, now)))
+    verdicts.push(await verdictWithoutReading(repository, each, signal));
   verdicts.sort((a, b) => (a.key < b.key ? -1 : 1));
   return { verdicts, failure: failureOf(verdicts, repository) };
 }
 
-/** A manifest without its snapshot is what an interrupted deletion leaves. */
-function verdictWithoutReading({ key, reason, failure }: Unusable): Verdict {
-  const results = { damaged: 'damaged', archived: 'archived', 'no-snapshot': 'gone' } as const;
-  return { key, result: reason in results ? results[reason as keyof typeof results] : 'unreadable', failure };
+/** A manifest without its snapshot is a lost backup, unless the listing saw a deletion that has ended since. */
+async function verdictWithoutReading(
+  repository: Repository,
+  { key, reason, failure }: Unusable,
+  signal: AbortSignal,
+): Promise<Verdict> {
+  if (reason === 'damaged' || reason === 'archived') return { key, result: reason, failure };
+  const isDeleted = reason === 'no-snapshot' && !(await repository.exists(manifestKey(key), signal));
+  return { key, result: isDeleted ? 'gone' : 'unreadable', failure };
 }
 
 function failureOf(verdicts: readonly Verdict[], { prefix, url }: Repository): Failure | undefined {
