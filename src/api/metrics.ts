@@ -65,6 +65,9 @@ export const FILE_METRICS = {
   openbao_backup_accounted_copies: {
     help: 'Number of backups in the bucket, plus those that prune has deleted. Only in the metrics file, to detect a loss.',
   },
+  openbao_backup_oldest_timestamp_seconds: {
+    help: 'Unix time at which the oldest backup in the bucket started. Only in the metrics file, to detect a loss.',
+  },
   openbao_backup_expected_timestamp_seconds: {
     help: 'Unix time by which the next run of backup-executor should have ended. Only in its metrics file.',
   },

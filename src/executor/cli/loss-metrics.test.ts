@@ -16,3 +16,17 @@ test.each([
     lastLoss,
   );
 });
+
+test.each([
+  ['is a loss if the oldest is still there', '01', 5],
+  ['is taken for a lifecycle rule if the oldest is gone', '03', undefined],
+])('without retention, a few missing backups: it %s', (_what, second, lastLoss) => {
+  const oldest = `ns/bao/19700101T0000${second}.000Z-manual-1a2b3c4d.snap`;
+  const data = { inventory: { bytes: 1, count: 8, pruned: 0, oldest } };
+  const before = { accounted: 10, oldest: 1, lastLoss: undefined };
+  expect(lossMetrics(before, data, { now, hasRetention: false })).toEqual({
+    accounted: 8,
+    oldest: Number(second),
+    lastLoss,
+  });
+});

@@ -84,10 +84,12 @@ function describeLoss(set: Setter, { data, now }: EndedRun, settings: Settings, 
   if (data === undefined) return;
   const before = {
     accounted: lines.get('openbao_backup_accounted_copies')?.value,
+    oldest: lines.get('openbao_backup_oldest_timestamp_seconds')?.value,
     lastLoss: lines.get('openbao_backup_last_loss_timestamp_seconds')?.value,
   };
   const after = lossMetrics(before, data, { now, hasRetention: hasLimit(policyOf(settings)) });
   set('openbao_backup_accounted_copies', after.accounted);
+  set('openbao_backup_oldest_timestamp_seconds', after.oldest);
   set('openbao_backup_last_loss_timestamp_seconds', after.lastLoss);
 }
 
