@@ -27,15 +27,15 @@ export function withAsOf(command: Command): Command {
     const data = { ...result.data, ...(asOf && { asOf: asOf.toISOString() }) };
     const { failure } = result;
     if (failure === undefined)
-      return withNote({ ...result, data }, isSuspect(result) ? await findHint() : undefined);
+      return withNote({ ...result, data }, isSuspect(result, asOf) ? await findHint() : undefined);
     return { ...result, data, failure: isDamage(failure) ? withHint(failure, await findHint()) : failure };
   };
   return { ...command, options: [...(command.options ?? []), AS_OF], run };
 }
 
 /** Whether a listing has found no backup, or changed ones. */
-function isSuspect({ data: { inventory } }: CommandResult): boolean {
-  if (inventory?.versioned !== true) return false;
+function isSuspect({ data: { inventory } }: CommandResult, asOf: Date | undefined): boolean {
+  if (inventory === undefined || (inventory.versioned !== true && asOf === undefined)) return false;
   return inventory.count === 0 || (inventory.overwritten ?? inventory.unusable) !== undefined;
 }
 

@@ -4,7 +4,7 @@ import type { MemoryStore } from '../../stores/testing/memory-store.ts';
 import { MemoryVersions } from '../../stores/testing/memory-versions.ts';
 import { ago, backup, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
 import type { Changes } from './changes.ts';
-import { fatesIn, lastIntact } from './lost-backups.ts';
+import { describeChanges, fatesIn, lastIntact } from './lost-backups.ts';
 
 const { signal } = new AbortController();
 const HOUR = 3_600_000;
@@ -85,4 +85,13 @@ describe('the time to suggest', () => {
   test('passes over a backup that was deleted in the second of its creation', () => {
     expect(intactAfter([second.key, 20], [first.key, 20])).toEqual([first.key, 20]);
   });
+});
+
+test.each([
+  [{ count: 1, overwritten: { count: 3, first: 'T', last: 'U' } }, [expect.stringContaining('--as-of=T')]],
+  [{ count: 0, versioned: true }, [expect.stringContaining('backup-executor list')]],
+  [{ count: 1, versioned: true }, []],
+  [{ count: 0 }, []],
+] as const)('check points out overwritten and hidden backups: %j', (found, lines) => {
+  expect(describeChanges({ bytes: 0, ...found })).toEqual(lines);
 });

@@ -116,3 +116,10 @@ export function summarizeOverwrites(
 export function overwrittenMessage({ count, first }: NonNullable<Inventory['overwritten']>): string {
   return `${count} backup(s) were overwritten from ${first} on, so later ones may be forged. In a versioned S3 bucket, --as-of=${first} excludes them`;
 }
+
+/** What `check` adds to the number of backups, which alone would hide overwritten and deleted ones. */
+export function describeChanges(inventory: Inventory | undefined): string[] {
+  if (inventory?.overwritten !== undefined) return [`warning: ${overwrittenMessage(inventory.overwritten)}`];
+  if (inventory?.versioned !== true || inventory.count > 0) return [];
+  return ['If backups were deleted, backup-executor list shows how to read their versions.'];
+}

@@ -9,6 +9,7 @@ import { checkServer } from '../../operations/check-server.ts';
 import { checkStore } from '../../operations/check-store.ts';
 import type { Finding } from '../../operations/finding.ts';
 import { smallestPolicy, splitPolicies } from '../../operations/iam-policy.ts';
+import { describeChanges } from '../../repository/lost-backups.ts';
 import { LOCATION_SETTINGS, SERVER_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
 
 /** `check`: tests what backups need from OpenBao and from the store. */
@@ -63,6 +64,7 @@ export const checkCommand: Command = {
       text: [
         ...lines,
         ...describeInventory(inventory, latest, ofStore.discarded),
+        ...describeChanges(inventory),
         ...describeProtection(protection),
         ...describePolicies(access),
       ].join('\n'),

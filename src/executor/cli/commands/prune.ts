@@ -47,6 +47,9 @@ export const pruneCommand: Command = {
       ...(failure !== undefined && { failure }),
       data: { dryRun, ...plan },
       text: [
+        ...(plan.keep.length + plan.delete.length === 0
+          ? [`No backups below ${repository.prefix} in ${repository.url}.`]
+          : []),
         ...(plan.held === undefined ? [] : [explainHold(plan.held, settings, plan.holdsAll)]),
         ...plan.delete.map(
           ({ key, because }) => `${dryRun ? 'would delete' : 'deleted'}  ${key}: ${because}`,
