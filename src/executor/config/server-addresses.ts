@@ -9,16 +9,21 @@ export interface GivenAddresses {
 }
 
 /**
- * The addresses of the servers; none if nothing names them. As for `bao`, an agent takes precedence, unless the settings have both an
- * address and a login.
+ * The addresses of the servers; none if nothing names them. As for `bao`, an agent replaces `BAO_ADDR`, unless a login is given too. It
+ * never replaces the address of a flag or of the configuration file: it may lead to another cluster.
  */
 export function addressesOf(settings: Settings, env: NodeJS.ProcessEnv): GivenAddresses {
   const { address } = settings;
-  const isComplete = address !== undefined && hasOwnLogin(settings, env);
-  const agent = isComplete ? undefined : variableIn(env, 'AGENT_ADDR');
+  const isBinding = address !== undefined && (!isFromVariable(settings, env) || hasOwnLogin(settings, env));
+  const agent = isBinding ? undefined : variableIn(env, 'AGENT_ADDR');
   const variable = agent ?? (address === undefined ? variableIn(env, 'ADDR') : undefined);
   if (variable === undefined) return { name: '--address', addresses: address ?? [] };
   return { name: variable.name, addresses: list(variable.value) };
+}
+
+/** Whether the address of the settings is that of `BAO_ADDR`. */
+export function isFromVariable({ address }: Settings, env: NodeJS.ProcessEnv): boolean {
+  return address?.join() === list(env.BAO_ADDR ?? '').join();
 }
 
 /** Whether a login is given by a setting or a `BAO_` variable, and not merely found. */

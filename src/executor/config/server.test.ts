@@ -28,6 +28,30 @@ test("the store's caCert is trusted for OpenBao only without --ca-file", async (
   expect(clusterAccess({ ...settings, caFile }, input).extraCas).toBeUndefined();
 });
 
+describe('an agent in the environment', () => {
+  const env = { VAULT_AGENT_ADDR: 'http://agent-of-production', VAULT_TOKEN: 'token' };
+  const address = ['http://staging'];
+
+  test.each([{}, { BAO_ADDR: 'http://production' }])('never replaces --address, with %j', (more) => {
+    for (const replacesData of [false, true]) {
+      expect(read({ address }, { ...env, ...more }, replacesData)).toMatchObject({
+        addresses: address,
+        warnings: ['warning: VAULT_AGENT_ADDR is not obeyed: --address is given'],
+      });
+    }
+  });
+
+  test('gets a restore only if no variable names another server', () => {
+    expect(read({}, env, true).addresses).toEqual([env.VAULT_AGENT_ADDR]);
+    expect(() => read({}, { ...env, VAULT_ADDR: address.join() }, true)).toThrow(
+      /^VAULT_ADDR and VAULT_AGENT_ADDR are both set/,
+    );
+    expect(() => read({ address }, { ...env, BAO_ADDR: address.join() }, true)).toThrow(
+      /^BAO_ADDR and VAULT_AGENT_ADDR are both set/,
+    );
+  });
+});
+
 describe('settings with an address and a login', () => {
   const own = { address: ['https://bao:8200'], jwtRole: 'backup' };
   const ofVault = {
@@ -66,7 +90,7 @@ describe('settings with an address and a login', () => {
       addresses: own.address,
       warnings: ['warning: BAO_AGENT_ADDR is not obeyed: an address and a login are given'],
     });
-    expect(read({ address: own.address }, env)).toMatchObject({
+    expect(read({ address: own.address }, { ...env, BAO_ADDR: own.address.join() })).toMatchObject({
       addresses: [env.BAO_AGENT_ADDR],
       warnings: [],
     });

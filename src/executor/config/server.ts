@@ -1,6 +1,6 @@
 import { SETTINGS, type Settings } from '../../api/settings.ts';
-import { list } from '../../api/setting-parsers.ts';
 import { readCertificates } from '../../base/certificates.ts';
+import { Failure } from '../../base/failure.ts';
 import { clientOptionsIn, type Warn } from '../../openbao/environment/client-options.ts';
 import { DEFAULT_ADDRESS, serverAddress } from '../../openbao/environment/address.ts';
 import {
@@ -11,7 +11,7 @@ import {
 } from '../../openbao/environment/variables.ts';
 import type { ClusterAccess } from '../../openbao/node.ts';
 import { readSecretFolder } from './secret-folder.ts';
-import { addressesOf, hasOwnLogin } from './server-addresses.ts';
+import { addressesOf, hasOwnLogin, isFromVariable } from './server-addresses.ts';
 import { missingSetting } from './settings.ts';
 
 const REQUEST_TIMEOUT = 10_000;
@@ -21,7 +21,7 @@ export interface ServerInput {
   readonly env: NodeJS.ProcessEnv;
   /** Gets a warning for each variable of `bao` that is not obeyed. */
   readonly log: (line: string) => void;
-  /** Whether the address has no default, as for a command that replaces data. */
+  /** Whether the address has no default and must be unambiguous, as for a command that replaces data. */
   readonly needsAddress?: boolean;
 }
 
@@ -61,10 +61,27 @@ export function clusterAccess(settings: Settings, input: ServerInput): ClusterAc
 
 function requireAddresses(settings: Settings, { env, needsAddress }: ServerInput, warn: Warn): string[] {
   const { name, addresses } = addressesOf(settings, env);
+  if (needsAddress === true) requireOneServer(name, env);
   if (addresses.length > 0) return addresses.map((address) => serverAddress(address, name));
   if (needsAddress === true) throw missingSetting('address');
   warn(`neither --address nor BAO_ADDR is set: using ${DEFAULT_ADDRESS}, as bao does`);
   return [DEFAULT_ADDRESS];
+}
+
+/**
+ * Refuses an agent that replaces another address: it may lead to a different cluster than the user has chosen.
+ * @param used name of the flag or variable with the addresses
+ */
+function requireOneServer(used: string, env: NodeJS.ProcessEnv): void {
+  const [agent, address] = [variableIn(env, 'AGENT_ADDR'), variableIn(env, 'ADDR')];
+  if (agent?.name !== used || address === undefined || address.value === agent.value) return;
+  throw new Failure(
+    'config',
+    `${address.name} and ${agent.name} are both set, and may lead to different clusters`,
+    {
+      hint: `Unset ${agent.name} to use the server in ${address.name}.`,
+    },
+  );
 }
 
 /** Settings with an address and a login of their own must not get the certificate or proxy of another server, such as that of a seal. */
@@ -86,9 +103,10 @@ function withoutOtherServer(
 /** A line for each variable that has no effect with these settings. */
 function unusedIn(settings: Settings, env: NodeJS.ProcessEnv): string[] {
   const [agent, namespace] = [variableIn(env, 'AGENT_ADDR'), variableIn(env, 'NAMESPACE')];
+  const given = hasOwnLogin(settings, env) ? 'an address and a login are given' : '--address is given';
   return [
     ...(agent && agent.name !== addressesOf(settings, env).name
-      ? [`${agent.name} is not obeyed: an address and a login are given`]
+      ? [`${agent.name} is not obeyed: ${given}`]
       : []),
     ...(namespace && !/^\/*(root)?\/*$/.test(namespace.value)
       ? [
@@ -98,9 +116,11 @@ function unusedIn(settings: Settings, env: NodeJS.ProcessEnv): string[] {
   ];
 }
 
-function overrideHint({ address, config }: Settings, env: NodeJS.ProcessEnv): string | undefined {
-  const isFromVariable = address?.join() === list(env.BAO_ADDR ?? '').join();
-  return config !== undefined && isFromVariable ? `BAO_ADDR overrides any address in ${config}.` : undefined;
+function overrideHint(settings: Settings, env: NodeJS.ProcessEnv): string | undefined {
+  const { config } = settings;
+  return config !== undefined && isFromVariable(settings, env)
+    ? `BAO_ADDR overrides any address in ${config}.`
+    : undefined;
 }
 
 function proxyHint(addresses: readonly string[], env: NodeJS.ProcessEnv): string | undefined {
