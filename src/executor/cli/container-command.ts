@@ -8,7 +8,7 @@ import { withoutPassword } from '../../base/urls.ts';
 import { manifestKey } from '../../snapshot/keys.ts';
 import type { BackupFacts } from '../../snapshot/facts.ts';
 import { sandboxSettings } from '../config/sandbox.ts';
-import { filesOf } from '../config/sandbox-seal.ts';
+import { ambiguousFiles, filesOf } from '../config/sandbox-seal.ts';
 import type { SandboxSettings } from '../operations/open-backup.ts';
 import { hasStore } from './backup-source.ts';
 import type { CommandInput } from './command.ts';
@@ -26,11 +26,15 @@ const OTHER_VARIABLES = /^((AWS|AZURE|GOOGLE)_\w+|(BAO|VAULT)_(NAMESPACE|SEAL_TY
 const LOGIN_FOLDERS = ['.aws', '.config/gcloud'];
 
 /** Reads the settings of a command's sandboxes, with the advice for a machine that cannot run any. */
-export function sandboxSettingsFor(input: Input): (facts: BackupFacts) => SandboxSettings {
+export function sandboxSettingsFor(
+  input: Input & Pick<CommandInput, 'log'>,
+): (facts: BackupFacts) => SandboxSettings {
   const { settings, env } = input;
   return (facts) => {
     const sandbox = sandboxSettings(settings, env, facts);
     if (settings.jobName !== undefined) return sandbox;
+    if (sandbox.seal !== undefined && settings.sealFile !== undefined)
+      for (const line of ambiguousFiles(sandbox.seal, settings.sealFile)) input.log(`warning: ${line}`);
     return { ...sandbox, containerCommand: () => containerCommand(input, sandbox, process) };
   };
 }

@@ -19,6 +19,10 @@ test.each([
     'Set credentialsSecretRef, or give the ServiceAccount of the backup an IAM role.',
     'Set --credentials-dir, or give this machine an IAM role.',
   ],
+  [
+    'the static seal of the cluster is not configured for rehearsals',
+    'the static seal was not tried: add --seal-file to open the backup',
+  ],
   ['A role belongs in target.assumeRole.', 'A role belongs in --assume-role-arn.'],
   ['Name the key (source.key of an OpenBaoRestore).', 'Name the key.'],
   ['the cluster has lost quorum. Check its pods.', 'the cluster has lost quorum. Check its servers.'],

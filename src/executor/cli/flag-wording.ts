@@ -13,6 +13,10 @@ const PHRASES: readonly (readonly [RegExp, string])[] = [
   [/\b(?:[Tt]he (?:credentials )?Secret|(?<!\.)credentialsSecretRef)\b/g, '--credentials-dir'],
   [/\bthe ServiceAccount of the (?:pod|backup)\b/g, 'this machine'],
   [/\bof the pod(?: or node| or of the environment)?\b/g, 'of this machine'],
+  [
+    / of the cluster is not configured for rehearsals\b/g,
+    ' was not tried: add --seal-file to open the backup',
+  ],
   [/\bCheck its pods\b/g, 'Check its servers'],
   [/\banother OpenBaoCluster\b/g, 'another origin'],
   [/\bWith usePathStyle false\b/g, 'Without --use-path-style'],

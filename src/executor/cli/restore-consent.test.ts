@@ -43,3 +43,13 @@ test('--yes continues without a backup that is not allowed, but not without one 
   expect(await stepsOf(undefined, 'store-failed')).toEqual(['back up', 'store-failed']);
   expect(await stepsOf(undefined, 'config')).toEqual(['back up', 'config']);
 });
+
+test('the fix of a failed backup comes before the advice to skip it', async () => {
+  const backUp = () => Promise.reject(new Failure('config', 'no cluster', { hint: 'Set --cluster.' }));
+  const { signal } = new AbortController();
+  await expect(obtainConsent({ ask: undefined, backUp, log: () => undefined, signal })).rejects.toMatchObject(
+    {
+      hint: 'Set --cluster. To restore without that backup, add --skip-backup.',
+    },
+  );
+});

@@ -35,7 +35,7 @@ export async function obtainConsent({ ask, backUp, log, signal }: ConsentInput):
     const what = 'the current data could not be backed up';
     if (ask === undefined && !NOT_ALLOWED.has(failure.code)) {
       throw new Failure(failure.code, `${what}, so ${otherwise}: ${failure.message}`, {
-        hint: 'To restore without that backup, add --skip-backup.',
+        hint: `${failure.hint ?? ''} To restore without that backup, add --skip-backup.`.trim(),
         cause: failure,
       });
     }

@@ -1,9 +1,10 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 import type { Settings } from '../../api/settings.ts';
 import { aManifest } from '../../snapshot/testing/manifest.ts';
+import { ambiguousFiles } from './sandbox-seal.ts';
 import { sandboxSettings } from './sandbox.ts';
 
 let folder = '';
@@ -73,6 +74,7 @@ test.each([
   ['ui = true', /has no seal, but the backup needs its static seal$/],
   [OLD_TRANSIT, /has no seal, but the backup needs its static seal$/],
   [TRANSIT + STATIC, /has 2 seals that are enabled: transit, static$/],
+  [TRANSIT, /has the transit seal, but the backup needs its static seal$/],
   ['', /is empty$/],
   ['seal "static" {', /server\.hcl, line 1: the file ends/],
   [
@@ -139,4 +141,20 @@ test('the seal of a cloud gets the keys of that cloud, unless the store reads th
   expect(open(file, 'awskms', env).env).toEqual(keys);
   expect(open(file, 'awskms', env, { provider: 'azure', bucket: 'backups' }).env).toEqual(keys);
   expect(open(file, 'awskms', env, { bucket: 'backups' }).env).toEqual({});
+});
+
+test('a relative file that exists in both places is named', () => {
+  const other = write('package.json', '{}');
+  const file = write('server.hcl', 'seal "static" { a = "file://package.json" b = "file://README.md" }');
+  const { seal } = open(file, 'static');
+  const line = `the seal uses ${resolve('package.json')} of the working directory, not ${other}`;
+  for (const path of [file, folder]) expect(seal && ambiguousFiles(seal, path)).toEqual([line]);
+  expect(seal && ambiguousFiles(seal, '.')).toEqual([]);
+});
+
+test('a transit seal without an address does not fall back to the local server', () => {
+  const file = write('server.hcl', 'seal "transit" {}');
+  const env = { VAULT_ADDR: 'https://keeper:8200' };
+  expect(() => open(file, 'transit', env)).toThrow(/the transit seal has no address, and VAULT_ADDR may be/);
+  expect(open(file, 'transit', { ...env, REHEARSAL_ENV_VAULT_ADDR: env.VAULT_ADDR }).env).toEqual(env);
 });

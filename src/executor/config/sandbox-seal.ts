@@ -1,5 +1,6 @@
-import { accessSync, constants, existsSync, readdirSync, statSync } from 'node:fs';
+import { accessSync, constants, existsSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
+import { SERVER_ENV } from '../../api/cluster/rehearsal.ts';
 import { baoVariable } from '../../base/environment.ts';
 import { Failure, messageOf } from '../../base/failure.ts';
 import { readNamedFile } from '../../base/named-file.ts';
@@ -96,6 +97,64 @@ export function filesOf({ options }: Seal): string[] {
   return Object.entries(options)
     .flatMap(([name, value]) => pathIn(name, value) ?? [])
     .filter((path) => existsSync(path));
+}
+
+/**
+ * A warning for each relative file that is taken from the working directory, although the configuration has another next to it.
+ * @param path of the configuration
+ */
+export function ambiguousFiles(seal: Seal, path: string): string[] {
+  const folder = statSync(path).isDirectory() ? path : dirname(path);
+  return filesOf(seal)
+    .filter((file) => !isAbsolute(file))
+    .map((file) => ({ used: resolve(file), other: resolve(folder, file) }))
+    .filter(({ used, other }) => existsSync(other) && realpathSync(used) !== realpathSync(other))
+    .map(({ used, other }) => `the seal uses ${used} of the working directory, not ${other}`);
+}
+
+/** Seals that record their own name in a backup. A plugin may be configured under any name. */
+const BUILT_IN = new Set([
+  'static',
+  'transit',
+  'awskms',
+  'gcpckms',
+  'azurekeyvault',
+  'alicloudkms',
+  'ocikms',
+]);
+
+/**
+ * Fails early if the configuration is that of another server, before its seal is contacted.
+ * @param needed type of the backup's seal
+ * @throws {Failure} `config`
+ */
+export function requireType({ type }: Seal, needed: string): void {
+  if (type === needed || !BUILT_IN.has(type) || !BUILT_IN.has(needed)) return;
+  throw new Failure('config', `${FLAG}: has the ${type} seal, but the backup needs its ${needed} seal`, {
+    hint: 'Name the configuration that the servers had when the snapshot was made.',
+  });
+}
+
+/**
+ * Fails early if a transit seal would take its address from the shell, where that is usually the live cluster's.
+ * @param passed variables of the sandbox
+ * @throws {Failure} `config`
+ */
+export function requireAddress(
+  { type, options }: Seal,
+  env: NodeJS.ProcessEnv,
+  passed: Readonly<Record<string, string>>,
+): void {
+  const name = ['BAO_ADDR', 'VAULT_ADDR'].find((each) => env[each]);
+  const hasAddress = Boolean(options.address) || Object.keys(passed).some((each) => each.endsWith('_ADDR'));
+  if (type !== 'transit' || name === undefined || hasAddress) return;
+  throw new Failure(
+    'config',
+    `${FLAG}: the transit seal has no address, and ${name} may be that of the live cluster`,
+    {
+      hint: `Set ${SERVER_ENV}VAULT_ADDR to the address of the seal, and ${SERVER_ENV}VAULT_TOKEN to its token.`,
+    },
+  );
 }
 
 /**

@@ -10,7 +10,7 @@ import { programName } from '../../sandbox/engines.ts';
 import type { Seal } from '../../sandbox/seal-configuration.ts';
 import type { SandboxSettings } from '../operations/open-backup.ts';
 import { sandboxEnvironment } from './sandbox-environment.ts';
-import { readSeal, requireReferences } from './sandbox-seal.ts';
+import { readSeal, requireAddress, requireReferences, requireType } from './sandbox-seal.ts';
 
 /** Settings of commands that start a sandbox. */
 export const SANDBOX_SETTINGS = [
@@ -35,8 +35,11 @@ export function sandboxSettings(
   const seal = sealFor(settings, env, manifest);
   const variables = sandboxEnvironment(settings, env, seal);
   // A Job goes on, so that the operator learns how far the backup gets. Only the backup decides which seal is needed.
-  if (seal !== undefined && manifest !== undefined && jobName === undefined)
+  if (seal !== undefined && manifest !== undefined && jobName === undefined) {
+    requireType(seal, manifest.seal.type);
+    requireAddress(seal, env, variables);
     requireReferences(seal, variables);
+  }
   return {
     program: serverBinary ?? findProgram(env.PATH ?? '', manifest),
     maker: manifest && programName(manifest.product, manifest.openbao.version),
