@@ -119,7 +119,9 @@ test.concurrent(
       await rehearse('./bao 03:00.snap.gz', 'etc bao/server.hcl', PREVIOUS_KEY, ASSIGNED_USER),
     ).toMatchObject({
       exitCode: 0,
-      output: expect.stringMatching(/level 4 of 4[^]*the sandbox ran OpenBao[^]*there is no manifest/),
+      output: expect.stringMatching(
+        /level 4 of 4.*\s+the snapshot is from 2\d{3}-[^]*the sandbox ran OpenBao[^]*there is no manifest/,
+      ),
     });
   },
 );

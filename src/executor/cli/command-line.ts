@@ -40,6 +40,10 @@ export function describeProgram(program: Program): Program {
         details:
           'Every flag with a [VARIABLE] in its help can be given as that variable, or in the file of --config.',
         examples: [
+          {
+            comment: 'Does this snapshot open?',
+            command: 'backup-executor rehearse ./any.snap --seal-file=/etc/openbao/openbao.hcl',
+          },
           { comment: 'Test the login and the bucket', command: 'backup-executor check --config bao.yaml' },
           { comment: 'Show the flags and examples of a command', command: 'backup-executor backup --help' },
         ],

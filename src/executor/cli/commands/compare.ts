@@ -22,6 +22,10 @@ export const compareCommand: Command = {
   options: [WITHOUT_MANIFEST],
   examples: [
     {
+      comment: 'Compare two snapshot files',
+      command: 'backup-executor compare ./old.snap ./new.snap --seal-file=/etc/openbao/openbao.hcl',
+    },
+    {
       comment: 'What has changed since a backup?',
       command:
         'backup-executor compare kqzmtbxw latest --config bao.yaml --seal-file=/etc/openbao/openbao.hcl',

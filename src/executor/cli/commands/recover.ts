@@ -53,6 +53,11 @@ export const recoverCommand: Command = {
   ],
   examples: [
     {
+      comment: 'Save a secret from a snapshot file',
+      command:
+        'backup-executor recover secret/app/db --backup ./any.snap --seal-file=/etc/openbao/openbao.hcl --file db.json',
+    },
+    {
       comment: 'Find a secret as it was before it was overwritten',
       command:
         'backup-executor recover secret/app/db --config bao.yaml --seal-file=/etc/openbao/openbao.hcl --before 2026-12-18T09:30:00Z',

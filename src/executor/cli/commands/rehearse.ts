@@ -5,6 +5,7 @@ import type { Settings } from '../../../api/settings.ts';
 import { asFailure, Failure } from '../../../base/failure.ts';
 import { formatDuration } from '../../../base/units.ts';
 import { sweepWorkFolders } from '../../../sandbox/work-folder.ts';
+import { isForeignKey } from '../../../snapshot/foreign-key.ts';
 import { SANDBOX_SETTINGS, sandboxSettings } from '../../config/sandbox.ts';
 import { rehearse } from '../../operations/rehearse.ts';
 import { summarizeBackups } from '../../repository/inventory.ts';
@@ -119,10 +120,12 @@ function describeRun(rehearsal: ReportedRehearsal | undefined, failure: Failure 
 }
 
 function describe(rehearsal: ReportedRehearsal): string {
-  const { key, level, seconds, entries, mounts, canary, why } = rehearsal;
+  const { key, made, level, seconds, entries, mounts, canary, why } = rehearsal;
   return [
     `Rehearsed: ${key}`,
     `  level ${level} of 4: ${LEVELS[level]}`,
+    // Our own keys have the time.
+    ...(isForeignKey(key) ? [`  the snapshot is from ${made}`] : []),
     ...(seconds > 0 ? [`  restored in ${formatDuration(seconds * 1_000)}`] : []),
     ...(entries === undefined ? [] : [`  ${entries} entries in ${mounts ?? 0} secret engines`]),
     ...(canary === undefined ? [] : [`  the canary is from ${canary}`]),

@@ -65,6 +65,7 @@ export const restoreCommand: Command = {
       comment: 'Show what a restore of the latest backup would lose',
       command: 'backup-executor restore --config bao.yaml --dry-run',
     },
+    { comment: 'Show the same for a snapshot file', command: 'backup-executor restore ./any.snap --dry-run' },
     {
       comment: 'Restore the last backup before an accident',
       command: 'backup-executor restore --config bao.yaml --before 2026-12-18T09:30:00Z',
