@@ -8,6 +8,7 @@ import { backupsWithLostData, lostDataMessage } from '../repository/lost-data.ts
 import {
   discardedNote,
   predecessorBackups,
+  rolledBackNote,
   unusablePredecessorNote,
   type Successor,
 } from '../repository/predecessor.ts';
@@ -104,6 +105,7 @@ function notesOnLatest(catalogue: Catalogue, viewer: Successor): string[] {
   return [
     misdated && misdatedMessage(latest, misdated),
     kept && lostDataMessage(latest, kept),
+    rolledBackNote(catalogue.backups, latest),
     unusablePredecessorNote(catalogue, latest, viewer.accepted),
   ].filter((note) => note !== undefined);
 }

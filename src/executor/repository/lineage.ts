@@ -27,7 +27,27 @@ export function lineageOf(
 ): ListedBackup[] {
   const ordered = backups.toSorted(byFinish);
   const first = ordered.findIndex((each) => each.origin === origin && each.cluster.id === clusterId);
-  return withoutTests(ordered.filter((each, at) => first < 0 || at < first || each.origin === origin));
+  const leading = ordered.filter((each, at) => first < 0 || at < first || each.origin === origin);
+  return withoutOtherIds(withoutTests(leading));
+}
+
+/**
+ * Leaves out the recorded restores that neither began nor ended with the ID that the cluster had before and after them. A scratch
+ * server can have the cluster's origin and address, such as 127.0.0.1.
+ */
+function withoutOtherIds(lineage: readonly ListedBackup[]): ListedBackup[] {
+  const kept: ListedBackup[] = [];
+  for (const [at, backup] of lineage.entries()) {
+    const previous = kept.at(-1);
+    const id = previous && idAfter(previous);
+    const isUnrelated =
+      backup.kind === 'pre-restore' &&
+      backup.replacedBy !== undefined &&
+      [backup.cluster.id, idAfter(backup)].every((each) => each !== id);
+    const next = isUnrelated ? lineage.slice(at).find(({ kind }) => kind !== 'pre-restore') : undefined;
+    if (next === undefined || next.cluster.id !== id) kept.push(backup);
+  }
+  return kept;
 }
 
 /** Leaves out the restores into scratch servers: the ordinary backups before and after them came from other servers. */
@@ -107,27 +127,31 @@ interface OriginState {
 
 /**
  * An ID that returns after another one shows a restore, also without a record. Two clusters that share an origin take turns too, but
- * on different servers.
+ * on different servers. An ID that is newer than the origin's last backup does not return: a rebuilt cluster has changed its origin.
  */
 function firstBackupsAfterRestores(lineage: readonly ListedBackup[]): Set<ListedBackup> {
   const found = new Set<ListedBackup>();
-  const known = new Set<string>();
+  const firstSeen = new Map<string, ListedBackup>();
   const origins = new Map<string | undefined, OriginState>();
   for (const [at, backup] of lineage.entries()) {
     const { origin, cluster } = backup;
     const state = origins.get(origin) ?? { ids: new Set(), last: lineage[at - 1] ?? backup };
     origins.set(origin, state);
     if (state.last.cluster.id !== cluster.id)
-      state.interruption = known.has(cluster.id) ? state.last : undefined;
+      state.interruption = isUpTo(firstSeen.get(cluster.id), state.last) ? state.last : undefined;
     if (isRestoredOver(backup, state)) {
       found.add(backup);
       state.interruption = undefined;
     }
     state.last = backup;
     state.ids.add(cluster.id);
-    known.add(cluster.id).add(idAfter(backup));
+    for (const id of [cluster.id, idAfter(backup)]) firstSeen.set(id, firstSeen.get(id) ?? backup);
   }
   return found;
+}
+
+function isUpTo(backup: ListedBackup | undefined, last: ListedBackup): boolean {
+  return backup !== undefined && byFinish(backup, last) <= 0;
 }
 
 function isRestoredOver(backup: ListedBackup, { ids, interruption }: OriginState): boolean {

@@ -1,8 +1,9 @@
 import type { Inventory } from '../../api/report.ts';
 import { acceptsBackup, backupName } from '../../snapshot/acceptance.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
+import type { BackupManifest } from '../../snapshot/manifest.ts';
 import type { Catalogue, ListedBackup } from './catalogue.ts';
-import { latestBackup, newestBackup } from './latest.ts';
+import { byFinish, latestBackup, newestBackup } from './latest.ts';
 import { decisionsIn, lineageOf } from './lineage.ts';
 
 /** The cluster whose predecessor is searched. */
@@ -66,6 +67,39 @@ export function doubtsAbout(
     predecessors: backupsOfOthers(backups.filter(isEarlier), open, id),
     isDiscarded: !open.has(id) || today.replaced.has(id),
   };
+}
+
+/** Earlier clusters that a message names. It has to fit into a report. */
+const NAMED_CLUSTERS = 4;
+
+/** Why `latest` refuses a backup of a rebuilt cluster, for people. After a second loss, the newest earlier cluster is empty too. */
+export function ambiguousMessage(
+  { key }: ListedBackup,
+  predecessors: readonly ListedBackup[],
+  { now, before }: { readonly now: Date; readonly before?: Date | undefined },
+): string | undefined {
+  const earlier = [...Map.groupBy(predecessors, ({ cluster }) => cluster.id).values()]
+    .flatMap((backups) => latestBackup(backups, now, { before }) ?? [])
+    .sort(byFinish);
+  if (earlier.length === 0) return undefined;
+  const named = earlier.slice(0, NAMED_CLUSTERS).map((each) => each.key);
+  const more = earlier.length > named.length ? ` and ${earlier.length - named.length} more` : '';
+  const [count, others] =
+    earlier.length === 1
+      ? ['two', 'an earlier one, which has']
+      : [earlier.length + 1, 'earlier ones, which have'];
+  return `latest can mean ${count} backups: ${key} of the newest cluster with this name, or ${named.join(', ')}${more} of ${others} other data`;
+}
+
+/** Points out that an older backup of the same cluster was restored, and no backup of the result has been made yet. */
+export function rolledBackNote(backups: readonly ListedBackup[], latest: BackupManifest): string | undefined {
+  const own = backups.filter(({ origin }) => origin === latest.origin);
+  const record = own.sort(byFinish).at(-1)?.replacedBy;
+  if (record?.clusterId !== latest.cluster.id || record.raftIndex >= latest.raft.index) return undefined;
+  return (
+    `${latest.key} may have data that was discarded: the older ${record.key} has since been restored into ` +
+    `${record.addresses.join(', ')}. To use that one, name its key`
+  );
 }
 
 /** Why `latest` refuses a backup whose data was discarded, for people. */

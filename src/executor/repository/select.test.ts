@@ -179,6 +179,27 @@ test('a backup that was stored last and has the highest index is not skipped bec
   expect(await outcome(store)).toMatch(new RegExp(`two backups: ${first.key} .* ${behind.key}`));
 });
 
+test('latest warns after a restore of an older backup, until that is undone or backed up', async () => {
+  const at = (index: number): BackupManifest => ({ ...backup((9 - index) * HOUR), raft: { index, term: 1 } });
+  const saved = (index: number): BackupManifest => ({ ...at(index), kind: 'pre-restore' });
+  const [good, bad] = [at(1), at(2)];
+  const warnings = async (last: BackupManifest, restored?: BackupManifest): Promise<unknown[]> => {
+    const store = storeWith(good, bad, last);
+    const { key, raft, cluster } = restored ?? last;
+    const record = { key, raftIndex: raft.index, clusterId: cluster.id, addresses: ['a'], proven: true };
+    if (restored) store.set(`${last.key}.replaced`, Buffer.from(JSON.stringify(record)), last.finished);
+    const warn = jest.fn();
+    await outcome(store, { warn });
+    return warn.mock.calls.flat();
+  };
+  expect(await warnings(saved(3), good)).toEqual([
+    expect.stringMatching(`^${bad.key} .*discarded.*${good.key}`),
+  ]);
+  expect(await warnings(saved(4), saved(3))).toEqual([]);
+  expect(await warnings(saved(3), bad)).toEqual([]);
+  expect(await warnings(at(3))).toEqual([]);
+});
+
 describe('a cluster that was created again', () => {
   const made = (
     hours: number,
@@ -202,6 +223,20 @@ describe('a cluster that was created again', () => {
       );
     },
   );
+
+  test('makes latest show the first cluster too after a second loss', async () => {
+    const third = made(1, 'new', 'c');
+    expect(await outcome(storeWith(...all, third))).toContain(
+      `3 backups: ${third.key} of the newest cluster with this name, or ${lost.key}, ${empty.key} of earlier ones`,
+    );
+  });
+
+  test('stays in doubt when it gets the origin of its predecessor after its first backup', async () => {
+    const next = made(2, 'old', 'b');
+    expect(await outcome(storeWith(...all, next), { origin: 'old' })).toMatch(
+      new RegExp(`two backups: ${next.key} .* ${lost.key} `),
+    );
+  });
 
   test('gets the old data without a question until it has a backup, and with a time before that', async () => {
     const saved = made(3, 'new', 'b', 'pre-restore');
@@ -369,6 +404,13 @@ describe('a cluster that was created again', () => {
         expect(await outcome(scripted)).toMatch(new RegExp(`two backups: .* or ${first.key} `));
       },
     );
+
+    test('stays in doubt if that server has the same address', async () => {
+      const fresh = saved(5, 'c');
+      const store = storeWith(first, on('https://scratch', rebuilt), fresh, on('https://scratch', next));
+      record(store, fresh, first);
+      expect(await outcome(store)).toMatch(new RegExp(`two backups: ${next.key} .* or ${first.key} `));
+    });
 
     test('stays accepted after the earlier data was tried there', async () => {
       const fresh = saved(5, 'c');

@@ -6,7 +6,14 @@ import { findMisdated, latestBackup, misdatedMessage } from './latest.ts';
 import { overwrittenMessage } from './lost-backups.ts';
 import { backupsWithLostData, lostDataMessage } from './lost-data.ts';
 import { missingManifest } from './manifest-io.ts';
-import { discardedMessage, doubtsAbout, unusablePredecessorNote, type Doubts } from './predecessor.ts';
+import {
+  ambiguousMessage,
+  discardedMessage,
+  doubtsAbout,
+  rolledBackNote,
+  unusablePredecessorNote,
+  type Doubts,
+} from './predecessor.ts';
 import type { Repository } from './repository.ts';
 import {
   futureBackups,
@@ -60,8 +67,7 @@ export async function selectBackup(
   if (selector.wanted !== LATEST) return selectByKey(repository, selector, signal);
   const history = await listForLatest(repository, selector, signal);
   const { manifest, skipped } = selectLatest(repository, history, selector);
-  const [kept] = backupsWithLostData(history, manifest, selector.accepted);
-  if (kept !== undefined) selector.warn?.(lostDataMessage(manifest, kept));
+  warnOfData(history, manifest, selector);
   const { overwritten } = await repository.readChanges(selector.now, signal);
   if (overwritten !== undefined) selector.warn?.(overwrittenMessage(overwritten));
   const [newer] = skipped;
@@ -165,6 +171,13 @@ function selectLatest(repository: Repository, history: BackupHistory, selector: 
   return found;
 }
 
+function warnOfData(catalogue: Catalogue, latest: BackupManifest, { accepted, warn }: BackupSelector): void {
+  const [kept] = backupsWithLostData(catalogue, latest, accepted);
+  if (kept !== undefined) warn?.(lostDataMessage(latest, kept));
+  const rolledBack = rolledBackNote(catalogue.backups, latest);
+  if (rolledBack !== undefined) warn?.(rolledBack);
+}
+
 function warnOfOthers(history: BackupHistory, found: Candidate, selector: BackupSelector): void {
   const { now, warn = () => undefined } = selector;
   const note = unusablePredecessorNote(history, found.manifest, selector.accepted);
@@ -214,10 +227,8 @@ function undecided(
   const earlier = latestBackup(predecessors, now, { before });
   const hint = 'Name the key of the one that you want (source.key of an OpenBaoRestore).';
   if (isDiscarded) return new Failure('config', discardedMessage(selected, earlier), { hint });
-  if (earlier === undefined) return undefined;
-  const message =
-    `${LATEST} can mean two backups: ${key} of the newest cluster with this name, ` +
-    `or ${earlier.key} of an earlier one, which has other data`;
+  const message = ambiguousMessage(selected, predecessors, { now, before });
+  if (message === undefined) return undefined;
   return new Failure('config', message, {
     hint:
       `${hint} If the earlier data is no longer needed, set --accepted-backup (the annotation ` +

@@ -100,6 +100,7 @@ function describeLatest({ count, predecessor }: Inventory, latest: string | unde
     ? [
         `The bucket has ${count} backup(s), and latest can mean two: ${latest ?? ''} of the newest cluster with this name, or ${predecessor.newest} of an earlier one.`,
         'Restore one by its key, or keep the new data: set --accepted-backup to the first key.',
+        'If the cluster was rebuilt more than once, the data is in a still earlier one: list shows all.',
       ]
     : [
         `The bucket has ${count} backup(s), ${latest === undefined ? 'but none that latest would take' : `the latest is ${latest}`}.`,
