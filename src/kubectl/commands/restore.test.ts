@@ -183,3 +183,12 @@ test('a backup of the data that a restore has discarded is not named as the late
   const selected = chooseBackup(restored, { before: '2026-12-19' });
   expect(describeRestore(restored as never, selected, new Date())).toMatch(/^Warning .*another cluster ID/m);
 });
+
+test('a cluster without backups leaves one predecessor to the executor, and does not choose between two', () => {
+  const recent = [newest, older];
+  const single = { recent, predecessor: { ...predecessor, backup: newest.key } };
+  expect(chooseBackup({ status: { backup: single } }, {})).toEqual({ source: {}, known: newest });
+  expect(() => chooseBackup({ status: { backup: { recent, predecessor } } }, {})).toThrow(
+    expect.objectContaining({ code: 'config', hint: expect.stringMatching(/old\.snap[^]*18\.snap/) }),
+  );
+});

@@ -115,7 +115,9 @@ function adviceOnBackups(
   const health = conditions.get('BackupHealthy');
   if (health?.reason === 'SealKeyMissing') return [];
   if (health?.reason !== 'NoBackupYet') return adviceOn(health, 'False', subject);
-  return canBackUp ? adviceOn(health, health.status, subject) : [];
+  // The advice on a predecessor has both choices.
+  const isUndecided = isTrue([...conditions.values()], 'PredecessorBackups');
+  return canBackUp && !isUndecided ? adviceOn(health, health.status, subject) : [];
 }
 
 function adviceOnRehearsals(conditions: ReadonlyMap<string, Condition>, subject: Subject): Advice[] {

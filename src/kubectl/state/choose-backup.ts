@@ -3,7 +3,12 @@ import { Failure } from '../../base/failure.ts';
 import { parseAsOf, parseTime } from '../../base/parse-time.ts';
 import { shellWord } from '../../base/shell.ts';
 import { findCopy } from '../../model/backup/copies.ts';
-import { failedRuns, type BackupMade } from '../../model/backup/history.ts';
+import {
+  failedRuns,
+  hasSeveralPredecessors,
+  regularBackups,
+  type BackupMade,
+} from '../../model/backup/history.ts';
 import { REPORT_LOST } from '../../model/backup/job-outcome.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import { shownSpecOf } from './shown-spec.ts';
@@ -94,7 +99,7 @@ function latest(status: BackupStatus, cluster: Pick<OpenBaoCluster, 'status'>): 
   ) {
     return { source: { key: requireUndamaged(lastSuccess.key, status) }, known: lastSuccess };
   }
-  const [newest] = regular(status);
+  const [newest] = regularBackups(status);
   if (newest === undefined) requireBackups(status);
   else requireUndamaged(newest.key, status);
   return { source: {}, known: undefined };
@@ -117,9 +122,17 @@ function doubtAboutLatest(status: BackupStatus): string | undefined {
     : undefined;
 }
 
-/** Until the new cluster has a backup of its own, there is only one candidate. */
+/** Until the new cluster has a backup of its own, a single predecessor is the only candidate. */
 function latestOfPredecessor(key: string, status: BackupStatus): SelectedBackup {
-  if ((status.lastSuccess?.key ?? key) === key) return byKey(requireUndamaged(key, status), status);
+  if (hasSeveralPredecessors(status))
+    throw ambiguous('the bucket has backups of several earlier clusters with this name', status);
+  const { lastSuccess, recent = [] } = status;
+  if (lastSuccess === undefined && recent.length > 0) {
+    requireUndamaged(key, status);
+    // Only the executor can see whether that backup had lost data.
+    return { source: {}, known: regularBackups(status)[0] };
+  }
+  if ((lastSuccess?.key ?? key) === key) return byKey(requireUndamaged(key, status), status);
   throw ambiguous('the bucket also has backups of an earlier cluster with this name', status);
 }
 
@@ -129,7 +142,7 @@ function isReportLost(status: BackupStatus): boolean {
 
 function latestBefore(before: string, status: BackupStatus): SelectedBackup {
   const time = parseTime(before, '--before');
-  const known = regular(status).find((made) => Date.parse(made.time) < time.getTime());
+  const known = regularBackups(status).find((made) => Date.parse(made.time) < time.getTime());
   if (known === undefined) requireBackups(status);
   else requireUndamaged(known.key, status);
   // The backup of a lost report is not in the status, and may be the match.
@@ -149,10 +162,6 @@ function requireBackups(status: BackupStatus): void {
   });
 }
 
-function regular({ recent = [] }: BackupStatus): BackupMade[] {
-  return recent.filter(({ kind }) => kind !== 'pre-restore');
-}
-
 function isDamaged(key: string, { rehearsal, damaged = [] }: BackupStatus): boolean {
   return [...damaged, ...(rehearsal?.lastFailure?.damaged ?? [])].includes(key);
 }
@@ -170,7 +179,7 @@ function ambiguous(reason: string, status: BackupStatus): Failure {
     predecessor?.backup,
     retentionHeld?.backup,
     lastSuccess?.key,
-    ...regular(status).map(({ key }) => key),
+    ...regularBackups(status).map(({ key }) => key),
   ].filter((key) => key !== undefined);
   const candidates = [...new Set(keys)].flatMap((key) => [
     `  --backup=${shellWord(key)}`,

@@ -153,12 +153,43 @@ export function predecessorCommands(
 ): string[] {
   if (status.predecessor === undefined) return [];
   const key = successorBackup(status);
+  // Without a key, the plugin lists the candidates.
+  const source = hasSeveralPredecessors(status) ? [] : [`--backup=${shellWord(status.predecessor.backup)}`];
   return [
-    ['openbao restore', cluster, ...flags, `--backup=${shellWord(status.predecessor.backup)}`].join(' '),
+    ['openbao restore', cluster, ...flags, ...source].join(' '),
     key === undefined
       ? ['openbao backup', cluster, ...flags, '--wait'].join(' ')
       : acceptCommand(cluster, key, ...flags),
   ];
+}
+
+/** The listed backups that can be the latest. A pre-restore backup has data that was replaced. */
+export function regularBackups({ recent = [] }: BackupStatus): BackupMade[] {
+  return recent.filter(({ kind }) => kind !== 'pre-restore');
+}
+
+/** Whether a cluster without backups follows two earlier ones. A listing then reports the first as the predecessor of the second. */
+export function hasSeveralPredecessors(status: BackupStatus): boolean {
+  const [newest] = regularBackups(status);
+  const { predecessor, lastSuccess } = status;
+  if (predecessor === undefined || lastSuccess !== undefined || newest === undefined) return false;
+  return newest.key !== predecessor.backup;
+}
+
+/**
+ * The status with the predecessor of a cluster that has no backup yet. A listing cannot report it: it does not know the live cluster.
+ * @param clusterId OpenBao's own ID of the cluster
+ */
+export function withListedPredecessor(status: BackupStatus, clusterId: string | undefined): BackupStatus {
+  const { predecessor, lastSuccess, count = 1 } = status;
+  const [newest] = regularBackups(status);
+  if ((predecessor ?? lastSuccess) !== undefined || newest === undefined || clusterId === undefined)
+    return status;
+  const isOfOther = ({ key }: BackupMade): boolean =>
+    parseObjectKey(key)?.clusterId !== undefined && !isOfCluster(key, clusterId);
+  return regularBackups(status).every(isOfOther)
+    ? { ...status, predecessor: { count, backup: newest.key, time: newest.time } }
+    : status;
 }
 
 /** Key of the latest backup, unless it is the predecessor's. */

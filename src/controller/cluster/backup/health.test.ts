@@ -423,3 +423,29 @@ test.each([
   await bao.change(decide(made(5).key));
   expect(bao.condition('PredecessorBackups')).toMatch(/^False Settled/);
 });
+
+describe('a cluster that has no backup yet', () => {
+  const recent = [made(2, { origin: 'deleted' }), made(1, { origin: undefined })];
+  const listed = async (clusterId: string, inventory: object = {}): Promise<string> => {
+    const bao = await Fixture.start();
+    await bao.change({ status: { clusterId }, spec: { backup: { target: { pathPrefix: 'old' } } } });
+    await bao.list({ ...bucket([2, 1], inventory), recent });
+    return bao.condition('PredecessorBackups');
+  };
+
+  test('points out its predecessor before the first backup', async () => {
+    expect(await listed('99999999-0000')).toMatch(
+      new RegExp(`^True Undecided.*2 backup.*\n.*restore bao .*--backup=${made(2).key}\n.*backup bao`),
+    );
+  });
+
+  test('has no predecessor if it has the same data', async () => {
+    expect(await listed('0a1b2c3d-0000')).not.toMatch(/^True/);
+  });
+
+  test('suggests no key if it has two predecessors', async () => {
+    const newest = made(0).key.replace('0a1b2c3d', '88888888');
+    const predecessor = { count: 1, newest, finished: made(0).finished };
+    expect(await listed('99999999-0000', { predecessor })).toMatch(/restore bao --namespace=\w+\n/);
+  });
+});

@@ -6,6 +6,7 @@ import {
   statusFor,
   uncountedOutcomes,
   withEarlierBackup,
+  withListedPredecessor,
   withoutSettled,
   type BackupStatus,
 } from '../../../model/backup/history.ts';
@@ -47,7 +48,7 @@ export function updateHistory(ctx: ReadContext, observed: ObservedBackups): Hist
     history = addListing(ctx, history, outcome, observed);
   const { clusterId } = stored;
   const status = withoutSettled(
-    withEarlierBackup(history.status, clusterId),
+    withListedPredecessor(withEarlierBackup(history.status, clusterId), clusterId),
     clusterId,
     metadata.annotations?.[ACCEPTED],
   );
