@@ -9,7 +9,7 @@ import { jobFromCronJob } from '../../model/backup/job-from-cron-job.ts';
 import { kubectlCommand, type Access } from '../connection/access.ts';
 import { stampOf } from '../jobs/ad-hoc-job.ts';
 import { failureOf, untilEnded, type Progress } from '../jobs/wait-for-job.ts';
-import { findBackupCronJob } from '../state/cron-jobs.ts';
+import { findAppliedCronJob } from '../state/applied-retention.ts';
 import { findCluster } from '../state/find-cluster.ts';
 import { clusterCommand, type Context } from './context.ts';
 
@@ -51,7 +51,9 @@ async function backUpNow(
   cluster: Stored<OpenBaoCluster>,
   { wait, log, signal }: Progress & { readonly wait: boolean },
 ): Promise<BackupResult> {
-  const cronJob = await findBackupCronJob(access, cluster);
+  const cronJob = await findAppliedCronJob(access, cluster, signal);
+  const unapplied = cluster.status?.conditions?.find(({ reason }) => reason === 'NotApplied');
+  if (unapplied !== undefined) log(`warning: ${unapplied.message}`);
   const { name } = cluster.metadata;
   const job = await access.client.create(
     Job,

@@ -12,6 +12,7 @@ export interface ShownSpec {
   readonly backup?: {
     readonly schedule?: string;
     readonly suspend?: boolean;
+    readonly retention?: unknown;
     readonly rehearsal?: { readonly copy?: string };
     readonly copies?: readonly { readonly name: string }[];
     readonly authPath?: string;

@@ -26,7 +26,9 @@ export async function readUnapplied(
   const problem =
     found === undefined ? 'is missing' : 'has another target, login, schedule or retention than spec.backup';
   const fix = mode.name === 'paused' ? 'Set spec.paused to false' : 'Fix the cause in the condition Stalled';
-  return `CronJob ${names.backup} ${problem}, and is not updated while the cluster is ${mode.name}. ${fix}`;
+  const effect =
+    found === undefined ? '' : ' Backups are still made and deleted by its old settings, without new pins.';
+  return `CronJob ${names.backup} ${problem}, and is not updated while the cluster is ${mode.name}.${effect} ${fix}`;
 }
 
 /** The variables of the login and of retention. */

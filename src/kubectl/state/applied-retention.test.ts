@@ -1,0 +1,43 @@
+import { expect, test } from '@jest/globals';
+import { EXECUTOR } from '../../model/backup/job-failure.ts';
+import { readerOf, stateOf } from '../testing/states.ts';
+import { findAppliedCronJob } from './applied-retention.ts';
+
+const pinned = ['kqzmtbxw'];
+const LIMIT = { BACKUP_RETENTION_MAX_COUNT: '3' };
+
+/** @param versions the variables of the CronJob at each request */
+function find(retention: object | undefined, ...versions: Record<string, string>[]): Promise<unknown> {
+  const { cluster } = stateOf('prod');
+  const observedGeneration = cluster.metadata.generation - (versions.length - 1);
+  const client = readerOf([], () => {
+    const env = Object.entries(versions.shift() ?? {}).map(([name, value]) => ({ name, value }));
+    const template = { spec: { containers: [{ name: EXECUTOR, env }] } };
+    return Promise.resolve({
+      metadata: { name: 'prod-backup' },
+      spec: { jobTemplate: { spec: { template } } },
+    });
+  });
+  const changed = { ...cluster, spec: { backup: { retention } }, status: { observedGeneration } };
+  return findAppliedCronJob({ client, typed: [] } as never, changed as never, new AbortController().signal);
+}
+
+test.each([{ maxCount: 3, pinned }, { maxCount: 30 }, undefined])(
+  'no backup starts while the CronJob would delete by other rules than %j',
+  async (retention) => {
+    await expect(find(retention, LIMIT)).rejects.toThrow('has another retention than spec.backup');
+  },
+);
+
+test.each<[string, object, Record<string, string>[]]>([
+  ['has the same limit', { maxCount: 3 }, [LIMIT]],
+  [
+    'has the same rules',
+    { maxCount: 3, pinned },
+    [{ BACKUP_RETENTION: JSON.stringify({ pinned, maxCount: 3 }) }],
+  ],
+  ['deletes nothing', { maxCount: 3 }, [{}]],
+  ['is updated a moment later', { maxCount: 4 }, [LIMIT, { BACKUP_RETENTION_MAX_COUNT: '4' }]],
+])('a backup starts if the CronJob %s', async (_what, retention, versions) => {
+  await expect(find(retention, ...versions)).resolves.toMatchObject({ metadata: { name: 'prod-backup' } });
+});
