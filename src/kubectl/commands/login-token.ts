@@ -19,12 +19,17 @@ const TIMEOUT = 30_000;
 /** Milliseconds between two looks for a Secret that the operator is about to recreate, and their number. It checks once a minute. */
 const [POLL_INTERVAL, POLLS] = [2_000, 45];
 
+/** Milliseconds before each further login with a new password. OpenBao locks a user out after five failures. */
+const RETRY_DELAYS = [5_000, 15_000];
+
 const WITHOUT_TOKEN = 'To log in yourself, add --connect-only and run bao login.';
 
 /** A password, and the Secret that it is from. */
 export interface Password {
   readonly secret: string;
   readonly value: string;
+  /** Whether the operator has just generated it, so that OpenBao may not have it yet. */
+  readonly isNew?: boolean;
 }
 
 /**
@@ -49,7 +54,7 @@ export async function readPassword(
   const secret = found ?? (named === undefined ? await untilRecreated(access, cluster, progress) : undefined);
   if (secret === undefined && named === undefined) return undefined;
   const value = secret && textIn(secret, PASSWORD);
-  if (value !== undefined) return { secret: name, value };
+  if (value !== undefined) return { secret: name, value, isNew: found === undefined };
   const problem = secret === undefined ? 'does not exist' : `has no ${PASSWORD}`;
   throw new Failure('config', `Secret ${name} ${problem}`, { hint: WITHOUT_TOKEN });
 }
@@ -79,10 +84,27 @@ async function untilRecreated(
 const loginSchema = z.object({ auth: z.object({ client_token: z.string() }) });
 
 /**
- * Logs in as the administrator. It tries once, since OpenBao locks a user out after five failures.
+ * Logs in as the administrator. Only a new password is tried more than once.
  * @throws {Failure} `login-refused` if the password is not the current one
  */
 export async function logIn(
+  endpoint: Endpoint,
+  password: Password,
+  signal: AbortSignal,
+  delays: readonly number[] = RETRY_DELAYS,
+): Promise<string> {
+  for (const delay of password.isNew === true ? delays : []) {
+    try {
+      return await logInOnce(endpoint, password, signal);
+    } catch (error) {
+      if (!(error instanceof Failure) || error.code !== 'login-refused') throw error;
+      await sleep(delay, signal);
+    }
+  }
+  return logInOnce(endpoint, password, signal);
+}
+
+async function logInOnce(
   { address, ca }: Endpoint,
   password: Password,
   signal: AbortSignal,

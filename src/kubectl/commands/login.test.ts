@@ -1,4 +1,8 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { expect, test } from '@jest/globals';
+import { logIn } from './login-token.ts';
 import { splitOperands } from './login.ts';
 
 test.each([
@@ -14,4 +18,27 @@ test('a command without -- is refused, since its first word could be a cluster',
   expect(() => splitOperands(['bao', 'status'], ['login', 'bao', 'status'])).toThrow(
     'login takes one cluster',
   );
+});
+
+test.each([
+  ['a new password until OpenBao has it', true, 2, ['token', 3]],
+  ['a new password too rarely for a lockout', true, 9, ['login-refused', 3]],
+  ['any other password once', false, 1, ['login-refused', 1]],
+])('tries %s', async (_what, isNew, refusals, expected) => {
+  let requests = 0;
+  await using server = createServer((_request, response) => {
+    const isRefused = (requests += 1) <= refusals;
+    const body = isRefused
+      ? { errors: ['invalid username or password'] }
+      : { auth: { client_token: 'token' } };
+    response.writeHead(isRefused ? 400 : 200).end(JSON.stringify(body));
+  }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const endpoint = { address, ca: undefined, close: () => undefined };
+  const password = { secret: 'bao-admin', value: 'password', isNew };
+  const result = await logIn(endpoint, password, new AbortController().signal, [1, 1]).catch(
+    (error: { readonly code: string }) => error.code,
+  );
+  expect([result, requests]).toEqual(expected);
 });
