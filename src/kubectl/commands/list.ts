@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { backupTable } from '../../api/backup-rows.ts';
 import { helpText } from '../../base/help.ts';
-import { listBackups, type BackupList } from '../jobs/list.ts';
+import { listBackups, withMissingLatest, type BackupList } from '../jobs/list.ts';
 import { copyOption, type CopyFlag } from '../jobs/use-copy.ts';
 import { printable, wrap } from '../render/text.ts';
 import { findCluster } from '../state/find-cluster.ts';
@@ -26,12 +26,9 @@ export function listCommand({ connect, output, log, signal }: Context): Command 
     .action(async (name: string | undefined, options: AsOfFlag & CopyFlag) => {
       const flags = asOfFlags(options);
       const access = await connect('change');
-      const list = await listBackups(
-        access,
-        await findCluster(access, name),
-        { log, signal, copy: options.copy },
-        flags,
-      );
+      const cluster = await findCluster(access, name);
+      const listed = await listBackups(access, cluster, { log, signal, copy: options.copy }, flags);
+      const list = (options.copy ?? options.asOf) === undefined ? withMissingLatest(listed, cluster) : listed;
       output(list, () => describeList(list));
     });
 }

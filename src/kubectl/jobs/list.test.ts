@@ -4,7 +4,7 @@ import type { CronJob } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { EXECUTOR } from '../../model/backup/job-failure.ts';
 import { reportInLog } from './check.ts';
-import { listJob, readList } from './list.ts';
+import { listJob, readList, withMissingLatest } from './list.ts';
 
 const key = 'security/prod/20261218T030000.000Z-scheduled-56153d23.snap';
 const backup = { key, finished: '2026-12-18T03:00:01.000Z', kind: 'scheduled', bytes: 26_200 };
@@ -55,3 +55,13 @@ test.each([undefined, { cut: true, backups: [] }, { recent: [] }])(
     expect(() => readList(report)).toThrow('could not be read');
   },
 );
+
+test.each([
+  ['T03', []],
+  ['T02', []],
+  ['T04', [expect.stringMatching(/T04.* is not in the bucket/)]],
+])('a list up to T03 has a note only if the status has a later backup: %s', (hour, notes) => {
+  const list = listIn({ rows: [{ id: 'pdmrkwfn', ...backup, marks: [] }] });
+  const lastSuccess = { key: key.replace('T03', hour), kind: 'scheduled', time: '', bytes: 1 };
+  expect(withMissingLatest(list, { status: { backup: { lastSuccess } } } as never).notes).toEqual(notes);
+});

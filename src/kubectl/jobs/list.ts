@@ -60,6 +60,14 @@ export async function listBackups(
   return readList(outcome.report);
 }
 
+/** The list of the present bucket, with a note if it lacks the latest backup of the status. Retention deletes only older ones. */
+export function withMissingLatest(list: BackupList, { status }: Pick<OpenBaoCluster, 'status'>): BackupList {
+  const latest = status?.backup?.lastSuccess?.key;
+  if (latest === undefined || list.backups.some(({ key }) => key >= latest)) return list;
+  const note = `${latest} is the latest backup in the status, but is not in the bucket. Run kubectl openbao doctor, which corrects the status`;
+  return { ...list, notes: [...list.notes, note] };
+}
+
 const manifestSchema = backupRowSchema
   .pick({ key: true, finished: true, kind: true, bytes: true })
   .extend({ raft: z.object({ index: z.number() }) });
