@@ -189,7 +189,7 @@ test('OLD-3: the card names the other seal keys that older backups need', async 
   const sealKeys = ['0ddba115', KEY_ID].map((id) => ({ id, count: 12, until: '2026-03-01T03:00:00Z' }));
   const { text } = await cardOf(changed({}, { sealKeys }));
   expect(text.replace(/\s+/g, ' ')).toContain(
-    'Keep these too: 0ddba115 (12 backups, until 2026-03-01) Images',
+    'Keep these too: 0ddba115 (12 backups, latest 2026-03-01) Images',
   );
   expectOnePage(text);
   expect((await cardOf(changed({}, { sealKeys: sealKeys.slice(1) }))).text).not.toContain('Older backups');

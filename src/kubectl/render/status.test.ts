@@ -420,6 +420,6 @@ test('OLD-3: the status shows the seal keys that the backups need', () => {
   const sealKeys = [{ id: '0ddba115', count: 1, until: '2026-03-01T03:00:00Z' }];
   const cluster = changedCluster({ backup: { sealKeys, moreSealKeys: 2 } });
   expect(shown('prod', { cluster })).toContain(
-    'seal keys needed: 0ddba115 (1 backup, until 2026-03-01), 2 more',
+    'seal keys needed: 0ddba115 (1 backup, latest 2026-03-01), 2 more',
   );
 });

@@ -13,10 +13,11 @@ export function sealKeyFields({ sealKeys = [], sealKeyCount = 0 }: Inventory): N
   };
 }
 
-/** Seal keys for people: `1215f4fd (30 backups, until 2026-12-18)`. Empty if there are none. */
+/** Seal keys for people: `1215f4fd (30 backups, latest 2026-12-18)`. Empty if there are none. */
 export function describeSealKeys({ sealKeys = [], moreSealKeys }: Needed): string {
   const keys = sealKeys.map(
-    ({ id, count, until }) => `${id} (${count} backup${count === 1 ? '' : 's'}, until ${until.slice(0, 10)})`,
+    ({ id, count, until }) =>
+      `${id} (${count} backup${count === 1 ? '' : 's'}, latest ${until.slice(0, 10)})`,
   );
   return [...keys, ...(moreSealKeys === undefined ? [] : [`${moreSealKeys} more`])].join(', ');
 }
