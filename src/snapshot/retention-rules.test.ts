@@ -146,6 +146,12 @@ test("RET-5: minAge counts by the store's clock, also for backups from before an
   expect(kept(MONTHS, { minAge: DAY })).toHaveLength(7);
 });
 
+test('a backup that claims an earlier time, also for its storing, takes no period from one that arrived first', () => {
+  const backups = made('2026-01-01', '2026-01-10', '2026-01-20', '2026-06-10');
+  const { modified: received } = storedAt(backups, '2026-06-09');
+  expect(kept(backups, { keep: { yearly: 1 } }, { received })).toEqual([0, 1, 3]);
+});
+
 describe('pinned', () => {
   test.each([
     ['key', keyAt(1)],

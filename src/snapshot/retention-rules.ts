@@ -2,7 +2,7 @@ import { formatDuration } from '../base/units.ts';
 import { backupName } from './acceptance.ts';
 import { SKEW, type StoredTimes } from './history.ts';
 import type { BackupKind } from './keys.ts';
-import { firstOfPeriods } from './retention-calendar.ts';
+import { firstOfPeriods, type Dated } from './retention-calendar.ts';
 import type { Limits } from './retention-limits.ts';
 import { PERIOD_REASONS, type Assessment, type KeepReason } from './retention-reasons.ts';
 import { isShortId, shortId } from './short-id.ts';
@@ -22,6 +22,7 @@ export interface Timeline {
   /** Keys of those that are damaged. */
   readonly damaged?: ReadonlySet<string> | undefined;
   readonly modified?: StoredTimes | undefined;
+  readonly received?: StoredTimes | undefined;
   readonly now: Date;
 }
 
@@ -68,8 +69,12 @@ function periodsByKey({ keep }: Limits, timeline: Timeline): Map<string, Map<Kee
   const { damaged = new Set(), now } = timeline;
   // The others have a limit of their own, and one from before a restore may be of other servers.
   const backups = timeline.backups.filter(({ kind }) => !kind.startsWith('pre-'));
+  const byDate = backups.map(({ key, started }) => ({ key, time: started.getTime() }));
+  const arrival = ({ key }: Dated): number => timeline.received?.get(key)?.getTime() ?? 0;
   const views = [
-    backups.map(({ key, started }) => ({ key, time: started.getTime() })),
+    byDate,
+    // A manifest can claim any time, so the backup that arrived first keeps its period too.
+    byDate.toSorted((a, b) => arrival(a) - arrival(b)),
     backups.map((backup) => ({ key: backup.key, time: timeByStore(backup, timeline) })),
   ];
   // A damaged backup keeps its period, since it may be repaired, and the next one gets it too.

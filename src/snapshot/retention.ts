@@ -37,6 +37,8 @@ export interface StoredBackups {
   /** Key of a backup that a person has accepted. Losses up to it do not count. */
   readonly accepted?: string | undefined;
   readonly modified?: StoredTimes | undefined;
+  /** The same by the listing alone. In `modified`, the manifest of a copy gives the time of the first store. */
+  readonly received?: StoredTimes | undefined;
   /** The addresses of the cluster's servers, as far as this run knows them. */
   readonly addresses?: readonly string[] | undefined;
 }
@@ -101,6 +103,7 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
     backups: timeline,
     damaged: stored.damaged,
     modified,
+    received: stored.received,
     now,
   });
   const missingPins = missingPinsOf(policy, ruled, modified);

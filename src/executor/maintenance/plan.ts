@@ -87,7 +87,7 @@ function planOnce(
   failedChecks: ReadonlyMap<string, string>,
 ): { readonly plan: RetentionPlan; readonly verified: BackupManifest | undefined } {
   const { catalogue, policy, made, accepted, addresses, now } = planning;
-  const { withoutObject, modified } = catalogue;
+  const { withoutObject, modified, received } = catalogue;
   const archived = catalogue.archived.map(({ key }) => ({ key, isMarked: isMarked(key, planning) }));
   const verified = made ?? newestOfOrigin(usable, planning, failedChecks);
   const marked = markedBackups(catalogue.unusable);
@@ -101,6 +101,7 @@ function planOnce(
     withoutObject,
     accepted,
     modified,
+    received,
     addresses,
   };
   return { plan: planRetention(stored, policy, endOfAges(catalogue, now)), verified };
