@@ -8,7 +8,7 @@ import { withoutPassword } from '../../base/urls.ts';
 import { manifestKey } from '../../snapshot/keys.ts';
 import type { BackupFacts } from '../../snapshot/facts.ts';
 import { sandboxSettings } from '../config/sandbox.ts';
-import { ambiguousFiles, filesOf } from '../config/sandbox-seal.ts';
+import { ambiguousFiles, filesOf, replacedOptions } from '../config/sandbox-seal.ts';
 import type { SandboxSettings } from '../operations/open-backup.ts';
 import { hasStore } from './backup-source.ts';
 import type { CommandInput } from './command.ts';
@@ -33,8 +33,11 @@ export function sandboxSettingsFor(
   return (facts) => {
     const sandbox = sandboxSettings(settings, env, facts);
     if (settings.jobName !== undefined) return sandbox;
-    if (sandbox.seal !== undefined && settings.sealFile !== undefined)
-      for (const line of ambiguousFiles(sandbox.seal, settings.sealFile)) input.log(`warning: ${line}`);
+    const { seal } = sandbox;
+    if (seal !== undefined && settings.sealFile !== undefined) {
+      const warnings = [...ambiguousFiles(seal, settings.sealFile), ...replacedOptions(seal, sandbox.env)];
+      for (const line of warnings) input.log(`warning: ${line}`);
+    }
     return { ...sandbox, containerCommand: () => containerCommand(input, sandbox, process) };
   };
 }

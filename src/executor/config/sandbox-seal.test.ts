@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 import type { Settings } from '../../api/settings.ts';
 import { aManifest } from '../../snapshot/testing/manifest.ts';
-import { ambiguousFiles } from './sandbox-seal.ts';
+import { ambiguousFiles, replacedOptions } from './sandbox-seal.ts';
 import { sandboxSettings } from './sandbox.ts';
 
 let folder = '';
@@ -157,4 +157,14 @@ test('a transit seal without an address does not fall back to the local server',
   const env = { VAULT_ADDR: 'https://keeper:8200' };
   expect(() => open(file, 'transit', env)).toThrow(/the transit seal has no address, and VAULT_ADDR may be/);
   expect(open(file, 'transit', { ...env, REHEARSAL_ENV_VAULT_ADDR: env.VAULT_ADDR }).env).toEqual(env);
+});
+
+test('a variable that replaces an option of the seal file is named, without its value', () => {
+  const options = { current_key: 'file:///wrong.key', current_key_id: 'k1' };
+  const seal = { type: 'static', options, plugins: [], pluginSettings: {} };
+  const env = { BAO_STATIC_SEAL_CURRENT_KEY: 'secret', BAO_STATIC_SEAL_CURRENT_KEY_ID: 'k1' };
+  expect(replacedOptions(seal, env)).toEqual([
+    'the seal uses BAO_STATIC_SEAL_CURRENT_KEY, not current_key of --seal-file: the servers need that variable too',
+  ]);
+  expect(replacedOptions(seal, {})).toEqual([]);
 });

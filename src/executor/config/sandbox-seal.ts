@@ -164,8 +164,7 @@ export function requireAddress(
  */
 export function requireReferences({ type, options }: Seal, env: Readonly<Record<string, string>>): void {
   for (const [option, value] of Object.entries(options)) {
-    // A variable such as BAO_STATIC_SEAL_CURRENT_KEY replaces its option.
-    if (Object.keys(env).some((name) => name.endsWith(`_SEAL_${option.toUpperCase()}`))) continue;
+    if (variableFor(option, env) !== undefined) continue;
     const subject = `${FLAG}: ${option} of the ${type} seal`;
     const [, scheme, name = ''] = /^(env|file):\/\/(.+)$/.exec(String(value)) ?? [];
     if (scheme === 'file') requireReadable(subject, name);
@@ -174,6 +173,26 @@ export function requireReferences({ type, options }: Seal, env: Readonly<Record<
       hint: `Export ${name} as the servers have it, for example from the EnvironmentFile of their unit. sudo drops it without -E.`,
     });
   }
+}
+
+/** A variable such as BAO_STATIC_SEAL_CURRENT_KEY replaces its option. */
+function variableFor(option: string, env: Readonly<Record<string, string>>): string | undefined {
+  return Object.keys(env).find((name) => name.endsWith(`_SEAL_${option.toUpperCase()}`));
+}
+
+/**
+ * A warning for each option that a variable replaces: a rehearsal then shows nothing about the value in the file.
+ * @param env of the sandbox
+ */
+export function replacedOptions({ type, options }: Seal, env: Readonly<Record<string, string>>): string[] {
+  const ofType = Object.entries(env).filter(
+    ([name, value]) => value && name.includes(`_${type.toUpperCase()}_`),
+  );
+  return Object.entries(options).flatMap(([option, value]) => {
+    const name = variableFor(option, Object.fromEntries(ofType));
+    if (name === undefined || [env[name], `env://${name}`].includes(String(value))) return [];
+    return `the seal uses ${name}, not ${option} of ${FLAG}: the servers need that variable too`;
+  });
 }
 
 function requireReadable(subject: string, path: string): void {
