@@ -5,6 +5,7 @@ import { dirname, join, relative } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 import type { Settings } from '../../api/settings.ts';
+import { shortId } from '../../snapshot/short-id.ts';
 import { stateEntry } from '../../snapshot/testing/entries.ts';
 import { pack, snapshotFiles, sumsOf } from '../../snapshot/testing/generate.ts';
 import { backup, LOCATION, NOW } from '../testing/backups.ts';
@@ -85,6 +86,20 @@ test('a name is the file or the object that exists, and is refused if both do', 
   expect(await verify(`/${LOCAL}`, store)).toMatchObject({ key: LOCAL, sha256 });
   await using same = await openSource(inputFor(LOCAL, { ...store, bucket: process.cwd() }));
   expect(same.repository).toBeDefined();
+});
+
+test('a file does not hide the backup whose ID is its name', async () => {
+  const { key } = backup(1);
+  const id = shortId(key);
+  await using cleanup = new AsyncDisposableStack();
+  writeFileSync(id, snapshot, { flag: 'wx' });
+  cleanup.defer(() => rmSync(id));
+  expect(await verify(id, store)).toMatchObject({ key: id, sha256 });
+  write(key);
+  await expect(verify(id, store)).rejects.toMatchObject({
+    code: 'config',
+    hint: `Write ./${id} for the file, or /${key} for the object.`,
+  });
 });
 
 test('a Job never reads a file of its pod', async () => {

@@ -5,10 +5,12 @@ import { asFailure, Failure } from '../../base/failure.ts';
 import { shellWord } from '../../base/shell.ts';
 import type { BackupFacts } from '../../snapshot/facts.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
+import { isShortId } from '../../snapshot/short-id.ts';
 import { openRepository } from '../config/repository.ts';
 import { missingSetting } from '../config/settings.ts';
 import { readSnapshotFacts } from '../inspect/snapshot-facts.ts';
 import { withKey, type SandboxCandidate } from '../operations/open-backup.ts';
+import { keyOf } from '../repository/find-by-id.ts';
 import type { Repository } from '../repository/repository.ts';
 import { LATEST, selectBackup, type BackupSelector, type SelectedBackup } from '../repository/select.ts';
 import { fileReader, selectFile } from '../repository/snapshot-file.ts';
@@ -76,16 +78,30 @@ async function isOnlyFile(repository: Repository, input: CommandInput): Promise<
   const { argument: name, settings, signal } = input;
   // The key of one of our backups means the same snapshot everywhere.
   if (!isFile(name) || parseObjectKey(name) !== undefined) return false;
-  if (!(await repository.exists(name, signal))) return true;
-  if (settings.provider === 'file' && realpathSync(name) === realpathSync(join(settings.bucket ?? '', name)))
+  const key = await storedKeyOf(repository, name, signal);
+  if (key === undefined) return true;
+  if (settings.provider === 'file' && realpathSync(name) === realpathSync(join(settings.bucket ?? '', key)))
     return false;
   throw new Failure(
     'config',
     `${name} can mean two snapshots: a file in this folder, or an object in ${repository.url}`,
     {
-      hint: `Write ${shellWord(`./${name}`)} for the file, or ${shellWord(`/${name}`)} for the object.`,
+      hint: `Write ${shellWord(`./${name}`)} for the file, or ${shellWord(`/${key}`)} for the object.`,
     },
   );
+}
+
+/** The object that a key or a short ID names; undefined if there is none. */
+async function storedKeyOf(
+  repository: Repository,
+  name: string,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  if (!isShortId(name)) return (await repository.exists(name, signal)) ? name : undefined;
+  return keyOf(repository, name, signal).catch((error: unknown) => {
+    if (asFailure(error).code !== 'object-missing') throw error;
+    return undefined;
+  });
 }
 
 function isFile(path: string): boolean {
