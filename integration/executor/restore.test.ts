@@ -167,6 +167,7 @@ test('a restore on a terminal backs up first, and names exactly the standbys tha
   const [saved] = (await harness.objects()).filter(({ key }) => key.includes('pre-restore'));
   expect(report?.restored).toMatchObject({ standbysToRestart: stale, preRestoreBackup: saved?.key });
   expect(stdout).toContain(`to undo: backup-executor restore ${saved?.key}`);
+  expect(/to undo: .*/.exec(stdout)?.[0]).toContain(`--address=${three.addresses.join()}`);
   expect(stdout.includes('unsealed and up to date')).toBe(stale.length === 0);
   expect(stdout.includes('Restart these standbys')).toBe(stale.length > 0);
   expect((await harness.objects()).map(({ key }) => key)).toContain(`${saved?.key}.replaced`);

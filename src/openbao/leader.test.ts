@@ -57,3 +57,33 @@ test.each([302, 403, 500, 503])(
     });
   },
 );
+
+test.each([
+  ['two clusters', 'other', 'http://second', true],
+  ['two clones', 'first', 'http://second', true],
+  ['one server under two names', 'first', 'http://first', false],
+])('the leaders of %s', async (_name, clusterId, address, isRefused) => {
+  const start = (id: string, leader: string) =>
+    ReplayServer.start((_method, path) => ({
+      body:
+        path === 'sys/leader'
+          ? { ha_enabled: true, is_self: true, leader_address: leader, raft_applied_index: 1 }
+          : { initialized: true, version: '2.6.2', cluster_id: id },
+    }));
+  await using first = await start('first', 'http://first');
+  await using second = await start(clusterId, address);
+  const cluster = { addresses: [first.address, second.address], timeout: 5_000 };
+  const outcome = await findLeader(cluster, {
+    timeout: 0,
+    mustBeOnly: true,
+    signal: AbortSignal.timeout(10_000),
+  }).then(
+    (leader) => {
+      leader.close();
+      return leader.address;
+    },
+    (error: unknown) => String(error),
+  );
+  expect(outcome).toContain(isRefused ? 'belong to more than one cluster' : first.address);
+  expect(outcome.includes('more than one')).toBe(isRefused);
+});

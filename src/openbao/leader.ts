@@ -8,6 +8,7 @@ import { leadershipSchema, OpenBaoNode, type ClusterAccess, type Leadership } fr
 import { withinQuota } from './rate-limit.ts';
 import { socketPathOf } from './route.ts';
 import { LEADER, type Role } from './role.ts';
+import { severalLeaders } from './several-leaders.ts';
 import { shortText, STATE_LIMIT } from './short-text.ts';
 import { readState, type ServerState } from './state.ts';
 import type { SnapshotConnection } from './snapshot-connection.ts';
@@ -16,6 +17,8 @@ import type { SnapshotConnection } from './snapshot-connection.ts';
 export interface LeaderSearch {
   /** Milliseconds to wait for an election that is going on; 10 s when left out. */
   readonly timeout?: number;
+  /** Refuse several active servers instead of taking the first: they belong to different clusters. */
+  readonly mustBeOnly?: boolean;
   readonly signal: AbortSignal;
 }
 
@@ -34,14 +37,24 @@ export async function findLeader(cluster: ClusterAccess, search: LeaderSearch): 
   for (;;) {
     const nodes = await nodesOf(cluster);
     const states = await statesOf(cluster, nodes, search.signal);
-    const active = nodes[states.findIndex(({ role }) => role === 'active')];
+    const conflict = conflictIn(states, search);
+    const active = nodes[states.findIndex(({ role }) => role === 'active' && !conflict)];
     for (const node of nodes) if (node !== active) node.close();
     if (active) return active;
     search.signal.throwIfAborted();
-    const failure = noLeader(cluster.addresses, states, cluster.hints);
-    if (failure.code !== 'no-leader' || performance.now() > end) throw failure;
+    const failure = conflict ?? noLeader(cluster.addresses, states, cluster.hints);
+    // A deposed leader needs a few seconds to notice it.
+    if (!mayPass(failure, conflict) || performance.now() > end) throw failure;
     await sleep(POLL_INTERVAL, search.signal);
   }
+}
+
+function conflictIn(states: readonly ServerState[], { mustBeOnly }: LeaderSearch): Failure | undefined {
+  return mustBeOnly === true ? severalLeaders(states) : undefined;
+}
+
+function mayPass(failure: Failure, conflict: Failure | undefined): boolean {
+  return conflict !== undefined || failure.code === 'no-leader';
 }
 
 /**

@@ -1,11 +1,11 @@
 import type { NotifyingCommand } from '../../api/notify.ts';
 import type { ReportedResult } from '../../api/report.ts';
 import type { SettingGroup } from '../../api/setting.ts';
-import type { SettingName, Settings } from '../../api/settings.ts';
+import type { SettingName } from '../../api/settings.ts';
 import { TARGET_SETTINGS } from '../../api/target-settings.ts';
 import type { Failure } from '../../base/failure.ts';
 import type { Example } from '../../base/help.ts';
-import type { GivenFlags } from '../config/settings.ts';
+import type { GivenFlags, RunSettings } from '../config/settings.ts';
 
 /** A switch or value that belongs to one command alone. */
 export interface CommandOption {
@@ -18,7 +18,7 @@ export interface CommandOption {
 
 /** What a command works with. */
 export interface CommandInput {
-  readonly settings: Settings;
+  readonly settings: RunSettings;
   /** The settings that were given as flags. */
   readonly flags?: GivenFlags;
   /** The argument after the command's name. */

@@ -3,6 +3,7 @@ import { CRON_JOB_VARIABLE, NOTIFY_VARIABLES } from '../../api/notify.ts';
 import type { Settings } from '../../api/settings.ts';
 import { withoutSecrets } from '../../api/target.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
+import { withoutToken } from '../../base/named-file.ts';
 import { withoutPassword } from '../../base/urls.ts';
 import { traceRequests } from '../../base/verbose.ts';
 import { isShortId } from '../../snapshot/short-id.ts';
@@ -38,7 +39,8 @@ export async function runCommand(command: Command, input: RunInput): Promise<num
   const given = await readSettings(input.flags, env, (source) => sources.push(source));
   const { settings } = given;
   const output = new Output(input.process, settings, mayAsk(command, input));
-  for (const { name, text } of sources) output.debug(`${name} is ${withoutSecrets(withoutPassword(text))}`);
+  for (const { name, text } of sources)
+    output.debug(`${name} is ${withoutToken(withoutSecrets(withoutPassword(text)))}`);
   const { result, ...ended } = await attempt(command, input, { ...given, output, signal: stop.signal });
   const failure = ended.failure && output.reworded(ended.failure);
   const report = reportOf(command.name, result, failure);

@@ -9,6 +9,7 @@ import type { Seal } from '../../sandbox/seal-configuration.ts';
 import { sandboxEnvironment } from './sandbox-environment.ts';
 import { loginCredentials } from './server-login.ts';
 import { clusterAccess } from './server.ts';
+import { readSettings } from './settings.ts';
 
 /** The access for these settings and variables, and its warnings. */
 function read(settings: Settings, env: NodeJS.ProcessEnv, needsAddress = false) {
@@ -49,6 +50,38 @@ describe('an agent in the environment', () => {
     expect(() => read({ address }, { ...env, BAO_ADDR: address.join() }, true)).toThrow(
       /^BAO_ADDR and VAULT_AGENT_ADDR are both set/,
     );
+  });
+});
+
+describe('BAO_ADDR next to a named address', () => {
+  async function withFile(env: NodeJS.ProcessEnv, flags = {}) {
+    await using folder = await mkdtempDisposable(join(tmpdir(), 'config-'));
+    const config = join(folder.path, 'bao.yaml');
+    await writeFile(config, 'address: [http://a, http://b]');
+    return (await readSettings({ config, ...flags }, env)).settings;
+  }
+
+  test('stops a restore, and warns a backup, if the file has other servers', async () => {
+    const env = { BAO_ADDR: 'http://production' };
+    const settings = await withFile(env);
+    expect(() => read(settings, env, true)).toThrow(/^BAO_ADDR names another server than .*bao.yaml$/);
+    expect(read(settings, env)).toMatchObject({
+      addresses: [env.BAO_ADDR],
+      warnings: [expect.stringMatching(/^warning: BAO_ADDR names another server/)],
+    });
+  });
+
+  test.each([
+    ['http://b/', {}, 'http://b/'],
+    ['http://production', { address: 'http://c' }, 'http://c'],
+  ])('is no conflict as %s with the flags %j', async (BAO_ADDR, flags, used) => {
+    const settings = await withFile({ BAO_ADDR }, flags);
+    expect(read(settings, { BAO_ADDR }, true)).toMatchObject({ addresses: [used], warnings: [] });
+  });
+
+  test.each([{}, { address: 'http://a' }])('lets no agent replace it, with the flags %j', async (flags) => {
+    const env = { BAO_ADDR: 'http://a', VAULT_AGENT_ADDR: 'http://agent' };
+    expect(read(await withFile(env, flags), env).addresses).toEqual(['http://a']);
   });
 });
 
@@ -149,6 +182,7 @@ describe('a login', () => {
   test.each<[Settings, NodeJS.ProcessEnv, string]>([
     [{}, { VAULT_TOKEN: 's.x # backups' }, 'VAULT_TOKEN: the token contains a space'],
     [{}, { VAULT_TOKEN: 's.x', BAO_SECRET_ID: 'id' }, '--role-id-file is missing'],
+    [{ tokenFile: `s.${'a'.repeat(24)}` }, {}, '--token-file: cannot read <a token, not the name of a file>'],
     [{ certRole: 'backup' }, {}, '--client-cert is missing'],
     [{ certRole: 'backup', jwtRole: 'backup' }, {}, '--jwt-role and --cert-role are both given'],
   ])('with %j and %j is refused', (settings, env, message) => {

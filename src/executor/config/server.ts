@@ -11,8 +11,14 @@ import {
 } from '../../openbao/environment/variables.ts';
 import type { ClusterAccess } from '../../openbao/node.ts';
 import { readSecretFolder } from './secret-folder.ts';
-import { addressesOf, hasOwnLogin, isFromVariable } from './server-addresses.ts';
-import { missingSetting } from './settings.ts';
+import {
+  addressesOf,
+  hasOwnLogin,
+  isFromVariable,
+  overridesFile,
+  withoutLastSlash,
+} from './server-addresses.ts';
+import { missingSetting, type RunSettings } from './settings.ts';
 
 const REQUEST_TIMEOUT = 10_000;
 
@@ -29,7 +35,7 @@ export interface ServerInput {
  * How the OpenBao servers are reached: by the settings, and where they are silent, as `bao` or `vault` would in this environment.
  * @throws {Failure} `config`
  */
-export function clusterAccess(settings: Settings, input: ServerInput): ClusterAccess {
+export function clusterAccess(settings: RunSettings, input: ServerInput): ClusterAccess {
   const warn: Warn = (line) => input.log(`warning: ${line}`);
   const { env, others } = withoutOtherServer(settings, input.env);
   for (const line of [...unobeyedIn(env), ...others, ...unusedIn(settings, env)]) warn(line);
@@ -59,9 +65,15 @@ export function clusterAccess(settings: Settings, input: ServerInput): ClusterAc
   };
 }
 
-function requireAddresses(settings: Settings, { env, needsAddress }: ServerInput, warn: Warn): string[] {
+function requireAddresses(settings: RunSettings, { env, needsAddress }: ServerInput, warn: Warn): string[] {
   const { name, addresses } = addressesOf(settings, env);
   if (needsAddress === true) requireOneServer(name, env);
+  if (overridesFile(settings)) {
+    const conflict = `BAO_ADDR names another server than ${settings.config ?? ''}`;
+    const hint = 'Unset BAO_ADDR to use the address in the file, or name the server with --address.';
+    if (needsAddress === true) throw new Failure('config', conflict, { hint });
+    warn(`${conflict}, and takes precedence. ${hint}`);
+  }
   if (addresses.length > 0) return addresses.map((address) => serverAddress(address, name));
   if (needsAddress === true) throw missingSetting('address');
   warn(`neither --address nor BAO_ADDR is set: using ${DEFAULT_ADDRESS}, as bao does`);
@@ -90,8 +102,8 @@ function withoutOtherServer(
   env: NodeJS.ProcessEnv,
 ): { readonly env: NodeJS.ProcessEnv; readonly others: readonly string[] } {
   const { address = [] } = settings;
-  const plain = (url = ''): string => url.replace(/\/+$/, '');
-  const isOther = address.length > 0 && !['', ...address.map(plain)].includes(plain(env.VAULT_ADDR));
+  const isOther =
+    address.length > 0 && !['', ...address.map(withoutLastSlash)].includes(withoutLastSlash(env.VAULT_ADDR));
   if (!isOther || !hasOwnLogin(settings, env)) return { env, others: [] };
   const names = OF_THE_CONNECTION.map((name) => `VAULT_${name}`).filter((name) => env[name]);
   return {

@@ -1,3 +1,4 @@
+import { list } from '../../api/setting-parsers.ts';
 import { requireKnownRules } from '../../api/retention-settings.ts';
 import { SETTINGS, type Setting, type SettingName, type Settings } from '../../api/settings.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
@@ -6,10 +7,16 @@ import type { ConfiguredSetting } from './config-file.ts';
 /** Texts as they were given on the command line: `--part-size 16MiB` is `{ partSize: '16MiB' }`, a switch is `true`. */
 export type GivenFlags = Readonly<Record<string, string | true | undefined>>;
 
+/** Settings, and what the precedence of their sources hides. */
+export type RunSettings = Settings & {
+  /** The addresses of `--address`, else of the configuration file. Present only if `BAO_ADDR` is set too. */
+  readonly namedAddress?: readonly string[];
+};
+
 /** The given settings, and the error of the first invalid one. */
 export interface GivenSettings {
   /** The valid ones. */
-  readonly settings: Settings;
+  readonly settings: RunSettings;
   /** `config`, naming the flag, the variable, or the key of the configuration file. */
   readonly failure?: Failure;
 }
@@ -50,7 +57,17 @@ export async function readSettings(
   }
   attempt(() => requireKnownRules(env));
   const [failure] = failures;
-  return { settings: settings as Settings, ...(failure !== undefined && { failure }) };
+  const named = namedAddressOf(flags, env, configured);
+  return { settings: { ...(settings as Settings), ...named }, ...(failure !== undefined && { failure }) };
+}
+
+function namedAddressOf(
+  flags: GivenFlags,
+  env: NodeJS.ProcessEnv,
+  configured: Partial<Record<SettingName, ConfiguredSetting>> | undefined,
+): Pick<RunSettings, 'namedAddress'> {
+  const named = givenText(SETTINGS.address, flags.address, {}) ?? configured?.address;
+  return named !== undefined && env.BAO_ADDR ? { namedAddress: list(named.text) } : {};
 }
 
 /** Where a setting is given. Only the first counts, unless they add up. */

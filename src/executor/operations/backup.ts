@@ -88,7 +88,7 @@ interface Attempt extends BackupInput {
 }
 
 async function tryBackup(input: Attempt): Promise<BackupResult> {
-  const leader = await findLeader(input.cluster, { signal: input.signal });
+  const leader = await findLeader(input.cluster, { signal: input.signal, mustBeOnly: true });
   try {
     const { result, warning } = await withLogin(leader, input.credentials(), input.signal, (token) =>
       storeBackup(input, leader, token),

@@ -25,7 +25,7 @@ export async function checkServer(
   let leader: OpenBaoNode | undefined;
   const findings = [
     await runCheck(serverCheck('leader'), async () => {
-      leader = await findLeader(cluster, { signal });
+      leader = await findLeader(cluster, { signal, mustBeOnly: true });
       return leader.address;
     }),
   ];

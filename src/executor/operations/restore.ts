@@ -156,7 +156,7 @@ async function findTarget(
 
 /** Nothing was changed yet, so DNS failures, elections and restarts are waited out. */
 function findLeaderWithRetries({ cluster, signal }: RestoreInput): Promise<OpenBaoNode> {
-  return retry(() => findLeader(cluster, { signal }), {
+  return retry(() => findLeader(cluster, { signal, mustBeOnly: true }), {
     attempts: 4,
     firstDelay: 2_000,
     shouldRetry: (error) =>

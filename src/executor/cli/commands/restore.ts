@@ -105,7 +105,7 @@ export const restoreCommand: Command = {
       const preRestoreBackup = process.stdin.isTTY
         ? await askAndBackUp(input, restore, destination)
         : undefined;
-      const undo = preRestoreBackup && undoCommand(preRestoreBackup, input);
+      const undo = preRestoreBackup && undoCommand(preRestoreBackup, input, cluster.addresses);
       const tracking = {
         repository: destination,
         origin: settings.origin,
@@ -130,8 +130,10 @@ async function destinationOf(
   return location === undefined ? repository.live : repository.live.at(location);
 }
 
-function undoCommand(key: string, { flags = {} }: CommandInput): string {
-  return `backup-executor restore ${[shellWord(key), ...flagWords(flags)].join(' ')}`;
+/** It names the servers, since the shell that it is pasted into may have the variables of others. */
+function undoCommand(key: string, { flags }: CommandInput, addresses: readonly string[]): string {
+  const words = flagWords({ ...flags, address: addresses.join() });
+  return `backup-executor restore ${[shellWord(key), ...words].join(' ')}`;
 }
 
 function warningsOf(plan: RestorePlan, { cluster }: RestoreInput): string[] {
