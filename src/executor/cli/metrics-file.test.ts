@@ -4,18 +4,23 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 import type { ReportedResult } from '../../api/report.ts';
 import { Failure, type FailureCode } from '../../base/failure.ts';
-import { saveMetrics } from './metrics-file.ts';
+import { saveMetrics, type EndedRun } from './metrics-file.ts';
 
 let folder = '';
 beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), 'metrics-'))));
 afterEach(() => rmSync(folder, { recursive: true }));
 
 /** Ends a run, and returns the lines of the file, without the labels that all lines have. */
-async function after(command: string, at: string, end: FailureCode | ReportedResult): Promise<string[]> {
+async function after(
+  command: string,
+  at: string,
+  end: FailureCode | ReportedResult,
+  more: Partial<EndedRun> = {},
+): Promise<string[]> {
   const path = join(folder, 'openbao.prom');
   const failure = typeof end === 'string' ? new Failure(end, 'it failed') : undefined;
   const data = typeof end === 'string' ? undefined : end;
-  await saveMetrics(path, { cluster: 'bao' }, { command, data, failure, now: new Date(at) });
+  await saveMetrics(path, { cluster: 'bao' }, { command, data, failure, now: new Date(at), ...more });
   expect(readdirSync(folder)).toEqual(['openbao.prom']);
   return readFileSync(path, 'utf8')
     .split('\n')
@@ -94,4 +99,56 @@ test('a rehearsal sets BackupRestorable, and nothing that is about backup runs',
     'openbao_cluster_rehearsal_data_age_seconds{} 3600',
     'openbao_cluster_rehearsal_level{} 4',
   ]);
+});
+
+const LATER = '2026-12-02T04:00:00Z';
+const KEY = 'default/bao/20261202T030000.000Z-manual-1a2b3c4d.snap';
+const health = (status: string, reason: string): string =>
+  `openbao_cluster_condition{type="BackupHealthy",status="${status}",reason="${reason}"} 1`;
+
+test('failed retention counts as one failure, although the backup is healthy', async () => {
+  const more = { failure: new Failure('retention-failed', 'it failed') };
+  await after('backup', LATER, { backup }, more);
+  expect(await after('backup', LATER, { backup }, more)).toEqual(
+    expect.arrayContaining([
+      'openbao_backup_consecutive_failures{cause="retention-failed"} 1',
+      health('True', 'Proven'),
+    ]),
+  );
+  expect(await after('backup', LATER, 'store-login')).toContain(
+    'openbao_backup_consecutive_failures{cause="store-login"} 1',
+  );
+});
+
+test('the rehearsal of a file or of a mistyped name neither ends nor raises an alert', async () => {
+  const passed = (key: string): Promise<string[]> =>
+    after(
+      'rehearse',
+      LATER,
+      { rehearsal: { key, made: LATER, finished: LATER, level: 4, seconds: 9 } },
+      { argument: key },
+    );
+  const failed = await after('rehearse', LATER, 'snapshot-unproven', { argument: 'latest' });
+  for (const key of ['any.snap', `./${KEY}`, `/mnt/${KEY}`, KEY.replace('bao', 'other')])
+    expect(await passed(key)).toEqual(failed);
+  const opened = await passed(KEY);
+  expect(opened).toContainEqual(expect.stringContaining('reason="Opened"'));
+  expect(await after('rehearse', LATER, 'object-missing', { argument: 'zzzzzzzz' })).toEqual(opened);
+});
+
+test.each([
+  ['check', 'BackupMissing', { count: 0 }],
+  ['check', 'BackupMissing', { newest: KEY.replace('1202', '1201') }],
+  ['rehearse', 'BackupDamaged', { unusable: KEY }],
+])('%s reports %s for %j, until the backup is back or a new one is made', async (command, reason, found) => {
+  const sizes = { count: 1, bytes: 5_000 };
+  const lose = (): Promise<string[]> => after(command, LATER, { inventory: { ...sizes, ...found } });
+  await after('backup', LATER, { backup });
+  expect(await lose()).toContain(health('False', reason));
+  expect(await after('backup', LATER, 'store-login')).toContain(health('False', reason));
+  expect(await after('backup', LATER, { backup })).toContain(health('True', 'Proven'));
+  await lose();
+  expect(await after('check', LATER, { inventory: { ...sizes, newest: KEY } })).toContain(
+    health('True', 'Proven'),
+  );
 });

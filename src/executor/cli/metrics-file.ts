@@ -3,12 +3,14 @@ import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { parse } from 'node:path';
 import { Gauge, Registry } from 'prom-client';
 import { CLUSTER_METRICS, FILE_METRICS, type MetricText } from '../../api/metrics.ts';
-import type { ReportedResult } from '../../api/report.ts';
+import type { Inventory, ReportedResult } from '../../api/report.ts';
 import { SETTINGS, type Settings } from '../../api/settings.ts';
 import { FAILURES, type Failure } from '../../base/failure.ts';
 import { parseDuration } from '../../base/units.ts';
+import { parseObjectKey } from '../../snapshot/keys.ts';
 import { hasLimit } from '../../snapshot/retention-limits.ts';
 import { policyOf } from '../config/retention.ts';
+import { LATEST } from '../repository/select.ts';
 import { lossMetrics } from './loss-metrics.ts';
 
 const METRICS = { ...CLUSTER_METRICS, ...FILE_METRICS };
@@ -26,6 +28,8 @@ export interface EndedRun {
   readonly now: Date;
   /** The file of `copy --to`. */
   readonly to?: string | undefined;
+  /** The backup that the command line names. */
+  readonly argument?: string | undefined;
 }
 
 /** Milliseconds after its due time from which a run counts as late. */
@@ -36,9 +40,8 @@ const GRACE = 60 * 60_000;
  * success after a failure, stays as it was.
  */
 export async function saveMetrics(path: string, settings: Settings, run: EndedRun): Promise<void> {
-  // The bucket's past shows nothing about its present.
-  if (run.data?.asOf !== undefined) return;
   const cluster = { namespace: settings.namespace ?? 'default', name: settings.cluster ?? '' };
+  if (isAboutOthers(run, cluster)) return;
   const lines = readLines(path, cluster);
   const set: Setter = (name, value, labels = {}) => {
     if (value !== undefined) lines.set(idOf(name, labels), { name, labels, value });
@@ -53,6 +56,17 @@ export async function saveMetrics(path: string, settings: Settings, run: EndedRu
   const temporary = `${path}.${randomUUID()}.tmp`;
   writeFileSync(temporary, await textOf(lines, cluster));
   renameSync(temporary, path);
+}
+
+/** The bucket's past, a file, another cluster's backup and a mistyped name show nothing about the cluster's present backups. */
+function isAboutOthers({ command, argument = LATEST, data = {} }: EndedRun, cluster: Labels): boolean {
+  if (data.asOf !== undefined) return true;
+  return command === 'rehearse' && argument !== LATEST && !isOwnKey(data.rehearsal?.key ?? '', cluster);
+}
+
+function isOwnKey(key: string, cluster: Labels): boolean {
+  const { namespace, cluster: name } = parseObjectKey(key) ?? {};
+  return !/^\.{0,2}\//.test(key) && namespace === cluster.namespace && name === cluster.name;
 }
 
 /** Sets a metric; one without a value stays as it was. */
@@ -76,7 +90,7 @@ function describeBackups(set: Setter, run: EndedRun, settings: Settings, lines: 
   set('openbao_cluster_created_timestamp_seconds', created);
   set('openbao_cluster_condition', 1, readiness(run));
   if (run.command === 'backup') describeRun(set, run, settings, lines);
-  set('openbao_cluster_condition', 1, health(lines));
+  set('openbao_cluster_condition', 1, health(run, lines));
   describeLoss(set, run, settings, lines);
 }
 
@@ -93,11 +107,16 @@ function describeLoss(set: Setter, { data, now }: EndedRun, settings: Settings, 
   set('openbao_backup_last_loss_timestamp_seconds', after.lastLoss);
 }
 
+function describeRehearsal(set: Setter, run: EndedRun, lines: Lines): void {
+  describeRestorable(set, run, lines);
+  if (lines.has('BackupHealthy')) set('openbao_cluster_condition', 1, health(run, lines));
+}
+
 /** The lowest level at which the sandbox was unsealed. */
 const OPENED = 3;
 
 /** The condition BackupRestorable and the figures of a rehearsal, as the operator has them. */
-function describeRehearsal(set: Setter, { data, failure }: EndedRun, lines: Lines): void {
+function describeRestorable(set: Setter, { data, failure }: EndedRun, lines: Lines): void {
   const restorable = (status: string, reason: string): void =>
     set('openbao_cluster_condition', 1, { type: 'BackupRestorable', status, reason });
   const rehearsal = data?.rehearsal;
@@ -137,12 +156,11 @@ function lastBackupStart(lines: Lines): number {
 
 function describeRun(set: Setter, { now, data, failure }: EndedRun, settings: Settings, lines: Lines): void {
   const { interval = parseDuration(SETTINGS.interval.default, '--interval') } = settings;
-  const failures = lines.get('openbao_backup_consecutive_failures')?.value ?? 0;
   set('openbao_backup_last_run_timestamp_seconds', secondsOf(now));
   set('openbao_backup_expected_timestamp_seconds', secondsOf(now) + (interval + GRACE) / 1_000);
-  // A run that only could not delete old backups has made one.
-  const cause = failure?.code ?? '';
-  set('openbao_backup_consecutive_failures', data?.backup ? 0 : failures + 1, { cause });
+  // As in the operator, a run that only could not delete old backups counts as one failure.
+  const failures = data?.backup ? Number(failure !== undefined) : runsWithoutBackup(lines) + 1;
+  set('openbao_backup_consecutive_failures', failures, { cause: failure?.code ?? '' });
   if (data !== undefined) describeData(set, data);
 }
 
@@ -178,12 +196,35 @@ function hold(held: ReportedResult['held']): Labels {
   return { type, status: 'True', reason: held.reason };
 }
 
-/** The condition BackupHealthy. */
-function health(lines: Lines): Labels {
-  const type = 'BackupHealthy';
-  if ((lines.get('openbao_backup_consecutive_failures')?.value ?? 0) > 0) {
-    return { type, status: 'False', reason: 'LastRunFailed' };
+function runsWithoutBackup(lines: Lines): number {
+  const failures = lines.get('openbao_backup_consecutive_failures');
+  return failures === undefined || failures.labels.cause === 'retention-failed' ? 0 : failures.value;
+}
+
+/** Why the latest backup cannot be restored. A run that has not seen the bucket changes nothing. */
+function unusableReason({ data = {}, now }: EndedRun, lines: Lines): string | undefined {
+  if (data.backup !== undefined) return undefined;
+  if (data.inventory === undefined) {
+    const before = lines.get('BackupHealthy')?.labels.reason;
+    return ['BackupDamaged', 'BackupMissing'].find((reason) => reason === before);
   }
+  if (data.inventory.unusable !== undefined) return 'BackupDamaged';
+  return lacksLastBackup(data.inventory, lastBackupStart(lines), now) ? 'BackupMissing' : undefined;
+}
+
+/** @param started Unix time of the last backup. One from a clock that was ahead does not count as the newest */
+function lacksLastBackup({ count, newest = '' }: Inventory, started: number, now: Date): boolean {
+  if (started === 0 || started > secondsOf(now)) return false;
+  const time = parseObjectKey(newest)?.time;
+  return time === undefined ? count === 0 : secondsOf(time) < started - 1;
+}
+
+/** The condition BackupHealthy. */
+function health(run: EndedRun, lines: Lines): Labels {
+  const type = 'BackupHealthy';
+  const unusable = unusableReason(run, lines);
+  if (unusable !== undefined) return { type, status: 'False', reason: unusable };
+  if (runsWithoutBackup(lines) > 0) return { type, status: 'False', reason: 'LastRunFailed' };
   return lines.has('openbao_backup_last_success_timestamp_seconds')
     ? { type, status: 'True', reason: 'Proven' }
     : { type, status: 'Unknown', reason: 'NoBackupYet' };
