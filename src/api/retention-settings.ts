@@ -114,7 +114,7 @@ export function retentionSettings(
  * @throws {Failure} `config`
  */
 export function requireKnownRules(env: Readonly<Record<string, string | undefined>>): void {
-  const isRule = (name: string): boolean => /^BACKUP_RETENTION_(KEEP|PIN|MIN)/.test(name);
+  const isRule = (name: string): boolean => /^BACKUP_RETENTION_(KEEP|PIN|MIN(?!UTE))/.test(name);
   const known: string[] = Object.values(RETENTION_SETTINGS).map((setting) => setting.env);
   const unknown = Object.keys(env).find((name) => isRule(name) && env[name] && !known.includes(name));
   if (unknown === undefined) return;

@@ -19,6 +19,8 @@ export interface CommandOption {
 /** What a command works with. */
 export interface CommandInput {
   readonly settings: RunSettings;
+  /** The error of a retention rule that is missing from `settings`. Nothing may be deleted then. */
+  readonly invalidRules?: Failure | undefined;
   /** The settings that were given as flags. */
   readonly flags?: GivenFlags;
   /** The argument after the command's name. */

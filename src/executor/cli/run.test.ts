@@ -46,3 +46,28 @@ test('SIGHUP stops the work gracefully, although the terminal is gone', async ()
   expect(await runCommand({ ...command, run: hangUp }, input)).toBe(3);
   await setImmediate();
 });
+
+test.each([
+  { BACKUP_RETENTION_KEEP_DAYS: '7' },
+  { BACKUP_RETENTION_KEEP_DAILY: '0' },
+  { BACKUP_RETENTION: '30' },
+])('the invalid rule %j stops neither a backup nor a restore', async (rule) => {
+  const outcome = async (name: string, settings: Command['settings'], more = {}): Promise<unknown> => {
+    const streams = { stdout: broken('EPIPE'), stderr: broken('EPIPE') };
+    const process = Object.assign(new EventEmitter(), { ...streams, env: { ...rule, ...more } });
+    const input = { argument: '', flags: {}, options: {}, version: '1', process: process as never };
+    let seen: string | undefined;
+    const work: Command['run'] = (given) => {
+      seen = given.invalidRules?.code;
+      return command.run(given);
+    };
+    const exitCode = await runCommand({ ...command, name, settings, run: work }, input);
+    await setImmediate();
+    return [exitCode, seen];
+  };
+  expect(await outcome('backup', ['pinned'])).toEqual([0, 'config']);
+  expect(await outcome('restore', [])).toEqual([0, 'config']);
+  expect(await outcome('prune', ['pinned'])).toEqual([2, undefined]);
+  expect(await outcome('check', [])).toEqual([2, undefined]);
+  expect(await outcome('backup', ['pinned'], { BACKUP_RETENTION_MAX_COUNT: 'x' })).toEqual([2, undefined]);
+});

@@ -52,6 +52,7 @@ export async function runCommand(command: Command, input: RunInput): Promise<num
     failure,
     now: new Date(),
     to: input.options.to?.toString(),
+    argument: input.argument,
   };
   await writeMetrics(command.settings.includes('metricsFile') ? settings : {}, run, output);
   await reportToUrls(command, input, { report, settings, output });
@@ -62,6 +63,11 @@ function mayAsk({ options = [] }: Command, input: RunInput): boolean {
   return options.some(({ flags }) => flags === '--yes') && input.options.yes !== true;
 }
 
+/** A mistake in a retention rule must stop neither a backup nor a restore. `backup` reports it after its work. */
+function needsRules({ name, settings }: Command): boolean {
+  return name === 'check' || (name !== 'backup' && settings.includes('pinned'));
+}
+
 /** Does the work of a command. It never throws. */
 async function attempt(
   command: Command,
@@ -69,14 +75,16 @@ async function attempt(
   {
     settings,
     failure,
+    onlyRules,
     output,
     signal,
   }: GivenSettings & { readonly output: Output; readonly signal: AbortSignal },
 ): Promise<{ readonly result?: CommandResult; readonly failure: Failure | undefined }> {
-  if (failure !== undefined) return { failure };
+  if (failure !== undefined && (onlyRules !== true || needsRules(command))) return { failure };
   const { log, debug, progress } = output;
   const input = {
     settings,
+    invalidRules: failure,
     env,
     flags,
     argument,

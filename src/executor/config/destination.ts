@@ -4,7 +4,6 @@ import { isSameLocation, isSameService, sameLocation } from '../../api/target-lo
 import { COPY_PART_SIZE, type Target } from '../../api/target.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
 import { locationOf, targetOf } from './repository.ts';
-import { policyOf } from './retention.ts';
 import { readSecretFolder } from './secret-folder.ts';
 import { readSettings } from './settings.ts';
 
@@ -54,8 +53,6 @@ export async function destinationOf(
     const to = targetOf(settings);
     if (isSameLocation(from, to)) throw sameLocation();
     requireOwnEndpoint(to, env);
-    // Fail here, where the error names the file.
-    policyOf(settings);
     if (isSourceAmbient && !hasLogin(to, settings)) requireSharedIdentity(from, to, env);
     return settings;
   } catch (error) {

@@ -80,3 +80,15 @@ test.each(['BACKUP_RETENTION_PIN', 'BACKUP_RETENTION_KEEP_MONTLY', 'BACKUP_RETEN
     expect(await policy({}, { [name]: '', BACKUP_RETENTION_DAYS: '3' })).toEqual(await policy({}));
   },
 );
+
+test('the pins of a block count although another block overrides it', async () => {
+  const env = { BACKUP_RETENTION: '{"maxCount":9,"pinned":["cccccccc"]}' };
+  expect(await policy({ retention: '{"maxCount":1}', pinned: 'bbbbbbbb' }, env)).toMatchObject({
+    maxCount: 1,
+    pinned: ['bbbbbbbb', 'cccccccc'],
+  });
+});
+
+test('a variable that only begins like a rule is ignored', async () => {
+  expect(await policy({}, { BACKUP_RETENTION_MINUTES: '60' })).toEqual(await policy({}));
+});

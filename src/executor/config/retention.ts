@@ -3,34 +3,43 @@ import { SETTINGS, type Settings } from '../../api/settings.ts';
 import { Failure } from '../../base/failure.ts';
 import { parseDuration } from '../../base/units.ts';
 import type { RetentionPolicy } from '../../snapshot/retention.ts';
+import type { Calendar } from '../../snapshot/retention-calendar.ts';
 import { limitsOf } from '../../snapshot/retention-limits.ts';
 
 const ABANDONED_AFTER = parseDuration(SETTINGS.abandonedAfter.default, '--abandoned-after');
 
-/**
- * The retention policy in the settings.
- * @throws {Failure} `config` for a calendar that keeps nothing
- */
+/** The retention policy in the settings. A calendar that keeps nothing is left out. */
 export function policyOf(settings: Settings): RetentionPolicy {
   const { maxCount, maxAge, minAge, abandonedAfter = ABANDONED_AFTER } = settings;
   const block = limitsOf(settings.retention ?? {});
-  const { keepHourly: hourly, keepDaily: daily, keepWeekly: weekly } = settings;
-  const { keepMonthly: monthly, keepYearly: yearly } = settings;
-  const keep = { ...block.keep, ...given({ hourly, daily, weekly, monthly, yearly }) };
-  const [period] = PERIODS.filter((each) => keep[each] !== undefined);
-  if (period !== undefined && !PERIODS.some((each) => keep[each])) {
-    throw new Failure('config', `--keep-${period}: is 0, and no other period keeps a backup`, {
-      hint: 'Set one to 1 or more, or leave them all out.',
-    });
-  }
+  const keep = calendarOf(settings);
   const pinned = [...(block.pinned ?? []), ...(settings.pinned ?? [])];
   return {
     abandonedAfter,
     ...given(block),
     ...given({ maxCount, maxAge, minAge }),
-    ...(period !== undefined && { keep }),
+    ...(PERIODS.some((each) => keep[each]) && { keep }),
     ...(pinned.length > 0 && { pinned }),
   };
+}
+
+/**
+ * Refuses a calendar that keeps nothing.
+ * @throws {Failure} `config`
+ */
+export function requireUsableCalendar(settings: Settings): void {
+  const keep = calendarOf(settings);
+  const period = PERIODS.find((each) => keep[each] !== undefined);
+  if (period === undefined || PERIODS.some((each) => keep[each])) return;
+  throw new Failure('config', `--keep-${period}: is 0, and no other period keeps a backup`, {
+    hint: 'Set one to 1 or more, or leave them all out.',
+  });
+}
+
+function calendarOf(settings: Settings): Calendar {
+  const { keepHourly: hourly, keepDaily: daily, keepWeekly: weekly } = settings;
+  const { keepMonthly: monthly, keepYearly: yearly } = settings;
+  return { ...settings.retention?.keep, ...given({ hourly, daily, weekly, monthly, yearly }) };
 }
 
 /** An object without its undefined values, so that they override nothing. */

@@ -1,8 +1,9 @@
 import { list } from '../../api/setting-parsers.ts';
-import { requireKnownRules } from '../../api/retention-settings.ts';
+import { requireKnownRules, RETENTION_SETTING_NAMES } from '../../api/retention-settings.ts';
 import { SETTINGS, type Setting, type SettingName, type Settings } from '../../api/settings.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
 import type { ConfiguredSetting } from './config-file.ts';
+import { requireUsableCalendar } from './retention.ts';
 
 /** Texts as they were given on the command line: `--part-size 16MiB` is `{ partSize: '16MiB' }`, a switch is `true`. */
 export type GivenFlags = Readonly<Record<string, string | true | undefined>>;
@@ -19,7 +20,14 @@ export interface GivenSettings {
   readonly settings: RunSettings;
   /** `config`, naming the flag, the variable, or the key of the configuration file. */
   readonly failure?: Failure;
+  /** Set if only retention rules are invalid. Whatever deletes nothing can still be done. */
+  readonly onlyRules?: true;
 }
+
+/** The retention settings but for the two limits, whose errors have always stopped a backup. */
+const RULES: ReadonlySet<string> = new Set(
+  RETENTION_SETTING_NAMES.filter((name) => name !== 'maxCount' && name !== 'maxAge'),
+);
 
 /**
  * Settings from the command line, else from the environment, else from the configuration file. An empty variable counts as not set.
@@ -32,12 +40,13 @@ export async function readSettings(
 ): Promise<GivenSettings> {
   const settings: Partial<Record<SettingName, unknown>> = {};
   const failures: Failure[] = [];
+  const ofRules: Failure[] = [];
   /** Keeps the error of one setting, so that the others can still be read. */
-  const attempt = <T>(read: () => T): T | undefined => {
+  const attempt = <T>(read: () => T, isRule = false): T | undefined => {
     try {
       return read();
     } catch (error) {
-      failures.push(asFailure(error));
+      (isRule ? ofRules : failures).push(asFailure(error));
       return undefined;
     }
   };
@@ -50,15 +59,36 @@ export async function readSettings(
   }
   for (const [name, setting] of Object.entries(SETTINGS) as [SettingName, Setting<unknown>][]) {
     const sources = sourcesOf(setting, flags[name], env, configured?.[name]);
-    const value = attempt(() => valueOf(setting, sources));
+    const value = attempt(() => valueOf(setting, sources), RULES.has(name));
     if (value === undefined) continue;
     settings[name] = value;
     for (const given of sources) onGiven(given);
   }
-  attempt(() => requireKnownRules(env));
-  const [failure] = failures;
+  attempt(() => requireKnownRules(env), true);
+  attempt(() => requireUsableCalendar(settings as Settings), true);
+  const blocks = sourcesOf(
+    { ...SETTINGS.retention, adds: true },
+    flags.retention,
+    env,
+    configured?.retention,
+  );
+  attempt(() => addPins(settings, blocks.slice(1)), true);
   const named = namedAddressOf(flags, env, configured);
-  return { settings: { ...(settings as Settings), ...named }, ...(failure !== undefined && { failure }) };
+  return { settings: { ...(settings as Settings), ...named }, ...firstOf(failures, ofRules) };
+}
+
+/** Pins add up, so those of a `retention` block count even if another block overrides it. */
+function addPins(settings: { pinned?: unknown }, overridden: readonly ConfiguredSetting[]): void {
+  const pins = overridden.flatMap(({ text, name }) => SETTINGS.retention.parse(text, name).pinned ?? []);
+  if (pins.length > 0) settings.pinned = [settings.pinned ?? [], pins].flat();
+}
+
+function firstOf(
+  [failure]: readonly Failure[],
+  [ofRule]: readonly Failure[],
+): Omit<GivenSettings, 'settings'> {
+  if (failure !== undefined) return { failure };
+  return ofRule === undefined ? {} : { failure: ofRule, onlyRules: true };
 }
 
 function namedAddressOf(

@@ -17,6 +17,8 @@ import { updateIndex } from './update-index.ts';
 export interface MaintenanceInput {
   readonly repository: Repository;
   readonly policy: RetentionPolicy;
+  /** The error of a rule that the policy lacks. Nothing is deleted then. */
+  readonly invalidRules?: Failure | undefined;
   /** The backup just made. The others are compared with it. */
   readonly made: BackupManifest;
   /** Key of a backup that is right although it seems to have lost data. */
@@ -55,7 +57,7 @@ export async function runMaintenance(input: MaintenanceInput): Promise<Maintenan
     swept: [],
     notes: [],
   };
-  const failures: Failure[] = [];
+  const failures = failuresOfRules(input);
   let catalogue: Catalogue | undefined;
   let plan: RetentionPlan | undefined;
   let changes: Promise<Changes> | undefined;
@@ -93,8 +95,7 @@ export async function runMaintenance(input: MaintenanceInput): Promise<Maintenan
     const checked = await planFor({ ...input, catalogue });
     ({ plan, catalogue } = checked);
     done.notes.push(...checked.notes);
-    // The backup that is about to be restored may exceed the limits.
-    const due = made.kind === 'pre-restore' ? { ...plan, delete: [], missingPins: [] } : plan;
+    const due = mayDelete(input) ? plan : { ...plan, delete: [], missingPins: [] };
     await applyPlan(
       repository,
       { ...checked, plan: due },
@@ -121,6 +122,16 @@ export async function runMaintenance(input: MaintenanceInput): Promise<Maintenan
     ...(catalogue && describeRest(catalogue, done.deleted, input, await changes)),
     ...(failures[0] === undefined ? {} : { failure: failures[0] }),
   };
+}
+
+/** The backup that is about to be restored may exceed the limits, and an invalid rule may be meant to keep any backup. */
+function mayDelete({ made, invalidRules }: MaintenanceInput): boolean {
+  return made.kind !== 'pre-restore' && invalidRules === undefined;
+}
+
+function failuresOfRules({ made, invalidRules }: MaintenanceInput): Failure[] {
+  if (invalidRules === undefined || made.kind === 'pre-restore') return [];
+  return [retentionFailure('the backup was made, but nothing is deleted', invalidRules)];
 }
 
 /** What the bucket has after retention. */

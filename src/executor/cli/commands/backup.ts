@@ -51,7 +51,7 @@ export const backupCommand: Command = {
       command: 'backup-executor backup --config bao.yaml --kind scheduled --max-count 30 --quiet',
     },
   ],
-  run: async ({ settings, env, version, now, log, progress, signal }) => {
+  run: async ({ settings, invalidRules, env, version, now, log, progress, signal }) => {
     const cluster = clusterAccess(settings, { env, log });
     const kind = kindOf(settings);
     const policy = policyOf(settings);
@@ -78,6 +78,7 @@ export const backupCommand: Command = {
     const done = await runMaintenance({
       repository,
       policy,
+      invalidRules,
       made: made.manifest,
       accepted,
       addresses: cluster.addresses,
