@@ -2,7 +2,7 @@ import type { Inventory } from '../../api/report.ts';
 import { acceptsBackup, backupName } from '../../snapshot/acceptance.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
-import type { Catalogue, ListedBackup } from './catalogue.ts';
+import type { Catalogue, ListedBackup, Unusable } from './catalogue.ts';
 import { byFinish, latestBackup, newestBackup } from './latest.ts';
 import { decisionsIn, lineageOf } from './lineage.ts';
 
@@ -93,9 +93,19 @@ export function ambiguousMessage(
 
 /** Points out that an older backup of the same cluster was restored, and no backup of the result has been made yet. */
 export function rolledBackNote(backups: readonly ListedBackup[], latest: BackupManifest): string | undefined {
-  const own = backups.filter(({ origin }) => origin === latest.origin);
-  const record = own.sort(byFinish).at(-1)?.replacedBy;
-  if (record?.clusterId !== latest.cluster.id || record.raftIndex >= latest.raft.index) return undefined;
+  const { id } = latest.cluster;
+  const own = backups.filter(({ origin }) => origin === latest.origin).sort(byFinish);
+  // Neither a pre-restore backup nor one of a rebuilt cluster takes the place of `latest`.
+  const last = own.findLastIndex(({ kind, cluster }) => kind !== 'pre-restore' && cluster.id === id);
+  const records = own
+    .slice(Math.max(last, 0))
+    .flatMap(({ replacedBy }) => (replacedBy?.clusterId === id ? [replacedBy] : []));
+  const at = records.findLastIndex(({ raftIndex }) => raftIndex < latest.raft.index);
+  const record = records[at];
+  if (record === undefined) return undefined;
+  // A later restore undoes it, unless that was a test on other servers.
+  const later = records.slice(at + 1).flatMap(({ addresses }) => addresses);
+  if (later.some((address) => record.addresses.includes(address))) return undefined;
   return (
     `${latest.key} may have data that was discarded: the older ${record.key} has since been restored into ` +
     `${record.addresses.join(', ')}. To use that one, name its key`
@@ -118,22 +128,28 @@ export function discardedNote(backups: readonly ListedBackup[], viewer: Successo
   return `${discardedMessage(latest, latestBackup(predecessors, now))}. Restore a backup by its key, or make a new one`;
 }
 
-/**
- * Points out an earlier cluster that has only unusable backups, such as archived ones. Without their manifests it is not known
- * whether a person has decided against it, so `latest` only warns.
- */
-export function unusablePredecessorNote(
+/** The newest backup of an earlier cluster that has only unusable ones, such as archived ones, unless a later backup is accepted. */
+export function unusablePredecessor(
   { backups, unusable }: Pick<Catalogue, 'backups' | 'unusable'>,
   latest: ListedBackup,
   accepted: string | undefined,
-): string | undefined {
+): Unusable | undefined {
   const known = new Set(backups.map(({ key }) => parseObjectKey(key)?.clusterId));
   const first = backups.find(({ cluster }) => cluster.id === latest.cluster.id) ?? latest;
   const decided = acceptsBackup(accepted, latest.key) ? backupName(accepted ?? '') : '';
-  const found = unusable.findLast(({ key }) => {
+  return unusable.findLast(({ key }) => {
     const { kind, clusterId } = parseObjectKey(key) ?? {};
     return kind !== 'pre-restore' && !known.has(clusterId) && key < first.key && backupName(key) > decided;
   });
+}
+
+/** Points out an {@link unusablePredecessor}. Without its manifests it is not known whether a person has decided against it, so `latest` only warns. */
+export function unusablePredecessorNote(
+  history: Pick<Catalogue, 'backups' | 'unusable'>,
+  latest: ListedBackup,
+  accepted: string | undefined,
+): string | undefined {
+  const found = unusablePredecessor(history, latest, accepted);
   return (
     found &&
     `${latest.key} may lack the data of an earlier cluster with this name, whose backups cannot be used: ` +

@@ -212,8 +212,13 @@ function noBackup(repository: Repository, history: BackupHistory, selector: Back
 
 /** A cluster that was created again makes backups of its empty data before the old data is restored. */
 function requireDecided({ backups }: BackupHistory, selected: ListedBackup, selector: BackupSelector): void {
-  const failure = undecided(selected, doubtsAbout(selected, backups, selector), selector);
+  const doubts = doubtsAbout(selected, backups, selector);
+  const failure = undecided(selected, doubts, selector);
   if (failure === undefined) return;
+  // The error offers this backup, and a restore by its key does not warn.
+  const earlier = latestBackup(doubts.predecessors, selector.now, { before: selector.before });
+  const rolledBack = earlier && rolledBackNote(backups, earlier);
+  if (rolledBack !== undefined) selector.warn?.(rolledBack);
   if (selector.ignorePredecessor) return selector.warn?.(failure.message);
   throw failure;
 }
