@@ -3,9 +3,10 @@ import type { Kept, RetentionPlan } from '../../snapshot/retention.ts';
 import { applyPlan, isOnlyProtected } from '../maintenance/apply-plan.ts';
 import { planFor, type CheckedPlan } from '../maintenance/plan.ts';
 import { updateIndex } from '../maintenance/update-index.ts';
-import { endOfAges, type ListedBackup } from '../repository/catalogue.ts';
+import { endOfAges, type Catalogue, type ListedBackup } from '../repository/catalogue.ts';
 import { latestBackup } from '../repository/latest.ts';
 import { sidecarKey } from '../repository/sidecars.ts';
+import { mayBeRunning, newerUnusable } from '../repository/unusable.ts';
 import type { Transfer } from './copy-backup.ts';
 import { keyBelow, type CopyPlanning } from './copy-plan.ts';
 
@@ -65,7 +66,7 @@ export async function retainCopy(
     notes,
     held,
     holdsAll,
-    failure: damageFailure(run, damaged) ?? failure,
+    failure: damageFailure(run, damaged) ?? failure ?? unusableFailure(run, checked.catalogue),
   };
 }
 
@@ -85,6 +86,21 @@ function damageFailure({ destination }: Transfer, damaged: readonly Kept[]): Fai
   if (newest === undefined) return undefined;
   return new Failure('snapshot-unproven', `${newest.key} in ${destination.url} ${newest.because}`, {
     hint: 'Verify it there. If it is damaged, delete it with its manifest: the next run copies it again if the source has it.',
+  });
+}
+
+/** `latest` fails in the destination, and the source may have nothing left to repair it with. */
+function unusableFailure(run: Transfer & CopyPlanning, catalogue: Catalogue): Failure | undefined {
+  const { destination, now, origin } = run;
+  const latest = latestBackup(catalogue.backups, now, { origin });
+  const found = newerUnusable(catalogue, latest, { now, origin }).find(
+    (each) => !['archived', 'future'].includes(each.reason) && !mayBeRunning(each, now),
+  );
+  if (found === undefined) return undefined;
+  const { code, message } = found.failure;
+  return new Failure(code, `the newest backup in ${destination.url} cannot be used: ${message}`, {
+    hint: 'Make a new backup, and copy again.',
+    cause: found.failure,
   });
 }
 

@@ -224,3 +224,63 @@ test('a backup that is still being made is not reported', async () => {
   await from.delete(`${await from.addBackup(60_000, 200)}.json`);
   expect((await copy()).skipped.size).toBe(0);
 });
+
+test.each(['', '.json'])(
+  'the run fails if the newest backup is only in the copy, and has lost its .snap%s',
+  async (end) => {
+    const { from, to, keys, copy } = await stores(3);
+    await copy();
+    await repositoryIn(from).delete(keys[2], signal);
+    await to.delete(keys[2] + end);
+    const later = { now: new Date(NOW.getTime() + HOUR) };
+    expect((await copy({}, later)).failure?.message).toContain(`cannot be used: ${keys[2]}`);
+    await from.addBackup(HOUR, 200);
+    expect((await copy({}, later)).failure).toBeUndefined();
+  },
+);
+
+test('a copy that gets only the backups of a rebuilt cluster fails until one is accepted', async () => {
+  const { from, to, keys, copy } = await stores(1);
+  const cluster = { id: 'bbbbbbbb-0000-0000-0000-000000000000', name: 'rebuilt' };
+  const rebuilt = await from.addBackup(HOUR, 5, { cluster });
+  const manifest = await bytesOf(from, `${keys[0]}.json`);
+  await from.delete(`${keys[0]}.json`);
+  const done = await copy();
+  expect(done.copied).toEqual([rebuilt]);
+  expect(done.skipped.get(keys[0])?.hint).toContain(`--accepted-backup to ${rebuilt}`);
+  expect((await copy({}, { accepted: rebuilt })).skipped.size).toBe(0);
+  from.set(`${keys[0]}.json`, manifest);
+  expect((await copy()).copied).toEqual([keys[0]]);
+  await from.delete(`${keys[0]}.json`);
+  expect((await copy()).skipped.size).toBe(0);
+  await expect(latestIn(to)).rejects.toThrow('latest can mean two backups');
+});
+
+test('the warning about discarded data outlasts pre-restore backups, tests and a rebuilt cluster', async () => {
+  const { from, to, keys, copy } = await stores(2);
+  const { id: clusterId } = (await repositoryIn(from).readManifest(keys[0], signal))?.cluster ?? {};
+  const restore = async (hours: number, at: number, address: string): Promise<void> => {
+    const key = await from.addBackup(hours * HOUR, 200, { kind: 'pre-restore' });
+    const record = { key: keys[at], raftIndex: 100 + at, clusterId, addresses: [address], proven: true };
+    from.set(`${key}.replaced`, Buffer.from(JSON.stringify(record)));
+  };
+  const warnings = async (): Promise<string[]> => {
+    await copy();
+    const found: string[] = [];
+    const selector = { wanted: 'latest', withoutManifest: false, now: NOW, ignorePredecessor: true };
+    for (const store of [from, to])
+      await selectBackup(repositoryIn(store), { ...selector, warn: (text) => found.push(text) }, signal);
+    return found.filter((text) => text.startsWith(`${keys[1]} may have data that was discarded`));
+  };
+  await restore(5, 0, 'http://live');
+  await from.addBackup(4 * HOUR, 201, { kind: 'pre-restore' });
+  expect(await warnings()).toHaveLength(2);
+  await restore(3, 1, 'http://scratch');
+  expect(await warnings()).toHaveLength(2);
+  await from.addBackup(2 * HOUR, 5, {
+    cluster: { id: 'bbbbbbbb-0000-0000-0000-000000000000', name: 'rebuilt' },
+  });
+  expect(await warnings()).toHaveLength(2);
+  await restore(1, 1, 'http://live');
+  expect(await warnings()).toEqual([]);
+});

@@ -1,7 +1,9 @@
 import { Failure } from '../../base/failure.ts';
 import { sameLocation } from '../../api/target-location.ts';
+import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { Catalogue, ListedBackup } from '../repository/catalogue.ts';
 import { latestBackup } from '../repository/latest.ts';
+import { findPredecessor, unusablePredecessor } from '../repository/predecessor.ts';
 import { mayBeRunning, newerUnusable } from '../repository/unusable.ts';
 import { conflict, copyBackup, copySidecars, type Transfer } from './copy-backup.ts';
 import { keyBelow, wantedBackups, withCredibleTimes, type CopyPlanning } from './copy-plan.ts';
@@ -94,13 +96,39 @@ function findUnusable(run: Run): Map<string, Failure> {
     const difference = (own.get(key) ?? sha256) === sha256 ? broken.get(key) : 'its SHA-256 differs';
     if (difference !== undefined) found.set(original, conflict(destination, key, difference));
   }
-  return found;
+  return new Map([...found, ...missingPredecessor(run)]);
 }
 
-/** Backups that lack their snapshot or manifest, and would be the latest. In the copy, nothing would show that they are missing. */
-function newerIncomplete({ from, now, origin }: Run): Catalogue['unusable'] {
-  return newerUnusable(from, latestBackup(from.backups, now, { origin }), { now, origin }).filter(
-    (each) => ['no-snapshot', 'no-manifest'].includes(each.reason) && !mayBeRunning(each, now),
+/** Backups that are incomplete or archived, and would be the latest. In the copy, nothing would show that they are missing. */
+function newerIncomplete({ from, to, prefix, now, origin }: Run): Catalogue['unusable'] {
+  const archived = new Set(to.archived.map(({ key }) => key));
+  return newerUnusable(from, latestBackup(from.backups, now, { origin }), { now, origin })
+    .filter(({ key }) => !archived.has(keyBelow(prefix, key)))
+    .filter(
+      (each) => ['no-snapshot', 'no-manifest', 'archived'].includes(each.reason) && !mayBeRunning(each, now),
+    );
+}
+
+/** Without any backup of an earlier cluster, `latest` in the copy would select a rebuilt cluster's data without a warning. */
+function missingPredecessor(run: Run): [string, Failure][] {
+  const { from, to, now, origin, accepted } = run;
+  const latest = latestBackup(from.backups, now, { origin });
+  const found = latest && unusablePredecessor(from, latest, accepted);
+  if (found === undefined) return [];
+  const idOf = ({ key }: { readonly key: string }): string | undefined => parseObjectKey(key)?.clusterId;
+  if ([...to.backups, ...to.unusable].some((each) => idOf(each) === idOf(found))) return [];
+  return [[found.key, predecessorFailure(run, found.failure)]];
+}
+
+function predecessorFailure({ from, now, origin }: Run, cause: Failure): Failure {
+  const latest = latestBackup(from.backups, now, { origin })?.key ?? 'the latest backup';
+  return new Failure(
+    'config',
+    `${cause.message}. It is the last backup of an earlier cluster with this name`,
+    {
+      hint: `Keep it: the later backups may be of an empty cluster. Make it usable in the source. If its data is no longer needed, set --accepted-backup to ${latest}.`,
+      cause,
+    },
   );
 }
 
@@ -135,8 +163,13 @@ async function copyOne(run: Run, backup: ListedBackup, { skipped, copied, notes 
   if (failure === undefined) copied.push(keyBelow(prefix, key));
   else if (failure.code === 'object-missing' && !(await source.exists(key, signal)))
     notes.push(`${key}: was deleted in the source before it could be copied`);
-  else if (failure.code === 'object-archived' && backup !== latestBackup(from.backups, now, run))
-    notes.push(`${key}: is archived in the source, and was not copied`);
-  else skipped.set(key, failure);
+  else if (failure.code !== 'object-archived' || backup === latestBackup(from.backups, now, run))
+    skipped.set(key, failure);
+  else if (isLastOfPredecessor(run, key)) skipped.set(key, predecessorFailure(run, failure));
+  else notes.push(`${key}: is archived in the source, and was not copied`);
   return failure === undefined;
+}
+
+function isLastOfPredecessor({ from, now, origin, accepted }: Run, key: string): boolean {
+  return findPredecessor(from.backups, { now, origin, accepted })?.newest === key;
 }

@@ -35,7 +35,7 @@ export class CopyStore extends CountingStore {
     const archive = describeArchive(await verifyStream(Readable.from([snapshot])), 'static');
     const contents = { entries: 100, mounts: 0, engines: '' };
     const manifest = { ...backup(age), ...archive, contents, ...changes };
-    const key = manifest.key.replace('scheduled', manifest.kind);
+    const key = manifest.key.replace(/scheduled-\w+/, `${manifest.kind}-${manifest.cluster.id.slice(0, 8)}`);
     this.set(key, snapshot, stored ?? manifest.finished);
     this.set(
       manifestKey(key),

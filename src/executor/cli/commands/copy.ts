@@ -88,22 +88,21 @@ function skippedFailure({ skipped }: CopyResult): Failure | undefined {
   if (key === undefined || cause === undefined) return undefined;
   const more = skipped.size > 1 ? ` and ${skipped.size - 1} more` : '';
   const fix = 'Make a new backup, and delete the damaged one with its manifest from the source.';
-  return new Failure(
-    cause.code,
-    `${key}${more} could not be copied: ${cause.message.replace(`${key}: `, '')}`,
-    {
-      hint: `All others were copied. ${isDamage(cause) && cause.code !== 'object-archived' ? fix : (cause.hint ?? '')}`.trim(),
-      cause,
-    },
-  );
+  return new Failure(cause.code, `${key}${more} could not be copied: ${withoutKey(cause.message, key)}`, {
+    hint: `All others were copied. ${isDamage(cause) && cause.code !== 'object-archived' ? fix : (cause.hint ?? '')}`.trim(),
+    cause,
+  });
+}
+
+/** Only at the start: elsewhere the key is part of a sentence. */
+function withoutKey(message: string, key: string): string {
+  return message.startsWith(`${key}: `) ? message.slice(key.length + 2) : message;
 }
 
 function linesOf(done: CopyResult, dryRun: boolean, settings: Settings): string[] {
   return [
     ...done.copied.map((key) => `${dryRun ? 'would copy' : 'copied and verified'}  ${key}`),
-    ...[...done.skipped].map(
-      ([key, { message }]) => `not copied  ${key}: ${message.replace(`${key}: `, '')}`,
-    ),
+    ...[...done.skipped].map(([key, { message }]) => `not copied  ${key}: ${withoutKey(message, key)}`),
     ...done.deleted.map((key) => `deleted by retention  ${key}`),
     ...done.notes.map((note) => `note: ${note}`),
     ...(done.held === undefined ? [] : [explainHold(done.held, settings, done.holdsAll)]),
