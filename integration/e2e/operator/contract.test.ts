@@ -39,8 +39,10 @@ const bao = shared(async () => {
 async function backUp(job: string, tries = 5): Promise<{ key: string | undefined; pod: Stored<Pod> }> {
   await space().kubectl('create', 'job', '--from=cronjob/backup-cluster-backup', job);
   const { succeeded, failure, report } = await endOf(space(), job);
-  // On a busy machine an election may outlast the tries of a run.
-  if (tries > 1 && failure?.code === 'no-leader') return backUp(`${job}-again`, tries - 1);
+  // On a busy machine an election may outlast the tries of a run. 862b518 takes one of OpenBao 2.6 for another service.
+  const isElection =
+    failure?.code === 'no-leader' || failure?.message.includes('answer to sys/leader') === true;
+  if (tries > 1 && isElection) return backUp(`${job}-again`, tries - 1);
   expect({ succeeded, failure }).toEqual({ succeeded: true, failure: undefined });
   const labels = `batch.kubernetes.io/job-name=${job}`;
   const [pod] = await space().client.list(Pod, { namespace: NAMED.namespace, labels });
