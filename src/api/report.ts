@@ -145,7 +145,7 @@ const copySchema = z.object({
 const findingSchema = z.object({
   /** `server` or `store`. Missing from older executors, like `check`. */
   side: z.string().optional(),
-  /** Of the server: `leader`, `login`, `snapshot`. Of the store: `settings`, `write`, `abort`, `read`, `list`, `delete`. */
+  /** Of the server: `leader`, `login`, `snapshot`. Of the store: `settings`, `write`, `abort`, `read`, `list`, `delete`, `pins`. */
   check: z.string().optional(),
   /** Title for people. */
   what: z.string(),

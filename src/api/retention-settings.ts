@@ -109,6 +109,9 @@ export function retentionSettings(
     : { maxCount, maxAge };
 }
 
+/** A rule's flag as a variable, and a period without `KEEP`. Exact names only: scripts have variables of their own. */
+const MISNAMED_RULE = /^BACKUP_(MIN_?AGE|PIN(S|NED)?|(KEEP|RETENTION)_(HOUR|DAI|WEEK|MONTH|YEAR)LY)$/;
+
 /**
  * Refuses a variable that resembles a rule and is none: the limits would delete what it is meant to keep.
  * @throws {Failure} `config`
@@ -116,7 +119,9 @@ export function retentionSettings(
 export function requireKnownRules(env: Readonly<Record<string, string | undefined>>): void {
   const isRule = (name: string): boolean => /^BACKUP_RETENTION_(KEEP|PIN|MIN(?!UTE))/.test(name);
   const known: string[] = Object.values(RETENTION_SETTINGS).map((setting) => setting.env);
-  const unknown = Object.keys(env).find((name) => isRule(name) && env[name] && !known.includes(name));
+  const unknown = Object.keys(env).find(
+    (name) => (isRule(name) || MISNAMED_RULE.test(name)) && env[name] && !known.includes(name),
+  );
   if (unknown === undefined) return;
   throw new Failure('config', `${unknown}: is not a retention rule`, {
     hint: `Use one of ${known.filter(isRule).join(', ')}.`,

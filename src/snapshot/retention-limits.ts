@@ -47,8 +47,8 @@ export function hasLimit(limits: Limits): boolean {
   return maxCount > 0 || maxAge > 0 || isCalendarOnly(limits);
 }
 
-/** Then the newest backup is kept besides the first of each period. An explicit `maxCount: 0` still keeps all. */
-function isCalendarOnly({ maxCount, maxAge, keep }: Limits): boolean {
+/** Whether only the newest backup and the first of each period are kept. An explicit `maxCount: 0` still keeps all. */
+export function isCalendarOnly({ maxCount, maxAge, keep }: Limits): boolean {
   return keep !== undefined && maxCount === undefined && maxAge === undefined;
 }
 

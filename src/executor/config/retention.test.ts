@@ -92,3 +92,27 @@ test('the pins of a block count although another block overrides it', async () =
 test('a variable that only begins like a rule is ignored', async () => {
   expect(await policy({}, { BACKUP_RETENTION_MINUTES: '60' })).toEqual(await policy({}));
 });
+
+test.each(['BACKUP_MIN_AGE', 'BACKUP_KEEP_DAILY', 'BACKUP_PIN', 'BACKUP_PINNED', 'BACKUP_RETENTION_MONTHLY'])(
+  '%s is an invalid rule, which stops no backup',
+  async (name) => {
+    expect(await readSettings({ maxCount: '1' }, { [name]: '3' })).toMatchObject({
+      failure: { message: `${name}: is not a retention rule` },
+      onlyRules: true,
+    });
+  },
+);
+
+test('the variables of other programs are ignored', async () => {
+  expect(await policy({}, { BACKUP_PING_URL: 'x', BACKUP_KEEP_DAYS: '3' })).toEqual(await policy({}));
+});
+
+test.each(['BACKUP_MAX_COUNT', 'BACKUP_MAX_AGE', 'BACKUP_RETENTION_MAXCOUNT'])(
+  '%s is refused where a calendar would delete without it',
+  async (name) => {
+    const env = { [name]: '24' };
+    await expect(policy({ keepDaily: '7' }, env)).rejects.toThrow(`${name}: is not a retention limit`);
+    expect(await policy({}, env)).toEqual(await policy({}));
+    expect(await policy({ keepDaily: '7', maxCount: '2' }, env)).toMatchObject({ maxCount: 2 });
+  },
+);

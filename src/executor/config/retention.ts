@@ -4,7 +4,7 @@ import { Failure } from '../../base/failure.ts';
 import { parseDuration } from '../../base/units.ts';
 import type { RetentionPolicy } from '../../snapshot/retention.ts';
 import type { Calendar } from '../../snapshot/retention-calendar.ts';
-import { limitsOf } from '../../snapshot/retention-limits.ts';
+import { isCalendarOnly, limitsOf } from '../../snapshot/retention-limits.ts';
 
 const ABANDONED_AFTER = parseDuration(SETTINGS.abandonedAfter.default, '--abandoned-after');
 
@@ -34,6 +34,19 @@ export function requireUsableCalendar(settings: Settings): void {
   throw new Failure('config', `--keep-${period}: is 0, and no other period keeps a backup`, {
     hint: 'Set one to 1 or more, or leave them all out.',
   });
+}
+
+/**
+ * Refuses a misnamed limit next to a calendar, which by itself deletes what the limit is meant to keep.
+ * @throws {Failure} `config`
+ */
+export function requireKnownLimits(settings: Settings, env: NodeJS.ProcessEnv): void {
+  const unknown = Object.keys(env).find(
+    (name) => /^BACKUP_(RETENTION_)?MAX_?(COUNT|AGE)$/.test(name) && env[name],
+  );
+  const known: string[] = [SETTINGS.maxCount.env, SETTINGS.maxAge.env];
+  if (unknown === undefined || known.includes(unknown) || !isCalendarOnly(policyOf(settings))) return;
+  throw new Failure('config', `${unknown}: is not a retention limit`, { hint: `Use ${known.join(' or ')}.` });
 }
 
 function calendarOf(settings: Settings): Calendar {

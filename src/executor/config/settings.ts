@@ -3,7 +3,7 @@ import { requireKnownRules, RETENTION_SETTING_NAMES } from '../../api/retention-
 import { SETTINGS, type Setting, type SettingName, type Settings } from '../../api/settings.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
 import type { ConfiguredSetting } from './config-file.ts';
-import { requireUsableCalendar } from './retention.ts';
+import { requireKnownLimits, requireUsableCalendar } from './retention.ts';
 
 /** Texts as they were given on the command line: `--part-size 16MiB` is `{ partSize: '16MiB' }`, a switch is `true`. */
 export type GivenFlags = Readonly<Record<string, string | true | undefined>>;
@@ -65,6 +65,7 @@ export async function readSettings(
     for (const given of sources) onGiven(given);
   }
   attempt(() => requireKnownRules(env), true);
+  attempt(() => requireKnownLimits(settings as Settings, env), true);
   attempt(() => requireUsableCalendar(settings as Settings), true);
   const blocks = sourcesOf(
     { ...SETTINGS.retention, adds: true },

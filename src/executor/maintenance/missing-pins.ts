@@ -1,13 +1,30 @@
 import { posix } from 'node:path';
 import { Failure } from '../../base/failure.ts';
 import type { RetentionPlan } from '../../snapshot/retention.ts';
+import { isPinOf } from '../../snapshot/retention-rules.ts';
 import { isShortId } from '../../snapshot/short-id.ts';
 
 /** The error for a pin that names no backup, with the backups next to it in time; undefined if all pins exist. */
 export function missingPinFailure({ missingPins = [], keep }: RetentionPlan): Failure | undefined {
-  const [pin, ...others] = missingPins;
+  return failureFor(
+    missingPins,
+    keep.map(({ key }) => key).filter((key) => key.endsWith('.snap')),
+  );
+}
+
+/**
+ * Like {@link missingPinFailure}, without a plan.
+ * @param keys of all snapshots: a pin of an unusable one is no typo
+ */
+export function pinFailure(pinned: readonly string[], keys: readonly string[]): Failure | undefined {
+  return failureFor(
+    pinned.filter((pin) => !keys.some((key) => isPinOf(pin, key))),
+    keys.toSorted(),
+  );
+}
+
+function failureFor([pin, ...others]: readonly string[], keys: readonly string[]): Failure | undefined {
   if (pin === undefined) return undefined;
-  const keys = keep.map(({ key }) => key).filter((key) => key.endsWith('.snap'));
   const next = keys.filter((key) => posix.basename(key) < posix.basename(pin)).length;
   const nearest = isShortId(pin) ? [] : keys.slice(Math.max(0, next - 1), next + 1);
   const more = others.length === 0 ? '' : `, like ${others.length} more`;

@@ -1,5 +1,6 @@
 import type { ReportedResult } from '../../api/report.ts';
-import { messageOf } from '../../base/failure.ts';
+import { messageOf, type Failure } from '../../base/failure.ts';
+import { pinFailure } from '../maintenance/missing-pins.ts';
 import { newestOf, summarizeBackups } from '../repository/inventory.ts';
 import { latestBackup } from '../repository/latest.ts';
 import { PERMISSIONS, type Permission } from '../repository/permissions.ts';
@@ -12,12 +13,15 @@ export interface StoreCheck extends Pick<ReportedResult, 'inventory' | 'recent' 
   readonly findings: readonly Finding[];
   /** Why `latest` is refused, if a restore has replaced its data. */
   readonly discarded?: string | undefined;
+  /** The error that backups will end with, if a pin names no backup. */
+  readonly missingPin?: Failure | undefined;
 }
 
 /** The cluster that a check is for. */
 export interface CheckedCluster extends Successor {
   /** Whether its backups have retention limits, and so have to delete. */
   readonly hasRetention: boolean;
+  readonly pinned?: readonly string[] | undefined;
 }
 
 /** What happens without each permission. */
@@ -84,18 +88,19 @@ async function checkPermissions(repository: Repository, signal: AbortSignal): Pr
 /** What `list` reports; nothing if the backups cannot be read. */
 async function summarize(
   repository: Repository,
-  viewer: Successor,
+  viewer: CheckedCluster,
   signal: AbortSignal,
 ): Promise<Omit<StoreCheck, 'findings'>> {
-  const { now, origin } = viewer;
+  const { now, origin, pinned = [] } = viewer;
   try {
-    const { backups, unusable } = await repository.list(signal);
+    const { backups, unusable, modified } = await repository.list(signal);
     const changes = await repository.readChanges(now, signal);
     return {
       inventory: summarizeBackups(backups, now, { ...viewer, unusable, changes }),
       latest: latestBackup(backups, now, { origin })?.key,
       discarded: discardedNote(backups, viewer),
       recent: newestOf(backups, now, origin),
+      missingPin: pinFailure(pinned, [...modified.keys()]),
     };
   } catch {
     signal.throwIfAborted();

@@ -12,7 +12,7 @@ export interface Finding extends Check {
 /** One thing that `check` tests. */
 export interface Check {
   readonly side: 'server' | 'store';
-  readonly check: 'leader' | 'login' | 'snapshot' | 'settings' | Permission;
+  readonly check: 'leader' | 'login' | 'snapshot' | 'settings' | 'pins' | Permission;
   /** Whether backups can be made without it. */
   readonly optional: boolean;
 }

@@ -1,7 +1,8 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempDisposableSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
+import type { Settings } from '../../../api/settings.ts';
 import { recordings, replay } from '../../../openbao/testing/recordings.ts';
 import { objectKey, type BackupKind } from '../../../snapshot/keys.ts';
 import { aManifest } from '../../../snapshot/testing/manifest.ts';
@@ -11,11 +12,11 @@ import type { CommandResult } from '../command.ts';
 const [[, recording] = ['', undefined]] = recordings();
 
 /** Runs `check` against a server in a recorded situation, and an empty folder. */
-async function check(situation: string, bucket: string): Promise<CommandResult> {
+async function check(situation: string, bucket: string, more: Settings = {}): Promise<CommandResult> {
   if (recording === undefined) throw new Error('no responses of OpenBao are recorded');
   await using server = await replay(recording, situation);
   return await checkCommand.run({
-    settings: { address: [server.address], provider: 'file', bucket, cluster: 'bao' },
+    settings: { address: [server.address], provider: 'file', bucket, cluster: 'bao', ...more },
     env: { BAO_TOKEN: 's.token' },
     argument: '',
     options: {},
@@ -99,4 +100,18 @@ test('a store that cannot be opened hides nothing of the server', async () => {
   expect(failure?.code).toBe('server-sealed');
   expect(data.server).toBeDefined();
   expect(data.inventory).toBeUndefined();
+});
+
+test('a pin that names no backup fails the check, and is a warning in a Job', async () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'check-'));
+  const key = 'default/bao/20200101T000000.000Z-manual-aaaaaaaa.snap';
+  const pins = async (more: Settings): Promise<unknown> => {
+    const { data } = await check('sealed', folder.path, { pinned: [key], ...more });
+    return data.findings?.filter((finding) => finding.check === 'pins');
+  };
+  expect(await pins({})).toMatchObject([{ ok: false, optional: false, code: 'retention-failed' }]);
+  expect(await pins({ jobName: 'bao-inventory' })).toMatchObject([{ ok: false, optional: true }]);
+  mkdirSync(join(folder.path, 'default/bao'), { recursive: true });
+  writeFileSync(join(folder.path, key), 'snap');
+  expect(await pins({})).toEqual([]);
 });

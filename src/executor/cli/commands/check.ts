@@ -1,5 +1,6 @@
 import { describePolicies, describeProtection } from '../../../api/describe-protection.ts';
 import type { Inventory, ReportedFinding } from '../../../api/report.ts';
+import type { Failure } from '../../../base/failure.ts';
 import { hasLimit } from '../../../snapshot/retention-limits.ts';
 import { locationOf, openRepository, targetOf } from '../../config/repository.ts';
 import { policyOf } from '../../config/retention.ts';
@@ -36,14 +37,19 @@ export const checkCommand: Command = {
     locationOf(settings);
     const target = targetOf(settings);
     const access = { policy: smallestPolicy(target), policies: splitPolicies(target) };
-    const hasRetention = hasLimit(policyOf(settings));
+    const policy = policyOf(settings);
+    const retention = { hasRetention: hasLimit(policy), pinned: policy.pinned };
     const { server, ...ofServer } = await checkServer(cluster, () => loginCredentials(settings, env), signal);
     const { inventory, recent, latest, protection, ...ofStore } = await checkStore(
       () => openRepository(settings),
-      { now: now(), origin: settings.origin, accepted: settings.acceptedBackup, hasRetention },
+      { now: now(), origin: settings.origin, accepted: settings.acceptedBackup, ...retention },
       signal,
     );
-    const findings = [...ofServer.findings, ...ofStore.findings];
+    const findings = [
+      ...ofServer.findings,
+      ...ofStore.findings,
+      ...pinFindings(ofStore.missingPin, settings.jobName),
+    ];
     const reported = findings.map(reportFinding);
     const lines = reported.flatMap(({ what, ok, optional, says, hint }) => [
       `${ok ? 'ok    ' : optional ? 'warn  ' : 'FAILED'}  ${what}: ${says}`,
@@ -72,6 +78,13 @@ export const checkCommand: Command = {
     };
   },
 };
+
+/** In a Job it is a warning: the operator would take a failure for an unusable store. */
+function pinFindings(failure: Failure | undefined, jobName: string | undefined): Finding[] {
+  if (failure === undefined) return [];
+  const optional = jobName !== undefined;
+  return [{ side: 'store', check: 'pins', optional, ok: false, description: failure.message, failure }];
+}
 
 function reportFinding({ side, check, ok, optional, description, failure }: Finding): ReportedFinding {
   const what = `${side === 'server' ? 'OpenBao' : 'store'}: ${check === 'leader' ? 'active server' : check}`;
