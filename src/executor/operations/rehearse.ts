@@ -3,6 +3,7 @@ import { asFailure, Failure, sentence } from '../../base/failure.ts';
 import { openSandbox, type Sandbox } from '../../sandbox/sandbox.ts';
 import { programName } from '../../sandbox/engines.ts';
 import { requireFacts, type BackupFacts } from '../../snapshot/facts.ts';
+import { requireChecksumKey } from '../inspect/checksum-key.ts';
 import { examineSandbox } from '../inspect/examine-sandbox.ts';
 import { isDamage } from '../repository/object-faults.ts';
 import type { SnapshotReader } from '../repository/snapshot-reader.ts';
@@ -82,14 +83,16 @@ async function tryBackup(input: RehearsalInput, manifest: BackupFacts): Promise<
   const began = performance.now();
   try {
     log(`restoring ${key} into a sandbox without a network`);
+    const settings = input.settingsFor(manifest);
     sandbox = await openSandbox({
-      ...input.settingsFor(manifest),
+      ...settings,
       chunks: async () => counted(await reader.read(key, signal), (read) => progress(read, manifest.bytes)),
       onStage: (stage) => (level = stage === 'verified' ? 1 : 2),
       signal,
     });
     seconds = Math.round(performance.now() - began) / 1_000;
     requireFacts(manifest, sandbox.archive);
+    requireChecksumKey(sandbox.archive, settings);
     if (sandbox.open !== undefined) level = 3;
     const { product, version } = await sandbox.node.health(signal);
     const program = programName(product, version);
