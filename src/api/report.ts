@@ -64,7 +64,15 @@ const inventorySchema = z.object({
   /** Key of the newest object that is named like a backup, is newer than `newest`, and cannot be used. */
   unusable: z.string().optional(),
   /** Backups of an earlier cluster with this name and other data, until a restore or `--accepted-backup` settles them. */
-  predecessor: z.object({ count, newest: z.string(), finished: z.iso.datetime() }).optional(),
+  predecessor: z
+    .object({
+      count,
+      newest: z.string(),
+      finished: z.iso.datetime(),
+      /** Number of earlier clusters, if there are several. */
+      clusters: count.optional(),
+    })
+    .optional(),
   /** The seal keys that the backups need: how many do, and when the last of them was finished. The oldest comes first. */
   sealKeys: z
     .array(z.object({ id: z.string(), count, until: z.iso.datetime() }))

@@ -207,6 +207,7 @@ const backup = z.object({
       count: count.describe('Number of its backups.'),
       backup: z.string().describe('Object key of its latest backup.'),
       time: time.describe('Completion time of that backup.'),
+      clusters: count.optional().describe('Number of earlier clusters, if there are several.'),
     })
     .optional()
     .describe(

@@ -32,7 +32,10 @@ export function findPredecessor(
 ): Inventory['predecessor'] {
   const earlier = predecessorBackups(backups, successor);
   const newest = newestBackup(earlier, successor.now);
-  return newest && { count: earlier.length, newest: newest.key, finished: newest.finished.toISOString() };
+  if (newest === undefined) return undefined;
+  const clusters = new Set(earlier.map(({ cluster }) => cluster.id)).size;
+  const finished = newest.finished.toISOString();
+  return { count: earlier.length, newest: newest.key, finished, ...(clusters > 1 && { clusters }) };
 }
 
 /** The backups of earlier clusters with the same name, until a person has restored one or accepted a backup of the current cluster. */

@@ -314,6 +314,11 @@ describe('a cluster that was created again', () => {
     expect(warn.mock.calls).toEqual([[expect.stringContaining(lost.key)]]);
   });
 
+  test('counts its predecessors if there are several', () => {
+    const found = findPredecessor([...all, made(1, 'third', 'c')], { now: NOW, origin: 'third' });
+    expect(found).toMatchObject({ count: 3, newest: empty.key, clusters: 2 });
+  });
+
   test('has a predecessor until it has been restored', async () => {
     const successor = { now: NOW, origin: 'new' };
     const finished = lost.finished.toISOString();

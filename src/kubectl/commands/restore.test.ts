@@ -82,6 +82,12 @@ const withStatus = (more: object): { status: typeof status } => ({
 test.each([
   ['a predecessor', { predecessor }, /old.snap\n.*2026-12-10.*\n.*8 backups of the earlier/, 'created again'],
   [
+    'several predecessors',
+    { predecessor: { ...predecessor, clusters: 2 } },
+    /old.snap\n.*\n.*last of 2 earlier clusters[^]*openbao list/,
+    'created again',
+  ],
+  [
     'held retention',
     { retentionHeld: { ...retentionHeld, lastGood: 'prod/bao/a b.snap' } },
     /--backup='prod\/bao\/a b.snap'\n.*has the lost data/,

@@ -12,7 +12,13 @@ import { parseJson } from '../../base/json.ts';
 import { pluginSettings } from '../../model/seal-plugin.ts';
 import { backupName } from '../../snapshot/acceptance.ts';
 import { findCopy, usingCopy } from '../../model/backup/copies.ts';
-import { ACCEPTED, type BackupMade, type BackupStatus } from '../../model/backup/history.ts';
+import {
+  ACCEPTED,
+  isOfCluster,
+  wasReplaced,
+  type BackupMade,
+  type BackupStatus,
+} from '../../model/backup/history.ts';
 import { targetUrl } from '../../model/backup/target.ts';
 import { EXECUTOR } from '../../model/backup/job-failure.ts';
 import { namesOf } from '../../model/names.ts';
@@ -81,7 +87,7 @@ export async function readCard(
   const { namespace, name } = cluster.metadata;
   const { version, clusterId, backup: history = {} } = cluster.status ?? {};
   const spec = specOf(cluster, version);
-  const backup = copy === undefined ? latestIn(history, access, name) : latestInCopy(spec, history, copy);
+  const backup = copy === undefined ? latestIn(cluster, access) : latestInCopy(spec, history, copy);
   const { key, time, bytes, sha256 } = backup;
   const { target, copies } = usingCopy(spec.backup as BackupSpec, copy, '--copy');
   const openbao = await openbaoImage(access, cluster, spec);
@@ -111,13 +117,20 @@ function acceptedIn({ metadata }: Stored<OpenBaoCluster>): Record<string, string
   return accepted === undefined ? {} : { [SETTINGS.acceptedBackup.flag]: accepted };
 }
 
-/** The latest backup. One made before a restore does not count: it has the data that was replaced. */
+/** The latest backup. Those with data that a restore has replaced do not count. */
+export function backupForCard({ backup = {}, clusterId }: ClusterStatus): BackupMade | undefined {
+  const { lastSuccess, recent = [] } = backup;
+  return [lastSuccess, ...recent]
+    .filter((made) => made !== undefined)
+    .filter(({ key }) => !wasReplaced(backup, clusterId) || isOfCluster(key, clusterId))
+    .find(({ kind }) => kind !== 'pre-restore');
+}
+
 function latestIn(
-  { lastSuccess, recent = [] }: NonNullable<ClusterStatus['backup']>,
+  { metadata: { name: cluster }, status = {} }: Stored<OpenBaoCluster>,
   access: Access<Reader>,
-  cluster: string,
 ): BackupMade {
-  const latest = [lastSuccess, ...recent].find((made) => made !== undefined && made.kind !== 'pre-restore');
+  const latest = backupForCard(status);
   if (latest !== undefined) return latest;
   throw new Failure(
     'config',

@@ -185,8 +185,11 @@ function ambiguous(reason: string, status: BackupStatus): Failure {
     `  --backup=${shellWord(key)}`,
     ...factsAbout(key, status).map((fact) => `      ${fact}`),
   ]);
+  const older = hasSeveralPredecessors(status) ? ['kubectl openbao list shows the older backups too.'] : [];
   return new Failure('config', `nothing was restored, because ${reason}`, {
-    hint: ['Choose a backup, or give the time of the loss with --before:', ...candidates].join('\n'),
+    hint: ['Choose a backup, or give the time of the loss with --before:', ...candidates, ...older].join(
+      '\n',
+    ),
   });
 }
 
@@ -197,7 +200,9 @@ function factsAbout(key: string, status: BackupStatus): string[] {
   return [
     ...(time === undefined ? [] : [`made at ${time}`]),
     ...(key === retentionHeld?.lastGood ? ['the last backup that has the lost data'] : []),
-    ...(isOfPredecessor ? [`the latest of ${predecessor.count} backups of the earlier cluster`] : []),
+    ...(isOfPredecessor && predecessor.clusters === undefined
+      ? [`the latest of ${predecessor.count} backups of the earlier cluster`]
+      : []),
     ...warningsAbout(key, status),
   ];
 }
@@ -212,9 +217,15 @@ export function warningsAbout(key: string, status: BackupStatus = {}): string[] 
     ...(isDamaged(key, status) ? ['a rehearsal found it damaged'] : []),
     ...(key === retentionHeld?.backup ? ['it may lack data that earlier backups have'] : []),
     ...(isOfSuccessor ? ['it was made after the cluster was created again'] : []),
+    ...lastPredecessorWarnings(key, status),
     ...unusableWarnings(key, status),
     ...lossWarnings(made, status),
   ];
+}
+
+function lastPredecessorWarnings(key: string, { predecessor }: BackupStatus): string[] {
+  if (predecessor?.clusters === undefined || key !== predecessor.backup) return [];
+  return [`it is of the last of ${predecessor.clusters} earlier clusters, which may have been created empty`];
 }
 
 /** A backup that appeared while others vanished may be forged. */

@@ -63,7 +63,9 @@ function warningsIn(report: ReportedResult): BackupStatus {
 
 function predecessorIn({ inventory }: ReportedResult): BackupStatus['predecessor'] {
   const { predecessor: found } = inventory ?? {};
-  return found && { count: found.count, backup: found.newest, time: found.finished };
+  if (found === undefined) return undefined;
+  const { count, newest, finished, clusters } = found;
+  return { count, backup: newest, time: finished, ...(clusters !== undefined && { clusters }) };
 }
 
 /**
@@ -138,7 +140,7 @@ export function withoutBackups(status: BackupStatus, keys: readonly string[]): B
 }
 
 /** Whether a key names a backup of an OpenBao, by the start of its cluster ID. */
-function isOfCluster(key: string, clusterId: string | undefined): boolean {
+export function isOfCluster(key: string, clusterId: string | undefined): boolean {
   return clusterId !== undefined && parseObjectKey(key)?.clusterId === clusterId.slice(0, 8);
 }
 
@@ -168,10 +170,14 @@ export function regularBackups({ recent = [] }: BackupStatus): BackupMade[] {
   return recent.filter(({ kind }) => kind !== 'pre-restore');
 }
 
-/** Whether a cluster without backups follows two earlier ones. A listing then reports the first as the predecessor of the second. */
+/**
+ * Whether a cluster follows several earlier ones, of which the last may be empty too. While it has no backup, a listing reports the
+ * first of two as the predecessor of the second.
+ */
 export function hasSeveralPredecessors(status: BackupStatus): boolean {
   const [newest] = regularBackups(status);
   const { predecessor, lastSuccess } = status;
+  if (predecessor?.clusters !== undefined) return true;
   if (predecessor === undefined || lastSuccess !== undefined || newest === undefined) return false;
   return newest.key !== predecessor.backup;
 }
@@ -190,6 +196,12 @@ export function withListedPredecessor(status: BackupStatus, clusterId: string | 
   return regularBackups(status).every(isOfOther)
     ? { ...status, predecessor: { count, backup: newest.key, time: newest.time } }
     : status;
+}
+
+/** Whether a restore has brought another cluster's data, of which no backup has been made since. */
+export function wasReplaced({ lastSuccess }: BackupStatus, clusterId: string | undefined): boolean {
+  if (lastSuccess?.kind !== 'pre-restore' || clusterId === undefined) return false;
+  return parseObjectKey(lastSuccess.key)?.clusterId !== undefined && !isOfCluster(lastSuccess.key, clusterId);
 }
 
 /** Key of the latest backup, unless it is the predecessor's. */
@@ -212,7 +224,7 @@ export function withoutSettled(
   if (predecessor === undefined) return status;
   const isAccepted = acceptsBackup(accepted, successorBackup(status) ?? '');
   const isSettled = isAccepted || count === 0 || isOfCluster(predecessor.backup, clusterId);
-  return isSettled ? { ...status, predecessor: undefined } : status;
+  return isSettled || wasReplaced(status, clusterId) ? { ...status, predecessor: undefined } : status;
 }
 
 /**

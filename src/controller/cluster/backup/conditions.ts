@@ -7,6 +7,7 @@ import {
   acceptCommand,
   predecessorCommands,
   failedRuns,
+  hasSeveralPredecessors,
   type BackupStatus,
 } from '../../../model/backup/history.ts';
 import { unusableBackup } from '../../../model/backup/losses.ts';
@@ -191,9 +192,11 @@ export function predecessorFinding(
       : [];
   }
   const { count, time } = predecessor;
-  const what =
-    `the bucket has ${count} backup(s) of an earlier cluster with this name and other data, the latest from ${time}. If this cluster ` +
-    'should have that data, restore it with the first command, which needs the seal key of that cluster. Otherwise run the second';
+  const what = hasSeveralPredecessors(status)
+    ? 'the bucket has backups of several earlier clusters with this name and other data. If this cluster should have the data of one, ' +
+      'the first command lists the backups to choose from. The restore needs the seal key of that cluster. Otherwise run the second'
+    : `the bucket has ${count} backup(s) of an earlier cluster with this name and other data, the latest from ${time}. If this cluster ` +
+      'should have that data, restore it with the first command, which needs the seal key of that cluster. Otherwise run the second';
   const commands = predecessorCommands(status, cluster, `--namespace=${namespace}`).map(
     (each) => `kubectl ${each}`,
   );

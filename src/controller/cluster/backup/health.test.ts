@@ -424,6 +424,17 @@ test.each([
   expect(bao.condition('PredecessorBackups')).toMatch(/^False Settled/);
 });
 
+test('of several predecessors none is suggested, and the restore of any one settles them', async () => {
+  const bao = await Fixture.start();
+  await bao.change({ status: { clusterId: '0a1b2c3d-0000' } });
+  const newest = made(0).key.replace('0a1b2c3d', '99999999');
+  const predecessor = { count: 8, newest, finished: made(0).finished, clusters: 2 };
+  await bao.run('backup', { backup: made(4, { kind: 'pre-restore' }), ...bucket([4], { predecessor }) });
+  expect(bao.condition('PredecessorBackups')).toMatch(/^True .*several.*\n.*restore bao --namespace=\w+\n/);
+  await bao.change({ status: { clusterId: '88888888-0000' } });
+  expect(bao.condition('PredecessorBackups')).toMatch(/^False Settled/);
+});
+
 describe('a cluster that has no backup yet', () => {
   const recent = [made(2, { origin: 'deleted' }), made(1, { origin: undefined })];
   const listed = async (clusterId: string, inventory: object = {}): Promise<string> => {
