@@ -123,3 +123,11 @@ describe('kindOf', () => {
     expect(kindOf({ cluster: 'bao', ...settings })).toBe(kind);
   });
 });
+
+test.each(['address', 'config'])(
+  'an empty --%s does not fall back to the server of the shell',
+  async (flag) => {
+    const { failure } = await readSettings({ [flag]: '' }, { BAO_ADDR: 'https://other:8200' });
+    expect(failure?.message).toBe(`--${flag}: is empty`);
+  },
+);

@@ -50,6 +50,7 @@ export async function readSettings(
       return undefined;
     }
   };
+  attempt(() => requireServerFlags(flags));
   const file = configFileOf(flags, env);
   let configured: Partial<Record<SettingName, ConfiguredSetting>> | undefined;
   if (file !== undefined) {
@@ -76,6 +77,13 @@ export async function readSettings(
   attempt(() => addPins(settings, blocks.slice(1)), true);
   const named = namedAddressOf(flags, env, configured);
   return { settings: { ...(settings as Settings), ...named }, ...firstOf(failures, ofRules) };
+}
+
+/** An unset variable in a script leaves a flag empty. These would then fall back to whichever server the shell names. */
+function requireServerFlags(flags: GivenFlags): void {
+  const empty = (['address', 'config'] as const).find((name) => flags[name] === '');
+  if (empty !== undefined)
+    throw new Failure('config', `--${empty}: is empty`, { hint: 'Give it a value, or leave it out.' });
 }
 
 /** Pins add up, so those of a `retention` block count even if another block overrides it. */
