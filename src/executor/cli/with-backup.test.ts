@@ -129,3 +129,23 @@ test.each([
     expect(text.includes('Every server needs both')).toBe(rootSealKeyId !== undefined);
   },
 );
+
+test('an older backup that is offered for a damaged one comes with a warning if its data was discarded', async () => {
+  const between = backup(5_400_000);
+  const key = `main/${between.key.replace('scheduled', 'pre-restore')}`;
+  const manifest = { ...between, key, kind: 'pre-restore', sha256, bytes: snapshot.length };
+  const record = {
+    key: 'earlier.snap',
+    raftIndex: old.raft.index - 1,
+    clusterId: old.cluster.id,
+    addresses: ['http://live'],
+    proven: true,
+  };
+  writeFileSync(join(bucket, key), snapshot);
+  writeFileSync(join(bucket, manifestKey(key)), JSON.stringify(manifest));
+  writeFileSync(join(bucket, `${key}.replaced`), JSON.stringify(record));
+  writeFileSync(join(bucket, 'main', newest.key), Buffer.from(snapshot).fill(0, 100, 120));
+  const lines: string[] = [];
+  await expect(run(verifyCommand, { log: (line) => void lines.push(line) })).rejects.toThrow(newest.key);
+  expect(lines.join('\n')).toContain(`main/${old.key} may have data that was discarded`);
+});

@@ -3,6 +3,7 @@ import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
 import { latestBackup } from '../repository/latest.ts';
 import { isDamage } from '../repository/object-faults.ts';
+import { rolledBackNote } from '../repository/predecessor.ts';
 import type { Repository } from '../repository/repository.ts';
 import { olderHint, type SelectedBackup } from '../repository/select.ts';
 import type { SnapshotReader } from '../repository/snapshot-reader.ts';
@@ -34,9 +35,10 @@ export async function withBackup(
     const older =
       isDamage(error) && repository !== undefined ? await findOlder(repository, key, input) : undefined;
     if (older === undefined) throw error;
+    if (older.warning !== undefined) warn(older.warning);
     const { code, message, hint } = asFailure(error);
     const withKey = message.includes(key) ? message : `${key}: ${message}`;
-    throw new Failure(code, withKey, { hint: olderHint(older, hint), cause: error });
+    throw new Failure(code, withKey, { hint: olderHint(older.manifest, hint), cause: error });
   }
 }
 
@@ -45,15 +47,18 @@ async function findOlder(
   repository: Repository,
   key: string,
   { now, signal }: CommandInput,
-): Promise<BackupManifest | undefined> {
+): Promise<{ readonly manifest: BackupManifest; readonly warning: string | undefined } | undefined> {
   const parts = parseObjectKey(key);
   if (parts === undefined) return undefined;
   const catalogue = await repository
     .at(parts)
     .list(signal)
     .catch(() => undefined);
-  const older = catalogue?.backups.filter(
-    (each) => each.key < key && each.cluster.id.startsWith(parts.clusterId),
+  const older = catalogue?.backups.filter((each) => each.key < key) ?? [];
+  const manifest = latestBackup(
+    older.filter(({ cluster }) => cluster.id.startsWith(parts.clusterId)),
+    now(),
   );
-  return latestBackup(older ?? [], now());
+  // A restore by its key does not warn.
+  return manifest && { manifest, warning: rolledBackNote(older, manifest) };
 }

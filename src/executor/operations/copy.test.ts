@@ -284,3 +284,49 @@ test('the warning about discarded data outlasts pre-restore backups, tests and a
   await restore(1, 1, 'http://live');
   expect(await warnings()).toEqual([]);
 });
+
+const REBUILT = { id: 'bbbbbbbb-0000-0000-0000-000000000000', name: 'rebuilt' };
+
+async function warningsIn(store: CopyStore, before?: Date): Promise<string[]> {
+  const found: string[] = [];
+  const selector = { wanted: 'latest', withoutManifest: false, now: NOW, ignorePredecessor: true, before };
+  await selectBackup(repositoryIn(store), { ...selector, warn: (text) => found.push(text) }, signal);
+  return found;
+}
+
+test('a time between a restore and the next backup selects discarded data with a warning', async () => {
+  const { from, to, keys, copy } = await stores(2);
+  const { id: clusterId } = (await repositoryIn(from).readManifest(keys[0], signal))?.cluster ?? {};
+  const key = await from.addBackup(4 * HOUR, 200, { kind: 'pre-restore' });
+  const record = { key: keys[0], raftIndex: 100, clusterId, addresses: ['http://live'], proven: true };
+  from.set(`${key}.replaced`, Buffer.from(JSON.stringify(record)));
+  await from.addBackup(2 * HOUR, 201);
+  await copy();
+  for (const store of [from, to]) {
+    expect(await warningsIn(store, ago(3 * HOUR))).toEqual([
+      expect.stringContaining(`${keys[1]} may have data that was discarded`),
+    ]);
+    expect(await warningsIn(store, ago(5 * HOUR))).toEqual([]);
+    expect(await warningsIn(store)).toEqual([]);
+  }
+});
+
+test('the only backup of an earlier cluster is to be kept even if it is damaged', async () => {
+  const { from, keys, copy } = await stores(1);
+  const accepted = await from.addBackup(HOUR / 2, 5, { cluster: REBUILT });
+  await damage(from, keys[0]);
+  expect((await copy()).skipped.get(keys[0])).toMatchObject({
+    code: 'config',
+    hint: expect.stringContaining('Keep it'),
+  });
+  expect((await copy({}, { accepted })).skipped.get(keys[0])?.code).toBe('snapshot-unproven');
+});
+
+test('an unusable last backup of an earlier cluster is pointed out', async () => {
+  const { from, keys } = await stores(2);
+  await from.addBackup(HOUR, 5, { cluster: REBUILT });
+  await from.delete(`${keys[1]}.json`);
+  expect(await warningsIn(from)).toContainEqual(
+    expect.stringContaining(`newer backup than ${keys[0]}, which cannot be used: ${keys[1]}`),
+  );
+});

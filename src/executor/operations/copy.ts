@@ -3,7 +3,8 @@ import { sameLocation } from '../../api/target-location.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { Catalogue, ListedBackup } from '../repository/catalogue.ts';
 import { latestBackup } from '../repository/latest.ts';
-import { findPredecessor, unusablePredecessor } from '../repository/predecessor.ts';
+import { isDamage } from '../repository/object-faults.ts';
+import { findPredecessor, predecessorBackups, unusablePredecessor } from '../repository/predecessor.ts';
 import { mayBeRunning, newerUnusable } from '../repository/unusable.ts';
 import { conflict, copyBackup, copySidecars, type Transfer } from './copy-backup.ts';
 import { keyBelow, wantedBackups, withCredibleTimes, type CopyPlanning } from './copy-plan.ts';
@@ -164,10 +165,20 @@ async function copyOne(run: Run, backup: ListedBackup, { skipped, copied, notes 
   else if (failure.code === 'object-missing' && !(await source.exists(key, signal)))
     notes.push(`${key}: was deleted in the source before it could be copied`);
   else if (failure.code !== 'object-archived' || backup === latestBackup(from.backups, now, run))
-    skipped.set(key, failure);
+    skipped.set(key, withAdvice(run, backup, failure));
   else if (isLastOfPredecessor(run, key)) skipped.set(key, predecessorFailure(run, failure));
   else notes.push(`${key}: is archived in the source, and was not copied`);
   return failure === undefined;
+}
+
+/** The usual advice is to delete a damaged backup. Without the only one of an earlier cluster, `latest` would no longer refuse. */
+function withAdvice(run: Run, { key, cluster }: ListedBackup, failure: Failure): Failure {
+  const { from, now, origin, accepted } = run;
+  const own = predecessorBackups(from.backups, { now, origin, accepted }).filter(
+    (each) => each.cluster.id === cluster.id,
+  );
+  const isOnly = own.length === 1 && own[0]?.key === key;
+  return isOnly && isDamage(failure) ? predecessorFailure(run, failure) : failure;
 }
 
 function isLastOfPredecessor({ from, now, origin, accepted }: Run, key: string): boolean {

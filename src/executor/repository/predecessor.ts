@@ -115,6 +115,16 @@ export function rolledBackNote(backups: readonly ListedBackup[], latest: BackupM
   );
 }
 
+/** {@link rolledBackNote} for a backup that was selected by time. The first backup of the restored data may be later than that time. */
+export function rolledBackNoteAt(
+  backups: readonly ListedBackup[],
+  selected: BackupManifest,
+  before: Date | undefined,
+): string | undefined {
+  const earlier = backups.filter(({ finished }) => before === undefined || finished < before);
+  return rolledBackNote(backups, selected) ?? rolledBackNote(earlier, selected);
+}
+
 /** Why `latest` refuses a backup whose data was discarded, for people. */
 export function discardedMessage({ key }: ListedBackup, earlier: ListedBackup | undefined): string {
   const other = earlier === undefined ? '' : `. The latest backup of that one is ${earlier.key}`;

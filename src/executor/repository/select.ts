@@ -1,4 +1,5 @@
 import { Failure } from '../../base/failure.ts';
+import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
 import type { Catalogue, ListedBackup, Unusable } from './catalogue.ts';
 import { keyOf } from './find-by-id.ts';
@@ -10,7 +11,7 @@ import {
   ambiguousMessage,
   discardedMessage,
   doubtsAbout,
-  rolledBackNote,
+  rolledBackNoteAt,
   unusablePredecessorNote,
   type Doubts,
 } from './predecessor.ts';
@@ -171,10 +172,14 @@ function selectLatest(repository: Repository, history: BackupHistory, selector: 
   return found;
 }
 
-function warnOfData(catalogue: Catalogue, latest: BackupManifest, { accepted, warn }: BackupSelector): void {
+function warnOfData(
+  catalogue: Catalogue,
+  latest: BackupManifest,
+  { accepted, before, warn }: BackupSelector,
+): void {
   const [kept] = backupsWithLostData(catalogue, latest, accepted);
   if (kept !== undefined) warn?.(lostDataMessage(latest, kept));
-  const rolledBack = rolledBackNote(catalogue.backups, latest);
+  const rolledBack = rolledBackNoteAt(catalogue.backups, latest, before);
   if (rolledBack !== undefined) warn?.(rolledBack);
 }
 
@@ -211,16 +216,27 @@ function noBackup(repository: Repository, history: BackupHistory, selector: Back
 }
 
 /** A cluster that was created again makes backups of its empty data before the old data is restored. */
-function requireDecided({ backups }: BackupHistory, selected: ListedBackup, selector: BackupSelector): void {
-  const doubts = doubtsAbout(selected, backups, selector);
+function requireDecided(history: BackupHistory, selected: ListedBackup, selector: BackupSelector): void {
+  const doubts = doubtsAbout(selected, history.backups, selector);
   const failure = undecided(selected, doubts, selector);
   if (failure === undefined) return;
-  // The error offers this backup, and a restore by its key does not warn.
   const earlier = latestBackup(doubts.predecessors, selector.now, { before: selector.before });
-  const rolledBack = earlier && rolledBackNote(backups, earlier);
-  if (rolledBack !== undefined) selector.warn?.(rolledBack);
+  if (earlier !== undefined) warnOfOffered(history, earlier, selector);
   if (selector.ignorePredecessor) return selector.warn?.(failure.message);
   throw failure;
+}
+
+/** An error offers this backup, and a restore by its key does not warn. */
+function warnOfOffered(history: BackupHistory, offered: ListedBackup, selector: BackupSelector): void {
+  const rolledBack = rolledBackNoteAt(history.backups, offered, selector.before);
+  if (rolledBack !== undefined) selector.warn?.(rolledBack);
+  const newer = newerUnusable(history, offered, selector).find(
+    ({ key }) => parseObjectKey(key)?.clusterId === parseObjectKey(offered.key)?.clusterId,
+  );
+  if (newer === undefined) return;
+  selector.warn?.(
+    `the earlier cluster has a newer backup than ${offered.key}, which cannot be used: ${newer.failure.message}`,
+  );
 }
 
 function undecided(
