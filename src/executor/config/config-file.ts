@@ -63,8 +63,12 @@ function textOf(
   if (isScalar(node)) return scalarText(node);
   if (isSeq(node) && (adds || parse === list)) return listText(node, adds);
   if (isMap(node) && parse === pairs) return formatPairs(node.toJSON() as Record<string, string>);
+  throw notSingle(node, name, value);
+}
+
+function notSingle(node: Node, name: string, value: string | undefined): Failure {
   const what = isMap(node) ? 'has keys of its own' : 'is a list';
-  throw new Failure('config', `${name}: ${what}, but takes a single value${value ? ` (${value})` : ''}`, {
+  return new Failure('config', `${name}: ${what}, but takes a single value${value ? ` (${value})` : ''}`, {
     hint: `Write it like "${name.split(': ').at(-1) ?? ''}: …", on one line.`,
   });
 }

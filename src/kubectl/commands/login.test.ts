@@ -38,7 +38,7 @@ test.each([
   const endpoint = { address, ca: undefined, close: () => undefined };
   const password = { secret: 'bao-admin', value: 'password', isNew };
   const result = await logIn(endpoint, password, new AbortController().signal, [1, 1]).catch(
-    (error: { readonly code: string }) => error.code,
+    (error: unknown) => (error as { readonly code: string }).code,
   );
   expect([result, requests]).toEqual(expected);
 });

@@ -63,5 +63,5 @@ test.each([
 ])('a list up to T03 has a note only if the status has a later backup: %s', (hour, notes) => {
   const list = listIn({ rows: [{ id: 'pdmrkwfn', ...backup, marks: [] }] });
   const lastSuccess = { key: key.replace('T03', hour), kind: 'scheduled', time: '', bytes: 1 };
-  expect(withMissingLatest(list, { status: { backup: { lastSuccess } } } as never).notes).toEqual(notes);
+  expect(withMissingLatest(list, { status: { backup: { lastSuccess } } }).notes).toEqual(notes);
 });

@@ -19,7 +19,7 @@ function find(retention: object | undefined, ...versions: Record<string, string>
     });
   });
   const changed = { ...cluster, spec: { backup: { retention } }, status: { observedGeneration } };
-  return findAppliedCronJob({ client, typed: [] } as never, changed as never, new AbortController().signal);
+  return findAppliedCronJob({ client, typed: [] } as never, changed, new AbortController().signal);
 }
 
 test.each([{ maxCount: 3, pinned }, { maxCount: 30 }, undefined])(
