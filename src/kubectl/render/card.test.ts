@@ -133,6 +133,24 @@ test('there is no card without a backup, and what was saved before a restore is 
   });
 });
 
+test('the card warns if its backup may be of a cluster that was recreated empty', async () => {
+  const { key } = cluster.status?.backup?.lastSuccess ?? {};
+  const earlier = {
+    count: 8,
+    backup: 'prod/prod/20261210T030000.000Z-manual-aaaaaaaa.snap',
+    time: '2026-12-10T03:00:00Z',
+  };
+  const warns = async (predecessor: object | undefined): Promise<boolean> => {
+    const { text } = await cardOf(changed({}, { predecessor }));
+    expectOnePage(text);
+    return text.includes('WARNING: this may be of a cluster');
+  };
+  expect(await warns(earlier)).toBe(true);
+  expect(await warns({ ...earlier, backup: key, clusters: 2 })).toBe(true);
+  expect(await warns({ ...earlier, backup: key })).toBe(false);
+  expect(await warns(undefined)).toBe(false);
+});
+
 test('after a change of the key, both keys are on the card and in the configuration', async () => {
   const lastSuccess = { ...cluster.status?.backup?.lastSuccess, rootSealKeyId: '3d137fef' };
   const unseal = { config: { previous_key_id: '3d137fef', previous_key: 'planted-key' } };

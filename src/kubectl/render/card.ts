@@ -20,8 +20,9 @@ export function describeCard(card: Card, now: Date): string {
           : wrap(line, LABEL, at === 0 ? label : ''),
       );
   const olderKeys = olderKeysIn(card);
-  // The page is full, so those keys take the room between the steps.
-  const gap = olderKeys === undefined ? [''] : [];
+  const doubt = card.mayBeEmpty === true ? MAY_BE_EMPTY : undefined;
+  // The page is full, so these take the room between the steps.
+  const gap = (olderKeys ?? doubt) === undefined ? [''] : [];
   return [
     `RECOVERY CARD of the OpenBao cluster ${cluster}`.padEnd(WIDTH - 10) + now.toISOString().slice(0, 10),
     '',
@@ -33,6 +34,7 @@ export function describeCard(card: Card, now: Date): string {
       backup.key,
       `${minuteOf(backup.time)}, ${backup.bytes.toLocaleString('en')} bytes, SHA-256`,
       backup.sha256,
+      doubt,
     ),
     ...part('Seal', ...sealIn(card), previousKeyIn(card.seal), olderKeys),
     ...part('Images', images.openbao, images.executor),
@@ -57,6 +59,9 @@ function isInside({ settings: { endpoint = '' } }: Card): boolean {
 
 const INSIDE =
   'WARNING: this store seems to run in the same Kubernetes cluster, and would be gone with it. Copy the backups elsewhere.';
+
+const MAY_BE_EMPTY =
+  'WARNING: this may be of a cluster that was recreated empty. Keep the old card and seal key, and see kubectl openbao status.';
 
 function minuteOf(time: string): string {
   return `${new Date(time).toISOString().slice(0, 16).replace('T', ' ')} UTC`;

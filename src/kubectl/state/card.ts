@@ -32,6 +32,7 @@ import { Redactor, redactSealOptions } from '../redaction/redact.ts';
 import { MEMBER_PODS } from './cluster-state.ts';
 import { findBackupCronJob } from './cron-jobs.ts';
 import { listIfAllowed, readSecretIfAllowed } from './if-allowed.ts';
+import { mayBeOfEmptyCluster } from './may-be-empty.ts';
 
 /** What a restore without Kubernetes needs. It has no secrets. */
 export interface Card {
@@ -49,6 +50,8 @@ export interface Card {
   readonly credentials: { readonly secret: string | undefined; readonly keys: readonly string[] };
   /** The latest verified backup. */
   readonly backup: Pick<BackupMade, 'key' | 'time' | 'bytes' | 'sha256'>;
+  /** Whether an earlier cluster with this name may have the real data. */
+  readonly mayBeEmpty?: boolean;
   readonly seal: CardSeal;
   /** The seal keys that the backups in the bucket need. */
   readonly needed?: Pick<BackupStatus, 'sealKeys' | 'moreSealKeys'>;
@@ -104,6 +107,7 @@ export async function readCard(
     settings: { ...settingsFor(target), namespace, cluster: name, ...acceptedIn(cluster) },
     credentials: await credentialsOf(access, namespace, target),
     backup: { key, time, bytes, sha256 },
+    mayBeEmpty: mayBeOfEmptyCluster(history, key),
     seal: await sealOf(access, { cluster, spec, openbao, backup }),
     ...(sealKeys && { needed: { sealKeys, moreSealKeys } }),
     images: { openbao, executor },
