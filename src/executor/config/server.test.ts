@@ -85,6 +85,19 @@ describe('BAO_ADDR next to a named address', () => {
   });
 });
 
+test.each([
+  [{ VAULT_ADDR: 'http://b' }, [/^warning: VAULT_ADDR names another server, and is not obeyed: .*bao.yaml/]],
+  [{ VAULT_ADDR: 'http://a/' }, []],
+  [{ BAO_PROXY_ADDR: 'http://u:secret@b' }, [/^warning: the proxy http:\/\/b decides which server/]],
+])('a restore warns if it may reach another server than is meant: %j', (env, expected) => {
+  const settings = { address: ['http://a'], config: 'bao.yaml' };
+  expect(read(settings, env, true)).toMatchObject({
+    addresses: settings.address,
+    warnings: expected.map((pattern) => expect.stringMatching(pattern)),
+  });
+  expect(read(settings, env).warnings).toEqual([]);
+});
+
 describe('settings with an address and a login', () => {
   const own = { address: ['https://bao:8200'], jwtRole: 'backup' };
   const ofVault = {

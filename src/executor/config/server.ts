@@ -10,6 +10,7 @@ import {
   type Variable,
 } from '../../openbao/environment/variables.ts';
 import type { ClusterAccess } from '../../openbao/node.ts';
+import type { ClientOptions } from '../../openbao/route.ts';
 import { readSecretFolder } from './secret-folder.ts';
 import {
   addressesOf,
@@ -54,6 +55,9 @@ export function clusterAccess(settings: RunSettings, input: ServerInput): Cluste
     { addresses, ...files, extraCas, serverName: settings.tlsServerName },
     warn,
   );
+  if (input.needsAddress === true)
+    for (const line of [...overriddenByFile(settings, env), ...unverifiedRoute(addresses, options)])
+      warn(line);
   return {
     ...options,
     addresses,
@@ -94,6 +98,22 @@ function requireOneServer(used: string, env: NodeJS.ProcessEnv): void {
       hint: `Unset ${agent.name} to use the server in ${address.name}.`,
     },
   );
+}
+
+/** A user of `vault` may expect `VAULT_ADDR` to choose the server. It is no error, since it may be the address of a seal. */
+function overriddenByFile({ address = [], config }: Settings, env: NodeJS.ProcessEnv): string[] {
+  const variable = variableIn(env, 'ADDR');
+  if (config === undefined || address.length === 0 || variable?.name !== 'VAULT_ADDR') return [];
+  if (address.map(withoutLastSlash).includes(withoutLastSlash(variable.value))) return [];
+  return [`VAULT_ADDR names another server, and is not obeyed: --address and ${config} take precedence`];
+}
+
+/** An agent or server that is mistaken for an HTTP proxy ignores the address, and responds for its own cluster. */
+function unverifiedRoute(addresses: readonly string[], { proxy }: ClientOptions): string[] {
+  if (proxy === undefined || !addresses.some((address) => address.startsWith('http:'))) return [];
+  return [
+    `the proxy ${new URL(proxy).origin} decides which server is reached: without TLS, that is not verified`,
+  ];
 }
 
 /** Settings with an address and a login of their own must not get the certificate or proxy of another server, such as that of a seal. */
