@@ -3,6 +3,7 @@ import type { RetentionPolicy } from '../../snapshot/retention.ts';
 import { wantedInCopy } from '../../snapshot/retention-copy.ts';
 import { endOfAges, type Catalogue, type ListedBackup } from '../repository/catalogue.ts';
 import { latestBackup, newestBackup } from '../repository/latest.ts';
+import { findRollback } from '../repository/predecessor.ts';
 
 /** What decides which backups a destination should have. */
 export interface CopyPlanning {
@@ -56,6 +57,9 @@ export function wantedBackups(planning: CopyPlanning, skipped: ReadonlySet<strin
   const end = endOfAges(from.lastModified > to.lastModified ? from : to, now);
   const lists = { source: renamed, copy: others, latest, modified, accepted, addresses };
   const kept = new Set(wantedInCopy(lists, policy, end).map(({ key }) => key));
+  // Until the next backup, a restored one is the only backup of the live data.
+  const rollback = latest && findRollback(all, latest);
+  if (rollback !== undefined) kept.add(rollback.key);
   const timeOf = ({ stored, finished }: ListedBackup): number => (stored ?? finished).getTime();
   return offered.filter(({ key }) => kept.has(keyBelow(prefix, key))).sort((a, b) => timeOf(a) - timeOf(b));
 }

@@ -330,3 +330,36 @@ test('an unusable last backup of an earlier cluster is pointed out', async () =>
     expect.stringContaining(`newer backup than ${keys[0]}, which cannot be used: ${keys[1]}`),
   );
 });
+
+/** Two backups, of which the older one was restored. */
+async function rolledBack() {
+  const made = await stores(2);
+  const { from, keys } = made;
+  const { id: clusterId } = (await repositoryIn(from).readManifest(keys[0], signal))?.cluster ?? {};
+  const key = await from.addBackup(4 * HOUR, 200, { kind: 'pre-restore' });
+  // The key that the backup has in another store.
+  const record = { key: `first/${keys[0]}`, raftIndex: 100, clusterId, addresses: [], proven: true };
+  from.set(`${key}.replaced`, Buffer.from(JSON.stringify(record)));
+  return { ...made, key };
+}
+
+test('a copy has the restored backup until the next one, and its warning names the key that it has there', async () => {
+  const { from, to, keys, copy } = await rolledBack();
+  expect((await copy({ maxCount: 1 })).copied).toContain(keys[0]);
+  expect(await copy({ maxCount: 1 })).toMatchObject({ copied: [], deleted: [] });
+  expect(await warningsIn(to)).toEqual([expect.stringContaining(`the older ${keys[0]} has`)]);
+  await from.addBackup(HOUR, 201);
+  expect((await copy({ maxCount: 1 })).deleted).toContain(keys[0]);
+});
+
+test('a restore whose pre-restore backup is incomplete is pointed out until the next backup', async () => {
+  const { from, keys, key, copy } = await rolledBack();
+  await from.delete(key);
+  expect(await warningsIn(from)).toEqual([
+    `${keys[1]} may have data that was discarded: a restore followed the unusable ${key}`,
+  ]);
+  expect((await copy()).skipped.get(key)?.code).toBe('object-missing');
+  await from.addBackup(HOUR, 201);
+  expect(await warningsIn(from)).toEqual([]);
+  expect((await copy()).skipped.size).toBe(0);
+});

@@ -4,7 +4,12 @@ import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { Catalogue, ListedBackup } from '../repository/catalogue.ts';
 import { latestBackup } from '../repository/latest.ts';
 import { isDamage } from '../repository/object-faults.ts';
-import { findPredecessor, predecessorBackups, unusablePredecessor } from '../repository/predecessor.ts';
+import {
+  findPredecessor,
+  predecessorBackups,
+  unusablePredecessor,
+  unusableRestore,
+} from '../repository/predecessor.ts';
 import { mayBeRunning, newerUnusable } from '../repository/unusable.ts';
 import { conflict, copyBackup, copySidecars, type Transfer } from './copy-backup.ts';
 import { keyBelow, wantedBackups, withCredibleTimes, type CopyPlanning } from './copy-plan.ts';
@@ -100,10 +105,12 @@ function findUnusable(run: Run): Map<string, Failure> {
   return new Map([...found, ...missingPredecessor(run)]);
 }
 
-/** Backups that are incomplete or archived, and would be the latest. In the copy, nothing would show that they are missing. */
+/** Backups that are incomplete or archived, and would be the latest or record a restore after it. In the copy, nothing would show that they are missing. */
 function newerIncomplete({ from, to, prefix, now, origin }: Run): Catalogue['unusable'] {
   const archived = new Set(to.archived.map(({ key }) => key));
-  return newerUnusable(from, latestBackup(from.backups, now, { origin }), { now, origin })
+  const latest = latestBackup(from.backups, now, { origin });
+  const restore = latest && unusableRestore(from, latest);
+  return [...newerUnusable(from, latest, { now, origin }), ...(restore ? [restore] : [])]
     .filter(({ key }) => !archived.has(keyBelow(prefix, key)))
     .filter(
       (each) => ['no-snapshot', 'no-manifest', 'archived'].includes(each.reason) && !mayBeRunning(each, now),

@@ -2,9 +2,11 @@ import type { Inventory } from '../../api/report.ts';
 import { acceptsBackup, backupName } from '../../snapshot/acceptance.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
+import type { RestoreRecord } from '../../snapshot/restores.ts';
 import type { Catalogue, ListedBackup, Unusable } from './catalogue.ts';
 import { byFinish, latestBackup, newestBackup } from './latest.ts';
 import { decisionsIn, lineageOf } from './lineage.ts';
+import { sidecarKey } from './sidecars.ts';
 
 /** The cluster whose predecessor is searched. */
 export interface Successor {
@@ -94,8 +96,11 @@ export function ambiguousMessage(
   return `latest can mean ${count} backups: ${key} of the newest cluster with this name, or ${named.join(', ')}${more} of ${others} other data`;
 }
 
-/** Points out that an older backup of the same cluster was restored, and no backup of the result has been made yet. */
-export function rolledBackNote(backups: readonly ListedBackup[], latest: BackupManifest): string | undefined {
+/** The restore of an older backup of the same cluster, if no backup of the result has been made yet. */
+export function findRollback(
+  backups: readonly ListedBackup[],
+  latest: BackupManifest,
+): RestoreRecord | undefined {
   const { id } = latest.cluster;
   const own = backups.filter(({ origin }) => origin === latest.origin).sort(byFinish);
   // Neither a pre-restore backup nor one of a rebuilt cluster takes the place of `latest`.
@@ -109,6 +114,28 @@ export function rolledBackNote(backups: readonly ListedBackup[], latest: BackupM
   // A later restore undoes it, unless that was a test on other servers.
   const later = records.slice(at + 1).flatMap(({ addresses }) => addresses);
   if (later.some((address) => record.addresses.includes(address))) return undefined;
+  // A copy may have the backup below another prefix.
+  const restored = backups.find(({ key }) => backupName(key) === backupName(record.key));
+  return { ...record, key: restored?.key ?? record.key };
+}
+
+/** A pre-restore backup after the latest that is unusable, and with it the record of its restore. */
+export function unusableRestore(
+  { unusable, sidecars }: Pick<Catalogue, 'unusable' | 'sidecars'>,
+  latest: BackupManifest,
+): Unusable | undefined {
+  const id = parseObjectKey(latest.key)?.clusterId;
+  return unusable.findLast(({ key }) => {
+    const { kind, clusterId } = parseObjectKey(key) ?? {};
+    const isAfter = kind === 'pre-restore' && clusterId === id && key > latest.key;
+    return isAfter && sidecars.has(sidecarKey({ key, kind: 'replaced' }));
+  });
+}
+
+/** Points out a {@link findRollback}. */
+export function rolledBackNote(backups: readonly ListedBackup[], latest: BackupManifest): string | undefined {
+  const record = findRollback(backups, latest);
+  if (record === undefined) return undefined;
   return (
     `${latest.key} may have data that was discarded: the older ${record.key} has since been restored into ` +
     `${record.addresses.join(', ')}. To use that one, name its key`

@@ -13,6 +13,7 @@ import {
   doubtsAbout,
   rolledBackNoteAt,
   unusablePredecessorNote,
+  unusableRestore,
   type Doubts,
 } from './predecessor.ts';
 import type { Repository } from './repository.ts';
@@ -181,6 +182,9 @@ function warnOfData(
   if (kept !== undefined) warn?.(lostDataMessage(latest, kept));
   const rolledBack = rolledBackNoteAt(catalogue.backups, latest, before);
   if (rolledBack !== undefined) warn?.(rolledBack);
+  const restore = before === undefined ? unusableRestore(catalogue, latest) : undefined;
+  if (restore !== undefined)
+    warn?.(`${latest.key} may have data that was discarded: a restore followed the unusable ${restore.key}`);
 }
 
 function warnOfOthers(history: BackupHistory, found: Candidate, selector: BackupSelector): void {
