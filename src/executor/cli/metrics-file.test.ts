@@ -152,3 +152,24 @@ test.each([
     health('True', 'Proven'),
   );
 });
+
+test('without backups in the file, the rehearsal of an older backup does not end an alert', async () => {
+  const older = KEY.replace('1202', '1201');
+  const passed = async (key: string, found: object, more: Partial<EndedRun>): Promise<string | undefined> => {
+    const rehearsal = { key, made: backup.started, finished: LATER, level: 4, seconds: 9 } as const;
+    const lines = await after(
+      'rehearse',
+      LATER,
+      { rehearsal, inventory: { count: 2, bytes: 9, ...found } },
+      more,
+    );
+    return lines.find((line) => line.includes('BackupRestorable'));
+  };
+  await after('rehearse', LATER, 'snapshot-unproven');
+  expect(await passed(older, { newest: KEY }, { argument: older })).toContain('status="False"');
+  expect(await passed(older, { newest: KEY }, { before: '2026-12-02' })).toContain('status="False"');
+  expect(await passed(older, { newest: older, unusable: KEY }, { argument: older })).toContain(
+    'status="False"',
+  );
+  expect(await passed(KEY, { newest: KEY }, { argument: KEY })).toContain('status="True"');
+});

@@ -30,6 +30,8 @@ export interface EndedRun {
   readonly to?: string | undefined;
   /** The backup that the command line names. */
   readonly argument?: string | undefined;
+  /** The text of `--before`. */
+  readonly before?: string | undefined;
 }
 
 /** Milliseconds after its due time from which a run counts as late. */
@@ -116,7 +118,8 @@ function describeRehearsal(set: Setter, run: EndedRun, lines: Lines): void {
 const OPENED = 3;
 
 /** The condition BackupRestorable and the figures of a rehearsal, as the operator has them. */
-function describeRestorable(set: Setter, { data, failure }: EndedRun, lines: Lines): void {
+function describeRestorable(set: Setter, run: EndedRun, lines: Lines): void {
+  const { data, failure } = run;
   const restorable = (status: string, reason: string): void =>
     set('openbao_cluster_condition', 1, { type: 'BackupRestorable', status, reason });
   const rehearsal = data?.rehearsal;
@@ -127,7 +130,7 @@ function describeRestorable(set: Setter, { data, failure }: EndedRun, lines: Lin
   }
   const { made, finished, seconds, level } = rehearsal;
   // Rehearsing an older backup must not end an alert about the latest one.
-  if (secondsOf(made) < lastBackupStart(lines) - 1) return;
+  if (isOfOlderBackup(run, made, lines)) return;
   // A sandbox that stayed sealed does not refute an earlier failure.
   if (level >= OPENED) restorable('True', 'Opened');
   else if (hasFailedRehearsal(lines)) return;
@@ -136,6 +139,17 @@ function describeRestorable(set: Setter, { data, failure }: EndedRun, lines: Lin
   set('openbao_cluster_rehearsal_duration_seconds', seconds);
   set('openbao_cluster_rehearsal_data_age_seconds', Math.round(secondsOf(finished) - secondsOf(made)));
   set('openbao_cluster_rehearsal_level', level);
+}
+
+function isOfOlderBackup(run: EndedRun, made: string, lines: Lines): boolean {
+  return secondsOf(made) < lastBackupStart(lines) - 1 || (hasFailedRehearsal(lines) && choseOlder(run));
+}
+
+/** Whether the command line passes over a newer backup. On a machine that only rehearses, the file has no last backup to show that. */
+function choseOlder({ argument = LATEST, before, data = {} }: EndedRun): boolean {
+  if (argument === LATEST && before === undefined) return false;
+  const { inventory, rehearsal } = data;
+  return inventory !== undefined && (inventory.unusable ?? inventory.newest) !== rehearsal?.key;
 }
 
 function failureReason(rehearsal: ReportedResult['rehearsal']): string {

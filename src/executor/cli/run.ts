@@ -53,6 +53,7 @@ export async function runCommand(command: Command, input: RunInput): Promise<num
     now: new Date(),
     to: input.options.to?.toString(),
     argument: input.argument,
+    before: input.options.before?.toString(),
   };
   await writeMetrics(command.settings.includes('metricsFile') ? settings : {}, run, output);
   await reportToUrls(command, input, { report, settings, output });

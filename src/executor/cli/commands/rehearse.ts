@@ -74,7 +74,8 @@ export const rehearseCommand: Command = {
     if (tried.failure === undefined && tried.rehearsal !== undefined && tried.rehearsal.level < 3)
       requireNoSecret(settings, tried.rehearsal.why ?? 'it stayed sealed');
     const { rehearsal, failure } = await withOlder(tried, source, input);
-    const inventory = await readInventory(source.repository, { ...selector, now: now() }, signal);
+    const listed = needsInventory(selector, settings) ? source.repository : undefined;
+    const inventory = await readInventory(listed, { ...selector, now: now() }, signal);
     const text = describeRun(rehearsal, failure);
     return { data: { rehearsal, inventory }, text, ...(failure !== undefined && { failure }) };
   },
@@ -91,13 +92,18 @@ function requireNoSecret({ knownSecret, jobName }: Settings, cause: string): voi
   });
 }
 
+/** The metrics depend on whether a named backup is the latest. */
+function needsInventory({ wanted }: BackupSelector, { metricsFile }: Settings): boolean {
+  return wanted === LATEST || metricsFile !== undefined;
+}
+
 /** What the bucket has, so that the operator can correct its history. A failed listing does not fail the rehearsal. */
 async function readInventory(
   repository: Repository | undefined,
   selector: BackupSelector,
   signal: AbortSignal,
 ): Promise<Inventory | undefined> {
-  if (repository === undefined || selector.wanted !== LATEST) return undefined;
+  if (repository === undefined) return undefined;
   const { now, origin, accepted } = selector;
   const catalogue = await repository.list(signal).catch(() => undefined);
   return (
