@@ -33,6 +33,11 @@ export function lossMetrics(
   };
 }
 
+/** Whether backups are missing without a loss being reported. */
+export function isToleratedDrop(before: LossMetrics, after: LossMetrics): boolean {
+  return after.lastLoss === before.lastLoss && (after.accounted ?? 0) < (before.accounted ?? 0);
+}
+
 function oldestIn({ oldest = '' }: Inventory): number | undefined {
   const time = parseObjectKey(oldest)?.time;
   return time && time.getTime() / 1_000;

@@ -173,3 +173,31 @@ test('without backups in the file, the rehearsal of an older backup does not end
   );
   expect(await passed(KEY, { newest: KEY }, { argument: KEY })).toContain('status="True"');
 });
+
+test.each(['check', 'rehearse', 'copy'])(
+  '%s of another cluster does not end the alerts in the file',
+  async (command) => {
+    const path = join(folder, 'openbao.prom');
+    const run = { command, data: {}, failure: undefined, now: new Date(LATER) };
+    await after('backup', LATER, 'store-login');
+    const before = readFileSync(path, 'utf8');
+    await expect(saveMetrics(path, { cluster: 'other' }, run)).rejects.toThrow('it is about default/bao');
+    expect(readFileSync(path, 'utf8')).toBe(before);
+    await saveMetrics(path, { cluster: 'other' }, { ...run, command: 'backup' });
+    expect(readFileSync(path, 'utf8')).not.toContain('name="bao"');
+  },
+);
+
+test.each([
+  ['with a limit reports', { maxCount: 30 }, true],
+  ['without limits tolerates', {}, false],
+])('after a check without limits, a backup %s that the oldest is gone', async (_what, limits, isLoss) => {
+  const path = join(folder, 'openbao.prom');
+  const inventory = { count: 10, bytes: 9, pruned: 0, oldest: KEY.replace('1202', '1101') };
+  const rest = { ...inventory, oldest: KEY.replace('1202', '1102') };
+  await after('backup', LATER, { backup, inventory });
+  await after('check', LATER, { inventory: { ...rest, count: 9 } });
+  const run = { command: 'backup', data: { backup, inventory: rest }, failure: undefined };
+  await saveMetrics(path, { cluster: 'bao', ...limits }, { ...run, now: new Date(LATER) });
+  expect(readFileSync(path, 'utf8').includes('openbao_backup_last_loss_timestamp_seconds')).toBe(isLoss);
+});

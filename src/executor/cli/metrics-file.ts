@@ -1,17 +1,18 @@
 import { randomUUID } from 'node:crypto';
-import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { renameSync, writeFileSync } from 'node:fs';
 import { parse } from 'node:path';
 import { Gauge, Registry } from 'prom-client';
 import { CLUSTER_METRICS, FILE_METRICS, type MetricText } from '../../api/metrics.ts';
 import type { Inventory, ReportedResult } from '../../api/report.ts';
 import { SETTINGS, type Settings } from '../../api/settings.ts';
-import { FAILURES, type Failure } from '../../base/failure.ts';
+import { Failure, FAILURES } from '../../base/failure.ts';
 import { parseDuration } from '../../base/units.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import { hasLimit } from '../../snapshot/retention-limits.ts';
 import { policyOf } from '../config/retention.ts';
 import { LATEST } from '../repository/select.ts';
-import { lossMetrics } from './loss-metrics.ts';
+import { isToleratedDrop, lossMetrics } from './loss-metrics.ts';
+import { readSamples } from './metrics-samples.ts';
 
 const METRICS = { ...CLUSTER_METRICS, ...FILE_METRICS };
 type MetricName = keyof typeof METRICS;
@@ -44,7 +45,7 @@ const GRACE = 60 * 60_000;
 export async function saveMetrics(path: string, settings: Settings, run: EndedRun): Promise<void> {
   const cluster = { namespace: settings.namespace ?? 'default', name: settings.cluster ?? '' };
   if (isAboutOthers(run, cluster)) return;
-  const lines = readLines(path, cluster);
+  const lines = readLines(path, cluster, run.command === 'backup');
   const set: Setter = (name, value, labels = {}) => {
     if (value !== undefined) lines.set(idOf(name, labels), { name, labels, value });
   };
@@ -96,7 +97,8 @@ function describeBackups(set: Setter, run: EndedRun, settings: Settings, lines: 
   describeLoss(set, run, settings, lines);
 }
 
-function describeLoss(set: Setter, { data, now }: EndedRun, settings: Settings, lines: Lines): void {
+function describeLoss(set: Setter, run: EndedRun, settings: Settings, lines: Lines): void {
+  const { data, now } = run;
   if (data === undefined) return;
   const before = {
     accounted: lines.get('openbao_backup_accounted_copies')?.value,
@@ -104,6 +106,8 @@ function describeLoss(set: Setter, { data, now }: EndedRun, settings: Settings, 
     lastLoss: lines.get('openbao_backup_last_loss_timestamp_seconds')?.value,
   };
   const after = lossMetrics(before, data, { now, hasRetention: hasLimit(policyOf(settings)) });
+  // `check` does not see limits that `backup` gets as flags, so the next backup decides.
+  if (run.command === 'check' && isToleratedDrop(before, after)) return;
   set('openbao_backup_accounted_copies', after.accounted);
   set('openbao_backup_oldest_timestamp_seconds', after.oldest);
   set('openbao_backup_last_loss_timestamp_seconds', after.lastLoss);
@@ -244,20 +248,21 @@ function health(run: EndedRun, lines: Lines): Labels {
     : { type, status: 'Unknown', reason: 'NoBackupYet' };
 }
 
-/** The previous content of the file; nothing when there is none, or it is about another cluster. */
-function readLines(path: string, cluster: Labels): Lines {
+/**
+ * The previous content of the file; nothing when there is none, or it is about another cluster.
+ * @param mayReplace whether the backup runs of another cluster may be dropped, which ends its alerts
+ */
+function readLines(path: string, cluster: Labels, mayReplace: boolean): Lines {
   const lines: Lines = new Map();
-  const text = existsSync(path) ? readFileSync(path, 'utf8') : '';
-  for (const [, name = '', given = '', value = ''] of text.matchAll(/^(\w+)\{(.*)\} (\S+)$/gm)) {
-    const {
-      namespace,
-      name: of,
-      ...labels
-    } = Object.fromEntries(
-      Array.from(given.matchAll(/(\w+)="([^"]*)"/g), ([, label = '', content = '']) => [label, content]),
-    ) as Record<string, string>;
-    if (!(name in METRICS) || namespace !== cluster.namespace || of !== cluster.name) continue;
-    lines.set(idOf(name, labels), { name: name as MetricName, labels, value: Number(value) });
+  for (const { name, labels: all, value } of readSamples(path)) {
+    const { namespace = '', name: of = '', ...labels } = all;
+    if (namespace !== cluster.namespace || of !== cluster.name) {
+      if (!mayReplace && name === 'openbao_backup_last_run_timestamp_seconds')
+        throw new Failure(
+          'config',
+          `it is about ${namespace}/${of}: give each cluster its own --metrics-file`,
+        );
+    } else if (name in METRICS) lines.set(idOf(name, labels), { name: name as MetricName, labels, value });
   }
   return lines;
 }
