@@ -363,3 +363,39 @@ test('a restore whose pre-restore backup is incomplete is pointed out until the 
   expect(await warningsIn(from)).toEqual([]);
   expect((await copy()).skipped.size).toBe(0);
 });
+
+test('a restore whose record cannot be read is pointed out in both stores until the next backup', async () => {
+  const { from, to, keys, key, copy } = await rolledBack();
+  from.set(`${key}.replaced`, Buffer.alloc(0));
+  await copy();
+  for (const store of [from, to]) {
+    expect(await warningsIn(store)).toEqual([
+      `${keys[1]} may have data that was discarded: a restore followed, and its record ${key}.replaced cannot be read`,
+    ]);
+  }
+  await from.addBackup(HOUR, 201);
+  expect(await warningsIn(from)).toEqual([]);
+});
+
+test('a recent pre-restore backup without a manifest fails the run once its restore is recorded', async () => {
+  const { from, copy } = await stores(1);
+  const key = await from.addBackup(60_000, 200, { kind: 'pre-restore' });
+  await from.delete(`${key}.json`);
+  expect((await copy()).skipped.size).toBe(0);
+  from.set(`${key}.replaced`, Buffer.from('{}'));
+  expect([...(await copy()).skipped.keys()]).toEqual([key]);
+});
+
+test('the last backup of an earlier cluster is to be kept if all of them are damaged', async () => {
+  const { from, keys, copy } = await stores(2);
+  await from.addBackup(HOUR / 2, 5, { cluster: REBUILT });
+  await damage(from, keys[1]);
+  expect((await copy({}, { destination: repositoryIn(new CopyStore()) })).skipped.get(keys[1])?.code).toBe(
+    'snapshot-unproven',
+  );
+  await damage(from, keys[0]);
+  expect([...(await copy()).skipped][0]).toEqual([
+    keys[1],
+    expect.objectContaining({ code: 'config', hint: expect.stringContaining('Keep it') }),
+  ]);
+});

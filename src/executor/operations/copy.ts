@@ -110,11 +110,11 @@ function newerIncomplete({ from, to, prefix, now, origin }: Run): Catalogue['unu
   const archived = new Set(to.archived.map(({ key }) => key));
   const latest = latestBackup(from.backups, now, { origin });
   const restore = latest && unusableRestore(from, latest);
-  return [...newerUnusable(from, latest, { now, origin }), ...(restore ? [restore] : [])]
+  // A restore is recorded after the manifest was written, so that backup is no longer running.
+  const newer = newerUnusable(from, latest, { now, origin }).filter((each) => !mayBeRunning(each, now));
+  return [...newer, ...(restore ? [restore] : [])]
     .filter(({ key }) => !archived.has(keyBelow(prefix, key)))
-    .filter(
-      (each) => ['no-snapshot', 'no-manifest', 'archived'].includes(each.reason) && !mayBeRunning(each, now),
-    );
+    .filter(({ reason }) => ['no-snapshot', 'no-manifest', 'archived'].includes(reason));
 }
 
 /** Without any backup of an earlier cluster, `latest` in the copy would select a rebuilt cluster's data without a warning. */
@@ -172,20 +172,26 @@ async function copyOne(run: Run, backup: ListedBackup, { skipped, copied, notes 
   else if (failure.code === 'object-missing' && !(await source.exists(key, signal)))
     notes.push(`${key}: was deleted in the source before it could be copied`);
   else if (failure.code !== 'object-archived' || backup === latestBackup(from.backups, now, run))
-    skipped.set(key, withAdvice(run, backup, failure));
+    skipped.set(key, withAdvice(run, backup, failure, skipped));
   else if (isLastOfPredecessor(run, key)) skipped.set(key, predecessorFailure(run, failure));
   else notes.push(`${key}: is archived in the source, and was not copied`);
   return failure === undefined;
 }
 
-/** The usual advice is to delete a damaged backup. Without the only one of an earlier cluster, `latest` would no longer refuse. */
-function withAdvice(run: Run, { key, cluster }: ListedBackup, failure: Failure): Failure {
+/** The usual advice is to delete a damaged backup. Without any of an earlier cluster, `latest` would no longer refuse. */
+function withAdvice(
+  run: Run,
+  { key, cluster }: ListedBackup,
+  failure: Failure,
+  skipped: Done['skipped'],
+): Failure {
   const { from, now, origin, accepted } = run;
   const own = predecessorBackups(from.backups, { now, origin, accepted }).filter(
     (each) => each.cluster.id === cluster.id,
   );
-  const isOnly = own.length === 1 && own[0]?.key === key;
-  return isOnly && isDamage(failure) ? predecessorFailure(run, failure) : failure;
+  const left = own.filter((each) => !skipped.has(each.key));
+  const isLast = left.length === 1 && left[0]?.key === key;
+  return isLast && isDamage(failure) ? predecessorFailure(run, failure) : failure;
 }
 
 function isLastOfPredecessor({ from, now, origin, accepted }: Run, key: string): boolean {

@@ -132,6 +132,21 @@ export function unusableRestore(
   });
 }
 
+/** Points out a restore after the latest backup whose record cannot be read. */
+export function unreadableRecordNote(
+  { backups, sidecars }: Pick<Catalogue, 'backups' | 'sidecars'>,
+  latest: BackupManifest,
+): string | undefined {
+  const record = backups
+    .filter(({ key, origin, replacedBy }) => key >= latest.key && origin === latest.origin && !replacedBy)
+    .map(({ key }) => sidecarKey({ key, kind: 'replaced' }))
+    .findLast((key) => sidecars.has(key));
+  return (
+    record &&
+    `${latest.key} may have data that was discarded: a restore followed, and its record ${record} cannot be read`
+  );
+}
+
 /** Points out a {@link findRollback}. */
 export function rolledBackNote(backups: readonly ListedBackup[], latest: BackupManifest): string | undefined {
   const record = findRollback(backups, latest);

@@ -12,6 +12,7 @@ import {
   discardedMessage,
   doubtsAbout,
   rolledBackNoteAt,
+  unreadableRecordNote,
   unusablePredecessorNote,
   unusableRestore,
   type Doubts,
@@ -182,7 +183,17 @@ function warnOfData(
   if (kept !== undefined) warn?.(lostDataMessage(latest, kept));
   const rolledBack = rolledBackNoteAt(catalogue.backups, latest, before);
   if (rolledBack !== undefined) warn?.(rolledBack);
-  const restore = before === undefined ? unusableRestore(catalogue, latest) : undefined;
+  if (before === undefined) warnOfUnknownRestore(catalogue, latest, warn);
+}
+
+function warnOfUnknownRestore(
+  catalogue: Catalogue,
+  latest: BackupManifest,
+  warn: BackupSelector['warn'],
+): void {
+  const unreadable = unreadableRecordNote(catalogue, latest);
+  if (unreadable !== undefined) warn?.(unreadable);
+  const restore = unusableRestore(catalogue, latest);
   if (restore !== undefined)
     warn?.(`${latest.key} may have data that was discarded: a restore followed the unusable ${restore.key}`);
 }
