@@ -1,10 +1,12 @@
 import { asFailure, Failure } from '../../base/failure.ts';
 import type { Kept, RetentionPlan } from '../../snapshot/retention.ts';
+import { hasLimit } from '../../snapshot/retention-limits.ts';
 import { applyPlan, isOnlyProtected } from '../maintenance/apply-plan.ts';
-import { planFor, type CheckedPlan } from '../maintenance/plan.ts';
+import { planFor, previewPlan, type CheckedPlan } from '../maintenance/plan.ts';
 import { updateIndex } from '../maintenance/update-index.ts';
 import { endOfAges, type Catalogue, type ListedBackup } from '../repository/catalogue.ts';
 import { latestBackup } from '../repository/latest.ts';
+import { backupsWithLostData } from '../repository/lost-data.ts';
 import { sidecarKey } from '../repository/sidecars.ts';
 import { mayBeRunning, newerUnusable } from '../repository/unusable.ts';
 import type { Transfer } from './copy-backup.ts';
@@ -51,6 +53,7 @@ export async function retainCopy(
     if (isOnlyProtected(cause)) notes.push(`retention: not permitted (${cause.message})`);
     else failure = retentionFailure(cause);
   }
+  notes.push(...(await releaseMarkers(run, catalogue, made)));
   notes.push(...(await updateIndex(repository, checked.catalogue, deleted, signal)));
   const before = new Date(endOfAges(catalogue, now).getTime() - policy.abandonedAfter);
   await repository.abortStaleUploads(before, signal).catch((error: unknown) => {
@@ -68,6 +71,35 @@ export async function retainCopy(
     holdsAll,
     failure: damageFailure(run, damaged) ?? failure ?? unusableFailure(run, checked.catalogue),
   };
+}
+
+/**
+ * Without a limit, retention releases no marker, and `latest` would warn of a hold that has ended. One is removed if the source has
+ * none, and the copy's own history shows no loss either.
+ * @returns notes: such a copy needs no permission to delete
+ */
+async function releaseMarkers(
+  run: Transfer & CopyPlanning,
+  catalogue: Catalogue,
+  made: ListedBackup | undefined,
+): Promise<string[]> {
+  const { destination: repository, from, prefix, signal } = run;
+  if (made === undefined || hasLimit(run.policy)) return [];
+  const inSource = new Set([...from.sidecars].map((key) => keyBelow(prefix, key)));
+  const ended = backupsWithLostData(catalogue, made, undefined).filter(
+    ({ key }) => !inSource.has(sidecarKey({ key, kind: 'keep' })),
+  );
+  if (ended.length === 0) return [];
+  const policy = { ...run.policy, maxCount: catalogue.backups.length };
+  try {
+    const { held, withLostData = [] } = await previewPlan({ ...run, repository, catalogue, policy, made });
+    if (held !== undefined || withLostData.length > 0) return [];
+    for (const { key } of ended) await repository.removeSidecar({ key, kind: 'keep' }, signal);
+    return [];
+  } catch (error) {
+    signal.throwIfAborted();
+    return [`a hold has ended, but latest in the copy still warns of it: ${asFailure(error).message}`];
+  }
 }
 
 function retentionFailure(cause: Failure): Failure {

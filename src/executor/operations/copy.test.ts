@@ -399,3 +399,33 @@ test('the last backup of an earlier cluster is to be kept if all of them are dam
     expect.objectContaining({ code: 'config', hint: expect.stringContaining('Keep it') }),
   ]);
 });
+
+test.each(['', '.json'])(
+  'the last backup of an earlier cluster without its .snap%s fails the run',
+  async (end) => {
+    const { from, keys, copy } = await stores(2);
+    const accepted = await from.addBackup(HOUR, 5, { cluster: REBUILT });
+    await from.delete(keys[1] + end);
+    expect((await copy()).skipped.get(keys[1])?.hint).toContain('Keep it');
+    expect((await copy({}, { accepted })).skipped.size).toBe(0);
+  },
+);
+
+test.each([true, false])('a copy without limits ends a hold only if the data is back: %s', async (isBack) => {
+  const { from, to, keys, copy } = await stores(1);
+  const { id: clusterId } = (await repositoryIn(from).readManifest(keys[0], signal))?.cluster ?? {};
+  const lost = { contents: { entries: 10, mounts: 0, engines: '' } };
+  await from.addBackup(5 * HOUR, 101, lost);
+  from.set(`${keys[0]}.keep`, Buffer.from('held'));
+  await copy();
+  if (isBack) {
+    const key = await from.addBackup(4 * HOUR, 102, { ...lost, kind: 'pre-restore' });
+    const addresses = ['http://live'];
+    const record = { key: keys[0], raftIndex: 100, clusterId, addresses, proven: true };
+    from.set(`${key}.replaced`, Buffer.from(JSON.stringify(record)));
+  }
+  await from.delete(`${keys[0]}.keep`);
+  await from.addBackup(HOUR, 200, isBack ? {} : lost);
+  expect((await copy()).deleted).toEqual([]);
+  expect(await warningsIn(to)).toEqual(isBack ? [] : [expect.stringContaining('retention is held')]);
+});

@@ -58,6 +58,8 @@ export async function copyBackups(input: CopyInput): Promise<CopyResult> {
   };
 }
 
+const INCOMPLETE = ['no-snapshot', 'no-manifest', 'archived'];
+
 type Run = CopyInput & Transfer & CopyPlanning;
 
 /** What a run has done so far. */
@@ -102,7 +104,7 @@ function findUnusable(run: Run): Map<string, Failure> {
     const difference = (own.get(key) ?? sha256) === sha256 ? broken.get(key) : 'its SHA-256 differs';
     if (difference !== undefined) found.set(original, conflict(destination, key, difference));
   }
-  return new Map([...found, ...missingPredecessor(run)]);
+  return new Map([...found, ...missingPredecessor(run), ...incompletePredecessor(run)]);
 }
 
 /** Backups that are incomplete or archived, and would be the latest or record a restore after it. In the copy, nothing would show that they are missing. */
@@ -114,7 +116,7 @@ function newerIncomplete({ from, to, prefix, now, origin }: Run): Catalogue['unu
   const newer = newerUnusable(from, latest, { now, origin }).filter((each) => !mayBeRunning(each, now));
   return [...newer, ...(restore ? [restore] : [])]
     .filter(({ key }) => !archived.has(keyBelow(prefix, key)))
-    .filter(({ reason }) => ['no-snapshot', 'no-manifest', 'archived'].includes(reason));
+    .filter(({ reason }) => INCOMPLETE.includes(reason));
 }
 
 /** Without any backup of an earlier cluster, `latest` in the copy would select a rebuilt cluster's data without a warning. */
@@ -126,6 +128,19 @@ function missingPredecessor(run: Run): [string, Failure][] {
   const idOf = ({ key }: { readonly key: string }): string | undefined => parseObjectKey(key)?.clusterId;
   if ([...to.backups, ...to.unusable].some((each) => idOf(each) === idOf(found))) return [];
   return [[found.key, predecessorFailure(run, found.failure)]];
+}
+
+/** A rebuilt cluster's backup is no substitute for the last one of an earlier cluster, until a person has decided. */
+function incompletePredecessor(run: Run): [string, Failure][] {
+  const { from, to, prefix, now, origin, accepted } = run;
+  const earlier = latestBackup(predecessorBackups(from.backups, { now, origin, accepted }), now);
+  if (earlier === undefined) return [];
+  const id = parseObjectKey(earlier.key)?.clusterId;
+  const present = new Set([...to.backups, ...to.archived].map(({ key }) => key));
+  return newerUnusable(from, earlier, { now, origin })
+    .filter((each) => parseObjectKey(each.key)?.clusterId === id && !mayBeRunning(each, now))
+    .filter(({ key, reason }) => INCOMPLETE.includes(reason) && !present.has(keyBelow(prefix, key)))
+    .map(({ key, failure }) => [key, predecessorFailure(run, failure)]);
 }
 
 function predecessorFailure({ from, now, origin }: Run, cause: Failure): Failure {
