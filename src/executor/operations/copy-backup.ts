@@ -44,11 +44,22 @@ export async function copyBackup(transfer: Transfer, backup: ListedBackup): Prom
       if (failure !== undefined) return conflict(destination, key, failure.message);
     }
     await copySidecars(transfer, backup);
-    await destination.writeManifest(manifest);
-    return undefined;
+    return await finish(destination, manifest);
   } catch (error) {
     if (error instanceof Unreadable || isDamage(error)) return asFailure(error);
     throw error;
+  }
+}
+
+/** Writes the manifest. One that is in its way is a fault of the destination, and must not be blamed on the source's backup. */
+async function finish(destination: Repository, manifest: BackupManifest): Promise<Failure | undefined> {
+  try {
+    await destination.writeManifest(manifest);
+    return undefined;
+  } catch (error) {
+    const { code, message } = asFailure(error);
+    if (code !== 'not-a-backup' && code !== 'object-exists') throw error;
+    return conflict(destination, manifest.key, message);
   }
 }
 

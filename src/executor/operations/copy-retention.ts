@@ -7,6 +7,7 @@ import { updateIndex } from '../maintenance/update-index.ts';
 import { endOfAges, type Catalogue, type ListedBackup } from '../repository/catalogue.ts';
 import { latestBackup } from '../repository/latest.ts';
 import { backupsWithLostData } from '../repository/lost-data.ts';
+import { findRollback } from '../repository/predecessor.ts';
 import { sidecarKey } from '../repository/sidecars.ts';
 import { mayBeRunning, newerUnusable } from '../repository/unusable.ts';
 import type { Transfer } from './copy-backup.ts';
@@ -136,14 +137,18 @@ function unusableFailure(run: Transfer & CopyPlanning, catalogue: Catalogue): Fa
   });
 }
 
-/** A plan that removes neither a backup nor a marker that the next run would bring back. */
+/** A plan that removes neither the restored backup, nor a backup or a marker that the next run would bring back. */
 function withoutWanted(
-  { from, prefix }: CopyPlanning,
+  { from, prefix, now, origin }: CopyPlanning,
   checked: CheckedPlan,
   wanted: readonly ListedBackup[],
 ): CheckedPlan {
-  const { plan, released } = checked;
+  const { plan, released, catalogue } = checked;
   const keys = new Set(wanted.map(({ key }) => keyBelow(prefix, key)));
+  // The source may no longer have it, and until the next backup no other has the live data.
+  const latest = latestBackup(catalogue.backups, now, { origin });
+  const rollback = latest && findRollback(catalogue.backups, latest);
+  if (rollback !== undefined) keys.add(rollback.key);
   const sidecars = new Set([...from.sidecars].map((key) => keyBelow(prefix, key)));
   return {
     ...checked,

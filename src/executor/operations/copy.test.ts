@@ -352,6 +352,23 @@ test('a copy has the restored backup until the next one, and its warning names t
   expect((await copy({ maxCount: 1 })).deleted).toContain(keys[0]);
 });
 
+test('a copy keeps the restored backup until the next one, even if the source has deleted it', async () => {
+  const { from, keys, copy } = await rolledBack();
+  await copy({ maxCount: 1 });
+  await repositoryIn(from).delete(keys[0], signal);
+  expect((await copy({ maxCount: 1 })).deleted).toEqual([]);
+  await from.addBackup(HOUR, 201);
+  expect((await copy({ maxCount: 1 })).deleted).toContain(keys[0]);
+});
+
+test('a damaged manifest that is left in the copy is not blamed on the source', async () => {
+  const { to, keys, copy } = await stores(2);
+  to.set(`${keys[0]}.json`, Buffer.from('{'));
+  const done = await copy();
+  expect(done.copied).toEqual([keys[1]]);
+  expect([...done.skipped]).toEqual([[keys[0], expect.objectContaining({ code: 'object-exists' })]]);
+});
+
 test('a restore whose pre-restore backup is incomplete is pointed out until the next backup', async () => {
   const { from, keys, key, copy } = await rolledBack();
   await from.delete(key);
