@@ -201,3 +201,10 @@ test.each([
   await saveMetrics(path, { cluster: 'bao', ...limits }, { ...run, now: new Date(LATER) });
   expect(readFileSync(path, 'utf8').includes('openbao_backup_last_loss_timestamp_seconds')).toBe(isLoss);
 });
+
+test('a dry run does not end the alert of a copy', async () => {
+  await after('copy', LATER, 'store-forbidden', { to: 'offsite.yaml' });
+  expect(await after('copy', LATER, {}, { to: 'offsite.yaml', dryRun: true })).toEqual([
+    'openbao_backup_copy_healthy{copy="offsite"} 0',
+  ]);
+});

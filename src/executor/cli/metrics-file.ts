@@ -33,6 +33,8 @@ export interface EndedRun {
   readonly argument?: string | undefined;
   /** The text of `--before`. */
   readonly before?: string | undefined;
+  /** A dry run has copied nothing, so it must not end an alert. */
+  readonly dryRun?: boolean;
 }
 
 /** Milliseconds after its due time from which a run counts as late. */
@@ -44,7 +46,7 @@ const GRACE = 60 * 60_000;
  */
 export async function saveMetrics(path: string, settings: Settings, run: EndedRun): Promise<void> {
   const cluster = { namespace: settings.namespace ?? 'default', name: settings.cluster ?? '' };
-  if (isAboutOthers(run, cluster)) return;
+  if (run.dryRun === true || isAboutOthers(run, cluster)) return;
   const lines = readLines(path, cluster, run.command === 'backup');
   const set: Setter = (name, value, labels = {}) => {
     if (value !== undefined) lines.set(idOf(name, labels), { name, labels, value });

@@ -54,6 +54,7 @@ export async function runCommand(command: Command, input: RunInput): Promise<num
     to: input.options.to?.toString(),
     argument: input.argument,
     before: input.options.before?.toString(),
+    dryRun: input.options.dryRun === true,
   };
   await writeMetrics(command.settings.includes('metricsFile') ? settings : {}, run, output);
   await reportToUrls(command, input, { report, settings, output });
