@@ -27,6 +27,7 @@ const KEEP_REASONS = {
   ShowsLoss: 'it shows when data was lost or accepted',
   OtherServer:
     'it is the last one from a server that --address does not name, which may be a clone of this cluster',
+  Restored: 'it was restored, and no backup has been made since',
   ShowsRestore: 'it shows that older data was replaced on purpose',
   ShowsNoLoss: 'it shows that the older backups differ from the newer ones without a loss',
 } as const;

@@ -152,6 +152,23 @@ test('a backup that claims an earlier time, also for its storing, takes no perio
   expect(kept(backups, { keep: { yearly: 1 } }, { received })).toEqual([0, 1, 3]);
 });
 
+test('a restored backup stays until the next backup', () => {
+  const replacedBy = {
+    key: keyAt(0),
+    raftIndex: 0,
+    clusterId: LOCATION.clusterId,
+    addresses: [],
+    proven: true,
+  };
+  const [saved, next] = made(
+    ['2026-07-01', { kind: 'pre-restore', replacedBy, raft: { index: 90, term: 1 } }],
+    ['2026-07-02', { raft: { index: 91, term: 1 } }],
+  );
+  const backups = [...MONTHS, saved as KnownBackup];
+  expect(kept(backups, { maxCount: 1 }, { verified: MONTHS.at(-1) })).toContain(0);
+  expect(kept([...backups, next as KnownBackup], { maxCount: 1 })).not.toContain(0);
+});
+
 describe('pinned', () => {
   test.each([
     ['key', keyAt(1)],

@@ -118,12 +118,14 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
   const losses = lossesIn(ordered);
   const { held, isTotal, withData, evidence } = losses;
   const ofOtherServers = lastOfOtherServers(history, verified, stored);
+  const restored = restoredSinceLastBackup(ordered);
   const guarded = addReasons(assessed, [
     ['Held', () => isTotal],
     ['Verified', (key) => key === verified.key],
     ['LostData', (key) => withData.has(key)],
     ['ShowsLoss', (key) => evidence.has(key)],
     ['OtherServer', (key) => ofOtherServers.has(key)],
+    ['Restored', (key) => restored.has(backupName(key))],
   ]);
   // These rules come last: they depend on what the others keep.
   const restores = neededRestores(guarded, ordered, lossesIn);
@@ -132,6 +134,13 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
   const plan = { ...pins, ...planOf(linked) };
   if (held === undefined) return plan;
   return { held: withCause(held, history, plan), holdsAll: isTotal, withLostData: [...withData], ...plan };
+}
+
+/** Names of the backups that were restored after the last ordinary one. Until the next, no other may have the live data. */
+function restoredSinceLastBackup(ordered: readonly KnownBackup[]): Set<string> {
+  const last = ordered.findLastIndex(({ kind }) => kind !== 'pre-restore');
+  const records = ordered.slice(Math.max(last, 0)).flatMap(({ replacedBy }) => replacedBy ?? []);
+  return new Set(records.map(({ key }) => backupName(key)));
 }
 
 /** The backups that must neither hide a loss nor be needed to see one. */
