@@ -11,6 +11,7 @@ import { Job, Pod, Service, ServiceAccount } from '../../src/kube/kinds.ts';
 import type { Overview } from '../../src/kubectl/diagnosis/overview.ts';
 import { shortId } from '../../src/snapshot/short-id.ts';
 import { shared } from '../servers/shared.ts';
+import { until } from '../servers/until.ts';
 import { followCard } from './harness/card.ts';
 import { applyCluster, ManagedCluster, untilCondition, type SpecInput } from './harness/managed.ts';
 import { TestNamespace } from './harness/namespace.ts';
@@ -143,7 +144,11 @@ test(
   async () => {
     const value = 'planted-in-a-secret';
     await bao().write('sys/mounts/versioned', { type: 'kv', options: { version: '2' } });
-    await bao().write('versioned/data/app/db', { data: { password: value } });
+    await until('the new engine takes writes', () =>
+      bao()
+        .write('versioned/data/app/db', { data: { password: value } })
+        .then(() => true),
+    );
     expect((await plugin('backup', '--wait')).code).toBe(0);
     const path = 'versioned/app/db';
     await bao().request('DELETE', 'versioned/metadata/app/db');
