@@ -27,8 +27,16 @@ export interface Timeline {
 }
 
 /** Whether a pin names a backup. The path prefix differs in a copy, so it does not count. An ID that fits two backups pins both. */
-export function isPinOf(pin: string, key: string): boolean {
+function isPinOf(pin: string, key: string): boolean {
   return isShortId(pin) ? shortId(key) === pin : `/${key}`.endsWith(`/${backupName(pin)}`);
+}
+
+/**
+ * The pins that name none of the keys.
+ * @param keys of all snapshots: a pin of an unusable one is no typo
+ */
+export function unmatchedPins(pinned: readonly string[], keys: readonly string[]): string[] {
+  return pinned.filter((pin) => !keys.some((key) => isPinOf(pin, key)));
 }
 
 /** Adds the reasons of `pinned`, `keep` and `minAge`. They only keep more. */

@@ -12,7 +12,7 @@ import {
 import { applyLimits, hasLimit, type Limits } from './retention-limits.ts';
 import { neededLinks, type Guard } from './retention-links.ts';
 import { explain, periodsOf, type Assessment, type KeepReason } from './retention-reasons.ts';
-import { applyRules, isPinOf } from './retention-rules.ts';
+import { applyRules, unmatchedPins } from './retention-rules.ts';
 import { splitByScope } from './retention-scope.ts';
 
 /** Which backups are deleted. */
@@ -151,14 +151,14 @@ function doubtfulOf({ failedChecks, damaged }: StoredBackups): ReadonlyMap<strin
   ]);
 }
 
-/** @param modified has all snapshots: a pin of an unusable one is no typo */
+/** @param modified has all snapshots, also the unusable ones */
 function missingPinsOf(
   { pinned = [] }: Limits,
   backups: readonly Assessment[],
   modified?: StoredTimes,
 ): string[] {
   const keys = [...backups.map(({ key }) => key), ...(modified?.keys() ?? [])];
-  return pinned.filter((pin) => !keys.some((key) => isPinOf(pin, key)));
+  return unmatchedPins(pinned, keys);
 }
 
 /** Whether old backups are kept while those between them are deleted. */

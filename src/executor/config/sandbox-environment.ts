@@ -1,6 +1,7 @@
 import { SERVER_ENV } from '../../api/cluster/rehearsal.ts';
 import type { Settings } from '../../api/settings.ts';
 import { variablesOf, type Seal } from '../../sandbox/seal-configuration.ts';
+import { withoutLastSlash } from './server-addresses.ts';
 
 /** Variables that clouds give to a pod with a workload identity, and those that lead through a proxy. A seal needs them as the store does. */
 const SHARED = [
@@ -72,7 +73,7 @@ function usesStore(
 function isLoginOf({ options }: Seal, settings: Settings, env: NodeJS.ProcessEnv): boolean {
   const prefixed = [`${SERVER_ENV}BAO_TOKEN`, `${SERVER_ENV}VAULT_TOKEN`];
   if (options.token !== undefined || prefixed.some((name) => env[name])) return false;
-  const plain = (address: unknown): string => String(address).replace(/\/+$/, '');
+  const plain = (address: unknown): string => withoutLastSlash(String(address));
   return [settings.address, env.BAO_ADDR, env.VAULT_ADDR, env.BAO_AGENT_ADDR, env.VAULT_AGENT_ADDR]
     .flat()
     .every((address) => !address || plain(address) === plain(options.address));

@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import { Failure } from '../../base/failure.ts';
 import type { RetentionPlan } from '../../snapshot/retention.ts';
-import { isPinOf } from '../../snapshot/retention-rules.ts';
+import { unmatchedPins } from '../../snapshot/retention-rules.ts';
 import { isShortId } from '../../snapshot/short-id.ts';
 
 /** The error for a pin that names no backup, with the backups next to it in time; undefined if all pins exist. */
@@ -17,10 +17,7 @@ export function missingPinFailure({ missingPins = [], keep }: RetentionPlan): Fa
  * @param keys of all snapshots: a pin of an unusable one is no typo
  */
 export function pinFailure(pinned: readonly string[], keys: readonly string[]): Failure | undefined {
-  return failureFor(
-    pinned.filter((pin) => !keys.some((key) => isPinOf(pin, key))),
-    keys.toSorted(),
-  );
+  return failureFor(unmatchedPins(pinned, keys), keys.toSorted());
 }
 
 function failureFor([pin, ...others]: readonly string[], keys: readonly string[]): Failure | undefined {

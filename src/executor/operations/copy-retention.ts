@@ -84,9 +84,9 @@ async function releaseMarkers(
   catalogue: Catalogue,
   made: ListedBackup | undefined,
 ): Promise<string[]> {
-  const { destination: repository, from, prefix, signal } = run;
+  const { destination: repository, signal } = run;
   if (made === undefined || hasLimit(run.policy)) return [];
-  const inSource = new Set([...from.sidecars].map((key) => keyBelow(prefix, key)));
+  const inSource = sourceSidecars(run);
   const ended = backupsWithLostData(catalogue, made, undefined).filter(
     ({ key }) => !inSource.has(sidecarKey({ key, kind: 'keep' })),
   );
@@ -101,6 +101,11 @@ async function releaseMarkers(
     signal.throwIfAborted();
     return [`a hold has ended, but latest in the copy still warns of it: ${asFailure(error).message}`];
   }
+}
+
+/** The sidecars of the source, by the keys that they have in the destination. */
+function sourceSidecars({ from, prefix }: Pick<CopyPlanning, 'from' | 'prefix'>): Set<string> {
+  return new Set([...from.sidecars].map((key) => keyBelow(prefix, key)));
 }
 
 function retentionFailure(cause: Failure): Failure {
@@ -149,7 +154,7 @@ function withoutWanted(
   const latest = latestBackup(catalogue.backups, now, { origin });
   const rollback = latest && findRollback(catalogue.backups, latest);
   if (rollback !== undefined) keys.add(rollback.key);
-  const sidecars = new Set([...from.sidecars].map((key) => keyBelow(prefix, key)));
+  const sidecars = sourceSidecars({ from, prefix });
   return {
     ...checked,
     plan: { ...plan, delete: plan.delete.filter(({ key }) => !keys.has(key)) },
