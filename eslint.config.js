@@ -14,7 +14,7 @@ const ROOMS = {
   stores: ['base', 'api'],
   openbao: ['base', 'api'],
   sandbox: ['base', 'api', 'snapshot', 'openbao'],
-  recovery: ['base', 'api'],
+  recovery: ['base', 'api', 'openbao'],
   executor: ['base', 'api', 'recovery', 'snapshot', 'stores', 'openbao', 'sandbox'],
   telemetry: ['base'],
   kube: ['base', 'api', 'telemetry'],

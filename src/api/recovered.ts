@@ -15,7 +15,8 @@ const versionSchema = z.object({
   data: valuesSchema,
 });
 
-const locationSchema = z.object({
+/** See {@link SecretLocation}. */
+export const locationSchema = z.object({
   namespace: z.string(),
   mount: z.string(),
   engine: z.union([z.literal(1), z.literal(2)]),

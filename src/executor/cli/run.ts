@@ -61,7 +61,8 @@ export async function runCommand(command: Command, input: RunInput): Promise<num
   return failure?.exitCode ?? 0;
 }
 
-function mayAsk({ options = [] }: Command, input: RunInput): boolean {
+function mayAsk({ options = [], asks }: Command, input: RunInput): boolean {
+  if (asks?.(input.options) === false) return false;
   return options.some(({ flags }) => flags === '--yes') && input.options.yes !== true;
 }
 
