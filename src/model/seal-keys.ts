@@ -4,6 +4,7 @@ import type { Secret } from '../kube/kinds.ts';
 import type { Stored } from '../kube/object.ts';
 import { textIn } from '../kube/secret-value.ts';
 import type { BackupMade } from './backup/history.ts';
+import { hasBothKeys, manualKeyField, recordedRotation, type Rotation } from './seal-key-rotation.ts';
 import { PATHS, UNSEAL_KEY_FILE } from './server-pod.ts';
 
 /** A short digest of a text. That of a static seal key is its ID. */
@@ -15,6 +16,46 @@ export function digestOf(text: string | Buffer): string {
 export function keyIn(secret: Stored<Secret>): Buffer | undefined {
   if (textIn(secret, UNSEAL_KEY_FILE) === undefined) return undefined;
   return Buffer.from(secret.data?.[UNSEAL_KEY_FILE] ?? '', 'base64');
+}
+
+/** Prefix of the entries with earlier keys in the seal key's Secret. The key's ID follows. */
+export const RETIRED_PREFIX = 'retired-';
+
+/** The earlier keys in a Secret by ID. An entry counts only if its name has the ID of its content. */
+export function retiredKeysIn({ data = {} }: Pick<Secret, 'data'>): Map<string, Buffer> {
+  const entries = Object.entries(data).map(([name, value]) => ({ name, key: Buffer.from(value, 'base64') }));
+  return new Map(
+    entries
+      .filter(({ name, key }) => name === `${RETIRED_PREFIX}${digestOf(key)}`)
+      .map(({ key }) => [digestOf(key), key]),
+  );
+}
+
+/** ID of the current key in a Secret. */
+export function keyIdIn(secret: Stored<Secret>): string | undefined {
+  const key = keyIn(secret);
+  return key && digestOf(key);
+}
+
+/** IDs of the retired keys that the operator can give to members: none while users configure the keys themselves. */
+export function usableRetiredKeys(spec: ClusterSpec, secret: Stored<Secret>): string[] {
+  if (manualKeyField(spec) !== undefined) return [];
+  return [...retiredKeysIn(secret).keys()].filter((id) => id !== keyIdIn(secret));
+}
+
+/** The current or last rotation; undefined if the Secret no longer has its keys. */
+export function rotationIn(spec: ClusterSpec, secret: Stored<Secret>): Rotation | undefined {
+  const rotation = recordedRotation(secret);
+  if (rotation === undefined || rotation.to !== keyIdIn(secret)) return undefined;
+  return !hasBothKeys(rotation.phase) || usableRetiredKeys(spec, secret).includes(rotation.from)
+    ? rotation
+    : undefined;
+}
+
+/** ID of the retired key that members get as their previous key. */
+export function previousKeyId(spec: ClusterSpec, secret: Stored<Secret>): string | undefined {
+  const rotation = rotationIn(spec, secret);
+  return rotation && hasBothKeys(rotation.phase) ? rotation.from : undefined;
 }
 
 /**
@@ -29,6 +70,8 @@ export function sealKeyIds({ unseal }: ClusterSpec, fromSecret: string | undefin
 
 /** IDs of the keys that a new member gets. `previous_key_id` counts only together with its key. */
 export function availableKeys(spec: ClusterSpec, secret: Stored<Secret>, id: string): string[] {
+  const previous = previousKeyId(spec, secret);
+  if (previous !== undefined) return [id, previous];
   const ids = sealKeyIds(spec, id);
   return hasPreviousKey(spec, secret) ? ids : ids.slice(0, 1);
 }
@@ -60,7 +103,8 @@ export function sealKeysOf(spec: ClusterSpec, secret: Stored<Secret> | undefined
   if (spec.external !== undefined || spec.unseal.type !== 'static') return { state: 'elsewhere' };
   const key = secret && keyIn(secret);
   if (secret === undefined || key === undefined) return { state: 'missing' };
-  return { state: 'present', ids: availableKeys(spec, secret, digestOf(key)) };
+  const ids = [...availableKeys(spec, secret, digestOf(key)), ...usableRetiredKeys(spec, secret)];
+  return { state: 'present', ids: [...new Set(ids)] };
 }
 
 const RESTART_NONE = 'Restart no member: running members may have the only copy';

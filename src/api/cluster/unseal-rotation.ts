@@ -1,0 +1,26 @@
+import * as z from 'zod';
+
+/** `status.sealKeyRotation` of an OpenBaoCluster. */
+export const rotationStatusSchema = z.object({
+  phase: z
+    .enum([
+      'Pending',
+      'AwaitingRestore',
+      'AddingKey',
+      'Reencrypting',
+      'Settling',
+      'Verifying',
+      'RemovingKey',
+      'Rehearsing',
+      'Completed',
+      'Failed',
+    ])
+    .describe('Current step. Failed: the key is rotated, but the final rehearsal failed.'),
+  from: z.string().describe('ID of the old key.'),
+  to: z.string().describe('ID of the new key.'),
+  started: z.iso.datetime().describe('When the rotation started.'),
+  message: z.string().describe('What the rotation does or waits for, or its result.'),
+});
+
+/** The progress of a rotation of the static seal key. */
+export type RotationStatus = z.output<typeof rotationStatusSchema>;
