@@ -81,6 +81,18 @@ export const CLUSTER_CONDITIONS = {
         'keep serving, but cannot be removed.',
     },
   },
+  EmergencyLoginReady: {
+    description: 'Whether OpenBao has the [emergency login](../clusters.md#locked-out).',
+    reasons: {
+      Available: 'It has.',
+      SwitchedOff: '`spec.emergencyLogin` is `false`, and OpenBao has no such login.',
+      NotPrepared:
+        'The data is from an earlier release, or the login was removed. The message has the command that creates it. `Unknown` if ' +
+        'the operator may be able to create it when it is needed.',
+      NotSwitchedOff:
+        '`spec.emergencyLogin` is `false`, but the operator could not remove the login: see the message.',
+    },
+  },
   SelfInitApplied: {
     description:
       'Whether OpenBao was initialized with all requests of `selfInit`. Only set once they differ.',

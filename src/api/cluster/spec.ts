@@ -149,6 +149,13 @@ export const clusterSpecSchema = withRules(
     ),
     backup: backupSchema.optional().describe('Backups. Without it none are made.'),
     upgrade: upgradeSchema.prefault({}).describe('How the OpenBao version is upgraded.'),
+    emergencyLogin: z
+      .boolean()
+      .optional()
+      .describe(
+        'Set to false to remove the login of kubectl openbao login --emergency from OpenBao. Switching it on again takes the token of ' +
+          'an administrator.',
+      ),
     paused: z.boolean().default(false).describe('Pause reconciliation of this cluster.'),
     deletionPolicy: z
       .enum(['Retain', 'Delete'])
