@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { GROUP } from './cluster/resource.ts';
+import { withoutRepeats } from './crd-repeats.ts';
 
 /** A column of `kubectl get`. */
 export interface Column {
@@ -30,9 +31,14 @@ type Json = Record<string, unknown>;
 
 const SCALE = { specReplicasPath: '.spec.replicas', statusReplicasPath: '.status.replicas' } as const;
 
-/** The CustomResourceDefinition of a kind. */
-export function crdOf(definition: KindDefinition): Json {
+/**
+ * The CustomResourceDefinition of a kind.
+ * @param options `isBrief` describes the fields of repeated objects only once, since the size of a CRD is limited
+ */
+export function crdOf(definition: KindDefinition, { isBrief = false } = {}): Json {
   const { kind, plural, shortNames, description, columns, rules, scales = false } = definition;
+  const schemaOf = (path: string, schema: z.ZodType): Json =>
+    isBrief ? withoutRepeats(structural(schema), path) : structural(schema);
   return {
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
@@ -57,8 +63,8 @@ export function crdOf(definition: KindDefinition): Json {
                 kind: { type: 'string' },
                 // The maximum name length, from which the API server estimates the cost of rules.
                 metadata: { type: 'object', properties: { name: { type: 'string', maxLength: 253 } } },
-                spec: structural(definition.spec),
-                status: structural(definition.status),
+                spec: schemaOf('spec', definition.spec),
+                status: schemaOf('status', definition.status),
               },
               ...(rules === undefined ? {} : { 'x-kubernetes-validations': rules }),
             },
