@@ -7,7 +7,8 @@ import { parseSpec, secretRef, withRules, nonEmptyText } from './schema.ts';
 
 const time = z.string().meta({ format: 'date-time' });
 
-const source = withRules(
+/** Which backup to restore. */
+export const sourceSchema = withRules(
   z.object({
     key: nonEmptyText(
       'Object key of the backup, from the status of its cluster or from backup-executor list; or that of a snapshot that another tool has saved.',
@@ -55,7 +56,9 @@ const source = withRules(
 export const restoreSpecSchema = withRules(
   z.object({
     cluster: nonEmptyText('Name of the OpenBaoCluster whose data is replaced. It must be running.').max(253),
-    source: source.default({}).describe('Backup to restore. The default is the latest one of the cluster.'),
+    source: sourceSchema
+      .default({})
+      .describe('Backup to restore. The default is the latest one of the cluster.'),
     preRestoreSnapshot: z
       .boolean()
       .default(true)
@@ -126,6 +129,10 @@ export const restoreStatusSchema = z.object({
     .describe('Failure code of a restore that is Failed, if the cause has one.'),
   key: z.string().optional().describe('Object key of the backup that is restored.'),
   sealKeyId: z.string().optional().describe('ID of the seal key that this backup needs, if it is known.'),
+  rootSealKeyId: z
+    .string()
+    .optional()
+    .describe('ID of the seal key that encrypts the root key in the backup, if that is another one.'),
   snapshot: z
     .string()
     .optional()

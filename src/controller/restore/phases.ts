@@ -29,7 +29,7 @@ interface Row {
   /** Further status fields. */
   readonly keep?: (
     seen: Observed,
-  ) => Pick<RestoreStatus, 'key' | 'sealKeyId' | 'snapshot' | 'job' | 'waitingForUser'>;
+  ) => Pick<RestoreStatus, 'key' | 'sealKeyId' | 'rootSealKeyId' | 'snapshot' | 'job' | 'waitingForUser'>;
 }
 
 /** Milliseconds that a restore waits for its cluster, or for OpenBao. Starting a day late would surprise users. */
@@ -82,9 +82,9 @@ function obstacleIn({ absence, obstacle, failure }: Observed): string | undefine
 
 const blocked = (seen: Observed): boolean => obstacleIn(seen) !== undefined;
 const reportOf = ({ job }: Observed): Outcome['report'] => job?.outcome?.report;
-const verifiedBackup = (seen: Observed): Pick<RestoreStatus, 'key' | 'sealKeyId'> => {
-  const { key, sealKeyId } = reportOf(seen)?.verified ?? {};
-  return { key, sealKeyId };
+const verifiedBackup = (seen: Observed): Pick<RestoreStatus, 'key' | 'sealKeyId' | 'rootSealKeyId'> => {
+  const { key, sealKeyId, rootSealKeyId } = reportOf(seen)?.verified ?? {};
+  return { key, sealKeyId, rootSealKeyId };
 };
 const causeOf = ({ job }: Observed): string | undefined =>
   job?.outcome?.failure && sentence(job.outcome.failure);
