@@ -1,0 +1,73 @@
+import * as z from 'zod';
+import type { ConditionType } from '../condition.ts';
+import { sourceSchema } from '../restore-source.ts';
+import type { CelRule } from '../schema.ts';
+
+/** `spec.initFrom` of an OpenBaoCluster. */
+export const initFromSchema = z
+  .object({
+    source: sourceSchema
+      .default({})
+      .describe('Backup to start with. The default is the latest one in spec.backup.target.'),
+    ifNone: z
+      .enum(['Fail', 'Initialize'])
+      .default('Fail')
+      .describe(
+        'What to do if the location has never had a backup. Fail: wait for one. Initialize: start empty. A store that cannot be ' +
+          'read, and damaged or deleted backups, always make the cluster wait.',
+      ),
+  })
+  .describe(
+    'Start a new cluster with the data of a backup. A cluster that has or ever had data ignores it, so it is safe to keep in Git.',
+  );
+
+/** `spec.initFrom` with all defaults filled in. */
+export type InitFromSpec = z.output<typeof initFromSchema>;
+
+/** Rules between `initFrom` and the other fields of `spec`. */
+export const initFromRules: readonly CelRule[] = [
+  {
+    rule: '!has(self.initFrom) || !has(self.external)',
+    message: 'initFrom is only for servers that the operator runs: with external, create an OpenBaoRestore',
+    fieldPath: '.initFrom',
+  },
+  {
+    rule: '!has(self.initFrom) || has(self.backup) || has(self.initFrom.source.target)',
+    message: 'initFrom needs the location of the backups: set backup.target or initFrom.source.target',
+    fieldPath: '.initFrom',
+  },
+];
+
+/** `status.initFrom` of an OpenBaoCluster. */
+export const initFromStatusSchema = z
+  .object({
+    location: z.string().optional().describe('Where backups were searched.'),
+    backup: z.string().optional().describe('Object key of the backup that was found.'),
+    time: z.string().meta({ format: 'date-time' }).optional().describe('When that backup was started.'),
+    sealKeyIds: z.array(z.string()).optional().describe('IDs of the seal keys that it needs.'),
+  })
+  .describe('What spec.initFrom has found. The condition Initialized has its progress.');
+
+/** The condition of `spec.initFrom`. */
+export const INIT_CONDITIONS = {
+  Initialized: {
+    description:
+      'Only with [`spec.initFrom`](../restore.md#back-from-git): whether the cluster has its first data. Until then it is not ready, ' +
+      'makes no backup, and continues by itself once the cause is fixed.',
+    reasons: {
+      Searching: 'A Job looks for the backup, and verifies it.',
+      SealKeyMissing: 'The backup needs its seal key: `kubectl openbao seal-key load FILE`.',
+      WrongSealKey: 'The Secret has another key than the backup needs. Load the right one.',
+      SourceUnusable:
+        'The store cannot be read, or its latest backup is damaged, deleted or ambiguous. The message has the cause and the fix.',
+      NoBackup: 'The location has never had a backup. Correct it, or set `ifNone: Initialize`.',
+      VersionTooOld: 'A newer OpenBao made the backup. Raise `spec.version`.',
+      SourceInUse: 'The old cluster [still makes backups](../restore.md#the-same-manifest-in-two-places).',
+      Restoring: 'The first member starts, and the OpenBaoRestore `<cluster>-init` gives it the data.',
+      RestoreFailed: 'That restore has failed. The message has the cause. It is retried.',
+      Restored: 'The cluster has started with the backup in `status.initFrom`.',
+      StartedEmpty: 'The cluster has started without a backup.',
+      HadData: 'The volume already had data, so nothing was restored.',
+    },
+  },
+} as const satisfies Readonly<Record<string, ConditionType>>;
