@@ -11,7 +11,7 @@ const MAX_BYTES = 150_000;
  * A template, not a file in `crds/`: Helm never upgrades those.
  */
 export function crdTemplate(definition: KindDefinition): string {
-  const { apiVersion, kind, metadata, spec } = crdOf(definition);
+  const { apiVersion, kind, metadata, spec } = crdOf(definition, { isBrief: true });
   const { name } = metadata as { name: string };
   const text = compactYaml({ spec });
   if (text.length > MAX_BYTES) throw new Error(`the CRD ${name} has more than ${MAX_BYTES} bytes`);
@@ -29,7 +29,7 @@ ${chosenDefaults(escape(text))}{{- end }}
 `;
 }
 
-/** YAML with each plain field and each rule on one line: otherwise half of a deep schema is indentation. */
+/** YAML with each plain field, plain list and rule on one line: otherwise half of a deep schema is indentation. */
 function compactYaml(value: object): string {
   const document = new Document(value, { aliasDuplicateObjects: false });
   visit(document, {
@@ -39,8 +39,11 @@ function compactYaml(value: object): string {
       // The default version is replaced by its line.
       if (isPlain && map.get('default') !== DEFAULT_OPENBAO_VERSION) map.flow = true;
     },
+    Seq: (_key, list) => {
+      if (!list.items.some(isCollection)) list.flow = true;
+    },
   });
-  return document.toString({ lineWidth: 0 });
+  return document.toString({ lineWidth: 0, indentSeq: false, flowCollectionPadding: false });
 }
 
 /** The version of OpenBao is the one default that an installation may choose. */

@@ -1,4 +1,5 @@
 import { BACKUP_CONDITIONS } from './backup-reasons.ts';
+import { INIT_CONDITIONS } from './cluster/init-from.ts';
 import type { ConditionType } from './condition.ts';
 import type { RESTORE_PHASES } from './restore.ts';
 
@@ -10,6 +11,7 @@ export const CLUSTER_CONDITIONS = {
       Serving: 'All members serve.',
       MembersMissing:
         'The message counts the ready members and names what is missing: a member, its pod, or a leader.',
+      AwaitingRestore: '`spec.initFrom`: the cluster does not have its data yet. See `Initialized`.',
       NoLeader:
         '`spec.external`: the addresses lead to standbys only. Add the leader, or name the headless Service of all servers.',
       Sealed: '`spec.external`: the servers are sealed. Unseal them.',
@@ -42,6 +44,7 @@ export const CLUSTER_CONDITIONS = {
       Progressing: 'No manual action is needed.',
       NeedsAttention:
         'The message names the field or object to correct. Until then the operator makes no changes.',
+      InitBlocked: '`spec.initFrom` cannot continue. `Initialized` has the reason.',
       SetUpFailed:
         'OpenBao rejected a request of `selfInit`. The message has the request and the error. Correct it and apply again: ' +
         'initialization starts over with an empty volume.',
@@ -93,6 +96,7 @@ export const CLUSTER_CONDITIONS = {
         '`spec.emergencyLogin` is `false`, but the operator could not remove the login: see the message.',
     },
   },
+  ...INIT_CONDITIONS,
   SelfInitApplied: {
     description:
       'Whether OpenBao was initialized with all requests of `selfInit`. Only set once they differ.',

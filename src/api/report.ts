@@ -200,8 +200,12 @@ const resultSchema = z.looseObject({
   /** The stored backup that was read to its end and verified. */
   verified: backupSchema
     .pick({ key: true, sealKeyId: true, rootSealKeyId: true })
+    // From its manifest. Missing from older executors.
+    .extend({ started: z.iso.datetime().optional(), openbaoVersion: z.string().optional() })
     .optional()
     .catch(undefined),
+  /** For a failed `verify latest`: set if the location has no trace of any backup. Missing from older executors. */
+  unused: z.boolean().optional().catch(undefined),
   /** The backup that replaced the data; `proven` if the run saw that the old data is gone. */
   restored: z.object({ key: z.string(), proven: z.boolean() }).optional().catch(undefined),
   rehearsal: rehearsalSchema.optional().catch(undefined),

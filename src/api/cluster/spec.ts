@@ -3,6 +3,7 @@ import { foreign, resources, secretRef, shaped, textMap, withRules, nonEmptyText
 import { backupSchema } from './backup.ts';
 import { hardenedCopiesRule } from './copies.ts';
 import { externalRules, externalSchema } from './external.ts';
+import { initFromRules, initFromSchema } from './init-from.ts';
 import { networkSchema } from './network.ts';
 import { podFields, podRules } from './pod.ts';
 import { rehearsalRule } from './rehearsal.ts';
@@ -148,6 +149,7 @@ export const clusterSpecSchema = withRules(
         `${Object.keys(WRITTEN_BY_OPERATOR).join(', ')}.`,
     ),
     backup: backupSchema.optional().describe('Backups. Without it none are made.'),
+    initFrom: initFromSchema.optional(),
     upgrade: upgradeSchema.prefault({}).describe('How the OpenBao version is upgraded.'),
     emergencyLogin: z
       .boolean()
@@ -187,6 +189,7 @@ export const clusterSpecSchema = withRules(
   },
   ...podRules,
   ...externalRules,
+  ...initFromRules,
   rehearsalRule,
   backupLoginRule,
   {

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { productSchema } from '../product.ts';
 import { commonStatus } from '../condition.ts';
+import { initFromStatusSchema } from './init-from.ts';
 
 const count = z.int().min(0);
 const time = z.string().meta({ format: 'date-time' });
@@ -260,6 +261,7 @@ export const clusterStatusSchema = z.object({
   leader: z.string().optional().describe('Pod of the leader.'),
   sealed: z.boolean().optional().describe('Whether any member is sealed.'),
   initialized: z.boolean().optional().describe('Whether OpenBao has been initialized.'),
+  initFrom: initFromStatusSchema.optional(),
   selfInitDigests: z
     .array(z.string())
     .optional()

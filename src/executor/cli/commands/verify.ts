@@ -10,6 +10,7 @@ import {
 } from '../command.ts';
 import { rootKeyWarning, rootSealKeyOf } from '../../operations/root-key.ts';
 import { verifyStored } from '../../operations/verify-stored.ts';
+import { reportingUnused } from '../unused-location.ts';
 import { verifyEvery } from '../verify-every.ts';
 import { withBackup } from '../with-backup.ts';
 
@@ -34,7 +35,7 @@ export const verifyCommand: Command = {
     },
     { comment: 'Verify all backups', command: 'backup-executor verify --all --config bao.yaml' },
   ],
-  run: (input) => (input.options.all === true ? verifyEvery(input) : verifyOne(input)),
+  run: (input) => (input.options.all === true ? verifyEvery(input) : reportingUnused(input, verifyOne)),
 };
 
 function verifyOne(input: CommandInput): Promise<CommandResult> {
@@ -47,8 +48,12 @@ function verifyOne(input: CommandInput): Promise<CommandResult> {
     const { bytes, sha256, raft, sealKeyId } = archive;
     const warning = rootKeyWarning(archive);
     const rootSealKeyId = rootSealKeyOf(archive);
+    const made = manifest && {
+      started: manifest.started.toISOString(),
+      openbaoVersion: manifest.openbao.version,
+    };
     return {
-      data: { verified: { key, bytes, sha256, raftIndex: raft.index, sealKeyId, rootSealKeyId } },
+      data: { verified: { key, bytes, sha256, raftIndex: raft.index, sealKeyId, rootSealKeyId, ...made } },
       brief: warning === undefined ? '' : `note: ${warning}`,
       text: [
         `Verified: ${key}`,
