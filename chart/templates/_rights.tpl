@@ -4,6 +4,10 @@
   # Its objects set blockOwnerDeletion, which needs this permission on some platforms.
   resources: [openbaoclusters/finalizers, openbaorestores/finalizers]
   verbs: [update]
+# spec.initFrom restores through an OpenBaoRestore.
+- apiGroups: [openbao.org]
+  resources: [openbaorestores]
+  verbs: [create, delete]
 - apiGroups: [apps]
   resources: [statefulsets]
   verbs: [get, list, watch, create, patch, update, delete]
