@@ -1,21 +1,22 @@
 import * as z from 'zod';
 import type { SelfInitRequest } from '../../api/cluster/self-init.ts';
+import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import { Failure } from '../../base/failure.ts';
 import type { Ref } from '../../kube/object.ts';
-import { contentOf } from '../manifests/configuration.ts';
 import { SNAPSHOT_POLICY, subjectOf } from '../../model/backup/login.ts';
 import type { ClusterNames } from '../../model/names.ts';
 import type { Send } from '../model/openbao.ts';
 import type { BackupIdentity } from './backup-role.ts';
 import { firstLoginRequests, type OperatorIdentity } from './operator-login.ts';
+import { privilegeRequests, sendAll } from './privileges.ts';
 import type { TokenIssuer } from '../model/token-issuer.ts';
 
 /** Key of the Secret that {@link adminTokenRef} names. */
 export const ADMIN_TOKEN = 'token';
 
 /**
- * The Secret in which an administrator gives the operator a token, so that it can create its own login. It is needed after a restore of
- * data that the operator never had, and deleted as soon as it was used.
+ * The Secret in which an administrator gives the operator a token, so that it can create its own login. It is needed for data that
+ * the operator never had, or in which it lacks a privilege, and is deleted as soon as it was used.
  */
 export function adminTokenRef({ namespace, cluster }: Pick<ClusterNames, 'namespace' | 'cluster'>): Ref {
   return { namespace, name: `${cluster}-admin-token` };
@@ -37,6 +38,8 @@ export interface LoginPlan {
   readonly sealKey: Buffer | undefined;
   /** Undefined where backups do not log in with a role. */
   readonly backups: (BackupIdentity & { readonly role: string }) | undefined;
+  /** See {@link privilegeRequests}. */
+  readonly spec: Pick<ClusterSpec, 'unseal' | 'emergencyLogin'>;
   /** Who signs the tokens of Kubernetes. */
   readonly issuer: TokenIssuer;
 }
@@ -51,11 +54,13 @@ const mountsSchema = z.object({ data: z.record(z.string(), z.unknown()) });
 export async function createLogins(send: Send, plan: LoginPlan): Promise<void> {
   const { data: mounts } = mountsSchema.parse(await send('GET', 'sys/auth'));
   const isMounted = ({ path }: SelfInitRequest): boolean => `${path.replace(/^sys\/auth\//, '')}/` in mounts;
-  const { operator, sealKey } = plan;
+  const { operator, sealKey, spec } = plan;
   const backups = 'jwt/' in mounts ? [] : backupRequests(plan);
-  for (const request of [...backups, ...firstLoginRequests(operator, sealKey)]) {
-    if (!isMounted(request)) await send('POST', request.path, contentOf(request));
-  }
+  const logins = firstLoginRequests(operator, sealKey, privilegeRequests(operator, spec));
+  await sendAll(
+    send,
+    [...backups, ...logins].filter((request) => !isMounted(request)),
+  );
 }
 
 /** The login that the manual describes for backups; none if Kubernetes does not publish its keys. */

@@ -3,7 +3,7 @@ import type { SelfInitRequest } from '../../api/cluster/self-init.ts';
 import { Failure } from '../../base/failure.ts';
 import { ADMIN } from '../../model/administrator.ts';
 import type { Send } from '../model/openbao.ts';
-import { FIRST_LOGIN_POLICY } from './operator-login.ts';
+import { ALL_RIGHTS, FIRST_LOGIN_POLICY } from './operator-login.ts';
 
 const USER_PATH = `auth/${ADMIN.mount}/users/${ADMIN.username}`;
 const POLICY_PATH = `sys/policies/acl/${FIRST_LOGIN_POLICY}`;
@@ -11,9 +11,6 @@ const LOOKUP_PATH = 'identity/lookup/entity';
 
 /** Marks the auth method as ours. The data decides, not the spec: a restore may bring it into any cluster. */
 const DESCRIPTION = 'First administrator, created by the OpenBao operator';
-
-const ALL_RIGHTS =
-  'path "*" { capabilities = ["create", "read", "update", "patch", "delete", "list", "scan", "sudo"] }';
 
 const UNTIL_FIRST_LOGIN = `
 path "${USER_PATH}/password" { capabilities = ["update"] }

@@ -21,6 +21,7 @@ import {
   recoveryKey,
   recoveryRequests,
 } from './operator-login.ts';
+import { privilegeRequests } from './privileges.ts';
 import type { TokenIssuer } from '../model/token-issuer.ts';
 
 /**
@@ -65,6 +66,7 @@ export async function bootstrapSecret(
     ...initializeStanza({
       operator: loginRequests(identity),
       recovery: sealKey === undefined ? [] : recoveryRequests(recoveryKey(sealKey)),
+      privileges: privilegeRequests(identity, spec),
       defaults: adminPassword === undefined ? [] : defaultRequests(ctx, issuer, adminPassword),
       user: completed.map(({ request }) => request),
       closing: closingRequests(identity),

@@ -1,56 +1,41 @@
 import * as z from 'zod';
 import { Failure } from '../../base/failure.ts';
-import { isAboutCertificate } from '../../base/network.ts';
 import { sleep } from '../../base/time.ts';
+import type { Finding } from '../../kube/conditions.ts';
 import { readLagging } from '../../openbao/replication.ts';
-import { readStates, withLeader } from '../../openbao/leader.ts';
-import { login, type Session } from '../../openbao/login.ts';
-import type { ClusterAccess, OpenBaoNode, StandIn } from '../../openbao/node.ts';
+import { readStates } from '../../openbao/leader.ts';
+import type { ClusterAccess, StandIn } from '../../openbao/node.ts';
 import type { ServerState } from '../../openbao/state.ts';
-import { Secret } from '../../kube/kinds.ts';
-import { textIn } from '../../kube/secret-value.ts';
 import { leaveMarker, type RestoreMarker } from '../../openbao/restore-marker.ts';
 import { addressOf } from '../../model/names.ts';
 import type { Lagging, OpenBao, OpenBaoTarget, Replication, Send } from '../model/openbao.ts';
 import type { Operator } from '../model/operator.ts';
-import { readExternalAccess } from '../model/external-access.ts';
-import { readCa, readSealKey } from '../model/secrets.ts';
-import { aboutAdminToken, ADMIN_TOKEN, adminTokenHint, adminTokenRef, createLogins } from './admin-token.ts';
-import {
-  adoptingRequests,
-  identityOf,
-  loginAudience,
-  OPERATOR_MOUNT,
-  OPERATOR_ROLE,
-  RECOVERY_MOUNT,
-  RECOVERY_ROLE,
-  recoveryKey,
-  recoveryToken,
-  RESTORE_ROLE,
-} from './operator-login.ts';
+import { readSealKey } from '../model/secrets.ts';
+import { createLogins } from './admin-token.ts';
+import { createEmergencyToken, maintainEmergencyLogin, tokenWantedSince } from './emergency.ts';
+import { ClusterLogins, isLockedOut } from './logins.ts';
+import { adoptingRequests, OPERATOR_ROLE, RESTORE_ROLE } from './operator-login.ts';
+import { withPrivilege } from './privileged-sessions.ts';
+import { ROTATION, sendAll } from './privileges.ts';
 import { readPeers } from './raft.ts';
-
-/** Milliseconds for each request. A cluster that takes longer is tried again later. */
-const REQUEST_TIMEOUT = 10_000;
-/** Milliseconds for a whole session. Other clusters wait for their turn meanwhile. */
-const SESSION_TIMEOUT = 120_000;
-/** Lifetime of the login token in seconds: the minimum that Kubernetes allows. */
-const TOKEN_LIFE = 600;
+import { renewRecoveryLogin } from './renew-recovery.ts';
 
 /** The OpenBao of a cluster, over the network. */
 export class OpenBaoClient implements OpenBao {
   readonly #operator: Operator;
   readonly #target: OpenBaoTarget;
   readonly #standIn: StandIn | undefined;
+  readonly #logins: ClusterLogins;
 
   constructor(operator: Operator, target: OpenBaoTarget, standIn?: StandIn) {
     this.#operator = operator;
     this.#target = target;
     this.#standIn = standIn;
+    this.#logins = new ClusterLogins(operator, target, standIn);
   }
 
   withSession<T>(work: (send: Send) => Promise<T>): Promise<T> {
-    return this.#withSessionAs(OPERATOR_ROLE, work);
+    return this.#logins.asRole(OPERATOR_ROLE, work);
   }
 
   async readStates(): Promise<ServerState[]> {
@@ -91,17 +76,18 @@ export class OpenBaoClient implements OpenBao {
     if (refused === undefined) return true;
     if (NO_ROLE.test(refused.message)) return false;
     // A missing login refuses every role with the same message; an existing one reports the missing role.
-    const unknown = await refusalOf(this.#withSessionAs('nobody', nothing));
+    const unknown = await refusalOf(this.#logins.asRole('nobody', nothing));
     if (unknown !== undefined && NO_ROLE.test(unknown.message)) throw refused;
     return false;
   }
 
   async knowsSealKey(): Promise<boolean> {
     try {
-      return await this.#atLeader(async (leader) => {
-        await (await this.#logInBySealKey(leader)).end();
-        return true;
-      });
+      const sealKey = await readSealKey(this.#target);
+      return await this.#logins.asRecovery(
+        () => Promise.resolve(true),
+        sealKey === undefined ? [] : [sealKey],
+      );
     } catch (error) {
       this.#target.signal.throwIfAborted();
       if (!(error instanceof Failure)) throw error;
@@ -110,9 +96,9 @@ export class OpenBaoClient implements OpenBao {
   }
 
   createRestoreToken(): Promise<RestoreMarker> {
-    return this.#atLeader(async (leader) => {
+    return this.#logins.atLeader(async (leader) => {
       const { signal } = this.#target;
-      const { token } = await this.#logIn(leader, RESTORE_ROLE, signal);
+      const { token } = await this.#logins.logIn(leader, RESTORE_ROLE, signal);
       const marker = await leaveMarker(leader, token, signal);
       if (marker !== undefined) return marker;
       throw new Failure(
@@ -123,147 +109,62 @@ export class OpenBaoClient implements OpenBao {
   }
 
   async revokeToken(token: string): Promise<void> {
-    await this.#atLeader((leader) => leader.request('POST', 'auth/token/revoke-self', { token }));
+    await this.#logins.atLeader((leader) => leader.request('POST', 'auth/token/revoke-self', { token }));
   }
 
   async regainAccess(): Promise<void> {
     if (await this.useAdminToken()) return;
-    await this.#atLeader(async (leader) => {
-      const [operator, { names, signal }] = [this.#operator, this.#target];
-      const session = await this.#logInBySealKey(leader);
-      try {
-        const send = sendWith(leader, session.token, signal);
-        const issuer = await operator.tokenIssuer.read(names.namespace, signal);
-        const requests = adoptingRequests(identityOf({ operator, names }, issuer));
-        for (const { path, data } of requests) await send('POST', path, data);
-      } finally {
-        await session.end();
-      }
+    const requests = adoptingRequests(await this.#logins.identity());
+    await this.#logins.asRecovery((send) => sendAll(send, requests));
+  }
+
+  useAdminToken(): Promise<boolean> {
+    return this.#logins.asAdministrator(async (send) => {
+      const { tokenIssuer, settings } = this.#operator;
+      const { names, spec, signal } = this.#target;
+      const { jwtAuthRole, authPath = 'jwt' } = spec.backup ?? {};
+      const role = authPath === 'jwt' ? jwtAuthRole : undefined;
+      const account = {
+        audience: settings.audience,
+        namespace: names.namespace,
+        account: names.backupAccount,
+      };
+      await createLogins(send, {
+        operator: await this.#logins.identity(),
+        sealKey: await readSealKey(this.#target),
+        backups: role === undefined ? undefined : { role, ...account },
+        spec,
+        issuer: await tokenIssuer.read(names.namespace, signal),
+      });
     });
   }
 
-  async useAdminToken(): Promise<boolean> {
-    const operator = this.#operator;
-    const { names, spec, signal } = this.#target;
-    const secret = await operator.client.get(Secret, adminTokenRef(names), signal);
-    const token = secret && textIn(secret, ADMIN_TOKEN);
-    if (secret === undefined || token === undefined) return false;
-    const issuer = await operator.tokenIssuer.read(names.namespace, signal);
-    const { jwtAuthRole, authPath = 'jwt' } = spec.backup ?? {};
-    const role = authPath === 'jwt' ? jwtAuthRole : undefined;
-    const { audience } = operator.settings;
-    const plan = {
-      operator: identityOf({ operator, names }, issuer),
-      sealKey: await readSealKey(this.#target),
-      backups:
-        role === undefined
-          ? undefined
-          : { role, audience, namespace: names.namespace, account: names.backupAccount },
-      issuer,
-    };
-    try {
-      await this.#atLeader(async (leader) => {
-        const session = await login(leader, { kind: 'token', token: token.trim() }, signal);
-        await createLogins(sendWith(leader, session.token, signal), plan);
-      });
-    } catch (error) {
-      throw isLockedOut(error) ? aboutAdminToken(error, names) : error;
-    }
-    await operator.client.delete(Secret, secret.metadata, { uid: secret.metadata.uid }, signal);
-    return true;
+  withRotationSession<T>(work: (send: Send) => Promise<T>): Promise<T> {
+    return withPrivilege(this.#logins, ROTATION, work);
   }
 
-  async access(): Promise<ClusterAccess> {
-    const { addresses } = this.#target;
-    const ca = await readCa(this.#target);
-    return {
-      addresses,
-      timeout: REQUEST_TIMEOUT,
-      ...(await readExternalAccess(this.#target)),
-      ...(ca !== undefined && { ca }),
-      ...(this.#standIn && { standIn: this.#standIn }),
-    };
+  renewRecoveryLogin(sealKey: Buffer): Promise<void> {
+    return renewRecoveryLogin(this.#logins, sealKey);
+  }
+
+  createEmergencyToken(user: string, announce: () => Promise<void>): Promise<string> {
+    return createEmergencyToken(this.#logins, user, announce);
+  }
+
+  maintainEmergencyLogin(send: Send): Promise<Finding> {
+    return maintainEmergencyLogin(this.#logins, send, async () => {
+      const since = tokenWantedSince(this.#target.cluster);
+      return since !== undefined && this.#logins.hasAdminToken(since);
+    });
+  }
+
+  access(): Promise<ClusterAccess> {
+    return this.#logins.access();
   }
 
   wait(milliseconds: number): Promise<void> {
     return (this.#standIn?.sleep ?? sleep)(milliseconds, this.#target.signal);
   }
-
-  async #withSessionAs<T>(role: string, work: (send: Send) => Promise<T>): Promise<T> {
-    const { names, signal: stopped } = this.#target;
-    const end = AbortSignal.timeout(SESSION_TIMEOUT);
-    const signal = AbortSignal.any([stopped, end]);
-    try {
-      return await this.#atLeader(async (leader) => {
-        const { token } = await this.#logIn(leader, role, signal);
-        const send = sendWith(leader, token, signal);
-        try {
-          return await work(send);
-        } finally {
-          await this.#revoke(send);
-        }
-      }, signal);
-    } catch (error) {
-      stopped.throwIfAborted();
-      if (!end.aborted) throw error;
-      throw new Failure(
-        'server-unreachable',
-        `${names.cluster}: OpenBao did not respond to all requests within two minutes`,
-      );
-    }
-  }
-
-  /**
-   * Revokes the operator's token when its work is done. In clusters of earlier releases, its policy does not allow that, and it may not
-   * change policies: there the token expires after ten minutes, and the audit log is spared a refusal for each of them.
-   */
-  async #revoke(send: Send): Promise<void> {
-    const { uid } = this.#target.cluster.metadata;
-    const { expiring } = this.#operator.maintenanceSchedule;
-    if (expiring.has(uid)) return;
-    try {
-      await send('POST', 'auth/token/revoke-self');
-    } catch (error) {
-      if (error instanceof Failure && error.code === 'server-forbidden') expiring.add(uid);
-    }
-  }
-
-  async #atLeader<T>(
-    work: (leader: OpenBaoNode) => Promise<T>,
-    signal: AbortSignal = this.#target.signal,
-  ): Promise<T> {
-    return withLeader(await this.access(), { timeout: 0, signal }, work);
-  }
-
-  async #logIn(leader: OpenBaoNode, role: string, signal: AbortSignal): Promise<Session> {
-    const { client, settings } = this.#operator;
-    const account = { namespace: settings.namespace, name: settings.loginAccount };
-    const wanted = { audience: loginAudience(this.#target.names), seconds: TOKEN_LIFE };
-    const jwt = await client.createToken(account, wanted, signal);
-    try {
-      return await login(leader, { kind: 'jwt', mount: OPERATOR_MOUNT, role, jwt }, signal);
-    } catch (error) {
-      if (!(error instanceof Failure) || error.code !== 'login-refused') throw error;
-      // The usual hints for a refused login are about the roles of JWT methods.
-      const hint = adminTokenHint(this.#target.names);
-      throw new Failure(error.code, error.message, { cause: error, hint });
-    }
-  }
-
-  async #logInBySealKey(leader: OpenBaoNode): Promise<Session> {
-    const operator = this.#operator;
-    const sealKey = await readSealKey(this.#target);
-    if (sealKey === undefined)
-      throw new Failure('login-refused', 'the seal key is not stored in this Kubernetes cluster');
-    const jwt = recoveryToken(recoveryKey(sealKey), operator.now());
-    const { signal } = this.#target;
-    return login(leader, { kind: 'jwt', mount: RECOVERY_MOUNT, role: RECOVERY_ROLE, jwt }, signal);
-  }
-}
-
-function sendWith(leader: OpenBaoNode, token: string, signal: AbortSignal): Send {
-  return (method, path, body, query) =>
-    leader.request(method, path, { token, signal, query, ...(body && { body }) });
 }
 
 const NO_ROLE = /invalid role name/i;
@@ -277,13 +178,6 @@ async function refusalOf(attempt: Promise<void>): Promise<Failure | undefined> {
     if (error instanceof Failure && error.code === 'login-refused') return error;
     throw error;
   }
-}
-
-/** The failures from a cluster that this operator did not set up. */
-const REFUSALS: ReadonlySet<string> = new Set(['login-refused', 'server-forbidden']);
-
-function isLockedOut(error: unknown): error is Failure {
-  return error instanceof Failure && (REFUSALS.has(error.code) || isAboutCertificate(error));
 }
 
 const autopilotSchema = z.object({

@@ -1,6 +1,8 @@
 import { createECDH, createPrivateKey, createPublicKey, hkdfSync, sign, type KeyObject } from 'node:crypto';
+import { canaryOf } from '../../api/canary.ts';
 import type { SelfInitRequest } from '../../api/cluster/self-init.ts';
 import type { ClusterContext } from '../model/context.ts';
+import { EMERGENCY_POLICY } from '../../model/emergency-login.ts';
 import type { ClusterNames } from '../../model/names.ts';
 import type { KubernetesIdentity } from '../model/token-issuer.ts';
 
@@ -13,6 +15,10 @@ export const RESTORE_ROLE = 'restore';
 
 /** A second policy of {@link OPERATOR_ROLE}, to set the first administrator's password. It exists only until they have logged in. */
 export const FIRST_LOGIN_POLICY = `${OPERATOR_MOUNT}-first-login`;
+
+/** The policy of an administrator. */
+export const ALL_RIGHTS =
+  'path "*" { capabilities = ["create", "read", "update", "patch", "delete", "list", "scan", "sudo"] }';
 
 /** Who the operator is, as Kubernetes knows it. */
 export interface OperatorIdentity {
@@ -45,6 +51,7 @@ path "auth/+/config" { capabilities = ["read", "update"] }
 path "auth/+/role/*" { capabilities = ["read"] }
 path "sys/auth" { capabilities = ["read"] }
 path "sys/policies/acl/${FIRST_LOGIN_POLICY}" { capabilities = ["read"] }
+path "sys/policies/acl/${EMERGENCY_POLICY}" { capabilities = ["read"] }
 path "auth/token/revoke-self" { capabilities = ["update"] }
 `.trim();
 
@@ -103,6 +110,12 @@ export function configRequest(identity: OperatorIdentity): SelfInitRequest {
   };
 }
 
+/** {@link configRequest} with a new canary: a write replaces the whole configuration. */
+export function canaryRequest(identity: OperatorIdentity, now: Date): SelfInitRequest {
+  const request = configRequest(identity);
+  return { ...request, data: { ...request.data, issuer: canaryOf(now) } };
+}
+
 /** Requests that fit a login of the operator to the cluster in which it is now. It was made for another one. */
 export function adoptingRequests(identity: OperatorIdentity): SelfInitRequest[] {
   return [configRequest(identity), restoreRole(identity), operatorRole(identity)];
@@ -115,19 +128,26 @@ export function adoptingRequests(identity: OperatorIdentity): SelfInitRequest[] 
 export function firstLoginRequests(
   identity: OperatorIdentity,
   sealKey: Buffer | undefined,
+  privileges: readonly SelfInitRequest[],
 ): SelfInitRequest[] {
   const recovery = sealKey === undefined ? [] : recoveryRequests(recoveryKey(sealKey));
-  return [...loginRequests(identity), ...recovery, operatorRole(identity)];
+  return [...loginRequests(identity), ...recovery, ...privileges, operatorRole(identity)];
 }
 
-/** It has to outlive the Jobs of a restore, and is revoked after them. */
-const restoreRole = (identity: OperatorIdentity): SelfInitRequest =>
+/** The role for restores. Its token has to outlive their Jobs, and is revoked after them. */
+export const restoreRole = (identity: OperatorIdentity): SelfInitRequest =>
   roleRequest(identity, RESTORE_ROLE, { policies: [RESTORE_POLICY_NAME], life: '24h' });
-const operatorRole = (identity: OperatorIdentity): SelfInitRequest =>
+/** The operator's usual role. */
+export const operatorRole = (identity: OperatorIdentity): SelfInitRequest =>
   roleRequest(identity, OPERATOR_ROLE, { policies: [OPERATOR_MOUNT, FIRST_LOGIN_POLICY], life: '10m' });
 
+/** The path of a role of the operator's login. */
+export function rolePath(role: string): string {
+  return `auth/${OPERATOR_MOUNT}/role/${role}`;
+}
+
 /** The operator's login in a role. */
-function roleRequest(
+export function roleRequest(
   { account, namespace, audience }: OperatorIdentity,
   role: string,
   { policies, life }: { readonly policies: readonly string[]; readonly life: string },
@@ -135,7 +155,7 @@ function roleRequest(
   return {
     name: `${role}_role`,
     operation: 'update',
-    path: `auth/${OPERATOR_MOUNT}/role/${role}`,
+    path: rolePath(role),
     data: {
       bound_service_account_names: [account],
       bound_service_account_namespaces: [namespace],
@@ -221,23 +241,30 @@ export function recoveryToken(key: KeyObject, now: Date): string {
   return `${text}.${signature.toString('base64url')}`;
 }
 
+/** The request that makes the recovery login accept this key, and no other. */
+export function recoveryConfig(key: KeyObject): SelfInitRequest {
+  const publicKey = createPublicKey(key).export({ type: 'spki', format: 'pem' }).toString();
+  return {
+    name: 'recovery_config',
+    operation: 'update',
+    path: `auth/${RECOVERY_MOUNT}/config`,
+    data: {
+      bound_issuer: RECOVERY_ISSUER,
+      jwt_supported_algs: ['ES256'],
+      jwt_validation_pubkeys: [publicKey],
+    },
+  };
+}
+
 /** Requests that prepare the recovery login. */
 export function recoveryRequests(key: KeyObject): SelfInitRequest[] {
-  const publicKey = createPublicKey(key).export({ type: 'spki', format: 'pem' }).toString();
   const operation = 'update';
   return [
     {
       ...{ name: 'recovery_mount', operation, path: `sys/auth/${RECOVERY_MOUNT}` },
       authMethod: { type: 'jwt', description: 'Lets the OpenBao operator repair its login after a restore' },
     },
-    {
-      ...{ name: 'recovery_config', operation, path: `auth/${RECOVERY_MOUNT}/config` },
-      data: {
-        bound_issuer: RECOVERY_ISSUER,
-        jwt_supported_algs: ['ES256'],
-        jwt_validation_pubkeys: [publicKey],
-      },
-    },
+    recoveryConfig(key),
     {
       ...{ name: 'recovery_policy', operation, path: `sys/policies/acl/${RECOVERY_MOUNT}` },
       policy: { policy: RECOVERY_POLICY },

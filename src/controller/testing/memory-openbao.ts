@@ -2,6 +2,7 @@ import { OpenBaoNode, type RawResponse, type StandIn } from '../../openbao/node.
 import type { CannedResponse } from '../../openbao/testing/replay-server.ts';
 import { ID, recordings, withoutIds, type Recording } from '../../openbao/testing/recordings.ts';
 import type { Peer } from '../model/openbao.ts';
+import { MemoryLogins } from './memory-logins.ts';
 
 /** The state of a member; `silent` for one that does not respond. */
 type State = 'serving' | 'sealed' | 'uninitialized' | 'silent';
@@ -33,6 +34,8 @@ export class MemoryOpenBao {
   roles: readonly string[] = ['operator', 'restore'];
   /** Whether the login derived from the seal key exists, and accepts the operator's key. */
   hasRecoveryLogin = false;
+  /** Once initialized, it enforces policies and takes the place of the two fields above. */
+  readonly logins = new MemoryLogins();
   /** Overrides the response if it returns one. */
   intercept: (request: MemoryRequest) => CannedResponse | undefined = () => undefined;
   /** All requests except reads, such as `POST sys/storage/raft/promote bao-1`. */
@@ -126,6 +129,8 @@ export class MemoryOpenBao {
   /** What depends on this cluster, or changes it. */
   #own(request: MemoryRequest): CannedResponse | undefined {
     const { method, path, token = '', body } = request;
+    const checked = this.logins.respond(request);
+    if (checked !== undefined) return checked;
     if (path === 'auth/openbao-operator/login') return this.#logIn(String(body.role));
     if (path === 'auth/openbao-operator-recovery/login') return this.#recover();
     if (path.startsWith('cubbyhole/')) return this.#mark(method, `${token} ${path}`, body);

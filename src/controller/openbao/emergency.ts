@@ -1,0 +1,141 @@
+import * as z from 'zod';
+import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import { asFailure, sentence } from '../../base/failure.ts';
+import type { Finding } from '../../kube/conditions.ts';
+import { EMERGENCY_MINUTES } from '../../model/emergency-login.ts';
+import type { Send } from '../model/openbao.ts';
+import { adminTokenHint } from './admin-token.ts';
+import { rolePath } from './operator-login.ts';
+import {
+  adoptPrivilege,
+  grantByAdministrator,
+  switchOffEmergency,
+  withPrivilege,
+  type Logins,
+} from './privileged-sessions.ts';
+import { EMERGENCY, readPolicyState } from './privileges.ts';
+
+const type = 'EmergencyLoginReady';
+
+const tokenSchema = z.object({ auth: z.object({ client_token: z.string() }) });
+
+/**
+ * Creates an administrator's token that cannot be renewed.
+ * @param user for OpenBao's audit log
+ * @param announce called once the operator has the rights; there is no token if it fails
+ */
+export function createEmergencyToken(
+  logins: Logins,
+  user: string,
+  announce: () => Promise<void>,
+): Promise<string> {
+  return withPrivilege(logins, EMERGENCY, async (send) => {
+    await announce();
+    const life = `${EMERGENCY_MINUTES}m`;
+    // An orphan, since the operator revokes its own token right away.
+    const response = await send('POST', 'auth/token/create-orphan', {
+      policies: [EMERGENCY.policy],
+      no_default_policy: true,
+      renewable: false,
+      ttl: life,
+      explicit_max_ttl: life,
+      display_name: 'emergency',
+      meta: { kubernetes_user: user },
+    });
+    return tokenSchema.parse(response).auth.client_token;
+  });
+}
+
+const roleSchema = z.object({
+  data: z.object({
+    audience: z.string().nullish(),
+    bound_service_account_names: z.array(z.string()).nullish(),
+    bound_service_account_namespaces: z.array(z.string()).nullish(),
+  }),
+});
+
+/**
+ * Brings the emergency login in OpenBao in line with the spec, also after a restore. It creates a missing one only with the token of an
+ * administrator, so an upgrade of the operator adds no rights.
+ * @param send with the operator's usual rights
+ * @param isTokenGiven whether an administrator has given a token for this
+ */
+export async function maintainEmergencyLogin(
+  logins: Logins,
+  send: Send,
+  isTokenGiven: () => Promise<boolean>,
+): Promise<Finding> {
+  const role = roleSchema.safeParse(await send('GET', rolePath(EMERGENCY.role))).data?.data;
+  // The operator's policy of earlier releases does not allow this.
+  const policy = await readPolicyState(send, EMERGENCY);
+  const isRemoved = policy === 'off' || policy === 'missing';
+  if (logins.spec.emergencyLogin === false) {
+    const isOff = role === undefined || (await switchOffEmergency(logins)) || isRemoved;
+    return isOff ? SWITCHED_OFF : NOT_SWITCHED_OFF;
+  }
+  if (role !== undefined && !isRemoved && (await fit(logins, role))) return AVAILABLE;
+  return prepare(logins, { mayRecover: policy !== 'off', isTokenGiven });
+}
+
+/** Whether the role is for this cluster and operator, or could be made so. Restored data has that of its source. */
+async function fit(logins: Logins, role: z.output<typeof roleSchema>['data']): Promise<boolean> {
+  const { audience, account, namespace } = await logins.identity();
+  const isOurs =
+    role.audience === audience &&
+    role.bound_service_account_names?.includes(account) === true &&
+    role.bound_service_account_namespaces?.includes(namespace) === true;
+  return isOurs || adoptPrivilege(logins, EMERGENCY);
+}
+
+async function prepare(
+  logins: Logins,
+  {
+    mayRecover,
+    isTokenGiven,
+  }: { readonly mayRecover: boolean; readonly isTokenGiven: () => Promise<boolean> },
+): Promise<Finding> {
+  const mayWork = mayRecover && logins.spec.unseal.type === 'static';
+  const missing = (problem: string): Finding => {
+    const message = `${problem}. ${adminTokenHint(logins.names)}`;
+    return { type, status: mayWork ? 'Unknown' : 'False', reason: 'NotPrepared', message };
+  };
+  try {
+    if ((await isTokenGiven()) && (await grantByAdministrator(logins, EMERGENCY))) return AVAILABLE;
+  } catch (error) {
+    return missing(sentence(asFailure(error)).replace(/\.$/, ''));
+  }
+  return missing(
+    mayWork
+      ? "OpenBao has no emergency login yet. The operator creates it at its first use, if it then finds an administrator's policy"
+      : 'OpenBao has no emergency login, and the operator has no rights to create it',
+  );
+}
+
+/** Since when the condition asks for the token of an administrator; undefined if it does not. */
+export function tokenWantedSince({ status }: OpenBaoCluster): Date | undefined {
+  const condition = status?.conditions?.find((one) => one.type === type);
+  return condition === undefined || condition.status === 'True'
+    ? undefined
+    : new Date(condition.lastTransitionTime);
+}
+
+const AVAILABLE: Finding = {
+  type,
+  status: 'True',
+  reason: 'Available',
+  message: 'kubectl openbao login --emergency gives the token of an administrator',
+};
+const SWITCHED_OFF: Finding = {
+  type,
+  status: 'False',
+  reason: 'SwitchedOff',
+  message: 'spec.emergencyLogin is false, and OpenBao has no emergency login',
+};
+const NOT_SWITCHED_OFF: Finding = {
+  type,
+  status: 'Unknown',
+  reason: 'NotSwitchedOff',
+  message:
+    'spec.emergencyLogin is false, but the operator cannot remove the login from OpenBao. Remove it yourself: ' +
+    `bao policy delete ${EMERGENCY.policy} && bao delete ${rolePath(EMERGENCY.role)}`,
+};
