@@ -1,6 +1,7 @@
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import type { Failure } from '../../base/failure.ts';
+import type { Finding } from '../../kube/conditions.ts';
 import type { Stored } from '../../kube/object.ts';
 import type { ClusterAccess } from '../../openbao/node.ts';
 import type { ServerState } from '../../openbao/state.ts';
@@ -72,6 +73,23 @@ export interface OpenBao {
    * @returns whether there was a token
    */
   useAdminToken(): Promise<boolean>;
+  /**
+   * Like {@link withSession}, with the rights to rotate the root key and the keyring. Data that lacks them gets them first.
+   * @throws {Failure} `server-forbidden` if that takes the token of an administrator; the hint has the command
+   */
+  withRotationSession<T>(work: (send: Send) => Promise<T>): Promise<T>;
+  /**
+   * Makes the recovery login accept only this seal key, resets the operator's roles, and revokes all tokens of both logins, including that
+   * of a running restore. It can be repeated. Throws as {@link withRotationSession} does.
+   */
+  renewRecoveryLogin(sealKey: Buffer): Promise<void>;
+  /**
+   * A short-lived token of an administrator. Throws as {@link withRotationSession} does.
+   * @param announce called right before; there is no token if it fails
+   */
+  createEmergencyToken(user: string, announce: () => Promise<void>): Promise<string>;
+  /** Brings the emergency login in line with the spec, and returns its condition. */
+  maintainEmergencyLogin(send: Send): Promise<Finding>;
   /** Addresses and CA of the members, for requests that need no login. */
   access(): Promise<ClusterAccess>;
   /** Waits for OpenBao to finish something by itself. */

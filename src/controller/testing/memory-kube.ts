@@ -58,6 +58,7 @@ export class MemoryKube {
       statefulSets,
       settings: {
         namespace: 'openbao-system',
+        loginAccount: 'operator-login',
         openbaoImage: 'openbao',
         openbaoVersion: DEFAULT_OPENBAO_VERSION,
         openbaoDigests: {},
