@@ -31,6 +31,7 @@ const backupMade = z.object({
     .boolean()
     .optional()
     .describe('Whether the run read which seal key encrypts the root key. Older executors do not.'),
+  raftIndex: count.optional().describe('Index of its last Raft entry.'),
   provenBy: z.string().optional().describe('How the stored object was verified.'),
 });
 

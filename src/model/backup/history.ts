@@ -275,18 +275,31 @@ export function hasBackup({ succeeded, report }: Outcome): boolean {
   return succeeded || report?.backup !== undefined;
 }
 
-function madeOf(backup: ReportedBackup & Pick<BackupMade, 'rootKeyRead'>): BackupMade {
+function madeOf(backup: ReportedBackup & Pick<BackupMade, 'rootKeyRead' | 'raftIndex'>): BackupMade {
   const { key, kind, bytes, sha256, started, finished, leaderSeconds, source, sealKeyId, provenBy } = backup;
   const seconds = (new Date(finished).getTime() - new Date(started).getTime()) / 1_000;
   const blocked = leaderSeconds !== undefined && { leaderSeconds };
   const from = source && { source: { role: source.role, address: source.address } };
-  const { rootSealKeyId, rootKeyRead } = backup;
+  const { rootSealKeyId, rootKeyRead, raftIndex } = backup;
+  const position = raftIndex !== undefined && { raftIndex };
   const sealed = {
     ...(sealKeyId !== undefined && { sealKeyId }),
     ...(rootSealKeyId !== undefined && { rootSealKeyId }),
     ...(rootKeyRead === true && { rootKeyRead }),
   };
-  return { key, kind, time: finished, bytes, sha256, seconds, ...blocked, ...from, ...sealed, provenBy };
+  return {
+    key,
+    kind,
+    time: finished,
+    bytes,
+    sha256,
+    seconds,
+    ...blocked,
+    ...from,
+    ...sealed,
+    ...position,
+    provenBy,
+  };
 }
 
 /** Copies field by field: the API server refuses a status with unknown fields. */
