@@ -1,12 +1,11 @@
-import { createHash } from 'node:crypto';
 import { expect, test } from '@jest/globals';
 import { parse } from 'yaml';
 import { digestOf } from '../base/digest.ts';
 import { Failure } from '../base/failure.ts';
 import { formatSealKeyFile, keysById, keysInData, parseSealKeyFile } from './seal-key-file.ts';
+import { aSealKey } from './testing/seal-keys.ts';
 
-const key = createHash('sha256').update('current').digest();
-const previous = createHash('sha256').update('previous').digest();
+const [{ key }, { key: previous }] = [aSealKey('current'), aSealKey('previous')];
 const [KEY, PREVIOUS] = [key.toString('base64'), previous.toString('base64')];
 const NAME = 'bao-unseal-key';
 const FILE = formatSealKeyFile(NAME, { key, previous });
@@ -42,6 +41,7 @@ test.each([
   ['a byte-order mark and CRLF', `\uFEFF${CREATED.replaceAll('\n', '\r\n')}`],
   ['PowerShell', Buffer.from(`\uFEFF${CREATED}`, 'utf16le')],
   ['a web page', CREATED.replaceAll('  ', '\u00A0\u00A0')],
+  ['an entry that is no key', CREATED.replace('data:', 'data:\n  note: YWJj')],
   ['JSON', JSON.stringify(SECRET, undefined, 4)],
   ['a list', JSON.stringify({ apiVersion: 'v1', items: [parse(OTHER), SECRET], kind: 'List' })],
   ['several documents', `---\n${OTHER}---\n${CREATED}---\nkind: OpenBaoCluster\n`],
@@ -64,9 +64,13 @@ test.each([
   [KEY.slice(0, 32), /is neither the manifest of a Secret nor a seal key$/],
   ['seal "static" {}', /is neither/],
   [OTHER, /has no entry "key"$/],
-  [CREATED.replace(KEY, '""'), /entry 1 of its Secret is not a key/],
-  [FILE.replace(PREVIOUS, PREVIOUS.slice(4)), /entry 2 of its Secret is not a key/],
-  [CREATED.replace(KEY, `${KEY.slice(0, 9)}!${KEY.slice(9)}`), /is not a key/],
+  [CREATED.replace(KEY, '""'), /the entry key is not a complete key$/],
+  [FILE.replace(PREVIOUS, PREVIOUS.slice(4)), /the entry previous is not a complete key$/],
+  [
+    FILE.replace('  previous:', `  retired-${digestOf(key)}:`),
+    /the entry retired-\w{8} is not a complete key$/,
+  ],
+  [CREATED.replace(KEY, `${KEY.slice(0, 9)}!${KEY.slice(9)}`), /is not a complete key$/],
   [CREATED.replace(KEY, `"${KEY}`), /is not valid YAML or JSON \(line \d\)$/],
   [CREATED.replace(KEY, `*${KEY}`), /is not valid YAML or JSON$/],
   [CREATED.replace('Secret', 'SealedSecret'), /is not a Secret/],

@@ -5,6 +5,9 @@ import { digestOf } from '../base/digest.ts';
 import { Failure } from '../base/failure.ts';
 import { readText } from '../base/given-text.ts';
 
+/** Prefix of the entries with earlier keys in the seal key's Secret. The key's ID follows. */
+export const RETIRED_PREFIX = 'retired-';
+
 /** Static seal keys by their names in the Secret. `key` is the current one. */
 export type KeyEntries = Readonly<Record<string, Buffer>> & { readonly key: Buffer };
 
@@ -58,7 +61,7 @@ export function formatSealKeyFile(name: string, keys: KeyEntries): string {
 /** Whether a file is meant as a Kubernetes manifest, even if it is damaged. */
 export function isManifest(bytes: Uint8Array): boolean {
   const text = readText(bytes, 'file', 'any');
-  return /^(apiVersion|kind|data|stringData):|^\{.*"(apiVersion|kind)"\s*:/ms.test(text);
+  return /^(apiVersion|kind|data|stringData):|^\{\s*"apiVersion"|"kind"\s*:\s*"Secret"/m.test(text);
 }
 
 /**
@@ -77,11 +80,17 @@ export function parseSealKeyFile(bytes: Buffer, source: string): SealKeyFile {
     ...mapValues(data, fromBase64),
     ...mapValues(stringData, (value) => Buffer.from(value)),
   });
-  const current = entries.find(([name]) => name === 'key')?.[1];
-  if (current === undefined) throw refuse('has no seal key: its Secret has no entry "key"');
-  const damaged = entries.findIndex(([, key]) => !isSealKey(key));
-  if (damaged >= 0) throw refuse(`is damaged: entry ${damaged + 1} of its Secret is not a key of 32 bytes`);
-  return { name: metadata.name, keys: { ...Object.fromEntries(entries), key: current } };
+  const damaged = entries.find(isDamaged)?.[0];
+  if (damaged !== undefined) throw refuse(`is damaged: the entry ${damaged} is not a complete key`);
+  const { key, ...others } = Object.fromEntries(entries.filter(([, value]) => isSealKey(value)));
+  if (key === undefined) throw refuse('has no seal key: its Secret has no entry "key"');
+  return { name: metadata.name, keys: { key, ...others } };
+}
+
+/** Entries with other names need not be keys. */
+function isDamaged([name, value]: readonly [string, Buffer]): boolean {
+  if (name === 'key' || name === 'previous') return !isSealKey(value);
+  return new RegExp(`^${RETIRED_PREFIX}[0-9a-f]{8}$`).test(name) && name !== RETIRED_PREFIX + digestOf(value);
 }
 
 const ANOTHER_COPY = 'Name the file that kubectl openbao seal-key save wrote, or another copy of it.';

@@ -53,7 +53,7 @@ function readFile(file: string): Block {
   } catch (error) {
     throw new Failure('config', `${FLAG}: ${file}, ${messageOf(error)}`, {
       cause: error,
-      hint: 'Name the configuration of the servers, in HCL or JSON. The key of a static seal is named in it.',
+      hint: 'Name the configuration of the servers, in HCL or JSON, or the file of kubectl openbao seal-key save.',
     });
   }
 }

@@ -10,6 +10,7 @@ import { programName } from '../../sandbox/engines.ts';
 import type { Seal } from '../../sandbox/seal-configuration.ts';
 import type { SandboxSettings } from '../operations/open-backup.ts';
 import { sandboxEnvironment } from './sandbox-environment.ts';
+import { sealOfKeyFile, withRetiredKeys, type SealNeeds } from './sandbox-keys.ts';
 import { readSeal, requireAddress, requireReferences, requireType } from './sandbox-seal.ts';
 
 /** Settings of commands that start a sandbox. */
@@ -88,9 +89,10 @@ function sealFor(
   env: NodeJS.ProcessEnv,
   manifest: BackupFacts | undefined,
 ): Seal | undefined {
-  const type = manifest?.seal.type;
+  const needs: SealNeeds = manifest?.seal ?? {};
+  const { type } = needs;
   if (sealFile === undefined || type === 'shamir') return undefined;
-  const seal = readSeal(sealFile, env, type);
+  const seal = sealOfKeyFile(sealFile, needs) ?? withRetiredKeys(readSeal(sealFile, env, type), needs);
   if (seal === undefined && type !== undefined) {
     throw new Failure(
       'config',
