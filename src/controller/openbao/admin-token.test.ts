@@ -4,6 +4,7 @@ import { Secret } from '../../kube/kinds.ts';
 import { contextOf, type ClusterContext } from '../model/context.ts';
 import { MemoryKube } from '../testing/memory-kube.ts';
 import { maintainRaft } from './maintenance.ts';
+import { giveAdminToken } from './testing/with-logins.ts';
 
 /** A cluster whose data was restored from an OpenBao that never knew the operator. */
 function moved(mounts: readonly string[]): { kube: MemoryKube; ctx: ClusterContext } {
@@ -26,12 +27,6 @@ function moved(mounts: readonly string[]): { kube: MemoryKube; ctx: ClusterConte
   return { kube, ctx: contextOf(operator, cluster, new AbortController().signal) };
 }
 
-/** Gives the operator a token, as an administrator would. */
-function give(kube: MemoryKube, token: string): void {
-  const data = { token: Buffer.from(`${token}\n`).toString('base64') };
-  kube.put(Secret, { metadata: { name: 'bao-admin-token' }, data });
-}
-
 const around = { ready: ['bao-0'], shrinks: false };
 const secretOf = ({ operator }: ClusterContext) =>
   operator.client.get(Secret, { namespace: 'team', name: 'bao-admin-token' });
@@ -39,7 +34,7 @@ const secretOf = ({ operator }: ClusterContext) =>
 describe('an operator that restored data does not know', () => {
   test('creates its login and that of backups with the token of an administrator, and deletes the token', async () => {
     const { kube, ctx } = moved(['token/', 'userpass/']);
-    give(kube, 's.admin');
+    giveAdminToken(kube, 's.admin');
     const { findings } = await maintainRaft(ctx, around);
     expect(findings).toContainEqual(expect.objectContaining({ type: 'OperatorAccess', status: 'True' }));
     expect(kube.openbao.writes).toEqual(
@@ -56,7 +51,7 @@ describe('an operator that restored data does not know', () => {
 
   test('leaves a JWT login alone that is there, and mounts nothing twice', async () => {
     const { kube, ctx } = moved(['token/', 'jwt/', 'openbao-operator/']);
-    give(kube, 's.admin');
+    giveAdminToken(kube, 's.admin');
     await maintainRaft(ctx, around);
     const { writes } = kube.openbao;
     expect(writes).toContain('POST auth/openbao-operator/config');
@@ -65,7 +60,7 @@ describe('an operator that restored data does not know', () => {
 
   test('reports when the token may not do that, and keeps it', async () => {
     const { kube, ctx } = moved([]);
-    give(kube, 's.reader');
+    giveAdminToken(kube, 's.reader');
     const refuse = kube.openbao.intercept;
     kube.openbao.intercept = (request) =>
       request.token === 's.reader' && request.path.startsWith('sys/auth')
