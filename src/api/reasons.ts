@@ -138,6 +138,8 @@ export const CLUSTER_CONDITIONS = {
       Snapshot: 'The backup is being made.',
       SnapshotFailed:
         'The backup failed, so no member is replaced. Fix the problem in the message: the upgrade then continues.',
+      SealKeyRotating:
+        'The upgrade waits for the [rotation of the seal key](../seal-key.md#rotate-it), for at most 15 minutes.',
       BackupRunning: 'The upgrade waits for another backup.',
       MembersMissing: 'Not all members are ready. Fix the one in the message first.',
       NoLeader:

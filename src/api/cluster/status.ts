@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { productSchema } from '../product.ts';
 import { commonStatus } from '../condition.ts';
 import { initFromStatusSchema } from './init-from.ts';
+import { rotationStatusSchema } from './unseal-rotation.ts';
 
 const count = z.int().min(0);
 const time = z.string().meta({ format: 'date-time' });
@@ -285,6 +286,9 @@ export const clusterStatusSchema = z.object({
     .optional()
     .describe('Secrets of backups or of the seal key that are missing or have the wrong content.'),
   backup: backup.optional().describe('State of the backups.'),
+  sealKeyRotation: rotationStatusSchema
+    .optional()
+    .describe('Current or last rotation of the static seal key.'),
   upgrade: upgrade.optional().describe('Current or last upgrade.'),
 });
 

@@ -96,6 +96,11 @@ export class StoreInCluster implements StoreServer {
     return this.#inside(bucket, (store) => Array.fromAsync(store.list('', neverAborted)));
   }
 
+  /** The bytes of an object. */
+  content(bucket: string, key: string): Promise<Buffer> {
+    return this.#inside(bucket, (store) => contentOf(store, key));
+  }
+
   /** Makes an S3 bucket keep what is deleted from now on. */
   enableVersioning(bucket: string): Promise<void> {
     if (!(this.#local instanceof MinioServer)) throw new Error(`${this.name} has no versions`);

@@ -86,6 +86,10 @@ const PHASES = {
     ...{ reason: 'MembersMissing', phase: 'Waiting', does: 'replace', until: 'Kubernetes' },
     description: (ready: string, which: string) => `waiting for all members to be ready (${ready})${which}`,
   },
+  rotation: {
+    ...{ reason: 'SealKeyRotating', phase: 'Waiting', does: 'replace', until: 'Kubernetes' },
+    description: () => 'waiting for the rotation of the seal key to end',
+  },
   otherBackup: {
     ...{ reason: 'BackupRunning', phase: 'Waiting', does: 'pause', until: 'Kubernetes' },
     description: (backup: string) => `waiting for the backup ${backup} to finish`,

@@ -11,6 +11,7 @@ import {
   versionOf,
 } from '../../../model/image-version.ts';
 import type { Member } from '../../../model/members.ts';
+import { delaysUpgrades } from '../../../model/seal-key-rotation.ts';
 import { imageIn } from '../../../model/server-pod.ts';
 import { wantedImage } from '../../model/settings.ts';
 import { foreignVolume, newerWriter } from '../../model/volumes.ts';
@@ -53,7 +54,9 @@ export function planUpgrade(ctx: ReadContext, members: readonly Member[], isSetU
   const input = { wanted, given, members, runs, backup };
   const isBlueGreen = needsNewSet(ctx, input);
   const obstacle =
-    sealObstacle(ctx, input) ?? (isBlueGreen ? obstacleToJoin(ctx, input) : findObstacle(ctx, input));
+    sealObstacle(ctx, input) ??
+    rotationObstacle(ctx, input) ??
+    (isBlueGreen ? obstacleToJoin(ctx, input) : findObstacle(ctx, input));
   const found = { wanted, obstacle, backup, runs, bringsNewSet: isBlueGreen && obstacle === undefined };
   if (obstacle !== undefined) {
     const pausesBackups = obstacle.does === 'pause' || obstacle.does === 'snapshot';
@@ -96,6 +99,15 @@ function sealObstacle({ spec }: ReadContext, { wanted, given, members }: PlanInp
   if (message === undefined) return undefined;
   if (whySealFails(spec, given, members) !== undefined) throw new Failure('config', message);
   return phase('sealNeedsPlugin', message);
+}
+
+function rotationObstacle(
+  { operator, cluster, sets }: ReadContext,
+  { wanted, given }: PlanInput,
+): Phase | undefined {
+  const rotation = cluster.status?.sealKeyRotation;
+  const isRotating = rotation !== undefined && delaysUpgrades(rotation, operator.now());
+  return isRotating && wanted !== given && sets.other === undefined ? phase('rotation') : undefined;
 }
 
 /**
