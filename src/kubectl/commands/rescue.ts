@@ -1,0 +1,70 @@
+import type { Command } from 'commander';
+import { helpText } from '../../base/help.ts';
+import { confirm } from '../../base/prompt.ts';
+import { sleep } from '../../base/time.ts';
+import { kubectlCommand } from '../connection/access.ts';
+import { describeResult } from '../rescue/describe.ts';
+import type { RescueFlags } from '../rescue/plan.ts';
+import { rescue, untilRescued, type RescueContext } from '../rescue/rescue.ts';
+import { kubectlExec, serversThrough } from '../rescue/servers.ts';
+import { findCluster } from '../state/find-cluster.ts';
+import { clusterCommand, type Context } from './context.ts';
+
+const HELP = helpText({
+  details:
+    'Shows what each member has, and asks first. Then it copies the data of the survivors, restarts them as a cluster of their ' +
+    'own, and waits until the others have joined. It deletes no disk. After an interruption, run it again.',
+  examples: [
+    { comment: 'Most members have lost their volumes', command: 'kubectl openbao rescue' },
+    {
+      comment: 'Their nodes are dead, and switched off',
+      command: 'kubectl openbao rescue --lost=bao-0,bao-2',
+    },
+  ],
+});
+
+const QUESTION = {
+  prompt: 'Type yes to rescue the cluster',
+  expected: 'yes',
+  otherwise: 'nothing was changed',
+};
+
+/** `kubectl openbao rescue`. */
+export function rescueCommand({ connect, output, process, log, signal }: Context): Command {
+  return clusterCommand('rescue', 'recover a lost quorum from the surviving members')
+    .option(
+      '--lost <members>',
+      'members that are permanently lost although they have a volume, separated by commas',
+      (value, before: readonly string[] = []) => [...before, ...value.split(',')],
+    )
+    .option('--allow-behind', 'continue although a backup or a sealed member has newer data')
+    .option('--skip-copy', 'keep no copy of the data; only if you have a snapshot of the volume')
+    .option('--yes', 'do not ask for confirmation')
+    .addHelpText('after', HELP)
+    .action(async (name: string | undefined, options: RescueFlags & { readonly yes?: boolean }) => {
+      const access = await connect('change');
+      const cluster = await findCluster(access, name);
+      const ctx: RescueContext = {
+        ...{ client: access.client, namespace: access.namespace, log, signal, sleep },
+        now: () => new Date(),
+        servers: serversThrough(kubectlExec(access), signal),
+        confirm: () => (options.yes === true ? Promise.resolve() : confirm(QUESTION, process, signal)),
+      };
+      const kubectl = (command: string): string => kubectlCommand(access, command);
+      const plan = await rescue(ctx, cluster, options);
+      // Before the wait, which may fail or be interrupted.
+      log(describeResult(plan, kubectl));
+      const leader = await untilRescued(ctx, cluster, plan);
+      const backup = kubectl(`openbao backup ${cluster.metadata.name} --wait`);
+      const next = cluster.status?.backup === undefined ? '' : `, and back up:\n  ${backup}`;
+      output(
+        {
+          cluster: cluster.metadata.name,
+          leader,
+          survivors: plan.survivors,
+          lost: plan.lost.map(({ name: member, volume }) => ({ name: member, volume })),
+        },
+        () => `${cluster.metadata.name} is Ready. Read a secret that was written recently${next}`,
+      );
+    });
+}

@@ -1,0 +1,76 @@
+import { specOf } from '../../api/cluster/resource.ts';
+import { printable, table, wrap } from '../../base/layout.ts';
+import { PATHS, SERVER } from '../../model/server-pod.ts';
+import { describeState } from './lost-members.ts';
+import type { RescuePlan } from './plan.ts';
+import type { Survey } from './survey.ts';
+
+/** A table of what each member has. */
+export function describeMembers({ members }: Survey): string {
+  const rows = members.map((member) => {
+    const { index, file, role } = member.probe;
+    const state =
+      role === 'unreachable' ? describeState(member).replace(/ \(.*/s, '') : describeState(member);
+    const numbers = [index || file?.index, file?.term].map((number) => String(number ?? '-'));
+    return [member.name, ...numbers, member.node ?? '-', printable(state)];
+  });
+  return table([['MEMBER', 'INDEX', 'TERM', 'NODE', 'STATE'], ...rows]);
+}
+
+/** What a rescue is going to do, and what is lost. */
+export function describePlan({ survivors, lost, newer }: RescuePlan, { restores, cluster }: Survey): string {
+  const names = survivors.map(({ name }) => name).join(' and ');
+  const steps = [
+    ...survivors.flatMap(({ name, copy }) =>
+      copy === undefined ? [] : `copy the data of ${name} to ${PATHS.data}/${copy} on its volume`,
+    ),
+    ...lost.map(({ name, volume }) => {
+      const disk = volume === undefined ? '' : `, and keep its disk as PersistentVolume ${volume}`;
+      return `replace the pod and the claim of ${name} with empty ones${disk}`;
+    }),
+    `restart ${names} without the other members, which then join again`,
+  ];
+  const warnings = [
+    `Writes that did not reach ${names} are lost.`,
+    lost.length > 0 && 'Failed nodes must be off: members that still run there could be a second cluster.',
+    newer !== undefined && `The survivors are behind: ${newer}.`,
+    restores.length > 0 && 'A restore has begun, and continues afterwards.',
+    specOf(cluster, cluster.status?.version).unseal.type !== 'static' &&
+      'The restart needs the service of the seal.',
+  ].filter(Boolean);
+  return [
+    '',
+    'This will:',
+    ...steps.map((step) => wrap(step, 4, '  - ')),
+    '',
+    wrap(warnings.join(' '), 0),
+  ].join('\n');
+}
+
+/**
+ * What was kept, and how to remove it.
+ * @param kubectl completes a command with the user's flags
+ */
+export function describeResult(
+  { survivors, lost }: RescuePlan,
+  kubectl: (command: string) => string,
+): string {
+  const copies = survivors.flatMap(({ name, copy }) =>
+    copy === undefined
+      ? []
+      : `${kubectl(`exec ${name} --container=${SERVER}`)} -- rm -r ${PATHS.data}/${copy}`,
+  );
+  const disks = lost.flatMap(({ volume }) => volume ?? []);
+  const lines = [
+    ...(copies.length === 0
+      ? []
+      : [
+          wrap('To go back to the copy, see the manual under "Undo a rescue". To remove it:', 0),
+          ...copies.map((command) => `  ${command}`),
+        ]),
+    ...(disks.length === 0
+      ? []
+      : [wrap(`The old disks may have newer writes, and are kept: ${disks.join(', ')}.`, 0)]),
+  ];
+  return lines.join('\n');
+}

@@ -1,0 +1,179 @@
+import { Failure } from '../../base/failure.ts';
+import { formatBytes } from '../../base/units.ts';
+import { hostOf, namesOf, RAFT_PORT } from '../../model/names.ts';
+import { hasBegun } from '../../model/restores.ts';
+import { PATHS } from '../../model/server-pod.ts';
+import { isSurvivor, requireGone, requireNoSurvivorNamed, statesOf } from './lost-members.ts';
+import { COPY_PREFIX } from './scripts.ts';
+import { requireSealKey } from './seal-key.ts';
+import type { RaftPeer } from './servers.ts';
+import type { Survey, SurveyedMember } from './survey.ts';
+
+/** What the user has stated. */
+export interface RescueFlags {
+  /** Members that are permanently lost. */
+  readonly lost?: readonly string[] | undefined;
+  readonly allowBehind?: boolean | undefined;
+  readonly skipCopy?: boolean | undefined;
+}
+
+/** A member that the cluster continues from. */
+export interface Survivor {
+  readonly name: string;
+  readonly index: number;
+  readonly term: number | undefined;
+  /** Name of the copy in its data folder; undefined with `--skip-copy`. */
+  readonly copy: string | undefined;
+}
+
+/** A lost member whose pod and claim are replaced. */
+export interface LostMember {
+  readonly name: string;
+  readonly podUid: string | undefined;
+  readonly claimUid: string | undefined;
+  /** Name of its PersistentVolume. */
+  readonly volume: string | undefined;
+}
+
+/** What a rescue does. Two plans are equal if nothing that matters has changed between them. */
+export interface RescuePlan {
+  /** The one with the newest data first. */
+  readonly survivors: readonly Survivor[];
+  readonly lost: readonly LostMember[];
+  readonly peers: readonly RaftPeer[];
+  /** What has newer data than the survivors, which `--allow-behind` has accepted. */
+  readonly newer: string | undefined;
+}
+
+/** Bytes that stay free besides the copy: each of both databases grows by 16 MiB at a time. */
+const HEADROOM = 64 * 2 ** 20;
+
+/**
+ * Decides whether and how to rescue a cluster. It sends no request.
+ * @throws {Failure} `config` with the reason why not
+ */
+export function planRescue(survey: Survey, { lost = [], allowBehind, skipCopy }: RescueFlags): RescuePlan {
+  const survivors = survey.members.filter(isSurvivor).toSorted(newestFirst);
+  requireNoQuorum(survey, survivors);
+  requireNoSurvivorNamed(survey, lost);
+  const replaced = requireGone(survey, lost);
+  const newer = findNewer(survey, survivors);
+  if (newer !== undefined && allowBehind !== true) {
+    throw new Failure('config', `the survivors are behind: ${newer}`, {
+      hint: 'To continue from the older data, add --allow-behind. A backup can be restored only after that.',
+    });
+  }
+  requireNoRestore(survey);
+  requireSealKey(survey, survivors);
+  if (skipCopy !== true) for (const survivor of survivors) requireSpace(survivor, survivors.length);
+  return {
+    survivors: survivors.map((member) => ({
+      name: member.name,
+      index: member.probe.index,
+      term: member.probe.file?.term,
+      copy: skipCopy === true ? undefined : copyOf(member),
+    })),
+    lost: replaced.map(({ name, pod, claim }) => ({
+      name,
+      podUid: pod?.uid,
+      claimUid: claim?.metadata.uid,
+      volume: claim?.spec?.volumeName,
+    })),
+    peers: peersOf(survey, survivors),
+    newer,
+  };
+}
+
+/** A rerun finds the copy of the first run under the same name, and keeps it. */
+function copyOf({ probe }: SurveyedMember): string {
+  return `${COPY_PREFIX}${probe.index}`;
+}
+
+function hasVote({ name, isInActiveSet, probe }: SurveyedMember): boolean {
+  return probe.file?.voters.includes(name) ?? isInActiveSet;
+}
+
+function newestFirst(a: SurveyedMember, b: SurveyedMember): number {
+  const terms = a.probe.file && b.probe.file ? b.probe.file.term - a.probe.file.term : 0;
+  return terms || b.probe.index - a.probe.index || Number(hasVote(b)) - Number(hasVote(a));
+}
+
+function requireNoQuorum({ members }: Survey, survivors: readonly SurveyedMember[]): void {
+  const leader = members.find(({ probe }) => probe.role === 'leader');
+  if (leader !== undefined) {
+    throw new Failure('config', `the cluster has a quorum, and ${leader.name} is its leader`, {
+      hint: 'Nothing needs a rescue. kubectl openbao status shows what to do about single members.',
+    });
+  }
+  const [newest] = survivors;
+  const active = members.filter(({ isInActiveSet }) => isInActiveSet);
+  // Empty members join only members of the active set.
+  if (newest === undefined || !active.some(isSurvivor)) throw noSurvivorFailure(active, survivors);
+  const voters = newest.probe.file?.voters ?? active.map(({ name }) => name);
+  const present = survivors.map(({ name }) => name).filter((name) => voters.includes(name));
+  if (present.length <= voters.length / 2) return;
+  throw new Failure('config', `the quorum is not lost: ${present.join(', ')} can elect a leader`, {
+    hint: `If none is elected within a minute, look for a network fault or a full volume: kubectl logs ${newest.name}`,
+  });
+}
+
+function noSurvivorFailure(active: readonly SurveyedMember[], survivors: readonly SurveyedMember[]): Failure {
+  const names = survivors.map(({ name }) => name).join(', ');
+  const states = statesOf(active) || 'the cluster has no members';
+  if (survivors.length > 0) {
+    return new Failure('config', `only the second set of an upgrade has survived (${names}): ${states}`, {
+      hint: 'Set spec.paused to keep its volumes, and follow the manual under "Only new members of an upgrade survive".',
+    });
+  }
+  return new Failure('config', `no member is unsealed and has data: ${states}`, {
+    hint: 'If one is starting, run this command again. Otherwise keep all volumes, and see kubectl openbao status.',
+  });
+}
+
+/** Describes a sealed member or a backup with entries that no survivor has. */
+function findNewer({ members, cluster }: Survey, survivors: readonly SurveyedMember[]): string | undefined {
+  const last = Math.max(...survivors.map(({ probe }) => probe.index));
+  const backup = cluster.status?.backup?.lastSuccess;
+  const newer = [
+    ...members.map(({ name, probe }) => ({ name, index: probe.file?.index ?? 0 })),
+    { name: `the backup ${backup?.key ?? ''}`, index: backup?.raftIndex ?? 0 },
+  ].find(({ index }) => index > last);
+  return newer && `their data ends at index ${last}, and ${newer.name} has index ${newer.index}`;
+}
+
+function requireNoRestore({ restores }: Survey): void {
+  const name = restores.find((restore) => !hasBegun(restore))?.metadata.name;
+  if (name === undefined) return;
+  throw new Failure(
+    'config',
+    `the OpenBaoRestore ${name} waits for a leader, and would replace the rescued data`,
+    {
+      hint: `Cancel it first: kubectl delete openbaorestore ${name}`,
+    },
+  );
+}
+
+function requireSpace(member: SurveyedMember, survivors: number): void {
+  const { dataBytes, freeBytes, copies } = member.probe;
+  // Of several survivors, one may receive all data from another.
+  const times = Number(!copies.includes(copyOf(member))) + Number(survivors > 1);
+  const needed = times * dataBytes + HEADROOM;
+  if (freeBytes >= needed) return;
+  const earlier = copies.map((copy) => ` remove ${PATHS.data}/${copy},`).join('');
+  const message = `${member.name} needs ${formatBytes(needed)} to keep a copy of its data, and has ${formatBytes(freeBytes)} free`;
+  throw new Failure('config', message, {
+    hint: `Raise spec.storage.size,${earlier} or take a snapshot of the volume and add --skip-copy.`,
+  });
+}
+
+/**
+ * At most two survivors vote, so that none is elected without the newest one. Raft decides between these two, since only it knows
+ * the terms of entries that are not applied yet. Autopilot promotes the others.
+ */
+function peersOf({ cluster }: Survey, survivors: readonly SurveyedMember[]): RaftPeer[] {
+  return survivors.map((member, rank) => ({
+    id: member.name,
+    address: `${hostOf(namesOf(cluster), member.name)}:${RAFT_PORT}`,
+    non_voter: rank > 1 || (rank === 1 && !hasVote(member)),
+  }));
+}

@@ -1,0 +1,110 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import { Failure } from '../../base/failure.ts';
+import { isTrue } from '../../kube/conditions.ts';
+import { Pod } from '../../kube/kinds.ts';
+import type { Stored } from '../../kube/object.ts';
+import { OpenBaoClusters } from '../../model/clusters.ts';
+import { isReady } from '../../model/members.ts';
+import { PATHS } from '../../model/server-pod.ts';
+import { describeMembers, describePlan } from './describe.ts';
+import { isSurvivor } from './lost-members.ts';
+import { planRescue, type RescueFlags, type RescuePlan } from './plan.ts';
+import { replaceLost, type Replacing } from './replace-lost.ts';
+import type { Servers } from './servers.ts';
+import { surveyCluster, type Sources, type Survey } from './survey.ts';
+import { waitUntil } from './wait.ts';
+
+/** Milliseconds for the survivors to elect a leader, and again for the others to join. */
+const RECOVERY_TIMEOUT = 600_000;
+
+/** What a rescue works with. */
+export interface RescueContext extends Replacing {
+  readonly client: Replacing['client'] & Sources['client'];
+  readonly servers: Servers;
+  /** Rejects unless the user agrees. */
+  readonly confirm: () => Promise<void>;
+}
+
+/**
+ * Makes the survivors of a lost quorum a cluster again. It stores no progress and pauses nothing: after an interruption, a rerun finds
+ * what is left to do. The restart comes last, when no other member can return with its data.
+ * @returns what was done, once the survivors are restarting
+ * @throws {Failure} `config` if it refuses
+ */
+export async function rescue(
+  ctx: RescueContext,
+  cluster: Stored<OpenBaoCluster>,
+  flags: RescueFlags,
+): Promise<RescuePlan> {
+  const { servers, log } = ctx;
+  const survey = await surveyCluster(ctx, cluster);
+  log(describeMembers(survey));
+  await disableStalePeers(ctx, survey);
+  const plan = planRescue(survey, flags);
+  log(describePlan(plan, survey));
+  await ctx.confirm();
+  const verify = async (): Promise<void> => {
+    if (isDeepStrictEqual(planRescue(await surveyCluster(ctx, cluster), flags), plan)) return;
+    throw new Failure('config', 'the members have changed in the meantime', {
+      hint: 'Nothing was deleted or restarted. Run this command again.',
+    });
+  };
+  await verify();
+  for (const { name, copy } of plan.survivors) {
+    if (copy === undefined) continue;
+    await servers.copy(name, copy);
+    log(`${name}: copied its data to ${PATHS.data}/${copy}`);
+  }
+  // A large copy takes minutes.
+  await verify();
+  await replaceLost(ctx, plan.lost);
+  await Promise.all(
+    plan.survivors.map(({ name, index }) => servers.restartWithPeers(name, index, plan.peers)),
+  );
+  log(`restarting ${plan.survivors.map(({ name }) => name).join(' and ')}`);
+  return plan;
+}
+
+/** In a cluster with a leader, a peers.json from a manual attempt would split off its member at the next restart. */
+async function disableStalePeers({ servers, log }: RescueContext, { members }: Survey): Promise<void> {
+  if (!members.some(({ probe }) => probe.role === 'leader')) return;
+  for (const { name } of members.filter((member) => isSurvivor(member) && member.probe.hasPeersFile)) {
+    await servers.disablePeers(name);
+    log(`warning: ${name} had a stale peers.json, which is now ${PATHS.data}/raft/peers.json.unused`);
+  }
+}
+
+/**
+ * Waits until a rescued cluster has a leader and is ready.
+ * @returns the leader
+ * @throws {Failure} `no-leader` or `server-sealed` after a timeout
+ */
+export async function untilRescued(
+  ctx: RescueContext,
+  { metadata }: Stored<OpenBaoCluster>,
+  { peers }: RescuePlan,
+): Promise<string> {
+  const { client, namespace, servers, log } = ctx;
+  const voters = peers.filter((peer) => !peer.non_voter).map(({ id }) => id);
+  let leader = '';
+  const hasLeader = async (): Promise<boolean> => {
+    for (const name of voters) if ((await servers.probe(name)).role === 'leader') leader = name;
+    return leader !== '';
+  };
+  if (!(await waitUntil(ctx, RECOVERY_TIMEOUT, hasLeader))) {
+    throw new Failure('no-leader', `${voters.join(' and ')}: no leader after the restart`, {
+      hint: `Keep all volumes, and see kubectl logs ${voters[0] ?? ''}. Run this command again when the cause is fixed.`,
+    });
+  }
+  log(`${leader} is the leader, and serves. Waiting for the other members`);
+  const labels = `app.kubernetes.io/instance=${metadata.name},app.kubernetes.io/component=server`;
+  // The condition is stale while the operator is down.
+  const isWhole = async (): Promise<boolean> =>
+    (await client.list(Pod, { namespace, labels })).every(isReady) &&
+    isTrue((await client.get(OpenBaoClusters, metadata))?.status?.conditions, 'Ready');
+  if (await waitUntil(ctx, RECOVERY_TIMEOUT, isWhole)) return leader;
+  throw new Failure('server-sealed', `${leader} serves the rescued data, but the cluster is not Ready`, {
+    hint: 'Back up now. The other members join when they run: kubectl openbao status shows what they wait for.',
+  });
+}

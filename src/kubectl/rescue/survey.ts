@@ -1,0 +1,142 @@
+import type { V1PersistentVolume } from '@kubernetes/client-node';
+import { isExternal, type OpenBaoCluster } from '../../api/cluster/resource.ts';
+import type { OpenBaoRestore } from '../../api/restore.ts';
+import { Failure } from '../../base/failure.ts';
+import { PersistentVolumeClaim, Pod, Secret, StatefulSet } from '../../kube/kinds.ts';
+import type { Kind, Stored, Wire } from '../../kube/object.ts';
+import { OpenBaoClusters } from '../../model/clusters.ts';
+import { observeMembers, serverOf, type Member } from '../../model/members.ts';
+import { memberNames, memberSets, namesOf, volumeOf } from '../../model/names.ts';
+import { hasEnded, OpenBaoRestores } from '../../model/restores.ts';
+import { TURN } from '../../model/server-pod.ts';
+import type { Reader } from '../connection/access.ts';
+import { listIfAllowed } from '../state/if-allowed.ts';
+import { unreachable, type Probe, type ServerReader } from './servers.ts';
+
+export type PersistentVolume = Wire<V1PersistentVolume>;
+export const PersistentVolume: Kind<PersistentVolume> = {
+  apiVersion: 'v1',
+  kind: 'PersistentVolume',
+  plural: 'persistentvolumes',
+  namespaced: false,
+};
+
+/** A member that should exist, or has left a pod or a volume. */
+export interface SurveyedMember {
+  readonly name: string;
+  /** False for the incoming or outgoing members of a blue/green upgrade. */
+  readonly isInActiveSet: boolean;
+  readonly pod: Member | undefined;
+  readonly node: string | undefined;
+  readonly claim: Stored<PersistentVolumeClaim> | undefined;
+  /** Names of retained PersistentVolumes that were bound to an earlier claim of this member. */
+  readonly earlierVolumes: readonly string[];
+  readonly probe: Probe;
+}
+
+/** All that a rescue depends on, at one moment. */
+export interface Survey {
+  readonly cluster: Stored<OpenBaoCluster>;
+  readonly members: readonly SurveyedMember[];
+  /** The Secret of a static seal, if it exists. */
+  readonly sealKey: Stored<Secret> | undefined;
+  /** Those that have not ended. */
+  readonly restores: readonly Stored<OpenBaoRestore>[];
+  readonly mayListVolumes: boolean;
+  readonly now: Date;
+}
+
+/** What a survey reads from. */
+export interface Sources {
+  readonly client: Reader;
+  readonly servers: ServerReader;
+  readonly now: () => Date;
+}
+
+/**
+ * Reads a cluster again, and asks each member itself: labels and conditions may be stale.
+ * @throws {Failure} `config` if the cluster is external, or was deleted
+ */
+export async function surveyCluster(sources: Sources, { metadata }: Stored<OpenBaoCluster>): Promise<Survey> {
+  const { client } = sources;
+  const { name, namespace } = metadata;
+  const cluster = await client.get(OpenBaoClusters, { name, namespace });
+  if (cluster?.metadata.uid !== metadata.uid || cluster.metadata.deletionTimestamp !== undefined)
+    throw new Failure('config', `the cluster ${name} was deleted or replaced`, { hint: 'Keep its volumes.' });
+  if (isExternal(cluster)) {
+    throw new Failure('config', `the servers of ${name} are external`, {
+      hint: 'Follow the manual under "Servers without the operator".',
+    });
+  }
+  const unseen: string[] = [];
+  const volumes = await listIfAllowed({ client, namespace: undefined }, PersistentVolume, unseen);
+  const [members, restores, sealKey] = await Promise.all([
+    surveyMembers(sources, cluster, volumes),
+    client.list(OpenBaoRestores, { namespace }),
+    client.get(Secret, { namespace, name: namesOf(cluster).unsealKey }),
+  ]);
+  return {
+    cluster,
+    members,
+    sealKey,
+    restores: restores.filter((restore) => restore.spec?.cluster === name && !hasEnded(restore)),
+    mayListVolumes: unseen.length === 0,
+    now: sources.now(),
+  };
+}
+
+async function surveyMembers(
+  { client, servers, now }: Sources,
+  cluster: Stored<OpenBaoCluster>,
+  volumes: readonly Stored<PersistentVolume>[],
+): Promise<SurveyedMember[]> {
+  const { namespace, name: instance } = cluster.metadata;
+  const selection = {
+    namespace,
+    labels: `app.kubernetes.io/name=openbao,app.kubernetes.io/instance=${instance}`,
+  };
+  const [sets, pods, claims] = await Promise.all([
+    client.list(StatefulSet, selection),
+    client.list(Pod, selection),
+    client.list(PersistentVolumeClaim, selection),
+  ]);
+  const turnOf = ({ metadata }: Stored<StatefulSet>): number => Number(metadata.annotations?.[TURN] ?? 1);
+  const active = sets.toSorted((a, b) => turnOf(b) - turnOf(a))[0]?.metadata.name;
+  const members = memberSets(instance).flatMap((set) => {
+    const replicas = sets.find(({ metadata }) => metadata.name === set)?.spec?.replicas ?? 0;
+    const observed = observeMembers(namesOf(cluster, set), pods, { updateRevision: undefined, now: now() });
+    return memberNames(set)
+      .map((name) => ({
+        name,
+        isInActiveSet: set === active,
+        pod: observed.find(({ pod }) => pod === name),
+        claim: claims.find(({ metadata }) => metadata.name === volumeOf(name)),
+      }))
+      .filter(({ pod, claim }, ordinal) => ordinal < replicas || pod !== undefined || claim !== undefined);
+  });
+  return Promise.all(
+    members.map(async (member) => {
+      const pod = pods.find(({ metadata }) => metadata.name === member.name);
+      const runs = pod !== undefined && serverOf(pod)?.state?.running !== undefined;
+      const why = member.pod === undefined ? 'it has no pod' : (member.pod.problem ?? 'it does not run');
+      return {
+        ...member,
+        node: pod?.spec?.nodeName,
+        earlierVolumes: earlierVolumes(volumes, namespace, member),
+        probe: runs ? await servers.probe(member.name) : unreachable(why),
+      };
+    }),
+  );
+}
+
+function earlierVolumes(
+  volumes: readonly Stored<PersistentVolume>[],
+  namespace: string,
+  { name, claim }: Pick<SurveyedMember, 'name' | 'claim'>,
+): string[] {
+  return volumes
+    .filter(({ spec }) => spec?.claimRef?.namespace === namespace && spec.claimRef.name === volumeOf(name))
+    .filter(({ spec }) => spec?.persistentVolumeReclaimPolicy === 'Retain')
+    .filter(({ spec }) => spec?.claimRef?.uid !== claim?.metadata.uid || claim === undefined)
+    .map(({ metadata }) => metadata.name);
+}
