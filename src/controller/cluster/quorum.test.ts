@@ -20,7 +20,7 @@ test('two empty members of three are a lost quorum, with the survivor and no adv
   const { ready, stalled } = findingsOf([EMPTY, {}, EMPTY]);
   const message =
     'the quorum is lost: bao-0 is empty, bao-2 is empty. bao-1 still has the data. Delete no volume that has data, and restore no ' +
-    'backup. Recover from bao-1 as the manual shows under "Recover a lost quorum"';
+    'backup. Recover from bao-1 with kubectl openbao rescue';
   expect(stalled).toMatchObject({ status: 'True', reason: 'QuorumLost', message });
   expect(ready?.message).toBe(`1 of 3 members are ready; ${message}`);
 });

@@ -46,7 +46,7 @@ export function quorumFinding(members: readonly Member[]): Finding | undefined {
     : 'Bring the other members back, or else recover';
   const message =
     `the quorum is lost: ${causes.join(', ')}. ${describeSurvivors(survivors)}. Delete no volume that has data, and restore no ` +
-    `backup. ${first} from ${namesOf(survivors)} as the manual shows under "Recover a lost quorum"`;
+    `backup. ${first} from ${namesOf(survivors)} with kubectl openbao rescue`;
   return { type: 'Stalled', status: 'True', reason: 'QuorumLost', message };
 }
 
