@@ -28,7 +28,7 @@ const ROOMS = {
 const LAYERS = {
   controller: ['model', 'manifests', 'openbao', 'cluster', 'restore', 'run'],
   executor: ['repository', 'maintenance', 'inspect', 'operations', 'config', 'cli'],
-  kubectl: ['connection', 'redaction', 'state', 'diagnosis', 'jobs', 'live', 'render', 'commands'],
+  kubectl: ['connection', 'redaction', 'state', 'diagnosis', 'jobs', 'live', 'rescue', 'render', 'commands'],
 };
 
 const closedTo = (room) => [

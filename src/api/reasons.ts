@@ -53,7 +53,7 @@ export const CLUSTER_CONDITIONS = {
         '[rebuild the cluster from a backup](../restore.md#the-cluster-does-not-come-back). Save the seal key before you delete anything.',
       QuorumLost:
         'Most members have lost their data, so no leader can be elected. The message names the member that still has it. Delete no ' +
-        'volume: [recover from that member](../restore.md#recover-a-lost-quorum).',
+        'volume: run [`kubectl openbao rescue`](../quorum.md).',
       LastCopy:
         'The volume of a member is being deleted, and the other members may not have its data. ' +
         '[Save it](../troubleshooting.md#a-volume-is-being-deleted-and-holds-the-only-copy).',

@@ -14,6 +14,7 @@ import { loginCommand } from './commands/login.ts';
 import { logsCommand } from './commands/logs.ts';
 import { recoverCommand } from './commands/recover.ts';
 import { reportCommand } from './commands/report.ts';
+import { rescueCommand } from './commands/rescue.ts';
 import { restoreCommand } from './commands/restore.ts';
 import { statusCommand } from './commands/status.ts';
 import { describeTarget, openAccess, type OpenAccess } from './connection/access.ts';
@@ -30,6 +31,7 @@ const COMMANDS = [
   doctorCommand,
   recoverCommand,
   compareCommand,
+  rescueCommand,
   cardCommand,
   reportCommand,
 ];
