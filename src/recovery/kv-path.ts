@@ -68,3 +68,13 @@ function cleanPath(path: string): string {
   requirePlainPath(path);
   return path.split('/').filter(Boolean).join('/');
 }
+
+/** What is at a relative name in a folder. */
+export function inFolder({ namespace, mount, engine, name: folder }: KvPath, name: string): KvPath {
+  return { namespace, mount, engine, name: folder === '' ? name : `${folder}/${name}` };
+}
+
+/** Whether a secrets engine has secrets that can be read again. */
+export function isKv({ type }: { readonly type: string }): boolean {
+  return type === 'kv' || type === 'generic';
+}

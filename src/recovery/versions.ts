@@ -34,7 +34,10 @@ export function describeSecret(secret: RecoveredSecret): string {
 }
 
 /** Why the newest version that was found may not be the last one that was written. */
-export function warningsAbout({ damaged, destroyedVersion }: RecoveredSecret): string[] {
+export function warningsAbout({
+  damaged,
+  destroyedVersion,
+}: Pick<RecoveredSecret, 'damaged' | 'destroyedVersion'>): string[] {
   return [
     ...(destroyedVersion === undefined
       ? []
@@ -47,7 +50,10 @@ export function warningsAbout({ damaged, destroyedVersion }: RecoveredSecret): s
 
 /** The keys of a secret's values, for a terminal. */
 export function describeKeys(data: RecoveredVersion['data']): string {
-  return Object.keys(data)
-    .map((key) => key.replace(/\p{Cc}/gu, encodeURIComponent))
-    .join(', ');
+  return Object.keys(data).map(printableName).join(', ');
+}
+
+/** A name from a backup, for a terminal. */
+export function printableName(name: string): string {
+  return name.replace(/\p{Cc}/gu, encodeURIComponent);
 }

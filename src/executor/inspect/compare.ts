@@ -1,9 +1,7 @@
 import { createHash } from 'node:crypto';
 import { PARTS, type Compared, type Part } from '../../api/difference.ts';
-import { apiPath, engineOf, type KvPath } from '../../recovery/kv-path.ts';
-import { Failure, type FailureCode } from '../../base/failure.ts';
+import { apiPath, engineOf, isKv, type KvPath } from '../../recovery/kv-path.ts';
 import {
-  isKv,
   listKeys,
   namespaceState,
   readMetadata,
@@ -12,6 +10,7 @@ import {
   wasDeleted,
   type UnsealedSandbox,
 } from './kv-reader.ts';
+import { walkFolder } from './walk-folder.ts';
 
 /** The names in a sandbox, each with a short text that changes with what it stands for. */
 export interface Contents extends Readonly<Record<Part, Map<string, string>>> {
@@ -62,39 +61,15 @@ async function addEngines(sandbox: UnsealedSandbox, namespace: string, found: Co
   }
 }
 
-async function addSecrets(sandbox: UnsealedSandbox, folder: KvPath, found: Contents): Promise<void> {
-  for (const key of await listKeys(sandbox, apiPath(folder, 'metadata'))) {
-    const entry = { ...folder, name: folder.name + key };
-    const path = entry.namespace + entry.mount + entry.name;
-    try {
-      if (key.endsWith('/')) await addSecrets(sandbox, entry, found);
-      else await addSecret(sandbox, entry, path, found);
-    } catch (error) {
-      if (!(error instanceof Failure && OF_ONE_ENTRY.has(error.code))) throw error;
-      // The message is dropped: it can contain the secret's value.
-      found.unreadable.add(path);
-    }
-  }
-}
-
-/** A refused read, a redirect for a name with an empty segment, and a name with the segment `.` or `..`. */
-const OF_ONE_ENTRY: ReadonlySet<FailureCode> = new Set([
-  'server-failed',
-  'server-sealed',
-  'no-leader',
-  'config',
-]);
-
-async function addSecret(
-  sandbox: UnsealedSandbox,
-  entry: KvPath,
-  path: string,
-  found: Contents,
-): Promise<void> {
-  const state = await (entry.engine === 2
-    ? latestVersion(sandbox, entry)
-    : digestAt(sandbox, apiPath(entry, 'data')));
-  if (state !== undefined) found.secrets.set(path, state);
+async function addSecrets(sandbox: UnsealedSandbox, engine: KvPath, found: Contents): Promise<void> {
+  const prefix = engine.namespace + engine.mount;
+  const unreadable = await walkFolder(sandbox, engine, async (secret, name) => {
+    const state = await (secret.engine === 2
+      ? latestVersion(sandbox, secret)
+      : digestAt(sandbox, apiPath(secret, 'data')));
+    if (state !== undefined) found.secrets.set(prefix + name, state);
+  });
+  for (const name of unreadable) found.unreadable.add(prefix + name);
 }
 
 /** The version that readers get; undefined if it was deleted. */

@@ -1,4 +1,6 @@
 import * as z from 'zod';
+import { keysIn } from '../../recovery/kv-list.ts';
+import { changedSettings } from '../../recovery/kv-settings.ts';
 import { apiPath, type KvPath } from '../../recovery/kv-path.ts';
 import { valuesSchema, type RecoveredSecret, type RecoveredVersion } from '../../api/recovered.ts';
 import { Failure } from '../../base/failure.ts';
@@ -27,7 +29,7 @@ export function requestSandbox(
   return node.request(method, path, { token, signal, maxBytes: MAX_BYTES, ...options });
 }
 
-const mountSchema = z.object({
+const mountSchema = z.looseObject({
   type: z.string(),
   uuid: z.string().optional(),
   options: z.record(z.string(), z.string()).nullish(),
@@ -46,11 +48,6 @@ export async function readMounts(
   return Object.entries(
     mountsSchema.parse(await requestSandbox(sandbox, 'GET', `${namespace}sys/${table}`)).data,
   );
-}
-
-/** Whether a secrets engine has secrets that can be read again. */
-export function isKv({ type }: Mount): boolean {
-  return type === 'kv' || type === 'generic';
 }
 
 const namespaceSchema = z.object({ data: z.object({ locked: z.boolean().default(false) }) });
@@ -73,16 +70,15 @@ export async function namespaceState(
   }
 }
 
-const listSchema = z.object({ data: z.object({ keys: z.array(z.string()) }) });
-
 /** Names below an API path; those that end in a slash are folders. */
 export async function listKeys(sandbox: UnsealedSandbox, path: string): Promise<readonly string[]> {
-  return listSchema.safeParse(await requestSandbox(sandbox, 'LIST', path)).data?.data.keys ?? [];
+  return keysIn(await requestSandbox(sandbox, 'LIST', path));
 }
 
 const metadataSchema = z.object({
   data: z.looseObject({
     current_version: z.int(),
+    created_time: z.string().optional(),
     versions: z.record(
       z.string(),
       z.object({
@@ -108,41 +104,59 @@ export function wasDeleted({ time }: UnsealedSandbox, deletionTime: string): boo
   return deletionTime !== '' && Date.parse(deletionTime) <= time.getTime();
 }
 
-/** The settings of a secret's metadata, with their defaults. */
-const DEFAULTS = {
-  max_versions: 0,
-  cas_required: false,
-  metadata_cas_required: false,
-  delete_version_after: '0s',
-  custom_metadata: null,
-};
-
 const plainSchema = z.object({ data: valuesSchema });
 const versionedSchema = z.object({ data: plainSchema });
-const requiresCasSchema = z.object({ data: z.object({ cas_required: z.literal(true) }) });
 
-/** All versions of a secret that still have their data, and its settings. Undeletes versions in the sandbox to read them. */
+/** The settings of a KV engine of version 2 that are not defaults. */
+export async function readConfig(
+  sandbox: UnsealedSandbox,
+  { namespace, mount }: KvPath,
+): Promise<Record<string, unknown>> {
+  const response = await requestSandbox(sandbox, 'GET', `${namespace}${mount}config`);
+  return changedSettings(plainSchema.safeParse(response).data?.data);
+}
+
+/** The values of a secret in KV version 1. */
+export async function readPlain(
+  sandbox: UnsealedSandbox,
+  secret: KvPath,
+): Promise<RecoveredVersion['data'] | undefined> {
+  const request = requestSandbox(sandbox, 'GET', apiPath(secret, 'data'), { exact: true });
+  return plainSchema.safeParse(await request.catch(hideSecretValue)).data?.data;
+}
+
+/** The values of one version in KV version 2. Undeletes it in the sandbox if it has a deletion time. */
+export async function readVersion(
+  sandbox: UnsealedSandbox,
+  secret: KvPath,
+  version: number,
+  deletionTime: string,
+): Promise<RecoveredVersion['data'] | undefined> {
+  // The sandbox runs on today's clock, so it also hides versions that expired after the backup.
+  if (deletionTime !== '')
+    await requestSandbox(sandbox, 'POST', apiPath(secret, 'undelete'), { body: { versions: [version] } });
+  const options = { exact: true, query: { version: String(version) } };
+  const response = await requestSandbox(sandbox, 'GET', apiPath(secret, 'data'), options);
+  return versionedSchema.safeParse(response).data?.data.data;
+}
+
+/** All versions of a secret that still have their data, and its settings. */
 export async function readSecret(
   sandbox: UnsealedSandbox,
   secret: KvPath,
 ): Promise<Pick<RecoveredSecret, 'versions' | 'metadata' | 'mountRequiresCas' | 'destroyedVersion'>> {
   if (secret.engine === 1) {
-    const { data } = plainSchema.safeParse(
-      await requestSandbox(sandbox, 'GET', apiPath(secret, 'data'), { exact: true }).catch(hideSecretValue),
-    );
-    return { metadata: {}, versions: data === undefined ? [] : [{ deleted: false, data: data.data }] };
+    const data = await readPlain(sandbox, secret);
+    return { metadata: {}, versions: data === undefined ? [] : [{ deleted: false, data }] };
   }
   const stored = await readMetadata(sandbox, secret);
   if (stored === undefined) return { metadata: {}, versions: [] };
-  const settings = Object.entries(DEFAULTS).filter(
-    ([name, standard]) => (stored[name] ?? standard) !== standard,
-  );
-  const config = await requestSandbox(sandbox, 'GET', `${secret.namespace}${secret.mount}config`);
+  const config = await readConfig(sandbox, secret);
   const latest = stored.current_version;
   return {
     versions: await readVersions(sandbox, secret, stored.versions),
-    metadata: Object.fromEntries(settings.map(([name]) => [name, stored[name]])),
-    ...(requiresCasSchema.safeParse(config).success && { mountRequiresCas: true }),
+    metadata: changedSettings(stored),
+    ...(config.cas_required === true && { mountRequiresCas: true }),
     ...(stored.versions[latest]?.destroyed && { destroyedVersion: latest }),
   };
 }
@@ -156,12 +170,7 @@ async function readVersions(
   for (const [number, { created_time: time, deletion_time: end, destroyed }] of Object.entries(stored)) {
     if (destroyed) continue;
     const version = Number(number);
-    // The sandbox runs on today's clock, so it also hides versions that expired after the backup.
-    if (end !== '')
-      await requestSandbox(sandbox, 'POST', apiPath(secret, 'undelete'), { body: { versions: [version] } });
-    const options = { exact: true, query: { version: number } };
-    const response = await requestSandbox(sandbox, 'GET', apiPath(secret, 'data'), options);
-    const data = versionedSchema.safeParse(response).data?.data.data;
+    const data = await readVersion(sandbox, secret, version, end);
     if (data !== undefined) versions.unshift({ version, time, deleted: wasDeleted(sandbox, end), data });
   }
   return versions;

@@ -4,10 +4,7 @@ import { backupsWithLostData } from '../repository/lost-data.ts';
 import type { Repository } from '../repository/repository.ts';
 import { backupsToTry, LATEST, type BackupSelector, type Candidate } from '../repository/select.ts';
 
-/** Backups that are opened before the fallback. */
-const TRIES = 3;
-
-/** The selected backup, those before it if that is the latest, and then `fallback` or else those that retention keeps for their data. */
+/** The selected backup, all before it if that is the latest, and then `fallback` or else those that retention keeps for their data. */
 export async function* backupsToSearch(
   repository: Repository,
   selector: BackupSelector,
@@ -16,13 +13,10 @@ export async function* backupsToSearch(
 ): AsyncGenerator<Candidate> {
   const seen = new Set<string>();
   let latest: BackupManifest | undefined;
-  let tries = 0;
   for await (const candidate of backupsToTry(repository, selector, signal)) {
     for (const { key } of [candidate.manifest, ...candidate.skipped]) seen.add(key);
     latest ??= candidate.manifest;
     yield candidate;
-    tries += 1;
-    if (tries === TRIES) break;
   }
   const older =
     fallback === undefined
@@ -30,8 +24,7 @@ export async function* backupsToSearch(
       : seen.has(fallback)
         ? []
         : [await readFallback(repository, fallback, signal)];
-  for (const manifest of older.filter(({ key }) => !seen.has(key)).slice(0, TRIES))
-    yield { manifest, skipped: [] };
+  for (const manifest of older.filter(({ key }) => !seen.has(key))) yield { manifest, skipped: [] };
 }
 
 async function keptForData(

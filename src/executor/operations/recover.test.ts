@@ -233,9 +233,11 @@ test.each([0, 1])('a truncated backup at position %i is named and skipped', asyn
   expect(log).toContainEqual(expect.stringContaining(`warning: ${keys[position]} is skipped`));
 });
 
-test('--fallback is searched after three backups, and only if they lack the secret', async () => {
+test('the search goes back however far, with or without --fallback, and stops at the first backup that has the secret', async () => {
   const contents = [WITHOUT, 'cut' as const, WITHOUT, WITHOUT, RESPONSES];
-  await expect(recoverFrom(contents, 'old/thing').result).rejects.toMatchObject({ code: 'object-missing' });
+  const plain = recoverFrom(contents, 'old/thing');
+  expect((await plain.result).data).toMatchObject({ recovered: { key: plain.keys[4] } });
+  await expect(recoverFrom(contents, 'old/other').result).rejects.toMatchObject({ code: 'object-missing' });
   const { result, keys } = recoverFrom(contents, 'old/thing', 4);
   expect((await result).data).toMatchObject({ recovered: { key: keys[4] } });
   const early = await recoverFrom(contents.with(0, RESPONSES), 'old/thing', 4).result;

@@ -1,68 +1,95 @@
+import type { Found, OlderBackup, RecoveredFolder } from '../../api/recovered-folder.ts';
 import type { Miss, SearchResult } from '../../api/recovered.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
 import type { BackupFacts } from '../../snapshot/facts.ts';
-import { findSecret } from '../inspect/find-secret.ts';
-import { isDamage } from '../repository/object-faults.ts';
-import type { SandboxCandidate, WithSandbox } from './open-backup.ts';
+import { findSecret, type SecretInBackup } from '../inspect/find-secret.ts';
+import { readFolder, type FolderInBackup } from '../inspect/read-folder.ts';
+import { BackupSearch, type SearchInput } from './recover-search.ts';
 
-/** What a search for a secret works with. */
-export interface SearchInput {
-  readonly backups: AsyncIterable<SandboxCandidate> | Iterable<SandboxCandidate>;
-  readonly withSandbox: WithSandbox;
-  /** Finds the key of a pre-restore backup that may have the secret. Called only if no backup has it. */
-  readonly findReplaced?: () => Promise<string | undefined>;
-  readonly log: (line: string) => void;
-}
+/** Older backups that are opened to see whether they have more of a folder. */
+const OLDER_TRIES = 3;
+/** Backups that a failure names one by one. */
+const NAMED_BACKUPS = 3;
 
 /**
- * Looks for a secret in backups, one after the other, and stops at the first that has it. Damaged backups are skipped and named.
- * A sealed or locked namespace ends the search, since older backups could have an outdated value.
+ * Finds a secret in the newest backup that has it.
  * @throws {Failure} that of the first backup if all are damaged
  */
 export async function searchSecret(input: SearchInput, path: string): Promise<SearchResult> {
-  const searched: BackupFacts[] = [];
-  const misses: Partial<Miss>[] = [];
-  const damaged = new Map<string, Failure>();
-  const skip = (key: string, failure: Failure): void => {
-    input.log(`warning: ${key} is skipped: ${failure.message.replace(`${key}: `, '')}`);
-    damaged.set(key, failure);
-  };
-  for await (const { manifest, skipped } of input.backups) {
-    skipped.forEach(({ key, failure }) => skip(key, failure));
-    const { key, started } = manifest;
-    input.log(`looking into ${key}`);
-    const found = await input.withSandbox(manifest, (sandbox) => findSecret(sandbox, path)).catch(keepDamage);
-    if (found instanceof Failure) {
-      skip(key, found);
-    } else if ('closed' in found) {
-      const { code, message, hint } = found.closed;
-      const older = `An older backup may have an outdated value: to look there, use --before=${started.toISOString()}`;
-      return { miss: { failure: { code, message: `${message} ${key}`, hint: `${hint} ${older}` } } };
-    } else if ('secret' in found) {
-      return {
-        secret: { ...found.secret, backup: key, made: started.toISOString(), damaged: [...damaged.keys()] },
-      };
-    } else {
-      input.log(`${path} is not in it`);
-      searched.push(manifest);
-      misses.push(found.miss);
+  const search = new BackupSearch<SecretInBackup>(input, (sandbox) => findSecret(sandbox, path));
+  const hit = await search.run();
+  if (hit === undefined) return { miss: await missOf(search, input, path) };
+  const { found, manifest } = hit;
+  if ('closed' in found) return { miss: closedIn(manifest, found.closed) };
+  return { secret: { ...found.secret, ...originOf(search, manifest) } };
+}
+
+/**
+ * Finds a folder in the newest backup that has a secret in it, and the older backups that have more.
+ * @throws {Failure} that of the first backup if all are damaged
+ */
+export async function searchFolder(input: SearchInput, path: string): Promise<Found> {
+  const search = new BackupSearch<FolderInBackup>(input, (sandbox) => readFolder(sandbox, path));
+  const hit = await search.run();
+  if (hit === undefined) return { miss: await missOf(search, input, path) };
+  const { found, manifest } = hit;
+  if ('closed' in found) return { miss: closedIn(manifest, found.closed) };
+  search.history.learn(manifest, found.folder.mountId);
+  const backups = await search.backups();
+  const suspects = search.history.beforeLosses(backups.slice(backups.indexOf(manifest)), found.changes);
+  const more = await findMore(input, path, found.folder, suspects);
+  return { folder: { ...found.folder, ...originOf(search, manifest), ...more } };
+}
+
+async function findMore(
+  { withSandbox, log }: SearchInput,
+  path: string,
+  { secrets, unreadable }: FolderInBackup['folder'],
+  suspects: readonly BackupFacts[],
+): Promise<Pick<RecoveredFolder, 'older' | 'unchecked'>> {
+  const known = new Set([...secrets.map(({ name }) => name), ...unreadable]);
+  const older: OlderBackup[] = [];
+  const unchecked = suspects.slice(OLDER_TRIES).map(({ key }) => key);
+  for (const manifest of suspects.slice(0, OLDER_TRIES)) {
+    log(`checking whether the older ${manifest.key} has more`);
+    // An older backup that cannot be opened must not keep the newer one from being used.
+    const found = await withSandbox(manifest, (sandbox) => readFolder(sandbox, path)).catch(asFailure);
+    if (found instanceof Failure && found.code === 'interrupted') throw found;
+    if (found instanceof Failure || 'closed' in found) unchecked.unshift(manifest.key);
+    else if ('folder' in found) {
+      const names = found.folder.secrets.map(({ name }) => name).filter((name) => !known.has(name));
+      if (names.length > 0) older.push({ backup: manifest.key, made: manifest.started.toISOString(), names });
     }
   }
+  return { older, unchecked };
+}
+
+function originOf(
+  search: BackupSearch<object>,
+  manifest: BackupFacts,
+): Pick<RecoveredFolder, 'backup' | 'made' | 'damaged'> {
+  const damaged = [...search.damaged(manifest).keys()];
+  return { backup: manifest.key, made: manifest.started.toISOString(), damaged };
+}
+
+function closedIn({ key, started }: BackupFacts, { code, message, hint }: Required<Miss['failure']>): Miss {
+  const older = `An older backup may have an outdated value: to look there, use --before=${started.toISOString()}`;
+  return { failure: { code, message: `${message} ${key}`, hint: `${hint} ${older}` } };
+}
+
+async function missOf(search: BackupSearch<object>, input: SearchInput, path: string): Promise<Miss> {
+  const damaged = search.damaged();
   const [first] = damaged;
-  if (first !== undefined && searched.length === 0) {
+  if (first !== undefined && search.misses.size === 0) {
     const [key, { code, message }] = first;
     throw new Failure(code, `${key}: is damaged: ${message}`, {
       hint: 'Name an older backup with --backup or --before.',
     });
   }
+  const misses = [...search.misses.values()];
   const miss = misses.find(({ failure }) => failure) ?? misses.find(({ readPath }) => readPath);
-  const failure = notFound(path, searched, [...damaged.keys()], await input.findReplaced?.());
-  return { miss: { failure, ...miss } };
-}
-
-function keepDamage(error: unknown): Failure {
-  if (isDamage(error)) return asFailure(error);
-  throw error;
+  const searched = (await search.backups()).filter((each) => search.misses.has(each));
+  return { failure: notFound(path, searched, [...damaged.keys()], await input.findReplaced?.()), ...miss };
 }
 
 function notFound(
@@ -71,16 +98,20 @@ function notFound(
   damaged: readonly string[],
   replaced: string | undefined,
 ): Miss['failure'] {
+  const keys = searched.map(({ key }) => key);
+  const where =
+    keys.length > NAMED_BACKUPS ? `any of ${keys.length} backups, back to ${keys.at(-1)}` : keys.join(', ');
   const skipped = damaged.length === 0 ? '' : `; damaged and not searched: ${damaged.join(', ')}`;
   const isApiPath = /^v1\/|\/data\//.test(path);
+  const only = searched.length === 1 ? searched[0] : undefined;
+  const hints = [
+    `Check the path: write it as for bao kv get at the time of the backup${isApiPath ? ', without the v1/ and data/ of the API' : ''}.`,
+    replaced && `If a restore has removed it, look into the data from before that with --backup=${replaced}.`,
+    only && `If it was deleted earlier, look into older backups with --before=${only.started.toISOString()}`,
+  ];
   return {
     code: 'object-missing',
-    message: `${path}: is not in ${searched.map(({ key }) => key).join(', ')}${skipped}`,
-    hint:
-      `Check the path: write it as for bao kv get at the time of the backup${isApiPath ? ', without the v1/ and data/ of the API' : ''}. ` +
-      (replaced === undefined
-        ? ''
-        : `If a restore has removed the secret, look into the data from before it with --backup=${replaced}. `) +
-      `If the secret was deleted earlier, look into older backups with --before=${searched.at(-1)?.started.toISOString() ?? 'TIME'}`,
+    message: `${path}: is not in ${where}${skipped}`,
+    hint: hints.filter(Boolean).join(' '),
   };
 }

@@ -7,7 +7,7 @@ import type { Stored } from '../../kube/object.ts';
 import { describeCompared } from '../../recovery/describe-compared.ts';
 import type { Access } from '../connection/access.ts';
 import { execInSandboxPod } from '../jobs/exec-executor.ts';
-import { readPermissions } from '../live/permissions.ts';
+import { readPermissions } from '../../recovery/live/permissions.ts';
 import { withLiveServer } from '../live/session.ts';
 import { findCluster } from '../state/find-cluster.ts';
 import { asOfFlags, asOfOption, type AsOfFlag } from './as-of.ts';

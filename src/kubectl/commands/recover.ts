@@ -1,4 +1,5 @@
 import { Command } from 'commander';
+import type { Found } from '../../api/recovered-folder.ts';
 import type { Miss, RecoveredSecret, RecoveredVersion } from '../../api/recovered.ts';
 import { Failure } from '../../base/failure.ts';
 import { helpText } from '../../base/help.ts';
@@ -11,20 +12,27 @@ import { chooseVersion, describeKeys, describeSecret } from '../../recovery/vers
 import { execInSandboxPod } from '../jobs/exec-executor.ts';
 import { copyOption, keyWith, type CopyFlag } from '../jobs/use-copy.ts';
 import { failureFrom, type Progress } from '../jobs/wait-for-job.ts';
-import { liveLocation, readCurrent, writeBack, writeMetadata, type CurrentSecret } from '../live/kv.ts';
-import { readPermissions, type Permissions } from '../live/permissions.ts';
-import { withLiveServer, type LiveServer } from '../live/session.ts';
+import { hiddenFolder } from '../../recovery/live/folder-access.ts';
+import { liveLocation } from '../../recovery/live/mounts.ts';
+import type { LiveServer } from '../../recovery/live/server.ts';
+import {
+  recoverFolder,
+  requireFolderFlags,
+  type FolderFlags,
+  type FolderOutcome,
+} from '../../recovery/recover-folder.ts';
+import { readCurrent, writeBack, writeMetadata, type CurrentSecret } from '../../recovery/live/kv.ts';
+import { readPermissions, type Permissions } from '../../recovery/live/permissions.ts';
+import { withLiveServer } from '../live/session.ts';
 import { findCluster } from '../state/find-cluster.ts';
 import { asOfFlags, asOfOption, type AsOfFlag } from './as-of.ts';
 import { clusterArgument, type Context } from './context.ts';
+import { administratorLogin } from './recover-login.ts';
 
 /** The flags of `recover`. */
-export interface RecoverOptions extends AsOfFlag, CopyFlag {
+export interface RecoverOptions extends AsOfFlag, CopyFlag, FolderFlags {
   readonly before?: string;
   readonly backup?: string | undefined;
-  readonly secretVersion?: string;
-  readonly file?: string;
-  readonly yes?: boolean;
 }
 
 /** The JSON output of `recover`. It has no values. */
@@ -53,12 +61,14 @@ export interface BackupSource {
 /** `kubectl openbao recover`. The user's token goes to the live server only. */
 export function recoverCommand({ connect, output, process, log, signal }: Context): Command {
   return new Command('recover')
-    .description('recover one secret from a backup')
-    .argument('<PATH>', 'path of the secret, as for bao kv get')
+    .description('recover a secret, a folder or a KV engine from a backup')
+    .argument('<PATH>', 'path of the secret or folder, as for bao kv get')
     .addArgument(clusterArgument())
+    .option('--recursive', 'recover every secret below PATH, and enable its engine if that is gone')
+    .option('--overwrite', 'with --recursive: also write secrets that have changed since the backup')
     .option(
       '--before <time>',
-      'use a backup from before a time, such as 2026-12-18T09:30:00Z; default: the latest',
+      'use a backup from before a time, such as 2026-12-18T09:30:00Z; default: the latest that has PATH',
     )
     .option('--backup <key>', 'key or ID of the backup to use')
     .addOption(asOfOption())
@@ -70,8 +80,12 @@ export function recoverCommand({ connect, output, process, log, signal }: Contex
       'after',
       helpText({
         details:
-          'Shows the versions in the backup, without their values, and asks before it writes one to the running OpenBao. Uses your own token: that of bao login, or BAO_TOKEN.',
+          'Shows what the backup has, without values, and asks before it writes to the running OpenBao. Uses your own token: that of bao login, or BAO_TOKEN. Without one, it logs in as the administrator.',
         examples: [
+          {
+            comment: 'Recover a folder that was deleted',
+            command: 'kubectl openbao recover secret/app/ --recursive',
+          },
           {
             comment: 'Recover a secret as it was before it was overwritten',
             command: 'kubectl openbao recover secret/app/db --before 2026-12-18T09:30:00Z',
@@ -80,6 +94,7 @@ export function recoverCommand({ connect, output, process, log, signal }: Contex
       }),
     )
     .action(async (path: string, name: string | undefined, options: RecoverOptions) => {
+      requireFolderFlags(options);
       const access = await connect('change');
       const cluster = await findCluster(access, name);
       const inCopy = (key: string | undefined) => key && keyWith(cluster, options, key);
@@ -87,16 +102,63 @@ export function recoverCommand({ connect, output, process, log, signal }: Contex
         runExecutor: (args) => execInSandboxPod(access, cluster, args, { log, signal, copy: options.copy }),
         lastGood: inCopy(cluster.status?.backup?.retentionHeld?.lastGood),
       };
-      const result = await withLiveServer(access, cluster, { env: process.env, log, signal }, (live) =>
-        recoverInto(
-          live,
-          source,
-          { ...options, backup: inCopy(options.backup), path },
-          { process, log, signal },
-        ),
-      );
-      output(result);
+      const findLogin = () => administratorLogin(access, cluster, { log, signal });
+      const given = { ...options, backup: inCopy(options.backup), path };
+      await withLiveServer(access, cluster, { env: process.env, log, signal, findLogin }, async (live) => {
+        if (options.recursive !== true)
+          return output(await recoverInto(live, source, given, { process, log, signal }));
+        const { report, failure } = await recoverFolderInto(live, source, given, { process, log, signal });
+        output(report);
+        if (failure !== undefined) throw failure;
+      });
     });
+}
+
+/** Lets the executor search the backups, and decrypts its result. */
+async function search(
+  live: LiveServer,
+  source: BackupSource,
+  options: RecoverOptions & { readonly path: string },
+): Promise<{ readonly path: string; readonly permissions: Permissions; readonly result: Found }> {
+  const path = secretPath(live.namespace, options.path);
+  const flags = [
+    ...(options.recursive === true ? ['--recursive'] : []),
+    ...searchFlags(options, source),
+    ...asOfFlags(options),
+  ];
+  const permissions = await readPermissions(live);
+  const key = await createOneTimeKey();
+  // Older executors refuse --envelope at once. They do not escape paths, so they could return another secret.
+  const report = await source.runExecutor([
+    'recover',
+    `--for=${key.publicKey}`,
+    '--envelope=jwe',
+    ...flags,
+    '--',
+    path,
+  ]);
+  return { path, permissions, result: await key.decrypt(report.envelope) };
+}
+
+/**
+ * Recovers a folder or a whole KV engine, as far as the token may.
+ * @throws {Failure} only before anything is written
+ */
+export async function recoverFolderInto(
+  live: LiveServer,
+  source: BackupSource,
+  options: RecoverOptions & { readonly path: string },
+  terminal: Terminal,
+): Promise<FolderOutcome> {
+  const { path, permissions, result } = await search(live, source, { ...options, recursive: true });
+  if ('folder' in result) return recoverFolder({ live, permissions }, result.folder, options, terminal);
+  if (!('miss' in result))
+    throw new Failure('internal', 'the backup executor sent a secret instead of a folder');
+  const miss = await withLivePaths(live, result.miss);
+  if (miss.listPath === undefined) throw await failureFor(miss, path, permissions);
+  throw (await permissions.allow('list', miss.listPath))
+    ? failureFrom(miss.failure)
+    : hiddenFolder(`${path}/`);
 }
 
 /**
@@ -109,20 +171,9 @@ export async function recoverInto(
   options: RecoverOptions & { readonly path: string },
   terminal: Terminal,
 ): Promise<Recovered> {
-  const path = secretPath(live.namespace, options.path);
-  const flags = [...searchFlags(options, source), ...asOfFlags(options)];
-  const permissions = await readPermissions(live);
-  const key = await createOneTimeKey();
-  // Older executors refuse --envelope at once. They do not escape paths, so they could return another secret.
-  const report = await source.runExecutor([
-    'recover',
-    `--for=${key.publicKey}`,
-    '--envelope=jwe',
-    ...flags,
-    '--',
-    path,
-  ]);
-  const result = await key.decrypt(report.envelope);
+  const { path, permissions, result } = await search(live, source, options);
+  if ('folder' in result)
+    throw new Failure('internal', 'the backup executor sent a folder instead of a secret');
   if ('miss' in result) throw await failureFor(await withLivePaths(live, result.miss), path, permissions);
   const { secret } = result;
   await permissions.requireRead(apiPath(await liveLocation(live, secret), 'data'), path);
@@ -161,7 +212,7 @@ async function failureFor(
   if (readPath !== undefined) await permissions.requireRead(readPath, path);
   if (listPath === undefined) return failureFrom(failure);
   return new Failure('config', `${path}: is not a secret in the backups that were searched`, {
-    hint: 'Give the full path of one secret, or look into older backups with --before.',
+    hint: 'Give the full path of one secret, or add --recursive for a folder.',
   });
 }
 

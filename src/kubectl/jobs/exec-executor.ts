@@ -49,7 +49,10 @@ export async function execInSandboxPod(
     const { code, output, errors } = await runKubectl([...exec, command, ...flags, ...args], signal);
     const report = readReport(output);
     if (code === 0 && report !== undefined) return report;
-    throw report?.failure === undefined ? failureWithoutReport(code, errors) : failureFrom(report.failure);
+    const image = manifest.spec?.template.spec?.containers.find((each) => each.name === EXECUTOR)?.image;
+    throw report?.failure === undefined
+      ? failureWithoutReport(code, errors, image)
+      : failureFrom(report.failure);
   });
 }
 
@@ -59,13 +62,14 @@ const HINTS: Readonly<Record<number, string>> = {
   [FAILURES.config.exit]:
     'The backup executor of the cluster is older than this plugin: upgrade the operator and spec.backup.executorImage, or use the plugin of that version.',
   // SIGKILL
-  137: 'The executor was killed: its pod was deleted, or ran out of memory. If this repeats, raise the limits in spec.backup.rehearsal.resources.',
+  137: 'The executor was killed: its pod was deleted, reached its deadline of 30 minutes, or ran out of memory. Continue a long search with --before, or raise the limits in spec.backup.rehearsal.resources.',
 };
 
 /** Explains a `kubectl exec` that ended without a report. */
-export function failureWithoutReport(code: number, errors: string): Failure {
+export function failureWithoutReport(code: number, errors: string, image?: string): Failure {
   const [firstLine = ''] = errors.trim().split('\n');
-  return new Failure('config', `kubectl exec: ${firstLine || 'it ended without a report'}`, {
+  const where = code === FAILURES.config.exit && image !== undefined ? image : 'kubectl exec';
+  return new Failure('config', `${where}: ${firstLine || 'it ended without a report'}`, {
     hint: HINTS[code] ?? 'Check that you may create pods/exec in this namespace.',
   });
 }

@@ -1,5 +1,6 @@
 import { isExternal, type OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { namespaceIn } from '../../recovery/kv-path.ts';
+import type { LiveServer } from '../../recovery/live/server.ts';
 import { Failure } from '../../base/failure.ts';
 import type { Stored } from '../../kube/object.ts';
 import { DEFAULT_ADDRESS, serverAddress } from '../../openbao/environment/address.ts';
@@ -14,49 +15,68 @@ import { forwardTo, type Endpoint } from './port-forward.ts';
 
 /** Milliseconds for each request. */
 const TIMEOUT = 30_000;
+const REVOKE_TIMEOUT = 3_000;
 
-/** The running OpenBao of a cluster, with the user's token. */
-export interface LiveServer {
-  readonly node: Pick<OpenBaoNode, 'request' | 'address'>;
-  /** Empty where an agent adds its own. */
-  readonly token: string;
-  /** The user's namespace of OpenBao, with a trailing slash; empty for the root namespace. */
-  readonly namespace: string;
-  readonly signal: AbortSignal;
-}
+/** Logs in, and returns a token that is revoked when the session ends. */
+export type Login = (endpoint: Endpoint) => Promise<string>;
 
 /** What a session gets from its command. */
 export interface LiveInput {
   readonly env: NodeJS.ProcessEnv;
   readonly log: (line: string) => void;
   readonly signal: AbortSignal;
+  /** For a user without a token: finds a login to the cluster's own servers, if there is one. */
+  readonly findLogin?: () => Promise<Login | undefined>;
 }
 
 /**
  * Connects as `bao` does in this environment, with its token. Without BAO_ADDR it uses `kubectl port-forward`.
- * @throws {Failure} `config` without a token, or if the servers cannot be reached
+ * @throws {Failure} `config` without a token or a login, or if the servers cannot be reached
  */
 export async function withLiveServer<T>(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
-  { env, log, signal }: LiveInput,
+  input: LiveInput,
   work: (live: LiveServer) => Promise<T>,
 ): Promise<T> {
+  const { env, log, signal } = input;
   const warn: Warn = (line) => log(`warning: ${line}`);
   for (const line of unobeyedIn(env)) warn(line);
-  const { given, token } = serverIn(env, isExternal(cluster), warn);
-  if (given === undefined && token === '') throw noToken();
   const namespace = namespaceIn(env);
-  const { address, close, ...options } =
-    given === undefined ? await forwardTo(access, cluster, signal) : endpointAt(given, env, warn);
-  const node = new OpenBaoNode({ ...options, timeout: TIMEOUT }, address);
-  try {
-    if (token === '') await requireAgent(node, signal);
-    return await work({ node, token, namespace, signal });
-  } finally {
-    node.close();
-    close();
+  const { given, token } = serverIn(env, isExternal(cluster), warn);
+  await using resources = new AsyncDisposableStack();
+  const connect = ({ address, close, ...options }: Endpoint & ClientOptions): OpenBaoNode => {
+    resources.defer(close);
+    return resources.adopt(new OpenBaoNode({ ...options, timeout: TIMEOUT }, address), (node) =>
+      node.close(),
+    );
+  };
+  if (given !== undefined || token !== '') {
+    const node = connect(
+      given === undefined ? await forwardTo(access, cluster, signal) : endpointAt(given, env, warn),
+    );
+    if (token !== '' || (await addsToken(node, signal)))
+      return await work({ node, token, namespace, signal });
   }
+  const logIn = await requireLogin(cluster, input);
+  // The password goes only to the cluster that it belongs to.
+  if (given !== undefined) warn(`${given.name} is not obeyed: you have no token for it`);
+  const endpoint = await forwardTo(access, cluster, signal);
+  const node = connect(endpoint);
+  const own = resources.adopt(await logIn(endpoint), (made) => revoke(node, made));
+  return await work({ node, token: own, namespace, signal });
+}
+
+async function requireLogin(cluster: Stored<OpenBaoCluster>, { findLogin }: LiveInput): Promise<Login> {
+  const logIn = isExternal(cluster) ? undefined : await findLogin?.();
+  if (logIn !== undefined) return logIn;
+  throw new Failure('config', 'you have no token for OpenBao', { hint: 'Run bao login, or set BAO_TOKEN.' });
+}
+
+/** If this fails, the token expires unused: no other process has it. */
+async function revoke(node: OpenBaoNode, token: string): Promise<void> {
+  const signal = AbortSignal.timeout(REVOKE_TIMEOUT);
+  await node.request('POST', 'auth/token/revoke-self', { token, signal }).catch(() => undefined);
 }
 
 /** An agent may lead to any cluster, so it is used only where there is no other way. */
@@ -79,14 +99,13 @@ function endpointAt({ name, value }: Variable, env: NodeJS.ProcessEnv, warn: War
   return { ...options, ca: options.ca, address, close: () => undefined };
 }
 
-async function requireAgent(node: OpenBaoNode, signal: AbortSignal): Promise<void> {
+/** Whether an agent or a proxy responds at an address, and adds a token of its own. */
+async function addsToken(node: OpenBaoNode, signal: AbortSignal): Promise<boolean> {
   try {
     await verifyToken(node, { kind: 'token', token: '' }, signal);
+    return true;
   } catch (error) {
-    throw error instanceof Failure && error.code === 'config' ? noToken() : error;
+    if (error instanceof Failure && error.code === 'config') return false;
+    throw error;
   }
-}
-
-function noToken(): Failure {
-  return new Failure('config', 'you have no token for OpenBao', { hint: 'Run bao login, or set BAO_TOKEN.' });
 }

@@ -1,35 +1,54 @@
 import { describeWriteBack } from '../../../recovery/kv-commands.ts';
 import { namespaceIn, secretPath } from '../../../recovery/kv-path.ts';
 import { chooseVersion, describeSecret, warningsAbout } from '../../../recovery/versions.ts';
-import type { SearchResult } from '../../../api/recovered.ts';
+import type { Found } from '../../../api/recovered-folder.ts';
+import { requireFolderFlags, type FolderFlags } from '../../../recovery/recover-folder.ts';
 import { Failure, type FailureCode } from '../../../base/failure.ts';
 import { writePrivateFile } from '../../../base/private-file.ts';
 import { SANDBOX_SETTINGS, sandboxSettings } from '../../config/sandbox.ts';
 import { sandboxOpener } from '../../operations/open-backup.ts';
-import { searchSecret } from '../../operations/recover.ts';
+import { searchFolder, searchSecret } from '../../operations/recover.ts';
 import { backupsToSearch, findPreRestore } from '../../operations/recover-backups.ts';
 import { LATEST } from '../../repository/select.ts';
 import { LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
 import { candidatesOf, openSource } from '../backup-source.ts';
 import {
   LOCATION_SETTINGS,
+  SERVER_SETTINGS,
   STORE_SETTINGS,
   type Command,
   type CommandInput,
   type CommandResult,
 } from '../command.ts';
 import { sandboxSettingsFor } from '../container-command.ts';
+import { runRecoverFolder } from './recover-folder.ts';
 
-/** `recover`: gets one secret out of a backup. */
+/** `recover`: gets a secret or a folder out of a backup. */
 export const recoverCommand: Command = {
   name: 'recover',
-  summary: 'get one secret out of a backup',
+  summary: 'get a secret, a folder or a KV engine out of a backup',
   details:
-    'Opens the latest backup in a sandbox (an OpenBao without a network), shows the versions of the secret without their values, and ' +
-    'writes one of them to --file. If the secret is not there, older backups are tried. The path is relative to BAO_NAMESPACE.',
-  argument: { name: 'path', description: 'path of the secret, as bao kv get takes it' },
-  settings: [...STORE_SETTINGS, ...LOCATION_SETTINGS, ...LATEST_SETTINGS, ...SANDBOX_SETTINGS],
+    'Opens the latest backup that has the path in a sandbox (an OpenBao without a network). For one secret, it shows the versions ' +
+    'without their values, and writes one to --file. With --recursive, it shows a plan, asks, and writes to the server at --address. ' +
+    'The path is relative to BAO_NAMESPACE.',
+  argument: { name: 'path', description: 'path of the secret or folder, as bao kv get takes it' },
+  settings: [
+    ...STORE_SETTINGS,
+    ...LOCATION_SETTINGS,
+    ...LATEST_SETTINGS,
+    ...SANDBOX_SETTINGS,
+    ...SERVER_SETTINGS,
+  ],
   options: [
+    {
+      flags: '--recursive',
+      description: 'recover every secret below the path, and enable its engine if that is gone',
+    },
+    {
+      flags: '--overwrite',
+      description: 'with --recursive: also write secrets that have changed since the backup',
+    },
+    { flags: '--yes', description: 'with --recursive: do not ask' },
     {
       flags: '--before <time>',
       description: 'only backups that were finished before it, such as 2026-12-18T09:30:00Z',
@@ -62,9 +81,32 @@ export const recoverCommand: Command = {
       command:
         'backup-executor recover secret/app/db --config bao.yaml --seal-file=/etc/openbao/openbao.hcl --before 2026-12-18T09:30:00Z',
     },
+    {
+      comment: 'Bring back a secrets engine that was disabled',
+      command:
+        'backup-executor recover secret/ --recursive --config bao.yaml --seal-file=/etc/openbao/openbao.hcl --token-file admin.token',
+    },
   ],
-  run: (input) => runRecover(input, (path) => searchSource(input, path)),
+  asks: (options) => options.recursive === true && options.file === undefined,
+  run: (input) => {
+    const flags = input.options as FolderFlags;
+    const search = (path: string): Promise<Found> => searchSource(input, path);
+    requireFolderFlags(flags);
+    if (flags.recursive !== true || input.options.for !== undefined) return runRecover(input, search);
+    const path = secretPath(namespaceIn(input.env), input.argument);
+    return runRecoverFolder(input, flags, async () => {
+      const result = await search(path);
+      if ('folder' in result) return result.folder;
+      throw failureOf(result);
+    });
+  },
 };
+
+function failureOf(result: Found): Failure {
+  if (!('miss' in result)) return new Failure('internal', 'the search has found another kind of entry');
+  const { code, message, hint } = result.miss.failure;
+  return new Failure(code as FailureCode, message, { hint });
+}
 
 /**
  * Reads the command line of `recover`, and presents what `search` finds.
@@ -72,7 +114,7 @@ export const recoverCommand: Command = {
  */
 export async function runRecover(
   { argument, options, env }: Pick<CommandInput, 'argument' | 'options' | 'env'>,
-  search: (path: string) => Promise<SearchResult>,
+  search: (path: string) => Promise<Found>,
 ): Promise<CommandResult> {
   if (typeof options.for === 'string') {
     requireJwe(options.envelope);
@@ -83,10 +125,7 @@ export async function runRecover(
     return { data: { envelope }, text: 'Add --output=json to get the secret.' };
   }
   const result = await search(secretPath(namespaceIn(env), argument));
-  if ('miss' in result) {
-    const { code, message, hint } = result.miss.failure;
-    throw new Failure(code as FailureCode, message, hint === undefined ? {} : { hint });
-  }
+  if (!('secret' in result)) throw failureOf(result);
   const { secret } = result;
   const { file } = options;
   const version = chooseVersion(secret, options.secretVersion);
@@ -111,7 +150,7 @@ function requireJwe(format: unknown): void {
   );
 }
 
-async function searchSource(input: CommandInput, path: string): Promise<SearchResult> {
+async function searchSource(input: CommandInput, path: string): Promise<Found> {
   const { settings, options, env, log, signal } = input;
   // Fail early if a setting is wrong.
   sandboxSettings(settings, env);
@@ -122,5 +161,6 @@ async function searchSource(input: CommandInput, path: string): Promise<SearchRe
   const backups = candidatesOf(source, (stored) => backupsToSearch(stored, selector, last, signal), signal);
   const withSandbox = sandboxOpener(reader, sandboxSettingsFor(input), signal);
   const findReplaced = async () => repository && (await findPreRestore(repository, selector, signal));
-  return await searchSecret({ backups, withSandbox, findReplaced, log }, path);
+  const search = options.recursive === true ? searchFolder : searchSecret;
+  return await search({ backups, withSandbox, findReplaced, log }, path);
 }

@@ -1,10 +1,19 @@
 import * as z from 'zod';
+import { forEachConcurrently } from '../../base/concurrently.ts';
 import { Failure } from '../../base/failure.ts';
-import type { LiveServer } from './session.ts';
+import type { LiveServer } from './server.ts';
+
+/** A capability in a policy. */
+export type Capability = 'read' | 'list' | 'create' | 'update';
+
+/** Paths in one request. OpenBao accepts 1,000 strings in a body by default. */
+const BATCH = 250;
 
 /** What the user's token may do. Paths are API paths from the root namespace. */
 export interface Permissions {
-  readonly allow: (capability: 'read' | 'list' | 'create', path: string) => Promise<boolean>;
+  readonly allow: (capability: Capability, path: string) => Promise<boolean>;
+  /** Like `allow` for many paths, with few requests. */
+  readonly readAll: (paths: readonly string[]) => Promise<(capability: Capability, path: string) => boolean>;
   /**
    * @param shown the path as the user wrote it
    * @throws {Failure} `server-forbidden` unless the token may read the path
@@ -20,6 +29,11 @@ export function ignoreForbidden(error: unknown): undefined {
 
 const tokenSchema = z.object({ data: z.object({ namespace_path: z.string().default('') }) });
 const capabilitiesSchema = z.object({ data: z.object({ capabilities: z.array(z.string()) }) });
+const byPathSchema = z.object({ data: z.record(z.string(), z.array(z.string())) });
+
+function grants(capabilities: readonly string[] | undefined, wanted: Capability): boolean {
+  return capabilities?.some((one) => one === wanted || one === 'root') === true;
+}
 
 /**
  * Checks the user's token, and returns its permissions.
@@ -30,21 +44,22 @@ export async function readPermissions(live: LiveServer): Promise<Permissions> {
   const self = await node.request('GET', 'auth/token/lookup-self', { token, signal }).catch(ignoreForbidden);
   // The policy `default` allows capabilities-self only in the token's own namespace.
   const home = tokenSchema.safeParse(self).data?.data.namespace_path ?? live.namespace;
-  const capabilitiesAt = async (path: string): Promise<readonly string[]> => {
-    const body = { paths: [path] };
+  const ask = async (paths: readonly string[]): Promise<unknown> => {
+    const body = { paths };
     const response = await node
       .request('POST', `${home}sys/capabilities-self`, { token, body, signal })
       .catch(ignoreForbidden);
-    if (response !== undefined) return capabilitiesSchema.parse(response).data.capabilities;
+    if (response !== undefined) return response;
     throw new Failure('server-forbidden', 'OpenBao does not accept your token', {
       hint: 'Run bao login, or set BAO_TOKEN. The token needs the policy default.',
     });
   };
+  const capabilitiesAt = async (path: string): Promise<readonly string[]> =>
+    capabilitiesSchema.parse(await ask([path])).data.capabilities;
   await capabilitiesAt('sys/capabilities-self');
 
   const allow: Permissions['allow'] = async (capability, path) =>
-    path.startsWith(home) &&
-    (await capabilitiesAt(path.slice(home.length))).some((one) => one === capability || one === 'root');
+    path.startsWith(home) && grants(await capabilitiesAt(path.slice(home.length)), capability);
   // capabilities-self trims spaces, and would respond for another secret.
   const mayRead = async (path: string): Promise<boolean> =>
     path.endsWith(' ')
@@ -58,5 +73,21 @@ export async function readPermissions(live: LiveServer): Promise<Permissions> {
         : `The token is of the namespace ${home}: set BAO_NAMESPACE, or write the namespace before the path.`,
     });
   };
-  return { allow, requireRead };
+  const readAll: Permissions['readAll'] = async (paths) => {
+    const own = [...new Set(paths)].filter((path) => path.startsWith(home));
+    const plain = own.filter((path) => !path.endsWith(' ')).map((path) => path.slice(home.length));
+    const found = new Map<string, readonly string[]>();
+    await forEachConcurrently(
+      Map.groupBy(plain, (_path, index) => Math.floor(index / BATCH)).values(),
+      async (batch) => {
+        const { data } = byPathSchema.parse(await ask(batch));
+        for (const path of batch) found.set(home + path, data[path] ?? []);
+      },
+    );
+    // Only the write itself shows whether it is permitted there.
+    for (const path of own.filter((each) => each.endsWith(' ')))
+      found.set(path, (await mayRead(path)) ? ['read', 'create', 'update'] : []);
+    return (capability, path) => grants(found.get(path), capability);
+  };
+  return { allow, readAll, requireRead };
 }

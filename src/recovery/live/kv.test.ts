@@ -1,8 +1,9 @@
 import { expect, test } from '@jest/globals';
 import type { RecoveredSecret } from '../../api/recovered.ts';
 import { Failure } from '../../base/failure.ts';
-import { liveLocation, readCurrent, writeBack } from './kv.ts';
-import type { LiveServer } from './session.ts';
+import { readCurrent, writeBack } from './kv.ts';
+import { liveLocation } from './mounts.ts';
+import type { LiveServer } from './server.ts';
 import { readPermissions } from './permissions.ts';
 
 const SECRET: RecoveredSecret = {

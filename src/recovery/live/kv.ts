@@ -1,30 +1,42 @@
 import * as z from 'zod';
-import { baoCommand } from '../../recovery/kv-commands.ts';
-import { apiPath, engineOf, type KvPath } from '../../recovery/kv-path.ts';
-import {
-  valuesSchema,
-  type RecoveredSecret,
-  type RecoveredVersion,
-  type SecretLocation,
-} from '../../api/recovered.ts';
+import { baoCommand } from '../kv-commands.ts';
+import { apiPath, engineOf, isKv, type KvPath } from '../kv-path.ts';
+import { changedSettings, isSameJson } from '../kv-settings.ts';
+import { engineAt, engineById } from './mounts.ts';
+import { valuesSchema, type RecoveredSecret, type RecoveredVersion } from '../../api/recovered.ts';
 import { Failure } from '../../base/failure.ts';
 import { hideSecretValue } from '../../openbao/refusal.ts';
-import type { LiveServer } from './session.ts';
+import type { LiveServer } from './server.ts';
 import { ignoreForbidden } from './permissions.ts';
 
 /** What the live server has at the path of a secret. */
 export interface CurrentSecret {
   /** The latest version, also of a deleted secret; 0 if there was none, and undefined in an engine of version 1. */
   readonly version?: number;
+  /** When that version was written. */
+  readonly time?: string | undefined;
+  readonly isDestroyed?: boolean | undefined;
+  /** Whether it exists, and OpenBao does not return it. */
+  readonly isUnreadable?: boolean;
   readonly data: RecoveredVersion['data'] | undefined;
 }
+
+/** Where a secret is written. */
+type Target = KvPath & Pick<RecoveredSecret, 'path'>;
 
 /** OpenBao accepts requests of up to 32 MiB by default, and JSON escapes can make a value longer. */
 const MAX_BYTES = 64 * 2 ** 20;
 
 const plainSchema = z.object({ data: valuesSchema });
 const versionedSchema = z.object({
-  data: z.object({ data: valuesSchema.nullable(), metadata: z.object({ version: z.int() }) }),
+  data: z.object({
+    data: valuesSchema.nullable(),
+    metadata: z.object({
+      version: z.int(),
+      created_time: z.string().optional(),
+      destroyed: z.boolean().optional(),
+    }),
+  }),
 });
 
 /**
@@ -33,78 +45,33 @@ const versionedSchema = z.object({
  */
 export async function readCurrent(live: LiveServer, secret: RecoveredSecret): Promise<CurrentSecret> {
   await requireEngine(live, secret);
-  const { node, token, signal } = live;
+  return readValues(live, secret);
+}
+
+/** {@link readCurrent} for an engine that has been checked. */
+export async function readValues(
+  { node, token, signal }: LiveServer,
+  secret: KvPath,
+): Promise<CurrentSecret> {
   const options = { token, signal, exact: true, readNotFound: true, maxBytes: MAX_BYTES };
   const response = await node.request('GET', apiPath(secret, 'data'), options).catch(hideSecretValue);
   if (secret.engine === 1) return { data: plainSchema.safeParse(response).data?.data };
   const found = versionedSchema.safeParse(response).data?.data;
-  return { version: found?.metadata.version ?? 0, data: found?.data ?? undefined };
-}
-
-const mountSchema = z.object({
-  uuid: z.string().optional(),
-  options: z.record(z.string(), z.string()).nullish(),
-});
-const mountAtSchema = z.object({ data: mountSchema.extend({ path: z.string() }) });
-const mountsSchema = z.object({ data: z.object({ secret: z.record(z.string(), mountSchema) }) });
-
-type LiveEngine = z.output<typeof mountAtSchema>['data'];
-
-/** Reads the mounts that the token may use. A missing mount gives a 403 too. */
-function readUiMounts({ node, token, signal }: LiveServer, namespace: string, below = ''): Promise<unknown> {
-  return node
-    .request('GET', `${namespace}sys/internal/ui/mounts${below}`, { token, signal })
-    .catch(ignoreForbidden);
-}
-
-/** The engine that serves a path now. */
-async function engineAt(
-  live: LiveServer,
-  { namespace, mount, name }: KvPath,
-): Promise<LiveEngine | undefined> {
-  return mountAtSchema.safeParse(await readUiMounts(live, namespace, `/${mount}${name}`)).data?.data;
-}
-
-/** The engine of a backup, wherever it is mounted now. */
-async function engineById(
-  live: LiveServer,
-  { namespace, mountId }: SecretLocation,
-): Promise<LiveEngine | undefined> {
-  const mounts = mountsSchema.safeParse(await readUiMounts(live, namespace)).data?.data.secret ?? {};
-  return Object.entries(mounts)
-    .map(([path, mount]) => ({ ...mount, path }))
-    .find(({ uuid }) => uuid !== undefined && uuid === mountId);
-}
-
-/**
- * The location that the live server's policies apply to: an engine can have been upgraded, moved or replaced since the backup.
- * It is that of the backup if the token sees no such engine.
- */
-export async function liveLocation(live: LiveServer, location: SecretLocation): Promise<KvPath> {
-  const { namespace, mount, name } = location;
-  try {
-    const same = await engineById(live, location);
-    if (same !== undefined) return { namespace, mount: same.path, engine: engineOf(same), name };
-    const other = await engineAt(live, location);
-    if (other === undefined) return location;
-    return {
-      namespace,
-      mount: other.path,
-      engine: engineOf(other),
-      name: (mount + name).slice(other.path.length),
-    };
-  } catch (error) {
-    // A namespace that is deleted, sealed or locked shows no engines.
-    const isClosed = error instanceof Failure && ['server-sealed', 'server-failed'].includes(error.code);
-    if (isClosed && namespace !== '') return location;
-    throw error;
-  }
+  if (found === undefined) return { version: 0, data: undefined };
+  const { version, created_time: time, destroyed: isDestroyed } = found.metadata;
+  return { version, time, isDestroyed, data: found.data ?? undefined };
 }
 
 async function requireEngine(live: LiveServer, secret: RecoveredSecret): Promise<void> {
   const { namespace, mount, engine } = secret;
   const found = await engineAt(live, secret);
   if (found?.path !== mount) throw await missingEngine(live, secret);
+  const { type = 'kv' } = found;
+  if (!isKv({ type })) {
+    throw new Failure('config', `${namespace}${mount}: is a secrets engine of type ${type} now`, {
+      hint: 'Write the secret to a file with --file.',
+    });
+  }
   if (engineOf(found) === engine) return;
   throw new Failure(
     'config',
@@ -132,7 +99,7 @@ async function missingEngine(live: LiveServer, secret: RecoveredSecret): Promise
     'config',
     `${namespace}${mount}: the secrets engine was deleted since the backup, or your token may not use it`,
     {
-      hint: `Write the secret to a file with --file, or enable the engine: ${enable}`,
+      hint: `To get the whole engine back, recover ${mount} with --recursive. For this secret alone, add --file, or enable the engine: ${enable}`,
     },
   );
 }
@@ -144,13 +111,16 @@ async function missingEngine(live: LiveServer, secret: RecoveredSecret): Promise
  */
 export async function writeMetadata(
   live: LiveServer,
-  secret: RecoveredSecret,
+  secret: Target & Pick<RecoveredSecret, 'metadata'>,
 ): Promise<'written' | 'exists' | 'forbidden'> {
   const { node, token, signal } = live;
   const path = apiPath(secret, 'metadata');
-  if ((await readCurrent(live, secret)).version !== 0) throw changed(secret);
+  if ((await readValues(live, secret)).version !== 0) throw changed(secret);
   try {
-    if ((await node.request('GET', path, { token, signal })) !== undefined) return 'exists';
+    const stored = plainSchema.safeParse(await node.request('GET', path, { token, signal })).data?.data;
+    // An interrupted run may have written it.
+    if (stored !== undefined)
+      return isSameJson(changedSettings(stored), secret.metadata) ? 'written' : 'exists';
     await node.request('POST', path, { token, signal, body: { ...secret.metadata, metadata_cas: 0 } });
     return 'written';
   } catch (error) {
@@ -172,12 +142,39 @@ export async function writeBack(
   { data }: RecoveredVersion,
   shown: CurrentSecret,
 ): Promise<number | undefined> {
-  const { node, token, signal } = live;
+  if (secret.engine === 1) {
+    await requireEngine(live, secret);
+    await requireUnchanged(live, secret, shown);
+  }
+  return writeValues(live, secret, data, shown);
+}
+
+/**
+ * Reads a secret again. KV version 1 has no check-and-set, so there a change between this and the write is not noticed.
+ * @throws {Failure} `config` if it is not what was shown
+ */
+export async function requireUnchanged(
+  live: LiveServer,
+  secret: Target,
+  shown: CurrentSecret,
+): Promise<void> {
+  const now = await readValues(live, secret);
+  if (now.time !== shown.time || !isSameJson(now.data, shown.data)) throw changed(secret);
+}
+
+/**
+ * Writes values; in KV version 2 only over the version that was shown.
+ * @returns the number of the new version, where the engine has numbers
+ * @throws {Failure} `config` if there is another version
+ */
+export async function writeValues(
+  { node, token, signal }: LiveServer,
+  secret: Target,
+  data: RecoveredVersion['data'],
+  shown: CurrentSecret,
+): Promise<number | undefined> {
   const path = apiPath(secret, 'data');
   if (secret.engine === 1) {
-    // This engine has no check-and-set, so a change between the two requests is not noticed.
-    const { data: now } = await readCurrent(live, secret);
-    if (JSON.stringify(now) !== JSON.stringify(shown.data)) throw changed(secret);
     await node.request('POST', path, { token, body: data, signal });
     return undefined;
   }
@@ -189,7 +186,7 @@ export async function writeBack(
   }
 }
 
-function changed({ path }: RecoveredSecret): Failure {
+function changed({ path }: Target): Failure {
   return new Failure('config', `${path}: was changed in the meantime, and nothing was written`, {
     hint: 'Run the command again to see what it is now.',
   });

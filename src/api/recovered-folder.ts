@@ -1,0 +1,65 @@
+import * as z from 'zod';
+import { locationSchema, searchResultSchema, valuesSchema } from './recovered.ts';
+
+const namesSchema = z.array(z.string()).readonly();
+
+const folderSecretSchema = z.object({
+  /** Relative to the folder. */
+  name: z.string(),
+  /** Number and time of its latest version, in KV version 2. */
+  version: z.int().optional(),
+  time: z.string().optional(),
+  /** The settings in its metadata that are not defaults. */
+  metadata: valuesSchema,
+  data: valuesSchema,
+});
+
+const engineSettingsSchema = z.object({
+  /** The body of the request that enables the engine. */
+  enable: valuesSchema,
+  /** What is not a default in the `config` of KV version 2. */
+  config: valuesSchema,
+});
+
+const olderBackupSchema = z.object({
+  backup: z.string(),
+  made: z.string(),
+  /** Its secrets in the folder that the chosen backup lacks, or has as deleted. */
+  names: namesSchema,
+});
+
+const folderSchema = locationSchema.extend({
+  /** From the root namespace, with a trailing slash. The location's `name` has none. */
+  path: z.string(),
+  /** Object key of the backup. */
+  backup: z.string(),
+  /** When that backup was started. */
+  made: z.string(),
+  /** Keys of newer backups that could not be searched. */
+  damaged: namesSchema,
+  settings: engineSettingsSchema,
+  secrets: z.array(folderSecretSchema).readonly(),
+  /** Secrets whose latest version was deleted or destroyed in the backup. */
+  deleted: namesSchema,
+  /** Secrets and folders that OpenBao lists but does not return. */
+  unreadable: namesSchema,
+  /** Whether a secret has the name of the folder. */
+  hasNamesake: z.boolean(),
+  older: z.array(olderBackupSchema).readonly(),
+  /** Keys of older backups that may have more, and were not read. */
+  unchecked: namesSchema,
+});
+
+/** The result of a search in backups, for a secret or a folder. */
+export const foundSchema = z.union([z.object({ folder: folderSchema }), searchResultSchema]);
+
+/** A folder or a whole KV engine in a backup, with its values. */
+export type RecoveredFolder = Readonly<z.output<typeof folderSchema>>;
+/** One secret of it, in its latest version. */
+export type FolderSecret = Readonly<z.output<typeof folderSecretSchema>>;
+/** How its secrets engine was set up. */
+export type EngineSettings = Readonly<z.output<typeof engineSettingsSchema>>;
+/** An older backup that has more of the folder. */
+export type OlderBackup = Readonly<z.output<typeof olderBackupSchema>>;
+/** See {@link foundSchema}. */
+export type Found = Readonly<z.output<typeof foundSchema>>;

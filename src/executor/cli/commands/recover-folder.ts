@@ -1,0 +1,57 @@
+import process from 'node:process';
+import type { RecoveredFolder } from '../../../api/recovered-folder.ts';
+import { withLeader } from '../../../openbao/leader.ts';
+import { login } from '../../../openbao/login.ts';
+import { describeFolder } from '../../../recovery/describe-folder.ts';
+import { namespaceIn } from '../../../recovery/kv-path.ts';
+import { readPermissions } from '../../../recovery/live/permissions.ts';
+import {
+  recoverFolder,
+  saveFolder,
+  type FolderFlags,
+  type FolderOutcome,
+} from '../../../recovery/recover-folder.ts';
+import { loginCredentials } from '../../config/server-login.ts';
+import { clusterAccess } from '../../config/server.ts';
+import type { CommandInput, CommandResult } from '../command.ts';
+
+/** Whoever has the seal can read all of a backup. */
+const EVERYTHING = { may: () => true, maySee: () => true };
+
+/**
+ * `recover --recursive`: writes a folder to `--file`, or else to the server that the settings name.
+ * @param find rejects if no backup has the folder
+ */
+export async function runRecoverFolder(
+  input: Pick<CommandInput, 'settings' | 'env' | 'log' | 'signal'>,
+  flags: FolderFlags,
+  find: () => Promise<RecoveredFolder>,
+): Promise<CommandResult> {
+  const { settings, env, log, signal } = input;
+  if (flags.file !== undefined) {
+    const folder = await find();
+    log(`\n${describeFolder(folder, EVERYTHING.maySee)}`);
+    return resultOf(saveFolder(folder, flags.file, EVERYTHING, log));
+  }
+  // The namespace applies to the path, so it must not be reported as ignored.
+  const serverEnv = { ...env, BAO_NAMESPACE: undefined, VAULT_NAMESPACE: undefined };
+  const cluster = clusterAccess(settings, { env: serverEnv, log, needsAddress: true });
+  // Fail early if credentials are missing.
+  loginCredentials(settings, env);
+  const folder = await find();
+  return withLeader(cluster, { signal, mustBeOnly: true }, async (node) => {
+    const session = await login(node, loginCredentials(settings, env), signal);
+    try {
+      const live = { node, token: session.token, namespace: namespaceIn(env), signal };
+      const permissions = await readPermissions(live);
+      return resultOf(await recoverFolder({ live, permissions }, folder, flags, { process, log, signal }));
+    } finally {
+      await session.end();
+    }
+  });
+}
+
+function resultOf({ report, failure }: FolderOutcome): CommandResult {
+  const text = `${report.path}: ${report.written} written, from ${report.backup}`;
+  return { data: { recovered: { key: report.backup }, folder: report }, text, ...(failure && { failure }) };
+}

@@ -1,0 +1,66 @@
+import type { Miss, SecretLocation } from '../../api/recovered.ts';
+import { engineOf, isKv } from '../../recovery/kv-path.ts';
+import { namespaceState, readMounts, type Mount, type UnsealedSandbox } from './kv-reader.ts';
+
+/** A backup does not have what is searched. A miss has a failure if its cause is more specific than "not found". */
+export type Absence =
+  | { readonly miss: Partial<Miss> }
+  /** Its namespace is sealed or locked, so the backup may have it. */
+  | { readonly closed: Required<Miss['failure']> };
+
+/** The KV engine that serves a path. */
+export interface Located {
+  readonly location: SecretLocation;
+  readonly entry: Mount;
+}
+
+/**
+ * Finds the KV engine of a path in a sandbox.
+ * @param path from the root namespace, as `secretPath` returns it
+ * @param namespace the part of the path that is known to be a namespace
+ */
+export async function locate(
+  sandbox: UnsealedSandbox,
+  path: string,
+  namespace = '',
+): Promise<Located | Absence> {
+  const rest = path.slice(namespace.length);
+  const mounts = await readMounts(sandbox, namespace, 'mounts');
+  const match = mounts.find(([mount]) => `${rest}/`.startsWith(mount));
+  if (match === undefined) {
+    const isAbove = mounts.some(([mount]) => mount.startsWith(`${rest}/`));
+    return isAbove ? aboveEngines(path) : locateInChild(sandbox, path, namespace);
+  }
+  const [mount, entry] = match;
+  if (!isKv(entry)) {
+    const message = `${path}: ${namespace}${mount} is a secrets engine of type ${entry.type}`;
+    const hint =
+      'Only engines of type kv can be recovered: others do not return their keys and passwords. To get this one back, restore ' +
+      'a whole backup (kubectl openbao restore, or backup-executor restore), which undoes all later changes.';
+    return { miss: { readPath: path, failure: { code: 'config', message, hint } } };
+  }
+  const name = rest.slice(mount.length);
+  return { entry, location: { namespace, mount, engine: engineOf(entry), name, mountId: entry.uuid } };
+}
+
+async function locateInChild(
+  sandbox: UnsealedSandbox,
+  path: string,
+  parent: string,
+): Promise<Located | Absence> {
+  const [name = '', ...others] = path.slice(parent.length).split('/');
+  const state = await namespaceState(sandbox, parent, name);
+  if (state === 'missing') return { miss: {} };
+  if (others.length === 0) return aboveEngines(path);
+  if (state === 'open') return locate(sandbox, path, `${parent}${name}/`);
+  const message = `${path}: the namespace ${parent}${name}/ is ${state} in the backup`;
+  const action = state === 'sealed' ? 'unseal the namespace with its own keys' : 'unlock the namespace';
+  const hint = `Restore the backup into an empty server, ${action}, and read the secret there.`;
+  return { closed: { code: state === 'sealed' ? 'server-sealed' : 'server-failed', message, hint } };
+}
+
+function aboveEngines(path: string): Absence {
+  const message = `${path}: is a namespace, or only the beginning of the path of a secrets engine`;
+  const hint = 'Name one secrets engine, or a path in it. bao secrets list shows those of a namespace.';
+  return { miss: { failure: { code: 'config', message, hint } } };
+}

@@ -1,0 +1,142 @@
+import * as z from 'zod';
+import type { EngineSettings, FolderSecret, RecoveredFolder } from '../../api/recovered-folder.ts';
+import type { SecretLocation } from '../../api/recovered.ts';
+import { Failure } from '../../base/failure.ts';
+import { apiPath, folderPath, type KvPath } from '../../recovery/kv-path.ts';
+import { changedSettings } from '../../recovery/kv-settings.ts';
+import {
+  listKeys,
+  readConfig,
+  readMetadata,
+  readPlain,
+  readVersion,
+  wasDeleted,
+  type UnsealedSandbox,
+} from './kv-reader.ts';
+import { locate, type Absence, type Located } from './locate.ts';
+import { walkFolder } from './walk-folder.ts';
+
+/** A folder in one backup. */
+export interface FolderInBackup {
+  readonly folder: Omit<RecoveredFolder, 'backup' | 'made' | 'damaged' | 'older' | 'unchecked'>;
+  readonly changes: FolderChanges;
+}
+
+/** Times in milliseconds that the counts in manifests do not show: a creation hides the removal of another secret. */
+export interface FolderChanges {
+  /** When its secrets were created. */
+  readonly created: number[];
+  /** When their latest versions were deleted. */
+  readonly deleted: number[];
+}
+
+/** Names and values of one run, in characters of JSON. Encryption and the report need several times that in memory. */
+const MAX_SIZE = 64 * 2 ** 20;
+
+interface Collected {
+  readonly secrets: FolderSecret[];
+  readonly deleted: string[];
+  readonly changes: FolderChanges;
+}
+
+/**
+ * Reads the latest version of every secret below a path. A folder whose secrets were all deleted is a miss.
+ * @param path from the root namespace, as `secretPath` returns it
+ * @throws {Failure} `config` if the values are too large for one run
+ */
+export async function readFolder(
+  sandbox: UnsealedSandbox,
+  path: string,
+  maxSize = MAX_SIZE,
+): Promise<FolderInBackup | Absence> {
+  const located = await locate(sandbox, path);
+  if (!('location' in located)) return located;
+  const { location } = located;
+  const found: Collected = { secrets: [], deleted: [], changes: { created: [], deleted: [] } };
+  let size = 0;
+  const unreadable = await walkFolder(sandbox, location, async (secret, name) => {
+    if (size > maxSize) return;
+    const latest = await readLatest(sandbox, secret, found.changes);
+    if (latest === undefined) found.deleted.push(name);
+    else found.secrets.push({ name, ...latest });
+    size += name.length + JSON.stringify(latest ?? '').length;
+  });
+  if (size > maxSize) {
+    throw new Failure('config', `${path}/: has more than ${maxSize / 2 ** 20} MiB of secrets`, {
+      hint: 'Recover its folders one at a time.',
+    });
+  }
+  const hasNamesake = await isSecret(sandbox, location);
+  if (found.secrets.length + unreadable.length === 0) return missAt(path, location, hasNamesake);
+  const folder = {
+    ...location,
+    path: `${path}/`,
+    settings: await readSettings(sandbox, located),
+    secrets: found.secrets.toSorted((one, other) => (one.name < other.name ? -1 : 1)),
+    deleted: found.deleted.toSorted(),
+    unreadable,
+    hasNamesake,
+  };
+  return { folder, changes: found.changes };
+}
+
+/** @returns undefined if the latest version was deleted or destroyed */
+async function readLatest(
+  sandbox: UnsealedSandbox,
+  secret: KvPath,
+  changes: FolderChanges,
+): Promise<Omit<FolderSecret, 'name'> | undefined> {
+  if (secret.engine === 1) return { metadata: {}, data: required(await readPlain(sandbox, secret)) };
+  const stored = required(await readMetadata(sandbox, secret));
+  const version = stored.current_version;
+  const latest = stored.versions[version];
+  if (stored.created_time !== undefined) changes.created.push(Date.parse(stored.created_time));
+  if (latest === undefined || latest.destroyed) return undefined;
+  if (wasDeleted(sandbox, latest.deletion_time)) {
+    changes.deleted.push(Date.parse(latest.deletion_time));
+    return undefined;
+  }
+  const data = required(await readVersion(sandbox, secret, version, latest.deletion_time));
+  return { version, time: latest.created_time, metadata: changedSettings(stored), data };
+}
+
+function required<T>(value: T | undefined): T {
+  if (value === undefined) throw new Failure('server-failed', 'the sandbox does not return a listed secret');
+  return value;
+}
+
+async function isSecret(sandbox: UnsealedSandbox, location: KvPath): Promise<boolean> {
+  if (location.name === '') return false;
+  const at = location.name.lastIndexOf('/') + 1;
+  const siblings = await listKeys(
+    sandbox,
+    apiPath({ ...location, name: location.name.slice(0, at) }, 'metadata'),
+  );
+  return siblings.includes(location.name.slice(at));
+}
+
+function missAt(path: string, location: SecretLocation, isOneSecret: boolean): Absence {
+  const miss = { location, readPath: apiPath(location, 'data'), listPath: folderPath(location) };
+  if (!isOneSecret) return { miss };
+  const message = `${path}: is a secret, not a folder`;
+  return { miss: { ...miss, failure: { code: 'config', message, hint: 'Remove --recursive.' } } };
+}
+
+/** `sys/mounts` returns a TTL in seconds, but takes it as text. */
+const ttlSchema = z.number().transform((seconds) => `${seconds}s`);
+const enableSchema = z.object({
+  type: z.string(),
+  description: z.string().optional(),
+  options: z.record(z.string(), z.string()).nullish(),
+  local: z.boolean().optional(),
+  seal_wrap: z.boolean().optional(),
+  external_entropy_access: z.boolean().optional(),
+  config: z.looseObject({ default_lease_ttl: ttlSchema, max_lease_ttl: ttlSchema }).partial().optional(),
+});
+
+async function readSettings(sandbox: UnsealedSandbox, { location, entry }: Located): Promise<EngineSettings> {
+  return {
+    enable: enableSchema.parse(entry),
+    config: location.engine === 2 ? await readConfig(sandbox, location) : {},
+  };
+}

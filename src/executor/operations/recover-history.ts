@@ -1,0 +1,75 @@
+import { MAX_LISTED_ENGINES, parseEngineList, type EngineCounts } from '../../snapshot/engine-list.ts';
+import { manifestIn, type BackupFacts } from '../../snapshot/facts.ts';
+import type { FolderChanges } from '../inspect/read-folder.ts';
+
+/** The engines in a manifest by their short IDs; undefined if it does not list them all. */
+function enginesOf(facts: BackupFacts): ReadonlyMap<string, EngineCounts> | undefined {
+  const engines = parseEngineList(manifestIn(facts)?.contents?.engines);
+  return engines !== undefined && engines.size < MAX_LISTED_ENGINES ? engines : undefined;
+}
+
+/** What manifests show about one path. They have counts for each engine, but no names: only a sandbox shows where an engine is mounted. */
+export class PathHistory {
+  /** Whether an engine that a sandbox has had served the path. */
+  readonly #serves = new Map<string, boolean>();
+
+  /** Records what a sandbox has shown. @param mountId the KV engine at the path, if there was one */
+  learn(facts: BackupFacts, mountId: string | undefined): void {
+    for (const id of enginesOf(facts)?.keys() ?? []) {
+      if (this.#serves.get(id) !== true) this.#serves.set(id, mountId?.startsWith(id) === true);
+    }
+  }
+
+  /** Whether two backups have the same counts in every engine that may serve the path. They can still differ. */
+  isAlike(one: BackupFacts, other: BackupFacts): boolean {
+    const [first, second] = [this.#candidates(one), this.#candidates(other)];
+    return first !== undefined && JSON.stringify(first) === JSON.stringify(second);
+  }
+
+  /**
+   * The backups after which secrets have vanished from an engine that may serve the path, the largest loss first.
+   * @param backups the newest first
+   */
+  beforeLosses(backups: readonly BackupFacts[], changes: FolderChanges): BackupFacts[] {
+    const counts = backups.flatMap((each) => this.#candidates(each) ?? []);
+    const versioned = new Set(counts.filter(([, { secrets }]) => secrets > 0).map(([id]) => id));
+    // KV version 1 has one entry for each secret.
+    const sizes = backups.map((each) => {
+      const engines = this.#candidates(each);
+      return (
+        engines &&
+        new Map(engines.map(([id, { secrets, entries }]) => [id, versioned.has(id) ? secrets : entries]))
+      );
+    });
+    return backups
+      .flatMap((backup, at) => {
+        const next = backups[at - 1];
+        if (next === undefined) return [];
+        const between = (times: readonly number[]): number =>
+          times.filter((time) => time > backup.started.getTime() && time <= next.finished.getTime()).length;
+        const lost = removed(sizes[at], sizes[at - 1], between(changes.created)) + between(changes.deleted);
+        return lost > 0 ? [{ backup, lost }] : [];
+      })
+      .sort((one, other) => other.lost - one.lost)
+      .map(({ backup }) => backup);
+  }
+
+  #candidates(facts: BackupFacts): [string, EngineCounts][] | undefined {
+    const engines = enginesOf(facts);
+    return (
+      engines &&
+      [...engines].filter(([id]) => this.#serves.get(id) !== false).sort(([a], [b]) => (a < b ? -1 : 1))
+    );
+  }
+}
+
+type Sizes = ReadonlyMap<string, number> | undefined;
+
+/** How many secrets were removed at least. Without counts, one may have been. */
+function removed(before: Sizes, after: Sizes, created: number): number {
+  if (before === undefined || after === undefined) return 1;
+  return [...before].reduce((sum, [id, had]) => {
+    const kept = Math.max(0, (after.get(id) ?? 0) - created);
+    return sum + Math.max(0, had - kept);
+  }, 0);
+}

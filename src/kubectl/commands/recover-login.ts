@@ -1,0 +1,36 @@
+import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import { Failure } from '../../base/failure.ts';
+import type { Stored } from '../../kube/object.ts';
+import { ADMIN } from '../../model/administrator.ts';
+import type { Access, Reader } from '../connection/access.ts';
+import type { Progress } from '../jobs/wait-for-job.ts';
+import type { Login } from '../live/session.ts';
+import { logIn, readPassword } from './login-token.ts';
+
+/**
+ * The login of `kubectl openbao login`, for a user without a token.
+ * @returns undefined if the cluster has no Secret with the administrator's password
+ */
+export async function administratorLogin(
+  access: Pick<Access<Reader>, 'client'>,
+  cluster: Stored<OpenBaoCluster>,
+  progress: Progress,
+): Promise<Login | undefined> {
+  const password = await readPassword(access, cluster, undefined, progress).catch(withOwnHint);
+  if (password === undefined) return undefined;
+  return (endpoint) => {
+    progress.log(
+      `You have no token: logging in as ${ADMIN.username} with the password in Secret ${password.secret}.`,
+    );
+    return logIn(endpoint, password, progress.signal).catch(withOwnHint);
+  };
+}
+
+/** The hints of `login` name flags that `recover` does not have. */
+function withOwnHint(error: unknown): never {
+  if (!(error instanceof Failure) || error.hint?.includes('--connect-only') !== true) throw error;
+  throw new Failure(error.code, `you have no token for OpenBao, and ${error.message}`, {
+    cause: error,
+    hint: 'Run bao login, or set BAO_TOKEN.',
+  });
+}

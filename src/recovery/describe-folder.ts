@@ -1,0 +1,108 @@
+import type { OlderBackup, RecoveredFolder } from '../api/recovered-folder.ts';
+import { shellWord } from '../base/shell.ts';
+import type { EngineAction } from './live/engine.ts';
+import type { FolderPlan, SecretState } from './live/folder-plan.ts';
+import { printableName, warningsAbout } from './versions.ts';
+
+/** Whether a relative name may be shown. */
+export type MaySee = (name: string) => boolean;
+
+/** Names in one line. */
+const SHOWN_NAMES = 10;
+
+/** A number of secrets, in words. */
+export function countOf(count: number): string {
+  return `${count} ${count === 1 ? 'secret' : 'secrets'}`;
+}
+
+/** The first names that may be shown, after a colon; empty if there is none. */
+export function listNames(names: readonly string[], maySee: MaySee): string {
+  const shown = names.filter(maySee).toSorted().slice(0, SHOWN_NAMES);
+  if (shown.length === 0) return '';
+  const more = names.length > shown.length ? ` and ${names.length - shown.length} more` : '';
+  return `: ${shown.map((name) => shellWord(printableName(name))).join(', ')}${more}`;
+}
+
+function row(label: string, names: readonly string[], maySee: MaySee): string[] {
+  return names.length === 0 ? [] : [`  ${names.length} ${label}${listNames(names, maySee)}`];
+}
+
+/** What a backup has in a folder, without values. */
+export function describeFolder(folder: RecoveredFolder, maySee: MaySee): string {
+  const { path, backup, made, secrets, deleted, unreadable, hasNamesake } = folder;
+  return [
+    `${path} in ${backup}, made ${made}`,
+    `  ${countOf(secrets.length)} in KV version ${folder.engine}`,
+    ...row('already deleted in the backup, not recovered', deleted, maySee),
+    ...row('listed but not returned by OpenBao, not recovered', unreadable, maySee),
+    ...(hasNamesake && maySee('')
+      ? [`  the secret ${path.slice(0, -1)} is not in this folder: recover it without --recursive`]
+      : []),
+  ].join('\n');
+}
+
+const STATES: Readonly<Record<SecretState, string>> = {
+  missing: 'missing',
+  deleted: 'deleted',
+  same: 'the same',
+  changed: 'changed since',
+  changedThenDeleted: 'changed since, then deleted',
+  forbidden: 'not permitted',
+};
+
+/** The lines of a plan: what the live server has, and what would be written. */
+export function describePlan(folder: RecoveredFolder, plan: FolderPlan, maySee: MaySee): string[] {
+  const rows = Object.entries(STATES).flatMap(([state, label]) => {
+    const secrets = plan.secrets.filter((each) => each.state === state);
+    const effect =
+      secrets[0]?.willWrite === true
+        ? state.startsWith('changed')
+          ? ', to be overwritten'
+          : ', to be written'
+        : '';
+    return row(
+      label + effect,
+      secrets.map(({ secret }) => secret.name),
+      maySee,
+    );
+  });
+  return [...describeEngine(folder, plan.engine), ...rows];
+}
+
+function describeEngine(
+  { namespace, mount, engine, settings }: RecoveredFolder,
+  action: EngineAction,
+): string[] {
+  const config = Object.entries(settings.config)
+    .map(([name, value]) => `${name}=${String(value)}`)
+    .join(', ');
+  const text = {
+    enable: `is gone, to be enabled as KV version ${engine}${config && ` with ${config}`}`,
+    configure: `was enabled again and is empty, to be configured with ${config}`,
+    differs: `was enabled again, and keeps its configuration. The backup has ${config || 'the defaults'}`,
+    keep: undefined,
+  }[action];
+  return text === undefined ? [] : [`  the secrets engine ${namespace}${mount} ${text}`];
+}
+
+/** Why other backups may have more, or later values. */
+export function folderWarnings(
+  folder: RecoveredFolder,
+  older: readonly OlderBackup[],
+  maySee: MaySee,
+): string[] {
+  const [unchecked] = folder.unchecked;
+  return [
+    ...warningsAbout(folder),
+    ...older.map(
+      ({ backup, made, names }) =>
+        `the older backup of ${made} has ${countOf(names.length)} more${listNames(names, maySee)}. ` +
+        `If you need them, run the command again with --backup=${shellWord(backup)}`,
+    ),
+    ...(unchecked === undefined
+      ? []
+      : [
+          `${folder.unchecked.length} older backups may have more of this folder, and were not read. To try one, add --backup=${shellWord(unchecked)}`,
+        ]),
+  ];
+}

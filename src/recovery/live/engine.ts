@@ -1,0 +1,159 @@
+import * as z from 'zod';
+import type { RecoveredFolder } from '../../api/recovered-folder.ts';
+import { valuesSchema } from '../../api/recovered.ts';
+import { Failure } from '../../base/failure.ts';
+import { sleep } from '../../base/time.ts';
+import { baoCommand } from '../kv-commands.ts';
+import { keysIn } from '../kv-list.ts';
+import { engineOf, folderPath, isKv } from '../kv-path.ts';
+import { changedSettings, isSameJson } from '../kv-settings.ts';
+import { engineAt, liveEngines, type LiveEngine } from './mounts.ts';
+import { ignoreForbidden, type Permissions } from './permissions.ts';
+import type { LiveServer } from './server.ts';
+
+/**
+ * What happens to the secrets engine of a folder before its secrets are written.
+ * - `enable`: it is gone, and is enabled as it was.
+ * - `configure`: it was enabled again, is empty and has the default configuration, so it gets that of the backup.
+ * - `differs`: it was enabled again and has another configuration, which stays.
+ * - `keep`: nothing.
+ */
+export type EngineAction = 'enable' | 'configure' | 'differs' | 'keep';
+
+/** Milliseconds between two tries of an engine that is still setting up its storage, and their number. */
+const [POLL_INTERVAL, POLLS] = [100, 300];
+
+const TO_A_FILE = 'To get the values without writing them, add --file=NEW-FILE.';
+
+/**
+ * Compares the secrets engine of a folder with the live one. Changes nothing.
+ * @throws {Failure} `config` if it was moved, has another version, or another engine is in its place; `server-forbidden` if it is
+ *   gone and the token may not enable it
+ */
+export async function planEngine(
+  live: LiveServer,
+  permissions: Permissions,
+  folder: RecoveredFolder,
+): Promise<EngineAction> {
+  const { namespace, mount, mountId } = folder;
+  const engines = await liveEngines(live, namespace);
+  const moved = engines.find(({ uuid, path }) => uuid !== undefined && uuid === mountId && path !== mount);
+  if (moved !== undefined) throw movedTo(folder, moved.path);
+  const found = (await engineAt(live, folder)) ?? engines.find(({ path }) => path.startsWith(mount));
+  if (found === undefined) {
+    await requireRightToEnable(permissions, folder);
+    return 'enable';
+  }
+  requireSameKind(folder, found);
+  return found.uuid === mountId || folder.engine === 1 ? 'keep' : planConfig(live, permissions, folder);
+}
+
+function movedTo({ namespace, mount }: RecoveredFolder, path: string): Failure {
+  const message = `${namespace}${mount}: the secrets engine was moved to ${namespace}${path} since the backup`;
+  return new Failure('config', message, {
+    hint:
+      'Use the new path if a backup since then has the secrets. Otherwise move the engine back for the recovery: ' +
+      `${baoCommand('secrets move', namespace, [path, mount])}. ${TO_A_FILE}`,
+  });
+}
+
+function requireSameKind({ namespace, mount, engine }: RecoveredFolder, found: LiveEngine): void {
+  const { path, type = 'kv' } = found;
+  const hint = `To recover into this path, move that engine away first: ${baoCommand('secrets move', namespace, [path, 'NEW-PATH'])}. ${TO_A_FILE}`;
+  if (path !== mount || !isKv({ type })) {
+    const message = `${namespace}${mount}: another secrets engine is in its place: ${namespace}${path} of type ${type}`;
+    throw new Failure('config', message, { hint });
+  }
+  if (engineOf(found) === engine) return;
+  const message = `${namespace}${mount}: is KV version ${engineOf(found)} now, but version ${engine} in the backup`;
+  throw new Failure('config', message, { hint });
+}
+
+async function requireRightToEnable(
+  permissions: Permissions,
+  { namespace, mount }: RecoveredFolder,
+): Promise<void> {
+  const path = `${namespace}sys/mounts/${mount.slice(0, -1)}`;
+  if (await permissions.allow('update', path)) return;
+  throw new Failure(
+    'server-forbidden',
+    `${namespace}${mount}: the secrets engine is gone, and your token may not enable it`,
+    {
+      hint: `Its policy needs: path ${JSON.stringify(path)} { capabilities = ["update"] }. ${TO_A_FILE}`,
+    },
+  );
+}
+
+const configSchema = z.object({ data: valuesSchema });
+
+async function planConfig(
+  live: LiveServer,
+  permissions: Permissions,
+  folder: RecoveredFolder,
+): Promise<EngineAction> {
+  const { node, token, signal } = live;
+  const wanted = folder.settings.config;
+  const stored = await readConfig(live, folder);
+  if (isSameJson(stored ?? {}, wanted)) return 'keep';
+  if (!isSameJson(stored, {}) || !(await permissions.allow('update', configPath(folder)))) return 'differs';
+  // max_versions and delete_version_after would remove versions of the secrets that are there.
+  const isEmpty = await node
+    .request('LIST', folderPath({ ...folder, name: '' }), { token, signal })
+    .then((response) => keysIn(response).length === 0, ignoreForbidden);
+  return isEmpty === true ? 'configure' : 'differs';
+}
+
+function configPath({ namespace, mount }: RecoveredFolder): string {
+  return `${namespace}${mount}config`;
+}
+
+/** @returns undefined if the token may not read it */
+async function readConfig(live: LiveServer, folder: RecoveredFolder): Promise<object | undefined> {
+  const { node, token, signal } = live;
+  for (let poll = 1; ; poll += 1) {
+    try {
+      const response = await node.request('GET', configPath(folder), { token, signal });
+      return changedSettings(configSchema.parse(response).data);
+    } catch (error) {
+      // A new engine refuses all requests until it has set up its storage.
+      const isSettingUp =
+        error instanceof Failure && /upgrad/i.test(error.message) && error.code === 'server-failed';
+      if (!isSettingUp || poll === POLLS) return ignoreForbidden(error);
+      await sleep(POLL_INTERVAL, signal);
+    }
+  }
+}
+
+/**
+ * Does what {@link planEngine} has planned, if that still applies. OpenBao refuses to enable an engine at a path that is in use.
+ * @throws {Failure} `config` if the engine has changed since the plan
+ */
+export async function applyEngine(
+  live: LiveServer,
+  permissions: Permissions,
+  folder: RecoveredFolder,
+  planned: EngineAction,
+): Promise<void> {
+  const { node, token, signal } = live;
+  const { namespace, mount, settings } = folder;
+  if ((await planEngine(live, permissions, folder)) !== planned) {
+    throw new Failure(
+      'config',
+      `${namespace}${mount}: the secrets engine was changed in the meantime, and nothing was written`,
+      {
+        hint: 'Run the command again to see what it is now.',
+      },
+    );
+  }
+  if (planned !== 'enable' && planned !== 'configure') return;
+  if (planned === 'enable')
+    await node.request('POST', `${namespace}sys/mounts/${mount.slice(0, -1)}`, {
+      token,
+      signal,
+      body: settings.enable,
+    });
+  if (folder.engine === 1) return;
+  await readConfig(live, folder);
+  if (!isSameJson(settings.config, {}))
+    await node.request('POST', configPath(folder), { token, signal, body: settings.config });
+}

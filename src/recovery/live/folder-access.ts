@@ -1,0 +1,60 @@
+import type { RecoveredFolder } from '../../api/recovered-folder.ts';
+import { Failure } from '../../base/failure.ts';
+import { apiPath, inFolder } from '../kv-path.ts';
+import { liveLocation } from './mounts.ts';
+import type { Capability, Permissions } from './permissions.ts';
+import type { LiveServer } from './server.ts';
+
+/** What the user's token may do with the secrets of a folder, by their relative names. */
+export interface FolderAccess {
+  readonly may: (capability: Capability, name: string) => boolean;
+  /** Whether the token may list every folder that leads to a name. The empty name stands for the folder itself. */
+  readonly maySee: (name: string) => boolean;
+}
+
+/** The folders that lead to a relative name: `''`, `a/` and `a/b/` for `a/b/c`. */
+export function foldersAbove(name: string): string[] {
+  return ['', ...[...name.matchAll(/\/(?!$)/g)].map(({ index }) => name.slice(0, index + 1))];
+}
+
+/**
+ * Asks the live server for the token's capabilities on everything that a backup has in a folder.
+ * @throws {Failure} {@link hiddenFolder} if the token may neither list the folder nor read any of its secrets
+ */
+export async function readFolderAccess(
+  live: LiveServer,
+  permissions: Permissions,
+  folder: RecoveredFolder,
+): Promise<FolderAccess> {
+  const location = await liveLocation(live, folder);
+  const dataPath = (name: string): string => apiPath(inFolder(location, name), 'data');
+  const listPath = (name: string): string => apiPath(inFolder(location, name), 'metadata');
+  const own = folder.secrets.map(({ name }) => name);
+  const names = [
+    ...own,
+    ...folder.deleted,
+    ...folder.unreadable,
+    ...folder.older.flatMap((each) => each.names),
+  ];
+  const allow = await permissions.readAll([
+    ...names.map(dataPath),
+    ...names.flatMap(foldersAbove).map(listPath),
+  ]);
+  const access: FolderAccess = {
+    may: (capability, name) => allow(capability, dataPath(name)),
+    maySee: (name) => foldersAbove(name).every((above) => allow('list', listPath(above))),
+  };
+  if (access.maySee('') || names.some((name) => access.may('read', name))) return access;
+  throw hiddenFolder(folder.path);
+}
+
+/** The same whether or not a backup has the folder. */
+export function hiddenFolder(path: string): Failure {
+  return new Failure(
+    'server-forbidden',
+    `${path}: your token may not list it, and the backups have no secret there that it may read`,
+    {
+      hint: 'Check the path. The token needs read, create and update on the secrets, and list on the folder to see their names.',
+    },
+  );
+}

@@ -1,0 +1,77 @@
+import { forEachConcurrently } from '../../base/concurrently.ts';
+import { asFailure, type Failure, type FailureCode } from '../../base/failure.ts';
+import { inFolder } from '../kv-path.ts';
+import { isSameJson } from '../kv-settings.ts';
+import { applyEngine } from './engine.ts';
+import {
+  LIVE_CONCURRENCY,
+  withoutHiddenName,
+  type FolderPlan,
+  type FolderSession,
+  type PlannedSecret,
+} from './folder-plan.ts';
+import { requireUnchanged, writeMetadata, writeValues } from './kv.ts';
+
+/** What became of the writes of a plan, by relative names. */
+export interface FolderWrites {
+  readonly written: string[];
+  /** Written secrets whose metadata did not come back: the token may not write it, or the live server has other metadata. */
+  readonly withoutMetadata: string[];
+  readonly failed: Map<string, Failure>;
+  /** Why the remaining writes were not tried. */
+  stopped?: Failure;
+}
+
+/** A refused request, and a secret that has changed since the plan. After any other failure the next write would fail too. */
+const OF_ONE_SECRET: ReadonlySet<FailureCode> = new Set(['server-failed', 'server-forbidden', 'config']);
+
+/** Writes between two lines of progress. */
+const PROGRESS_STEP = 500;
+
+/** Carries out a plan as far as it can. Each write is made only if the secret is still as the plan found it. Never rejects. */
+export async function writeFolder(
+  session: FolderSession,
+  plan: FolderPlan,
+  log: (line: string) => void,
+): Promise<FolderWrites> {
+  const { live, permissions, access, folder } = session;
+  const writes: FolderWrites = { written: [], withoutMetadata: [], failed: new Map() };
+  const wanted = plan.secrets.filter(({ willWrite }) => willWrite);
+  const write = async (planned: PlannedSecret): Promise<void> => {
+    const { name } = planned.secret;
+    try {
+      if (!(await writeSecret(session, planned))) writes.withoutMetadata.push(name);
+      if (writes.written.push(name) % PROGRESS_STEP === 0)
+        log(`${writes.written.length} of ${wanted.length} written`);
+    } catch (error) {
+      const failure = asFailure(withoutHiddenName(access, name, error));
+      if (!OF_ONE_SECRET.has(failure.code)) throw failure;
+      writes.failed.set(name, failure);
+    }
+  };
+  try {
+    await applyEngine(live, permissions, folder, plan.engine);
+    await forEachConcurrently(wanted, write, LIVE_CONCURRENCY);
+  } catch (error) {
+    writes.stopped = asFailure(error);
+  }
+  return writes;
+}
+
+/** @returns false if it had metadata that did not come back */
+async function writeSecret(
+  { live, folder }: FolderSession,
+  { secret, current }: PlannedSecret,
+): Promise<boolean> {
+  const target = {
+    ...inFolder(folder, secret.name),
+    path: folder.path + secret.name,
+    metadata: secret.metadata,
+  };
+  // Check-and-set misses an undelete, and a secret that was removed and has reached the same version again.
+  if (current.version !== 0) await requireUnchanged(live, target, current);
+  const needsMetadata = current.version === 0 && !isSameJson(secret.metadata, {});
+  const hasMetadata = !needsMetadata || (await writeMetadata(live, target)) === 'written';
+  await writeValues(live, target, secret.data, current);
+  return hasMetadata;
+}

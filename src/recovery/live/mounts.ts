@@ -1,0 +1,71 @@
+import * as z from 'zod';
+import type { SecretLocation } from '../../api/recovered.ts';
+import { Failure } from '../../base/failure.ts';
+import { engineOf, type KvPath } from '../kv-path.ts';
+import { ignoreForbidden } from './permissions.ts';
+import type { LiveServer } from './server.ts';
+
+const mountSchema = z.object({
+  type: z.string().optional(),
+  uuid: z.string().optional(),
+  options: z.record(z.string(), z.string()).nullish(),
+});
+const mountAtSchema = z.object({ data: mountSchema.extend({ path: z.string() }) });
+const mountsSchema = z.object({ data: z.object({ secret: z.record(z.string(), mountSchema) }) });
+
+/** A secrets engine of the live server. */
+export type LiveEngine = z.output<typeof mountAtSchema>['data'];
+
+/** Reads the mounts that the token may use. A missing mount gives a 403 too. */
+function readUiMounts({ node, token, signal }: LiveServer, namespace: string, below = ''): Promise<unknown> {
+  return node
+    .request('GET', `${namespace}sys/internal/ui/mounts${below}`, { token, signal })
+    .catch(ignoreForbidden);
+}
+
+/** The engine that serves a path now. */
+export async function engineAt(
+  live: LiveServer,
+  { namespace, mount, name }: KvPath,
+): Promise<LiveEngine | undefined> {
+  return mountAtSchema.safeParse(await readUiMounts(live, namespace, `/${mount}${name}`)).data?.data;
+}
+
+/** The engines of a namespace that the token may use. */
+export async function liveEngines(live: LiveServer, namespace: string): Promise<LiveEngine[]> {
+  const mounts = mountsSchema.safeParse(await readUiMounts(live, namespace)).data?.data.secret ?? {};
+  return Object.entries(mounts).map(([path, mount]) => ({ ...mount, path }));
+}
+
+/** The engine of a backup, wherever it is mounted now. */
+export async function engineById(
+  live: LiveServer,
+  { namespace, mountId }: SecretLocation,
+): Promise<LiveEngine | undefined> {
+  return (await liveEngines(live, namespace)).find(({ uuid }) => uuid !== undefined && uuid === mountId);
+}
+
+/**
+ * The location that the live server's policies apply to: an engine can have been upgraded, moved or replaced since the backup.
+ * It is that of the backup if the token sees no such engine.
+ */
+export async function liveLocation(live: LiveServer, location: SecretLocation): Promise<KvPath> {
+  const { namespace, mount, name } = location;
+  try {
+    const same = await engineById(live, location);
+    if (same !== undefined) return { namespace, mount: same.path, engine: engineOf(same), name };
+    const other = await engineAt(live, location);
+    if (other === undefined) return location;
+    return {
+      namespace,
+      mount: other.path,
+      engine: engineOf(other),
+      name: (mount + name).slice(other.path.length),
+    };
+  } catch (error) {
+    // A namespace that is deleted, sealed or locked shows no engines.
+    const isClosed = error instanceof Failure && ['server-sealed', 'server-failed'].includes(error.code);
+    if (isClosed && namespace !== '') return location;
+    throw error;
+  }
+}

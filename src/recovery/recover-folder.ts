@@ -1,0 +1,233 @@
+import type { OlderBackup, RecoveredFolder } from '../api/recovered-folder.ts';
+import { Failure } from '../base/failure.ts';
+import { writePrivateFile } from '../base/private-file.ts';
+import { confirm } from '../base/prompt.ts';
+import { shellWord } from '../base/shell.ts';
+import {
+  countOf,
+  describeFolder,
+  describePlan,
+  folderWarnings,
+  listNames,
+  type MaySee,
+} from './describe-folder.ts';
+import type { EngineAction } from './live/engine.ts';
+import { readFolderAccess, type FolderAccess } from './live/folder-access.ts';
+import { olderWith, planFolder, type FolderPlan, type SecretState } from './live/folder-plan.ts';
+import { writeFolder, type FolderWrites } from './live/folder-write.ts';
+import type { Permissions } from './live/permissions.ts';
+import type { LiveServer } from './live/server.ts';
+
+/** The flags of `recover` that concern a folder. */
+export interface FolderFlags {
+  readonly recursive?: boolean | undefined;
+  readonly overwrite?: boolean | undefined;
+  readonly secretVersion?: string | undefined;
+  readonly file?: string | undefined;
+  readonly yes?: boolean | undefined;
+}
+
+/** Where a recovery reports and asks. */
+export interface FolderTerminal {
+  readonly process: Pick<NodeJS.Process, 'stdin' | 'stderr'>;
+  readonly log: (line: string) => void;
+  readonly signal: AbortSignal;
+}
+
+/** The JSON output of `recover --recursive`. It has no values, and only names that the token may list. */
+export interface FolderReport extends Pick<
+  RecoveredFolder,
+  'path' | 'backup' | 'made' | 'damaged' | 'unchecked'
+> {
+  /** Absent with `--file`, as is `plan`. */
+  readonly engineAction?: EngineAction;
+  readonly plan?: Partial<Record<SecretState, { readonly count: number; readonly names: readonly string[] }>>;
+  /** Secrets that were written to the live server or to the file. */
+  readonly written: number;
+  /** Secrets that were to be written, and were not. */
+  readonly left: number;
+  /** Older backups, with the number of further secrets in each. */
+  readonly older: readonly { readonly backup: string; readonly count: number }[];
+}
+
+/** The end of a recovery. It has a failure unless everything is back. */
+export interface FolderOutcome {
+  readonly report: FolderReport;
+  readonly failure?: Failure | undefined;
+}
+
+/**
+ * Refuses flags that do not go together.
+ * @throws {Failure} `config`
+ */
+export function requireFolderFlags({ recursive, overwrite, secretVersion, file }: FolderFlags): void {
+  if (recursive === true && secretVersion !== undefined) {
+    throw new Failure('config', '--secret-version: works only for one secret', {
+      hint: 'Remove it, or --recursive. For a folder as it was earlier, use --before.',
+    });
+  }
+  if (overwrite === true && (recursive !== true || file !== undefined)) {
+    throw new Failure('config', '--overwrite: works only with --recursive, and without --file', {
+      hint: 'Remove it. One secret is overwritten after you confirm, and a file never is.',
+    });
+  }
+}
+
+/**
+ * Shows the plan for a folder, asks, and writes it to the live server or to `file`.
+ * @throws {Failure} only before anything is written
+ */
+export async function recoverFolder(
+  { live, permissions }: { readonly live: LiveServer; readonly permissions: Permissions },
+  folder: RecoveredFolder,
+  flags: FolderFlags,
+  terminal: FolderTerminal,
+): Promise<FolderOutcome> {
+  const { log } = terminal;
+  const access = await readFolderAccess(live, permissions, folder);
+  const { maySee } = access;
+  log(`\n${describeFolder(folder, maySee)}`);
+  if (flags.file !== undefined) return saveFolder(folder, flags.file, access, log);
+  const session = { live, permissions, access, folder };
+  const plan = await planFolder(session, flags.overwrite === true);
+  log(['', `OpenBao: ${live.node.address}`, ...describePlan(folder, plan, maySee)].join('\n'));
+  const warn = (): void =>
+    folderWarnings(folder, plan.older, maySee).forEach((line) => log(`warning: ${line}`));
+  const wanted = plan.secrets.filter(({ willWrite }) => willWrite).length;
+  if (wanted > 0 && flags.yes !== true) {
+    warn();
+    const question = {
+      prompt: `Type yes to write ${countOf(wanted)} there`,
+      expected: 'yes',
+      otherwise: 'nothing was written',
+    };
+    await confirm(question, terminal.process, terminal.signal);
+  }
+  const writes = wanted === 0 ? undefined : await writeFolder(session, plan, log);
+  const written = writes?.written.length ?? 0;
+  log(`${folder.path}: ${wanted === 0 ? 'nothing to write' : `${written} of ${countOf(wanted)} written`}`);
+  for (const line of leftovers(plan, writes, maySee)) log(`warning: ${line}`);
+  warn();
+  const forbidden = plan.secrets.filter(({ state }) => state === 'forbidden').length;
+  return {
+    report: { ...reportOf(folder, plan.older), ...planReport(plan, maySee), written, left: wanted - written },
+    failure: writeFailure(folder, wanted, writes) ?? incomplete(folder, forbidden, plan.older),
+  };
+}
+
+/**
+ * Writes the secrets of a folder to a new file, as one JSON object with their relative names as keys.
+ * @throws {Failure} `config` if the file cannot be written
+ */
+export function saveFolder(
+  folder: RecoveredFolder,
+  file: string,
+  { may, maySee }: FolderAccess,
+  log: FolderTerminal['log'],
+): FolderOutcome {
+  const isAllowed = (name: string): boolean => may('read', name) && maySee(name);
+  const secrets = folder.secrets.filter(({ name }) => isAllowed(name));
+  writePrivateFile(file, Object.fromEntries(secrets.map(({ name, data }) => [name, data])));
+  log(`\n${file}: has the values of ${countOf(secrets.length)}, without their metadata`);
+  const older = olderWith(folder, isAllowed);
+  for (const line of folderWarnings(folder, older, maySee)) log(`warning: ${line}`);
+  return {
+    report: { ...reportOf(folder, older), written: secrets.length, left: 0 },
+    failure: incomplete(folder, folder.secrets.length - secrets.length, older),
+  };
+}
+
+function reportOf(
+  { path, backup, made, damaged, unchecked }: RecoveredFolder,
+  older: readonly OlderBackup[],
+): Omit<FolderReport, 'written' | 'left'> {
+  const counts = older.map((each) => ({ backup: each.backup, count: each.names.length }));
+  return { path, backup, made, damaged, unchecked, older: counts };
+}
+
+function planReport(
+  { engine, secrets }: FolderPlan,
+  maySee: MaySee,
+): Pick<FolderReport, 'engineAction' | 'plan'> {
+  const states = [...Map.groupBy(secrets, ({ state }) => state)].map(
+    ([state, group]) =>
+      [state, { count: group.length, names: group.map(({ secret }) => secret.name).filter(maySee) }] as const,
+  );
+  return { engineAction: engine, plan: Object.fromEntries(states) };
+}
+
+/** What is not as it was in the backup. */
+function leftovers({ secrets }: FolderPlan, writes: FolderWrites | undefined, maySee: MaySee): string[] {
+  const written = new Set(writes?.written);
+  const namesOf = (some: FolderPlan['secrets']): string[] => some.map(({ secret }) => secret.name);
+  const line = (names: readonly string[], what: string, fix: string): string[] =>
+    names.length === 0 ? [] : [`${countOf(names.length)} ${what}${listNames(names, maySee)}. ${fix}`];
+  return [
+    ...line(
+      namesOf(secrets.filter(({ state, willWrite }) => state.startsWith('changed') && !willWrite)),
+      'changed since the backup, and not overwritten',
+      'For the values of the backup, add --overwrite',
+    ),
+    ...line(
+      writes?.withoutMetadata ?? [],
+      'written without the metadata of the backup',
+      'OpenBao has other metadata, or your token lacks read and create on metadata/',
+    ),
+    ...line(
+      namesOf(secrets.filter(({ secret, willWrite }) => willWrite && !written.has(secret.name))),
+      'left to write',
+      'Run the same command again',
+    ),
+  ];
+}
+
+function writeFailure(
+  { path }: RecoveredFolder,
+  wanted: number,
+  writes: FolderWrites | undefined,
+): Failure | undefined {
+  const cause = writes?.stopped ?? writes?.failed.values().next().value;
+  if (writes === undefined || cause === undefined) return undefined;
+  const message = `${path}: ${wanted - writes.written.length} of ${countOf(wanted)} not written: ${cause.message}`;
+  return new Failure(cause.code, message, {
+    cause,
+    hint: cause.hint ?? 'The same command writes what is left.',
+  });
+}
+
+/** A few more secrets in an older backup were probably deleted on purpose. As many as the folder has are probably the loss. */
+function incomplete(
+  folder: RecoveredFolder,
+  forbidden: number,
+  older: readonly OlderBackup[],
+): Failure | undefined {
+  const { path, secrets, unreadable } = folder;
+  if (forbidden > 0) {
+    return new Failure(
+      'server-forbidden',
+      `${path}: ${countOf(forbidden)} not recovered: your token is not permitted`,
+      {
+        hint: 'It needs read, create and update on each secret, or read and list for --file. Run the command again with such a token.',
+      },
+    );
+  }
+  const [largest] = older.toSorted((one, other) => other.names.length - one.names.length);
+  const more = older.reduce((sum, { names }) => sum + names.length, 0);
+  if (largest !== undefined && more >= secrets.length) {
+    return new Failure(
+      'object-missing',
+      `${path}: not all is back: ${countOf(more)} had been deleted before this backup was made`,
+      {
+        hint: `To recover them, run the command again with --backup=${shellWord(largest.backup)}`,
+      },
+    );
+  }
+  if (unreadable.length === 0) return undefined;
+  return new Failure(
+    'server-failed',
+    `${path}: not all is back: OpenBao does not return ${unreadable.length} of its entries`,
+    {
+      hint: 'Their names have an empty segment, or their only key is "error". Only a restore of the whole backup brings them back.',
+    },
+  );
+}
