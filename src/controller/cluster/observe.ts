@@ -117,7 +117,7 @@ async function observeServers(
 }
 
 /** The members of the active set, as their pods show them. */
-function readMembers({ operator, names, sets }: ReadContext): Member[] {
+export function readMembers({ operator, names, sets }: ReadContext): Member[] {
   const updateRevision = sets.active?.status?.updateRevision;
   const losing = membersLosingVolume(operator, names);
   return observeMembers(names, operator.pods.list(names.namespace), {
@@ -127,7 +127,8 @@ function readMembers({ operator, names, sets }: ReadContext): Member[] {
   });
 }
 
-async function readKubernetesApi({
+/** Where members reach the API server; undefined if no network policy needs that. */
+export async function readKubernetesApi({
   operator,
   spec,
   signal,

@@ -60,7 +60,8 @@ export class Output {
   finish(report: ExecutorReport, result: CommandResult | undefined, failure: Failure | undefined): void {
     this.#progress.end();
     if (this.#settings.output === 'json') this.#stdout.write(`${JSON.stringify(report, undefined, 2)}\n`);
-    else if (result !== undefined) this.#printText(report.command, result);
+    else if (result !== undefined && (report.ok || result.text !== ''))
+      this.#printText(report.command, result);
     if (failure === undefined) return;
     const { code, message, hint, cause } = failure;
     const stack = code === 'internal' && cause instanceof Error ? cause.stack : undefined;
