@@ -17,5 +17,8 @@
 {{- if or (eq $platform "openshift") (and (eq $platform "auto") (.Capabilities.APIVersions.Has "security.openshift.io/v1")) }}
 {{- $env = append $env (dict "name" "OPERATOR_PLATFORM" "value" "openshift") }}
 {{- end }}
+{{- if ne (include "openbao-operator.tenancy" .) "SingleNamespace" }}
+{{- $env = append $env (dict "name" "OPERATOR_VERIFIES_USERS" "value" "true") }}
+{{- end }}
 {{- $env = concat $env (include "openbao-operator.watched" . | fromYamlArray) -}}
 {{ include "openbao-operator.process" (dict "root" . "component" "controller" "env" $env) }}

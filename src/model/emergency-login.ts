@@ -1,13 +1,17 @@
 import { createHash, createPublicKey, privateDecrypt, publicEncrypt, type KeyObject } from 'node:crypto';
 import * as z from 'zod';
 import type { OpenBaoCluster } from '../api/cluster/resource.ts';
-import { FAILURES, type FailureCode } from '../base/failure.ts';
+import type { ClusterSpec } from '../api/cluster/spec.ts';
+import { Failure, FAILURES, type FailureCode } from '../base/failure.ts';
 import type { Secret } from '../kube/kinds.ts';
 import type { Ref, Stored } from '../kube/object.ts';
 import { textIn } from '../kube/secret-value.ts';
 
 /** The annotation of an OpenBaoCluster that requests an emergency login. The chart's admission policy has this name too. */
 export const EMERGENCY_REQUEST = 'openbao.org/emergency-login';
+
+/** Condition for whether OpenBao has the emergency login. A cluster is healthy without it. */
+export const EMERGENCY_LOGIN = 'EmergencyLoginReady';
 
 /** The policy of an emergency token. */
 export const EMERGENCY_POLICY = 'openbao-operator-emergency';
@@ -58,7 +62,35 @@ function rsaKeyIn(text: string): KeyObject | undefined {
 
 /** The Secret in which the operator responds. */
 export function responseRef({ metadata: { namespace, name } }: Stored<OpenBaoCluster>): Ref {
-  return { namespace, name: `${name}-emergency-login` };
+  return { namespace, name: `${name}-emergency-response` };
+}
+
+/** @throws {Failure} `config` if the Secret of {@link responseRef} exists, and is not the operator's */
+export function requireOwnResponse(
+  cluster: Stored<OpenBaoCluster>,
+  secret: Stored<Secret> | undefined,
+): void {
+  if (
+    secret === undefined ||
+    secret.metadata.ownerReferences?.some(({ uid }) => uid === cluster.metadata.uid)
+  )
+    return;
+  throw new Failure(
+    'config',
+    `Secret ${secret.metadata.name}: it does not belong to this cluster, and the emergency login needs its name`,
+    {
+      hint: 'Copy it to another name if you need it, and delete it.',
+    },
+  );
+}
+
+/** @throws {Failure} `config` if the spec allows no emergency login */
+export function refuseEmergencyLogin(cluster: Stored<OpenBaoCluster>): void {
+  const { name } = cluster.metadata;
+  if ((cluster.spec as Partial<ClusterSpec> | undefined)?.emergencyLogin !== false) return;
+  throw new Failure('config', `spec.emergencyLogin: the emergency login of ${name} is switched off`, {
+    hint: 'Switching it on takes the token of an administrator. For other ways to your secrets, see the manual under "Locked out".',
+  });
 }
 
 const responseSchema = z.union([

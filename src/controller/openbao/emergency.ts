@@ -2,10 +2,10 @@ import * as z from 'zod';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { asFailure, sentence } from '../../base/failure.ts';
 import type { Finding } from '../../kube/conditions.ts';
-import { EMERGENCY_MINUTES } from '../../model/emergency-login.ts';
+import { EMERGENCY_LOGIN, EMERGENCY_MINUTES } from '../../model/emergency-login.ts';
 import type { Send } from '../model/openbao.ts';
 import { adminTokenHint } from './admin-token.ts';
-import { rolePath } from './operator-login.ts';
+import { FIRST_LOGIN_POLICY, OPERATOR_ROLE, rolePath } from './operator-login.ts';
 import {
   adoptPrivilege,
   grantByAdministrator,
@@ -15,7 +15,7 @@ import {
 } from './privileged-sessions.ts';
 import { EMERGENCY, readPolicyState } from './privileges.ts';
 
-const type = 'EmergencyLoginReady';
+const type = EMERGENCY_LOGIN;
 
 const tokenSchema = z.object({ auth: z.object({ client_token: z.string() }) });
 
@@ -49,10 +49,22 @@ export function createEmergencyToken(
 const roleSchema = z.object({
   data: z.object({
     audience: z.string().nullish(),
+    token_policies: z.array(z.string()).nullish(),
     bound_service_account_names: z.array(z.string()).nullish(),
     bound_service_account_namespaces: z.array(z.string()).nullish(),
   }),
 });
+
+type Role = z.output<typeof roleSchema>['data'];
+
+async function readRole(send: Send, role: string): Promise<Role | undefined> {
+  return roleSchema.safeParse(await send('GET', rolePath(role))).data?.data;
+}
+
+/** The operator's role of earlier releases may not, and has one policy less. Trying would leave a refusal in the audit log each time. */
+async function mayReadPolicy(send: Send): Promise<boolean> {
+  return (await readRole(send, OPERATOR_ROLE))?.token_policies?.includes(FIRST_LOGIN_POLICY) === true;
+}
 
 /**
  * Brings the emergency login in OpenBao in line with the spec, also after a restore. It creates a missing one only with the token of an
@@ -65,20 +77,22 @@ export async function maintainEmergencyLogin(
   send: Send,
   isTokenGiven: () => Promise<boolean>,
 ): Promise<Finding> {
-  const role = roleSchema.safeParse(await send('GET', rolePath(EMERGENCY.role))).data?.data;
-  // The operator's policy of earlier releases does not allow this.
-  const policy = await readPolicyState(send, EMERGENCY);
-  const isRemoved = policy === 'off' || policy === 'missing';
-  if (logins.spec.emergencyLogin === false) {
-    const isOff = role === undefined || (await switchOffEmergency(logins)) || isRemoved;
-    return isOff ? SWITCHED_OFF : NOT_SWITCHED_OFF;
-  }
+  const role = await readRole(send, EMERGENCY.role);
+  const policy = (await mayReadPolicy(send)) ? await readPolicyState(send, EMERGENCY) : 'unreadable';
+  const isRemoved = ['off', 'missing'].includes(policy);
+  if (logins.spec.emergencyLogin === false)
+    return role === undefined && policy !== 'granted' ? SWITCHED_OFF : switchOff(logins, isRemoved);
   if (role !== undefined && !isRemoved && (await fit(logins, role))) return AVAILABLE;
   return prepare(logins, { mayRecover: policy !== 'off', isTokenGiven });
 }
 
+/** @param isRemoved whether the policy gives no rights, so that a role that stays is harmless */
+async function switchOff(logins: Logins, isRemoved: boolean): Promise<Finding> {
+  return (await switchOffEmergency(logins)) || isRemoved ? SWITCHED_OFF : NOT_SWITCHED_OFF;
+}
+
 /** Whether the role is for this cluster and operator, or could be made so. Restored data has that of its source. */
-async function fit(logins: Logins, role: z.output<typeof roleSchema>['data']): Promise<boolean> {
+async function fit(logins: Logins, role: Role): Promise<boolean> {
   const { audience, account, namespace } = await logins.identity();
   const isOurs =
     role.audience === audience &&

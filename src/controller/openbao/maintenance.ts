@@ -6,6 +6,7 @@ import { isLoginTried } from '../../model/backup/login.ts';
 import { RESYNC_INTERVAL } from '../model/maintenance-schedule.ts';
 import { memberNames } from '../../model/names.ts';
 import { checkBackupRole } from './backup-role.ts';
+import { EMERGENCY_LOGIN } from '../../model/emergency-login.ts';
 import { identityOf } from './operator-login.ts';
 import { giveVotes, joinedFinding, readPeers, removePeers } from './raft.ts';
 import type { Send } from '../model/openbao.ts';
@@ -61,7 +62,9 @@ export async function maintainRaft(ctx: ClusterContext, input: MaintenanceInput)
       throw error;
     })
     .catch(lockedOut);
-  const isWell = maintenance.findings.every(({ status }) => status === 'True');
+  const isWell = maintenance.findings.every(
+    ({ type, status }) => status === 'True' || type === EMERGENCY_LOGIN,
+  );
   const { requeueAfter = isWell ? RESYNC_INTERVAL : LOGIN_RETRY_INTERVAL } = maintenance;
   operator.maintenanceSchedule.record(cluster.metadata, now, requeueAfter);
   return { ...maintenance, requeueAfter };
@@ -99,7 +102,7 @@ async function maintain(
   if (ctx.sets.other === undefined) await giveVotes(send, memberNames(names.members, spec.replicas), peers);
   const joined = joinedFinding(ready, peers);
   const { logins, tokenKeys } = await maintainLogins(ctx, send);
-  const findings = [accessFinding(undefined), joined, ...logins];
+  const findings = [accessFinding(undefined), joined, ...logins, await openbao.maintainEmergencyLogin(send)];
   const awaitsFirstLogin = await keepAdministrator?.(send);
   const maintenance = {
     findings,

@@ -115,7 +115,8 @@ async function borrow(logins: Logins, policies: readonly string[], work: Work<bo
   const tryEach = async (recovery: Send): Promise<boolean> => {
     await sendAll(recovery, [canaryRequest(identity, logins.now())]);
     for (const policy of policies) {
-      await lend(recovery, [policy]);
+      // The default policy lets the token revoke itself.
+      await lend(recovery, [policy, 'default']);
       const result = await unless(REFUSALS, () =>
         logins.asRole(UPGRADE_ROLE, async (send) => {
           // The token keeps the policy, and an interruption from here on leaves no role with it.
@@ -124,7 +125,10 @@ async function borrow(logins: Logins, policies: readonly string[], work: Work<bo
           await unless(REFUSALS, () => send('DELETE', rolePath(UPGRADE_ROLE)));
           return isDone;
         }),
-      );
+      ).catch(async (error: unknown) => {
+        await lend(recovery, []);
+        throw error;
+      });
       if (result !== undefined) return result;
     }
     await lend(recovery, []);

@@ -50,6 +50,8 @@ const IDENTITY: OperatorIdentity = {
   kubernetesCa: '',
 };
 
+const DEFAULT_POLICY = 'path "auth/token/revoke-self" { capabilities = ["update"] }';
+
 const DONE: CannedResponse = { status: 204, body: '' };
 const NOT_FOUND: CannedResponse = { status: 404, body: { errors: [] } };
 const DENIED: CannedResponse = { status: 403, body: { errors: ['permission denied'] } };
@@ -80,6 +82,7 @@ export class MemoryLogins {
     this.tokens.clear();
     for (const request of firstLoginRequests(identity, key, grants))
       this.entries.set(request.path, contentIn(request, released === true));
+    this.entries.set('sys/policies/acl/default', { policy: DEFAULT_POLICY });
     if (adminPolicy === undefined) return;
     this.entries.set(`sys/policies/acl/${adminPolicy}`, { policy: ALL_RIGHTS });
     this.tokens.set('s.admin', { path: 'auth/userpass/login', policies: [adminPolicy] });
@@ -188,11 +191,13 @@ export class MemoryLogins {
   }
 }
 
-/** The operator's policy of earlier releases names no policy. */
+/** In earlier releases, the operator may read no policy, and its role has only one. */
 function contentIn(request: SelfInitRequest, isReleased: boolean): Data {
   const rules = request.policy?.policy;
-  if (!isReleased || rules === undefined) return contentOf(request) as Data;
-  return { policy: rules.replaceAll(/^path "sys\/policies\/.*\n/gm, '') };
+  const content = contentOf(request) as Data;
+  if (!isReleased) return content;
+  if (request.path === `${ROLES}operator`) return { ...content, token_policies: [OPERATOR_MOUNT] };
+  return rules === undefined ? content : { policy: rules.replaceAll(/^path "sys\/policies\/.*\n/gm, '') };
 }
 
 function rulesIn(policy: string): { pattern: string; rights: string[] }[] {

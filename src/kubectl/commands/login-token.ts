@@ -22,7 +22,8 @@ const [POLL_INTERVAL, POLLS] = [2_000, 45];
 /** Milliseconds before each further login with a new password. OpenBao locks a user out after five failures. */
 const RETRY_DELAYS = [5_000, 15_000];
 
-const WITHOUT_TOKEN = 'To log in yourself, add --connect-only and run bao login.';
+const WITHOUT_TOKEN =
+  'To log in yourself, add --connect-only and run bao login. If no administrator can, add --emergency instead.';
 
 /** A password, and the Secret that it is from. */
 export interface Password {
@@ -77,7 +78,7 @@ async function untilRecreated(
     if (now?.status?.awaitsFirstLogin !== true) return undefined;
   }
   throw new Failure('config', `Secret ${name} is missing, and the operator has not created it again`, {
-    hint: 'It needs a cluster that is ready and not paused: see kubectl openbao status.',
+    hint: 'It needs a cluster that is ready and not paused: see kubectl openbao status. To log in without it, add --emergency.',
   });
 }
 

@@ -4,27 +4,34 @@ import { asFailure, Failure, sentence } from '../../base/failure.ts';
 import { helpText } from '../../base/help.ts';
 import type { Stored } from '../../kube/object.ts';
 import { ADMIN } from '../../model/administrator.ts';
+import { EMERGENCY_LOGIN, EMERGENCY_MINUTES } from '../../model/emergency-login.ts';
 import { kubectlCommand, type Access } from '../connection/access.ts';
-import { forwardTo } from '../live/port-forward.ts';
+import type { Progress } from '../jobs/wait-for-job.ts';
+import { forwardTo, type Endpoint } from '../live/port-forward.ts';
 import { findCluster } from '../state/find-cluster.ts';
 import { clusterArgument, type Context } from './context.ts';
-import { runInSession } from './login-shell.ts';
+import { passwordAdvice, REVOKE_TIMEOUT, revokeEmergencyToken } from './login-emergency-session.ts';
+import { checkEmergencyLogin, requestEmergencyToken } from './login-emergency.ts';
+import { runInSession, type Session } from './login-shell.ts';
 import { logIn, readPassword } from './login-token.ts';
 import { openTunnel } from './login-tunnel.ts';
 
 const HELP = helpText({
   details:
     'Forwards a port, logs in as the administrator, and starts your shell with BAO_ADDR, BAO_CACERT and BAO_TOKEN. The port is ' +
-    'closed when the shell exits.',
+    `closed when the shell exits. With --emergency, the operator gives you a token for ${EMERGENCY_MINUTES} minutes instead, and records an event ` +
+    'with your name. That token is revoked when the shell exits.',
   examples: [
     { comment: 'Start a shell', command: 'kubectl openbao login' },
     { comment: 'Run one command', command: 'kubectl openbao login -- bao secrets list' },
     { comment: 'Connect, and then run bao login yourself', command: 'kubectl openbao login --connect-only' },
+    { comment: 'When no administrator can log in', command: 'kubectl openbao login --emergency' },
   ],
 });
 
 interface Flags {
   readonly connectOnly?: boolean;
+  readonly emergency?: boolean;
   readonly secret?: string;
 }
 
@@ -41,6 +48,12 @@ export function loginCommand(context: Context): Command {
       ),
     )
     .option('--connect-only', 'set address and CA, but do not log in')
+    .addOption(
+      new Option('--emergency', 'log in with your Kubernetes permissions instead of a password').conflicts([
+        'connectOnly',
+        'secret',
+      ]),
+    )
     .addHelpText('after', HELP)
     .action(async (_name: unknown, _command: unknown, flags: Flags, { args }: Command) => {
       const { name, command } = splitOperands(args, context.process.argv);
@@ -48,7 +61,12 @@ export function loginCommand(context: Context): Command {
       const access = await context.connect('change');
       const cluster = await findCluster(access, name);
       requireServer(access, cluster);
-      context.process.exitCode = await login(access, cluster, { ...flags, command }, context);
+      context.process.exitCode = await (flags.emergency ? emergencyLogin : login)(
+        access,
+        cluster,
+        { ...flags, command },
+        context,
+      );
     });
 }
 
@@ -89,26 +107,86 @@ function requireServer(access: Access, cluster: Stored<OpenBaoCluster>): void {
   });
 }
 
+type Options = Flags & { readonly command: readonly string[] };
+
 /** @returns the exit code of the shell or command */
 async function login(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
-  { connectOnly, secret, command }: Flags & { readonly command: readonly string[] },
-  { process: { env }, log, signal }: Context,
+  { connectOnly, secret, command }: Options,
+  context: Context,
 ): Promise<number> {
+  const { log, signal } = context;
   const password = connectOnly ? undefined : await readPassword(access, cluster, secret, { log, signal });
-  const tunnel = await openTunnel(
-    () => forwardTo(access, cluster, signal),
-    (error) => log(`error: ${sentence(asFailure(error))}`),
-  );
+  const tunnel = await connect(access, cluster, context);
   try {
     const token = password && (await logIn(tunnel, password, signal));
     const state = token === undefined ? 'Not logged in: run bao login' : `Logged in as ${ADMIN.username}`;
     log(`${cluster.metadata.name} is at ${tunnel.address}. ${state}.`);
-    if (command.length === 0) log('This is a new shell: leave it with exit.');
-    const [program = env.SHELL || 'sh', ...args] = command;
-    return await runInSession([program, ...args], { ...tunnel, token }, { env, signal });
+    if (token === undefined && !connectOnly) for (const line of withoutPassword(access, cluster)) log(line);
+    return await run(command, { ...tunnel, token }, context);
   } finally {
     tunnel.close();
   }
+}
+
+/** What works for a cluster that has no Secret with a password, such as one that came back from a backup. */
+export function withoutPassword(
+  access: Pick<Access, 'typed'>,
+  { metadata, status }: OpenBaoCluster,
+): string[] {
+  const isOff = status?.conditions?.some((one) => one.type === EMERGENCY_LOGIN && one.status === 'False');
+  const emergency = kubectlCommand(access, `openbao login ${metadata.name} --emergency`);
+  return [
+    `With the saved password of ${ADMIN.username}: bao login -method=${ADMIN.mount} username=${ADMIN.username}`,
+    ...(isOff ? [] : [`If no administrator can log in: ${emergency}`]),
+  ];
+}
+
+/** @returns the exit code of the shell or command */
+async function emergencyLogin(
+  access: Access,
+  cluster: Stored<OpenBaoCluster>,
+  { command }: Options,
+  context: Context,
+): Promise<number> {
+  const { log, signal } = context;
+  await checkEmergencyLogin(access, cluster);
+  // The tunnel outlives an interruption, to revoke the token.
+  const late = new AbortController();
+  signal.addEventListener('abort', () => setTimeout(() => late.abort(signal.reason), REVOKE_TIMEOUT).unref());
+  const tunnel = await connect(access, cluster, { log, signal: late.signal });
+  let token: string | undefined;
+  try {
+    token = await requestEmergencyToken(access, cluster, context);
+    log(
+      `${cluster.metadata.name} is at ${tunnel.address}. Logged in as an administrator for ${EMERGENCY_MINUTES} minutes, and recorded in an event.`,
+    );
+    for (const line of await passwordAdvice(access, cluster, { endpoint: tunnel, token })) log(line);
+    return await run(command, { ...tunnel, token }, context);
+  } finally {
+    if (token !== undefined) log(await revokeEmergencyToken(tunnel, token));
+    tunnel.close();
+  }
+}
+
+function connect(
+  access: Access,
+  cluster: Stored<OpenBaoCluster>,
+  { log, signal }: Progress,
+): Promise<Endpoint> {
+  return openTunnel(
+    () => forwardTo(access, cluster, signal),
+    (error) => log(`error: ${sentence(asFailure(error))}`),
+  );
+}
+
+function run(
+  command: readonly string[],
+  session: Session,
+  { process: { env }, log, signal }: Context,
+): Promise<number> {
+  if (command.length === 0) log('This is a new shell: leave it with exit.');
+  const [program = env.SHELL || 'sh', ...args] = command;
+  return runInSession([program, ...args], session, { env, signal });
 }
