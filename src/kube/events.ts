@@ -46,7 +46,12 @@ const MAX_NOTE_BYTES = 1_020;
 /** Different events of one object within {@link WINDOW}; more are dropped. */
 const MAX_EVENTS_PER_OBJECT = 25;
 
-/** Writes events, and aggregates repeated ones. It never fails or blocks its caller. */
+/** Events of cluster-scoped objects go into the namespace `default`. */
+function newRef({ metadata: { name, namespace = 'default' } }: Stored<KubeObject>): Ref {
+  return { namespace, name: `${name.slice(0, 200)}.${randomUUID()}` };
+}
+
+/** Writes events, and aggregates repeated ones. */
 export class EventRecorder {
   readonly #options: EventRecorderOptions;
   readonly #series = new Map<string, Series>();
@@ -55,7 +60,7 @@ export class EventRecorder {
     this.#options = options;
   }
 
-  /** Records what happened to `object`. */
+  /** Records what happened to `object`. It never fails or blocks its caller. */
   record(object: Stored<KubeObject>, details: EventDetails): void {
     const now = performance.now();
     for (const [key, { begun }] of this.#series) if (now - begun > WINDOW) this.#series.delete(key);
@@ -66,12 +71,15 @@ export class EventRecorder {
     else if (
       [...this.#series.values()].filter((series) => series.about === about).length < MAX_EVENTS_PER_OBJECT
     ) {
-      // Events of cluster-scoped objects go into this namespace.
-      const { name, namespace = 'default' } = object.metadata;
-      const ref = { namespace, name: `${name.slice(0, 200)}.${randomUUID()}` };
+      const ref = newRef(object);
       const written = this.#write(this.#options.client.create(KubeEvent, this.#event(ref, object, details)));
       this.#series.set(key, { about, ref, begun: now, count: 1, lastWritten: now, written });
     }
+  }
+
+  /** Writes an event that must not be lost: it is neither aggregated nor dropped, and a failure is thrown. */
+  async write(object: Stored<KubeObject>, details: EventDetails, signal: AbortSignal): Promise<void> {
+    await this.#options.client.create(KubeEvent, this.#event(newRef(object), object, details), signal);
   }
 
   /** Resolves when each event is written, or has failed to be. */

@@ -24,6 +24,8 @@ export interface OperatorSettings {
   readonly audience: string;
   /** `openshift` assigns the user and groups of pods, and refuses others. */
   readonly platform?: string | undefined;
+  /** Whether the chart's admission policy verifies the user in a request for an emergency login. */
+  readonly verifiesUsers?: boolean;
   /** The address of the API server as pods get it; undefined outside of a pod. */
   readonly kubernetesApi?: { readonly host: string; readonly port: number } | undefined;
 }
@@ -51,6 +53,7 @@ export function operatorSettings(env: NodeJS.ProcessEnv): OperatorSettings {
     imagePullSecrets: namesIn(env.OPERATOR_IMAGE_PULL_SECRETS),
     audience: audienceIn(env),
     platform: env.OPERATOR_PLATFORM,
+    verifiesUsers: env.OPERATOR_VERIFIES_USERS === 'true',
     kubernetesApi: host === undefined ? undefined : { host, port: Number(port) },
   };
 }

@@ -75,7 +75,13 @@ export class MemoryKube {
       claims: informer(PersistentVolumeClaim),
       restores: informer(OpenBaoRestores),
       jobs: informer(Job),
-      events: { record: (_object: unknown, event: EventDetails) => this.events.push(event) },
+      events: {
+        record: (_object: unknown, event: EventDetails) => this.events.push(event),
+        write: (_object: unknown, event: EventDetails) => {
+          this.#count();
+          return Promise.resolve(this.events.push(event));
+        },
+      },
       connect: (target: OpenBaoTarget) => new OpenBaoClient(this.operator, target, this.openbao.standIn),
       maintenanceSchedule: new MaintenanceSchedule(),
       progressDeadline: new ProgressDeadline(),
