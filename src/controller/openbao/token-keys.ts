@@ -10,6 +10,11 @@ const configSchema = z.object({
   data: z.looseObject({
     bound_issuer: z.string().nullish(),
     jwt_validation_pubkeys: z.array(z.string()).nullish(),
+    oidc_discovery_url: z.string().nullish(),
+    oidc_discovery_ca_pem: z.string().nullish(),
+    oidc_client_id: z.string().nullish(),
+    jwks_url: z.string().nullish(),
+    jwks_ca_pem: z.string().nullish(),
   }),
 });
 
@@ -51,20 +56,47 @@ export async function updateTokenKeys(
   known: readonly string[],
 ): Promise<string[]> {
   if (tokens.keys.length === 0) return [];
-  const { data: mounts } = mountsSchema.parse(await send('GET', 'sys/auth'));
   const changed: string[] = [];
-  for (const [mount, { type }] of Object.entries(mounts)) {
-    if (type !== 'jwt') continue;
-    const path = `auth/${mount}config`;
-    const response = configSchema.safeParse(await send('GET', path));
-    if (response.data?.data.bound_issuer !== tokens.issuer) continue;
-    const keys = newKeys(response.data.data.jwt_validation_pubkeys ?? [], tokens.keys, known);
+  for (const method of await readJwtMethods(send)) {
+    if (method.config.bound_issuer !== tokens.issuer) continue;
+    const keys = newKeys(method.config.jwt_validation_pubkeys ?? [], tokens.keys, known);
     if (keys === undefined) continue;
-    const given = Object.entries(response.data.data).filter(([, value]) => value !== null && value !== '');
-    await send('POST', path, { ...Object.fromEntries(given), jwt_validation_pubkeys: keys });
-    changed.push(mount.replace(/\/$/, ''));
+    await writeJwtMethod(send, method, { jwt_validation_pubkeys: keys });
+    changed.push(method.mount);
   }
   return changed;
+}
+
+/** A JWT auth method that is configured. */
+export interface JwtMethod {
+  /** Its path below `auth/`. */
+  readonly mount: string;
+  readonly config: z.output<typeof configSchema>['data'];
+}
+
+/** The JWT auth methods of the root namespace. The operator's policy does not cover those with a slash in their path. */
+export async function readJwtMethods(send: Send): Promise<JwtMethod[]> {
+  const { data: mounts } = mountsSchema.parse(await send('GET', 'sys/auth'));
+  const methods: JwtMethod[] = [];
+  for (const [path, { type }] of Object.entries(mounts)) {
+    const mount = path.replace(/\/$/, '');
+    if (type !== 'jwt' || mount.includes('/')) continue;
+    const config = configSchema.safeParse(await send('GET', `auth/${mount}/config`)).data?.data;
+    if (config !== undefined) methods.push({ mount, config });
+  }
+  return methods;
+}
+
+/** Changes settings of a JWT auth method. A write replaces all of them, so the others are sent too. */
+export async function writeJwtMethod(
+  send: Send,
+  { mount, config }: JwtMethod,
+  changes: object,
+): Promise<void> {
+  const given = Object.entries({ ...config, ...changes }).filter(
+    ([, value]) => value !== null && value !== '',
+  );
+  await send('POST', `auth/${mount}/config`, Object.fromEntries(given));
 }
 
 /** The keys that a login should have; undefined while those that it has will do. */
