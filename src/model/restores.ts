@@ -29,6 +29,19 @@ export function hasBegun({ status }: Pick<OpenBaoRestore, 'status'>): boolean {
   return status?.phase === 'Restoring' || status?.phase === 'Settling';
 }
 
+/** Annotation of the restore that `spec.initFrom` creates: a digest of what it depends on. */
+export const INIT_INPUTS = 'openbao.org/init-inputs';
+
+/** Name of the restore that `spec.initFrom` creates. */
+export function initRestoreName(cluster: string): string {
+  return `${cluster}-init`;
+}
+
+/** Whether a restore gives a new cluster its first data. It only ever replaces a placeholder. */
+export function isInitRestore({ metadata }: Pick<OpenBaoRestore, 'metadata'>): boolean {
+  return metadata.annotations?.[INIT_INPUTS] !== undefined;
+}
+
 /** Lists the OpenBaoRestores of a namespace. */
 interface RestoreSource {
   readonly restores: { list(namespace: string): Stored<OpenBaoRestore>[] };

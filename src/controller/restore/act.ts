@@ -3,11 +3,13 @@ import { Job } from '../../kube/kinds.ts';
 import type { KubeManifest, Stored } from '../../kube/object.ts';
 import { podOf } from '../../model/backup/job-outcome.ts';
 import type { Operator } from '../model/operator.ts';
-import { OpenBaoRestores } from '../../model/restores.ts';
+import { isInitRestore, OpenBaoRestores } from '../../model/restores.ts';
+import { readPlaceholderId } from '../cluster/init/placeholder.ts';
 import { deleteMember } from '../cluster/replace.ts';
 import { endSidecars } from '../cluster/write-jobs.ts';
 import { requireOwned, type RestoreContext } from './context.ts';
 import { checkJob, isolationJob, loginOf, restoreJob, snapshotJob } from './jobs.ts';
+import { repairLogins } from './logins.ts';
 import { BEGUN } from './observe.ts';
 import type { Observed } from './observed.ts';
 import type { Act } from './phases.ts';
@@ -36,6 +38,7 @@ const ACTS: Readonly<
   },
 
   create: async (ctx, { restore }) => {
+    await requirePlaceholder(ctx);
     await ensureToken(ctx);
     const { name, uid } = (await ensureJob(ctx, restoreJob(ctx, restore.status?.key ?? '', loginOf(ctx))))
       .metadata;
@@ -74,8 +77,18 @@ const ACTS: Readonly<
     return undefined;
   },
 
-  'log in': async (ctx) => ({ hasAccess: await ensureAccess(ctx) }),
+  'log in': async (ctx) => {
+    const hasAccess = await ensureAccess(ctx);
+    if (hasAccess) await repairLogins(ctx);
+    return { hasAccess };
+  },
 };
+
+/** @throws {Failure} `restore-refused` if the restore of `spec.initFrom` would replace real data */
+async function requirePlaceholder({ restore, openbao }: RestoreContext): Promise<void> {
+  if (isInitRestore(restore) && (await readPlaceholderId(openbao)) === undefined)
+    throw new Failure('restore-refused', 'the cluster has data, and spec.initFrom never replaces any');
+}
 
 /** Deletes the pod of a Job whose program has ended, where a sidecar would keep it. */
 export async function endSidecarsOf(ctx: RestoreContext, { job }: Partial<Observed>): Promise<void> {

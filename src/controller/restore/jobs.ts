@@ -1,12 +1,18 @@
-import { backupSchema, type BackupSpec } from '../../api/cluster/backup.ts';
-import type { CopySpec } from '../../api/cluster/copies.ts';
-import { Failure } from '../../base/failure.ts';
+import type { BackupSpec } from '../../api/cluster/backup.ts';
 import { controllerReference } from '../../kube/apply.ts';
 import type { Job } from '../../kube/kinds.ts';
 import type { KubeManifest } from '../../kube/object.ts';
 import { executorInput } from '../cluster/backup/objects.ts';
+import {
+  asOfFlags,
+  copyOf,
+  keyArgument,
+  NO_LOGIN,
+  sourceInput,
+  verifyArguments,
+  type NamedSource,
+} from '../cluster/backup/source-job.ts';
 import { executorJob, type ExecutorInput } from '../manifests/executor-pod.ts';
-import { findCopy, keyInCopy } from '../../model/backup/copies.ts';
 import { targetUrl, TARGET } from '../../model/backup/target.ts';
 import { labelsOf } from '../../model/names.ts';
 import type { RestoreContext } from './context.ts';
@@ -17,14 +23,6 @@ import { tokenRef } from './token.ts';
 /** How pods log in to OpenBao. */
 type Login = Partial<Pick<BackupSpec, 'authPath' | 'jwtAuthRole' | 'tokenSecretRef' | 'appRoleSecretRef'>>;
 
-/** Clears the login of backups. */
-const NO_LOGIN = {
-  authPath: undefined,
-  jwtAuthRole: undefined,
-  tokenSecretRef: undefined,
-  appRoleSecretRef: undefined,
-} as const satisfies Login;
-
 /** Name of one of the Jobs of a restore. */
 export function jobName({ restore }: Pick<RestoreContext, 'restore'>, purpose: Purpose): string {
   return `${restore.metadata.name}-${purpose}`;
@@ -32,20 +30,7 @@ export function jobName({ restore }: Pick<RestoreContext, 'restore'>, purpose: P
 
 /** The Job that finds the backup, and verifies it again. It has no access to OpenBao. */
 export function checkJob(ctx: RestoreContext): KubeManifest<Job> {
-  const { names, wanted } = ctx;
-  const { key, before, namespace = names.namespace, cluster = names.cluster } = wanted.source;
-  const which =
-    key === undefined
-      ? ['latest', ...(before === undefined ? [] : [`--before=${before}`])]
-      : [keyArgument(keyInSource(ctx, key))];
-  const spec = executorJob(
-    sourceOf(ctx, {}),
-    'verify',
-    ...which,
-    ...asOfFlags(ctx),
-    `--namespace=${namespace}`,
-    `--cluster=${cluster}`,
-  );
+  const spec = executorJob(sourceOf(ctx, {}), ...verifyArguments(ctx, namedSource(ctx)));
   return jobOf(ctx, 'check', { spec });
 }
 
@@ -66,8 +51,8 @@ export function snapshotJob(
 ): KubeManifest<Job> {
   const login = token === undefined ? {} : { ...NO_LOGIN, tokenSecretRef: token };
   // The first store may be gone, and the restore is recorded beside this backup.
-  const { target } = copyOf(ctx) ?? backup;
-  const input = podsOf(ctx, { ...backup, ...login, target, retention: {} });
+  const { target } = copyOf(ctx, namedSource(ctx)) ?? backup;
+  const input = withImage(ctx, executorInput(ctx, { ...backup, ...login, target, retention: {} }));
   return jobOf(ctx, 'snapshot', {
     spec: executorJob(input, 'backup', '--kind=pre-restore'),
     // It counts as a backup of the cluster, and is in its status.
@@ -87,21 +72,11 @@ export function restoreJob(ctx: RestoreContext, key: string, login: Login): Kube
     sourceOf(ctx, login),
     'restore',
     keyArgument(key),
-    ...asOfFlags(ctx),
+    ...asOfFlags(ctx.wanted.source),
     ...force,
     ...options,
   );
   return jobOf(ctx, 'restore', { spec: { ...spec, podFailurePolicy: undefined, suspend: true } });
-}
-
-/** A flag, never a variable: an older executor has to refuse it, and not use the present content of the bucket. */
-function asOfFlags({ wanted: { source } }: RestoreContext): string[] {
-  return source.asOf === undefined ? [] : [`--as-of=${source.asOf}`];
-}
-
-/** A foreign key can be any text. Kubernetes expands `$(NAME)` in arguments, and the executor drops a slash before a key. */
-function keyArgument(key: string): string {
-  return key.replace(/^-/, '/-').replaceAll('$', () => '$$');
 }
 
 function jobOf(
@@ -126,38 +101,17 @@ function jobOf(
   };
 }
 
-/** Pods that read the backup have the settings of the cluster's own backups, if any, except for the bucket. */
+function namedSource({ wanted: { source } }: RestoreContext): NamedSource {
+  return { source, field: 'spec.source' };
+}
+
 function sourceOf(ctx: RestoreContext, login: Login): ExecutorInput {
-  const { names, spec, wanted } = ctx;
-  const target = wanted.source.target ?? (copyOf(ctx) ?? spec.backup)?.target;
-  if (target === undefined) {
-    throw new Failure('config', 'spec.source.target is missing', {
-      hint: `The OpenBaoCluster ${names.cluster} has no spec.backup, so the location of the backups is unknown.`,
-    });
-  }
-  const usual = spec.backup ?? backupSchema.parse({ jwtAuthRole: 'none', target });
-  return podsOf(ctx, { ...usual, target, ...NO_LOGIN, ...login });
+  const input = sourceInput(ctx, namedSource(ctx));
+  return withImage(ctx, { ...input, backup: { ...input.backup, ...login } });
 }
 
-/** @throws {Failure} `config` if `source.copy` is not a copy of the cluster */
-function copyOf({ spec, wanted: { source } }: RestoreContext): CopySpec | undefined {
-  return source.copy === undefined ? undefined : findCopy(spec.backup, source.copy, 'spec.source.copy');
-}
-
-/** The status of a cluster has the keys of the first store. */
-function keyInSource(ctx: RestoreContext, key: string): string {
-  const [{ backup }, copy] = [ctx.spec, copyOf(ctx)];
-  return backup && copy ? keyInCopy(key, backup, copy) : key;
-}
-
-function podsOf(ctx: RestoreContext, backup: BackupSpec): ExecutorInput {
-  const input = executorInput(ctx, backup);
-  return {
-    ...input,
-    image: ctx.wanted.image ?? input.image,
-    // The account of backups has the identity that opens the bucket. It exists only with them.
-    ...(ctx.spec.backup === undefined && { account: 'default' }),
-  };
+function withImage({ wanted }: RestoreContext, input: ExecutorInput): ExecutorInput {
+  return { ...input, image: wanted.image ?? input.image };
 }
 
 /** How a restore logs in to OpenBao: as its spec sets, or else with the token that the operator created for it. */

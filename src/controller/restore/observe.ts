@@ -5,7 +5,7 @@ import { storageHint } from '../manifests/network-policies.ts';
 import { readingJob } from '../model/backup-runs.ts';
 import { mayRun, outcomeOf, podOf } from '../../model/backup/job-outcome.ts';
 import { startProblemOf } from '../../model/members.ts';
-import { restoresOf } from '../../model/restores.ts';
+import { isInitRestore, restoresOf } from '../../model/restores.ts';
 import { requireOwned, timeInPhase, type RestoreReadContext } from './context.ts';
 import { jobName } from './jobs.ts';
 import type { ObservedJob, Purpose, Observed } from './observed.ts';
@@ -53,6 +53,8 @@ function requireOriginal({ metadata }: RestoreReadContext['restore']): void {
 /** Why a restore cannot begin yet. */
 function obstacleTo(ctx: RestoreReadContext): string | undefined {
   const { operator, names, sets, restore } = ctx;
+  // The cluster is not ready before this restore, and all others wait for that.
+  if (isInitRestore(restore)) return ctx.spec.paused ? pauseOf(ctx) : undefined;
   const [first] = restoresOf(operator, names);
   if (first !== undefined && first.metadata.uid !== restore.metadata.uid) {
     return `waiting for OpenBaoRestore ${first.metadata.name}, which was created earlier`;

@@ -1,0 +1,132 @@
+import { controllerReference, desired, type Desired } from '../../../kube/apply.ts';
+import { Job, PersistentVolumeClaim, Secret, Service, ServiceAccount } from '../../../kube/kinds.ts';
+import { hasEnded, INIT_INPUTS, initRestoreName, OpenBaoRestores } from '../../../model/restores.ts';
+import { labelsOf } from '../../../model/names.ts';
+import { backupAccount } from '../../manifests/backup-cron-job.ts';
+import { networkObjects } from '../../manifests/network-policies.ts';
+import { commonObjects, memberObjects } from '../../manifests/objects.ts';
+import type { ClusterContext } from '../../model/context.ts';
+import { wantedImage } from '../../model/settings.ts';
+import { SET_UP } from '../../model/volumes.ts';
+import { ensureSecrets } from '../ensure-secrets.ts';
+import { readKubernetesApi } from '../observe.ts';
+import { deleteMember } from '../replace.ts';
+import { continueSetUp } from '../set-up.ts';
+import { endSidecars, replaceJob } from '../write-jobs.ts';
+import type { ObservedInit } from './observe.ts';
+import { placeholderSecret, readPlaceholderId } from './placeholder.ts';
+import { dueSearches, type InitPlan } from './plan.ts';
+import { markOf, PLACEHOLDER, sourceOf, STARTING } from './state.ts';
+
+type Act = (ctx: ClusterContext, seen: ObservedInit) => Promise<void>;
+
+/** The steps of {@link InitPlan}. Each is safe to interrupt after any write. */
+export const ACTS: Readonly<Record<InitPlan['act'], Act>> = {
+  wait: () => Promise.resolve(),
+
+  search: async (ctx, seen) => {
+    await apply(ctx, []);
+    await startSearches(ctx, seen);
+  },
+
+  start: async (ctx, seen) => {
+    const { volume, data } = seen;
+    if (markOf(volume) === undefined)
+      await markVolume(ctx, seen, { annotations: { [PLACEHOLDER]: STARTING } });
+    await apply(ctx, await firstMemberObjects(ctx, seen));
+    if (data.is === 'unknown' && data.setUp !== undefined) await continueSetUp(ctx, data.setUp);
+    await replaceStuckMember(ctx, seen);
+    await startSearches(ctx, seen);
+  },
+
+  restore: async (ctx, seen) => {
+    const { operator, cluster, names, signal } = ctx;
+    const { data, verdict, inputs } = seen;
+    if (data.is !== 'placeholder') return;
+    // From now on the volume may have the restored data, and is never deleted as a failed set-up.
+    await markVolume(ctx, seen, { annotations: { [PLACEHOLDER]: data.id } });
+    const { target, copy, asOf } = sourceOf(ctx).source;
+    const metadata = {
+      name: initRestoreName(names.cluster),
+      namespace: names.namespace,
+      labels: labelsOf(names.cluster, 'restore'),
+      annotations: { [INIT_INPUTS]: inputs },
+      ownerReferences: [controllerReference(cluster)],
+    };
+    const source = { key: verdict.backup?.key, target, copy, asOf };
+    const spec = { cluster: names.cluster, source, preRestoreSnapshot: false };
+    await operator.client.create(OpenBaoRestores, { metadata, spec } as never, signal);
+  },
+
+  discard: async (ctx, { volume }) => {
+    const { operator, openbao, signal } = ctx;
+    if (volume === undefined || (await readPlaceholderId(openbao)) === undefined) return;
+    const { metadata } = volume;
+    // The claim goes with its pod, and so with the StatefulSet.
+    await operator.client.delete(PersistentVolumeClaim, metadata, { uid: metadata.uid }, signal);
+    await apply(ctx, []);
+  },
+
+  retry: async ({ operator: { client }, signal }, { searches, restore }) => {
+    for (const { metadata } of searches.flatMap(({ previous }) => previous?.job ?? []))
+      await client.delete(Job, metadata, { uid: metadata.uid }, signal);
+    if (restore !== undefined)
+      await client.delete(OpenBaoRestores, restore.metadata, { uid: restore.metadata.uid }, signal);
+  },
+
+  finish: async (ctx, seen) => {
+    if (seen.data.is !== 'restored' && seen.data.is !== 'older') return;
+    await markVolume(ctx, seen, { labels: { [SET_UP]: 'true' }, annotations: { [PLACEHOLDER]: null } });
+  },
+};
+
+/** Applies these objects with the identity and the network of backups, and deletes all others. */
+async function apply(ctx: ClusterContext, objects: readonly Desired[]): Promise<void> {
+  const { operator, cluster, names, spec, signal } = ctx;
+  const kubernetes = await readKubernetesApi(ctx);
+  const account = spec.backup ? [desired(ServiceAccount, backupAccount(names, spec.backup))] : [];
+  const policies = kubernetes
+    ? networkObjects({ names, spec, home: operator.settings.namespace, kubernetes })
+    : [];
+  await operator.applier.apply(cluster, [...policies, ...account, ...objects], signal);
+}
+
+/** The plan has checked that the seal key exists, so none is generated. Clients get no Service before the data is there. */
+async function firstMemberObjects(ctx: ClusterContext, _seen: ObservedInit): Promise<Desired[]> {
+  const { operator, names, sets, spec } = ctx;
+  const secrets = await ensureSecrets(ctx);
+  const now = { replicas: 1, image: wantedImage(spec, operator.settings), turn: sets.turn };
+  return [
+    ...commonObjects(ctx, [names.members]).filter(
+      ({ kind, object }) => kind !== Service || object.metadata.name === names.internal,
+    ),
+    desired(Secret, await placeholderSecret(ctx)),
+    ...memberObjects(ctx, names, { secrets, now }),
+  ];
+}
+
+/** Replaces a member that cannot start with an earlier spec, such as one with a wrong image. A running restore does that itself. */
+async function replaceStuckMember(ctx: ClusterContext, { members, restore }: ObservedInit): Promise<void> {
+  const stuck = members.find(({ serves, current, leaving }) => !serves && !current && !leaving);
+  if (stuck !== undefined && (restore === undefined || hasEnded(restore))) await deleteMember(ctx, stuck);
+}
+
+async function startSearches(ctx: ClusterContext, seen: ObservedInit): Promise<void> {
+  await endSidecars(
+    ctx,
+    seen.searches.flatMap(({ run }) => run ?? []),
+  );
+  for (const { job, previous } of dueSearches(ctx, seen)) await replaceJob(ctx, job, previous?.job);
+}
+
+async function markVolume(
+  { operator, signal }: ClusterContext,
+  { volume }: ObservedInit,
+  marks: object,
+): Promise<void> {
+  if (volume === undefined) return;
+  const metadata = { uid: volume.metadata.uid, ...marks };
+  operator.claims.learn(
+    await operator.client.patch(PersistentVolumeClaim, volume.metadata, { metadata }, signal),
+  );
+}

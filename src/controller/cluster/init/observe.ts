@@ -1,0 +1,117 @@
+import type { OpenBaoRestore } from '../../../api/restore.ts';
+import { Failure } from '../../../base/failure.ts';
+import { nameTaken } from '../../../kube/apply.ts';
+import type { PersistentVolumeClaim } from '../../../kube/kinds.ts';
+import type { Stored } from '../../../kube/object.ts';
+import type { Member } from '../../../model/members.ts';
+import { memberNames, memberSets, volumeOf } from '../../../model/names.ts';
+import { hasEnded, initRestoreName, isInitRestore, OpenBaoRestores } from '../../../model/restores.ts';
+import { digestOf, type SealKeys } from '../../../model/seal-keys.ts';
+import type { ReadContext } from '../../model/context.ts';
+import type { OpenBao } from '../../model/openbao.ts';
+import { readSealKeys } from '../../model/secrets.ts';
+import { isSetUp } from '../../model/volumes.ts';
+import { readMembers } from '../observe.ts';
+import { observeSetUp, type SetUp } from '../set-up.ts';
+import { readPlaceholderId } from './placeholder.ts';
+import { observeSearches, type Search } from './search.ts';
+import { firstVolume, markOf, STARTING } from './state.ts';
+import { verdictOf, type Verdict } from './verdict.ts';
+
+/** A context that may also log in, to read the marker of a placeholder. */
+type InitReadContext = ReadContext & { readonly openbao: Pick<OpenBao, 'withSession'> };
+
+/** What the first member has. */
+export type Data =
+  /** It does not exist. */
+  | { readonly is: 'none' }
+  /** It does not respond yet. `setUp` is absent once a restore may have begun. */
+  | { readonly is: 'unknown'; readonly setUp?: SetUp }
+  | { readonly is: 'placeholder'; readonly id: string }
+  | { readonly is: 'restored' | 'older' };
+
+/** Everything that the next step of `spec.initFrom` depends on. */
+export interface ObservedInit {
+  readonly searches: readonly Search[];
+  readonly verdict: Verdict;
+  readonly sealKeys: SealKeys;
+  readonly members: readonly Member[];
+  readonly volume: Stored<PersistentVolumeClaim> | undefined;
+  /** A volume with the data of an earlier cluster that is being deleted. */
+  readonly leaving: string | undefined;
+  readonly data: Data;
+  readonly restore: Stored<OpenBaoRestore> | undefined;
+  /** Changes with whatever may fix a failed restore. */
+  readonly inputs: string;
+}
+
+/** Reads the state of a cluster that waits for its first data. */
+export async function observeInit(ctx: InitReadContext): Promise<ObservedInit> {
+  const { cluster, names, secrets } = ctx;
+  const [searches, sealKeys] = [await observeSearches(ctx), await readSealKeys(ctx)];
+  const [restore, volume] = [await readRestore(ctx), firstVolume(ctx)];
+  const key = await secrets.get(names.unsealKey);
+  const inputs = [cluster.metadata.generation, key?.metadata.resourceVersion, searches[0]?.job];
+  return {
+    ...{ searches, sealKeys, restore, volume },
+    verdict: verdictOf(ctx, searches, sealKeys),
+    members: readMembers(ctx),
+    leaving: leavingVolume(ctx),
+    data: await readData(ctx, volume, restore),
+    inputs: digestOf(JSON.stringify(inputs)),
+  };
+}
+
+/** Not from the cache, which may lack a restore that was just created. */
+async function readRestore({ operator, names, signal }: ReadContext): Promise<ObservedInit['restore']> {
+  const ref = { namespace: names.namespace, name: initRestoreName(names.cluster) };
+  const restore = await operator.client.get(OpenBaoRestores, ref, signal);
+  if (restore === undefined || isInitRestore(restore)) return restore;
+  throw nameTaken(OpenBaoRestores, ref, 'Delete it: spec.initFrom needs that name.');
+}
+
+function leavingVolume({ operator, names }: ReadContext): string | undefined {
+  return memberSets(names.cluster)
+    .flatMap((set) => memberNames(set))
+    .flatMap((member) => operator.claims.get(`${names.namespace}/${volumeOf(member)}`) ?? [])
+    .find(
+      (claim) => claim.metadata.labels?.['app.kubernetes.io/instance'] === names.cluster && isSetUp(claim),
+    )?.metadata.name;
+}
+
+async function readData(
+  ctx: InitReadContext,
+  volume: ObservedInit['volume'],
+  restore: ObservedInit['restore'],
+): Promise<Data> {
+  if (volume === undefined && ctx.sets.active === undefined) return { is: 'none' };
+  if (restore !== undefined && !hasEnded(restore)) return { is: 'unknown' };
+  const mark = markOf(volume) ?? STARTING;
+  try {
+    return await (mark === STARTING ? readAfterStart(ctx) : readAfterRestore(ctx, mark, restore));
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error;
+    ctx.operator.log.debug({ err: error, cluster: ctx.names.cluster }, 'cannot read the first member');
+    return { is: 'unknown' };
+  }
+}
+
+async function readAfterStart(ctx: InitReadContext): Promise<Data> {
+  const setUp = await observeSetUp(ctx);
+  if (!setUp.done) return { is: 'unknown', setUp };
+  const id = await readPlaceholderId(ctx.openbao);
+  return id === undefined ? { is: 'older' } : { is: 'placeholder', id };
+}
+
+/** Restored data may refuse the operator's login, but its cluster ID is public. */
+async function readAfterRestore(
+  { openbao }: InitReadContext,
+  placeholderId: string,
+  restore: ObservedInit['restore'],
+): Promise<Data> {
+  if (restore?.status?.phase === 'Completed') return { is: 'restored' };
+  const { clusterId } = (await openbao.readStates()).find(({ role }) => role === 'active') ?? {};
+  if (clusterId === undefined) return { is: 'unknown' };
+  const id = clusterId === placeholderId ? await readPlaceholderId(openbao) : undefined;
+  return id === undefined ? { is: 'restored' } : { is: 'placeholder', id };
+}

@@ -1,0 +1,133 @@
+import { hasEnded, INIT_INPUTS } from '../../../model/restores.ts';
+import type { ReadContext } from '../../model/context.ts';
+import type { ObservedInit } from './observe.ts';
+import { isUnused, type Search } from './search.ts';
+import { markOf } from './state.ts';
+import { missingKey, type Verdict } from './verdict.ts';
+
+/** Milliseconds after which a failed restore is retried although nothing has changed. Each attempt takes a new volume. */
+const RESTORE_RETRY = 15 * 60_000;
+/** The same for a failed search: short while users are likely to wait for it, longer afterwards. */
+const SEARCH_RETRY = { first: 30_000, later: 5 * 60_000 } as const;
+/** Milliseconds after the creation of a cluster for which {@link SEARCH_RETRY} is short. */
+const FIRST_HOUR = 60 * 60_000;
+
+/**
+ * The next step:
+ * - `wait`: apply nothing
+ * - `search`: apply what a search needs, and no member
+ * - `start`: apply the first member too
+ * - `restore`: create the OpenBaoRestore
+ * - `discard`: delete the placeholder
+ * - `retry`: delete the OpenBaoRestore and the search that led to it
+ * - `finish`: leave the cluster to the usual reconcile
+ */
+export interface InitPlan {
+  readonly act: 'wait' | 'search' | 'start' | 'restore' | 'discard' | 'retry' | 'finish';
+  readonly verdict: Verdict;
+}
+
+/** Decides the next step of a cluster that waits for its first data. It sends no request. */
+export function planInit(ctx: ReadContext, seen: ObservedInit): InitPlan {
+  const { leaving, volume, data, verdict } = seen;
+  // Its member may still run, and have the only copy.
+  if (leaving !== undefined)
+    return { act: 'wait', verdict: searching(`waiting for the old volume ${leaving} to be deleted`) };
+  if (volume?.metadata.deletionTimestamp !== undefined)
+    return {
+      act: 'search',
+      verdict: afterRestore(seen) ?? (verdict.reason === 'StartedEmpty' ? EMPTYING : verdict),
+    };
+  switch (data.is) {
+    case 'none':
+      return withoutMember(ctx, seen);
+    case 'unknown':
+      return whileUnknown(ctx, seen);
+    case 'placeholder':
+      return withPlaceholder(seen);
+    case 'restored':
+      return { act: 'finish', verdict: restored(ctx, seen) };
+    case 'older':
+      return {
+        act: 'finish',
+        verdict: { reason: 'HadData', message: 'the volume had data: nothing was restored' },
+      };
+  }
+}
+
+const searching = (message: string): Verdict => ({ reason: 'Searching', message });
+const EMPTYING = searching('removing the placeholder, to start without a backup');
+
+function withoutMember(ctx: ReadContext, seen: ObservedInit): InitPlan {
+  const { restore, verdict } = seen;
+  const ofRestore = afterRestore(seen);
+  if (ofRestore !== undefined) {
+    const isOver = restore === undefined || !hasEnded(restore) || isRetryDue(ctx, seen);
+    return isOver
+      ? { act: 'retry', verdict: searching('starting over') }
+      : { act: 'search', verdict: ofRestore };
+  }
+  if (verdict.reason === 'StartedEmpty') return { act: 'finish', verdict };
+  return { act: verdict.reason === 'Restoring' ? 'start' : 'search', verdict };
+}
+
+/** A volume that exists may have data, so its member starts whatever the search finds. */
+function whileUnknown(ctx: ReadContext, seen: ObservedInit): InitPlan {
+  const { volume, verdict, sealKeys } = seen;
+  const hasSet = ctx.sets.active !== undefined;
+  const isEmpty = verdict.reason === 'StartedEmpty';
+  if (isEmpty && !hasSet && markOf(volume) === undefined) return { act: 'finish', verdict };
+  if (sealKeys.state !== 'missing')
+    return { act: 'start', verdict: afterRestore(seen) ?? (isEmpty ? EMPTYING : verdict) };
+  return {
+    act: hasSet ? 'wait' : 'search',
+    verdict: isEmpty || hasSet ? missingKey(ctx, verdict.backup) : verdict,
+  };
+}
+
+function withPlaceholder(seen: ObservedInit): InitPlan {
+  const { verdict, sealKeys } = seen;
+  const failed = afterRestore(seen);
+  if (failed !== undefined) return { act: 'discard', verdict: failed };
+  if (verdict.reason === 'Restoring') return { act: 'restore', verdict };
+  if (verdict.reason === 'Searching' && sealKeys.state !== 'missing') return { act: 'start', verdict };
+  // The fix may be another seal key or version, which the placeholder could not take.
+  return { act: 'discard', verdict: verdict.reason === 'StartedEmpty' ? EMPTYING : verdict };
+}
+
+/** The state of the OpenBaoRestore, if there is one. */
+function afterRestore({ restore }: ObservedInit): Verdict | undefined {
+  if (restore === undefined) return undefined;
+  const { metadata, status: { message = 'starting' } = {} } = restore;
+  const reason = hasEnded(restore) ? 'RestoreFailed' : 'Restoring';
+  return { reason, message: `OpenBaoRestore ${metadata.name}: ${message}` };
+}
+
+function restored({ cluster }: ReadContext, { restore }: ObservedInit): Verdict {
+  const key = restore?.status?.key ?? cluster.status?.initFrom?.backup ?? 'a backup';
+  return { reason: 'Restored', message: `started with the data of ${key}` };
+}
+
+function isRetryDue({ operator }: ReadContext, { restore, inputs }: ObservedInit): boolean {
+  const { phase, completionTime = '' } = restore?.status ?? {};
+  if (phase === 'Completed' || restore?.metadata.annotations?.[INIT_INPUTS] !== inputs) return true;
+  return operator.now().getTime() - Date.parse(completionTime) > RESTORE_RETRY;
+}
+
+/** The searches whose Job has to be started, or started again. */
+export function dueSearches(ctx: ReadContext, { searches, restore, verdict }: ObservedInit): Search[] {
+  if (restore !== undefined || verdict.reason === 'StartedEmpty') return [];
+  const now = ctx.operator.now().getTime();
+  const isNew = now - Date.parse(ctx.cluster.metadata.creationTimestamp) < FIRST_HOUR;
+  const intervalOf = (search: Search): number => {
+    if (!search.run?.outcome?.succeeded)
+      return isNew && !isUnused(search) ? SEARCH_RETRY.first : SEARCH_RETRY.later;
+    // The message names the latest backup for the user to choose.
+    return verdict.reason === 'SourceInUse' ? SEARCH_RETRY.later : Infinity;
+  };
+  return searches.filter((search) => {
+    const { problem, run } = search;
+    if (problem !== undefined) return false;
+    return run === undefined || now - (run.outcome?.ended.getTime() ?? now) > intervalOf(search);
+  });
+}

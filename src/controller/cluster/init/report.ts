@@ -1,0 +1,97 @@
+import type { ClusterStatus } from '../../../api/cluster/status.ts';
+import { isTrue, type Finding } from '../../../kube/conditions.ts';
+import type { EventDetails } from '../../../kube/events.ts';
+import type { ReadContext } from '../../model/context.ts';
+import { NOT_STALLED } from '../member-findings.ts';
+import type { StatusUpdate } from '../status.ts';
+import type { ObservedInit } from './observe.ts';
+import type { InitPlan } from './plan.ts';
+import { initCondition, INITIALIZED, locationOf } from './state.ts';
+import { neededKeys, type Verdict } from './verdict.ts';
+
+/** Reasons that need no user. */
+const PROGRESSING: ReadonlySet<string> = new Set(['Searching', 'Restoring']);
+/** Reasons whose search is repeated. */
+const REPEATED: ReadonlySet<string | undefined> = new Set(['SourceUnusable', 'NoBackup', 'SourceInUse']);
+
+/**
+ * The status of a cluster that waits for its first data.
+ * @param podless why the first member has no pod
+ */
+export function reportInit(
+  ctx: ReadContext,
+  seen: ObservedInit,
+  plan: InitPlan,
+  podless?: string,
+): StatusUpdate {
+  const isDone = plan.act === 'finish';
+  const { reason, message: what } = steady(ctx, plan.verdict);
+  const problem = seen.members.find((member) => member.problem)?.problem ?? podless;
+  const message = problem === undefined || isDone ? what : `${what}; first member: ${problem}`;
+  const own: Finding = { type: INITIALIZED, status: isDone ? 'True' : 'False', reason, message };
+  const isBlocked = !isDone && !PROGRESSING.has(reason);
+  const ready = seen.members.filter((member) => member.ready).length;
+  return {
+    fields: {
+      members: `${ready}/${ctx.spec.replicas}`,
+      replicas: seen.members.length,
+      initFrom: foundIn(ctx, seen, plan),
+    },
+    findings: [own, ...standardFindings(seen, message, isBlocked)],
+    events: eventsFor(ctx, own, isBlocked),
+  };
+}
+
+/** A search that is only repeated must not end the alert of the last one. */
+function steady(ctx: ReadContext, verdict: Verdict): Verdict {
+  const before = initCondition(ctx);
+  const isSameSpec = before?.observedGeneration === ctx.cluster.metadata.generation;
+  return verdict.reason === 'Searching' && isSameSpec && REPEATED.has(before.reason)
+    ? (before as Verdict)
+    : verdict;
+}
+
+function standardFindings({ data }: ObservedInit, message: string, isBlocked: boolean): Finding[] {
+  const ofSetUp = (data.is === 'unknown' && data.setUp?.findings) || [];
+  const stalled: Finding[] = [
+    isBlocked ? { type: 'Stalled', status: 'True', reason: 'InitBlocked', message } : NOT_STALLED,
+    ...ofSetUp,
+  ];
+  const isStalled = isTrue(stalled, 'Stalled');
+  return [
+    { type: 'Ready', status: 'False', reason: 'AwaitingRestore', message },
+    {
+      type: 'Reconciling',
+      status: isStalled ? 'False' : 'True',
+      reason: isStalled ? 'InitBlocked' : 'Progressing',
+      message,
+    },
+    ...stalled,
+  ];
+}
+
+/** What was found stays while it is being restored, and afterwards. */
+function foundIn(
+  ctx: ReadContext,
+  { searches: [first] }: ObservedInit,
+  { verdict }: InitPlan,
+): ClusterStatus['initFrom'] {
+  const { reason, backup } = verdict;
+  const before = ctx.cluster.status?.initFrom;
+  if (backup === undefined && ['Restoring', 'RestoreFailed', 'Restored'].includes(reason)) return before;
+  if (first === undefined || reason === 'HadData') return undefined;
+  const location = locationOf(ctx, first);
+  return {
+    location,
+    ...(backup && { backup: backup.key, time: backup.started, sealKeyIds: neededKeys(backup) }),
+  };
+}
+
+function eventsFor(
+  ctx: ReadContext,
+  { reason, status, message: note }: Finding,
+  isBlocked: boolean,
+): EventDetails[] {
+  if (initCondition(ctx)?.reason === reason || (status === 'False' && !isBlocked)) return [];
+  return [{ type: isBlocked ? 'Warning' : 'Normal', reason, action: 'Initialize', note }];
+}

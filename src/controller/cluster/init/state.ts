@@ -1,0 +1,64 @@
+import type { Condition } from '../../../api/condition.ts';
+import type { RestoreSource } from '../../../api/restore-source.ts';
+import type { PersistentVolumeClaim } from '../../../kube/kinds.ts';
+import type { Stored } from '../../../kube/object.ts';
+import { targetUrl } from '../../../model/backup/target.ts';
+import { volumeOf } from '../../../model/names.ts';
+import type { ReadContext } from '../../model/context.ts';
+import { sourceInput, type NamedSource } from '../backup/source-job.ts';
+import { hasData } from '../seal-key.ts';
+
+/** The condition of `spec.initFrom`. */
+export const INITIALIZED = 'Initialized';
+
+/** Annotation of an OpenBaoCluster: key of the backup to start with. Unlike `source.key`, it does not end up in Git. */
+export const CHOSEN_BACKUP = 'openbao.org/init-from';
+
+/** Annotation of a volume that may hold a placeholder: {@link STARTING}, or its cluster ID once a restore may replace it. */
+export const PLACEHOLDER = 'openbao.org/placeholder';
+/** See {@link PLACEHOLDER}. */
+export const STARTING = 'starting';
+
+/** Whether a cluster still waits for its first data. One that has or ever had data never does. */
+export function awaitsData(ctx: ReadContext): boolean {
+  const { cluster, spec } = ctx;
+  if (hasData(ctx)) return false;
+  if (markOf(firstVolume(ctx)) !== undefined) return true;
+  const condition = initCondition(ctx);
+  if (spec.initFrom === undefined) return condition?.status === 'False';
+  const mayBeEmpty = spec.initFrom.ifNone === 'Initialize' && condition?.reason === 'StartedEmpty';
+  return !mayBeEmpty || cluster.status?.initFrom?.location !== locationOf(ctx, sourceOf(ctx));
+}
+
+/** The stored condition {@link INITIALIZED}. */
+export function initCondition({ cluster }: ReadContext): Condition | undefined {
+  return cluster.status?.conditions?.find(({ type }) => type === INITIALIZED);
+}
+
+/** The only member until the cluster has its data. */
+export function firstMember({ names }: ReadContext): string {
+  return `${names.members}-0`;
+}
+
+/** Its volume, also while that is being deleted. */
+export function firstVolume(ctx: ReadContext): Stored<PersistentVolumeClaim> | undefined {
+  return ctx.operator.claims.get(`${ctx.names.namespace}/${volumeOf(firstMember(ctx))}`);
+}
+
+/** The annotation {@link PLACEHOLDER} of a volume. */
+export function markOf(volume: Stored<PersistentVolumeClaim> | undefined): string | undefined {
+  return volume?.metadata.annotations?.[PLACEHOLDER];
+}
+
+/** `spec.initFrom.source`, with the backup that the annotation {@link CHOSEN_BACKUP} names. */
+export function sourceOf({ cluster, spec }: ReadContext): NamedSource {
+  const source: RestoreSource = spec.initFrom?.source ?? {};
+  const key = cluster.metadata.annotations?.[CHOSEN_BACKUP];
+  return { source: key ? { ...source, key } : source, field: 'spec.initFrom.source' };
+}
+
+/** The folder that a source is searched in. */
+export function locationOf(ctx: ReadContext, named: NamedSource): string {
+  const { namespace = ctx.names.namespace, cluster = ctx.names.cluster } = named.source;
+  return `${targetUrl(sourceInput(ctx, named).backup.target)}, folder ${namespace}/${cluster}`;
+}

@@ -1,0 +1,152 @@
+import type { INIT_CONDITIONS } from '../../../api/cluster/init-from.ts';
+import type { ReportedResult } from '../../../api/report.ts';
+import { sentence } from '../../../base/failure.ts';
+import { shellWord } from '../../../base/shell.ts';
+import { isOlder, minorOf } from '../../../base/version.ts';
+import { problemOf } from '../../../model/backup/job-outcome.ts';
+import { versionOf } from '../../../model/image-version.ts';
+import type { SealKeys } from '../../../model/seal-keys.ts';
+import { storageHint } from '../../manifests/network-policies.ts';
+import type { ReadContext } from '../../model/context.ts';
+import { wantedImage } from '../../model/settings.ts';
+import { withStorageHint } from '../backup/conditions.ts';
+import { isUnused, type Search } from './search.ts';
+import { CHOSEN_BACKUP, locationOf } from './state.ts';
+
+/** A backup that a search has verified. */
+export type FoundBackup = NonNullable<ReportedResult['verified']>;
+
+/** How far `spec.initFrom` is: a reason of its condition. */
+export interface Verdict {
+  readonly reason: keyof typeof INIT_CONDITIONS.Initialized.reasons;
+  readonly message: string;
+  readonly backup?: FoundBackup | undefined;
+}
+
+/** What the searches allow: `Restoring`, `StartedEmpty`, or a reason to wait. */
+export function verdictOf(ctx: ReadContext, searches: readonly Search[], keys: SealKeys): Verdict {
+  const [first, ...inCopies] = searches;
+  if (first === undefined) return { reason: 'StartedEmpty', message: 'spec.initFrom was removed' };
+  if (isUnused(first)) return withoutBackup(ctx, first, inCopies);
+  const backup = foundBy(first);
+  if (backup === undefined) return withKeyNote(ctx, unfinished(ctx, first), keys);
+  const obstacle =
+    keyObstacle(ctx, backup, keys) ?? versionObstacle(ctx, backup) ?? useObstacle(ctx, first, backup);
+  return { reason: 'Restoring', message: `starting the first member for ${backup.key}`, ...obstacle, backup };
+}
+
+/** The IDs of the seal keys that a backup is known to need. */
+export function neededKeys({ sealKeyId, rootSealKeyId }: FoundBackup): string[] {
+  return [sealKeyId, rootSealKeyId].filter((id): id is string => Boolean(id));
+}
+
+/** The wait for a seal key whose Secret is missing. */
+export function missingKey({ names }: ReadContext, backup?: FoundBackup): Verdict {
+  const needs = backup
+    ? `${backup.key} needs seal key ${neededKeys(backup).join(' and ')}`.trim()
+    : 'backups need their seal key';
+  const message = `${needs}, and Secret ${names.unsealKey} is missing or empty. ${loadHint(names)}`;
+  return { reason: 'SealKeyMissing', message, backup };
+}
+
+function loadHint({ namespace }: ReadContext['names']): string {
+  return `Load the saved key: kubectl openbao seal-key load FILE --namespace=${namespace}`;
+}
+
+function foundBy({ run, problem }: Search): FoundBackup | undefined {
+  return problem === undefined && run?.outcome?.succeeded ? run.outcome.report?.verified : undefined;
+}
+
+/** A search that runs, or has failed. */
+function unfinished(ctx: ReadContext, search: Search): Verdict {
+  const { run, problem = search.stuck } = search;
+  if (problem !== undefined) return { reason: 'SourceUnusable', message: problem };
+  if (run?.outcome === undefined)
+    return { reason: 'Searching', message: `looking for the backup in ${locationOf(ctx, search)}` };
+  const failure = problemOf(run.outcome) ?? { code: 'report-lost', message: 'its report names no backup' };
+  const cause = sentence(withStorageHint(failure, storageHint(ctx.spec))).replace(/\.$/, '');
+  const store = search.source.copy === undefined ? '' : `copy ${search.source.copy}: `;
+  return { reason: 'SourceUnusable', message: `${store}${cause}. ${adviceFor(ctx, failure.code)}` };
+}
+
+/** Failures after which another backup of the same store may do. */
+const ABOUT_ONE_BACKUP: ReadonlySet<string> = new Set(['config', 'snapshot-unproven', 'not-a-backup']);
+
+function adviceFor(ctx: ReadContext, code: string): string {
+  if (ABOUT_ONE_BACKUP.has(code)) return `To start with a particular backup: ${chooseCommand(ctx, 'KEY')}`;
+  const { copies = [], executorImage } = ctx.spec.backup ?? {};
+  const advice = [
+    'spec.initFrom.source selects the backup',
+    ...(copies.length > 0 ? ['its field copy names another store'] : []),
+    ...(code === 'object-missing' && executorImage
+      ? ['ifNone needs an executorImage of 0.2.0 or later']
+      : []),
+  ];
+  return advice.join('; ');
+}
+
+function chooseCommand({ names }: ReadContext, key: string): string {
+  const annotation = shellWord(`${CHOSEN_BACKUP}=${key}`);
+  return `kubectl annotate openbaocluster ${names.cluster} --namespace=${names.namespace} --overwrite ${annotation}`;
+}
+
+/** Names everything that is missing at once. */
+function withKeyNote({ names, spec }: ReadContext, verdict: Verdict, keys: SealKeys): Verdict {
+  const isNeeded = keys.state === 'missing' && spec.initFrom?.ifNone === 'Fail';
+  if (verdict.reason !== 'SourceUnusable' || !isNeeded) return verdict;
+  return {
+    ...verdict,
+    message: `${verdict.message}. Secret ${names.unsealKey} is missing too. ${loadHint(names)}`,
+  };
+}
+
+/** A copy is never used unasked, since it may lack the latest backups. */
+function withoutBackup(ctx: ReadContext, first: Search, inCopies: readonly Search[]): Verdict {
+  const none = `there is no backup in ${locationOf(ctx, first)}`;
+  const usable = inCopies
+    .filter(foundBy)
+    .map((search) => `copy ${search.source.copy ?? ''} has ${foundBy(search)?.key ?? ''}`);
+  if (usable.length > 0) {
+    const message = `${none}, but ${usable.join(', and ')}. Name the copy in spec.initFrom.source.copy`;
+    return { reason: 'SourceUnusable', message };
+  }
+  const open = inCopies.find((search) => !isUnused(search));
+  if (open !== undefined) return unfinished(ctx, open);
+  if (ctx.spec.initFrom?.ifNone === 'Initialize') return { reason: 'StartedEmpty', message: none };
+  const fix =
+    'Check the bucket, pathPrefix, and the names of namespace and cluster. For a first installation, set spec.initFrom.ifNone: Initialize';
+  return { reason: 'NoBackup', message: `${none}. ${fix}` };
+}
+
+function keyObstacle(ctx: ReadContext, backup: FoundBackup, keys: SealKeys): Verdict | undefined {
+  if (keys.state === 'elsewhere') return undefined;
+  if (keys.state === 'missing') return missingKey(ctx, backup);
+  const lacking = neededKeys(backup).filter((id) => !keys.ids.includes(id));
+  if (lacking.length === 0) return undefined;
+  const message =
+    `${backup.key} needs seal key ${lacking.join(' and ')}, but Secret ${ctx.names.unsealKey} has ${keys.ids.join(' and ')}. ` +
+    loadHint(ctx.names);
+  return { reason: 'WrongSealKey', message };
+}
+
+/** The executor applies the same rule when it restores. */
+function versionObstacle({ operator, spec }: ReadContext, backup: FoundBackup): Verdict | undefined {
+  const version = versionOf(wantedImage(spec, operator.settings));
+  const { key, openbaoVersion: made = '' } = backup;
+  if (!isOlder(minorOf(version), minorOf(made))) return undefined;
+  const field = spec.image === undefined ? 'spec.version' : 'spec.image';
+  const message = `${key} was made by OpenBao ${made}, but ${field} has ${version ?? ''}. Raise it to ${made} or later`;
+  return { reason: 'VersionTooOld', message };
+}
+
+/** A backup that began after this cluster was created shows that the old one was alive then. */
+function useObstacle(ctx: ReadContext, { source }: Search, backup: FoundBackup): Verdict | undefined {
+  const { cluster, spec } = ctx;
+  const { key, started = '' } = backup;
+  const isNewer = Date.parse(started) > Date.parse(cluster.metadata.creationTimestamp);
+  if (!isNewer || source.key !== undefined || spec.network.isolated) return undefined;
+  const message =
+    `${key} was made after this cluster was created, so the old cluster may still run. Two clusters with the same data revoke and ` +
+    `rotate each other's credentials. For a test, set spec.network.isolated. Once the old one is shut down: ${chooseCommand(ctx, key)}`;
+  return { reason: 'SourceInUse', message };
+}
