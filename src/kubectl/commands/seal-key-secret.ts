@@ -1,0 +1,70 @@
+import { isDeepStrictEqual } from 'node:util';
+import { dataOfKeys, isSealKey, keysInData, type KeyEntries } from '../../api/seal-key-file.ts';
+import { digestOf } from '../../base/digest.ts';
+import type { KubeClient } from '../../kube/client.ts';
+import { Secret } from '../../kube/kinds.ts';
+import type { Stored } from '../../kube/object.ts';
+import { KEPT, labelsOf, type ClusterNames } from '../../model/names.ts';
+import { withRetired } from '../diagnosis/seal-key-sources.ts';
+
+type Client = Pick<KubeClient, 'get' | 'create' | 'replace' | 'delete'>;
+type Data = Readonly<Record<string, string>>;
+
+/** The Secret that has all keys while an immutable one is replaced. */
+export function asideName({ unsealKey }: Pick<ClusterNames, 'unsealKey'>): string {
+  return `${unsealKey}-aside`;
+}
+
+/**
+ * Writes the seal keys into their Secret. After each step, every key is in a Secret, and a repeated call completes the work. It takes no
+ * signal: Ctrl-C should not stop it between two steps.
+ * @param before the Secret from which the keys were planned. It fails if that has changed
+ * @returns the keys of the Secret, and whether it was written
+ */
+export async function storeSealKeys(
+  client: Client,
+  names: ClusterNames,
+  before: Stored<Secret> | undefined,
+  planned: KeyEntries,
+): Promise<{ readonly keys: KeyEntries; readonly isChanged: boolean }> {
+  const ref = { namespace: names.namespace, name: asideName(names) };
+  let aside = await client.get(Secret, ref);
+  const keys = withRetired(planned, keysInData(aside?.data));
+  const data = dataWith(keys, { ...aside?.data, ...before?.data });
+  const isChanged = !isDeepStrictEqual({ ...before?.data }, data);
+  if (isChanged && before?.immutable === true) {
+    aside = await (aside === undefined
+      ? client.create(Secret, { metadata: { ...ref, annotations: KEPT }, data })
+      : client.replace(Secret, { ...aside, data }));
+    await client.delete(Secret, before.metadata, { uid: before.metadata.uid });
+  }
+  if (isChanged) await write(client, names, before, data);
+  if (aside !== undefined) await client.delete(Secret, ref, { uid: aside.metadata.uid });
+  return { keys, isChanged };
+}
+
+/** An entry that is no valid key may be a damaged copy of one, so it is kept too. */
+function dataWith(keys: KeyEntries, earlier: Data): Data {
+  const kept = Object.entries(earlier).flatMap(([name, value]) => {
+    const bytes = Buffer.from(value, 'base64');
+    if (!(name in keys)) return isSealKey(bytes) ? [] : [[name, value] as const];
+    return isSealKey(bytes) || value === '' ? [] : [[`invalid-${digestOf(bytes)}`, value] as const];
+  });
+  return { ...Object.fromEntries(kept), ...dataOfKeys(keys) };
+}
+
+function write(
+  client: Client,
+  { namespace, cluster, unsealKey: name }: ClusterNames,
+  before: Stored<Secret> | undefined,
+  data: Data,
+): Promise<unknown> {
+  if (before !== undefined && before.immutable !== true) return client.replace(Secret, { ...before, data });
+  const { labels, annotations, ownerReferences } = before?.metadata ?? {
+    labels: labelsOf(cluster, 'server'),
+    annotations: KEPT,
+  };
+  const metadata = { namespace, name, labels, annotations, ownerReferences };
+  // Like the operator's own: immutable until it has a second key.
+  return client.create(Secret, { metadata, immutable: Object.keys(data).length === 1, data });
+}

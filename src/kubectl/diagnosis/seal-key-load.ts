@@ -1,0 +1,79 @@
+import { keysById, keysInData, RETIRED_PREFIX, type KeyEntries } from '../../api/seal-key-file.ts';
+import { digestOf } from '../../base/digest.ts';
+import { Failure } from '../../base/failure.ts';
+import { manualKeyField } from '../../model/seal-key-rotation.ts';
+import type { SealKeyState } from '../state/seal-key-state.ts';
+import { idsIn, keysOfBackups, lacking, withRetired, type FoundKeys } from './seal-key-sources.ts';
+
+/**
+ * The keys that the Secret has after a load. None of its present keys is dropped.
+ * @param onlyAdd whether the current key stays, and the new ones need not be known as needed
+ * @throws {Failure} `config` if the data could not be opened with them, or nothing needs them
+ */
+export function keysAfterLoad(state: SealKeyState, found: FoundKeys, onlyAdd: boolean): KeyEntries {
+  const { key, ...others } = keysInData(state.secret?.data);
+  const present = key && { key, ...others };
+  const missing = lacking(state.needed, present ?? others);
+  if (present !== undefined && (onlyAdd || staysCurrent(state, present, missing))) {
+    if (!onlyAdd) requireWanted(state, found, present);
+    return withUsable(state, withRetired(present, found.keys));
+  }
+  if (onlyAdd) {
+    throw new Failure('config', `--add: Secret ${state.names.unsealKey} has no current key`, {
+      hint: 'Load the key of the cluster first, without --add.',
+    });
+  }
+  requireComplete(state, found, missing);
+  if (present === undefined) return withUsable(state, withRetired({ ...others, ...found.keys }, others));
+  // The volumes name the newer key last.
+  const rank = (keys: KeyEntries): number => state.needed.indexOf(digestOf(keys.key));
+  const current = rank(present) > rank(found.keys) ? present.key : found.keys.key;
+  return withUsable(state, withRetired({ ...others, ...found.keys, key: current }, present, found.keys));
+}
+
+/** Whether the Secret is right, or a new cluster is being initialized with it. */
+function staysCurrent(state: SealKeyState, present: KeyEntries, missing: readonly string[]): boolean {
+  const { hasData, members, needed, spec } = state;
+  if (missing.length > 0) return false;
+  if (!hasData) return members.length > 0;
+  if (needed.length === 0) return members.some(({ serves }) => serves);
+  // With the user's own key options, the operator does not fall back on a retired key.
+  return spec === undefined || manualKeyField(spec) === undefined || needed.includes(digestOf(present.key));
+}
+
+function requireComplete(state: SealKeyState, { keys, source }: FoundKeys, missing: readonly string[]): void {
+  const still = lacking(missing, keys);
+  if (still.length === 0) return;
+  const { hasData, members, cluster } = state;
+  const subject = hasData ? 'the data' : `the backup ${cluster?.status?.initFrom?.backup ?? ''}`;
+  const message = `${source} has the key ${idsIn(keys).join(' and ')}, but ${subject} needs ${still.join(' and ')}`;
+  const fromMember = members.some(({ serves }) => serves)
+    ? ' Restart no member, and run this without a file to take the key from one.'
+    : '';
+  throw new Failure('config', message, {
+    hint: `Nothing was changed. Find the file with that key: its first lines name the IDs.${fromMember}`,
+  });
+}
+
+/** Refuses new keys that neither the data nor a backup needs. */
+function requireWanted(state: SealKeyState, { keys, source }: FoundKeys, present: KeyEntries): void {
+  const added = lacking(idsIn(keys), present);
+  const wanted = [...keysOfBackups(state), ...idsIn(present)];
+  const isRelated = added.some((id) => wanted.includes(id)) || wanted.includes(digestOf(keys.key));
+  if (added.length === 0 || isRelated) return;
+  const { cluster, unsealKey } = state.names;
+  throw new Failure(
+    'config',
+    `${source} has the key ${added.join(' and ')}, which ${cluster} does not need: it uses ${digestOf(present.key)} of Secret ${unsealKey}`,
+    {
+      hint: 'Nothing was changed. To restore a backup that needs this key, repeat with --add. To change the key, run seal-key rotate.',
+    },
+  );
+}
+
+/** The operator finds a needed key only as the current one, or under the name of a retired one. */
+function withUsable({ needed, spec }: SealKeyState, keys: KeyEntries): KeyEntries {
+  if (spec !== undefined && manualKeyField(spec) !== undefined) return keys;
+  const earlier = [...keysById(keys)].slice(1).filter(([id]) => needed.includes(id));
+  return { ...keys, ...Object.fromEntries(earlier.map(([id, key]) => [RETIRED_PREFIX + id, key])) };
+}

@@ -1,0 +1,61 @@
+import { RETIRED_PREFIX } from '../../api/seal-key-file.ts';
+import type { SealKeyState } from '../state/seal-key-state.ts';
+import { breakCommand, wrap } from './text.ts';
+
+/** The result of `seal-key load`, also as JSON. It has no key. */
+export interface LoadedKeys {
+  readonly secret: string;
+  readonly source: string;
+  readonly changed: boolean;
+  /** The keys in the Secret, the current one first. */
+  readonly keyIds: readonly string[];
+  /** Whether it is known that the data needs no other keys. */
+  readonly verified: boolean;
+  /** The key that was the current one, and is retired now. */
+  readonly replacedKeyId: string | undefined;
+}
+
+/** What a load has done, and what the cluster does next. */
+export function describeLoad(
+  loaded: LoadedKeys,
+  state: SealKeyState,
+  kubectl: (command: string) => string,
+): string {
+  const { secret, source, changed, keyIds, replacedKeyId: replaced } = loaded;
+  const [current = '', ...others] = keyIds;
+  const keys = `the key ${current}${others.length === 0 ? '' : `, and also ${others.join(', ')}`}`;
+  const [next, command] = nextStep(loaded, state);
+  const lines = [
+    changed
+      ? `Loaded from ${source}. Secret ${secret} has ${keys}.`
+      : `Nothing to change: Secret ${secret} has ${keys}.`,
+    ...(replaced === undefined ? [] : [`Its former key is kept as ${RETIRED_PREFIX}${replaced}.`]),
+    next,
+  ];
+  return [...lines.map((line) => wrap(line, 0)), breakCommand(kubectl(command), '  ')].join('\n');
+}
+
+function nextStep(
+  { verified, keyIds: [current = ''] }: LoadedKeys,
+  { names, cluster, hasData, members, needed }: SealKeyState,
+): readonly [text: string, command: string] {
+  const status = `openbao status ${names.cluster}`;
+  if (cluster === undefined) {
+    const data = hasData ? 'It takes up its volumes.' : 'It starts from a backup only with spec.initFrom.';
+    return [`The OpenBaoCluster ${names.cluster} does not exist yet. ${data} Apply it, then see:`, status];
+  }
+  if (!hasData) {
+    const wait = `wait --for=condition=Ready openbaocluster/${names.cluster} --timeout=15m`;
+    return verified
+      ? ['The operator restores the backup now:', wait]
+      : ['The operator continues with it:', status];
+  }
+  const sealed = members.filter((member) => member.sealed === true && !member.empty).map(({ pod }) => pod);
+  if (!verified)
+    return ['It is not known which key the data needs. Restart no member that serves, and see:', status];
+  if (!needed.includes(current))
+    return [`The operator re-encrypts the data with ${current}, and restarts the members:`, status];
+  if (sealed.length > 0)
+    return ['It opens the data. Sealed members read it when they restart:', `delete pod ${sealed.join(' ')}`];
+  return ['It opens the data: members can restart, and backups can be restored.', status];
+}
