@@ -6,6 +6,7 @@ import { contextOf, type ClusterContext } from '../model/context.ts';
 import type { Operator } from '../model/operator.ts';
 import { SecretCache } from '../model/secret-cache.ts';
 import { unobservedConditions, unservedConditions } from './conditions.ts';
+import { serveEmergencyLogin } from './emergency-login.ts';
 import { modeOf } from './mode.ts';
 import { runPipeline } from './pipeline.ts';
 import { RECHECK_INTERVAL } from './requeue.ts';
@@ -35,6 +36,7 @@ export async function reconcileCluster(
   try {
     if (!(await operator.namespaces.watch(namespace, signal))) return await waitForPermissions(subject);
     const ctx = contextOf(operator, cluster, signal, { secrets });
+    await serveEmergencyLogin(ctx);
     return { requeueAfter: await runPipeline(ctx, modeOf(ctx)) };
   } catch (error) {
     return handleFailure(subject, error);
