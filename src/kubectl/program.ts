@@ -16,6 +16,7 @@ import { recoverCommand } from './commands/recover.ts';
 import { reportCommand } from './commands/report.ts';
 import { rescueCommand } from './commands/rescue.ts';
 import { restoreCommand } from './commands/restore.ts';
+import { sealKeyCommand } from './commands/seal-key.ts';
 import { statusCommand } from './commands/status.ts';
 import { describeTarget, openAccess, type OpenAccess } from './connection/access.ts';
 import { globalFlagsIn, globalOptions, normalizeArguments } from './connection/global-flags.ts';
@@ -32,6 +33,7 @@ const COMMANDS = [
   recoverCommand,
   compareCommand,
   rescueCommand,
+  sealKeyCommand,
   cardCommand,
   reportCommand,
 ];
@@ -106,7 +108,12 @@ function mayAsk(command: Command): boolean {
 
 /** Adds all commands to the {@link rootCommand}. */
 export function addCommands(program: Command, context: Context): void {
-  for (const command of COMMANDS) program.addCommand(command(context).copyInheritedSettings(program));
+  for (const command of COMMANDS) program.addCommand(inherit(command(context), program));
+}
+
+function inherit(command: Command, program: Command): Command {
+  for (const subcommand of command.commands) inherit(subcommand, program);
+  return command.copyInheritedSettings(program);
 }
 
 /** The program with its global flags. */
