@@ -1,0 +1,218 @@
+import { generateKeyPairSync } from 'node:crypto';
+import { describe, expect, test } from '@jest/globals';
+import { Secret } from '../../kube/kinds.ts';
+import { OpenBaoClusters } from '../../model/clusters.ts';
+import {
+  decryptToken,
+  EMERGENCY_REQUEST,
+  encodeRequest,
+  KEY_BITS,
+  responseIn,
+  type EmergencyRequest,
+} from '../../model/emergency-login.ts';
+import { contextOf, type ClusterContext } from '../model/context.ts';
+import { maintainRaft } from '../openbao/maintenance.ts';
+import { giveAdminToken, rolesOf, withLogins, type WithLogins } from '../openbao/testing/with-logins.ts';
+import { serveEmergencyLogin } from './emergency-login.ts';
+
+const { publicKey, privateKey } = generateKeyPairSync('rsa', { modulusLength: KEY_BITS });
+const RESPONSE = 'bao-emergency-response';
+const POLICY = 'sys/policies/acl/openbao-operator-emergency';
+const KMS = { unseal: { type: 'transit', config: { address: 'https://localhost' } } };
+
+/** The context of the cluster after a change of it. */
+function changed({ kube }: WithLogins, patch: object): Promise<ClusterContext> {
+  return kube.operator.client
+    .patch(OpenBaoClusters, { namespace: 'team', name: 'bao' }, { ...patch })
+    .then((cluster) => contextOf(kube.operator, cluster, new AbortController().signal));
+}
+
+/** Annotates the cluster as the plugin does. */
+async function request(cluster: WithLogins, fields: Partial<EmergencyRequest> | string = {}) {
+  const usual = { uid: 'uid', time: cluster.kube.operator.now(), publicKey, user: 'on call' };
+  const text = typeof fields === 'string' ? fields : encodeRequest({ ...usual, ...fields });
+  const ctx = await changed(cluster, {
+    metadata: { uid: 'uid', annotations: { [EMERGENCY_REQUEST]: text } },
+  });
+  const response = () => responseIn(cluster.kube.get(Secret, RESPONSE), text);
+  return { ctx, response };
+}
+
+async function logIn(cluster: WithLogins) {
+  const { ctx, response } = await request(cluster, { user: `user ${cluster.kube.events.length}` });
+  await serveEmergencyLogin(ctx);
+  const found = response();
+  return found && 'encryptedToken' in found ? decryptToken(found.encryptedToken, privateKey) : found;
+}
+
+const emergencyTokens = ({ logins }: WithLogins) => [...logins.tokens.values()].filter(({ body }) => body);
+
+async function condition(cluster: WithLogins, patch: object = {}) {
+  const ctx = await changed(cluster, patch);
+  cluster.kube.operator.maintenanceSchedule.forget(ctx.cluster.metadata);
+  const { findings, requeueAfter } = await maintainRaft(ctx, { ready: ['bao-0'], shrinks: false });
+  expect(requeueAfter).toBe(600_000);
+  return findings.find(({ type }) => type === 'EmergencyLoginReady');
+}
+
+describe('an emergency login', () => {
+  test.each([
+    ['a new cluster without any administrator', {}, {}],
+    ['a paused cluster with another seal', { ...KMS, paused: true }, {}],
+    ['a cluster of an earlier release', {}, { released: true, adminPolicy: 'admin' }],
+    ['the data of another cluster', {}, { source: 'other/bao' }],
+  ])(
+    'ACCESS-1: gives one token that cannot be renewed, and that only the requester can read: %s',
+    async (_in, spec, origin) => {
+      const cluster = withLogins(spec, origin);
+      const { ctx, response } = await request(cluster);
+      await serveEmergencyLogin(ctx);
+      await serveEmergencyLogin(ctx);
+      const token = decryptToken((response() as { encryptedToken: string }).encryptedToken, privateKey);
+      expect([...cluster.logins.tokens.keys()].filter((one) => one !== 's.admin')).toEqual([token]);
+      expect(cluster.logins.tokens.get(token)).toMatchObject({
+        policies: ['openbao-operator-emergency'],
+        body: { renewable: false, explicit_max_ttl: '30m' },
+      });
+      expect(cluster.kube.events).toMatchObject([{ type: 'Warning', reason: 'EmergencyLogin' }]);
+      expect(JSON.stringify([response(), cluster.kube.events])).not.toContain(token);
+    },
+  );
+
+  test.each([
+    [true, 'goes to Kubernetes user "on call"'],
+    [false, 'goes to an unverified user who claims to be "on call"'],
+  ])('ACCESS-2: its event vouches for the user only if admission does: %s', async (verifiesUsers, note) => {
+    const cluster = withLogins();
+    Object.assign(cluster.kube.operator.settings, { verifiesUsers });
+    await serveEmergencyLogin((await request(cluster)).ctx);
+    expect(cluster.kube.events[0]?.note).toContain(note);
+  });
+
+  test('ACCESS-2: gives no token if the event cannot be written', async () => {
+    const cluster = withLogins();
+    Object.assign(cluster.kube.operator.events, { write: () => Promise.reject(new Error('quota')) });
+    expect(await logIn(cluster)).toMatchObject({ message: expect.stringContaining('gives no token: quota') });
+    expect(cluster.logins.tokens.size).toBe(0);
+  });
+
+  const weak = generateKeyPairSync('rsa', { modulusLength: 512 }).publicKey;
+  test.each<[string, Partial<EmergencyRequest> | string]>([
+    ['is from a copy of the manifest', { uid: 'other' }],
+    ['was left by a closed terminal', { time: new Date('2026-12-18T09:54:00Z') }],
+    ['is dated ahead', { time: new Date('2026-12-18T10:06:00Z') }],
+    ['has a weak key', { publicKey: weak }],
+    ['has no key', 'uid,2026-12-18T10:00:00Z,abc user'],
+    ['is none', 'true'],
+  ])('ignores a request that %s', async (_that, fields) => {
+    const cluster = withLogins();
+    await serveEmergencyLogin((await request(cluster, fields)).ctx);
+    expect([cluster.kube.openbao.writes, cluster.kube.events]).toEqual([[], []]);
+  });
+
+  test('ignores a request that only the cache still has, and one for external servers', async () => {
+    const cluster = withLogins();
+    const { ctx } = await request(cluster);
+    await serveEmergencyLogin({ ...ctx, spec: { ...ctx.spec, external: {} as never } });
+    await changed(cluster, { metadata: { annotations: null } });
+    await serveEmergencyLogin(ctx);
+    expect(cluster.kube.openbao.writes).toEqual([]);
+  });
+
+  test('does not overwrite a Secret of the user', async () => {
+    const cluster = withLogins();
+    const own = cluster.kube.put(Secret, { metadata: { name: RESPONSE }, data: { a: 'Yg==' } });
+    expect(await logIn(cluster)).toBeUndefined();
+    expect([cluster.kube.get(Secret, RESPONSE), emergencyTokens(cluster)]).toEqual([own, []]);
+  });
+
+  test('reports what is missing where the operator cannot give itself the rights', async () => {
+    const cluster = withLogins(KMS, { released: true, adminPolicy: 'admin' });
+    expect(await logIn(cluster)).toMatchObject({ hint: expect.stringContaining('bao-admin-token') });
+    expect(cluster.kube.events).toMatchObject([{ reason: 'EmergencyLoginRefused' }]);
+  });
+});
+
+describe('the switch', () => {
+  test.each([
+    ['its own data', {}, {}],
+    ['another seal', KMS, {}],
+    ['restored data of another cluster', {}, { source: 'other/bao' }],
+  ])(
+    'ACCESS-3: removes the login from OpenBao, until an administrator gives a token: %s',
+    async (_with, spec, origin) => {
+      const cluster = withLogins(spec, { ...origin, adminPolicy: 'admin' });
+      if ('source' in origin) await cluster.openbao.regainAccess();
+      expect(await condition(cluster, { spec: { emergencyLogin: false } })).toMatchObject({
+        reason: 'SwitchedOff',
+      });
+      expect(rolesOf(cluster.logins)).not.toContain('emergency');
+      expect(cluster.logins.entries.get(POLICY)?.policy).not.toContain('"*"');
+      expect(await logIn(cluster)).toMatchObject({ message: expect.stringContaining('switched off') });
+
+      const missing = await condition(cluster, { spec: { emergencyLogin: true } });
+      expect(missing).toMatchObject({ status: 'False', reason: 'NotPrepared' });
+      expect(await logIn(cluster)).toMatchObject({ code: 'server-forbidden' });
+      expect(emergencyTokens(cluster)).toEqual([]);
+
+      giveAdminToken(cluster.kube, 's.admin', '2026-12-18T10:00:00Z');
+      const status = { conditions: [{ ...missing, lastTransitionTime: '2026-12-18T10:00:00.500Z' }] };
+      expect(await condition(cluster, { status })).toMatchObject({ status: 'True' });
+      expect(await logIn(cluster)).toMatch(/^s\./);
+    },
+  );
+
+  test('is finished after an interruption between its writes', async () => {
+    const cluster = withLogins({ ...KMS, emergencyLogin: false });
+    const { openbao } = cluster.kube;
+    openbao.intercept = ({ method }) =>
+      method === 'DELETE' ? { status: 500, body: { errors: ['x'] } } : undefined;
+    await expect(
+      cluster.openbao.withSession((send) => cluster.openbao.maintainEmergencyLogin(send)),
+    ).rejects.toThrow();
+    openbao.intercept = () => undefined;
+    expect(await condition(cluster)).toMatchObject({ reason: 'SwitchedOff' });
+    expect(rolesOf(cluster.logins)).toEqual(['operator', 'restore']);
+  });
+
+  test('is not reported as done where the operator cannot remove the login', async () => {
+    const cluster = withLogins({ ...KMS, emergencyLogin: false });
+    cluster.logins.entries.set('auth/openbao-operator/role/emergency', { audience: 'other' });
+    expect(await condition(cluster)).toMatchObject({ status: 'Unknown', reason: 'NotSwitchedOff' });
+  });
+});
+
+describe('the condition', () => {
+  test.each([
+    [{}, 'Unknown'],
+    [KMS, 'False'],
+  ])(
+    'ACCESS-4: an upgrade of the operator adds no rights, and uses no Secret that was there before: %j',
+    async (spec, status) => {
+      const cluster = withLogins(spec, { released: true, adminPolicy: 'admin' });
+      giveAdminToken(cluster.kube, 's.admin');
+      const before = new Map(cluster.logins.entries);
+      const found = await condition(cluster);
+      expect(found).toMatchObject({
+        status,
+        message: expect.stringContaining('bao print token | kubectl create'),
+      });
+      await condition(cluster, {
+        status: { conditions: [{ ...found, lastTransitionTime: '2026-12-18T10:00:00Z' }] },
+      });
+      expect(cluster.logins.entries).toEqual(before);
+      expect(cluster.kube.get(Secret, 'bao-admin-token')).toBeDefined();
+    },
+  );
+
+  test('is true for data of another cluster once its role is adopted, and not without the policy', async () => {
+    const cluster = withLogins({}, { source: 'other/bao' });
+    await cluster.openbao.regainAccess();
+    expect(await condition(cluster)).toMatchObject({ status: 'True' });
+    expect(cluster.logins.entries.get('auth/openbao-operator/role/emergency')?.audience).toBe(
+      'openbao.org/team/bao',
+    );
+    cluster.logins.entries.delete(POLICY);
+    expect(await condition(cluster)).toMatchObject({ reason: 'NotPrepared' });
+  });
+});
