@@ -10,7 +10,7 @@ import { kubectlCommand, type Access } from '../connection/access.ts';
 import { stampOf } from '../jobs/ad-hoc-job.ts';
 import { failureOf, untilEnded, type Progress } from '../jobs/wait-for-job.ts';
 import { findAppliedCronJob } from '../state/applied-retention.ts';
-import { findCluster } from '../state/find-cluster.ts';
+import { findAppliedCluster } from '../state/applied-cluster.ts';
 import { clusterCommand, type Context } from './context.ts';
 
 /** `kubectl openbao backup`. */
@@ -31,7 +31,8 @@ export function backupCommand({ connect, output, log, signal }: Context): Comman
     )
     .action(async (name: string | undefined, { wait = false }: { readonly wait?: boolean }) => {
       const access = await connect('change');
-      output(await backUpNow(access, await findCluster(access, name), { wait, log, signal }));
+      const cluster = await findAppliedCluster(access, name, { log, signal });
+      output(await backUpNow(access, cluster, { wait, log, signal }));
     });
 }
 
@@ -51,7 +52,7 @@ async function backUpNow(
   cluster: Stored<OpenBaoCluster>,
   { wait, log, signal }: Progress & { readonly wait: boolean },
 ): Promise<BackupResult> {
-  const cronJob = await findAppliedCronJob(access, cluster, signal);
+  const cronJob = await findAppliedCronJob(access, cluster);
   const unapplied = cluster.status?.conditions?.find(({ reason }) => reason === 'NotApplied');
   if (unapplied !== undefined) log(`warning: ${unapplied.message}`);
   const { name } = cluster.metadata;

@@ -24,7 +24,7 @@ import { describeCopyCheck } from '../render/copies.ts';
 import { wrap } from '../render/text.ts';
 import { readClusterState, type ClusterState } from '../state/cluster-state.ts';
 import { findBackupCronJob } from '../state/cron-jobs.ts';
-import { findCluster } from '../state/find-cluster.ts';
+import { findAppliedCluster } from '../state/applied-cluster.ts';
 import { shownSpecOf } from '../state/shown-spec.ts';
 import { clusterCommand, operatorNamespaceOption, type Context, type OperatorFlags } from './context.ts';
 
@@ -63,7 +63,7 @@ export function doctorCommand({ connect, output, process, log, signal }: Context
     )
     .action(async (name: string | undefined, { operatorNamespace }: OperatorFlags) => {
       const access = await connect('change');
-      const cluster = await findCluster(access, name);
+      const cluster = await findAppliedCluster(access, name, { log, signal });
       const state = await readClusterState(access, cluster, { operatorNamespace, now: new Date() });
       const outcome = await checkBackups(access, cluster, { log, signal });
       const copies = outcome === undefined ? [] : await checkCopies(access, cluster, { log, signal });

@@ -4,7 +4,7 @@ import { helpText } from '../../base/help.ts';
 import { listBackups, withMissingLatest, type BackupList } from '../jobs/list.ts';
 import { copyOption, type CopyFlag } from '../jobs/use-copy.ts';
 import { printable, wrap } from '../render/text.ts';
-import { findCluster } from '../state/find-cluster.ts';
+import { findAppliedCluster } from '../state/applied-cluster.ts';
 import { asOfFlags, asOfOption, type AsOfFlag } from './as-of.ts';
 import { clusterCommand, type Context } from './context.ts';
 
@@ -26,7 +26,7 @@ export function listCommand({ connect, output, log, signal }: Context): Command 
     .action(async (name: string | undefined, options: AsOfFlag & CopyFlag) => {
       const flags = asOfFlags(options);
       const access = await connect('change');
-      const cluster = await findCluster(access, name);
+      const cluster = await findAppliedCluster(access, name, { log, signal });
       const listed = await listBackups(access, cluster, { log, signal, copy: options.copy }, flags);
       const list = (options.copy ?? options.asOf) === undefined ? withMissingLatest(listed, cluster) : listed;
       output(list, () => describeList(list));

@@ -15,7 +15,7 @@ import { copyOption } from '../jobs/use-copy.ts';
 import type { Progress } from '../jobs/wait-for-job.ts';
 import { describeRestore } from '../render/restore.ts';
 import { chooseBackup, type BackupSelector, type SelectedBackup } from '../state/choose-backup.ts';
-import { findCluster } from '../state/find-cluster.ts';
+import { findAppliedCluster } from '../state/applied-cluster.ts';
 import { asOfFlags, asOfOption } from './as-of.ts';
 import { clusterCommand, type Context } from './context.ts';
 
@@ -55,7 +55,7 @@ export function restoreCommand({ connect, output, process, log, signal }: Contex
     )
     .action(async (name: string | undefined, options: RestoreFlags) => {
       const access = await connect('change');
-      const cluster = await findCluster(access, name);
+      const cluster = await findAppliedCluster(access, name, { log, signal });
       requireLogin(cluster, options);
       // The question and the OpenBaoRestore name the key.
       const backup =

@@ -6,20 +6,18 @@ import { findAppliedCronJob } from './applied-retention.ts';
 const pinned = ['kqzmtbxw'];
 const LIMIT = { BACKUP_RETENTION_MAX_COUNT: '3' };
 
-/** @param versions the variables of the CronJob at each request */
-function find(retention: object | undefined, ...versions: Record<string, string>[]): Promise<unknown> {
+function find(retention: object | undefined, variables: Record<string, string>): Promise<unknown> {
   const { cluster } = stateOf('prod');
-  const observedGeneration = cluster.metadata.generation - (versions.length - 1);
   const client = readerOf([], () => {
-    const env = Object.entries(versions.shift() ?? {}).map(([name, value]) => ({ name, value }));
+    const env = Object.entries(variables).map(([name, value]) => ({ name, value }));
     const template = { spec: { containers: [{ name: EXECUTOR, env }] } };
     return Promise.resolve({
       metadata: { name: 'prod-backup' },
       spec: { jobTemplate: { spec: { template } } },
     });
   });
-  const changed = { ...cluster, spec: { backup: { retention } }, status: { observedGeneration } };
-  return findAppliedCronJob({ client, typed: [] } as never, changed, new AbortController().signal);
+  const changed = { ...cluster, spec: { backup: { retention } } };
+  return findAppliedCronJob({ client, typed: [] } as never, changed);
 }
 
 test.each([{ maxCount: 3, pinned }, { maxCount: 30 }, undefined])(
@@ -29,15 +27,14 @@ test.each([{ maxCount: 3, pinned }, { maxCount: 30 }, undefined])(
   },
 );
 
-test.each<[string, object, Record<string, string>[]]>([
-  ['has the same limit', { maxCount: 3 }, [LIMIT]],
+test.each<[string, object, Record<string, string>]>([
+  ['has the same limit', { maxCount: 3 }, LIMIT],
   [
     'has the same rules',
     { maxCount: 3, pinned },
-    [{ BACKUP_RETENTION: JSON.stringify({ pinned, maxCount: 3 }) }],
+    { BACKUP_RETENTION: JSON.stringify({ pinned, maxCount: 3 }) },
   ],
-  ['deletes nothing', { maxCount: 3 }, [{}]],
-  ['is updated a moment later', { maxCount: 4 }, [LIMIT, { BACKUP_RETENTION_MAX_COUNT: '4' }]],
-])('a backup starts if the CronJob %s', async (_what, retention, versions) => {
-  await expect(find(retention, ...versions)).resolves.toMatchObject({ metadata: { name: 'prod-backup' } });
+  ['deletes nothing', { maxCount: 3 }, {}],
+])('a backup starts if the CronJob %s', async (_what, retention, variables) => {
+  await expect(find(retention, variables)).resolves.toMatchObject({ metadata: { name: 'prod-backup' } });
 });

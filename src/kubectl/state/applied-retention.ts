@@ -4,7 +4,6 @@ import { RETENTION_SETTINGS, retentionSettings } from '../../api/retention-setti
 import { retentionSchema } from '../../api/retention.ts';
 import { Failure } from '../../base/failure.ts';
 import { parseJson } from '../../base/json.ts';
-import { sleep } from '../../base/time.ts';
 import type { CronJob } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { EXECUTOR } from '../../model/backup/job-failure.ts';
@@ -12,25 +11,17 @@ import { kubectlCommand, type Access, type Reader } from '../connection/access.t
 import { findBackupCronJob } from './cron-jobs.ts';
 import { shownSpecOf } from './shown-spec.ts';
 
-/** Seconds for which the operator may still be applying a changed spec. */
-const APPLY_SECONDS = 15;
-
 /**
- * The CronJob of backups, once it has the retention of the spec.
+ * The CronJob of backups, if it has the retention of the spec.
  * @throws {Failure} `config` if a run might delete backups that the spec keeps
  */
 export async function findAppliedCronJob(
   access: Access<Reader>,
   cluster: Stored<OpenBaoCluster>,
-  signal: AbortSignal,
 ): Promise<Stored<CronJob>> {
-  const isObserved = cluster.status?.observedGeneration === cluster.metadata.generation;
-  for (let left = isObserved ? 0 : APPLY_SECONDS; ; left -= 1) {
-    const cronJob = await findBackupCronJob(access, cluster);
-    if (!hasStaleRetention(cronJob, cluster)) return cronJob;
-    if (left === 0) throw staleRetention(access, cronJob.metadata.name);
-    await sleep(1_000, signal);
-  }
+  const cronJob = await findBackupCronJob(access, cluster);
+  if (hasStaleRetention(cronJob, cluster)) throw staleRetention(access, cronJob.metadata.name);
+  return cronJob;
 }
 
 function staleRetention(access: Access<Reader>, cronJob: string): Failure {
