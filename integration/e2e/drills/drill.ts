@@ -1,8 +1,8 @@
 import { appendFile, mkdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { VERSIONS } from '../../../emulators/versions.ts';
+import { readDisasters } from '../../../scripts/docs/disasters.ts';
 import type { Terminal, Typing } from '../harness/terminal.ts';
-import { readDisasters } from './page.ts';
 
 /** One line of JSON for each drill that has passed. The times of docs/disasters.md come from here. */
 const RESULTS = 'test-results/drills.jsonl';
@@ -11,6 +11,8 @@ const RESULTS = 'test-results/drills.jsonl';
 export interface DrillOptions extends Typing {
   /** Waits until the cluster is back, and expects a known secret. It is part of the measured time. */
   readonly verify: (output: string) => Promise<void>;
+  /** For a first command that fails and names a cause: fixes it before the other commands run. */
+  readonly repair?: (output: string) => Promise<void>;
 }
 
 const CONFIRMATIONS = [
@@ -27,7 +29,8 @@ export async function drill(terminal: Terminal, title: string, options: DrillOpt
   const disaster = (await readDisasters()).find((section) => section.title === title);
   if (disaster === undefined) throw new Error(`docs/disasters.md has no section "${title}" with commands`);
   const started = performance.now();
-  const { code, output } = await terminal.type(disaster.script, { replies: CONFIRMATIONS, ...options });
+  const script = await diagnose(terminal, disaster.script, options.repair);
+  const { code, output } = await terminal.type(script, { replies: CONFIRMATIONS, ...options });
   if (code !== 0) throw new Error(`the commands of "${title}" ended with ${code}:\n${output}`);
   await options.verify(output);
   const seconds = Math.ceil((performance.now() - started) / 1_000);
@@ -35,4 +38,14 @@ export async function drill(terminal: Terminal, title: string, options: DrillOpt
   await mkdir(dirname(RESULTS), { recursive: true });
   await appendFile(RESULTS, `${JSON.stringify(result)}\n`);
   return output;
+}
+
+/** Runs the first command if it is a diagnosis, and returns the commands that are left. */
+async function diagnose(terminal: Terminal, script: string, repair: DrillOptions['repair']): Promise<string> {
+  if (repair === undefined) return script;
+  const [first = '', ...rest] = script.split('\n');
+  const { code, output } = await terminal.type(first);
+  if (code === 0) throw new Error(`\`${first}\` has found nothing:\n${output}`);
+  await repair(output);
+  return rest.join('\n');
 }

@@ -122,6 +122,11 @@ export class StoreInCluster implements StoreServer {
     await this.#local.client.send(new DeleteBucketCommand({ Bucket: bucket }));
   }
 
+  /** Takes the host name of an S3 bucket away, as if its provider were gone. */
+  async cutOff(bucket: string): Promise<void> {
+    await this.#space.kubectl('delete', 'service', bucket);
+  }
+
   /** Stores a backup again as a script would: under any key, gzipped once more, and without a manifest. */
   copyAsForeign(bucket: string, key: string, foreignKey: string): Promise<void> {
     return this.#inside(bucket, async (store) =>

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-const PAGE = join(import.meta.dirname, '../../../docs/disasters.md');
+const PAGE = join(import.meta.dirname, '../../docs/disasters.md');
 
 /** A section of docs/disasters.md that has commands. */
 export interface Disaster {

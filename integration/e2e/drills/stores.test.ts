@@ -1,0 +1,122 @@
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { expect, test } from '@jest/globals';
+import { desired } from '../../../src/kube/apply.ts';
+import { Secret } from '../../../src/kube/kinds.ts';
+import { shared } from '../../servers/shared.ts';
+import { ManagedCluster, untilCondition, type SpecInput } from '../harness/managed.ts';
+import { TestNamespace } from '../harness/namespace.ts';
+import { StoreInCluster } from '../harness/stores/store.ts';
+import { Terminal } from '../harness/terminal.ts';
+import { drill } from './drill.ts';
+
+const space = shared(() => TestNamespace.create('drill-stores'));
+const s3 = shared(() => StoreInCluster.open('s3'));
+const azure = shared(() => StoreInCluster.open('azure'));
+const terminal = shared(() => Terminal.open(space().name));
+let bucket = '';
+const bao = shared(async () => {
+  const backup = await s3().backupFrom(space());
+  bucket = backup.target.bucket ?? '';
+  await s3().enableVersioning(bucket);
+  return ManagedCluster.start(space(), 'bao', { backup });
+});
+
+async function status(): Promise<string> {
+  return (await terminal().type('kubectl openbao status')).output;
+}
+
+/** Backs up, and waits until the status has that backup. */
+async function backUp(): Promise<string> {
+  const { code, output } = await terminal().type('kubectl openbao backup --wait');
+  expect({ code, output }).toEqual({ code: 0, output: expect.stringContaining('verified') });
+  return untilKnown(output);
+}
+
+async function untilKnown(output: string): Promise<string> {
+  const [, key = ''] = /(\S+): verified/.exec(output) ?? [];
+  await bao().until(`has the backup ${key}`, ({ backup }) => backup?.lastSuccess?.key === key);
+  return key;
+}
+
+/** Reads the secret from the backup that a command has just made. */
+async function expectInBackup(output: string, value: string): Promise<void> {
+  const key = await untilKnown(output);
+  await bao().setSecret('greeting', 'changed since');
+  const script = `kubectl openbao recover secret/greeting --backup=${key} --file=${value}.json; cat ${value}.json`;
+  const read = await terminal().type(script, { env: { BAO_TOKEN: await bao().adminToken() } });
+  expect(read).toEqual({ code: 0, output: expect.stringContaining(`"${value}"`) });
+}
+
+test('DRILL-13: backups have stopped, doctor names the cause, and the next backup has the secret', async () => {
+  await untilCondition(space(), 'bao', { type: 'BackupReady', status: 'True' });
+  await bao().setSecret('greeting', 'resumed');
+  const stringData = { ...s3().credentials, secretAccessKey: 'rotated-elsewhere' };
+  await space().apply(desired(Secret, { metadata: { name: 's3' }, stringData }));
+  await space().kubectl('create', 'job', '--from=cronjob/bao-backup', 'unnoticed');
+  await untilCondition(space(), 'bao', { type: 'BackupHealthy', status: 'False' });
+  expect(await status()).toContain('kubectl openbao doctor bao');
+
+  await drill(terminal(), 'Backups have stopped', {
+    repair: async (output) => {
+      expect(output).toContain('secretAccessKey');
+      await space().apply(s3().secret('s3'));
+    },
+    verify: (output) => expectInBackup(output, 'resumed'),
+  });
+});
+
+test('DRILL-14: the bucket is emptied and the data is lost, and the versions of the bucket bring it back', async () => {
+  await bao().setSecret('greeting', 'before the attack');
+  await backUp();
+  await bao().request('DELETE', 'secret/greeting');
+  await s3().empty(bucket);
+  await terminal().type('kubectl openbao doctor');
+  await untilCondition(space(), 'bao', { type: 'BackupsIntact', status: 'False' });
+  const [, time = ''] = /--as-of=(\S+)/.exec(await status()) ?? [];
+
+  await drill(terminal(), 'The bucket is emptied, and the data is lost', {
+    env: { time },
+    verify: async () => expect(await bao().secret('greeting')).toBe('before the attack'),
+  });
+});
+
+test('DRILL-8: the bucket is emptied, and a new backup has the secret', async () => {
+  await bao().setSecret('greeting', 'refilled');
+  await backUp();
+  await s3().empty(bucket);
+  await terminal().type('kubectl openbao doctor');
+  await untilCondition(space(), 'bao', { type: 'BackupHealthy', status: 'False', reason: 'BackupMissing' });
+  expect(await status()).toContain('kubectl openbao backup bao');
+
+  await drill(terminal(), 'The bucket is emptied', {
+    verify: (output) => expectInBackup(output, 'refilled'),
+  });
+});
+
+test('DRILL-15: the provider is gone and the data is lost, and the copy brings it back', async () => {
+  const { spec } = await bao().until('is there', () => true);
+  const copies = [{ name: 'offsite', target: (await azure().backupFrom(space())).target }];
+  await bao().change({ backup: { ...(spec as SpecInput).backup, copies } } as SpecInput);
+  await bao().setSecret('greeting', 'survived');
+  const key = await backUp();
+  await bao().until('has copied it', ({ backup }) => backup?.copies?.[0]?.latest?.key === key);
+  await bao().request('DELETE', 'secret/greeting');
+  await s3().cutOff(bucket);
+
+  await drill(terminal(), 'The provider is gone, and the data is lost', {
+    verify: async () => expect(await bao().secret('greeting')).toBe('survived'),
+  });
+});
+
+test('DRILL-9: the provider is gone, and a backup in another bucket has the secret', async () => {
+  await bao().setSecret('greeting', 'moved');
+  await terminal().type('kubectl openbao doctor');
+  const { apiVersion, kind, spec } = await bao().until('is there', () => true);
+  const { target } = await azure().backupFrom(space());
+  const moved = { ...(spec as SpecInput), backup: { ...(spec as SpecInput).backup, target } };
+  const manifest = { apiVersion, kind, metadata: { name: 'bao' }, spec: moved };
+  await writeFile(join(terminal().folder, 'bao.yaml'), JSON.stringify(manifest));
+
+  await drill(terminal(), 'The provider is gone', { verify: (output) => expectInBackup(output, 'moved') });
+});
