@@ -1,6 +1,8 @@
 import type { ClusterContext } from '../model/context.ts';
 import { act } from './act.ts';
 import { ensureSecrets } from './ensure-secrets.ts';
+import { runInit } from './init/pipeline.ts';
+import { awaitsData } from './init/state.ts';
 import { appliesMembers, type Mode } from './mode.ts';
 import { observe } from './observe.ts';
 import { planFor } from './plan.ts';
@@ -14,6 +16,7 @@ import { writeStatus } from './status.ts';
  * @returns milliseconds after which to reconcile again
  */
 export async function runPipeline(ctx: ClusterContext, mode: Mode): Promise<number> {
+  if (appliesMembers(mode) && awaitsData(ctx)) return runInit(ctx);
   const secrets = appliesMembers(mode) ? await ensureSecrets(ctx) : undefined;
   const observed = await observe(ctx, mode, secrets);
   const plan = planFor(ctx, observed);
