@@ -7,7 +7,7 @@ import { EMERGENCY_MINUTES, EMERGENCY_POLICY } from '../../model/emergency-login
 import { namesOf } from '../../model/names.ts';
 import { OpenBaoNode } from '../../openbao/node.ts';
 import { kubectlCommand, type Access } from '../connection/access.ts';
-import { ignoreForbidden } from '../live/permissions.ts';
+import { ignoreForbidden } from '../../recovery/live/permissions.ts';
 import type { Endpoint } from '../live/port-forward.ts';
 
 /** Milliseconds for each request, and so for revoking the token after an interruption. */
