@@ -96,9 +96,10 @@ export function requireGone(survey: Survey, lost: readonly string[]): SurveyedMe
   return withData;
 }
 
-function mayBeAlive({ pod, probe }: SurveyedMember, now: Date): boolean {
+function mayBeAlive({ pod, probe, crashes }: SurveyedMember, now: Date): boolean {
   if (pod === undefined) return false;
   if (pod.ready) return true;
+  if (crashes) return false;
   if (probe.role === 'silent') return !pod.down;
   return pod.problem === undefined && now.getTime() - pod.since.getTime() < START_TIME;
 }

@@ -122,7 +122,7 @@ function noSurvivorFailure(active: readonly SurveyedMember[], survivors: readonl
   const states = statesOf(active) || 'the cluster has no members';
   if (survivors.length > 0) {
     return new Failure('config', `only the second set of an upgrade has survived (${names}): ${states}`, {
-      hint: 'Set spec.paused to keep its volumes, and follow the manual under "Only new members of an upgrade survive".',
+      hint: 'Set spec.paused, and keep all volumes. The manual shows how to open their data under "Read a kept disk".',
     });
   }
   return new Failure('config', `no member is unsealed and has data: ${states}`, {

@@ -28,6 +28,8 @@ export interface SurveyedMember {
   readonly isInActiveSet: boolean;
   readonly pod: Member | undefined;
   readonly node: string | undefined;
+  /** Whether OpenBao has started and failed since the pod was last ready. */
+  readonly crashes: boolean;
   readonly claim: Stored<PersistentVolumeClaim> | undefined;
   /** Names of retained PersistentVolumes that were bound to an earlier claim of this member. */
   readonly earlierVolumes: readonly string[];
@@ -117,16 +119,25 @@ async function surveyMembers(
   return Promise.all(
     members.map(async (member) => {
       const pod = pods.find(({ metadata }) => metadata.name === member.name);
-      const runs = pod !== undefined && serverOf(pod)?.state?.running !== undefined;
-      const why = member.pod === undefined ? 'it has no pod' : (member.pod.problem ?? 'it does not run');
+      const server = pod && serverOf(pod);
       return {
         ...member,
         node: pod?.spec?.nodeName,
+        crashes: hasFailedSince(server, member.pod?.since),
         earlierVolumes: earlierVolumes(volumes, namespace, member),
-        probe: runs ? await servers.probe(member.name) : unreachable(why),
+        probe: server?.state?.running ? await servers.probe(member.name) : unreachable(whyDown(member.pod)),
       };
     }),
   );
+}
+
+function whyDown(pod: Member | undefined): string {
+  return pod === undefined ? 'it has no pod' : (pod.problem ?? 'it does not run');
+}
+
+function hasFailedSince(server: ReturnType<typeof serverOf>, since: Date | undefined): boolean {
+  const { exitCode = 0, startedAt = '' } = server?.lastState?.terminated ?? {};
+  return exitCode !== 0 && since !== undefined && new Date(startedAt) >= since;
 }
 
 function earlierVolumes(

@@ -1,0 +1,167 @@
+import { createHash } from 'node:crypto';
+import type { OpenBaoCluster } from '../../../api/cluster/resource.ts';
+import { KubeFailure } from '../../../kube/failure.ts';
+import { PersistentVolumeClaim, Pod, Secret, StatefulSet } from '../../../kube/kinds.ts';
+import type { Kind, KubeObject, Ref, Stored } from '../../../kube/object.ts';
+import { OpenBaoClusters } from '../../../model/clusters.ts';
+import { labelsOf, memberNames, volumeOf } from '../../../model/names.ts';
+import { digestOf } from '../../../model/seal-keys.ts';
+import { SEALED_BY } from '../../../model/volume-keys.ts';
+import type { RescueFlags, RescuePlan } from '../plan.ts';
+import { rescue, type RescueContext } from '../rescue.ts';
+import { unreachable, type Probe, type RaftPeer } from '../servers.ts';
+import { PersistentVolume } from '../survey.ts';
+
+const START = Date.parse('2026-12-18T10:00:00Z');
+const KEY = 'the seal key';
+
+/** How a member differs from a ready standby with all data. */
+export interface MemberState extends Partial<Probe> {
+  /** Seconds since its pod was last ready. */
+  readonly unreadyFor?: number;
+  /** Fields of its container's status. */
+  readonly container?: object;
+}
+
+/** The cluster `bao` in memory, with a record of all writes. */
+export class Scene {
+  readonly writes: string[] = [];
+  readonly logged: string[] = [];
+  /** The peers.json that each member was restarted with. */
+  readonly peers = new Map<string, readonly RaftPeer[]>();
+  /** Writes that succeed from now on. */
+  writesLeft = Infinity;
+  /** Requests that Kubernetes refuses, such as `list PersistentVolume`. */
+  forbidden: readonly string[] = [];
+  /** Runs while the user is asked. */
+  onQuestion = (): void => undefined;
+  /** Runs after each write and each wait. */
+  onStep: (step: string) => void = () => undefined;
+  readonly cluster: Stored<OpenBaoCluster>;
+  readonly #objects = new Map<string, Stored<KubeObject>>();
+  readonly #probes = new Map<string, Probe>();
+  readonly #voters: readonly string[];
+  #time = START;
+
+  /** @param members the states of `bao-0`, `bao-1` and so on */
+  constructor(members: readonly MemberState[], cluster: object = {}) {
+    this.#voters = memberNames('bao', members.length);
+    this.cluster = this.put(OpenBaoClusters, 'bao', { spec: { replicas: members.length }, ...cluster });
+    this.put(Secret, 'bao-unseal-key', { data: { key: Buffer.from(KEY).toString('base64') } });
+    this.putSet('bao', members);
+  }
+
+  /** Stores a StatefulSet and its members. */
+  putSet(set: string, members: readonly MemberState[], turn = 1): void {
+    const annotations = { 'openbao.org/turn': String(turn) };
+    this.put(StatefulSet, set, { spec: { replicas: members.length } }, { annotations });
+    for (const [ordinal, state] of members.entries()) this.putMember(`${set}-${ordinal}`, state);
+  }
+
+  /** Stores the pod, claim and disk of a member. */
+  putMember(name: string, { unreadyFor, container, ...probe }: MemberState): void {
+    const [claim, volumeName] = [volumeOf(name), `disk-${name}`];
+    const lastTransitionTime = new Date(START - (unreadyFor ?? 3_600) * 1_000).toISOString();
+    const ready = unreadyFor === undefined;
+    const status = {
+      conditions: [{ type: 'Ready', status: ready ? 'True' : 'False', lastTransitionTime }],
+      containerStatuses: [{ name: 'openbao', ready, state: { running: {} }, ...container }],
+    };
+    this.put(Pod, name, { spec: { nodeName: 'node' }, status });
+    const annotations = { [SEALED_BY]: digestOf(KEY) };
+    const { uid } = this.put(
+      PersistentVolumeClaim,
+      claim,
+      { spec: { volumeName } },
+      { annotations },
+    ).metadata;
+    const claimRef = { namespace: 'team', name: claim, uid };
+    this.put(PersistentVolume, volumeName, { spec: { claimRef, persistentVolumeReclaimPolicy: 'Delete' } });
+    const { role = 'standby', index = 100 } = probe;
+    const data = role === 'standby' && { index, file: { term: 5, index, voters: this.#voters } };
+    const keys = { key: createHash('sha256').update(KEY).digest('hex') };
+    this.#probes.set(name, {
+      ...unreachable('no route'),
+      role,
+      dataBytes: 1e8,
+      freeBytes: 1e9,
+      keys,
+      ...data,
+      ...probe,
+    });
+  }
+
+  /** Stores an object. */
+  put<T extends KubeObject>(kind: Kind<T>, name: string, fields: object, more: object = {}): Stored<T> {
+    const metadata = { name, namespace: 'team', uid: name, labels: labelsOf('bao', 'server'), ...more };
+    this.#objects.set(`${kind.kind} ${name}`, { ...fields, metadata } as unknown as Stored<T>);
+    return this.get(kind, name) as Stored<T>;
+  }
+
+  /** An object as it is now. */
+  get<T extends KubeObject>(kind: Kind<T>, name: string): Stored<T> | undefined {
+    return this.#objects.get(`${kind.kind} ${name}`) as Stored<T> | undefined;
+  }
+
+  /** Removes an object. */
+  delete(kind: Kind<KubeObject>, name: string): void {
+    this.#objects.delete(`${kind.kind} ${name}`);
+  }
+
+  /** Runs a rescue up to the restart. */
+  rescue(flags: RescueFlags = {}): Promise<RescuePlan> {
+    return rescue(this.context(), this.cluster, flags);
+  }
+
+  /** A context whose clock advances only by waiting. */
+  context(): RescueContext {
+    return {
+      client: this.#client() as unknown as RescueContext['client'],
+      namespace: 'team',
+      servers: {
+        probe: (pod) => Promise.resolve(this.#probes.get(pod) as Probe),
+        copy: (pod, folder) => this.#write(`copy ${pod} ${folder}`),
+        restartWithPeers: (pod, _index, peers) =>
+          this.#write(`restart ${pod}`, () => this.peers.set(pod, peers)),
+        disablePeers: (pod) => this.#write(`disable peers.json of ${pod}`),
+      },
+      confirm: () => Promise.resolve().then(this.onQuestion),
+      log: (line) => this.logged.push(line),
+      now: () => new Date(this.#time),
+      sleep: (milliseconds) => Promise.resolve((this.#time += milliseconds)).then(() => this.onStep('wait')),
+      signal: new AbortController().signal,
+    };
+  }
+
+  #client() {
+    const allow = (request: string): Promise<void> =>
+      this.forbidden.includes(request)
+        ? Promise.reject(KubeFailure.refused(request, { code: 403, reason: 'Forbidden' }))
+        : Promise.resolve();
+    return {
+      get: (kind: Kind<KubeObject>, { name }: Ref) => Promise.resolve(this.get(kind, name)),
+      list: async ({ kind }: Kind<KubeObject>) => {
+        await allow(`list ${kind}`);
+        return [...this.#objects].filter(([key]) => key.startsWith(`${kind} `)).map(([, object]) => object);
+      },
+      patch: async (kind: typeof PersistentVolume, { name }: Ref, { spec }: PersistentVolume) => {
+        await allow(`patch ${kind.kind}`);
+        await this.#write(`patch ${name}`, () =>
+          this.put(kind, name, { spec: { ...this.get(kind, name)?.spec, ...spec } }),
+        );
+        return this.get(kind, name);
+      },
+      delete: (kind: Kind<KubeObject>, { name }: Ref) =>
+        this.#write(`delete ${name}`, () => this.delete(kind, name)),
+    };
+  }
+
+  #write(write: string, apply?: () => unknown): Promise<void> {
+    this.writesLeft -= 1;
+    if (this.writesLeft < 0) return Promise.reject(new Error('the terminal was closed'));
+    this.writes.push(write);
+    apply?.();
+    this.onStep(write);
+    return Promise.resolve();
+  }
+}
