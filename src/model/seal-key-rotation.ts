@@ -9,6 +9,9 @@ import type { ClusterNames } from './names.ts';
 /** Annotation of the seal key's Secret: a {@link Rotation} in JSON. */
 export const ROTATION = 'openbao.org/seal-key-rotation';
 
+/** Annotation of a cluster, with any value: the operator looks for a request. A change starts a reconcile, since Secrets are not watched. */
+export const REQUESTED = 'openbao.org/next-seal-key';
+
 const rotationSchema = rotationStatusSchema.extend({
   /** When the phase began. */
   since: z.iso.datetime(),

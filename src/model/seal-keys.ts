@@ -1,5 +1,6 @@
-import { createHash } from 'node:crypto';
 import type { ClusterSpec } from '../api/cluster/spec.ts';
+import { RETIRED_PREFIX } from '../api/cluster/unseal-rotation.ts';
+import { digestOf } from '../base/digest.ts';
 import type { Secret } from '../kube/kinds.ts';
 import type { Stored } from '../kube/object.ts';
 import { textIn } from '../kube/secret-value.ts';
@@ -7,19 +8,13 @@ import type { BackupMade } from './backup/history.ts';
 import { hasBothKeys, manualKeyField, recordedRotation, type Rotation } from './seal-key-rotation.ts';
 import { PATHS, UNSEAL_KEY_FILE } from './server-pod.ts';
 
-/** A short digest of a text. That of a static seal key is its ID. */
-export function digestOf(text: string | Buffer): string {
-  return createHash('sha256').update(text).digest('hex').slice(0, 8);
-}
+export { digestOf, RETIRED_PREFIX };
 
 /** The static seal key in its Secret; undefined if it is missing or empty. */
 export function keyIn(secret: Stored<Secret>): Buffer | undefined {
   if (textIn(secret, UNSEAL_KEY_FILE) === undefined) return undefined;
   return Buffer.from(secret.data?.[UNSEAL_KEY_FILE] ?? '', 'base64');
 }
-
-/** Prefix of the entries with earlier keys in the seal key's Secret. The key's ID follows. */
-export const RETIRED_PREFIX = 'retired-';
 
 /** The earlier keys in a Secret by ID. An entry counts only if its name has the ID of its content. */
 export function retiredKeysIn({ data = {} }: Pick<Secret, 'data'>): Map<string, Buffer> {
@@ -41,6 +36,32 @@ export function keyIdIn(secret: Stored<Secret>): string | undefined {
 export function usableRetiredKeys(spec: ClusterSpec, secret: Stored<Secret>): string[] {
   if (manualKeyField(spec) !== undefined) return [];
   return [...retiredKeysIn(secret).keys()].filter((id) => id !== keyIdIn(secret));
+}
+
+/** IDs of the keys that would be lost if a Secret got the data of another. Only its current and retired keys count there. */
+export function keysLostBy(before: Pick<Secret, 'data'>, after: Pick<Secret, 'data'>): string[] {
+  const idOf = (value: string): string => digestOf(Buffer.from(value, 'base64'));
+  const kept = [idOf(after.data?.[UNSEAL_KEY_FILE] ?? ''), ...retiredKeysIn(after).keys()];
+  const lost = Object.entries(before.data ?? {})
+    .filter(([name, value]) => !kept.includes(idOf(value)) && after.data?.[name] !== value)
+    .map(([, value]) => idOf(value));
+  return [...new Set(lost)];
+}
+
+/** IDs of the keys that a backup needs. */
+export interface BackupKeys {
+  readonly sealKeyId?: string | undefined;
+  readonly rootSealKeyId?: string | undefined;
+}
+
+/** The retired key with which members open a backup; undefined if it needs none. */
+export function retiredKeyFor(
+  spec: ClusterSpec,
+  secret: Stored<Secret>,
+  backup: BackupKeys,
+): string | undefined {
+  const retired = usableRetiredKeys(spec, secret);
+  return [backup.rootSealKeyId, backup.sealKeyId].find((id) => id !== undefined && retired.includes(id));
 }
 
 /** The current or last rotation; undefined if the Secret no longer has its keys. */

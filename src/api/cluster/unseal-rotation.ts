@@ -1,5 +1,8 @@
 import * as z from 'zod';
 
+/** Prefix of the entries with earlier keys in the seal key's Secret. The key's ID follows. */
+export const RETIRED_PREFIX = 'retired-';
+
 /** `status.sealKeyRotation` of an OpenBaoCluster. */
 export const rotationStatusSchema = z.object({
   phase: z

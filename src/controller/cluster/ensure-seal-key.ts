@@ -1,11 +1,13 @@
 import { randomBytes } from 'node:crypto';
 import { Failure } from '../../base/failure.ts';
-import { digestOf, keyIn } from '../../model/seal-keys.ts';
+import { digestOf, keyIn, previousKeyId, rotationIn } from '../../model/seal-keys.ts';
 import { UNSEAL_KEY_FILE } from '../../model/server-pod.ts';
 import type { ClusterContext } from '../model/context.ts';
 import type { ClusterSecrets } from '../model/secrets.ts';
 import { adoptSecret, createSecret } from './kept-secrets.ts';
-import { hasData, lostKeyFailure, requireSealKey } from './seal-key.ts';
+import { finishHandOver, handedOverSecret } from './rotation/hand-over.ts';
+import { addNeededKey } from './rotation/state.ts';
+import { hasData, requireSealKey } from './seal-key.ts';
 
 /**
  * Makes sure that the static seal key exists; no backup can be read without it. It is created only once: a cluster that has data and lost
@@ -13,12 +15,12 @@ import { hasData, lostKeyFailure, requireSealKey } from './seal-key.ts';
  */
 export async function ensureSealKey(
   ctx: ClusterContext,
-): Promise<Pick<ClusterSecrets, 'unsealKeyId' | 'dataKeyIds'>> {
+): Promise<Pick<ClusterSecrets, 'unsealKeyId' | 'dataKeyIds' | 'previousKeyId' | 'keySecret' | 'rotation'>> {
   const { names } = ctx;
   const ref = { namespace: names.namespace, name: names.unsealKey };
   let secret = await adoptSecret(ctx, ref);
   const isInitialized = hasData(ctx);
-  if (secret === undefined && isInitialized) throw lostKeyFailure(ctx);
+  if (secret === undefined && isInitialized) secret = await finishHandOver(ctx);
   secret ??= await createSecret(ctx, {
     metadata: ref,
     immutable: true,
@@ -33,6 +35,16 @@ export async function ensureSealKey(
     });
   }
   const unsealKeyId = digestOf(key);
-  const dataKeyIds = isInitialized ? await requireSealKey(ctx, secret, unsealKeyId) : undefined;
-  return { unsealKeyId, dataKeyIds };
+  if (!isInitialized) return { unsealKeyId, previousKeyId: previousKeyId(ctx.spec, secret) };
+  secret = await addNeededKey(ctx, secret);
+  const dataKeyIds = await requireSealKey(ctx, secret, unsealKeyId);
+  const previous = previousKeyId(ctx.spec, secret);
+  const keySecret = previous && (await handedOverSecret(ctx, secret));
+  return {
+    unsealKeyId,
+    dataKeyIds,
+    previousKeyId: previous,
+    keySecret,
+    rotation: rotationIn(ctx.spec, secret),
+  };
 }

@@ -50,7 +50,8 @@ export async function markBeforeRestore(ctx: ClusterContext, isForced: boolean):
   await writeMarks(ctx, { keys, since: ctx.operator.now().toISOString() });
 }
 
-async function writeMarks(ctx: ClusterContext, marks: SealMarks): Promise<void> {
+/** Writes the marks of all volumes with data. */
+export async function writeMarks(ctx: ClusterContext, marks: SealMarks): Promise<void> {
   const { claims, client } = ctx.operator;
   const annotations = annotationsOf(marks);
   for (const { metadata } of dataVolumes(ctx)) {

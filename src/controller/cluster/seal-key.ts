@@ -87,7 +87,7 @@ function missingKeyFailure(
 }
 
 /** The keys that the last backup shows, or else those that the volumes name. */
-async function knownKeys(ctx: ReadContext): Promise<readonly string[]> {
+export async function knownKeys(ctx: ReadContext): Promise<readonly string[]> {
   const marks = readMarks(ctx);
   const evidence = rootKeyEvidence(ctx.cluster, marks);
   // The volume of a member that is down may still have the root key under the previous key.

@@ -4,6 +4,7 @@ import { isOlder } from '../../base/version.ts';
 import { versionOf } from '../../model/image-version.ts';
 import { API_PORT, memberAddresses, RAFT_PORT, type ClusterNames } from '../../model/names.ts';
 import { PATHS, UNSEAL_KEY_FILE } from '../../model/server-pod.ts';
+import { RETIRED_PREFIX } from '../../model/seal-keys.ts';
 import { pluginSettings } from '../../model/seal-plugin.ts';
 
 /** File name of the configuration: in its ConfigMap, in the Secret that takes its place during the set-up, and in the members. */
@@ -28,6 +29,8 @@ export interface ConfigurationInput {
   readonly members: number;
   /** Names the static key; it is in every manifest of a backup. */
   readonly unsealKeyId: string;
+  /** ID of a retired key that members get too. */
+  readonly previousKeyId?: string | undefined;
   /** Members of another set that these follow without a vote. */
   readonly joins?: ClusterNames | undefined;
 }
@@ -39,7 +42,7 @@ export interface ConfigurationInput {
 export function serverConfiguration(
   names: ClusterNames,
   spec: ClusterSpec,
-  { image, readsFolders = false, members, unsealKeyId, joins }: ConfigurationInput,
+  { image, readsFolders = false, members, unsealKeyId, previousKeyId, joins }: ConfigurationInput,
 ): object {
   const { listener = {} } = spec.network;
   return {
@@ -80,7 +83,7 @@ export function serverConfiguration(
         },
       },
     ],
-    seal: [{ [spec.unseal.type]: sealOptions(spec, unsealKeyId) }],
+    seal: [{ [spec.unseal.type]: sealOptions(spec, unsealKeyId, previousKeyId) }],
   };
 }
 
@@ -130,11 +133,15 @@ function listenerSettings(listener: NonNullable<ClusterSpec['network']['listener
   };
 }
 
-function sealOptions({ unseal }: ClusterSpec, keyId: string): object {
+function sealOptions({ unseal }: ClusterSpec, keyId: string, previous: string | undefined): object {
   if (unseal.type !== 'static') return unseal.config ?? {};
   return {
     current_key_id: keyId,
     current_key: `file://${PATHS.unseal}/${UNSEAL_KEY_FILE}`,
+    ...(previous !== undefined && {
+      previous_key_id: previous,
+      previous_key: `file://${PATHS.unseal}/${RETIRED_PREFIX}${previous}`,
+    }),
     ...unseal.config,
   };
 }

@@ -32,6 +32,8 @@ export interface MembersInput {
   readonly turn?: number;
   /** Changes when members have to restart: they read their configuration, and in some versions their certificate, only at startup. */
   readonly restartOn: string;
+  /** The Secret with the static seal keys, if it is not the usual one. */
+  readonly keySecret?: string | undefined;
   /** Digest of the certificate that members are to have, and since when. */
   readonly certificate?: readonly [digest: string, since: string];
   /**
@@ -142,7 +144,13 @@ export function registryVariables(spec: ClusterSpec, image: string): NonNullable
   return registryVolumes(spec, image).map(() => ({ name: 'DOCKER_CONFIG', value: PATHS.registry }));
 }
 
-function podSpec({ names, spec, image, readsFolders = false }: MembersInput): PodSpec {
+function podSpec({
+  names,
+  spec,
+  image,
+  readsFolders = false,
+  keySecret = names.unsealKey,
+}: MembersInput): PodSpec {
   return {
     serviceAccountName: names.cluster,
     // OpenBao takes BAO_* for its settings, and a Service may be called bao.
@@ -156,7 +164,7 @@ function podSpec({ names, spec, image, readsFolders = false }: MembersInput): Po
       ...configurationVolumes(names, readsFolders),
       { name: 'tls', secret: { secretName: certificateOf(names, spec) } },
       ...(spec.unseal.type === 'static'
-        ? [{ name: 'unseal', secret: { secretName: names.unsealKey, defaultMode: 0o440 } }]
+        ? [{ name: 'unseal', secret: { secretName: keySecret, defaultMode: 0o440 } }]
         : []),
       ...registryVolumes(spec, image),
       // OpenBao spools a snapshot there before it restores it.

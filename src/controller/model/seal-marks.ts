@@ -1,15 +1,10 @@
-import * as z from 'zod';
-import { parseJson } from '../../base/json.ts';
 import type { PersistentVolumeClaim } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import type { ReadContext } from './context.ts';
 import { memberSets } from '../../model/names.ts';
+import { markedKeys, OTHER_KEYS, SEALED_BY } from '../../model/volume-keys.ts';
 import { isSetUp, volumesOf } from './volumes.ts';
 
-/** Annotation of a volume: ID of the static seal key that encrypts the stored root key, as last known. */
-export const SEALED_BY = 'openbao.org/sealed-by';
-/** Annotation of a volume: JSON list of further keys that may encrypt the root key instead. */
-export const OTHER_KEYS = 'openbao.org/other-seal-keys';
 /** Annotation of a volume: backups that started before this time are no evidence of its key. Release 0.1.0 did not write it. */
 export const KEYS_SINCE = 'openbao.org/seal-keys-since';
 
@@ -33,19 +28,12 @@ export function dataVolumes({
 
 /** The marks of all volumes together. */
 export function readMarks(ctx: Pick<ReadContext, 'operator' | 'names'>): SealMarks {
-  const all = dataVolumes(ctx).map(({ metadata }) => metadata.annotations ?? {});
-  const others = all.flatMap((one) =>
-    z
-      .array(z.string())
-      .catch([])
-      .parse(parseJson(one[OTHER_KEYS] ?? '')),
-  );
-  const keys = [...all.flatMap((one) => one[SEALED_BY] ?? []), ...others];
-  const since = all
-    .flatMap((one) => one[KEYS_SINCE] ?? [])
+  const volumes = dataVolumes(ctx);
+  const since = volumes
+    .flatMap(({ metadata }) => metadata.annotations?.[KEYS_SINCE] ?? [])
     .toSorted()
     .at(-1);
-  return { keys: [...new Set(keys)], since };
+  return { keys: markedKeys(volumes), since };
 }
 
 /** The annotations for marks; null removes one. */

@@ -2,7 +2,8 @@ import type { Secret } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { textIn } from '../../kube/secret-value.ts';
 import { caSecretOf } from '../../model/names.ts';
-import { keyIn, sealKeysOf, type SealKeys } from '../../model/seal-keys.ts';
+import type { Rotation } from '../../model/seal-key-rotation.ts';
+import { keyIn, previousKeyId, sealKeysOf, type SealKeys } from '../../model/seal-keys.ts';
 import type { ReadContext } from './context.ts';
 
 /** What the other steps need from a cluster's Secrets. */
@@ -11,6 +12,12 @@ export interface ClusterSecrets {
   readonly ca: string;
   /** ID of the static seal key; empty for other seals. */
   readonly unsealKeyId: string;
+  /** ID of the retired key that members get too, during a rotation. */
+  readonly previousKeyId?: string | undefined;
+  /** The current or last rotation of the static key. */
+  readonly rotation?: Rotation | undefined;
+  /** The Secret from which members read their keys, if it is not the usual one. */
+  readonly keySecret?: string | undefined;
   /** IDs of the static keys that the data needs; empty if that is unknown, undefined without data or with another seal. */
   readonly dataKeyIds?: readonly string[] | undefined;
   /** Certificate of the members in PEM form. */
@@ -35,7 +42,13 @@ export async function readSealKey({ secrets, names, spec }: SecretSource): Promi
   return secret && keyIn(secret);
 }
 
-/** IDs of the members' static keys; undefined if the seal has another type. */
+/** ID of the retired key that members get too; undefined outside of a rotation. */
+export async function readPreviousKeyId({ secrets, names, spec }: SecretSource): Promise<string | undefined> {
+  const secret = spec.unseal.type === 'static' ? await secrets.get(names.unsealKey) : undefined;
+  return secret && previousKeyId(spec, secret);
+}
+
+/** IDs of the static keys that members have or can get; undefined if the seal has another type. */
 export async function readSealKeyIds(ctx: SecretSource): Promise<readonly string[] | undefined> {
   const keys = await readSealKeys(ctx);
   if (keys.state === 'elsewhere') return undefined;

@@ -1,4 +1,7 @@
 import type { ReportedResult } from '../../api/report.ts';
+import { delaysRestores, mayNeedOldKey } from '../../model/seal-key-rotation.ts';
+import { retiredKeyFor, rotationIn, usableRetiredKeys } from '../../model/seal-keys.ts';
+import type { RestoreReadContext } from './context.ts';
 
 /** What decides whether a cluster can open a backup. */
 interface KeyCheck {
@@ -28,4 +31,50 @@ export function whyKeyIsMissing({ verified, sealKeyIds, cluster, isForced }: Key
     `the root key in the backup needs seal key ${rootSealKeyId}, but ${uses}. Add that key as previous_key in spec.unseal.config ` +
     'first, as the manual shows under "Change the seal key"'
   );
+}
+
+/** Why a restore cannot begin because the seal key is being rotated. */
+export function rotationObstacle({ operator, cluster }: RestoreReadContext): string | undefined {
+  const rotation = cluster.status?.sealKeyRotation;
+  if (rotation === undefined || cluster.status?.initialized !== true) return undefined;
+  return delaysRestores(rotation, operator.now())
+    ? `waiting for the rotation of the seal key: ${rotation.message}`
+    : undefined;
+}
+
+/** Why the verified backup cannot be sent yet: the cluster's own reconcile first restarts members with the key that it needs. */
+export async function retiredKeyObstacle(ctx: RestoreReadContext): Promise<string | undefined> {
+  const { spec, restore } = ctx;
+  const secret = await readSecret(ctx);
+  if (secret === undefined) return undefined;
+  const found = rotationIn(spec, secret);
+  const rotation = found && mayNeedOldKey(found.phase) ? found : undefined;
+  const needed = retiredKeyFor(spec, secret, restore.status ?? {}) ?? rotation?.from;
+  if (needed === undefined) return undefined;
+  if (rotation !== undefined && rotation.from !== needed) {
+    return (
+      `the backup needs seal key ${needed}, the data may still need ${rotation.from}, and OpenBao takes only one earlier key. Delete ` +
+      'this OpenBaoRestore, and let the rotation end first: kubectl openbao seal-key rotate'
+    );
+  }
+  return rotation?.phase === 'AwaitingRestore'
+    ? undefined
+    : `waiting for the members to restart with seal key ${needed}`;
+}
+
+/**
+ * Whether the backup needs two retired keys, as one from the middle of an earlier rotation does. Members get the one that encrypts the
+ * data, so OpenBao has to skip the signature of the checksums.
+ */
+export async function lacksSignatureKey(ctx: RestoreReadContext): Promise<boolean> {
+  const secret = await readSecret(ctx);
+  const { sealKeyId = '', rootSealKeyId = '' } = ctx.restore.status ?? {};
+  const retired = secret ? usableRetiredKeys(ctx.spec, secret) : [];
+  return sealKeyId !== rootSealKeyId && [sealKeyId, rootSealKeyId].every((id) => retired.includes(id));
+}
+
+async function readSecret({ secrets, names, spec }: RestoreReadContext) {
+  return spec.external === undefined && spec.unseal.type === 'static'
+    ? secrets.get(names.unsealKey)
+    : undefined;
 }

@@ -1,0 +1,104 @@
+/**
+ * The step from a requested rotation to the new key. The Secret of the seal key may be immutable, so that it has to be deleted and
+ * created again. Meanwhile the request has all keys.
+ */
+import { Secret } from '../../../kube/kinds.ts';
+import type { Stored } from '../../../kube/object.ts';
+import { restoresOf } from '../../../model/restores.ts';
+import { manualKeyField, nextKeyName } from '../../../model/seal-key-rotation.ts';
+import { keyIdIn, keyIn, keysLostBy } from '../../../model/seal-keys.ts';
+import { UNSEAL_KEY_FILE } from '../../../model/server-pod.ts';
+import { isActive, runsOf } from '../../model/backup-runs.ts';
+import type { ClusterContext, ReadContext } from '../../model/context.ts';
+import { adoptSecret } from '../kept-secrets.ts';
+import { lostKeyFailure } from '../seal-key.ts';
+import { whyUnsteady, type Situation } from './situation.ts';
+
+/** The Secret that requests a rotation, if there is one. */
+export function readRequest(ctx: ClusterContext): Promise<Stored<Secret> | undefined> {
+  return adoptSecret(ctx, { namespace: ctx.names.namespace, name: nextKeyName(ctx.names) });
+}
+
+/** Why the new key cannot become the current one now. */
+export async function whyNotHandedOver(
+  ctx: ReadContext,
+  situation: Situation,
+  [secret, request]: readonly [Stored<Secret>, Stored<Secret>],
+): Promise<string | undefined> {
+  const flaw = flawOf(secret, request);
+  if (flaw !== undefined)
+    return `Secret ${request.metadata.name} ${flaw}. Delete it, and start the rotation again`;
+  const field = manualKeyField(ctx.spec);
+  if (field !== undefined) return `waiting for ${field} to be removed: it may configure other keys`;
+  const [restore] = restoresOf(ctx.operator, ctx.names);
+  if (restore !== undefined) return `waiting for OpenBaoRestore ${restore.metadata.name} to end`;
+  if (situation.isUpgradeDue) return 'waiting for the upgrade to end';
+  const rehearsal = runsOf(ctx, 'rehearsal').find(isActive);
+  if (rehearsal !== undefined) return `waiting for Job ${rehearsal.job.metadata.name} to end`;
+  const isKnown = situation.secrets.dataKeyIds?.join() === keyIdIn(secret);
+  return (
+    (await whyUnsteady(ctx, situation)) ??
+    (isKnown ? undefined : 'waiting for the data to need only the current key')
+  );
+}
+
+function flawOf(secret: Stored<Secret>, request: Stored<Secret>): string | undefined {
+  if (keyIn(request)?.length !== 32) return `has no ${UNSEAL_KEY_FILE} of 32 bytes`;
+  const lost = keysLostBy(secret, request);
+  return lost.length > 0 ? `lacks the key ${lost.join(' and ')}` : undefined;
+}
+
+/** Gives the Secret of the seal key the data of the request. */
+export async function handOver(
+  ctx: ClusterContext,
+  secret: Stored<Secret>,
+  request: Stored<Secret>,
+): Promise<void> {
+  const { operator, secrets, signal } = ctx;
+  const { metadata } = secret;
+  if (secret.immutable === true) {
+    await operator.client.delete(Secret, metadata, { uid: metadata.uid }, signal);
+    await finishHandOver(ctx);
+    return;
+  }
+  const patch = { metadata: { resourceVersion: metadata.resourceVersion }, data: request.data };
+  secrets.learn(await operator.client.patch(Secret, metadata, patch, signal));
+}
+
+/**
+ * Creates the missing Secret of the seal key from the request.
+ * @throws {Failure} `config` if there is none
+ */
+export async function finishHandOver(ctx: ClusterContext): Promise<Stored<Secret>> {
+  const { operator, names, secrets, signal } = ctx;
+  const request = await readRequest(ctx);
+  if (request === undefined || keyIn(request) === undefined) throw lostKeyFailure(ctx);
+  const metadata = { namespace: names.namespace, name: names.unsealKey, labels: request.metadata.labels };
+  return secrets.learn(await operator.client.create(Secret, { metadata, data: request.data }, signal));
+}
+
+/**
+ * The name of the request, if it has the same keys as the Secret. Members with both keys mount that one: a kubelet keeps serving a
+ * replaced immutable Secret until no pod on its node uses the name.
+ */
+export async function handedOverSecret(
+  ctx: ClusterContext,
+  secret: Stored<Secret>,
+): Promise<string | undefined> {
+  const request = await readRequest(ctx);
+  const isSame = request && keyIdIn(request) === keyIdIn(secret) && keysLostBy(secret, request).length === 0;
+  return isSame ? request.metadata.name : undefined;
+}
+
+/** Deletes a request whose keys are all in the Secret, once no member mounts it. */
+export async function deleteRequest(
+  ctx: ClusterContext,
+  situation: Situation,
+  request: Stored<Secret>,
+): Promise<void> {
+  const { operator, names, secrets, signal } = ctx;
+  if ((await whyUnsteady(ctx, situation)) !== undefined) return;
+  const secret = await secrets.reload(names.unsealKey);
+  if (secret === undefined || keysLostBy(request, secret).length > 0) return;
+  await operator.client.delete(Secret, request.metadata, { uid: request.metadata.uid }, signal);
+}

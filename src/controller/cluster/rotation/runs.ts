@@ -1,0 +1,107 @@
+/** The backup and the rehearsal that end a rotation. */
+import { sentence } from '../../../base/failure.ts';
+import { CronJob } from '../../../kube/kinds.ts';
+import { jobFromCronJob } from '../../../model/backup/job-from-cron-job.ts';
+import type { Outcome } from '../../../model/backup/job-outcome.ts';
+import type { Rotation } from '../../../model/seal-key-rotation.ts';
+import { digestOf } from '../../../model/seal-keys.ts';
+import { readStuck, runsOf, type Run } from '../../model/backup-runs.ts';
+import type { ClusterContext, ReadContext } from '../../model/context.ts';
+import { readMarks, rootKeyEvidence } from '../../model/seal-marks.ts';
+import { createJob } from '../write-jobs.ts';
+
+/** The result of one step of a rotation. */
+export interface Step {
+  /** Undefined while it waits. */
+  readonly next?: Rotation['phase'];
+  /** What it waits for, or the result of the whole rotation. */
+  readonly message?: string | undefined;
+  /** Milliseconds after which to try again, if that is known. */
+  readonly requeueAfter?: number;
+}
+
+/** A cluster whose backups are suspended may share the location of another. */
+function makesBackups({ spec: { backup } }: ReadContext): boolean {
+  return backup !== undefined && !backup.suspend;
+}
+
+/**
+ * Starts one backup of the re-encrypted data. Any later one does as well.
+ * @returns what to wait for; undefined once it shows the new key. Without backups, or with an executor that does not read the root key,
+ *   OpenBao's own confirmation has to do
+ */
+export async function backUp(ctx: ClusterContext, rotation: Rotation): Promise<string | undefined> {
+  if (!makesBackups(ctx)) return undefined;
+  const { cluster, names } = ctx;
+  // A restore moves the marks.
+  const since = [rotation.since, readMarks(ctx).since ?? ''].toSorted().at(-1) ?? '';
+  const last = cluster.status?.backup?.lastSuccess;
+  // Kubernetes rounds times down to seconds.
+  if (last !== undefined && Date.parse(last.time) + 1_000 > Date.parse(since)) {
+    const { key = last.sealKeyId } = rootKeyEvidence(cluster, { keys: [] }) ?? {};
+    return key === undefined || key === rotation.to ? undefined : `${last.key} still needs the key ${key}`;
+  }
+  const name = `${names.cluster}-rotation-${digestOf(since)}`;
+  const run = await ensureRun(ctx, 'backup', { cronJob: names.backup, name });
+  const failure = run?.outcome?.failure;
+  if (failure === undefined) return waitFor(ctx, run, name);
+  return `waiting for a backup. Job ${name} failed: ${sentence(failure)}. Once that is fixed: kubectl openbao backup`;
+}
+
+/** Rehearses the latest backup, also in a cluster without scheduled rehearsals. */
+export async function rehearse(ctx: ClusterContext, { to, since, started }: Rotation): Promise<Step> {
+  const { cluster, names, spec } = ctx;
+  const done = `the data needs only the key ${to}`;
+  if (!makesBackups(ctx))
+    return {
+      next: 'Completed',
+      message: `${done}. No backup has verified that: spec.backup is missing or suspended`,
+    };
+  const copy = cluster.status?.backup?.copies?.find(({ name }) => name === spec.backup?.rehearsal?.copy);
+  if (copy?.dueSince !== undefined)
+    return { message: `waiting for the backup to reach the copy ${copy.name}` };
+  const name = `${names.cluster}-rehearsal-${digestOf(since)}`;
+  const cronJob = spec.backup?.rehearsal === undefined ? names.reader : names.rehearsal;
+  const run = await ensureRun(ctx, 'rehearsal', { cronJob, name });
+  if (run?.outcome === undefined) return { message: await waitFor(ctx, run, name) };
+  return resultOf(run.outcome, { done, started });
+}
+
+function resultOf(
+  { job, failure, report }: Outcome,
+  { done, started }: Readonly<Record<'done' | 'started', string>>,
+): Step {
+  const rehearsal = report?.rehearsal;
+  const why = failure ? sentence(failure) : whyNotConclusive(rehearsal, started);
+  return why === undefined
+    ? { next: 'Completed', message: `${done}, and ${rehearsal?.key ?? ''} was rehearsed with it` }
+    : { next: 'Failed', message: `${done}, but Job ${job} could not rehearse a backup with it: ${why}` };
+}
+
+type Rehearsal = NonNullable<Outcome['report']>['rehearsal'];
+
+function whyNotConclusive(rehearsal: Rehearsal, started: string): string | undefined {
+  if (rehearsal === undefined) return 'its report was lost';
+  const { key, made, level, rootSealKeyId, why = '' } = rehearsal;
+  if (Date.parse(made) < Date.parse(started) || rootSealKeyId !== undefined)
+    return `it found only the earlier backup ${key}`;
+  return level < 3 ? `the sandbox stayed sealed. ${why}` : undefined;
+}
+
+/** The run of that name; undefined if it is only being created. */
+async function ensureRun(
+  ctx: ClusterContext,
+  component: 'backup' | 'rehearsal',
+  { cronJob, name }: { readonly cronJob: string; readonly name: string },
+): Promise<Run | undefined> {
+  const { operator, names, signal } = ctx;
+  const run = runsOf(ctx, component).find(({ job }) => job.metadata.name === name);
+  if (run !== undefined) return run;
+  const template = await operator.client.get(CronJob, { namespace: names.namespace, name: cronJob }, signal);
+  if (template !== undefined) await createJob(ctx, jobFromCronJob(template, name, false));
+  return undefined;
+}
+
+async function waitFor(ctx: ReadContext, run: Run | undefined, name: string): Promise<string> {
+  return (run && (await readStuck(ctx, [run]))) ?? `waiting for Job ${name}`;
+}

@@ -1,0 +1,36 @@
+import { Secret } from '../../../kube/kinds.ts';
+import type { Stored } from '../../../kube/object.ts';
+import { ROTATION, type Rotation } from '../../../model/seal-key-rotation.ts';
+import { keyIdIn, previousKeyId, usableRetiredKeys } from '../../../model/seal-keys.ts';
+import type { ClusterContext } from '../../model/context.ts';
+import { knownKeys } from '../seal-key.ts';
+
+/** Stores the state of a rotation on the Secret. Fails if that has changed since it was read. */
+export async function writeRotation(
+  { operator, secrets, signal }: ClusterContext,
+  { metadata }: Stored<Secret>,
+  rotation: Rotation,
+): Promise<Stored<Secret>> {
+  const annotations = { [ROTATION]: JSON.stringify(rotation) };
+  const patch = { metadata: { resourceVersion: metadata.resourceVersion, annotations } };
+  return secrets.learn(await operator.client.patch(Secret, metadata, patch, signal));
+}
+
+/** A rotation from a retired key to the Secret's current one that starts now. */
+export function newRotation({ operator }: ClusterContext, secret: Stored<Secret>, from: string): Rotation {
+  const now = operator.now().toISOString();
+  return { phase: 'AddingKey', from, to: keyIdIn(secret) ?? '', started: now, since: now };
+}
+
+/**
+ * Starts a rotation if the data needs a key that the Secret has retired. That also continues one whose state was lost with the Secret.
+ * @returns the Secret as it is now
+ */
+export async function addNeededKey(ctx: ClusterContext, secret: Stored<Secret>): Promise<Stored<Secret>> {
+  const retired = usableRetiredKeys(ctx.spec, secret);
+  if (retired.length === 0 || previousKeyId(ctx.spec, secret) !== undefined) return secret;
+  const [needed, ...more] = (await knownKeys(ctx)).filter((id) => id !== keyIdIn(secret));
+  // OpenBao takes only one previous key.
+  if (needed === undefined || more.length > 0 || !retired.includes(needed)) return secret;
+  return writeRotation(ctx, secret, newRotation(ctx, secret, needed));
+}
