@@ -1,0 +1,111 @@
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
+import { beforeAll, expect, test } from '@jest/globals';
+import { keysById, parseSealKeyFile } from '../../../src/api/seal-key-file.ts';
+import {
+  RECOVERY_MOUNT,
+  RECOVERY_ROLE,
+  recoveryKey,
+  recoveryToken,
+} from '../../../src/controller/openbao/operator-login.ts';
+import { desired } from '../../../src/kube/apply.ts';
+import { ConfigMap, CronJob, Job, Secret } from '../../../src/kube/kinds.ts';
+import type { KubeManifest } from '../../../src/kube/object.ts';
+import { jobFromCronJob } from '../../../src/model/backup/job-from-cron-job.ts';
+import { digestOf } from '../../../src/model/seal-keys.ts';
+import { jsonOf } from '../../servers/openbao-client.ts';
+import { shared } from '../../servers/shared.ts';
+import { endOf } from '../harness/job.ts';
+import { ManagedCluster } from '../harness/managed.ts';
+import { TestNamespace } from '../harness/namespace.ts';
+import { restore } from '../harness/restored.ts';
+import { StoreInCluster } from '../harness/stores/store.ts';
+import { Terminal } from '../harness/terminal.ts';
+import { drill } from './drill.ts';
+
+const space = shared(() => TestNamespace.create('drill-leak'));
+const store = shared(() => StoreInCluster.open('s3'));
+const terminal = shared(() => Terminal.open(space().name));
+const bao = shared(async () => {
+  const backup = await store().backupFrom(space());
+  known.bucket = backup.target.bucket;
+  return ManagedCluster.start(space(), 'bao', { backup });
+});
+
+/** `earlier` is the key of the backup from before the rotation. */
+const known = { bucket: '', leaked: Buffer.alloc(0), earlier: '' };
+
+beforeAll(async () => {
+  const secret = await space().client.get(Secret, { namespace: space().name, name: bao().names.unsealKey });
+  known.leaked = Buffer.from(secret?.data?.key ?? '', 'base64');
+  await bao().setSecret('precious', 'before');
+  await space().kubectl('create', 'job', 'before', '--from=cronjob/bao-backup');
+  known.earlier = (await endOf(space(), 'before')).report?.backup?.key ?? '';
+});
+
+function logIn(sealKey: Buffer) {
+  const body = { role: RECOVERY_ROLE, jwt: recoveryToken(recoveryKey(sealKey), new Date()) };
+  return bao().sendToLeader(`auth/${RECOVERY_MOUNT}/login`, { method: 'POST', body });
+}
+
+/** Rehearses the latest backup with only this key. */
+async function rehearseWith(key: Buffer) {
+  const { client, name: namespace } = space();
+  await space().apply(
+    desired(Secret, { metadata: { name: 'leaked' }, data: { key: key.toString('base64') } }),
+  );
+  const cronJob = await client.get(CronJob, { namespace, name: 'bao-reader' });
+  const job = JSON.stringify(cronJob && jobFromCronJob(cronJob, 'leaked')).replace(
+    '"bao-unseal-key"',
+    '"leaked"',
+  );
+  await client.create(Job, JSON.parse(job) as KubeManifest<Job>);
+  return endOf(space(), 'leaked');
+}
+
+test('DRILL-11, ROTATE-1: after a rotation the leaked key neither logs in nor opens a new backup', async () => {
+  await bao().setSecret('precious', 'after');
+  const { auth } = jsonOf(await logIn(known.leaked), 'login') as { auth: { accessor: string } };
+  await bao().write('auth/token/lookup-accessor', { accessor: auth.accessor });
+  const output = await drill(terminal(), 'The seal key has leaked', {
+    verify: async () => expect(await bao().secret('precious')).toBe('after'),
+  });
+
+  const { keys } = parseSealKeyFile(await readFile(join(terminal().folder, 'new-seal-key.yaml')), 'file');
+  const id = digestOf(keys.key);
+  expect([...keysById(keys).keys()]).toEqual([id, digestOf(known.leaked)]);
+  const { status } = await bao().until(
+    'has rotated',
+    ({ sealKeyRotation }) => sealKeyRotation?.phase === 'Completed',
+  );
+  const { key = '', ...latest } = status?.backup?.lastSuccess ?? {};
+  expect(output).toContain(`the data needs only the key ${id}, and ${key} was rehearsed`);
+  expect(latest).toMatchObject({ sealKeyId: id, rootKeyRead: true });
+  expect(latest).not.toHaveProperty('rootSealKeyId');
+  const configuration = await space().client.get(ConfigMap, { namespace: space().name, name: 'bao-config' });
+  expect(configuration?.data?.['server.json']).not.toContain('previous_key');
+
+  expect((await logIn(known.leaked)).status).toBe(400);
+  expect((await logIn(keys.key)).status).toBe(200);
+  const lookup = await bao().request('POST', 'auth/token/lookup-accessor', { accessor: auth.accessor });
+  expect(lookup.body.toString()).toContain('invalid accessor');
+  expect((await rehearseWith(known.leaked)).failure?.code).toBe('rehearsal-failed');
+  // With the keyring of an old backup, that entry would lead to the new keys.
+  const entries = gunzipSync(await store().content(known.bucket, key)).toString('latin1');
+  expect(entries).toContain('core/keyring');
+  expect(entries).not.toContain('core/upgrade/');
+  expect(await bao().read('sys/key-status')).toMatchObject({ term: 2 });
+}, 360_000);
+
+test('ROTATE-3: a backup from before is restored with its own key, and the login of that key is closed again', async () => {
+  const status = await restore(space(), 'earlier', {
+    cluster: 'bao',
+    source: { key: known.earlier },
+    preRestoreSnapshot: false,
+  });
+  expect(status).toMatchObject({ phase: 'Completed', sealKeyId: digestOf(known.leaked) });
+  expect(await bao().secret('precious')).toBe('before');
+  await bao().until('is re-encrypted', ({ sealKeyRotation }) => sealKeyRotation?.phase === 'Settling');
+  expect((await logIn(known.leaked)).status).toBe(400);
+});

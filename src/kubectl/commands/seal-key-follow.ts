@@ -1,0 +1,122 @@
+import { specOf, type OpenBaoCluster } from '../../api/cluster/resource.ts';
+import { Failure } from '../../base/failure.ts';
+import { sleep } from '../../base/time.ts';
+import { Secret } from '../../kube/kinds.ts';
+import type { Stored } from '../../kube/object.ts';
+import { OpenBaoClusters } from '../../model/clusters.ts';
+import { namesOf } from '../../model/names.ts';
+import { isFinal, nextKeyName, REQUESTED, type Rotation } from '../../model/seal-key-rotation.ts';
+import { keyIdIn, retiredKeysIn, rotationIn } from '../../model/seal-keys.ts';
+import type { Access } from '../connection/access.ts';
+import type { Progress } from '../jobs/wait-for-job.ts';
+
+type Cluster = Stored<OpenBaoCluster>;
+
+/** What the Secrets of a cluster show about a rotation. */
+export interface RotationState {
+  readonly secret: Stored<Secret> | undefined;
+  readonly rotation: Rotation | undefined;
+  /** ID of the new key of a rotation that is requested or has not ended. */
+  readonly underWay: string | undefined;
+}
+
+/** The JSON output of `seal-key rotate`. */
+export interface RotationResult {
+  readonly from: string;
+  readonly to: string;
+  /** Retired keys that no backup in the main target needs. */
+  readonly unneeded: readonly string[];
+}
+
+/** Reads the Secret of the seal key and the request for a rotation. */
+export async function readRotationState(
+  { client }: Pick<Access, 'client'>,
+  cluster: Cluster,
+  signal: AbortSignal,
+): Promise<RotationState> {
+  const names = namesOf(cluster);
+  const read = (name: string) => client.get(Secret, { namespace: names.namespace, name }, signal);
+  // In this order: the operator deletes the request after it has recorded the rotation.
+  const request = await read(nextKeyName(names));
+  const secret = await read(names.unsealKey);
+  const rotation = secret && rotationIn(specOf(cluster), secret);
+  const running = rotation && !isFinal(rotation.phase) ? rotation.to : undefined;
+  return { secret, rotation, underWay: (request && keyIdIn(request)) ?? running };
+}
+
+/** Has the operator look for a request now. */
+export async function notifyOperator(
+  { client }: Pick<Access, 'client'>,
+  { metadata }: Pick<Cluster, 'metadata'>,
+  signal: AbortSignal,
+): Promise<void> {
+  const annotations = { [REQUESTED]: new Date().toISOString() };
+  await client.patch(OpenBaoClusters, metadata, { metadata: { uid: metadata.uid, annotations } }, signal);
+}
+
+/**
+ * Logs each step of the rotation to a key, until it has ended.
+ * @throws {Failure} `interrupted` if it was cancelled, `rehearsal-failed` if its last step failed
+ */
+export async function followRotation(
+  access: Pick<Access, 'client'>,
+  { metadata }: Cluster,
+  to: string,
+  { log, signal }: Progress,
+): Promise<RotationResult> {
+  await notifyOperator(access, { metadata }, signal);
+  let logged: string | undefined;
+  for (;;) {
+    const cluster = await access.client.get(OpenBaoClusters, metadata, signal);
+    if (cluster === undefined) throw new Failure('interrupted', `the cluster ${metadata.name} was deleted`);
+    const state = await readRotationState(access, cluster, signal);
+    if (state.underWay !== to) return resultOf(cluster, state, to, log);
+    const line = describeProgress(cluster, to);
+    if (line !== logged) log(line);
+    logged = line;
+    await sleep(1_000, signal);
+  }
+}
+
+function describeProgress(cluster: Cluster, to: string): string {
+  if (specOf(cluster).paused) return 'Waiting: spec.paused is true';
+  const { conditions = [], sealKeyRotation: rotation } = cluster.status ?? {};
+  const stalled = conditions.find(({ type, status }) => type === 'Stalled' && status === 'True');
+  if (stalled !== undefined) return `Waiting: the cluster is stalled: ${stalled.message}`;
+  return rotation?.to === to && !isFinal(rotation.phase)
+    ? `${rotation.phase}: ${rotation.message}`
+    : 'Waiting for the operator. Its release 0.1.0 does not rotate keys';
+}
+
+function resultOf(
+  cluster: Cluster,
+  { secret, rotation }: RotationState,
+  to: string,
+  log: Progress['log'],
+): RotationResult {
+  if (secret === undefined || rotation?.to !== to || !isFinal(rotation.phase)) {
+    throw new Failure('interrupted', `the rotation to ${to} was cancelled, or its Secret was changed`, {
+      hint: 'Keep the file, and see kubectl openbao status.',
+    });
+  }
+  const { from, phase, message = '' } = rotation;
+  if (phase === 'Failed')
+    throw new Failure('rehearsal-failed', message, {
+      hint: 'Keep the file and all backups. Fix that, and rehearse again.',
+    });
+  log(`Completed: ${message}`);
+  const unneeded = unneededKeys(cluster, secret);
+  if (unneeded.length > 0)
+    log(`No backup in the main target needs the key ${unneeded.join(' or ')} any more. Copies may.`);
+  log(
+    `Earlier backups still open with the key ${from}. If that has leaked, replace the secrets in them: see "What a leaked key has given away" in the manual.`,
+  );
+  return { from, to, unneeded };
+}
+
+/** None unless the listing names the keys of all backups. */
+function unneededKeys({ status }: Cluster, secret: Stored<Secret>): string[] {
+  const { sealKeys, moreSealKeys } = status?.backup ?? {};
+  if (sealKeys === undefined || moreSealKeys !== undefined) return [];
+  return [...retiredKeysIn(secret).keys()].filter((key) => !sealKeys.some(({ id }) => id === key));
+}
