@@ -20,6 +20,7 @@ import type { Observed, ObservedRunning } from './observe.ts';
 import type { MembersPlan, Plan } from './plan.ts';
 import { readerObjects } from './reader.ts';
 import { replaceOutdated } from './replace.ts';
+import { rotateSealKey, type RotationProgress } from './rotation/rotate.ts';
 import { scaleMembers, type Scaled } from './scale.ts';
 import { continueSetUp } from './set-up.ts';
 import { advanceIncomingSet, removeOutgoingSet } from './upgrade/blue-green.ts';
@@ -31,6 +32,8 @@ import { growVolumes, markVolumes } from './volumes.ts';
 export interface Done {
   /** Only in the mode `running`. */
   readonly members?: MembersDone;
+  /** Only in the modes that apply the members' objects. */
+  readonly rotation?: RotationProgress | undefined;
   /** What Kubernetes has refused for backups and rehearsals. */
   readonly refused: readonly Refusal[];
 }
@@ -59,7 +62,8 @@ export async function act(ctx: ClusterContext, observed: Observed, plan: Plan): 
       : { refused: await applyWithoutChanges(ctx, observed, plan) };
   // Jobs start last, from the CronJobs as they were just applied.
   const refused = plan.backups ? await actOnBackups(ctx, plan.backups) : [];
-  return { ...done, refused: [...done.refused, ...refused] };
+  const rotation = await rotateSealKey(ctx, observed, plan);
+  return { ...done, rotation, refused: [...done.refused, ...refused] };
 }
 
 /** Applies the objects of the modes in which no member is added, removed or replaced. */

@@ -7,6 +7,7 @@ import { planBackups, type BackupFacts, type BackupPlan } from './backup/plan.ts
 import { isClosed } from './external/servers.ts';
 import { firstBackupSteps } from './first-backup.ts';
 import type { Observed } from './observe.ts';
+import { suspendsBackups } from './rotation/steps.ts';
 import { planScale, type ScalePlan } from './scale.ts';
 import { planUpgrade, type UpgradePlan } from './upgrade/plan.ts';
 import { planSecondSet, type SecondSet } from './upgrade/second-set.ts';
@@ -37,6 +38,7 @@ export function planFor(ctx: ReadContext, observed: Observed): Plan {
   const isRestorePending = mode.name === 'restoring' || restoresOf(ctx.operator, ctx.names).length > 0;
   const backupsSuspended =
     isRestorePending ||
+    suspendsBackups(observed.secrets?.rotation) ||
     (members !== undefined && (isChanging(ctx, observed) || isTurnover(ctx, observed.members, members)));
   const facts = {
     mode,

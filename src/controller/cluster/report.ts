@@ -41,6 +41,7 @@ export function reportOf(ctx: ReadContext, reconciled: Reconciled): Report {
     ...maintenanceFields(reconciled),
     ...upgrade.fields,
     ...selfInit.fields,
+    ...(done.rotation && { sealKeyRotation: done.rotation.status }),
     assignedIds: hasAssignedIds(ctx.cluster, ctx.operator.settings) || undefined,
     ...(certificates && { certificateExpiry: certificates.time }),
     ...(backups.status && { backup: backups.status }),

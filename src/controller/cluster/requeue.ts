@@ -27,6 +27,7 @@ export function requeueAfter(
   return Math.min(
     observed.externalServers ? EXTERNAL_INTERVAL : RESYNC_INTERVAL,
     status.awaitsFirstLogin === true ? FIRST_LOGIN_INTERVAL : RESYNC_INTERVAL,
+    done.rotation?.requeueAfter ?? RESYNC_INTERVAL,
     backups.needsPolling ? RECHECK_INTERVAL : RESYNC_INTERVAL,
     observed.running && done.members ? forMembers(observed.running, done.members, status) : RESYNC_INTERVAL,
   );

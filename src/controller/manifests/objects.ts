@@ -76,6 +76,7 @@ export function memberObjects(
         spec,
         ...now,
         ...start,
+        keySecret: secrets.keySecret,
         volumeSize: there?.spec?.volumeClaimTemplates?.[0]?.spec?.resources?.requests?.storage,
         certificate: [digest, certificateSince(there, digest, operator.now())],
       }),
@@ -99,7 +100,8 @@ function startOf(
 ): Start {
   const { image } = now;
   const configurationFor = (members: number, joins?: ClusterNames): string => {
-    const input = { image, readsFolders, members, unsealKeyId: secrets.unsealKeyId, joins };
+    const { unsealKeyId, previousKeyId } = secrets;
+    const input = { image, readsFolders, members, unsealKeyId, previousKeyId, joins };
     return JSON.stringify(serverConfiguration(names, spec, input), undefined, 2);
   };
   const readsCertificateOnce = readsFolders || !reloadsCertificate(image);
