@@ -2,10 +2,11 @@ import { Command } from 'commander';
 import { helpText } from '../../base/help.ts';
 import type { Context } from './context.ts';
 import { sealKeyLoadCommand } from './seal-key-load.ts';
+import { sealKeyRotateCommand } from './seal-key-rotate.ts';
 import { sealKeySaveCommand } from './seal-key-save.ts';
 
 /** In the order of the help. */
-const SUBCOMMANDS = [sealKeySaveCommand, sealKeyLoadCommand];
+const SUBCOMMANDS = [sealKeySaveCommand, sealKeyLoadCommand, sealKeyRotateCommand];
 
 /** `kubectl openbao seal-key`. */
 export function sealKeyCommand(context: Context): Command {
