@@ -20,7 +20,7 @@ export function statusCommand({ connect, output }: Context): Command {
       'after',
       helpText({
         details:
-          'Changes nothing. Also checks the Secret of the seal key and whether the operator runs, if you may read them. With --output json and without CLUSTER it prints a list.',
+          'Changes nothing. Also checks the Secret of the seal key and whether the operator runs, if you may read them. With --output json and without CLUSTER it prints a list. It cannot see a deleted secret or a leaked key: docs/disasters.md has the commands for those.',
         examples: [
           { comment: 'Show the cluster of this namespace', command: 'kubectl openbao status' },
           { comment: 'List all clusters as JSON', command: 'kubectl openbao status -A -o json' },
@@ -45,8 +45,11 @@ export function statusCommand({ connect, output }: Context): Command {
     });
 }
 
+const IF_LOST =
+  'If it was lost, apply its manifest with spec.initFrom, and run kubectl openbao seal-key load FILE: see docs/disasters.md.';
+
 function describeEmpty(namespace: string | undefined): string {
   return namespace === undefined
     ? 'There is no OpenBaoCluster.'
-    : `There is no OpenBaoCluster in the namespace ${namespace}. ${OTHER_NAMESPACES_HINT}`;
+    : `There is no OpenBaoCluster in the namespace ${namespace}. ${OTHER_NAMESPACES_HINT}\n${IF_LOST}`;
 }

@@ -5,39 +5,23 @@ import { acceptCommand, predecessorCommands } from '../../model/backup/history.t
 import { withoutCommands } from '../../model/backup/login.ts';
 import type { Member } from '../../model/members.ts';
 import { missingSealKey } from '../../model/seal-keys.ts';
-import { PATHS, UNSEAL_KEY_FILE } from '../../model/server-pod.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import { SEAL_KEY_FIELD, type Advice, type Subject } from './subject.ts';
 
-/** File for a seal key that is copied from a member. */
-const RESCUED = 'rescued-seal-key';
+/** The command that puts a seal key into its Secret: from a file, or else from a member. */
+export function loadKeyCommand({ kubectl, names }: Subject, ...file: readonly string[]): string {
+  return kubectl(['openbao seal-key load', ...file, `--for=${names.cluster}`].join(' '));
+}
 
-/** Advice on saving a seal key that is gone or wrong. */
-export function adviceOnSealKey(
-  state: ClusterState,
-  members: readonly Member[],
-  { kubectl, names }: Subject,
-): Advice[] {
+/** Advice on a seal key that is gone or wrong. */
+export function adviceOnSealKey(state: ClusterState, members: readonly Member[], subject: Subject): Advice[] {
   const says = sealKeyProblem(state);
   if (says === undefined) return [];
-  const { pod = `${names.members}-0` } = members.find(({ ready }) => ready) ?? {};
-  const exec = `${kubectl(`exec ${pod}`)} --`;
-  // noclobber: a second attempt must not overwrite the key that the first one saved.
-  const save = (command: string, file: string): string => `(umask 077; set -C; ${exec} ${command} > ${file})`;
-  if (hasSealSecret(state)) {
-    // During a change of the key, the one that is needed may be in any file. Its SHA-256 begins with its ID.
-    const all = save(`tar -chf - -C ${PATHS.unseal} .`, `${RESCUED}s.tar`);
-    return [{ says, commands: [all, `${exec} sh -c 'sha256sum ${PATHS.unseal}/*'`] }];
-  }
-  const create = kubectl(
-    `create secret generic ${names.unsealKey} --from-file=${UNSEAL_KEY_FILE}=${RESCUED}`,
-  );
-  const copy = save(`cat ${PATHS.unseal}/${UNSEAL_KEY_FILE}`, RESCUED);
-  const patch = kubectl(`patch secret ${names.unsealKey} --patch-file=/dev/stdin`);
-  const store = unusableSealSecret(state)?.exists
-    ? `${create} --dry-run=client --output=json | ${patch}`
-    : create;
-  return [{ says, commands: [copy, `test -s ${RESCUED} && ${store}`] }];
+  const fromFile = loadKeyCommand(subject, 'FILE');
+  const mayServe = members.some(({ serves }) => serves) || state.unseen.includes('pods');
+  if (!mayServe) return [{ says, commands: [fromFile] }];
+  // Members may have received the wrong key too.
+  return [{ says, commands: [loadKeyCommand(subject), ...(hasSealSecret(state) ? [fromFile] : [])] }];
 }
 
 /** Why the seal key is gone or wrong. The Secret takes precedence over the conditions, which may lag. */
@@ -80,10 +64,10 @@ export function adviceOnRetention(
   if (backup === undefined) return [{ says: withoutCommands(held.message), commands: [] }];
   const source = lastGood === undefined ? '--before=TIME' : `--backup=${shellWord(lastGood)}`;
   const says =
-    `Retention is held: ${message ?? held.reason}. If data was lost, recover single secrets or restore everything from ` +
+    `Retention is held: ${message ?? held.reason}. If data was lost, recover a folder or an engine, or restore everything, from ` +
     `${lastGood ?? 'a backup before the loss'}. Run the last command only if the present data is right: it lets retention delete the old data.`;
   const commands = [
-    `openbao recover PATH ${cluster} ${source}`,
+    `openbao recover PATH/ ${cluster} --recursive ${source}`,
     `openbao restore ${cluster} ${source}`,
     acceptCommand(cluster, backup),
   ];
@@ -92,11 +76,27 @@ export function adviceOnRetention(
 
 /** Advice on backups of an earlier cluster with the same name. */
 export function adviceOnPredecessor(
-  { cluster: { status } }: ClusterState,
+  state: ClusterState,
   found: Condition | undefined,
-  { kubectl, names: { cluster } }: Subject,
+  subject: Subject,
 ): Advice[] {
-  const commands = predecessorCommands(status?.backup ?? {}, cluster);
+  const { kubectl, names } = subject;
+  const commands = predecessorCommands(state.cluster.status?.backup ?? {}, names.cluster).map(kubectl);
   if (found?.status !== 'True' || commands.length === 0) return [];
-  return [{ says: withoutCommands(found.message), commands: commands.map(kubectl) }];
+  const says = withoutCommands(found.message);
+  const lacking = keysOfOtherClusters(state).join(' or ');
+  if (lacking === '') return [{ says, commands }];
+  return [
+    {
+      says: `${says.replace(/[.:]$/, '')}. Backups need the seal key ${lacking}, which this cluster does not have: load its file before a restore.`,
+      commands: [loadKeyCommand(subject, 'FILE'), ...commands],
+    },
+  ];
+}
+
+/** IDs of the keys that backups need and the Secret lacks. */
+function keysOfOtherClusters({ cluster, sealKeys }: ClusterState): string[] {
+  if (typeof sealKeys !== 'object' || sealKeys.state !== 'present') return [];
+  const needed = cluster.status?.backup?.sealKeys ?? [];
+  return needed.map(({ id }) => id).filter((id) => !sealKeys.ids.includes(id));
 }

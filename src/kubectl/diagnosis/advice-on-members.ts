@@ -1,4 +1,5 @@
 import type { Member } from '../../model/members.ts';
+import { volumeOf } from '../../model/names.ts';
 import { GRACE_PERIOD, type Advice, type Subject } from './subject.ts';
 
 /** Advice on members that are not ready, and will not become so by themselves. */
@@ -19,6 +20,10 @@ export function adviceOnMembers(members: readonly Member[], subject: Subject, no
   ];
 }
 
+/** The scheduler's messages for a pod whose volume is gone, or is on a node that is. */
+const VOLUME_UNAVAILABLE =
+  /volume node affinity|PersistentVolume's node affinity|non-existent persistentvolume/i;
+
 function adviceOnMember(member: Member, members: readonly Member[], subject: Subject): Advice {
   const { pod, problem, waitingReason, empty } = member;
   if (waitingReason === 'CrashLoopBackOff') return adviceOnCrash(member, members, subject);
@@ -26,26 +31,45 @@ function adviceOnMember(member: Member, members: readonly Member[], subject: Sub
     const says = `${pod}: is empty. It is not initialized and has not joined the other members`;
     return { says, commands: [subject.kubectl(`logs ${pod}`)] };
   }
-  return { says: `${pod}: ${problem ?? 'is not ready'}`, commands: [subject.kubectl(`describe pod ${pod}`)] };
+  const advice = {
+    says: `${pod}: ${problem ?? 'is not ready'}`,
+    commands: [subject.kubectl(`describe pod ${pod}`)],
+  };
+  if (!VOLUME_UNAVAILABLE.test(problem ?? '')) return advice;
+  const says = `${advice.says.replace(/\.$/, '')}. If its node or disk does not come back, its data is lost`;
+  return withVolumeFix({ ...advice, says }, pod, members, subject);
 }
 
-function adviceOnCrash(
-  { pod, problem = '' }: Member,
-  members: readonly Member[],
-  { kubectl }: Subject,
-): Advice {
+function adviceOnCrash({ pod, problem = '' }: Member, members: readonly Member[], subject: Subject): Advice {
   const says = `${pod}: ${problem}`;
-  const commands = [kubectl(`logs ${pod} --previous`)];
+  const commands = [subject.kubectl(`logs ${pod} --previous`)];
   // OpenBao exits with the same code for every error, so only its log shows a corrupt database.
   const isCorrupt =
     /(vault|raft)\.db|bolt/i.test(problem) && !/permission denied|no space left|timeout/i.test(problem);
   if (!isCorrupt) return { says, commands };
+  return withVolumeFix({ says: `${says}. Its database may be corrupt`, commands }, pod, members, subject);
+}
+
+/** Suggests a new volume only while a majority with a leader has the data. */
+function withVolumeFix(
+  { says, commands }: Advice,
+  pod: string,
+  members: readonly Member[],
+  { kubectl, spec }: Subject,
+): Advice {
+  const majority = Math.max(members.length, spec.replicas) / 2;
   const hasQuorum =
-    2 * members.filter(({ ready }) => ready).length > members.length && members.some(({ active }) => active);
-  const fix = hasQuorum
-    ? 'The other members have the data: replace its volume as the manual shows under "One member is lost"'
-    : 'Keep its volume: no majority of members confirms that the data is safe elsewhere';
-  return { says: `${says}. Its database may be corrupt. ${fix}`, commands };
+    members.filter(({ ready }) => ready).length > majority && members.some(({ active }) => active);
+  if (!hasQuorum) {
+    return {
+      says: `${says}. Keep its volume: no majority of members confirms that the data is safe elsewhere`,
+      commands,
+    };
+  }
+  return {
+    says: `${says}. The other members have the data: replace its volume`,
+    commands: [...commands, kubectl(`delete pvc ${volumeOf(pod)} --wait=false`)],
+  };
 }
 
 function adviceOnSealed(pods: string, { kubectl, names, spec }: Subject): Advice {

@@ -5,9 +5,11 @@ import type { Member } from '../../model/members.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import { adviceOnCopies } from './advice-on-copies.ts';
 import { adviceOnPredecessor, adviceOnRetention, adviceOnSealKey, stalledByKey } from './advice-on-data.ts';
+import { adviceOnInit, isInitProgressing, pendingInit } from './advice-on-init.ts';
 import { adviceOnMembers } from './advice-on-members.ts';
-import { adviceOnListing, adviceOnLoss } from './bucket.ts';
+import { adviceOnListing, adviceOnLoss, withLostStore } from './bucket.ts';
 import { commandsFor, loginCommandsFor, rehearsalCommandsFor } from './commands-by-reason.ts';
+import { adviceOnRotation } from './hints.ts';
 import { adviceOnRestores } from './restores.ts';
 import { adviceOnStaleness } from './staleness.ts';
 import { adviceSubject, GRACE_PERIOD, type Advice, type Subject } from './subject.ts';
@@ -18,6 +20,12 @@ export function adviceFor(state: ClusterState, members: readonly Member[]): Advi
   const { status } = cluster;
   const subject = adviceSubject(state);
   const conditions = new Map(status?.conditions?.map((condition) => [condition.type, condition]));
+  const init = pendingInit(state);
+  if (init !== undefined)
+    return [
+      ...adviceOnStaleness(state, subject),
+      ...adviceBeforeData(init, conditions, subject, { members, now }),
+    ];
   const sealKey = adviceOnSealKey(state, members, subject);
   // External servers are no members, and the user may not be allowed to list pods.
   const hasLeader =
@@ -28,11 +36,14 @@ export function adviceFor(state: ClusterState, members: readonly Member[]): Advi
     ...sealKey,
     // The advice on the seal key already covers that stall.
     ...(stalledByKey(state) === undefined ? adviceOnCluster(conditions, subject, facts) : []),
+    ...adviceOnRotation(state, subject),
     // Before any advice to back up: the cluster may be empty by mistake.
     ...adviceOnPredecessor(state, conditions.get('PredecessorBackups'), subject),
     ...adviceOnRetention(state, conditions.get('RetentionHeld'), subject),
     ...adviceOnListing(cluster, subject),
-    ...adviceOnBackups(conditions, subject, hasLeader),
+    ...adviceOnBackups(conditions, subject, hasLeader).map((advice) =>
+      withLostStore(advice, cluster, subject),
+    ),
     ...adviceOnLoss(cluster, subject),
     ...adviceOnRehearsals(conditions, subject),
     ...adviceOnCopies(cluster, subject),
@@ -48,6 +59,22 @@ interface MemberFacts {
   readonly now: Date;
   /** Whether the seal key is gone or wrong. */
   readonly lacksKey: boolean;
+}
+
+/** Until `spec.initFrom` has restored the data, members are not ready and no backup is made. */
+function adviceBeforeData(
+  init: Condition,
+  conditions: ReadonlyMap<string, Condition>,
+  subject: Subject,
+  { members, now }: Omit<MemberFacts, 'lacksKey'>,
+): Advice[] {
+  const stalled = conditions.get('Stalled');
+  const cannotStart = members.filter(({ problem }) => problem !== undefined);
+  return [
+    ...(isInitProgressing(init) ? [] : [adviceOnInit(init, subject)]),
+    ...(stalled?.reason === 'InitBlocked' ? [] : adviceOn(stalled, 'True', subject)),
+    ...adviceOnMembers(cannotStart, subject, now),
+  ];
 }
 
 /** Reasons of `Stalled` with which a member may have the last copy of the data or, for `NeedsAttention`, of the seal key. */

@@ -1,5 +1,6 @@
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { ReportedResult } from '../../api/report.ts';
+import type { FailureCode } from '../../base/failure.ts';
 import { shellWord } from '../../base/shell.ts';
 import type { Stored } from '../../kube/object.ts';
 import { BACKUPS_INTACT } from '../../model/backup/intact.ts';
@@ -42,10 +43,39 @@ export function adviceOnBucket(
 export function adviceOnLoss({ metadata, status }: Cluster, { kubectl }: Pick<Subject, 'kubectl'>): Advice[] {
   const condition = status?.conditions?.find(({ type }) => type === BACKUPS_INTACT);
   if (condition?.status !== 'False') return [];
-  const { asOf } = status?.backup?.lastLoss ?? {};
-  const command =
-    asOf === undefined ? `list ${metadata.name}` : `restore ${metadata.name} --as-of=${shellWord(asOf)}`;
-  return [{ says: withoutCommands(condition.message), commands: [kubectl(`openbao ${command}`)] }];
+  const { lastLoss, lastSuccess } = status?.backup ?? {};
+  const { name } = metadata;
+  const hasBackedUp = Date.parse(lastSuccess?.time ?? '') > Date.parse(lastLoss?.time ?? '');
+  const asOf = lastLoss?.asOf === undefined ? '' : ` --as-of=${shellWord(lastLoss.asOf)}`;
+  const commands = [...(hasBackedUp ? [] : [`openbao backup ${name} --wait`]), `openbao list ${name}${asOf}`];
+  // A restore is not among the commands: it would discard the newer data of a cluster that serves.
+  const message = withoutCommands(condition.message);
+  const says = asOf === '' ? message : `${message.replace(/:$/, '')} with restore${asOf}`;
+  return [{ says, commands: commands.map(kubectl) }];
+}
+
+/** Failures after which a store may not come back. */
+const STORE_LOST: ReadonlySet<string | undefined> = new Set<FailureCode>([
+  'store-unreachable',
+  'bucket-missing',
+]);
+
+/** Adds to the advice on failing backups what to do if the store is gone for good. */
+export function withLostStore(
+  advice: Advice,
+  { status }: Cluster,
+  { kubectl, names, spec }: Subject,
+): Advice {
+  const { targetFailure, lastFailure, consecutiveFailures = 0 } = status?.backup ?? {};
+  const failure = targetFailure ?? (consecutiveFailures > 0 ? lastFailure : undefined);
+  if (!STORE_LOST.has(failure?.code)) return advice;
+  const copies = (spec.backup?.copies ?? []).map(({ name }) => `--copy=${shellWord(name)}`);
+  const restore =
+    copies.length === 0 ? '' : ` Only if the data is lost too, use restore ${copies.join(' or ')}.`;
+  return {
+    says: `${advice.says.replace(/\.$/, '')}. If the store is gone for good, give spec.backup.target another bucket.${restore}`,
+    commands: [...advice.commands, ...copies.map((copy) => kubectl(`openbao list ${names.cluster} ${copy}`))],
+  };
 }
 
 /** Advice for the time between a listing that `doctor` has requested and its result in the status. */

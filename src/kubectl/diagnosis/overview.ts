@@ -8,6 +8,7 @@ import { memberSets, namesOf } from '../../model/names.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import { shownSpecOf, type ShownSpec } from '../state/shown-spec.ts';
 import { adviceFor } from './advice.ts';
+import { hintsFor } from './hints.ts';
 import { recentRestores } from './restores.ts';
 import { stalenessOf, type Staleness } from './staleness.ts';
 import type { Advice } from './subject.ts';
@@ -37,6 +38,8 @@ export interface Overview {
   readonly restore:
     (Pick<RestoreStatus, 'phase' | 'phaseTime' | 'key' | 'message'> & { readonly name: string }) | undefined;
   readonly attention: readonly Advice[];
+  /** Commands for what may be intended, or passes by itself. */
+  readonly hints: readonly Advice[];
   /** Kinds that the user may not list. */
   readonly unseen: readonly string[];
   readonly unchecked: readonly Unchecked[];
@@ -111,6 +114,7 @@ export function overviewOf(state: ClusterState): Overview {
     upgrade: status.upgrade,
     restore: restore && restoreOf(restore),
     attention,
+    hints: hintsFor(state),
     unseen,
     unchecked: uncheckedIn(state),
     stale,

@@ -12,6 +12,14 @@ export function describeAttention(attention: readonly Advice[]): string[] {
   return items.length === 0 ? [] : ['', 'What needs attention', ...items];
 }
 
+/** Hints as rows of the status, whose labels have this width. */
+export function describeHints(hints: readonly Advice[], indent: number): string[] {
+  return hints.flatMap(({ says, commands }) => [
+    wrap(printable(says), indent, 'Note'),
+    ...commands.map((command) => breakCommand(command, ' '.repeat(indent + 2))),
+  ]);
+}
+
 /** Names a check that was skipped, and why. */
 export function describeUnchecked(what: Unchecked): string {
   return {

@@ -9,6 +9,8 @@ import { describeCluster } from './status.ts';
 import { breakCommand, WIDTH } from './text.ts';
 
 const operatorNamespace = 'openbao-system';
+const FROM_MEMBER = 'kubectl openbao seal-key load --for=prod';
+const FROM_FILE = 'kubectl openbao seal-key load FILE --for=prod';
 
 function shown(name: string, more?: Partial<ClusterState>): string {
   const given = stateOf(name, more);
@@ -126,11 +128,7 @@ test.each([
   ['RehearsalFailed', UNRESTORABLE, /^kubectl create job --from=cronjob\/prod-rehearsal /],
   ['BackupDamaged', UNRESTORABLE, /^kubectl openbao backup prod --wait\n.*prod-rehearsal/],
   ['PodStuck', UNRESTORABLE, /^kubectl describe jobs,pods .*component=rehearsal$/],
-  [
-    'SealKeyMissing',
-    UNRESTORABLE,
-    /exec prod-\d -- cat \/openbao\/unseal\/key > .*\n.*create secret generic prod-unseal-key/,
-  ],
+  ['SealKeyMissing', UNRESTORABLE, /^kubectl openbao seal-key load --for=prod$/],
   ['BackupMissing', UNHEALTHY, /^kubectl openbao backup prod --wait/],
   ['TooOld', UNHEALTHY, /^kubectl openbao backup prod --wait/],
   ['Expired', { ...UNHEALTHY, type: 'CertificatesValid' }, /^kubectl describe openbaocluster prod$/],
@@ -147,7 +145,7 @@ test('held retention offers recover and restore before accepting the loss', () =
   const held = { type: 'RetentionHeld', status: 'True', reason: 'EntriesLost', message: 'lost' };
   const retentionHeld = { reason: 'EntriesLost', message: 'lost', backup: 'a b/new', lastGood: 'a b/good' };
   expect(commandsIn('prod', withConditions([held], undefined, { retentionHeld }))).toEqual([
-    "kubectl openbao recover PATH prod --backup='a b/good'",
+    "kubectl openbao recover PATH/ prod --recursive --backup='a b/good'",
     "kubectl openbao restore prod --backup='a b/good'",
     "kubectl annotate --overwrite openbaocluster prod 'openbao.org/accepted-backup=a b/new'",
   ]);
@@ -185,10 +183,10 @@ test('a deleted seal key is noticed before the operator reports it, and one that
 });
 
 test.each([
-  [{ exists: false }, 'create secret generic prod-unseal-key'],
-  [{ exists: true, missingKeys: ['key'] }, 'patch secret prod-unseal-key'],
-  [{ exists: true }, 'rescued-seal-keys.tar'],
-])('a stall by the seal key is recognized by the field %j, whatever its message', (secret, command) => {
+  [{ exists: false }, [FROM_MEMBER]],
+  [{ exists: true, missingKeys: ['key'] }, [FROM_MEMBER]],
+  [{ exists: true }, [FROM_MEMBER, FROM_FILE]],
+])('a stall by the seal key is recognized by the field %j, whatever its message', (secret, commands) => {
   const stalled = {
     type: 'Stalled',
     status: 'True',
@@ -199,9 +197,7 @@ test.each([
   const unusableSecrets = [{ field: 'spec.unseal', name: 'prod-unseal-key', ...secret }];
   const cluster = changedCluster({ conditions: [stalled], unusableSecrets });
   const { attention } = overviewOf(stateOf('prod', { cluster, sealKeys: 'forbidden' }));
-  expect(attention).toEqual([
-    { says: 'why', commands: expect.arrayContaining([expect.stringContaining(command)]) },
-  ]);
+  expect(attention).toEqual([{ says: 'why', commands }]);
 });
 
 test('an uninitialized member is shown as empty, and no restart is suggested', () => {
@@ -410,10 +406,9 @@ test('external servers are shown with their state, and with the commands for a r
   expect(text).not.toContain('Seal');
 });
 
-test('with another key in the Secret, all keys of a member are saved, and no Secret is created', () => {
-  const commands = commandsIn('prod', { sealKeys: { state: 'present', ids: ['0ther000'] } }).join('\n');
-  expect(commands).toContain('tar -chf - -C /openbao/unseal . > rescued-seal-keys.tar');
-  expect(commands).not.toContain('create secret');
+test('with another key in the Secret, the key is loaded from a member or from a file', () => {
+  const commands = commandsIn('prod', { sealKeys: { state: 'present', ids: ['0ther000'] } });
+  expect(commands).toEqual([FROM_MEMBER, FROM_FILE]);
 });
 
 test('OLD-3: the status shows the seal keys that the backups need', () => {

@@ -1,12 +1,14 @@
 import { formatBytes } from '../../base/units.ts';
 import { describeSealKeys } from '../../model/backup/needed-seal-keys.ts';
 import type { Backups, Overview, ShownMember } from '../diagnosis/overview.ts';
-import { describeAttention, describeUnchecked } from './attention.ts';
+import { describeAttention, describeHints, describeUnchecked } from './attention.ts';
 import { copiesIn } from './copies.ts';
 import { ageOf, printable, wrap } from './text.ts';
 
 /** Width of the label column. */
 const LABEL = 10;
+
+const DISASTERS = 'Lost secrets, a leaked key and other disasters: docs/disasters.md';
 
 const STALE: Readonly<Record<NonNullable<Overview['stale']>, string>> = {
   OperatorDown: 'stale: the operator is down',
@@ -35,7 +37,9 @@ export function describeCluster(overview: Overview, now: Date): string {
     ...part('Restore', restoreIn(overview, now)),
     ...(unseen.length === 0 ? [] : part('Not shown', [`you may not list ${unseen.join(' and ')}`])),
     ...part('Unchecked', unchecked.map(describeUnchecked)),
+    ...describeHints(overview.hints, LABEL),
     ...describeAttention(attention),
+    ...(attention.length === 0 ? [] : ['', DISASTERS]),
   ].join('\n');
 }
 

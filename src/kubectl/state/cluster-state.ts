@@ -9,6 +9,7 @@ import { sealKeysOf, type SealKeys } from '../../model/seal-keys.ts';
 import { flagsTo, type Access, type Reader } from '../connection/access.ts';
 import { listIfAllowed, readSecretIfAllowed } from './if-allowed.ts';
 import { readOperatorStates, type OperatorState } from './operator.ts';
+import { shownSpecOf } from './shown-spec.ts';
 
 /** A cluster and its related objects, as far as the user may read them. */
 export interface ClusterState {
@@ -17,6 +18,8 @@ export interface ClusterState {
   readonly restores: readonly Stored<OpenBaoRestore>[];
   /** The keys in the Secret of a static seal; undefined with another seal, and before initialization. */
   readonly sealKeys?: SealKeys | 'forbidden' | undefined;
+  /** Whether the manifest has no logins, and the Secret of the first administrator does not exist. */
+  readonly lacksAdminSecret?: boolean | undefined;
   readonly operator: OperatorState;
   /** Kinds that the user may not list. */
   readonly unseen: readonly string[];
@@ -43,11 +46,12 @@ export async function readClusterStates(
   { namespace, operatorNamespace, now }: Scope,
 ): Promise<ClusterState[]> {
   const unseen: string[] = [];
-  const [pods, restores, operatorFor, sealKeys] = await Promise.all([
+  const [pods, restores, operatorFor, sealKeys, lacksAdminSecret] = await Promise.all([
     listIfAllowed({ client, namespace }, Pod, unseen, MEMBER_PODS),
     listIfAllowed({ client, namespace }, OpenBaoRestores, unseen),
     readOperatorStates(client, [operatorNamespace, namespace ?? operatorNamespace]),
     Promise.all(clusters.map((cluster) => readSealKeys(client, cluster))),
+    Promise.all(clusters.map((cluster) => isAdminSecretGone(client, cluster))),
   ]);
   return clusters.map((cluster, index) => {
     const isInNamespace = ({ metadata }: Stored<KubeObject>): boolean =>
@@ -57,6 +61,7 @@ export async function readClusterStates(
       pods: pods.filter(isInNamespace),
       restores: restores.filter(isInNamespace),
       sealKeys: sealKeys[index],
+      lacksAdminSecret: lacksAdminSecret[index],
       operator: operatorFor(cluster.metadata.namespace),
       unseen,
       now,
@@ -90,4 +95,12 @@ async function readSealKeys(
   const secret = await readSecretIfAllowed(client, { namespace, name });
   if (secret === undefined) return 'forbidden';
   return sealKeysOf(spec, secret ?? undefined);
+}
+
+async function isAdminSecretGone(client: Reader, cluster: Stored<OpenBaoCluster>): Promise<boolean> {
+  const { external, selfInit } = shownSpecOf(cluster);
+  const hasOwnLogins = external !== undefined || Boolean(selfInit?.requests?.length);
+  if (cluster.status?.initialized !== true || hasOwnLogins) return false;
+  const { namespace, admin: name } = namesOf(cluster);
+  return (await readSecretIfAllowed(client, { namespace, name })) === null;
 }

@@ -4,6 +4,7 @@ import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 export interface ShownSpec {
   readonly replicas: number;
   readonly unseal: { readonly type: string };
+  readonly selfInit?: { readonly requests?: readonly unknown[] };
   readonly external?: {
     readonly addresses?: readonly string[];
     readonly caSecretRef?: { readonly name: string };

@@ -1,0 +1,195 @@
+import { expect, test } from '@jest/globals';
+import type { ClusterStatus } from '../../api/cluster/status.ts';
+import type { Condition } from '../../api/condition.ts';
+import { describeCluster } from '../render/status.ts';
+import { readClusterState, type ClusterState } from '../state/cluster-state.ts';
+import { changedCluster, forbidden, readerOf, stateOf } from '../testing/states.ts';
+import { overviewOf, type Overview } from './overview.ts';
+
+const { now, pods } = stateOf('prod');
+const ago = (minutes: number): string => new Date(now.getTime() - minutes * 60_000).toISOString();
+
+function condition(type: string, status: Condition['status'], reason: string): Condition {
+  return { type, status, reason, message: `why ${reason}`, lastTransitionTime: ago(5) };
+}
+
+const READY = condition('Ready', 'True', 'Serving');
+
+/** The healthy cluster with other conditions, seen from another namespace. */
+function day(status: ClusterStatus, more: Partial<ClusterState> = {}, backup: object = {}): Overview {
+  const cluster = changedCluster(status);
+  const spec = cluster.spec as { readonly backup: object };
+  const changed = { ...cluster, spec: { ...spec, backup: { ...spec.backup, ...backup } } };
+  return overviewOf(stateOf('prod', { cluster: changed, typed: ['--namespace=prod'], ...more }));
+}
+
+/** The commands without `kubectl` and the namespace, which each has to have. */
+function commandsOf(advice: Overview['attention']): (string | undefined)[] {
+  return advice.flatMap(({ commands }) =>
+    commands.map((one) => /^kubectl (.*) --namespace=prod$/.exec(one)?.[1]),
+  );
+}
+
+test.each([
+  [condition('Stalled', 'True', 'QuorumLost'), ['openbao rescue prod']],
+  [condition('BackupHealthy', 'False', 'Late'), ['openbao doctor prod', 'openbao backup prod --wait']],
+  [
+    condition('BackupHealthy', 'False', 'BackupMissing'),
+    ['openbao backup prod --wait', 'openbao doctor prod'],
+  ],
+  [condition('BackupHealthy', 'False', 'SealKeyMissing'), ['openbao seal-key load --for=prod']],
+])('KEYFILE-5: status prints the command for $reason', (cause, commands) => {
+  expect(commandsOf(day({ conditions: [cause] }).attention)).toEqual(commands);
+});
+
+test('KEYFILE-5: without a member that serves, the seal key has to come from a file', () => {
+  const { attention } = day({}, { pods: [], sealKeys: { state: 'missing' } });
+  expect(commandsOf(attention)).toEqual(['openbao seal-key load FILE --for=prod']);
+});
+
+const WAITING = [condition('Ready', 'False', 'AwaitingRestore')];
+
+test.each([
+  ['SealKeyMissing', 'openbao seal-key load FILE --for=prod'],
+  ['WrongSealKey', 'openbao seal-key load FILE --for=prod'],
+  ['RestoreFailed', 'describe openbaorestore prod-init'],
+  ['NoBackup', 'describe openbaocluster prod'],
+])('KEYFILE-5: a cluster whose initFrom is blocked by %s has one problem', (reason, command) => {
+  const conditions = [
+    ...WAITING,
+    condition('Initialized', 'False', reason),
+    condition('Stalled', 'True', 'InitBlocked'),
+  ];
+  const { attention } = day({ conditions }, { pods: [] });
+  expect([attention.map(({ says }) => says), commandsOf(attention)]).toEqual([[`why ${reason}`], [command]]);
+});
+
+test('a cluster that is being restored needs no attention', () => {
+  const { state, hints } = day({ conditions: [...WAITING, condition('Initialized', 'False', 'Restoring')] });
+  expect([state, commandsOf(hints)]).toEqual(['not ready yet', [expect.stringMatching(/^wait --for=/)]]);
+});
+
+test('KEYFILE-5: a cluster that came back empty with a new key loads the old key before the restore', () => {
+  const backup = {
+    predecessor: { count: 8, backup: 'old', time: ago(60) },
+    sealKeys: [{ id: '0ddba115', count: 8, until: ago(60) }],
+  };
+  const status = { conditions: [condition('PredecessorBackups', 'True', 'Undecided')], backup };
+  const own = changedCluster({}).status?.backup?.lastSuccess?.sealKeyId ?? '';
+  const firstWith = (ids: string[]) =>
+    commandsOf(day(status, { sealKeys: { state: 'present', ids } }).attention).slice(0, -1);
+  const restore = 'openbao restore prod --backup=old';
+  expect(firstWith([own])).toEqual(['openbao seal-key load FILE --for=prod', restore]);
+  expect(firstWith([own, '0ddba115'])).toEqual([restore]);
+});
+
+test('KEYFILE-5: an emptied bucket is filled again, and no command replaces the live data', () => {
+  const conditions = [READY, condition('BackupsIntact', 'False', 'Vanished')];
+  const lossAt = (time: string) => day({ conditions, backup: { lastLoss: { time, count: 3, asOf: 'T' } } });
+  const list = 'openbao list prod --as-of=T';
+  expect(commandsOf(lossAt(ago(0)).attention)).toEqual(['openbao backup prod --wait', list]);
+  expect(commandsOf(lossAt(ago(600)).attention)).toEqual([list]);
+});
+
+test('KEYFILE-5: a store that is gone leads to the copy, and no command replaces the live data', () => {
+  const conditions = [READY, condition('BackupReady', 'False', 'TargetNotUsable')];
+  const failing = (code: string) =>
+    day(
+      { conditions, backup: { targetFailure: { code, message: 'no' } } } as ClusterStatus,
+      {},
+      { copies: [{ name: 'offsite' }] },
+    ).attention;
+  expect(commandsOf(failing('store-unreachable'))).toEqual([
+    'openbao doctor prod',
+    'openbao list prod --copy=offsite',
+  ]);
+  expect(failing('bucket-missing')[0]?.says).toMatch(
+    /another bucket\. Only if the data is lost too, use restore --copy=offsite\.$/,
+  );
+  expect(commandsOf(failing('store-login'))).toEqual(['openbao doctor prod']);
+});
+
+const CORRUPT = {
+  containerStatuses: [
+    {
+      name: 'openbao',
+      state: { waiting: { reason: 'CrashLoopBackOff' } },
+      lastState: { terminated: { message: 'failed to open bolt file: invalid database' } },
+    },
+  ],
+};
+const STRANDED = {
+  conditions: [
+    {
+      type: 'PodScheduled',
+      status: 'False',
+      reason: 'Unschedulable',
+      message: '1 node(s) had volume node affinity conflict.',
+    },
+  ],
+};
+
+test.each([CORRUPT, STRANDED])(
+  'KEYFILE-5: a lost volume is replaced only while a majority has the data (%#)',
+  (status) => {
+    const deletions = (given: ClusterState['pods'], ...lost: string[]) => {
+      const changed = given.map((pod) => (lost.includes(pod.metadata.name) ? { ...pod, status } : pod));
+      const { attention } = day({}, { pods: changed as ClusterState['pods'] });
+      return commandsOf(attention).filter((command) => command?.startsWith('delete'));
+    };
+    expect(deletions(pods, 'prod-2')).toEqual(['delete pvc data-prod-2 --wait=false']);
+    expect(deletions(pods, 'prod-1', 'prod-2')).toEqual([]);
+  },
+);
+
+test.each([
+  ['Reencrypting', 2, 'healthy', ['openbao seal-key rotate prod']],
+  ['Reencrypting', 20, 'needs attention', ['openbao seal-key rotate prod']],
+  ['Failed', 20, 'healthy', ['openbao logs --from=backups prod']],
+  ['Completed', 20, 'healthy', []],
+] as const)(
+  'KEYFILE-5: a rotation in the phase %s after %i minutes is %s',
+  (phase, minutes, state, commands) => {
+    const overview = day({
+      sealKeyRotation: { phase, from: 'a', to: 'b', started: ago(minutes), message: 'm' },
+    });
+    expect([overview.state, commandsOf([...overview.attention, ...overview.hints])]).toEqual([
+      state,
+      commands,
+    ]);
+  },
+);
+
+test('KEYFILE-5: suspended backups and a missing administrator are hints, and no alarm', () => {
+  const overview = day({}, { lacksAdminSecret: true }, { suspend: true });
+  expect([overview.state, commandsOf(overview.hints)]).toEqual([
+    'healthy',
+    [
+      `patch openbaocluster prod --type=merge --patch='{"spec":{"backup":{"suspend":false}}}'`,
+      'openbao login --emergency prod',
+    ],
+  ]);
+  const text = describeCluster(overview, now);
+  expect(text).toMatch(
+    /\nNote +The Secret prod-admin does not exist[^]*\n +kubectl openbao login --emergency prod/,
+  );
+  expect(text).not.toContain('disasters.md');
+  const conditions = [condition('EmergencyLoginReady', 'False', 'SwitchedOff')];
+  expect(day({ conditions }, { lacksAdminSecret: true }).hints).toEqual([]);
+});
+
+test.each([
+  [undefined, () => Promise.resolve(undefined), true],
+  [undefined, forbidden, false],
+  [{ requests: [{}] }, () => Promise.resolve(undefined), false],
+])(
+  'the Secret of the administrator is missed only if it should and does not exist (%#)',
+  async (selfInit, get, lacks) => {
+    const cluster = { ...changedCluster({}), spec: { selfInit } };
+    const state = await readClusterState({ client: readerOf(pods, get), typed: [] }, cluster, {
+      operatorNamespace: 'o',
+      now,
+    });
+    expect(state.lacksAdminSecret).toBe(lacks);
+  },
+);

@@ -1,0 +1,62 @@
+import type { RotationStatus } from '../../api/cluster/unseal-rotation.ts';
+import { shellWord } from '../../base/shell.ts';
+import { isFinal } from '../../model/seal-key-rotation.ts';
+import type { ClusterState } from '../state/cluster-state.ts';
+import { adviceOnInit, isInitProgressing, pendingInit } from './advice-on-init.ts';
+import { adviceSubject, type Advice, type Subject } from './subject.ts';
+
+/** Milliseconds after which an unfinished rotation needs attention. One takes a few minutes. */
+const ROTATION_OVERDUE = 15 * 60_000;
+
+/** What may be intended or passes by itself, with its command. It leaves a cluster healthy. */
+export function hintsFor(state: ClusterState): Advice[] {
+  const subject = adviceSubject(state);
+  const init = pendingInit(state);
+  const rotation = unfinishedRotation(state);
+  return [
+    ...(init && isInitProgressing(init) ? [adviceOnInit(init, subject)] : []),
+    ...(rotation && !isOverdue(rotation, state) ? [describeRotation(rotation, subject)] : []),
+    ...hintOnSchedule(subject),
+    ...hintOnLogin(state, subject),
+  ];
+}
+
+/** Advice on a rotation of the seal key that does not end. */
+export function adviceOnRotation(state: ClusterState, subject: Subject): Advice[] {
+  const rotation = unfinishedRotation(state);
+  return rotation && isOverdue(rotation, state) ? [describeRotation(rotation, subject)] : [];
+}
+
+/** A failed one has changed the key, and counts until a rehearsal has passed. */
+function unfinishedRotation({ cluster: { status } }: ClusterState): RotationStatus | undefined {
+  const { sealKeyRotation: rotation, backup } = status ?? {};
+  if (rotation === undefined || rotation.phase === 'Completed') return undefined;
+  const isRehearsed = Date.parse(backup?.rehearsal?.time ?? '') > Date.parse(rotation.started);
+  return rotation.phase === 'Failed' && isRehearsed ? undefined : rotation;
+}
+
+function isOverdue({ phase, started }: RotationStatus, { now }: ClusterState): boolean {
+  return !isFinal(phase) && now.getTime() - Date.parse(started) > ROTATION_OVERDUE;
+}
+
+function describeRotation({ phase, from, to, message }: RotationStatus, { kubectl, names }: Subject): Advice {
+  const command = isFinal(phase) ? 'openbao logs --from=backups' : 'openbao seal-key rotate';
+  return {
+    says: `The rotation of the seal key from ${from} to ${to} is in the phase ${phase}: ${message}`,
+    commands: [kubectl(`${command} ${names.cluster}`)],
+  };
+}
+
+function hintOnSchedule({ spec, kubectl, names }: Subject): Advice[] {
+  if (spec.backup?.suspend !== true) return [];
+  const patch = shellWord(JSON.stringify({ spec: { backup: { suspend: false } } }));
+  const command = kubectl(`patch openbaocluster ${names.cluster} --type=merge --patch=${patch}`);
+  return [{ says: 'Backups are suspended. To resume them:', commands: [command] }];
+}
+
+function hintOnLogin({ cluster, lacksAdminSecret }: ClusterState, { kubectl, names }: Subject): Advice[] {
+  const login = cluster.status?.conditions?.find(({ type }) => type === 'EmergencyLoginReady');
+  if (lacksAdminSecret !== true || login?.status === 'False') return [];
+  const says = `The Secret ${names.admin} does not exist. If no administrator can log in:`;
+  return [{ says, commands: [kubectl(`openbao login --emergency ${names.cluster}`)] }];
+}
