@@ -10,7 +10,7 @@ import { subjectOf } from '../../model/backup/login.ts';
 import type { ClusterContext } from '../model/context.ts';
 import { DEFAULT_BACKUP_ROLE } from '../model/default-logins.ts';
 import { labelsOf } from '../../model/names.ts';
-import { readSealKey } from '../model/secrets.ts';
+import { readPreviousKeyId, readSealKey } from '../model/secrets.ts';
 import { wantedImage } from '../model/settings.ts';
 import { backupRequests } from './admin-token.ts';
 import { administratorRequests } from './administrator.ts';
@@ -57,6 +57,7 @@ export async function bootstrapSecret(
     image: wantedImage(spec, operator.settings),
     members: 1,
     unsealKeyId: sealKey === undefined ? '' : digestOf(sealKey),
+    previousKeyId: await readPreviousKeyId(ctx),
   };
   const configuration = {
     ...serverConfiguration(names, spec, first),
