@@ -357,19 +357,24 @@ test('a secrets engine that was moved is named', async () => {
   expect(await plugin('moved/a')).toMatch(/was moved to elsewhere\/.*bao kv put elsewhere\/a @/);
 });
 
+async function writeSealFile(): Promise<string> {
+  const path = join(folder().address, 'seal.json');
+  await writeFile(
+    path,
+    JSON.stringify({ seal: [{ static: { current_key_id: 'test-key', current_key: sealKey } }] }),
+  );
+  return path;
+}
+
 test('with BAO_NAMESPACE, the executor reads what bao reads, and its printed command writes it back', async () => {
   const [ofRoot, ofTeam] = CASES.slice(-2) as [Case, Case];
   for (const one of [ofRoot, ofTeam]) await put(one, '{"overwritten":true}');
   const { address } = folder();
-  await writeFile(
-    join(address, 'seal.json'),
-    JSON.stringify({ seal: [{ static: { current_key_id: 'test-key', current_key: sealKey } }] }),
-  );
   const { output } = await sandbox.execute(
     [
       'recover',
       '--server-binary=/openbao/bao',
-      `--seal-file=${address}/seal.json`,
+      `--seal-file=${await writeSealFile()}`,
       `--file=${address}/a b.json`,
       '--',
       `v1/${ofTeam.name}`,
@@ -388,4 +393,26 @@ test('with BAO_NAMESPACE, the executor reads what bao reads, and its printed com
     '{"overwritten":true}',
     stored.get(ofTeam),
   ]);
+});
+
+test('RECOVER-2: the executor enables a disabled engine again, from a real sandbox', async () => {
+  const ofEngine = CASES.filter(({ namespace, mount }) => namespace === 'team/' && mount === 'v1/');
+  await live.request('DELETE', 'team/sys/mounts/v1');
+  const args = [
+    'recover',
+    'v1/',
+    '--recursive',
+    '--server-binary=/openbao/bao',
+    `--seal-file=${await writeSealFile()}`,
+  ];
+  const env = {
+    ...targetEnv(folder().target(harness.bucket)),
+    ...{ BACKUP_CLUSTER: CLUSTER, BAO_NAMESPACE: 'team', BAO_TOKEN: admin },
+    BAO_ADDR: live.nodes[0]?.addressForContainers() ?? '',
+  };
+  expect(await sandbox.execute([...args, '--yes'], env)).toMatchObject({
+    exitCode: 0,
+    output: expect.stringContaining(`team/v1/: ${ofEngine.length} written`),
+  });
+  for (const one of ofEngine) expect([one, await rawValues(one)]).toEqual([one, stored.get(one)]);
 });

@@ -11,3 +11,10 @@ test.each([
     hint: expect.stringContaining(hint),
   });
 });
+
+test('an executor that does not know a flag is named by its image', () => {
+  expect(failureWithoutReport(2, "error: unknown option '--recursive'", 'executor:v0.1.0')).toMatchObject({
+    message: "executor:v0.1.0: error: unknown option '--recursive'",
+    hint: expect.stringContaining('spec.backup.executorImage'),
+  });
+});

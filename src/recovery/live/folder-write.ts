@@ -25,8 +25,8 @@ export interface FolderWrites {
 /** A refused request, and a secret that has changed since the plan. After any other failure the next write would fail too. */
 const OF_ONE_SECRET: ReadonlySet<FailureCode> = new Set(['server-failed', 'server-forbidden', 'config']);
 
-/** Writes between two lines of progress. */
-const PROGRESS_STEP = 500;
+/** Progress is reported for each tenth, but for no fewer writes than this. */
+const MIN_PROGRESS_STEP = 50;
 
 /** Carries out a plan as far as it can. Each write is made only if the secret is still as the plan found it. Never rejects. */
 export async function writeFolder(
@@ -37,11 +37,12 @@ export async function writeFolder(
   const { live, permissions, access, folder } = session;
   const writes: FolderWrites = { written: [], withoutMetadata: [], failed: new Map() };
   const wanted = plan.secrets.filter(({ willWrite }) => willWrite);
+  const step = Math.max(MIN_PROGRESS_STEP, Math.ceil(wanted.length / 10));
   const write = async (planned: PlannedSecret): Promise<void> => {
     const { name } = planned.secret;
     try {
       if (!(await writeSecret(session, planned))) writes.withoutMetadata.push(name);
-      if (writes.written.push(name) % PROGRESS_STEP === 0)
+      if (writes.written.push(name) % step === 0)
         log(`${writes.written.length} of ${wanted.length} written`);
     } catch (error) {
       const failure = asFailure(withoutHiddenName(access, name, error));

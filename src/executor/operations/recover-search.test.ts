@@ -1,0 +1,169 @@
+import { expect, test } from '@jest/globals';
+import { Failure } from '../../base/failure.ts';
+import { Random } from '../../base/testing/oracle.ts';
+import { requireFolderFlags } from '../../recovery/recover-folder.ts';
+import type { UnsealedSandbox } from '../inspect/kv-reader.ts';
+import { readFolder } from '../inspect/read-folder.ts';
+import { ago, backup } from '../testing/backups.ts';
+import type { SearchInput } from './recover-search.ts';
+import { searchFolder, searchSecret } from './recover.ts';
+
+const HOUR = 3_600_000;
+
+/** The KV engine `secret/` in one backup. Without an ID, it is disabled. */
+interface Engine {
+  readonly id?: string;
+  readonly names?: readonly string[];
+  /** Those of `names` whose latest version was deleted just before the backup that first lists them here. */
+  readonly deleted?: readonly string[];
+  readonly failure?: Failure;
+}
+
+function sandboxOf({ id, names = [], deleted = [] }: Engine, time: Date, deletedAt = time): UnsealedSandbox {
+  const respond = (method: string, path: string): unknown => {
+    const [, section, name = ''] = /^secret\/(data|metadata)\/(.*)$/.exec(path) ?? [];
+    const own =
+      id === undefined ? {} : { 'secret/': { type: 'kv', uuid: `${id}-0`, options: { version: '2' } } };
+    if (path === 'sys/mounts') return { ...own, 'apps/pki/': { type: 'pki', uuid: 'pki-0' } };
+    const below = names
+      .filter((each) => each.startsWith(name))
+      .map((each) => each.slice(name.length).replace(/\/.*/, '/'));
+    if (method === 'LIST') return { keys: section === undefined ? [] : [...new Set(below)] };
+    if (!names.includes(name)) return undefined;
+    const version = {
+      created_time: '2020-01-01T00:00:00Z',
+      deletion_time: deleted.includes(name) ? deletedAt.toISOString() : '',
+    };
+    return section === 'data' ? { data: { v: name } } : { current_version: 1, versions: { 1: version } };
+  };
+  const request = (method: string, path: string) => {
+    const data = respond(method, path);
+    return Promise.resolve(data === undefined ? undefined : { data });
+  };
+  return { node: { request }, token: '', time, signal: new AbortController().signal };
+}
+
+/** Hourly backups, the newest first. Another engine changes in each of them. */
+function historyOf(engines: readonly Engine[]): SearchInput & { keys: string[]; opened: number[] } {
+  const manifests = engines.map(({ id, names = [] }, at) => {
+    const own =
+      id === undefined
+        ? ''
+        : ` ${id}:${3 + 2 * names.length}${names.length > 0 ? `:${names.length}:${names.length}` : ''}`;
+    return { ...backup(at * HOUR), contents: { entries: 0, mounts: 2, engines: `pki:${at + 1}${own}` } };
+  });
+  const keys = manifests.map(({ key }) => key);
+  const opened: number[] = [];
+  const deletedAt = ago((engines.findLastIndex(({ deleted }) => deleted !== undefined) + 0.5) * HOUR);
+  const withSandbox: SearchInput['withSandbox'] = ({ key, finished }, read) => {
+    const engine = engines[keys.indexOf(key)] ?? {};
+    opened.push(keys.indexOf(key));
+    return engine.failure ? Promise.reject(engine.failure) : read(sandboxOf(engine, finished, deletedAt));
+  };
+  return {
+    keys,
+    opened,
+    withSandbox,
+    backups: manifests.map((manifest) => ({ manifest, skipped: [] })),
+    log: () => undefined,
+  };
+}
+
+const times = (count: number, engine: Engine): Engine[] => Array.from({ length: count }, () => engine);
+const FULL = { id: 'old', names: ['app/a', 'app/b', 'app/c', 'other'] };
+
+test.each([
+  ['the folder was removed', { id: 'old', names: ['other'] }, 3],
+  ['the engine was disabled', {}, 3],
+  ['the engine was enabled again empty', { id: 'new' }, 3],
+  ['its secrets were deleted, which no count shows', { ...FULL, deleted: ['app/a', 'app/b', 'app/c'] }, 10],
+])('RECOVER-5: the last backup with a folder is found 200 backups after %s', async (_what, after, most) => {
+  const history = historyOf([...times(200, after), ...times(50, FULL)]);
+  expect(await searchFolder(history, 'secret/app')).toMatchObject({
+    folder: { backup: history.keys[200], secrets: { length: 3 }, older: [], unchecked: [] },
+  });
+  expect(history.opened.length).toBeLessThanOrEqual(most);
+});
+
+test('a folder that the latest backup has needs one sandbox, however much has grown before', async () => {
+  const history = historyOf([FULL, FULL, { id: 'old', names: ['app/a'] }, { id: 'old' }, {}]);
+  await searchFolder(history, 'secret/app');
+  expect(history.opened).toEqual([0]);
+});
+
+test.each([
+  ['removed', { id: 'old', names: ['app/a', 'other'] }],
+  ['deleted', { ...FULL, deleted: ['app/b', 'app/c'] }],
+  ['lost with their engine', { id: 'new', names: ['app/a', 'x', 'y', 'z', 'zz'] }],
+])(
+  'RECOVER-5: an older backup is named that has secrets which were %s before the latest',
+  async (_what, after) => {
+    const history = historyOf([...times(30, after), ...times(5, FULL)]);
+    expect(await searchFolder(history, 'secret/app')).toMatchObject({
+      folder: { backup: history.keys[0], older: [{ backup: history.keys[30], names: ['b', 'c'] }] },
+    });
+    expect(history.opened).toEqual([0, 30]);
+  },
+);
+
+test('older backups that may have more and were not read are named, and do not stop the recovery', async () => {
+  const shrinking = [0, 1, 2, 3, 4].map((count) => ({
+    id: 'old',
+    names: ['app/a', ...'wxyz'.slice(0, count).split('')],
+  }));
+  const failure = new Failure('rehearsal-failed', 'needs another seal key');
+  const history = historyOf(shrinking.map((engine, at) => (at === 1 ? { ...engine, failure } : engine)));
+  expect(await searchFolder(history, 'secret/app')).toMatchObject({
+    folder: { backup: history.keys[0], older: [], unchecked: [history.keys[1], history.keys[4]] },
+  });
+});
+
+test('RECOVER-5: the search for a secret ends where opening every backup would, or nowhere', async () => {
+  const random = new Random(32);
+  for (let round = 0; round < 200; round += 1) {
+    const length = random.list(1, 20, () => 0).length;
+    const [newest = 0, oldest = 0] = [0, 1]
+      .map(() => random.list(0, 24, () => 0).length)
+      .sort((a, b) => a - b);
+    const engines = Array.from({ length }, (_engine, at) => ({
+      id: 'old',
+      // Another secret takes its place, so that the counts stay the same.
+      names: [at >= newest && at < oldest ? 'a' : 'b', ...(random.chance(0.1) ? ['c'] : [])],
+      ...(at > 0 && random.chance(0.1) && { failure: new Failure('snapshot-unproven', 'cut') }),
+    }));
+    const history = historyOf(engines);
+    const expected = history.keys[engines.findIndex(({ names, failure }) => names.includes('a') && !failure)];
+    const result = await searchSecret(history, 'secret/a');
+    expect({ round, key: 'secret' in result ? result.secret.backup : undefined }).toEqual({
+      round,
+      key: expected,
+    });
+    expect(new Set(history.opened).size).toBe(history.opened.length);
+  }
+});
+
+test.each([
+  ['secret/other', 'is a secret, not a folder'],
+  ['apps/pki', 'of type pki'],
+  ['apps', 'only the beginning of the path'],
+])('%s is refused without opening every backup: %s', async (path, message) => {
+  const history = historyOf(times(20, FULL));
+  expect(await searchFolder(history, path)).toMatchObject({
+    miss: { failure: { message: expect.stringContaining(message) } },
+  });
+  expect(history.opened).toEqual([0, 19]);
+});
+
+test('a folder that is too large for one run is refused', async () => {
+  await expect(readFolder(sandboxOf(FULL, ago(0)), 'secret', 100)).rejects.toMatchObject({
+    hint: 'Recover its folders one at a time.',
+  });
+});
+
+test.each([
+  [{ recursive: true, secretVersion: '1' }, '--secret-version'],
+  [{ overwrite: true }, '--overwrite'],
+  [{ recursive: true, overwrite: true, file: 'a' }, '--overwrite'],
+])('the flags %j are refused', (flags, name) => {
+  expect(() => requireFolderFlags(flags)).toThrow(`${name}: works only`);
+});
