@@ -13,6 +13,7 @@ import { repairLogins } from './logins.ts';
 import { BEGUN } from './observe.ts';
 import type { Observed } from './observed.ts';
 import type { Act } from './phases.ts';
+import { lacksSignatureKey } from './seal-key.ts';
 import { serversOf } from './servers.ts';
 import { ensureToken, tokenRef } from './token.ts';
 
@@ -40,8 +41,8 @@ const ACTS: Readonly<
   create: async (ctx, { restore }) => {
     await requirePlaceholder(ctx);
     await ensureToken(ctx);
-    const { name, uid } = (await ensureJob(ctx, restoreJob(ctx, restore.status?.key ?? '', loginOf(ctx))))
-      .metadata;
+    const job = restoreJob(ctx, restore.status?.key ?? '', loginOf(ctx), await lacksSignatureKey(ctx));
+    const { name, uid } = (await ensureJob(ctx, job)).metadata;
     return { created: { name, uid } };
   },
 

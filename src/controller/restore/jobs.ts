@@ -64,9 +64,15 @@ export function snapshotJob(
 /**
  * The Job that replaces the data. It is suspended at first: before it may run its uid has to be in the status, so that
  * there is never a second one. Its pod is never retried.
+ * @param skipsSignature whether the members lack the key that signed the backup, but have the one that opens it
  */
-export function restoreJob(ctx: RestoreContext, key: string, login: Login): KubeManifest<Job> {
-  const force = ctx.wanted.force ? ['--force'] : [];
+export function restoreJob(
+  ctx: RestoreContext,
+  key: string,
+  login: Login,
+  skipsSignature = false,
+): KubeManifest<Job> {
+  const force = ctx.wanted.force || skipsSignature ? ['--force'] : [];
   const options = serversOf(ctx).restoreOptions(ctx.wanted);
   const spec = executorJob(
     sourceOf(ctx, login),

@@ -10,6 +10,7 @@ import { requireOwned, timeInPhase, type RestoreReadContext } from './context.ts
 import { jobName } from './jobs.ts';
 import type { ObservedJob, Purpose, Observed } from './observed.ts';
 import { isOver, phaseOf } from './phases.ts';
+import { retiredKeyObstacle, rotationObstacle } from './seal-key.ts';
 import { serversOf } from './servers.ts';
 import { readToken } from './token.ts';
 
@@ -24,7 +25,7 @@ export async function observe(ctx: RestoreReadContext): Promise<Partial<Observed
     case 'Pending':
       requireOriginal(ctx.restore);
       serversOf(ctx).requireLogin(ctx);
-      return { obstacle: obstacleTo(ctx) };
+      return { obstacle: obstacleTo(ctx) ?? rotationObstacle(ctx) };
     case 'Preparing':
       requireOriginal(ctx.restore);
       return observePreparation(ctx);
@@ -88,6 +89,8 @@ async function observePreparation(ctx: RestoreReadContext): Promise<Partial<Obse
 /** The steps between verifying the backup and replacing the data. */
 async function observeLastChecks(ctx: RestoreReadContext): Promise<Partial<Observed>> {
   const { restore, spec, wanted } = ctx;
+  const obstacle = await retiredKeyObstacle(ctx);
+  if (obstacle !== undefined) return { obstacle };
   const isolation = spec.network.isolated ? await observeJob(ctx, 'isolation') : undefined;
   if (isolation !== undefined && isolation.outcome?.succeeded !== true)
     return { due: 'isolation', job: isolation };

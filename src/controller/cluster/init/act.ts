@@ -11,6 +11,7 @@ import { SET_UP } from '../../model/volumes.ts';
 import { ensureSecrets } from '../ensure-secrets.ts';
 import { readKubernetesApi } from '../observe.ts';
 import { deleteMember } from '../replace.ts';
+import { withKeysOfBackup } from '../rotation/for-restore.ts';
 import { continueSetUp } from '../set-up.ts';
 import { endSidecars, replaceJob } from '../write-jobs.ts';
 import type { ObservedInit } from './observe.ts';
@@ -92,9 +93,10 @@ async function apply(ctx: ClusterContext, objects: readonly Desired[]): Promise<
 }
 
 /** The plan has checked that the seal key exists, so none is generated. Clients get no Service before the data is there. */
-async function firstMemberObjects(ctx: ClusterContext, _seen: ObservedInit): Promise<Desired[]> {
+async function firstMemberObjects(ctx: ClusterContext, { verdict }: ObservedInit): Promise<Desired[]> {
   const { operator, names, sets, spec } = ctx;
-  const secrets = await ensureSecrets(ctx);
+  const backup = verdict.reason === 'Restoring' ? verdict.backup : undefined;
+  const secrets = await withKeysOfBackup(ctx, await ensureSecrets(ctx), backup ?? {});
   const now = { replicas: 1, image: wantedImage(spec, operator.settings), turn: sets.turn };
   return [
     ...commonObjects(ctx, [names.members]).filter(
