@@ -1,6 +1,6 @@
 import { buffer, text } from 'node:stream/consumers';
 import { expect, test } from '@jest/globals';
-import { forEachConcurrently } from '../../src/executor/repository/concurrently.ts';
+import { forEachConcurrently } from '../../src/base/concurrently.ts';
 import { manifestKey, objectKey } from '../../src/snapshot/keys.ts';
 import { parseManifest } from '../../src/snapshot/manifest.ts';
 import { FaultProxy } from '../faults/proxy.ts';

@@ -42,7 +42,7 @@ export async function recordRestore(
   const { repeated, problem } =
     kind === 'pre-restore' ? await lookBack(repository, backups, record, signal) : {};
   const isStale = replaced.isPending === true && (await hasRecord(repository, key, signal));
-  const text = JSON.stringify({ ...record, ...(repeated && { repeated }) });
+  const text = JSON.stringify({ ...record, ...(repeated && { repeated }), time: replaced.time });
   // An earlier restore may have followed the same backup, and its record names other data than the cluster has now.
   await repository.replaceSidecar(
     { key, kind: replaced.isPending === true ? 'replacing' : 'replaced' },
