@@ -319,9 +319,12 @@ test.each<[string, MemberState, RescueFlags, number]>([
   expect(scene.writes).toHaveLength(writes);
 });
 
-test('RESCUE-4: a stale peers.json in a cluster with a leader is disabled', async () => {
-  const scene = new Scene([{ role: 'leader' }, { hasPeersFile: true }, {}]);
-  await expect(scene.rescue()).rejects.toThrow('has a quorum');
+test.each<[MemberState, string]>([
+  [{ role: 'leader' }, 'has a quorum'],
+  [DEAD, 'may come back'],
+])('RESCUE-4: a stale peers.json is disabled even if it refuses (%#)', async (other, message) => {
+  const scene = new Scene([other, { hasPeersFile: true }, EMPTY]);
+  await expect(scene.rescue()).rejects.toThrow(message);
   expect(scene.writes).toEqual(['disable peers.json of bao-1']);
 });
 

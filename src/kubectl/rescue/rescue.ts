@@ -66,9 +66,8 @@ export async function rescue(
   return plan;
 }
 
-/** In a cluster with a leader, a peers.json from a manual attempt would split off its member at the next restart. */
+/** A peers.json from a manual attempt would split off its member at the next restart, even if this rescue is refused. */
 async function disableStalePeers({ servers, log }: RescueContext, { members }: Survey): Promise<void> {
-  if (!members.some(({ probe }) => probe.role === 'leader')) return;
   for (const { name } of members.filter((member) => isSurvivor(member) && member.probe.hasPeersFile)) {
     await servers.disablePeers(name);
     log(`warning: ${name} had a stale peers.json, which is now ${PATHS.data}/raft/peers.json.unused`);

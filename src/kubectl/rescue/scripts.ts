@@ -16,14 +16,14 @@ for tool in base64 cp dd env mkdir mv rm sha256sum stat sync tr; do
   command -v "$tool" >/dev/null || echo "lacks $tool"
 done
 cd "$1" || exit
+status=$(${STATUS} 2>/dev/null)
 echo "free $(stat -f -c '%a %S' .)"
 for file in vault.db raft/raft.db; do [ -f "$file" ] && echo "size $(stat -c %s "$file")"; done
 for copy in ${COPY_PREFIX}*[0-9]; do [ -d "$copy" ] && echo "copy $copy"; done
 for key in "$2"/*; do [ -f "$key" ] && echo "key \${key##*/} $(sha256sum <"$key")"; done
 [ -e raft/peers.json ] && echo peers
 echo
-${STATUS} 2>/dev/null
-exit 0`;
+printf %s "$status"`;
 
 /** Prints block `$3` of size `$2` of the database. */
 export const READ_BLOCK = 'dd if="$1/vault.db" bs="$2" skip="$3" count=1 2>/dev/null | base64';

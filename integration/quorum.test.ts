@@ -1,0 +1,178 @@
+import { readFile } from 'node:fs/promises';
+import { expect, test } from '@jest/globals';
+import { Network, type StartedTestContainer } from 'testcontainers';
+import { IMAGES } from '../emulators/images.ts';
+import { serversThrough } from '../src/kubectl/rescue/servers.ts';
+import { PATHS } from '../src/model/server-pod.ts';
+import { authority } from './servers/certificates.ts';
+import { container, copies, publishedAddress } from './servers/container.ts';
+import { serviceAccount, tokenIssuer } from './servers/identities.ts';
+import { OpenBaoClient, STATES } from './servers/openbao-client.ts';
+import { ADMIN_AUDIENCE, API_PORT, nodeFiles } from './servers/openbao-config.ts';
+import { shared } from './servers/shared.ts';
+import { until } from './servers/until.ts';
+
+const NAMES = ['node-0', 'node-1', 'node-2'];
+const [SURVIVOR = '', ...OTHERS] = NAMES;
+
+/** The two verbs of systemctl that the manual uses. */
+const SYSTEMCTL = `
+case $1 in
+  start) bao server -config=/test/config.json >>/tmp/log 2>&1 & echo $! >/tmp/pid ;;
+  stop) kill "$(cat /tmp/pid)"; while grep -qs bao "/proc/$(cat /tmp/pid)/cmdline"; do sleep 0.1; done ;;
+esac`;
+
+/** Three machines that stay up while their OpenBao is stopped. */
+const cluster = shared(async () => {
+  await using resources = new AsyncDisposableStack();
+  const network = resources.use(await new Network().start());
+  const ca = await authority();
+  const machines = new Map<string, StartedTestContainer>();
+  for (const name of NAMES) {
+    const certificate = await ca.issue(name, 'localhost', '127.0.0.1');
+    const plan = { name, names: NAMES, sealKey: 'ab'.repeat(32), certificate, ca: ca.pem };
+    const files = { ...nodeFiles({ ...plan, listener: {}, config: {} }), [`${PATHS.data}/.keep`]: '' };
+    const statuses = Object.keys(STATES).map(Number);
+    const machine = await container(IMAGES.openbao, API_PORT, { tls: true, path: '/v1/sys/health', statuses })
+      .withEntrypoint(['sh', '-c', 'sh /test/systemctl start; sleep 3600'])
+      .withEnvironment({ BAO_RAFT_PATH: PATHS.data, BAO_CACERT: '/test/ca.crt' })
+      .withUser('0')
+      .withCopyContentToContainer(copies({ ...files, '/test/systemctl': SYSTEMCTL, '/test/ca.crt': ca.pem }))
+      .withNetwork(network)
+      .withNetworkAliases(name)
+      .start();
+    resources.defer(async () => void (await machine.stop({ timeout: 0 })));
+    machines.set(name, machine);
+  }
+  const bao = new OpenBaoClient({
+    addresses: [...machines.values()].map((machine) => publishedAddress(machine, API_PORT, true)),
+    ca: ca.pem,
+    adminJwt: () => tokenIssuer().sign(serviceAccount('tests', 'admin', ADMIN_AUDIENCE)),
+  });
+  return Object.assign(resources.move(), { machines, bao });
+});
+
+async function exec(name: string, command: readonly string[]) {
+  const result = await cluster()
+    .machines.get(name)
+    ?.exec([...command]);
+  return { code: result?.exitCode ?? 1, output: result?.stdout ?? '', errors: result?.stderr ?? '' };
+}
+
+async function shell(name: string, script: string): Promise<string> {
+  const setUp = `systemctl() { sh /test/systemctl "$@"; }; data=${PATHS.data} id=${name} address=${name}:8201`;
+  const { code, output, errors } = await exec(name, ['sh', '-c', `${setUp}\n${script}`]);
+  if (code !== 0) throw new Error(`${name}: ${script}: ${errors}`);
+  return output;
+}
+
+/** The `sh` blocks of the section for servers without the operator. */
+async function readManual() {
+  const page = await readFile(new URL('../docs/quorum.md', import.meta.url), 'utf8');
+  const section = page.slice(page.indexOf('## Servers without the operator'));
+  const blocks = [...section.matchAll(/```sh\n([^`]+)```/g)].map(([, script = '']) => script);
+  expect(blocks).toHaveLength(4);
+  const [status = '', survivor = '', other = '', undo = ''] = blocks;
+  return { status, survivor, other, undo };
+}
+
+const servers = serversThrough(exec, new AbortController().signal);
+const onEach = (names: readonly string[], script: string) =>
+  Promise.all(names.map((name) => shell(name, script)));
+const untilRole = (name: string, role: string) =>
+  until(`${name} is ${role}`, async () => {
+    const probe = await servers.probe(name);
+    return probe.role === role && probe;
+  });
+const untilWhole = () =>
+  until(
+    'all have a vote',
+    async () => (await cluster().bao.peers()).filter(({ voter }) => voter).length === 3,
+  );
+
+async function loseQuorum(secret: string) {
+  await untilWhole();
+  await cluster().bao.setSecret('newest', secret);
+  await until('the survivor has the last write', async () => {
+    const probes = await Promise.all(NAMES.map((name) => servers.probe(name)));
+    return probes.every(({ index }) => index === probes[0]?.index);
+  });
+  await onEach(OTHERS, 'kill -9 "$(cat /tmp/pid)"');
+  return untilRole(SURVIVOR, 'standby');
+}
+
+test('RESCUE-5: the commands of the manual recover servers without the operator, with their last write', async () => {
+  const manual = await readManual();
+  const { index } = await loseQuorum('in no backup');
+  expect(await shell(SURVIVOR, manual.status)).toMatch(new RegExp(`Raft Committed Index +${index}\n`));
+
+  await shell(SURVIVOR, manual.survivor);
+  expect(await untilRole(SURVIVOR, 'leader')).toMatchObject({ hasPeersFile: false });
+  await cluster().bao.setSecret('later', 'after the rescue');
+  const disks = await onEach(OTHERS, 'sha256sum <"$data/vault.db"');
+  await onEach(OTHERS, manual.other);
+  await untilWhole();
+  expect(await cluster().bao.secret('newest')).toBe('in no backup');
+  expect(await cluster().bao.secret('later')).toBe('after the rescue');
+  expect(await onEach(OTHERS, 'sha256sum <"$data/before-rescue/vault.db"')).toEqual(disks);
+});
+
+test('the manual undoes that recovery', async () => {
+  await onEach(NAMES, 'kill -9 "$(cat /tmp/pid)"');
+  await onEach(NAMES, `${(await readManual()).undo.trim()} && systemctl start openbao`);
+  await untilWhole();
+  expect(await cluster().bao.secret('newest')).toBe('in no backup');
+  expect(await cluster().bao.secret('later')).toBeUndefined();
+});
+
+test('term and voters in the database are those that the leader reports', async () => {
+  const { bao } = cluster();
+  await untilWhole();
+  await bao.write('sys/storage/raft/demote', { server_id: await standby() });
+  const voters = await until('one has lost its vote', async () => {
+    const ids = (await bao.peers()).filter(({ voter }) => voter).map(({ node_id: id }) => id);
+    return ids.length === 2 && ids;
+  });
+  await until('the file matches', async () => {
+    const name = await standby();
+    const state = (await bao.read('sys/storage/raft/autopilot/state')) as {
+      servers: Record<string, { last_term: number; last_index: number }>;
+    };
+    const { last_term: term, last_index: index } = state.servers[name] ?? {};
+    expect((await servers.probe(name)).file).toEqual({ term, index, voters });
+    return true;
+  });
+  await bao.write('sys/storage/raft/promote', { server_id: NAMES.find((name) => !voters.includes(name)) });
+});
+
+async function standby(): Promise<string> {
+  return (await servers.probe(SURVIVOR)).role === 'leader' ? 'node-1' : SURVIVOR;
+}
+
+test('RESCUE-4: the scripts of the plugin keep the first copy, and leave no peers.json with a running server', async () => {
+  const { index } = await loseQuorum('again');
+  const peers = [{ id: SURVIVOR, address: `${SURVIVOR}:8201`, non_voter: false }];
+  const [copy, sums] = [`before-rescue-${index}`, 'sha256sum vault.db raft/raft.db'];
+  const original = await shell(SURVIVOR, `cd "$data"; mkdir ${copy}.7.partial; ${sums}`);
+  await servers.copy(SURVIVOR, copy);
+  await expect(servers.restartWithPeers(SURVIVOR, index - 1, peers)).rejects.toThrow('index has changed');
+  expect(await servers.probe(SURVIVOR)).toMatchObject({
+    role: 'standby',
+    hasPeersFile: false,
+    copies: [copy],
+  });
+  expect(await shell(SURVIVOR, 'ls "$data"')).not.toContain('partial');
+
+  await servers.restartWithPeers(SURVIVOR, index, peers);
+  await untilRole(SURVIVOR, 'silent');
+  await shell(SURVIVOR, 'systemctl stop openbao; systemctl start openbao');
+  expect(await untilRole(SURVIVOR, 'leader')).toMatchObject({ hasPeersFile: false });
+  expect(await cluster().bao.secret('newest')).toBe('again');
+  await servers.copy(SURVIVOR, copy);
+  expect(await shell(SURVIVOR, `cd "$data/${copy}"; ${sums}`)).toBe(original);
+
+  await shell(SURVIVOR, 'echo [] >"$data/raft/peers.json"');
+  expect(await servers.probe(SURVIVOR)).toMatchObject({ hasPeersFile: true });
+  await servers.disablePeers(SURVIVOR);
+  expect(await servers.probe(SURVIVOR)).toMatchObject({ hasPeersFile: false });
+});
