@@ -19,12 +19,14 @@ export interface Endpoint {
 
 /**
  * Forwards a local port to the Service of a cluster.
+ * @param knownCa saves the request for it, which needs the connection to Kubernetes
  * @throws {Failure} `config` if that fails, or the servers are external
  */
 export async function forwardTo(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
   signal: AbortSignal,
+  knownCa?: string,
 ): Promise<Endpoint> {
   const spec = specOf(cluster, cluster.status?.version);
   const { name } = cluster.metadata;
@@ -33,7 +35,7 @@ export async function forwardTo(
       hint: 'Set BAO_ADDR to an address at which you reach them, such as that of a port-forward.',
     });
   }
-  const ca = await readAuthority(access, cluster, caSecretOf(namesOf(cluster), spec) ?? '');
+  const ca = knownCa ?? (await readAuthority(access, cluster, caSecretOf(namesOf(cluster), spec) ?? ''));
   const args = ['port-forward', ...access.flags, `service/${name}`, `:${API_PORT}`];
   const child = spawn('kubectl', args, { stdio: ['inherit', 'pipe', 'pipe'], signal });
   const hidePrompts = showPrompts(child.stderr);
