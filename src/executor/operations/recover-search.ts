@@ -1,5 +1,5 @@
 import type { Miss } from '../../api/recovered.ts';
-import { asFailure, Failure } from '../../base/failure.ts';
+import { asFailure, type Failure } from '../../base/failure.ts';
 import type { BackupFacts } from '../../snapshot/facts.ts';
 import type { UnsealedSandbox } from '../inspect/kv-reader.ts';
 import type { Absence } from '../inspect/locate.ts';

@@ -105,8 +105,10 @@ export function recoverCommand({ connect, output, process, log, signal }: Contex
       const findLogin = () => administratorLogin(access, cluster, { log, signal });
       const given = { ...options, backup: inCopy(options.backup), path };
       await withLiveServer(access, cluster, { env: process.env, log, signal, findLogin }, async (live) => {
-        if (options.recursive !== true)
-          return output(await recoverInto(live, source, given, { process, log, signal }));
+        if (options.recursive !== true) {
+          output(await recoverInto(live, source, given, { process, log, signal }));
+          return;
+        }
         const { report, failure } = await recoverFolderInto(live, source, given, { process, log, signal });
         output(report);
         if (failure !== undefined) throw failure;

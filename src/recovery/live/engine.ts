@@ -112,13 +112,15 @@ async function readConfig(live: LiveServer, folder: RecoveredFolder): Promise<ob
   const { node, token, signal } = live;
   for (let poll = 1; ; poll += 1) {
     try {
-      const response = await node.request('GET', configPath(folder), { token, signal });
-      return changedSettings(configSchema.parse(response).data);
+      const response = await node
+        .request('GET', configPath(folder), { token, signal })
+        .catch(ignoreForbidden);
+      return response === undefined ? undefined : changedSettings(configSchema.parse(response).data);
     } catch (error) {
       // A new engine refuses all requests until it has set up its storage.
       const isSettingUp =
         error instanceof Failure && /upgrad/i.test(error.message) && error.code === 'server-failed';
-      if (!isSettingUp || poll === POLLS) return ignoreForbidden(error);
+      if (!isSettingUp || poll === POLLS) throw error;
       await sleep(POLL_INTERVAL, signal);
     }
   }
