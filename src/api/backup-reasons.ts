@@ -9,7 +9,7 @@ export const BACKUP_CONDITIONS = {
       Proven: 'The last run made a verified backup.',
       SealKeyMissing:
         'The Secret with the seal key is gone, or the latest backup needs a key that the cluster does not have. Restart no member: ' +
-        '[copy the key from a running one](../troubleshooting.md#the-secret-with-the-seal-key-is-gone).',
+        '[copy the key from a running one](../seal-key.md#the-secret-with-the-seal-key-is-gone).',
       BackupMissing: 'The latest backup is not in the bucket. Back up now, and find out who deleted it.',
       BackupDamaged: 'The latest backup is in the bucket, but cannot be restored. Back up now.',
       TooOld: 'The schedule is suspended or not set, and the latest backup is more than seven days old.',
