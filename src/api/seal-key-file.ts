@@ -4,9 +4,9 @@ import * as z from 'zod';
 import { digestOf } from '../base/digest.ts';
 import { Failure } from '../base/failure.ts';
 import { readText } from '../base/given-text.ts';
+import { RETIRED_PREFIX } from './cluster/unseal-rotation.ts';
 
-/** Prefix of the entries with earlier keys in the seal key's Secret. The key's ID follows. */
-export const RETIRED_PREFIX = 'retired-';
+export { RETIRED_PREFIX };
 
 /** Static seal keys by their names in the Secret. `key` is the current one. */
 export type KeyEntries = Readonly<Record<string, Buffer>> & { readonly key: Buffer };
@@ -54,7 +54,7 @@ export function formatSealKeyFile(name: string, keys: KeyEntries): string {
     '# Seal keys of OpenBao. They decrypt its data and backups: keep this file safe, and apart from them.',
     '# To put them back: kubectl openbao seal-key load FILE',
     ...ids,
-    stringify(secret, { lineWidth: 0 }),
+    stringify(secret, { lineWidth: 0, sortMapEntries: true }),
   ].join('\n');
 }
 
