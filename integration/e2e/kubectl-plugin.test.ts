@@ -129,9 +129,11 @@ test('REC-2: the commands of the card restore the latest backup without Kubernet
   const service = await space().client.get(Service, { namespace, name: SERVICES.s3 });
   const node = nodeOf(await space().until(Pod, 'bao-0', 'is there', () => true));
   const network = { node, hosts: `${service?.spec?.clusterIP} ${bucket}.${namespace}.svc` };
+  expect(await plugin('seal-key', 'save', '--file=bao-seal-key.yaml')).toMatchObject({ code: 0, stderr: '' });
   const printed = await followCard(card, {
     credentials,
-    sealKey,
+    keyFile: join(folder().path, 'bao-seal-key.yaml'),
+    backup: shortId(key),
     network,
     token,
     secret: 'secret/in-the-safe',

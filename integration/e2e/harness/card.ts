@@ -10,8 +10,10 @@ import { run } from '../../../scripts/run.ts';
 export interface CardKit {
   /** Values of the Secret with the credentials of the bucket. */
   readonly credentials: Readonly<Record<string, string>>;
-  /** In base64, as Kubernetes prints it. */
-  readonly sealKey: string;
+  /** Path of the file that `seal-key save` wrote. */
+  readonly keyFile: string;
+  /** ID of the backup to restore. */
+  readonly backup: string;
   /** The node whose network leads to the store, and a line of /etc/hosts for the store. */
   readonly network: { readonly node: string; readonly hosts: string };
   /** A token from before the backup, in place of the login. */
@@ -30,7 +32,8 @@ export async function followCard(card: string, kit: CardKit): Promise<string> {
     .slice(card.indexOf('# 1.'))
     .replace(/\\\n\s*/g, '')
     .replace(/^(?:printf %s '…' >|cp …) credentials\/(.+)$/gm, 'cp kit-$1 credentials/$1')
-    .replace("echo '…'", `echo '${kit.sealKey}'`)
+    .replaceAll("}' … |", `}' ${kit.keyFile} |`)
+    .replace('executor restore …', `executor restore ${kit.backup}`)
     .replace(/^docker exec -it bao bao login.*\n/m, '')
     .replace(
       'docker exec bao bao kv get …',

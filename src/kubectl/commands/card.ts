@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { helpText } from '../../base/help.ts';
 import { copyOption, type CopyFlag } from '../jobs/use-copy.ts';
-import { stepsOf } from '../render/card-steps.ts';
+import { kubernetesStepOf, stepsOf } from '../render/card-steps.ts';
 import { describeCard } from '../render/card.ts';
 import { readCard } from '../state/card.ts';
 import { findCluster } from '../state/find-cluster.ts';
@@ -9,13 +9,13 @@ import { clusterCommand, type Context } from './context.ts';
 
 /** `kubectl openbao card`. */
 export function cardCommand({ connect, output }: Context): Command {
-  return clusterCommand('card', 'print instructions for a restore without Kubernetes')
+  return clusterCommand('card', 'print instructions for the day when Kubernetes is gone')
     .addOption(copyOption())
     .addHelpText(
       'after',
       helpText({
         details:
-          'One page for the safe, without secrets: where the backups are, which seal key they need, and the commands that restore them on a machine with Docker. Print it again after you change the bucket or the seal.',
+          'One page for the safe, without secrets: where the backups are, which seal key they need, and the commands that restore them in a new Kubernetes cluster, or on a machine with Docker. Print it again after you change the bucket or the seal key.',
         examples: [
           { comment: 'Save the card for printing', command: 'kubectl openbao card > openbao-card.txt' },
         ],
@@ -24,6 +24,8 @@ export function cardCommand({ connect, output }: Context): Command {
     .action(async (name: string | undefined, { copy }: CopyFlag) => {
       const access = await connect('read');
       const card = await readCard(access, await findCluster(access, name), copy);
-      output({ ...card, steps: stepsOf(card) }, () => describeCard(card, new Date()));
+      output({ ...card, kubernetes: kubernetesStepOf(card), steps: stepsOf(card) }, () =>
+        describeCard(card, new Date()),
+      );
     });
 }

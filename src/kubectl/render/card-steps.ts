@@ -1,7 +1,8 @@
 import { stringify } from 'yaml';
+import { RETIRED_PREFIX } from '../../api/cluster/unseal-rotation.ts';
 import { shellWord } from '../../base/shell.ts';
 import type { Card, CardSeal } from '../state/card.ts';
-import { breakCommand, wrap } from './text.ts';
+import { breakCommand, WIDTH, wrap } from './text.ts';
 
 /** One step of a restore without Kubernetes. */
 export interface Step {
@@ -11,7 +12,22 @@ export interface Step {
 
 const ADDRESS = 'http://127.0.0.1:8200';
 
-/** The steps from an empty folder to a server with the data of the latest backup. */
+/** The way back into a new Kubernetes cluster; undefined for external servers. */
+export function kubernetesStepOf({ namespace, cluster, copy, seal, isExternal }: Card): Step | undefined {
+  if (isExternal === true) return undefined;
+  const source = copy === undefined ? '{}' : `{ copy: ${copy} }`;
+  const load = `kubectl openbao seal-key load … --namespace=${namespace} --for=${cluster}`;
+  return {
+    title: `Apply namespace, credentials and the manifest with spec.initFrom: { source: ${source} }. For an earlier backup, add before: TIME to source.`,
+    commands: [
+      'helm install openbao-operator ./chart -n openbao-system --create-namespace -f …',
+      ...linesOf(`kubectl apply --namespace=${namespace} --filename=…`),
+      ...(seal.type === 'static' ? linesOf(load) : []),
+    ],
+  };
+}
+
+/** The steps from an empty folder to a server with the data of a backup. */
 export function stepsOf(card: Card): Step[] {
   const { settings, seal, images, credentials } = card;
   const executor = `run --rm --network container:bao ${shellWord(images.executor)}`;
@@ -20,9 +36,10 @@ export function stepsOf(card: Card): Step[] {
   return [
     {
       title:
-        credentials.secret === undefined
+        (credentials.secret === undefined
           ? 'Keys: those of a user who may read the bucket'
-          : `Keys: for the bucket those of the Secret ${credentials.secret}`,
+          : `Keys: for the bucket those of the Secret ${credentials.secret}`) +
+        (seal.type === 'static' ? ', then the key file' : ''),
       commands: keysFor(card),
     },
     {
@@ -43,10 +60,11 @@ export function stepsOf(card: Card): Step[] {
       commands: startOf(card, isShamir ? 'key' : 'recovery'),
     },
     {
-      title: 'Restore. If the latest is from after the loss, add --before TIME',
+      title: 'Restore the last backup from before the loss: give its ID, or latest',
       commands: [
         ...linesOf(`executor() { ${executor} "$@" --config backups.yaml; }`),
-        `executor list && executor restore${isShamir ? ' --force --wait 1h' : ''}`,
+        'executor list',
+        `executor restore …${isShamir ? ' --force --wait 1h' : ''}`,
       ],
     },
     ...(isShamir ? [UNSEAL] : []),
@@ -71,11 +89,22 @@ function keysFor({ credentials: { keys }, seal }: Card): string[] {
   return [
     `mkdir data${keys.length > 0 ? ' credentials' : ''}`,
     ...keys.map((key) => (FILES.has(key) ? `cp … credentials/${key}` : `printf %s '…' > credentials/${key}`)),
-    ...(seal.type === 'static' ? ["echo '…' | base64 -d > seal.key; sha256sum seal.key"] : []),
-    ...(seal.type === 'static' && seal.previousKeyId !== undefined
-      ? ["echo '…' | base64 -d > previous.key"]
-      : []),
+    ...(seal.type === 'static' ? staticKeysFor(seal) : []),
     ...(hasVariables(seal) ? [`cp … seal.env`] : []),
+  ];
+}
+
+/** Takes the keys from the key file. One that was saved after a rotation has them under the names of retired keys, which sort last. */
+function staticKeysFor({ keyId, previousKeyId }: CardSeal): string[] {
+  const extract = (entry: string, id: string, file: string): string[] => {
+    const names = /^[0-9a-f]{8}$/.test(id) ? `(${entry}|${RETIRED_PREFIX}${id})` : entry;
+    const [find, decode] = [`awk '/ ${names}:/{k=$2} END{print k}' … |`, `base64 -d > ${file}`];
+    return find.length + decode.length < WIDTH ? [`${find} ${decode}`] : [find, `  ${decode}`];
+  };
+  return [
+    ...extract('key', keyId ?? '', 'seal.key'),
+    ...(previousKeyId === undefined ? [] : extract('previous', previousKeyId, 'previous.key')),
+    'sha256sum seal.key',
   ];
 }
 
@@ -113,8 +142,7 @@ function serverJson({ type, configuration }: CardSeal): string[] {
     '    "http_read_timeout": "60m" } }],',
     ...Object.entries(configuration).flatMap(([name, value]) => jsonLines(`  "${name}": `, value)),
     ...missing,
-    `  "api_addr": "${ADDRESS}",`,
-    '  "cluster_addr": "http://127.0.0.1:8201" }',
+    `  "api_addr": "${ADDRESS}", "cluster_addr": "http://127.0.0.1:8201" }`,
   ];
 }
 

@@ -1,5 +1,7 @@
+import { execFileSync } from 'node:child_process';
 import { expect, test } from '@jest/globals';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import { dataOfKeys, formatSealKeyFile } from '../../api/seal-key-file.ts';
 import type { Stored } from '../../kube/object.ts';
 import type { Access, Reader } from '../connection/access.ts';
 import { readCard, type Card } from '../state/card.ts';
@@ -235,4 +237,28 @@ test('a card names the copies, and each has a card of its own once it has a rece
     seal: { keyId: KEY_ID },
   });
   expectOnePage(describeCard(card, NOW));
+});
+
+test('KEYFILE-6: the card has the way back into Kubernetes, and the choice of a backup', async () => {
+  const { text, commands } = await cardOf(cluster);
+  expect(text).toMatch(
+    /spec\.initFrom: \{ source: \{\} \}[^]*before: TIME[^]*\nhelm install .*\nkubectl apply --namespace=prod .*\nkubectl openbao seal-key load … --namespace=prod --for=prod\n/,
+  );
+  expect(commands).toContain('executor list\nexecutor restore …');
+  expect((await cardOf(changed({ unseal: { type: 'transit' } }))).text).not.toContain('seal-key');
+  const external = changed({ external: { addresses: ['http://openbao-internal:8200'] } });
+  expect((await cardOf(external)).text).not.toContain('initFrom');
+});
+
+test('KEYFILE-6: the card takes its key from the key file, also from one that was saved after a rotation', async () => {
+  const key = Buffer.alloc(32, 7);
+  const rotated = { [`retired-${KEY_ID}`]: key, key: Buffer.alloc(32, 8) };
+  const { commands } = await cardOf(cluster);
+  const [extract = ''] = /^awk .*base64 -d/m.exec(commands) ?? [];
+  for (const keys of [{ key }, rotated]) {
+    const input = formatSealKeyFile('prod-unseal-key', keys);
+    expect(execFileSync('sh', ['-c', extract.replace('…', '-')], { input })).toEqual(key);
+  }
+  const { card } = await cardOf(cluster, { 'prod-unseal-key': dataOfKeys(rotated) });
+  expect([card.seal.keyMissing, card.seal.sha256]).toEqual([undefined, expect.stringMatching(KEY_ID)]);
 });

@@ -2,14 +2,22 @@ import { formatDuration } from '../../base/units.ts';
 import { describeSealKeys } from '../../model/backup/needed-seal-keys.ts';
 import type { RehearsalStatus } from '../../model/backup/rehearsals.ts';
 import type { Card, CardSeal } from '../state/card.ts';
-import { stepsOf } from './card-steps.ts';
+import { kubernetesStepOf, stepsOf } from './card-steps.ts';
 import { breakCommand, WIDTH, wrap } from './text.ts';
 
 /** Width of the label column. */
 const LABEL = 12;
+/** Lines that a sheet of paper has. */
+const PAGE = 66;
 
 /** The card as one page of text, with commands that can be copied. */
 export function describeCard(card: Card, now: Date): string {
+  const spaced = linesOf(card, now, ['']).join('\n');
+  return spaced.split('\n').length <= PAGE ? spaced : linesOf(card, now, []).join('\n');
+}
+
+/** @param gap the blank lines that a full page does without */
+function linesOf(card: Card, now: Date, gap: readonly string[]): string[] {
   const { cluster, namespace, clusterId, target, backup, images, rehearsal } = card;
   const part = (label: string, ...lines: readonly (string | undefined)[]): string[] =>
     lines
@@ -21,12 +29,11 @@ export function describeCard(card: Card, now: Date): string {
       );
   const olderKeys = olderKeysIn(card);
   const doubt = card.mayBeEmpty === true ? MAY_BE_EMPTY : undefined;
-  // The page is full, so these take the room between the steps.
-  const gap = (olderKeys ?? doubt) === undefined ? [''] : [];
+  const back = kubernetesStepOf(card);
   return [
     `RECOVERY CARD of the OpenBao cluster ${cluster}`.padEnd(WIDTH - 10) + now.toISOString().slice(0, 10),
-    '',
-    ...part('Cluster', `${cluster} in the namespace ${namespace}`, clusterId && `ID ${clusterId}`),
+    ...gap,
+    ...part('Cluster', `${namespace}/${cluster}${clusterId === undefined ? '' : `, ID ${clusterId}`}`),
     ...part('Bucket', target, isInside(card) ? INSIDE : undefined),
     ...part('Copies', ...copiesOn(card)),
     ...part(
@@ -40,11 +47,11 @@ export function describeCard(card: Card, now: Date): string {
     ...part('Images', images.openbao, images.executor),
     ...part('Rehearsal', rehearsalIn(rehearsal)),
     '',
-    'WHEN KUBERNETES IS GONE: keep the manifest for a new one (manual: Restore).',
-    'Until then, on a machine with Docker, in an empty folder. Replace each … first.',
+    ...(back === undefined ? [] : [wrap(`INTO A NEW KUBERNETES. ${back.title}`, 0), ...back.commands, '']),
+    'WITHOUT KUBERNETES. With Docker, in an empty folder. Replace each … first.',
     // Not indented: an indented END would not close its here-document.
     ...stepsOf(card).flatMap(({ title, commands }, at) => [...gap, `# ${at + 1}. ${title}`, ...commands]),
-  ].join('\n');
+  ];
 }
 
 function copiesOn({ copies = [] }: Card): string[] {
@@ -67,7 +74,7 @@ function minuteOf(time: string): string {
   return `${new Date(time).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
 }
 
-function sealIn({ seal, namespace }: Card): (string | undefined)[] {
+function sealIn({ seal, namespace, cluster }: Card): (string | undefined)[] {
   const { type, keyId, sha256, secret } = seal;
   if (type === 'shamir') return ['Shamir. Keep enough unseal keys elsewhere: a restore needs them.'];
   const id = keyId === undefined ? '' : `, key ID ${keyId}`;
@@ -88,10 +95,10 @@ function sealIn({ seal, namespace }: Card): (string | undefined)[] {
     ];
   }
   return [
-    `static${id}. The key is not on this card: keep a copy elsewhere, which this prints:`,
-    `kubectl get secret ${secret ?? ''} --namespace=${namespace} --output=jsonpath='{.data.key}'`,
-    sha256 && 'SHA-256 of the key:',
+    sha256 === undefined ? `static${id}` : `static${id}, SHA-256`,
     sha256,
+    'The key is not on this card. Keep the key file elsewhere:',
+    `kubectl openbao seal-key save ${cluster} -n ${namespace} --file=…`,
   ];
 }
 

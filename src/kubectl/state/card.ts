@@ -23,7 +23,7 @@ import { targetUrl } from '../../model/backup/target.ts';
 import { EXECUTOR } from '../../model/backup/job-failure.ts';
 import { namesOf } from '../../model/names.ts';
 import type { RehearsalStatus } from '../../model/backup/rehearsals.ts';
-import { digestOf, keyIn } from '../../model/seal-keys.ts';
+import { digestOf, keyIn, retiredKeysIn } from '../../model/seal-keys.ts';
 import { imageIn } from '../../model/server-pod.ts';
 import { Pod, type Secret } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
@@ -40,6 +40,10 @@ export interface Card {
   readonly cluster: string;
   /** OpenBao's own ID of the cluster. */
   readonly clusterId: string | undefined;
+  /** Set if others run the servers. */
+  readonly isExternal?: true;
+  /** The copy that the card is for. */
+  readonly copy?: string | undefined;
   /** The bucket with prefix and endpoint. */
   readonly target: string;
   /** The other stores, each of which has a card of its own. */
@@ -99,6 +103,8 @@ export async function readCard(
     namespace,
     cluster: name,
     clusterId,
+    ...(spec.external && { isExternal: true }),
+    copy,
     target: targetUrl(target),
     ...(copies &&
       copy === undefined && {
@@ -274,7 +280,15 @@ function keyWithId(
   spec: ClusterSpec,
   id: string | undefined,
 ): Buffer | undefined {
-  const key = secret ? keyIn(secret) : undefined;
+  const retired = secret ? retiredKeysIn(secret).get(id ?? '') : undefined;
+  return retired ?? currentKeyWithId(secret ? keyIn(secret) : undefined, spec, id);
+}
+
+function currentKeyWithId(
+  key: Buffer | undefined,
+  spec: ClusterSpec,
+  id: string | undefined,
+): Buffer | undefined {
   const { current_key: other, current_key_id: given } = spec.unseal.config ?? {};
   if (key === undefined || other !== undefined) return undefined;
   return id === undefined || id === (given ?? digestOf(key)) ? key : undefined;
