@@ -135,8 +135,8 @@ export function missingSealKey(keys: SealKeys, backup: BackupMade | undefined): 
   if (keys.state === 'elsewhere') return undefined;
   if (keys.state === 'missing') {
     return (
-      `backups need the seal key, but the cluster has none: its Secret is gone or empty. ${RESTART_NONE}. Apply your copy of the ` +
-      'Secret, or copy the key from a running member as the manual shows under "The Secret with the seal key is gone"'
+      `backups need the seal key, but the cluster has none: its Secret is gone or empty. ${RESTART_NONE}. Run kubectl openbao ` +
+      'seal-key load: it takes the key from a running member, or from your copy'
     );
   }
   const { key = '', sealKeyId, rootSealKeyId } = backup ?? {};
@@ -145,6 +145,6 @@ export function missingSealKey(keys: SealKeys, backup: BackupMade | undefined): 
   const fix =
     rootSealKeyId !== undefined && lacking.includes(rootSealKeyId)
       ? `Key ${rootSealKeyId} still encrypts the root key, so new backups need it too: set it as previous_key in spec.unseal.config`
-      : 'Put the key back as the manual shows under "The Secret holds another seal key". To replace it, follow the manual under "Change the seal key"';
+      : 'Put the key back with kubectl openbao seal-key load. To replace it afterwards, use seal-key rotate';
   return `${key} needs seal key ${lacking.join(' and ')}, but the cluster has ${keys.ids.join(' and ')}. ${RESTART_NONE}. ${fix}`;
 }

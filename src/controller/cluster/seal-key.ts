@@ -64,8 +64,8 @@ export function lostKeyFailure({ names }: ReadContext): Failure {
     `Secret ${names.unsealKey} with the seal key is missing, and members cannot unseal without it`,
     {
       hint:
-        'Restart no member. Apply your copy of the key, or copy it from a running member as the manual shows under "The Secret with ' +
-        'the seal key is gone". The operator never creates a new key for a cluster that has data.',
+        'Restart no member. Run kubectl openbao seal-key load: it takes the key from a running member, or from your copy. The ' +
+        'operator never creates a new key for a cluster that has data.',
     },
   );
 }
@@ -80,7 +80,7 @@ function missingKeyFailure(
   const message = `Secret ${names.unsealKey} holds the key ${ids.join(' and ')}, and the data ${verb} ${missing}`;
   return new SealKeyFailure(message, {
     hint:
-      `Restore ${missing}, and restart no member before that: running members may have the only copy. ${GUIDE}. If you are changing ` +
+      `Restore ${missing}, and restart no member before that: running members may have the only copy. Run kubectl openbao seal-key load. If you are changing ` +
       `the key, keep ${missing} as previous_key in spec.unseal.config until a backup shows that the data does not need it: see ` +
       '"Change the seal key"',
   });

@@ -1,0 +1,191 @@
+import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, test } from '@jest/globals';
+import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import { dataOfKeys, formatSealKeyFile } from '../../api/seal-key-file.ts';
+import type { Kind, KubeObject, Ref, Stored } from '../../kube/object.ts';
+import { ROTATION } from '../../model/seal-key-rotation.ts';
+import { digestOf } from '../../model/seal-keys.ts';
+import type { Access } from '../connection/access.ts';
+import { readSealKeyFile } from '../state/seal-key-file.ts';
+import { rotateSealKey } from './seal-key-rotate.ts';
+
+const [OLD, OTHER] = [Buffer.alloc(32, 1), Buffer.alloc(32, 2)];
+const NEXT = 'bao-unseal-key-next';
+
+interface Stub {
+  metadata: object;
+  data: Record<string, string>;
+}
+
+let folder: string;
+beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), 'rotate-'))));
+afterEach(() => rmSync(folder, { recursive: true }));
+
+/** The objects of a cluster `bao`. Its operator ends a requested rotation when the plugin first reads its progress. */
+class Session {
+  readonly file = join(folder, 'new.yaml');
+  readonly secrets = new Map<string, Stub>([
+    ['bao-unseal-key', { metadata: {}, data: dataOfKeys({ key: OLD }) }],
+  ]);
+  readonly writes: string[] = [];
+  readonly lines: string[] = [];
+  spec = {};
+  status: object = { initialized: true };
+  /** How the operator ends; `deleted` if a user cancels the request. */
+  end: 'Completed' | 'Failed' | 'deleted' = 'Completed';
+
+  /** @param options `file: undefined` leaves the flag out */
+  rotate(options: { readonly file?: undefined; readonly ask?: () => Promise<void> } = {}) {
+    const client = {
+      get: ({ kind }: Kind<KubeObject>, { name }: Ref) =>
+        Promise.resolve(kind === 'Secret' ? this.secrets.get(name) : this.#reconciled()),
+      patch: () => Promise.resolve(this.writes.push('notify')),
+      create: (_kind: unknown, secret: Stub) =>
+        Promise.resolve([this.writes.push('request'), this.secrets.set(NEXT, secret)]),
+    } as unknown as Access['client'];
+    const progress = {
+      log: (line: string) => void this.lines.push(line),
+      signal: new AbortController().signal,
+    };
+    return rotateSealKey({ client, typed: [] }, this.#cluster(), {
+      file: this.file,
+      ask: () => Promise.resolve(),
+      ...progress,
+      ...options,
+    });
+  }
+
+  #cluster(): Stored<OpenBaoCluster> {
+    return {
+      metadata: { name: 'bao', namespace: 'team' },
+      spec: this.spec,
+      status: this.status,
+    } as Stored<OpenBaoCluster>;
+  }
+
+  #reconciled(): Stored<OpenBaoCluster> {
+    const { data = {} } = this.secrets.get(NEXT) ?? {};
+    const [to, time] = [digestOf(Buffer.from(data.key ?? '', 'base64')), '2026-12-18T10:00:00Z'];
+    const rotation = {
+      phase: this.end,
+      from: digestOf(OLD),
+      to,
+      started: time,
+      since: time,
+      message: 'the result',
+    };
+    if (this.secrets.delete(NEXT) && this.end !== 'deleted')
+      this.secrets.set('bao-unseal-key', {
+        metadata: { annotations: { [ROTATION]: JSON.stringify(rotation) } },
+        data,
+      });
+    return this.#cluster();
+  }
+}
+
+test('ROTATE-5: the operator gets the new key only after the file is written and the user has confirmed', async () => {
+  const session = new Session();
+  const ask = () => Promise.resolve(expect([existsSync(session.file), session.writes]).toEqual([true, []]));
+  const result = await session.rotate({ ask });
+  const { name, keys } = readSealKeyFile(session.file);
+  expect([name, keys[`retired-${digestOf(OLD)}`], statSync(session.file).mode & 0o777]).toEqual([
+    'bao-unseal-key',
+    OLD,
+    0o600,
+  ]);
+  expect(session.secrets.get('bao-unseal-key')?.data).toEqual(dataOfKeys(keys));
+  expect(result).toEqual({ from: digestOf(OLD), to: digestOf(keys.key), unneeded: [] });
+  expect(session.lines.join()).not.toContain(keys.key.toString('base64'));
+});
+
+test('after a terminal was closed at the question, the same command uses the saved key', async () => {
+  const session = new Session();
+  await expect(session.rotate({ ask: () => Promise.reject(new Error('closed')) })).rejects.toThrow('closed');
+  expect(session.writes).toEqual([]);
+  const saved = readFileSync(session.file);
+  expect((await session.rotate()).to).toBe(digestOf(readSealKeyFile(session.file).keys.key));
+  expect(readFileSync(session.file)).toEqual(saved);
+  await expect(session.rotate()).rejects.toThrow(/exists, and has the current key/);
+});
+
+test.each(['its file', 'no file', 'another file'])(
+  'with %s it follows a rotation that is under way, and starts no second',
+  async (which) => {
+    const session = new Session();
+    const keys = { key: OTHER, [`retired-${digestOf(OLD)}`]: OLD };
+    session.secrets.set(NEXT, { metadata: {}, data: dataOfKeys(keys) });
+    if (which === 'its file') writeFileSync(session.file, formatSealKeyFile('bao-unseal-key', keys));
+    const result = session.rotate(which === 'no file' ? { file: undefined } : {});
+    if (which === 'another file') await expect(result).rejects.toThrow('was not written');
+    else expect((await result).to).toBe(digestOf(OTHER));
+    expect([session.writes, existsSync(session.file)]).toEqual([['notify'], which === 'its file']);
+  },
+);
+
+test('a second rotation keeps all earlier keys, and names those that no backup needs', async () => {
+  const session = new Session();
+  session.secrets.set('bao-unseal-key', { metadata: {}, data: dataOfKeys({ key: OLD, previous: OTHER }) });
+  session.status = { initialized: true, backup: { sealKeys: [{ id: digestOf(OLD) }] } };
+  expect((await session.rotate()).unneeded).toEqual([digestOf(OTHER)]);
+  expect(readSealKeyFile(session.file).keys).toMatchObject({
+    [`retired-${digestOf(OLD)}`]: OLD,
+    [`retired-${digestOf(OTHER)}`]: OTHER,
+  });
+});
+
+test.each<[string, (session: Session) => unknown, string]>([
+  ['another seal', (session) => (session.spec = { unseal: { type: 'transit' } }), 'in the seal transit'],
+  [
+    'external servers',
+    (session) => (session.spec = { external: { addresses: ['https://localhost:8200'] } }),
+    'external servers',
+  ],
+  [
+    'keys in the spec',
+    (session) => (session.spec = { unseal: { config: { previous_key: 'a' } } }),
+    'spec.unseal.config.previous_key',
+  ],
+  ['a cluster without data', (session) => (session.status = {}), 'no data yet'],
+  ['a missing Secret', (session) => session.secrets.clear(), 'does not have the key'],
+  [
+    'a wrong key',
+    (session) => (session.status = { initialized: true, unusableSecrets: [{ field: 'spec.unseal' }] }),
+    'does not have the key',
+  ],
+  [
+    'a file with other keys',
+    ({ file }) => writeFileSync(file, formatSealKeyFile('other', { key: OTHER })),
+    'has other keys',
+  ],
+  ['any other file', ({ file }) => writeFileSync(file, 'notes'), 'neither the manifest'],
+])('it refuses %s, and writes nothing', async (_what, cause, message) => {
+  const session = new Session();
+  cause(session);
+  const content = () => existsSync(session.file) && readFileSync(session.file, 'utf8');
+  const before = content();
+  await expect(session.rotate()).rejects.toThrow(message);
+  expect([session.writes, content()]).toEqual([[], before]);
+});
+
+test('it needs --file to start a rotation', async () => {
+  await expect(new Session().rotate({ file: undefined })).rejects.toThrow('--file: is needed');
+});
+
+test('for a Secret that another tool manages, it only writes the file', async () => {
+  const session = new Session();
+  const metadata = { ownerReferences: [{ kind: 'ExternalSecret', name: 'key' }] };
+  session.secrets.set('bao-unseal-key', { metadata, data: dataOfKeys({ key: OLD }) });
+  await expect(session.rotate()).rejects.toThrow('managed by ExternalSecret key');
+  expect([session.writes, existsSync(session.file)]).toEqual([[], true]);
+});
+
+test.each([
+  ['Failed', 'rehearsal-failed'],
+  ['deleted', 'interrupted'],
+] as const)('a rotation that ends as %s is an error', async (end, code) => {
+  const session = new Session();
+  session.end = end;
+  await expect(session.rotate()).rejects.toMatchObject({ code });
+});
