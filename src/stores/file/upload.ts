@@ -12,6 +12,9 @@ import { codeOf, fileFailure, type Folder } from './folder.ts';
 /** Bytes that are read at a time to verify a file. */
 const READ_SIZE = 2 ** 20;
 
+/** Bytes after which the disk starts to write, while the next ones arrive. Otherwise it would start only at the end. */
+const FLUSH_SIZE = 32 * 2 ** 20;
+
 /** How file systems report that a file can have only one name. */
 const NO_LINKS = new Set(['EPERM', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS', 'EMLINK']);
 
@@ -22,6 +25,8 @@ export class FileUpload implements UploadSteps<unknown> {
   readonly #partial: string;
   readonly #file: FileHandle;
   #crc32 = 0;
+  #unflushed = 0;
+  #flushing: Promise<void> | undefined;
   #completing: Promise<void> | undefined;
 
   private constructor(path: string, partial: string, file: FileHandle) {
@@ -85,13 +90,24 @@ export class FileUpload implements UploadSteps<unknown> {
         done += bytesWritten;
       }
       this.#crc32 = crc32(body, this.#crc32);
+      this.#unflushed += body.length;
+      if (this.#unflushed >= FLUSH_SIZE) await this.#startFlush();
     } catch (error) {
       throw fileFailure(error, this.#path);
     }
   }
 
+  /** Linux reports a failed write to one sync only, so each result is awaited: here, or at the end. */
+  async #startFlush(): Promise<void> {
+    await this.#flushing;
+    this.#unflushed = 0;
+    this.#flushing = this.#file.datasync();
+    this.#flushing.catch(() => undefined);
+  }
+
   async #complete(bytes: number, signal: AbortSignal): Promise<void> {
     try {
+      await this.#flushing;
       await this.#file.sync();
       await this.#verify(bytes, signal);
       await this.#file.close();
