@@ -21,7 +21,7 @@ test('fields that later programs add are ignored', () => {
 });
 
 test.each<[string, string]>([
-  ['', 'is not a backup manifest'],
+  ['', 'is not a backup manifest: it is no JSON object'],
   ['[]', 'is not a backup manifest'],
   [JSON.stringify({ ...MANIFEST, version: 2 }), 'has version 2, but this program only knows version 1'],
   [

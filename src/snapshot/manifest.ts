@@ -100,11 +100,8 @@ export function parseManifest(text: string, name = 'manifest'): BackupManifest {
   const { data, error } = manifestSchema.safeParse(value);
   if (data) return data;
   const [issue] = error.issues;
-  const field = issue?.path.join('.') || 'it';
-  throw new Failure(
-    'not-a-backup',
-    `${name}: is not a backup manifest: ${field}: ${issue?.message ?? 'is not valid'}`,
-  );
+  const problem = issue?.path.length ? `${issue.path.join('.')}: ${issue.message}` : 'it is no JSON object';
+  throw new Failure('not-a-backup', `${name}: is not a backup manifest: ${problem}`);
 }
 
 /** The fields of a manifest that come from its verified archive. */
