@@ -1,8 +1,8 @@
+import { forEachConcurrently } from '../../base/concurrently.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
 import { manifestKey } from '../../snapshot/keys.ts';
 import type { Deletion } from '../../snapshot/retention.ts';
 import { ObjectProtected } from '../../stores/failures.ts';
-import { forEachConcurrently } from '../repository/concurrently.ts';
 import { snapshotKeyOf } from '../repository/listing.ts';
 import type { Repository } from '../repository/repository.ts';
 import { sidecarKey, SIDECARS } from '../repository/sidecars.ts';

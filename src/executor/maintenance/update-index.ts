@@ -1,6 +1,6 @@
+import { forEachConcurrently } from '../../base/concurrently.ts';
 import { messageOf } from '../../base/failure.ts';
 import type { Catalogue } from '../repository/catalogue.ts';
-import { forEachConcurrently } from '../repository/concurrently.ts';
 import type { Repository } from '../repository/repository.ts';
 import { isReliedOn } from './plan-checks.ts';
 

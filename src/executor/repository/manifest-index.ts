@@ -1,6 +1,6 @@
+import { forEachConcurrently } from '../../base/concurrently.ts';
 import { indexKey, indexNumber } from '../../snapshot/keys.ts';
 import type { ObjectStore } from '../../stores/store.ts';
-import { forEachConcurrently } from './concurrently.ts';
 import { entriesThatFit, formatIndex, MAX_INDEX, parseIndex, type IndexEntry } from './index-format.ts';
 import type { Listing } from './listing.ts';
 import { isFaultOfObject } from './object-faults.ts';
