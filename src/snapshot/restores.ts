@@ -17,10 +17,19 @@ export const restoreRecordSchema = z.object({
   proven: z.boolean(),
   /** Set if it followed another restore into these servers, with no ordinary backup between the two. */
   repeated: z.boolean().optional(),
+  /** When it began, in ISO 8601. A backup and its copy can each get the record of another restore. */
+  time: z.iso.datetime().optional().catch(undefined),
 });
 
 /** Evidence that a restore happened. */
 export type RestoreRecord = z.output<typeof restoreRecordSchema>;
+
+/** Whether one record takes the place of another of the same backup. It does unless their times contradict that. */
+export function supersedes(one: RestoreRecord, other: RestoreRecord | undefined): boolean {
+  if (one.time === undefined || other?.time === undefined) return true;
+  const later = Date.parse(one.time) - Date.parse(other.time);
+  return later === 0 ? one.proven || !other.proven : later > 0;
+}
 
 /** A manifest, with what was learned about its backup later. */
 export type KnownBackup = BackupManifest & {

@@ -1,28 +1,19 @@
-import { isDeepStrictEqual } from 'node:util';
 import { asFailure, Failure } from '../../base/failure.ts';
 import { parseJson } from '../../base/json.ts';
 import { manifestKey } from '../../snapshot/keys.ts';
 import { requireDescribed, type BackupManifest } from '../../snapshot/manifest.ts';
 import { verifyStream } from '../../snapshot/verify-stream.ts';
-import type { Catalogue, ListedBackup } from '../repository/catalogue.ts';
+import type { ListedBackup } from '../repository/catalogue.ts';
 import { isDamage } from '../repository/object-faults.ts';
 import type { Repository } from '../repository/repository.ts';
-import { sidecarKey } from '../repository/sidecars.ts';
 import { keyBelow } from './copy-plan.ts';
+import { copySidecars, type Ends } from './copy-sidecars.ts';
 
-/** Both ends of a copy, and what they had when the run began. */
-export interface Transfer {
-  readonly source: Repository;
-  readonly destination: Repository;
-  readonly from: Catalogue;
-  readonly to: Catalogue;
+/** What a backup is copied with. */
+export interface Transfer extends Ends {
   /** Called with the bytes of the current backup that were read so far, and its size. */
   readonly progress: (bytes: number, total: number) => void;
-  readonly signal: AbortSignal;
 }
-
-/** The sidecars that are about a backup's data, and so are true of its copy too. */
-const COPIED_SIDECARS = ['keep', 'replaced', 'replacing', 'revised', 'counts'] as const;
 
 /** A backup that the source cannot deliver, although the store works. */
 class Unreadable extends Failure {}
@@ -46,9 +37,29 @@ export async function copyBackup(transfer: Transfer, backup: ListedBackup): Prom
     await copySidecars(transfer, backup);
     return await finish(destination, manifest);
   } catch (error) {
-    if (error instanceof Unreadable || isDamage(error)) return asFailure(error);
-    throw error;
+    if (error instanceof Unreadable) return error;
+    if (!isDamage(error)) throw error;
+    const failure = asFailure(error);
+    if (failure.code === 'snapshot-unproven' || failure.code === 'not-a-backup') return failure;
+    throw lostOnTheWay(destination, failure);
   }
+}
+
+/** What the destination loses while it is written is no damage to the source's backup. */
+function lostOnTheWay(destination: Repository, cause: Failure): Failure {
+  return new Failure(
+    'store-failed',
+    `${destination.url} lost a file while it was written: ${cause.message}`,
+    {
+      hint: 'The source is not affected. Check what else deletes or moves files in the destination, and copy again.',
+      cause,
+    },
+  );
+}
+
+function unreadable(cause: unknown): Unreadable {
+  const { code, message, hint } = asFailure(cause);
+  return new Unreadable(code, message, { hint, cause });
 }
 
 /** Writes the manifest. One that is in its way is a fault of the destination, and must not be blamed on the source's backup. */
@@ -67,36 +78,10 @@ async function finish(destination: Repository, manifest: BackupManifest): Promis
 export function conflict(destination: Repository, key: string, difference: string): Failure {
   const detail = difference.replace(`${key}: `, '');
   return new Failure('object-exists', `${destination.url} has another object as ${key}: ${detail}`, {
-    hint: 'Nothing is overwritten. Run backup-executor verify on both, and delete the wrong one with its manifest.',
+    hint:
+      'Nothing is overwritten. Run backup-executor verify on both, and delete one that fails with its manifest. ' +
+      'If both pass, one was replaced, perhaps with a stolen key: keep both until you know which.',
   });
-}
-
-/** Copies the sidecars of a backup that the destination lacks. A restore is recorded after its backup may have been copied. */
-export async function copySidecars(transfer: Transfer, backup: ListedBackup): Promise<void> {
-  const { source, destination, from, to, signal } = transfer;
-  const key = keyBelow(destination.prefix, backup.key);
-  for (const kind of COPIED_SIDECARS) {
-    const name = sidecarKey({ key: backup.key, kind });
-    if (!from.sidecars.has(name) || to.sidecars.has(sidecarKey({ key, kind }))) continue;
-    try {
-      await destination.addSidecar({ key, kind }, (await source.readText(name, signal)).trimEnd(), signal);
-    } catch (error) {
-      // It was removed or archived since the listing.
-      if (!isDamage(error)) throw error;
-    }
-  }
-  await reviseRecord(transfer, backup, key);
-}
-
-/** A second restore after the same backup replaces the record in the source. The copy keeps the first one beside it. */
-async function reviseRecord(transfer: Transfer, backup: ListedBackup, key: string): Promise<void> {
-  const { destination, from, to, signal } = transfer;
-  const isInBoth =
-    from.sidecars.has(sidecarKey({ key: backup.key, kind: 'replaced' })) &&
-    to.sidecars.has(sidecarKey({ key, kind: 'replaced' }));
-  if (!isInBoth || backup.replacedBy === undefined) return;
-  if (isDeepStrictEqual(to.backups.find((each) => each.key === key)?.replacedBy, backup.replacedBy)) return;
-  await destination.addSidecar({ key, kind: 'revised' }, JSON.stringify(backup.replacedBy), signal);
 }
 
 /** The manifest as it is stored, with the fields of later versions, for its key in the destination. */
@@ -105,8 +90,10 @@ async function manifestFor(
   backup: ListedBackup,
   key: string,
 ): Promise<BackupManifest> {
-  const stored = parseJson(await source.readText(manifestKey(backup.key), signal)) as
-    BackupManifest | undefined;
+  const text = await source.readText(manifestKey(backup.key), signal).catch((error: unknown) => {
+    throw isDamage(error) ? unreadable(error) : error;
+  });
+  const stored = parseJson(text) as BackupManifest | undefined;
   if (stored?.sha256 !== backup.sha256)
     throw new Failure('not-a-backup', `${manifestKey(backup.key)}: has changed since it was listed`);
   return { ...stored, key, started: backup.started, finished: backup.finished, firstStored: backup.stored };
@@ -138,7 +125,6 @@ async function* chunksOf({ source, signal }: Transfer, key: string): AsyncGenera
     yield* await source.read(key, signal);
   } catch (error) {
     if (!(await source.isFaultOfObject(error, key, signal))) throw error;
-    const { code, message, hint } = asFailure(error);
-    throw new Unreadable(code, message, { hint, cause: error });
+    throw unreadable(error);
   }
 }

@@ -1,11 +1,15 @@
 import { asFailure, Failure } from '../../base/failure.ts';
+import { supersedes } from '../../snapshot/restores.ts';
 import type { Kept, RetentionPlan } from '../../snapshot/retention.ts';
 import { hasLimit } from '../../snapshot/retention-limits.ts';
+import { adoptOrphans } from '../maintenance/adopt-orphans.ts';
 import { applyPlan, isOnlyProtected } from '../maintenance/apply-plan.ts';
+import { missingPinFailure } from '../maintenance/missing-pins.ts';
 import { planFor, previewPlan, type CheckedPlan } from '../maintenance/plan.ts';
 import { updateIndex } from '../maintenance/update-index.ts';
 import { endOfAges, type Catalogue, type ListedBackup } from '../repository/catalogue.ts';
 import { latestBackup } from '../repository/latest.ts';
+import { snapshotKeyOf } from '../repository/listing.ts';
 import { backupsWithLostData } from '../repository/lost-data.ts';
 import { findRollback } from '../repository/predecessor.ts';
 import { sidecarKey } from '../repository/sidecars.ts';
@@ -25,26 +29,98 @@ export interface Retained {
   readonly failure?: Failure | undefined;
 }
 
-/**
- * Applies the destination's own retention, with the same checks and the same guard as after a backup.
- * @param wanted the source's backups that the next run would copy again. They are never deleted.
- * @param copied keys in the destination that this run has copied, and so verified
- */
-export async function retainCopy(
+/** What a run has copied. */
+export interface Copied {
+  /** The source's backups that the next run would copy again. They are never deleted. */
+  readonly wanted: readonly ListedBackup[];
+  /** Keys in the destination that this run has copied, and so verified. */
+  readonly copied: readonly string[];
+  /** Whether it had nothing to write, so that its first listing of the destination is still true. */
+  readonly isUnchanged: boolean;
+}
+
+/** What {@link retainCopy} would do once the backups are copied, if all checks pass. It reads no snapshot, and writes nothing. */
+export async function previewCopy(
   run: Transfer & CopyPlanning,
-  { wanted, copied }: { readonly wanted: readonly ListedBackup[]; readonly copied: readonly string[] },
+  { wanted, copied }: Copied,
 ): Promise<Retained> {
+  const { destination: repository, to } = run;
+  const catalogue = afterCopying(run, new Set(copied));
+  const made = madeIn(run, catalogue, copied);
+  const plan = await previewPlan({ ...run, repository, catalogue, ...(made && { made }) });
+  const refusal = missingPinFailure(plan);
+  const kept = wantedKeys(run, catalogue, wanted);
+  const deleted = refusal ? [] : plan.delete.map(({ key }) => key).filter((key) => !kept.has(key));
+  const { held, holdsAll } = plan;
+  return {
+    backups: to.backups,
+    deleted,
+    notes: [],
+    held,
+    holdsAll,
+    failure: refusal && retentionFailure(refusal),
+  };
+}
+
+/** The destination with the backups and the records of restores that a run would add. */
+function afterCopying({ from, to, prefix, now }: CopyPlanning, copied: ReadonlySet<string>): Catalogue {
+  const offered = from.backups.map((each) => ({ ...each, key: keyBelow(prefix, each.key) }));
+  const records = new Map(offered.map(({ key, replacedBy }) => [key, replacedBy]));
+  const own = to.backups.map((each) => {
+    const replacedBy = records.get(each.key);
+    return replacedBy && supersedes(replacedBy, each.replacedBy) ? { ...each, replacedBy } : each;
+  });
+  const added = offered.filter(({ key }) => copied.has(key));
+  return {
+    ...to,
+    backups: [...own, ...added].sort((a, b) => (a.key < b.key ? -1 : 1)),
+    withoutObject: to.withoutObject.filter(({ key }) => !copied.has(snapshotKeyOf(key))),
+    modified: new Map([...to.modified, ...added.map(({ key, stored = now }) => [key, stored] as const)]),
+    received: new Map([...to.received, ...added.map(({ key }) => [key, now] as const)]),
+    lastModified: added.length > 0 ? now : to.lastModified,
+  };
+}
+
+/** The latest backup, if this run has copied it. */
+function madeIn(
+  run: CopyPlanning,
+  { backups }: Catalogue,
+  copied: readonly string[],
+): ListedBackup | undefined {
+  const latest = latestBackup(backups, run.now, run);
+  return latest !== undefined && copied.includes(latest.key) ? latest : undefined;
+}
+
+/** Lists the destination. Snapshots without a manifest that the source no longer has get one, as after a backup. */
+async function listCompleted(
+  run: Transfer & CopyPlanning,
+  { copied, isUnchanged }: Copied,
+): Promise<{ readonly catalogue: Catalogue; readonly notes: readonly string[] }> {
+  const { destination, from, prefix, signal } = run;
+  const catalogue = isUnchanged ? run.to : await destination.list(signal);
+  const made = madeIn(run, catalogue, copied);
+  if (made === undefined) return { catalogue, notes: [] };
+  const inSource = new Set([...from.backups, ...from.unusable].map(({ key }) => keyBelow(prefix, key)));
+  // One that was not there at the start belongs to another run.
+  const left = new Set(run.to.orphans.map(({ key }) => key)).difference(inSource);
+  const orphans = catalogue.orphans.filter(({ key }) => left.has(key));
+  const { adopted, notes } = await adoptOrphans(destination, { ...catalogue, orphans }, made, signal);
+  return { catalogue: adopted.length > 0 ? await destination.list(signal) : catalogue, notes };
+}
+
+/** Applies the destination's own retention, with the same checks and the same guard as after a backup. */
+export async function retainCopy(run: Transfer & CopyPlanning, done: Copied): Promise<Retained> {
   const { destination: repository, policy, now, signal } = run;
-  const catalogue = await repository.list(signal);
-  const latest = latestBackup(catalogue.backups, now, run);
-  const made = latest !== undefined && copied.includes(latest.key) ? latest : undefined;
+  const { wanted, copied } = done;
+  const { catalogue, notes: aboutOrphans } = await listCompleted(run, done);
+  const made = madeIn(run, catalogue, copied);
   const checked = withoutWanted(
     run,
     await planFor({ ...run, repository, catalogue, ...(made && { made }) }),
     wanted,
   );
   const deleted: string[] = [];
-  const notes = [...checked.notes];
+  const notes = [...aboutOrphans, ...checked.notes];
   let failure: Failure | undefined;
   try {
     await applyPlan(repository, checked, { deleted: (key) => deleted.push(key), signal });
@@ -142,19 +218,29 @@ function unusableFailure(run: Transfer & CopyPlanning, catalogue: Catalogue): Fa
   });
 }
 
-/** A plan that removes neither the restored backup, nor a backup or a marker that the next run would bring back. */
-function withoutWanted(
-  { from, prefix, now, origin }: CopyPlanning,
-  checked: CheckedPlan,
+/** Keys of the restored backup, and of those that the next run would bring back. */
+function wantedKeys(
+  { prefix, now, origin }: CopyPlanning,
+  catalogue: Catalogue,
   wanted: readonly ListedBackup[],
-): CheckedPlan {
-  const { plan, released, catalogue } = checked;
+): Set<string> {
   const keys = new Set(wanted.map(({ key }) => keyBelow(prefix, key)));
   // The source may no longer have it, and until the next backup no other has the live data.
   const latest = latestBackup(catalogue.backups, now, { origin });
   const rollback = latest && findRollback(catalogue.backups, latest);
   if (rollback !== undefined) keys.add(rollback.key);
-  const sidecars = sourceSidecars({ from, prefix });
+  return keys;
+}
+
+/** A plan that removes none of the {@link wantedKeys}, nor a marker that the next run would bring back. */
+function withoutWanted(
+  run: CopyPlanning,
+  checked: CheckedPlan,
+  wanted: readonly ListedBackup[],
+): CheckedPlan {
+  const { plan, released, catalogue } = checked;
+  const keys = wantedKeys(run, catalogue, wanted);
+  const sidecars = sourceSidecars(run);
   return {
     ...checked,
     plan: { ...plan, delete: plan.delete.filter(({ key }) => !keys.has(key)) },

@@ -1,38 +1,12 @@
 import { expect, jest, test } from '@jest/globals';
 import { buffer, json } from 'node:stream/consumers';
 import { Failure } from '../../base/failure.ts';
-import type { Limits } from '../../snapshot/retention-limits.ts';
 import { selectBackup } from '../repository/select.ts';
 import { ago, LOCATION, NOW, repositoryIn } from '../testing/backups.ts';
+import { HOUR, signal, stores, warningsIn, writes } from '../testing/copies.ts';
 import { CopyStore } from '../testing/copy-store.ts';
-import { copyBackups, type CopyInput, type CopyResult } from './copy.ts';
-
-const HOUR = 3_600_000;
-const { signal } = new AbortController();
-
-/** A source with hourly backups, oldest first, and an empty destination. */
-async function stores(count: number) {
-  const [from, to] = [new CopyStore(), new CopyStore()];
-  const keys: string[] = [];
-  for (let at = 0; at < count; at += 1) keys.push(await from.addBackup((count + 5 - at) * HOUR, 100 + at));
-  const copy = (limits: Limits = {}, more: Partial<CopyInput> = {}): Promise<CopyResult> =>
-    copyBackups({
-      source: repositoryIn(from),
-      destination: repositoryIn(to),
-      policy: { abandonedAfter: 24 * HOUR, ...limits },
-      now: NOW,
-      dryRun: false,
-      log: () => undefined,
-      progress: () => undefined,
-      signal,
-      ...more,
-    });
-  return { from, to, keys: keys as [string, string, string, ...string[]], copy };
-}
 
 const bytesOf = async (store: CopyStore, key: string) => buffer((await store.read(key)).chunks);
-const writes = ({ requests }: CopyStore) =>
-  requests.splice(0).filter((each) => /^(put|delete|begin)/.test(each));
 const latestIn = async (store: CopyStore) =>
   (await selectBackup(repositoryIn(store), { wanted: 'latest', withoutManifest: false, now: NOW }, signal))
     .key;
@@ -78,7 +52,10 @@ test('COPY-2: a backup that was overwritten in the source is reported, and the c
   await copy();
   const before = await bytesOf(to, keys[0]);
   await from.addBackup(6 * HOUR, 999);
-  expect((await copy()).skipped.get(keys[0])).toMatchObject({ code: 'object-exists' });
+  expect((await copy()).skipped.get(keys[0])).toMatchObject({
+    code: 'object-exists',
+    hint: expect.stringContaining('keep both'),
+  });
   expect(await bytesOf(to, keys[0])).toEqual(before);
 });
 
@@ -286,13 +263,6 @@ test('the warning about discarded data outlasts pre-restore backups, tests and a
 });
 
 const REBUILT = { id: 'bbbbbbbb-0000-0000-0000-000000000000', name: 'rebuilt' };
-
-async function warningsIn(store: CopyStore, before?: Date): Promise<string[]> {
-  const found: string[] = [];
-  const selector = { wanted: 'latest', withoutManifest: false, now: NOW, ignorePredecessor: true, before };
-  await selectBackup(repositoryIn(store), { ...selector, warn: (text) => found.push(text) }, signal);
-  return found;
-}
 
 test('a time between a restore and the next backup selects discarded data with a warning', async () => {
   const { from, to, keys, copy } = await stores(2);

@@ -1,4 +1,4 @@
-import { Failure } from '../../base/failure.ts';
+import { asFailure, Failure } from '../../base/failure.ts';
 import { sameLocation } from '../../api/target-location.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { Catalogue, ListedBackup } from '../repository/catalogue.ts';
@@ -11,9 +11,10 @@ import {
   unusableRestore,
 } from '../repository/predecessor.ts';
 import { mayBeRunning, newerUnusable } from '../repository/unusable.ts';
-import { conflict, copyBackup, copySidecars, type Transfer } from './copy-backup.ts';
+import { conflict, copyBackup, type Transfer } from './copy-backup.ts';
 import { keyBelow, wantedBackups, withCredibleTimes, type CopyPlanning } from './copy-plan.ts';
-import { retainCopy, type Retained } from './copy-retention.ts';
+import { previewCopy, retainCopy, type Copied, type Retained } from './copy-retention.ts';
+import { copySidecars, lacksSidecars } from './copy-sidecars.ts';
 
 /** What `copy` works with. */
 export interface CopyInput
@@ -25,7 +26,7 @@ export interface CopyInput
 
 /** What `copy` did. */
 export interface CopyResult extends Retained {
-  /** Keys in the destination; in a dry run those that would be copied. */
+  /** Keys in the destination. In a dry run these and `deleted` are what a run would do. */
   readonly copied: readonly string[];
   /** Why backups were not copied, by their keys in the source, newest first. */
   readonly skipped: ReadonlyMap<string, Failure>;
@@ -40,16 +41,14 @@ export async function copyBackups(input: CopyInput): Promise<CopyResult> {
   const { source, destination, dryRun, signal } = input;
   const listed = await source.list(signal);
   requireBackups(input, listed);
-  const [to, prefix] = [await destination.list(signal), destination.prefix];
+  const [to, prefix] = [await destination.list(signal).catch(inDestination), destination.prefix];
   const run = { ...input, from: withCredibleTimes(listed, to, prefix), to, prefix };
   if (!dryRun) await requireTwoLocations(run);
   const skipped = findUnusable(run);
   const copied: string[] = [];
   const notes: string[] = [];
-  const wanted = await copyWanted(run, { skipped, copied, notes });
-  const retained = dryRun
-    ? { backups: run.to.backups, deleted: [], notes: [] }
-    : await retainCopy(run, { wanted, copied });
+  const { wanted, isUnchanged } = await copyWanted(run, { skipped, copied, notes });
+  const retained = await (dryRun ? previewCopy : retainCopy)(run, { wanted, copied, isUnchanged });
   return {
     ...retained,
     copied,
@@ -67,6 +66,16 @@ interface Done {
   readonly skipped: Map<string, Failure>;
   readonly copied: string[];
   readonly notes: string[];
+}
+
+/** Followed as it is, a hint about a setting would change the source. */
+function inDestination(error: unknown): never {
+  const { code, message, hint } = asFailure(error);
+  if (hint === undefined) throw error;
+  throw new Failure(code, message, {
+    hint: `${hint} This is about the destination's settings.`,
+    cause: error,
+  });
 }
 
 /** An empty source is more likely a wrong setting than nothing to do. */
@@ -155,25 +164,29 @@ function predecessorFailure({ from, now, origin }: Run, cause: Failure): Failure
   );
 }
 
-/** @returns the source's backups that the destination should have */
-async function copyWanted(run: Run, done: Done): Promise<ListedBackup[]> {
+async function copyWanted(run: Run, done: Done): Promise<Omit<Copied, 'copied'>> {
   const { to, prefix, dryRun } = run;
   const present = new Set([...to.backups, ...to.archived].map(({ key }) => key));
   const leftOut = new Set(done.skipped.keys());
   const isPresent = ({ key }: ListedBackup): boolean => present.has(keyBelow(prefix, key));
-  if (!dryRun) {
-    for (const backup of run.from.backups.filter((each) => isPresent(each) && !leftOut.has(each.key)))
-      await copySidecars(run, backup);
-  }
+  const offered = run.from.backups.filter(({ key }) => !leftOut.has(key));
+  const outdated = offered.filter((each) => isPresent(each) && lacksSidecars(run, each));
+  for (const backup of dryRun ? [] : outdated) done.notes.push(...(await copySidecars(run, backup)));
+  // Retention deletes no snapshot without a manifest, so one that an interrupted run has left is completed, wanted or not.
+  const orphans = new Set(to.orphans.map(({ key }) => key));
+  const begun = offered.filter(({ key }) => orphans.has(keyBelow(prefix, key)));
+  let isUnchanged = outdated.length === 0;
   for (;;) {
     const wanted = wantedBackups(run, leftOut);
     const before = leftOut.size;
-    for (const backup of wanted.filter((each) => !isPresent(each))) {
+    const due = new Set([...begun.filter((each) => !wanted.includes(each)), ...wanted]);
+    for (const backup of [...due].filter((each) => !isPresent(each) && !leftOut.has(each.key))) {
+      isUnchanged = false;
       if (await copyOne(run, backup, done)) present.add(keyBelow(prefix, backup.key));
       else leftOut.add(backup.key);
     }
     // An older backup may take the place of one that was left out.
-    if (leftOut.size === before) return wanted;
+    if (leftOut.size === before) return { wanted, isUnchanged };
   }
 }
 

@@ -14,7 +14,7 @@ import {
   type BackupLocation,
 } from '../../snapshot/keys.ts';
 import { requireDescribed, type BackupManifest } from '../../snapshot/manifest.ts';
-import { restoreRecordSchema, type RestoreRecord } from '../../snapshot/restores.ts';
+import { restoreRecordSchema, supersedes, type RestoreRecord } from '../../snapshot/restores.ts';
 import { verifyStream } from '../../snapshot/verify-stream.ts';
 import { openStore } from '../../stores/open.ts';
 import type { ObjectStore, StaleUploads, StoreAccess, Upload } from '../../stores/store.ts';
@@ -271,7 +271,10 @@ export class Repository implements AsyncDisposable {
   /** The record of the restore that followed a backup: the final one, or else the one from when the server accepted the snapshot. */
   async readRestoreRecord(key: string, signal: AbortSignal): Promise<RestoreRecord | undefined> {
     const read = (kind: Sidecar['kind']) => this.readSidecar({ key, kind }, restoreRecordSchema, signal);
-    return (await read('revised')) ?? (await read('replaced')) ?? read('replacing');
+    const [revised, replaced] = [await read('revised'), await read('replaced')];
+    // A restore from a copy writes `replaced` there, also after `revised`.
+    if (revised !== undefined && supersedes(revised, replaced)) return revised;
+    return replaced ?? read('replacing');
   }
 
   /** Writes a sidecar, unless it exists or the credentials may not write. */

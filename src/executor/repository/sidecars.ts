@@ -3,7 +3,7 @@
  * - `keep`: it has data that newer ones lack. A listing shows this even after a lifecycle rule has archived the manifest.
  * - `replaced`: a restore has replaced its data.
  * - `replacing`: the server has accepted a restore, and the run has not seen the cluster come back.
- * - `revised`: in a copy, where nothing is overwritten: the record that has since replaced `replaced` in the source.
+ * - `revised`: in a copy, which keeps the first record: the one that has since taken its place in the source.
  * - `counts`: its contents per engine, which a manifest of an earlier release lacks.
  * - `damaged`: it has failed a verification.
  */

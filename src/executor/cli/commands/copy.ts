@@ -1,3 +1,4 @@
+import { setFlagsFromString } from 'node:v8';
 import type { ReportedResult } from '../../../api/report.ts';
 import type { Settings } from '../../../api/settings.ts';
 import { Failure } from '../../../base/failure.ts';
@@ -34,7 +35,7 @@ export const copyCommand: Command = {
   settings: [...STORE_SETTINGS, ...LOCATION_SETTINGS, 'address', 'origin', 'acceptedBackup', 'metricsFile'],
   options: [
     { flags: '--to <FILE>', description: 'file with the settings of the destination, in YAML or JSON' },
-    { flags: '--dry-run', description: 'print what would be copied, and write nothing' },
+    { flags: '--dry-run', description: 'print what would be copied and deleted, and write nothing' },
   ],
   run: async ({ settings, options, env, now, log, progress, signal }) => {
     if (typeof options.to !== 'string' || options.to === '') {
@@ -48,6 +49,8 @@ export const copyCommand: Command = {
     const dryRun = options.dryRun === true;
     await using source = await openRepository(settings);
     await using destination = await openRepository(to);
+    // The code is loaded now. A second later, when this is set for any command, two long listings have cost 50 MiB.
+    setFlagsFromString('--semi-space-growth-factor=1');
     const plan = { policy, origin, accepted, addresses, now: now() };
     const collectGarbage = garbageCollector();
     const onBytes = (bytes: number, total: number): void => {
@@ -103,7 +106,7 @@ function linesOf(done: CopyResult, dryRun: boolean, settings: Settings): string[
   return [
     ...done.copied.map((key) => `${dryRun ? 'would copy' : 'copied and verified'}  ${key}`),
     ...[...done.skipped].map(([key, { message }]) => `not copied  ${key}: ${withoutKey(message, key)}`),
-    ...done.deleted.map((key) => `deleted by retention  ${key}`),
+    ...done.deleted.map((key) => `${dryRun ? 'would delete' : 'deleted by retention'}  ${key}`),
     ...done.notes.map((note) => `note: ${note}`),
     ...(done.held === undefined ? [] : [explainHold(done.held, settings, done.holdsAll)]),
   ];

@@ -1,0 +1,165 @@
+import { expect, jest, test } from '@jest/globals';
+import { Failure } from '../../base/failure.ts';
+import type { Limits } from '../../snapshot/retention-limits.ts';
+import { ago, repositoryIn } from '../testing/backups.ts';
+import type { CopyStore } from '../testing/copy-store.ts';
+import { HOUR, signal, stores, warningsIn, writes } from '../testing/copies.ts';
+import { recordRestore } from './record-restore.ts';
+
+/** Four backups and a pre-restore backup, and a function that records a restore in either store. */
+async function restorable() {
+  const made = await stores(4);
+  const { from, keys } = made;
+  const { id: clusterId = '' } = (await repositoryIn(from).readManifest(keys[0], signal))?.cluster ?? {};
+  await from.addBackup(4 * HOUR, 200, { kind: 'pre-restore' });
+  let count = 0;
+  const restore = async (store: CopyStore, at: number, isPending = false): Promise<void> => {
+    const record = { key: keys[at] ?? '', raftIndex: 100 + at, clusterId, addresses: [], proven: !isPending };
+    const time = ago(HOUR - (count += 1));
+    await recordRestore(
+      repositoryIn(store),
+      { origin: undefined, clusterId, time, isPending },
+      record,
+      signal,
+    );
+  };
+  return { ...made, restore };
+}
+
+const restored = (key = '') => [expect.stringContaining(`the older ${key} has since been restored`)];
+
+test.each([false, true])('the copy names the last of many restores; unconfirmed: %s', async (isPending) => {
+  const { from, to, keys, copy, restore } = await restorable();
+  for (const at of [0, 1, 2, 0]) {
+    await restore(from, at, isPending);
+    await copy({ maxCount: 1 });
+    expect(await warningsIn(to)).toEqual(restored(keys[at]));
+    expect((await to.snapshots()).filter((key) => keys.includes(key))).toEqual([keys[at], keys[3]]);
+  }
+  writes(to);
+  await copy({ maxCount: 1 });
+  expect(writes(to)).toEqual([]);
+});
+
+test.each([[[0]], [[1, 0]]])(
+  'a restore from the copy outlasts earlier ones from the source: %j',
+  async (earlier) => {
+    const { from, to, keys, copy, restore } = await restorable();
+    for (const at of earlier) {
+      await restore(from, at);
+      await copy();
+    }
+    await restore(to, 2);
+    await copy({ maxCount: 1 });
+    expect(await warningsIn(to)).toEqual(restored(keys[2]));
+    expect(await to.snapshots()).toContain(keys[2]);
+    await restore(from, 1);
+    await copy();
+    expect(await warningsIn(to)).toEqual(restored(keys[1]));
+  },
+);
+
+test('a copy that may not delete gets a second record, and a note about a third', async () => {
+  const { from, to, keys, copy, restore } = await restorable();
+  jest.spyOn(to, 'delete').mockRejectedValue(new Failure('store-forbidden', 'no'));
+  const notes = [];
+  for (const at of [0, 1, 2]) {
+    await restore(from, at);
+    notes.push((await copy()).notes);
+  }
+  expect(notes).toEqual([[], [], [expect.stringContaining(`an earlier restore than that of ${keys[2]}`)]]);
+});
+
+test.each(['.snap', '.keep', '.json'])(
+  'a %s that the destination loses is not blamed on the source',
+  async (end) => {
+    const { from, to, keys, copy } = await stores(1);
+    from.set(`${keys[0]}.keep`, Buffer.from('held'));
+    const put = to.putNew.bind(to);
+    jest
+      .spyOn(to, 'putNew')
+      .mockImplementation((key, body) =>
+        key.endsWith(end) ? Promise.reject(new Failure('object-missing', 'gone')) : put(key, body),
+      );
+    await expect(copy()).rejects.toMatchObject({
+      code: 'store-failed',
+      hint: expect.stringContaining('The source is not affected'),
+    });
+  },
+);
+
+test('a hint about a setting names the destination', async () => {
+  const { to, copy } = await stores(1);
+  jest.spyOn(to, 'list').mockImplementation(() => {
+    throw new Failure('bucket-missing', 'no such bucket', { hint: 'Correct target.bucket.' });
+  });
+  await expect(copy()).rejects.toMatchObject({
+    code: 'bucket-missing',
+    hint: "Correct target.bucket. This is about the destination's settings.",
+  });
+});
+
+test.each<[Limits, number[]]>([
+  [{}, []],
+  [{ maxCount: 2 }, [0, 1]],
+  [{ maxAge: 6.5 * HOUR }, [0, 1]],
+  [{ keep: { yearly: 1 } }, [1, 2]],
+  [{ maxCount: 1, pinned: ['zzzzzzzz'] }, []],
+])('a dry run shows what the run deletes with %j', async (limits, deleted) => {
+  const { from, to, keys, copy } = await stores(3);
+  await copy();
+  const next = await from.addBackup(HOUR, 200);
+  writes(to);
+  const expected = {
+    copied: [next],
+    deleted: deleted.map((at) => keys[at]),
+    failure: limits.pinned && expect.objectContaining({ code: 'retention-failed' }),
+  };
+  expect(await copy(limits, { dryRun: true })).toMatchObject(expected);
+  expect(writes(to)).toEqual([]);
+  expect(await copy(limits)).toMatchObject(expected);
+});
+
+test('a dry run shows a hold', async () => {
+  const { from, keys, copy } = await stores(2);
+  await copy();
+  await from.addBackup(HOUR, 5);
+  expect(await copy({ maxCount: 1 }, { dryRun: true })).toMatchObject({
+    deleted: [],
+    held: { lastGood: keys[1] },
+  });
+});
+
+test('a snapshot that an interrupted run has left is completed, and deleted if it is no longer wanted', async () => {
+  const { from, to, keys, copy } = await stores(1);
+  await copy();
+  await to.delete(`${keys[0]}.json`);
+  const next = await from.addBackup(HOUR, 200);
+  expect(await copy({ maxCount: 1 })).toMatchObject({ copied: [keys[0], next], deleted: [keys[0]] });
+  expect(await to.snapshots()).toEqual([next]);
+});
+
+test.each([true, false])(
+  'one that the source has deleted becomes a backup if it is whole: %s',
+  async (isWhole) => {
+    const { from, to, keys, copy } = await stores(2);
+    await copy();
+    await to.delete(`${keys[1]}.json`);
+    if (!isWhole) to.set(keys[1], Buffer.from('cut'));
+    await repositoryIn(from).delete(keys[1], signal);
+    await from.addBackup(HOUR, 200);
+    const { backups, notes } = await copy();
+    expect(backups.some(({ key }) => key === keys[1])).toBe(isWhole);
+    expect(notes).toEqual(isWhole ? [] : [expect.stringContaining(`${keys[1]} has no manifest`)]);
+    expect(await to.snapshots()).toContain(keys[1]);
+  },
+);
+
+test('with nothing to copy, each store is listed once', async () => {
+  const { from, to, copy } = await stores(2);
+  await copy();
+  for (const store of [from, to]) store.requests.length = 0;
+  await copy({ maxCount: 2 });
+  for (const { requests } of [from, to])
+    expect(requests.filter((each) => each.startsWith('list'))).toHaveLength(1);
+});

@@ -1,0 +1,83 @@
+import { isDeepStrictEqual } from 'node:util';
+import { asFailure } from '../../base/failure.ts';
+import { supersedes } from '../../snapshot/restores.ts';
+import type { Catalogue, ListedBackup } from '../repository/catalogue.ts';
+import { isDamage } from '../repository/object-faults.ts';
+import type { Repository } from '../repository/repository.ts';
+import { sidecarKey } from '../repository/sidecars.ts';
+import { keyBelow } from './copy-plan.ts';
+
+/** Both ends of a copy, and what they had when the run began. */
+export interface Ends {
+  readonly source: Repository;
+  readonly destination: Repository;
+  readonly from: Catalogue;
+  readonly to: Catalogue;
+  readonly signal: AbortSignal;
+}
+
+/** The records of a restore. The first that exists counts. */
+const RECORDS = ['revised', 'replaced', 'replacing'] as const;
+
+/** The sidecars that are about a backup's data, and so are true of its copy too. */
+const COPIED = ['keep', 'replaced', 'replacing', 'revised', 'counts'] as const;
+
+/** Whether {@link copySidecars} has anything to write. */
+export function lacksSidecars(ends: Ends, backup: ListedBackup): boolean {
+  return missingKinds(ends, backup).length > 0 || isOutdated(ends, backup);
+}
+
+/**
+ * Copies the sidecars of a backup that the destination lacks. A restore is recorded after its backup may have been copied.
+ * @returns notes about a record that could not be updated
+ */
+export async function copySidecars(ends: Ends, backup: ListedBackup): Promise<string[]> {
+  const { source, destination, signal } = ends;
+  const key = keyBelow(destination.prefix, backup.key);
+  for (const kind of missingKinds(ends, backup)) {
+    const text = await source.readText(sidecarKey({ key: backup.key, kind }), signal).catch(ignoreGone);
+    if (text !== undefined) await destination.addSidecar({ key, kind }, text.trimEnd(), signal);
+  }
+  return isOutdated(ends, backup) ? reviseRecord(ends, backup, key) : [];
+}
+
+/** A sidecar may have been removed or archived since the listing. */
+function ignoreGone(error: unknown): undefined {
+  if (!isDamage(error)) throw error;
+}
+
+function missingKinds({ destination, from, to }: Ends, { key }: ListedBackup): (typeof COPIED)[number][] {
+  return COPIED.filter(
+    (kind) =>
+      from.sidecars.has(sidecarKey({ key, kind })) &&
+      !to.sidecars.has(sidecarKey({ key: keyBelow(destination.prefix, key), kind })),
+  );
+}
+
+/** Another restore after the same backup replaces the record in the source. One from the copy is recorded only there. */
+function isOutdated({ destination, from, to }: Ends, { key: original, replacedBy }: ListedBackup): boolean {
+  if (replacedBy === undefined) return false;
+  const key = keyBelow(destination.prefix, original);
+  const kind = RECORDS.find((each) => from.sidecars.has(sidecarKey({ key: original, kind: each })));
+  if (kind === undefined || !to.sidecars.has(sidecarKey({ key, kind }))) return false;
+  const own = to.backups.find((each) => each.key === key)?.replacedBy;
+  return !isDeepStrictEqual(own, replacedBy) && supersedes(replacedBy, own);
+}
+
+/** The copy keeps the first record, and the latest beside it. */
+async function reviseRecord(
+  { destination, signal }: Ends,
+  { replacedBy }: ListedBackup,
+  key: string,
+): Promise<string[]> {
+  try {
+    await destination.replaceSidecar({ key, kind: 'revised' }, JSON.stringify(replacedBy), signal);
+    return [];
+  } catch (error) {
+    const { code, message } = asFailure(error);
+    // Another run was faster.
+    if (code === 'object-exists') return [];
+    if (code !== 'store-forbidden') throw error;
+    return [`${key}: the copy names an earlier restore than that of ${replacedBy?.key ?? ''}: ${message}`];
+  }
+}
