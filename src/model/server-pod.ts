@@ -9,6 +9,11 @@ export const TURN = 'openbao.org/turn';
  */
 export const IMAGE = 'openbao.org/image';
 
+/** The {@link TURN} of a StatefulSet. */
+export function turnOf({ metadata }: Stored<StatefulSet>): number {
+  return Number(metadata.annotations?.[TURN] ?? 1);
+}
+
 /** The image of a member's pod, or of the pods that a StatefulSet creates. */
 export function imageIn(object: Stored<Pod | StatefulSet> | undefined): string | undefined {
   return object?.metadata.annotations?.[IMAGE];

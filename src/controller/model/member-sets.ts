@@ -3,7 +3,7 @@ import type { StatefulSet } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { memberSets } from '../../model/names.ts';
 import type { Operator } from './operator.ts';
-import { TURN } from '../../model/server-pod.ts';
+import { turnOf } from '../../model/server-pod.ts';
 import { isSetUp, volumesOf } from './volumes.ts';
 
 /** The StatefulSets of a cluster. There are two only during a blue/green upgrade. */
@@ -44,8 +44,4 @@ function lastActive(operator: Operator, { metadata }: Stored<OpenBaoCluster>): s
   return (
     sets.find((set) => volumes(set).some(isSetUp)) ?? sets.find((set) => volumes(set).length > 0) ?? sets[0]
   );
-}
-
-function turnOf({ metadata }: Stored<StatefulSet>): number {
-  return Number(metadata.annotations?.[TURN] ?? 1);
 }
