@@ -1,6 +1,5 @@
 import type { OpenBaoRestore } from '../../api/restore.ts';
 import type { Stored } from '../../kube/object.ts';
-import { isInitRestore } from '../../model/restores.ts';
 
 /** Advice by the failures that the same source would cause again. */
 const SOURCE_ADVICE: Readonly<Record<string, string>> = {
@@ -30,8 +29,6 @@ export function failedMessage(
   { metadata, spec }: Stored<OpenBaoRestore>,
   sourceFailure: string | undefined,
 ): string {
-  // The operator retries that one itself.
-  if (isInitRestore({ metadata })) return withoutStop(cause);
   const { key, asOf, copy, before = metadata.creationTimestamp } = spec?.source ?? {};
   const from = key === undefined ? ` with source.before: '${before}'` : '';
   const advice = SOURCE_ADVICE[sourceFailure ?? ''] ?? `To retry, create a new OpenBaoRestore${from}`;

@@ -1,7 +1,7 @@
 import type { OpenBaoRestore, RestoreStatus } from '../../api/restore.ts';
 import { sentence } from '../../base/failure.ts';
 import type { Outcome } from '../../model/backup/job-outcome.ts';
-import { ENDS, type Phase } from '../../model/restores.ts';
+import { ENDS, isInitRestore, type Phase } from '../../model/restores.ts';
 import { adminTokenHint } from '../openbao/admin-token.ts';
 import { failedMessage, withoutStop } from './failed-message.ts';
 import type { Observed, Purpose } from './observed.ts';
@@ -345,7 +345,11 @@ function failed(cause: string, seen: Observed): RestoreProgress {
   const failureCode = ofJob ?? seen.failure?.code;
   // The Job for the pre-restore backup reads other data.
   const sourceFailure = seen.due === 'snapshot' ? undefined : ofJob;
-  return { phase: 'Failed', message: failedMessage(cause, seen.restore, sourceFailure), failureCode };
+  // The operator retries the restore of spec.initFrom itself.
+  const message = isInitRestore(seen.restore)
+    ? withoutStop(cause)
+    : failedMessage(cause, seen.restore, sourceFailure);
+  return { phase: 'Failed', message, failureCode };
 }
 
 /** The phase of a restore that has not ended. */

@@ -29,15 +29,11 @@ export interface InitPlan {
 
 /** Decides the next step of a cluster that waits for its first data. It sends no request. */
 export function planInit(ctx: ReadContext, seen: ObservedInit): InitPlan {
-  const { leaving, volume, data, verdict } = seen;
+  const { leaving, volume, data } = seen;
   // Its member may still run, and have the only copy.
   if (leaving !== undefined)
     return { act: 'wait', verdict: searching(`waiting for the old volume ${leaving} to be deleted`) };
-  if (volume?.metadata.deletionTimestamp !== undefined)
-    return {
-      act: 'search',
-      verdict: afterRestore(seen) ?? (verdict.reason === 'StartedEmpty' ? EMPTYING : verdict),
-    };
+  if (volume?.metadata.deletionTimestamp !== undefined) return { act: 'search', verdict: pending(seen) };
   switch (data.is) {
     case 'none':
       return withoutMember(ctx, seen);
@@ -56,7 +52,14 @@ export function planInit(ctx: ReadContext, seen: ObservedInit): InitPlan {
 }
 
 const searching = (message: string): Verdict => ({ reason: 'Searching', message });
-const EMPTYING = searching('removing the placeholder, to start without a backup');
+
+/** The state while a placeholder may exist. The cluster has not started empty until that is gone. */
+function pending(seen: ObservedInit): Verdict {
+  const verdict = afterRestore(seen) ?? seen.verdict;
+  return verdict.reason === 'StartedEmpty'
+    ? searching('removing the placeholder, to start without a backup')
+    : verdict;
+}
 
 function withoutMember(ctx: ReadContext, seen: ObservedInit): InitPlan {
   const { restore, verdict } = seen;
@@ -77,8 +80,7 @@ function whileUnknown(ctx: ReadContext, seen: ObservedInit): InitPlan {
   const hasSet = ctx.sets.active !== undefined;
   const isEmpty = verdict.reason === 'StartedEmpty';
   if (isEmpty && !hasSet && markOf(volume) === undefined) return { act: 'finish', verdict };
-  if (sealKeys.state !== 'missing')
-    return { act: 'start', verdict: afterRestore(seen) ?? (isEmpty ? EMPTYING : verdict) };
+  if (sealKeys.state !== 'missing') return { act: 'start', verdict: pending(seen) };
   return {
     act: hasSet ? 'wait' : 'search',
     verdict: isEmpty || hasSet ? missingKey(ctx, verdict.backup) : verdict,
@@ -92,7 +94,7 @@ function withPlaceholder(seen: ObservedInit): InitPlan {
   if (verdict.reason === 'Restoring') return { act: 'restore', verdict };
   if (verdict.reason === 'Searching' && sealKeys.state !== 'missing') return { act: 'start', verdict };
   // The fix may be another seal key or version, which the placeholder could not take.
-  return { act: 'discard', verdict: verdict.reason === 'StartedEmpty' ? EMPTYING : verdict };
+  return { act: 'discard', verdict: pending(seen) };
 }
 
 /** The state of the OpenBaoRestore, if there is one. */

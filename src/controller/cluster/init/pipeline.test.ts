@@ -1,0 +1,409 @@
+import { describe, expect, test } from '@jest/globals';
+import { dataOfKeys, RETIRED_PREFIX } from '../../../api/seal-key-file.ts';
+import { merge } from '../../../api/testing/examples.ts';
+import { ConfigMap, Job, PersistentVolumeClaim, Pod, Secret, StatefulSet } from '../../../kube/kinds.ts';
+import { OpenBaoClusters } from '../../../model/clusters.ts';
+import { OpenBaoRestores } from '../../../model/restores.ts';
+import { digestOf } from '../../../model/seal-keys.ts';
+import { SET_UP } from '../../model/volumes.ts';
+import { reconcileRestore } from '../../restore/reconcile.ts';
+import { endJob } from '../../testing/end-job.ts';
+import { afterEachWrite, MemoryKube } from '../../testing/memory-kube.ts';
+import { PLACEHOLDER_MOUNT } from './placeholder.ts';
+import { CHOSEN_BACKUP, PLACEHOLDER } from './state.ts';
+
+const SPEC = { backup: { schedule: '0 3 * * *', target: { bucket: 'backups' } }, initFrom: {} };
+const KEY = 'team/bao/20261218T030000.000Z-scheduled-1a2b3c4d.snap';
+const BACKUP = {
+  key: KEY,
+  sealKeyId: digestOf('key'),
+  started: '2026-12-18T03:00:00Z',
+  openbaoVersion: '2.6.2',
+};
+const failure = (code: string) => ({ failure: { code, exitCode: 1, message: `it is ${code}` } });
+const UNUSED = { ...failure('object-missing'), unused: true };
+const INITIALIZE = { initFrom: { ifNone: 'Initialize' } };
+
+const condition = (kube: MemoryKube, wanted = 'Initialized') =>
+  kube.get(OpenBaoClusters, 'bao')?.status?.conditions?.find(({ type }) => type === wanted);
+const reason = (kube: MemoryKube) => condition(kube)?.reason;
+const kinds = (kube: MemoryKube) =>
+  kube.all().filter((name) => /^(StatefulSet|CronJob|Service |Secret team\/bao)/.test(name));
+
+/** Changes the OpenBaoCluster as the API server does. */
+function change(kube: MemoryKube, fields: object): void {
+  const cluster = kube.get(OpenBaoClusters, 'bao');
+  const generation = (cluster?.metadata.generation ?? 0) + 1;
+  kube.put(OpenBaoClusters, merge(merge(cluster ?? {}, { metadata: { generation } }), fields) as never);
+}
+
+/** Reconciles until the search for the present state exists, and ends it. */
+async function find(
+  kube: MemoryKube,
+  report: object = { verified: BACKUP },
+  name = 'bao-find',
+): Promise<void> {
+  await kube.reconcile('bao');
+  if (kube.get(Job, name) === undefined) kube.delete(Pod, `${name}-pod`);
+  await kube.reconcile('bao');
+  endJob(kube, name, report);
+  await kube.reconcile('bao');
+}
+
+/** A new cluster whose search has ended. */
+async function searched(report?: object, spec: object = {}, key: string | null = 'key'): Promise<MemoryKube> {
+  const kube = new MemoryKube();
+  kube.putCluster('bao', merge(SPEC, spec));
+  if (key !== null) kube.putSealKey('bao', key);
+  await find(kube, report);
+  return kube;
+}
+
+/** Lets the first member serve. */
+function serve(kube: MemoryKube, data: 'placeholder' | 'real'): void {
+  if (kube.get(PersistentVolumeClaim, 'data-bao-0') === undefined) kube.putVolume('bao', 'bao-0');
+  kube.putMember('bao', 'bao-0', { ready: true, labels: { 'openbao-active': 'true' } });
+  kube.openbao.serve('bao-0');
+  kube.openbao.set('bao-0', { clusterId: data });
+  const mounts = data === 'placeholder' ? { [`${PLACEHOLDER_MOUNT}/`]: { type: 'userpass' } } : {};
+  kube.openbao.intercept = ({ path }) => (path === 'sys/auth' ? { body: { data: mounts } } : undefined);
+}
+
+/** A cluster whose placeholder serves. */
+async function started(): Promise<MemoryKube> {
+  const kube = await searched();
+  serve(kube, 'placeholder');
+  return kube;
+}
+
+/** A cluster whose OpenBaoRestore has reached a phase. */
+async function restoring(phase: string): Promise<MemoryKube> {
+  const kube = await started();
+  await kube.reconcile('bao');
+  const status = { phase, message: 'the cause', key: KEY, completionTime: kube.operator.now().toISOString() };
+  kube.put(OpenBaoRestores, { ...kube.get(OpenBaoRestores, 'bao-init'), status } as never);
+  return kube;
+}
+
+function later(kube: MemoryKube, minutes: number): void {
+  const now = new Date(kube.operator.now().getTime() + minutes * 60_000);
+  Object.assign(kube.operator, { now: () => now });
+}
+
+function expectWaiting(kube: MemoryKube, why: string, message: string): void {
+  expect(condition(kube)).toMatchObject({
+    status: 'False',
+    reason: why,
+    message: expect.stringContaining(message),
+  });
+  expect(condition(kube, 'Ready')).toMatchObject({ status: 'False', reason: 'AwaitingRestore' });
+  expect(condition(kube, 'Stalled')).toMatchObject({ status: 'True', reason: 'InitBlocked' });
+  expect(kinds(kube).filter((name) => name !== 'Secret team/bao-unseal-key')).toEqual([]);
+}
+
+describe('INIT-1: a new cluster waits, and continues by itself', () => {
+  test.each([{}, INITIALIZE])('for the seal key, with %j', async (spec) => {
+    const kube = await searched(undefined, spec, null);
+    expectWaiting(kube, 'SealKeyMissing', 'kubectl openbao seal-key load FILE');
+    expect(kube.get(Secret, 'bao-unseal-key')).toBeUndefined();
+    expect(kube.get(OpenBaoClusters, 'bao')?.status?.initFrom).toMatchObject({
+      backup: KEY,
+      sealKeyIds: [BACKUP.sealKeyId],
+    });
+    kube.putSealKey('bao', 'wrong');
+    await find(kube);
+    expectWaiting(
+      kube,
+      'WrongSealKey',
+      `needs seal key ${BACKUP.sealKeyId}, but Secret bao-unseal-key has ${digestOf('wrong')}`,
+    );
+    kube.putSealKey('bao');
+    await find(kube);
+    expect(kube.get(StatefulSet, 'bao')?.spec?.replicas).toBe(1);
+  });
+
+  test('for the key of the root key', async () => {
+    expectWaiting(
+      await searched({ verified: { ...BACKUP, rootSealKeyId: 'earlier' } }),
+      'WrongSealKey',
+      'needs seal key earlier,',
+    );
+  });
+
+  test('for the credentials, and names the missing key too', async () => {
+    const kube = new MemoryKube();
+    kube.putCluster('bao', merge(SPEC, { backup: { target: { credentialsSecretRef: { name: 's3' } } } }));
+    await kube.reconcile('bao');
+    expectWaiting(kube, 'SourceUnusable', 'Secret s3 does not exist');
+    expect(condition(kube)?.message).toContain('seal-key load');
+    expect(kube.get(Job, 'bao-find')).toBeUndefined();
+    kube.put(Secret, { metadata: { name: 's3' }, stringData: { accessKeyId: 'a', secretAccessKey: 'b' } });
+    await find(kube);
+    expect(reason(kube)).toBe('SealKeyMissing');
+  });
+
+  test('for a store that is unreachable, without ending the alert between attempts', async () => {
+    const kube = await searched(failure('store-unreachable'));
+    later(kube, 6);
+    await kube.reconcile('bao');
+    expect(kube.get(Job, 'bao-find')).toBeUndefined();
+    await kube.reconcile('bao');
+    expectWaiting(kube, 'SourceUnusable', 'store-unreachable');
+    await find(kube);
+    expect(reason(kube)).toBe('Restoring');
+  });
+
+  test('for a version that can read the backup', async () => {
+    const newer = { verified: { ...BACKUP, openbaoVersion: '2.7.1' } };
+    const kube = await searched(newer, { version: '2.6.2' });
+    expectWaiting(kube, 'VersionTooOld', 'Raise it to 2.7.1');
+    change(kube, { spec: { version: '2.7.1' } });
+    await find(kube, newer);
+    expect(kube.get(StatefulSet, 'bao')?.spec?.template.spec?.containers[0]?.image).toContain('2.7.1');
+  });
+});
+
+describe('INIT-3: a cluster starts empty only if asked to, and only if there never was a backup', () => {
+  const COPIES = { ...INITIALIZE, backup: { copies: [{ name: 'offsite', target: { bucket: 'other' } }] } };
+
+  test('by default it waits', async () => {
+    expectWaiting(await searched(UNUSED, {}, null), 'NoBackup', 'ifNone: Initialize');
+  });
+
+  test('with ifNone Initialize it gets a key and an administrator', async () => {
+    const kube = await searched(UNUSED, INITIALIZE, null);
+    const read = () => Promise.resolve({ issuer: 'https://issuer', keys: ['key'], kubernetesCa: 'CA' });
+    Object.assign(kube.operator, { tokenIssuer: { read } });
+    await kube.reconcile('bao');
+    expect(condition(kube)).toMatchObject({ status: 'True', reason: 'StartedEmpty' });
+    expect(kinds(kube)).toEqual(
+      expect.arrayContaining(['Secret team/bao-admin', 'Secret team/bao-unseal-key', 'StatefulSet team/bao']),
+    );
+  });
+
+  test.each([
+    'store-unreachable',
+    'store-forbidden',
+    'bucket-missing',
+    'snapshot-unproven',
+    'object-missing',
+    'config',
+  ])('it waits after %s', async (code) => {
+    const kube = await searched(failure(code), INITIALIZE, null);
+    expectWaiting(kube, 'SourceUnusable', code);
+    expect(kube.get(Secret, 'bao-unseal-key')).toBeUndefined();
+  });
+
+  test.each([
+    [{ verified: BACKUP }, `copy offsite has ${KEY}`],
+    [failure('store-unreachable'), 'copy offsite: it is store-unreachable'],
+  ])('it waits if a copy reports %j', async (report, message) => {
+    const kube = await searched(UNUSED, COPIES, null);
+    expect(reason(kube)).toBe('Searching');
+    await find(kube, report, 'bao-find-1');
+    expectWaiting(kube, 'SourceUnusable', message);
+  });
+
+  test('it starts if the copies are unused too', async () => {
+    const kube = await searched(UNUSED, COPIES, null);
+    await find(kube, UNUSED, 'bao-find-1');
+    expect(reason(kube)).toBe('StartedEmpty');
+  });
+});
+
+describe('INIT-4: a backup from after the creation of the cluster', () => {
+  const FRESH = { verified: { ...BACKUP, started: '2026-12-18T09:30:00Z' } };
+
+  test('makes it wait until the user names that backup', async () => {
+    const kube = await searched(FRESH);
+    expectWaiting(kube, 'SourceInUse', `${CHOSEN_BACKUP}=${KEY}`);
+    change(kube, { metadata: { annotations: { [CHOSEN_BACKUP]: KEY } } });
+    await find(kube, FRESH);
+    expect(kube.get(Job, 'bao-find')?.spec?.template.spec?.containers[0]?.args).toContain(KEY);
+    expect(reason(kube)).toBe('Restoring');
+  });
+
+  test('is restored into an isolated cluster', async () => {
+    expect(reason(await searched(FRESH, { network: { isolated: true } }))).toBe('Restoring');
+  });
+});
+
+describe('the restore', () => {
+  test('goes into a placeholder without administrator, requests of the user, backups or a Service for clients', async () => {
+    const requests = [
+      { name: 'own', operation: 'update', path: 'sys/mounts/own', secretEngine: { type: 'kv' } },
+    ];
+    for (const spec of [{}, { selfInit: { requests }, backup: { jwtAuthRole: 'backup' } }]) {
+      const kube = await searched(undefined, spec);
+      expect(kinds(kube)).toEqual([
+        'Secret team/bao-bootstrap',
+        'Secret team/bao-unseal-key',
+        'Service team/bao-internal',
+        'StatefulSet team/bao',
+      ]);
+      const text = Buffer.from(
+        Object.values(kube.get(Secret, 'bao-bootstrap')?.data ?? {}).join(),
+        'base64',
+      ).toString();
+      expect(text).toContain(PLACEHOLDER_MOUNT);
+      expect(text).not.toMatch(/sys\/mounts\/own|users\/admin|role\/backup/);
+    }
+  });
+
+  test('names the backup that was found, in the copy that the source names', async () => {
+    const copies = [{ name: 'offsite', target: { bucket: 'other' } }];
+    const kube = await searched(undefined, { backup: { copies }, initFrom: { source: { copy: 'offsite' } } });
+    expect(JSON.stringify(kube.get(Job, 'bao-find'))).toContain('"value":"other"');
+    serve(kube, 'placeholder');
+    await kube.reconcile('bao');
+    const spec = { cluster: 'bao', source: { key: KEY, copy: 'offsite' }, preRestoreSnapshot: false };
+    expect(kube.get(OpenBaoRestores, 'bao-init')?.spec).toEqual(spec);
+    expect(condition(kube, 'Ready')?.status).toBe('False');
+  });
+
+  test('of a backup under a retired key starts the member with that key too', async () => {
+    const [old, current] = [Buffer.alloc(32, 1), Buffer.alloc(32, 2)];
+    const kube = new MemoryKube();
+    kube.putCluster('bao', SPEC);
+    const data = dataOfKeys({ key: current, [RETIRED_PREFIX + digestOf(old)]: old });
+    kube.put(Secret, { metadata: { name: 'bao-unseal-key' }, data });
+    await find(kube, { verified: { ...BACKUP, sealKeyId: digestOf(old) } });
+    const bootstrap = Buffer.from(
+      Object.values(kube.get(Secret, 'bao-bootstrap')?.data ?? {}).join(),
+      'base64',
+    );
+    for (const text of [
+      bootstrap.toString(),
+      Object.values(kube.get(ConfigMap, 'bao-config')?.data ?? {}).join(),
+    ])
+      expect(text).toContain(`"previous_key_id": "${digestOf(old)}"`);
+  });
+
+  test('that has failed is repeated with a new placeholder once the key has changed', async () => {
+    const kube = await restoring('Failed');
+    await kube.reconcile('bao');
+    expect(kube.get(PersistentVolumeClaim, 'data-bao-0')).toBeUndefined();
+    await kube.reconcile('bao');
+    expect(condition(kube)).toMatchObject({
+      reason: 'RestoreFailed',
+      message: 'OpenBaoRestore bao-init: the cause',
+    });
+    expect(kube.get(StatefulSet, 'bao')).toBeUndefined();
+    kube.put(Secret, merge(kube.putSealKey('bao'), { metadata: { resourceVersion: '2' } }) as never);
+    await kube.reconcile('bao');
+    await find(kube);
+    expect([kube.get(OpenBaoRestores, 'bao-init'), reason(kube)]).toEqual([undefined, 'Restoring']);
+  });
+
+  test('is not made if the field is removed first, and the placeholder does not become the cluster', async () => {
+    const kube = await started();
+    kube.putCluster('bao', { backup: SPEC.backup }, kube.get(OpenBaoClusters, 'bao')?.status);
+    await kube.reconcile('bao');
+    expect([kube.get(PersistentVolumeClaim, 'data-bao-0'), kube.get(OpenBaoRestores, 'bao-init')]).toEqual([
+      undefined,
+      undefined,
+    ]);
+    await kube.reconcile('bao');
+    expect(reason(kube)).toBe('StartedEmpty');
+  });
+
+  test('waits for an OpenBaoRestore of the user that has its name', async () => {
+    const kube = await started();
+    kube.put(OpenBaoRestores, { metadata: { name: 'bao-init' }, spec: { cluster: 'other' } } as never);
+    await kube.reconcile('bao');
+    expect(condition(kube, 'Stalled')?.message).toContain('OpenBaoRestore bao-init already exists');
+  });
+});
+
+describe('INIT-2: data is never replaced or deleted', () => {
+  async function expectKept(kube: MemoryKube): Promise<void> {
+    kube.writesLeft = Infinity;
+    const restore = kube.get(OpenBaoRestores, 'bao-init');
+    for (let pass = 0; pass < 3; pass += 1) await kube.reconcile('bao');
+    expect(kube.get(OpenBaoRestores, 'bao-init')).toBe(restore);
+    const { labels, annotations } = kube.get(PersistentVolumeClaim, 'data-bao-0')?.metadata ?? {};
+    expect([labels?.[SET_UP], annotations?.[PLACEHOLDER]]).toEqual(['true', undefined]);
+    expect(kube.get(OpenBaoClusters, 'bao')?.status?.initialized).toBe(true);
+  }
+
+  test('if the field is added later, even with all volumes lost', async () => {
+    const kube = new MemoryKube();
+    kube.putCluster('bao', SPEC, { initialized: true });
+    kube.putSealKey('bao');
+    await kube.reconcile('bao');
+    expect([kube.get(Job, 'bao-find'), condition(kube)]).toEqual([undefined, undefined]);
+  });
+
+  test.each([{ [SET_UP]: 'true' }, {}] as Record<string, string>[])(
+    'on an old volume with the labels %j',
+    async (labels) => {
+      const kube = new MemoryKube();
+      kube.putCluster('bao', SPEC);
+      kube.putSealKey('bao');
+      kube.putVolume('bao', 'bao-0', labels);
+      serve(kube, 'real');
+      await expectKept(kube);
+    },
+  );
+
+  test('on an old disk behind a new claim', async () => {
+    const kube = await searched();
+    serve(kube, 'real');
+    await expectKept(kube);
+    expect(reason(kube)).toBe('HadData');
+  });
+
+  test('on a volume that is being deleted, whose member may still run', async () => {
+    const kube = await searched();
+    kube.putVolume('bao', 'bao-0', { [SET_UP]: 'true' }, { deletionTimestamp: '2026-12-18T09:59:00Z' });
+    const before = kube.all();
+    await kube.reconcile('bao');
+    expect(kube.all()).toEqual(before);
+    expect(condition(kube)?.message).toContain('data-bao-0');
+  });
+
+  test.each(['Completed', 'Unknown', 'Failed', 'deleted'])(
+    'after a restore that is %s, with the status lost and the login refused',
+    async (phase) => {
+      const kube = await restoring(phase);
+      if (phase === 'deleted') kube.delete(OpenBaoRestores, 'bao-init');
+      serve(kube, 'real');
+      kube.openbao.roles = [];
+      kube.putCluster('bao', SPEC);
+      await expectKept(kube);
+      expect(reason(kube)).toBe('Restored');
+    },
+  );
+
+  test('if the operator stops after any write that ends the restore', async () => {
+    const prepare = async (): Promise<MemoryKube> => {
+      const kube = await restoring('Completed');
+      serve(kube, 'real');
+      return kube;
+    };
+    for (const kube of await afterEachWrite(prepare, (each) => each)) await expectKept(kube);
+  });
+
+  test('and a placeholder never counts as data, after any write and with the status lost', async () => {
+    for (const kube of await afterEachWrite(started, (each) => each)) {
+      kube.writesLeft = Infinity;
+      kube.putCluster('bao', SPEC);
+      await kube.reconcile('bao');
+      expect([reason(kube), condition(kube, 'Ready')?.status]).toEqual(['Restoring', 'False']);
+      expect(kube.all().filter((name) => /^(OpenBaoRestore|CronJob)/.test(name))).toEqual([
+        'OpenBaoRestore team/bao-init',
+      ]);
+    }
+  });
+
+  test.each([
+    ['placeholder', 'Restoring'],
+    ['real', 'Failed'],
+  ] as const)('by the restore itself, which finds %s data and is %s', async (data, phase) => {
+    const kube = await restoring('Preparing');
+    serve(kube, data);
+    await reconcileRestore(kube.operator, 'team/bao-init', new AbortController().signal);
+    expect(kube.get(OpenBaoRestores, 'bao-init')?.status?.phase).toBe(phase);
+    expect(kube.get(Job, 'bao-init-restore') !== undefined).toBe(data === 'placeholder');
+  });
+});
