@@ -17,24 +17,17 @@ const TRANSIENT: ReadonlySet<string> = new Set([
 export async function repairLogins(ctx: RestoreContext): Promise<void> {
   const { operator, cluster, names, openbao, signal } = ctx;
   const tokens = await operator.tokenIssuer.read(names.namespace, signal);
-  const record = (type: 'Normal' | 'Warning', reason: string, note: string): void => {
-    operator.events.record(cluster, { type, reason, action: 'Restore', note });
-  };
+  const action = 'Restore';
   try {
     const changed = await openbao.withSession((send) => trustThisKubernetes(send, tokens, backupLogin(ctx)));
-    for (const mount of changed)
-      record(
-        'Normal',
-        'TokenIssuerUpdated',
-        `auth/${mount}: now trusts this Kubernetes cluster instead of the one that was backed up`,
-      );
+    for (const mount of changed) {
+      const note = `auth/${mount}: now trusts this Kubernetes cluster instead of the one that was backed up`;
+      operator.events.record(cluster, { type: 'Normal', reason: 'TokenIssuerUpdated', action, note });
+    }
   } catch (error) {
     if (!(error instanceof Failure) || TRANSIENT.has(error.code)) throw error;
-    record(
-      'Warning',
-      'TokenIssuerKept',
-      `JWT logins may still trust the Kubernetes cluster that was backed up: ${sentence(error)}`,
-    );
+    const note = `JWT logins may still trust the Kubernetes cluster that was backed up: ${sentence(error)}`;
+    operator.events.record(cluster, { type: 'Warning', reason: 'TokenIssuerKept', action, note });
   }
 }
 
