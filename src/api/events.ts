@@ -19,5 +19,7 @@ export const EVENTS: Reasons = {
   SelfInitCompleted: 'The operator corrected something in `selfInit`.',
   SelfInitIgnored: '`selfInit` was changed after the initialization.',
   SetUpFailed: 'OpenBao rejected a request of `selfInit`.',
+  TokenIssuerKept: 'After a restore, the operator could not check or change the JWT logins.',
+  TokenIssuerUpdated: 'After a restore, a JWT login trusts this Kubernetes cluster instead of the old one.',
   TokenKeysUpdated: 'The operator added signing keys of Kubernetes to `auth/jwt`.',
 };
