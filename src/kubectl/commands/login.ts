@@ -175,10 +175,14 @@ function connect(
   cluster: Stored<OpenBaoCluster>,
   { log, signal }: Progress,
 ): Promise<Endpoint> {
-  return openTunnel(
-    () => forwardTo(access, cluster, signal),
-    (error) => log(`error: ${sentence(asFailure(error))}`),
-  );
+  let first: Endpoint | undefined;
+  const forward = async (): Promise<Endpoint> => {
+    // After an interruption there is no connection to Kubernetes to read the CA with.
+    const endpoint = await forwardTo(access, cluster, signal, first?.ca);
+    first ??= endpoint;
+    return endpoint;
+  };
+  return openTunnel(forward, (error) => log(`error: ${sentence(asFailure(error))}`));
 }
 
 function run(
