@@ -32,7 +32,7 @@ export const initFromRules: readonly CelRule[] = [
     fieldPath: '.initFrom',
   },
   {
-    rule: '!has(self.initFrom) || has(self.backup) || has(self.initFrom.source.target)',
+    rule: '!has(self.initFrom) || has(self.backup) || (has(self.initFrom.source) && has(self.initFrom.source.target))',
     message: 'initFrom needs the location of the backups: set backup.target or initFrom.source.target',
     fieldPath: '.initFrom',
   },
