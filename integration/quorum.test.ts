@@ -41,7 +41,9 @@ const cluster = shared(async () => {
       .withNetwork(network)
       .withNetworkAliases(name)
       .start();
-    resources.defer(async () => void (await machine.stop({ timeout: 0 })));
+    resources.defer(async () => {
+      await machine.stop({ timeout: 0 });
+    });
     machines.set(name, machine);
   }
   const bao = new OpenBaoClient({

@@ -35,7 +35,7 @@ export function rescueCommand({ connect, output, process, log, signal }: Context
     .option(
       '--lost <members>',
       'members that are permanently lost although they have a volume, separated by commas',
-      (value, before: readonly string[] = []) => [...before, ...value.split(',')],
+      (value, before: readonly string[] | undefined) => [...(before ?? []), ...value.split(',')],
     )
     .option('--allow-behind', 'continue although a backup or a sealed member has newer data')
     .option('--skip-copy', 'keep no copy of the data; only if you have a snapshot of the volume')

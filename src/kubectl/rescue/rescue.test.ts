@@ -3,6 +3,7 @@ import { sentence, type Failure } from '../../base/failure.ts';
 import { PersistentVolumeClaim, Pod, Secret } from '../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { OpenBaoRestores } from '../../model/restores.ts';
+import { digestOf, RETIRED_PREFIX } from '../../model/seal-keys.ts';
 import type { RescueFlags } from './plan.ts';
 import { untilRescued } from './rescue.ts';
 import { PersistentVolume } from './survey.ts';
@@ -326,6 +327,14 @@ test.each<[MemberState, string]>([
   const scene = new Scene([other, { hasPeersFile: true }, EMPTY]);
   await expect(scene.rescue()).rejects.toThrow(message);
   expect(scene.writes).toEqual(['disable peers.json of bao-1']);
+});
+
+test('a retired key that no member is configured with need not be mounted', async () => {
+  const scene = new Scene([EMPTY, {}, EMPTY]);
+  const data = { ...scene.get(Secret, 'bao-unseal-key')?.data, [RETIRED_PREFIX + digestOf('old')]: 'b2xk' };
+  scene.put(Secret, 'bao-unseal-key', { data });
+  await scene.rescue();
+  expect(scene.peers.size).toBe(1);
 });
 
 test('it reports success only with a leader, ready pods and a Ready cluster', async () => {

@@ -1,39 +1,48 @@
 import { specOf } from '../../api/cluster/resource.ts';
 import { Failure } from '../../base/failure.ts';
+import type { Secret } from '../../kube/kinds.ts';
 import { namesOf } from '../../model/names.ts';
-import { digestOf, sealKeysOf } from '../../model/seal-keys.ts';
+import { availableKeys, digestOf, keyIdIn, RETIRED_PREFIX } from '../../model/seal-keys.ts';
 import { markedKeys } from '../../model/volume-keys.ts';
 import type { Survey, SurveyedMember } from './survey.ts';
 
 const KEY_HINT =
-  'Restart no member: it may have the only copy of the key. kubectl openbao status shows how to get it back.';
+  'Restart no member: it may have the only copy of the key. Put it back with kubectl openbao seal-key load.';
 
 /**
  * Verifies that survivors with a static seal can unseal after their restart, and empty members after joining.
  * @throws {Failure} `config` if they would lack a key
  */
 export function requireSealKey({ cluster, sealKey }: Survey, survivors: readonly SurveyedMember[]): void {
-  const keys = sealKeysOf(specOf(cluster, cluster.status?.version), sealKey);
-  if (keys.state === 'elsewhere') return;
+  const spec = specOf(cluster, cluster.status?.version);
+  if (spec.unseal.type !== 'static') return;
   const secret = `Secret ${namesOf(cluster).unsealKey}`;
-  if (keys.state === 'missing')
+  const current = sealKey && keyIdIn(sealKey);
+  if (sealKey === undefined || current === undefined)
     throw new Failure('config', `${secret} with the seal key is missing or empty`, { hint: KEY_HINT });
+  const ids = availableKeys(spec, sealKey, current);
   const needed = markedKeys(survivors.flatMap(({ claim }) => claim ?? []));
-  const lacking = needed.filter((id) => !keys.ids.includes(id));
+  const lacking = needed.filter((id) => !ids.includes(id));
   if (lacking.length > 0) {
-    const message = `${secret} holds the key ${keys.ids.join(' and ')}, and the data needs ${lacking.join(' and ')}`;
+    const message = `${secret} holds the key ${ids.join(' and ')}, and the data needs ${lacking.join(' and ')}`;
     throw new Failure('config', message, { hint: KEY_HINT });
   }
-  // A container restarts with the files of its pod, which do not follow an immutable Secret.
-  const files = Object.entries(sealKey?.data ?? {});
-  const outdated = survivors.find(({ probe }) =>
-    files.some(([name, key]) => probe.keys[name]?.startsWith(digestOf(Buffer.from(key, 'base64'))) !== true),
-  );
+  const outdated = survivors.find((member) => !mountsKeys(member, sealKey, ids));
   if (outdated === undefined) return;
-  const isVerified = needed.length > 0 && outdated.claim?.metadata.deletionTimestamp === undefined;
-  throw new Failure('config', `${outdated.name} has other seal keys than ${secret}`, {
-    hint: isVerified
-      ? `The Secret has all that the data needs. Run kubectl delete pod ${outdated.name}, and then this command again.`
-      : KEY_HINT,
-  });
+  const hint = needed.length === 0 ? KEY_HINT : howToRemount(outdated);
+  throw new Failure('config', `${outdated.name} has other seal keys than ${secret}`, { hint });
+}
+
+/** A container restarts with the files of its pod, which do not follow an immutable Secret. */
+function mountsKeys({ probe }: SurveyedMember, { data = {} }: Secret, ids: readonly string[]): boolean {
+  return Object.entries(data)
+    .map(([name, key]) => ({ name, id: digestOf(Buffer.from(key, 'base64')) }))
+    .filter(({ name, id }) => !name.startsWith(RETIRED_PREFIX) || ids.includes(id))
+    .every(({ name, id }) => probe.keys[name]?.startsWith(id));
+}
+
+function howToRemount({ name, claim }: SurveyedMember): string {
+  return claim?.metadata.deletionTimestamp === undefined
+    ? `The Secret has all that the data needs. Run kubectl delete pod ${name}, and then this command again.`
+    : 'Do not delete the pod: its volume is being deleted, and would go with it.';
 }

@@ -105,10 +105,15 @@ export function serversThrough(exec: Exec, signal: AbortSignal): Servers {
         if (!(error instanceof Failure) || error.code !== 'server-failed') throw error;
         return unreachable(error.message.slice(`${pod}: `.length));
       }),
-    copy: async (pod, folder) => void (await run(pod, COPY, [folder], COPY_TIMEOUT)),
-    restartWithPeers: async (pod, index, peers) =>
-      void (await run(pod, RESTART_WITH_PEERS, [String(index), JSON.stringify(peers)])),
-    disablePeers: async (pod) => void (await run(pod, DISABLE_PEERS, [])),
+    copy: async (pod, folder) => {
+      await run(pod, COPY, [folder], COPY_TIMEOUT);
+    },
+    restartWithPeers: async (pod, index, peers) => {
+      await run(pod, RESTART_WITH_PEERS, [String(index), JSON.stringify(peers)]);
+    },
+    disablePeers: async (pod) => {
+      await run(pod, DISABLE_PEERS, []);
+    },
   };
 }
 

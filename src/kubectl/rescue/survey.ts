@@ -8,7 +8,7 @@ import { OpenBaoClusters } from '../../model/clusters.ts';
 import { observeMembers, serverOf, type Member } from '../../model/members.ts';
 import { memberNames, memberSets, namesOf, volumeOf } from '../../model/names.ts';
 import { hasEnded, OpenBaoRestores } from '../../model/restores.ts';
-import { TURN } from '../../model/server-pod.ts';
+import { turnOf } from '../../model/server-pod.ts';
 import type { Reader } from '../connection/access.ts';
 import { listIfAllowed } from '../state/if-allowed.ts';
 import { unreachable, type Probe, type ServerReader } from './servers.ts';
@@ -102,7 +102,6 @@ async function surveyMembers(
     client.list(Pod, selection),
     client.list(PersistentVolumeClaim, selection),
   ]);
-  const turnOf = ({ metadata }: Stored<StatefulSet>): number => Number(metadata.annotations?.[TURN] ?? 1);
   const active = sets.toSorted((a, b) => turnOf(b) - turnOf(a))[0]?.metadata.name;
   const members = memberSets(instance).flatMap((set) => {
     const replicas = sets.find(({ metadata }) => metadata.name === set)?.spec?.replicas ?? 0;
