@@ -1,5 +1,5 @@
 import type { ReportedResult } from '../../api/report.ts';
-import { delaysRestores, mayNeedOldKey } from '../../model/seal-key-rotation.ts';
+import { delaysRestores, mayNeedOldKey, type Rotation } from '../../model/seal-key-rotation.ts';
 import { retiredKeyFor, rotationIn, usableRetiredKeys } from '../../model/seal-keys.ts';
 import type { RestoreReadContext } from './context.ts';
 
@@ -50,7 +50,10 @@ export async function retiredKeyObstacle(ctx: RestoreReadContext): Promise<strin
   const found = rotationIn(spec, secret);
   const rotation = found && mayNeedOldKey(found.phase) ? found : undefined;
   const needed = retiredKeyFor(spec, secret, restore.status ?? {}) ?? rotation?.from;
-  if (needed === undefined) return undefined;
+  return needed && whyMembersLack(needed, rotation);
+}
+
+function whyMembersLack(needed: string, rotation: Rotation | undefined): string | undefined {
   if (rotation !== undefined && rotation.from !== needed) {
     return (
       `the backup needs seal key ${needed}, the data may still need ${rotation.from}, and OpenBao takes only one earlier key. Delete ` +

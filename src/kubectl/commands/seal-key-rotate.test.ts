@@ -87,7 +87,10 @@ class Session {
 
 test('ROTATE-5: the operator gets the new key only after the file is written and the user has confirmed', async () => {
   const session = new Session();
-  const ask = () => Promise.resolve(expect([existsSync(session.file), session.writes]).toEqual([true, []]));
+  const ask = () => {
+    expect([existsSync(session.file), session.writes]).toEqual([true, []]);
+    return Promise.resolve();
+  };
   const result = await session.rotate({ ask });
   const { name, keys } = readSealKeyFile(session.file);
   expect([name, keys[`retired-${digestOf(OLD)}`], statSync(session.file).mode & 0o777]).toEqual([

@@ -223,7 +223,10 @@ describe('ROTATE-4: a requested rotation changes nothing, and names the reason',
     ['before a restore', putRestore, 'OpenBaoRestore undo'],
     [
       'while an upgrade is due',
-      (world) => (stop(world), world.change({ version: '9.0.0', upgrade: { preUpgradeSnapshot: true } })),
+      (world) => {
+        stop(world);
+        world.change({ version: '9.0.0', upgrade: { preUpgradeSnapshot: true } });
+      },
       'the upgrade',
     ],
     [
@@ -329,6 +332,12 @@ describe('a restore', () => {
       expectRotated(world, 2);
     },
   );
+
+  test('is polled while its backup is verified, since the result starts no reconcile', async () => {
+    const { kube } = await rotating('Completed');
+    kube.put(OpenBaoRestores, restoreOf({ phase: 'Preparing' }));
+    expect(await kube.reconcile('bao')).toBe(2_000);
+  });
 
   test('of a backup under the current key restarts nothing first', async () => {
     const world = await rotating('Completed');

@@ -48,9 +48,20 @@ export async function rotateSealKey(
   const secret = await ctx.secrets.get(ctx.names.unsealKey);
   // It was read again in this reconcile, and members were applied with other keys.
   if (secret === undefined || !isApplied(ctx, secret, observed)) return undefined;
-  const isUpgradeDue = plan.members?.upgrade.wanted !== plan.members?.upgrade.image;
-  const situation = { members, secrets, isUpgradeDue };
-  if (observed.mode.name === 'restoring') return record(ctx, await stepForRestore(ctx, situation, secret));
+  const { upgrade } = plan.members ?? {};
+  const situation = {
+    members,
+    secrets,
+    isUpgradeDue: upgrade !== undefined && upgrade.wanted !== upgrade.image,
+  };
+  return (observed.mode.name === 'restoring' ? serveRestore : advance)(ctx, situation, secret);
+}
+
+async function advance(
+  ctx: ClusterContext,
+  situation: Situation,
+  secret: Stored<Secret>,
+): Promise<RotationProgress> {
   const rotation = rotationIn(ctx.spec, secret);
   const hasTwo = rotation !== undefined && hasBothKeys(rotation.phase);
   const pending = hasTwo ? undefined : await handleRequest(ctx, situation, secret);
@@ -63,15 +74,23 @@ function isApplied({ spec }: ReadContext, secret: Stored<Secret>, { secrets }: O
   );
 }
 
-async function stepForRestore(
+async function serveRestore(
   ctx: ClusterContext,
   situation: Situation,
   secret: Stored<Secret>,
-): Promise<Step> {
+): Promise<RotationProgress> {
   const verified = restoresOf(ctx.operator, ctx.names).find(
     ({ status }) => status?.phase === 'Preparing',
   )?.status;
-  return verified?.key === undefined ? {} : prepareMembers(ctx, situation, [secret, verified]);
+  const step = verified?.key === undefined ? {} : await prepareMembers(ctx, situation, [secret, verified]);
+  const progress = await record(ctx, step);
+  // No reconcile starts when a restore has verified its backup.
+  return verified && retiredKeysIn(secret).size > 0 ? { ...progress, requeueAfter: 2_000 } : progress;
+}
+
+/** Most clusters never rotate, and are spared the read. */
+function mayHaveRequest({ cluster }: ReadContext, secret: Stored<Secret>): boolean {
+  return REQUESTED in (cluster.metadata.annotations ?? {}) || retiredKeysIn(secret).size > 0;
 }
 
 /** Starts a requested rotation, or deletes the request of an earlier one. */
@@ -80,8 +99,7 @@ async function handleRequest(
   situation: Situation,
   secret: Stored<Secret>,
 ): Promise<RotationProgress | undefined> {
-  const isExpected = REQUESTED in (ctx.cluster.metadata.annotations ?? {}) || retiredKeysIn(secret).size > 0;
-  const request = isExpected ? await readRequest(ctx) : undefined;
+  const request = mayHaveRequest(ctx, secret) ? await readRequest(ctx) : undefined;
   if (request === undefined) return undefined;
   if (keysLostBy(request, secret).length === 0) {
     await deleteRequest(ctx, situation, request);

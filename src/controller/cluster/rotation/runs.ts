@@ -1,13 +1,14 @@
 /** The backup and the rehearsal that end a rotation. */
 import { sentence } from '../../../base/failure.ts';
 import { CronJob } from '../../../kube/kinds.ts';
+import type { BackupMade } from '../../../model/backup/history.ts';
 import { jobFromCronJob } from '../../../model/backup/job-from-cron-job.ts';
 import type { Outcome } from '../../../model/backup/job-outcome.ts';
 import type { Rotation } from '../../../model/seal-key-rotation.ts';
 import { digestOf } from '../../../model/seal-keys.ts';
 import { readStuck, runsOf, type Run } from '../../model/backup-runs.ts';
 import type { ClusterContext, ReadContext } from '../../model/context.ts';
-import { readMarks, rootKeyEvidence } from '../../model/seal-marks.ts';
+import { readMarks } from '../../model/seal-marks.ts';
 import { createJob } from '../write-jobs.ts';
 
 /** The result of one step of a rotation. */
@@ -34,13 +35,11 @@ export async function backUp(ctx: ClusterContext, rotation: Rotation): Promise<s
   if (!makesBackups(ctx)) return undefined;
   const { cluster, names } = ctx;
   // A restore moves the marks.
-  const since = [rotation.since, readMarks(ctx).since ?? ''].toSorted().at(-1) ?? '';
+  const since = laterOf(rotation.since, readMarks(ctx).since);
   const last = cluster.status?.backup?.lastSuccess;
   // Kubernetes rounds times down to seconds.
-  if (last !== undefined && Date.parse(last.time) + 1_000 > Date.parse(since)) {
-    const { key = last.sealKeyId } = rootKeyEvidence(cluster, { keys: [] }) ?? {};
-    return key === undefined || key === rotation.to ? undefined : `${last.key} still needs the key ${key}`;
-  }
+  if (last !== undefined && Date.parse(last.time) + 1_000 > Date.parse(since))
+    return whyOldKeyStays(last, rotation);
   const name = `${names.cluster}-rotation-${digestOf(since)}`;
   const run = await ensureRun(ctx, 'backup', { cronJob: names.backup, name });
   const failure = run?.outcome?.failure;
@@ -48,18 +47,30 @@ export async function backUp(ctx: ClusterContext, rotation: Rotation): Promise<s
   return `waiting for a backup. Job ${name} failed: ${sentence(failure)}. Once that is fixed: kubectl openbao backup`;
 }
 
+const laterOf = (time: string, other = time): string => (other > time ? other : time);
+
+function whyOldKeyStays({ key, sealKeyId, rootSealKeyId }: BackupMade, { to }: Rotation): string | undefined {
+  const other = [rootSealKeyId, sealKeyId].find((id) => id !== undefined && id !== to);
+  return other && `${key} still needs the key ${other}`;
+}
+
+/** Name of the copy that rehearsals read, while it lacks the latest backup. */
+function laggingCopy({ cluster, spec }: ReadContext): string | undefined {
+  const copy = cluster.status?.backup?.copies?.find(({ name }) => name === spec.backup?.rehearsal?.copy);
+  return copy?.dueSince && copy.name;
+}
+
 /** Rehearses the latest backup, also in a cluster without scheduled rehearsals. */
 export async function rehearse(ctx: ClusterContext, { to, since, started }: Rotation): Promise<Step> {
-  const { cluster, names, spec } = ctx;
+  const { names, spec } = ctx;
   const done = `the data needs only the key ${to}`;
   if (!makesBackups(ctx))
     return {
       next: 'Completed',
       message: `${done}. No backup has verified that: spec.backup is missing or suspended`,
     };
-  const copy = cluster.status?.backup?.copies?.find(({ name }) => name === spec.backup?.rehearsal?.copy);
-  if (copy?.dueSince !== undefined)
-    return { message: `waiting for the backup to reach the copy ${copy.name}` };
+  const copy = laggingCopy(ctx);
+  if (copy !== undefined) return { message: `waiting for the backup to reach the copy ${copy}` };
   const name = `${names.cluster}-rehearsal-${digestOf(since)}`;
   const cronJob = spec.backup?.rehearsal === undefined ? names.reader : names.rehearsal;
   const run = await ensureRun(ctx, 'rehearsal', { cronJob, name });

@@ -1,3 +1,5 @@
+import type { OpenBaoCluster } from '../../../../api/cluster/resource.ts';
+import type { RotationStatus } from '../../../../api/cluster/unseal-rotation.ts';
 import { ConfigMap, CronJob, Job, Pod, Secret, StatefulSet } from '../../../../kube/kinds.ts';
 import type { Stored } from '../../../../kube/object.ts';
 import { OpenBaoClusters } from '../../../../model/clusters.ts';
@@ -15,6 +17,9 @@ export const IDS = KEYS.map(digestOf) as [string, string, string];
 
 /** Milliseconds for which OpenBao keeps `core/upgrade/`. */
 const GRACE_PERIOD = 120_000;
+
+const keySecretOf = ({ spec }: Stored<StatefulSet>): string =>
+  spec?.template.spec?.volumes?.find(({ name }) => name === 'unseal')?.secret?.secretName ?? '';
 
 /** A backup, by the keys that open it. */
 export interface WorldBackup {
@@ -79,13 +84,15 @@ export class World {
     return world;
   }
 
-  get cluster() {
+  /** The cluster as it is stored now. */
+  get cluster(): Stored<OpenBaoCluster> {
     const cluster = this.kube.get(OpenBaoClusters, 'bao');
     if (cluster === undefined) throw new Error('there is no cluster');
     return cluster;
   }
 
-  get rotation() {
+  /** The rotation in its status. */
+  get rotation(): RotationStatus | undefined {
     return this.cluster.status?.sealKeyRotation;
   }
 
@@ -101,6 +108,7 @@ export class World {
     });
   }
 
+  /** Changes fields of the spec. */
   change(spec: object): void {
     const { cluster } = this;
     this.kube.put(OpenBaoClusters, { ...cluster, spec: { ...(cluster.spec as object), ...spec } });
@@ -183,8 +191,7 @@ export class World {
     this.kube.put(StatefulSet, { ...set, status: { replicas: 0, updateRevision: revision } });
     const missing = this.#members.filter((member) => this.kube.get(Pod, member) === undefined);
     for (const member of missing) this.#mounts.delete(member);
-    const volume = set.spec?.template.spec?.volumes?.find(({ name }) => name === 'unseal');
-    for (const member of missing) this.#start(member, volume?.secret?.secretName ?? '', revision);
+    for (const member of missing) this.#start(member, keySecretOf(set), revision);
   }
 
   #start(member: string, secretName: string, revision: string): void {
