@@ -1,6 +1,4 @@
-import { readFile } from 'node:fs/promises';
 import { expect, test } from '@jest/globals';
-import { run } from '../../../scripts/run.ts';
 import { PersistentVolumeClaim, Pod, Secret, StatefulSet } from '../../../src/kube/kinds.ts';
 import { shared } from '../../servers/shared.ts';
 import { ManagedCluster, untilCondition } from '../harness/managed.ts';
@@ -67,28 +65,4 @@ test('a single member stays while its volume is being deleted, and gets a new on
   await untilCondition(space(), 'bao', { type: 'Ready', status: 'True' });
   await using three = await ManagedCluster.attach(space(), 'bao', 3);
   expect(await three.secret('greeting')).toBe('hello');
-});
-
-test('a lost quorum names the survivor, and the commands of the manual bring back the newest secret', async () => {
-  await untilCondition(space(), 'bao', { type: 'Reconciling', status: 'False' });
-  {
-    await using three = await ManagedCluster.attach(space(), 'bao', 3);
-    await three.setSecret('newest', 'in no backup');
-  }
-  await space().kubectl('delete', 'pvc', 'data-bao-0', 'data-bao-2', '--wait=false');
-  await space().kubectl('delete', 'pod', 'bao-0', 'bao-2', '--ignore-not-found');
-  const { message } = await untilCondition(space(), 'bao', {
-    type: 'Stalled',
-    status: 'True',
-    reason: 'QuorumLost',
-  });
-  expect(message).toContain('bao-0 is empty, bao-2 is empty. bao-1 still has the data');
-
-  const manual = await readFile(new URL('../../../docs/restore.md', import.meta.url), 'utf8');
-  const [commands = 'false'] = /survivors=\(bao-1\)[^`]+/.exec(manual) ?? [];
-  const inNamespace = `kubectl() { command kubectl --namespace=${space().name} "$@"; }`;
-  await run('bash', ['-ec', `${inNamespace}\n${commands}`]);
-  await untilCondition(space(), 'bao', { type: 'Stalled', status: 'False' });
-  await using recovered = await ManagedCluster.attach(space(), 'bao', 3);
-  expect(await recovered.secret('newest')).toBe('in no backup');
 });

@@ -1,0 +1,125 @@
+import { expect, test } from '@jest/globals';
+import { PersistentVolumeClaim, Pod } from '../../../src/kube/kinds.ts';
+import { PersistentVolume } from '../../../src/kubectl/rescue/survey.ts';
+import { isReady, serverOf } from '../../../src/model/members.ts';
+import { volumeOf } from '../../../src/model/names.ts';
+import { shared } from '../../servers/shared.ts';
+import { until } from '../../servers/until.ts';
+import { ManagedCluster, untilCondition } from '../harness/managed.ts';
+import { TestNamespace } from '../harness/namespace.ts';
+import { killProgram, nodeOf, onNode } from '../harness/node.ts';
+import { Terminal } from '../harness/terminal.ts';
+import { drill } from './drill.ts';
+
+/** A user that the image does not know, as on OpenShift. */
+const podSecurityContext = { runAsUser: 1_000_680_000, runAsGroup: 0, fsGroup: 1_000_680_000 };
+
+const space = shared(() => TestNamespace.create('drill-quorum'));
+const terminal = shared(() => Terminal.open(space().name));
+const bao = shared(() => ManagedCluster.start(space(), 'bao', { replicas: 3, podSecurityContext }));
+
+const refTo = (name: string) => ({ namespace: space().name, name });
+const claimOf = (pod: string) => space().client.get(PersistentVolumeClaim, refTo(volumeOf(pod)));
+const inPod = (pod: string, script: string) =>
+  space().kubectl('exec', pod, '--', 'sh', '-ec', `cd /openbao/data; ${script}`);
+
+/** Writes a secret, and waits until all members have it and can vote. */
+async function writeToAll(value: string): Promise<void> {
+  await until('all have a vote', async () => (await bao().peers()).filter(({ voter }) => voter).length === 3);
+  await bao().setSecret('newest', value);
+  await until('all have the last write', async () => {
+    const state = (await bao().read('sys/storage/raft/autopilot/state')) as {
+      servers: Record<string, { last_index: number }>;
+    };
+    return new Set(Object.values(state.servers).map((server) => server.last_index)).size === 1;
+  });
+}
+
+/** Replaces a member's database with garbage, and resolves when it crashes. */
+async function corrupt(name: string): Promise<void> {
+  await inPod(name, 'mv vault.db vault.db.intact; head -c 65536 /dev/urandom >vault.db; chmod 600 vault.db');
+  await killProgram(await space().until(Pod, name, 'exists', () => true));
+  await space().until(Pod, name, 'crashes', (pod) => serverOf(pod)?.lastState?.terminated?.exitCode === 1);
+}
+
+async function untilStatusShows(command: string): Promise<void> {
+  await until(
+    `status prints ${command}`,
+    async () => {
+      expect((await terminal().type('kubectl openbao status')).output).toContain(command);
+      return true;
+    },
+    120_000,
+  );
+}
+
+async function expectSecret(value: string): Promise<void> {
+  await untilCondition(space(), 'bao', { type: 'Ready', status: 'True' });
+  expect(await bao().secret('newest')).toBe(value);
+}
+
+test('DRILL-4: a member with a corrupt volume gets a new one, and all the data', async () => {
+  await writeToAll('on three volumes');
+  const before = await claimOf('bao-2');
+  await corrupt('bao-2');
+  await untilStatusShows('kubectl delete pvc data-bao-2 --wait=false');
+  const refused = await terminal().type('kubectl openbao rescue --yes --lost=bao-2');
+  expect(refused).toMatchObject({
+    code: 2,
+    output: expect.stringMatching(/has a quorum|quorum is not lost/),
+  });
+
+  await drill(terminal(), 'One volume is lost', {
+    verify: async () => {
+      await space().until(Pod, 'bao-2', 'is ready', isReady);
+      await expectSecret('on three volumes');
+    },
+  });
+  expect((await claimOf('bao-2'))?.metadata.uid).not.toBe(before?.metadata.uid);
+});
+
+test('DRILL-5: the survivor of a lost quorum brings the cluster back with its last write', async () => {
+  await writeToAll('in no backup');
+  await space().kubectl('delete', 'pvc', 'data-bao-0', 'data-bao-2', '--wait=false');
+  await space().kubectl('delete', 'pod', 'bao-0', 'bao-2', '--ignore-not-found');
+  const { message } = await untilCondition(space(), 'bao', {
+    type: 'Stalled',
+    status: 'True',
+    reason: 'QuorumLost',
+  });
+  expect(message).toContain('bao-0 is empty, bao-2 is empty. bao-1 still has the data');
+  await untilStatusShows('kubectl openbao rescue');
+
+  const output = await drill(terminal(), 'The quorum is lost', {
+    verify: () => expectSecret('in no backup'),
+  });
+  await untilCondition(space(), 'bao', { type: 'Stalled', status: 'False' });
+  expect(output).toMatch(/^bao-1 +\d+ +\d+ .* has data$/m);
+  expect(await inPod('bao-1', 'ls . raft before-rescue-*')).not.toContain('peers.json');
+  const [remove = 'false'] = /kubectl exec .* rm -r .*/.exec(output) ?? [];
+  expect(await terminal().type(remove)).toMatchObject({ code: 0 });
+  expect(await inPod('bao-1', 'ls')).not.toContain('before-rescue');
+});
+
+test('RESCUE-2: lost members are detached from their disks, which are kept, also if the terminal closes', async () => {
+  await writeToAll('before the crash');
+  const lost = ['bao-0', 'bao-2'];
+  const disks = await Promise.all(lost.map(async (pod) => (await claimOf(pod))?.spec?.volumeName ?? ''));
+  await Promise.all(lost.map(corrupt));
+  const command = 'kubectl openbao rescue --yes --lost=bao-0,bao-2';
+  expect(await terminal().type(command, { closeAt: /bao-1: copied/ })).toMatchObject({ code: null });
+  expect(await terminal().type(command)).toMatchObject({ code: 0 });
+  await expectSecret('before the crash');
+
+  const node = nodeOf(await space().until(Pod, 'bao-1', 'exists', () => true));
+  for (const name of disks) {
+    const { spec, status } = (await space().client.get(PersistentVolume, { name })) ?? {};
+    expect([status?.phase, spec?.persistentVolumeReclaimPolicy]).toEqual(['Released', 'Retain']);
+    expect(await onNode(node, 'ls', spec?.hostPath?.path ?? '')).toContain('vault.db.intact');
+    await space().client.patch(
+      PersistentVolume,
+      { name },
+      { spec: { persistentVolumeReclaimPolicy: 'Delete' } },
+    );
+  }
+});
