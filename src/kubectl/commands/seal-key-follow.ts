@@ -85,7 +85,7 @@ function describeProgress(cluster: Cluster, to: string): string {
   if (stalled !== undefined) return `Waiting: the cluster is stalled: ${stalled.message}`;
   return rotation?.to === to && !isFinal(rotation.phase)
     ? `${rotation.phase}: ${rotation.message}`
-    : 'Waiting for the operator. Its release 0.1.0 does not rotate keys';
+    : 'Waiting for the operator';
 }
 
 function resultOf(
