@@ -17,7 +17,7 @@ export interface KvPath {
 /** The API path from the root namespace, without `v1/`. Version 1 of the engine has no sections. */
 export function apiPath(
   { namespace, mount, engine, name }: KvPath,
-  section: 'data' | 'metadata' | 'undelete',
+  section: 'data' | 'metadata' | 'detailed-metadata' | 'undelete',
 ): string {
   return `${namespace}${mount}${engine === 2 ? `${section}/` : ''}${name}`;
 }

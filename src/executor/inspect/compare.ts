@@ -8,6 +8,7 @@ import {
   readMounts,
   requestSandbox,
   wasDeleted,
+  type Metadata,
   type UnsealedSandbox,
 } from './kv-reader.ts';
 import { walkFolder } from './walk-folder.ts';
@@ -63,9 +64,9 @@ async function addEngines(sandbox: UnsealedSandbox, namespace: string, found: Co
 
 async function addSecrets(sandbox: UnsealedSandbox, engine: KvPath, found: Contents): Promise<void> {
   const prefix = engine.namespace + engine.mount;
-  const unreadable = await walkFolder(sandbox, engine, async (secret, name) => {
+  const unreadable = await walkFolder(sandbox, engine, async (secret, name, metadata) => {
     const state = await (secret.engine === 2
-      ? latestVersion(sandbox, secret)
+      ? latestVersion(sandbox, secret, metadata)
       : digestAt(sandbox, apiPath(secret, 'data')));
     if (state !== undefined) found.secrets.set(prefix + name, state);
   });
@@ -73,8 +74,12 @@ async function addSecrets(sandbox: UnsealedSandbox, engine: KvPath, found: Conte
 }
 
 /** The version that readers get; undefined if it was deleted. */
-async function latestVersion(sandbox: UnsealedSandbox, secret: KvPath): Promise<string | undefined> {
-  const metadata = await readMetadata(sandbox, secret);
+async function latestVersion(
+  sandbox: UnsealedSandbox,
+  secret: KvPath,
+  listed: Metadata | undefined,
+): Promise<string | undefined> {
+  const metadata = listed ?? (await readMetadata(sandbox, secret));
   const latest = metadata?.versions[metadata.current_version];
   if (latest === undefined || latest.destroyed || wasDeleted(sandbox, latest.deletion_time)) return undefined;
   // A secret that was deleted with all its versions begins at 1 again.

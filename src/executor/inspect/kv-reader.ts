@@ -90,13 +90,33 @@ const metadataSchema = z.object({
   }),
 });
 
-/** The metadata of a secret in KV version 2; undefined if there is no such secret. */
-export async function readMetadata(
-  sandbox: UnsealedSandbox,
-  secret: KvPath,
-): Promise<z.output<typeof metadataSchema>['data'] | undefined> {
+/** The metadata of a secret in KV version 2. */
+export type Metadata = z.output<typeof metadataSchema>['data'];
+
+/** Reads the metadata of a secret; undefined if there is no such secret. */
+export async function readMetadata(sandbox: UnsealedSandbox, secret: KvPath): Promise<Metadata | undefined> {
   const response = await requestSandbox(sandbox, 'GET', apiPath(secret, 'metadata'));
   return response === undefined ? undefined : metadataSchema.parse(response).data;
+}
+
+const detailsSchema = z.object({ data: z.object({ key_info: valuesSchema }) });
+
+/**
+ * The names in a folder, with their metadata where one request returns it all. Vault and KV version 1 have no such request.
+ * @param folder its name is empty, or ends in a slash
+ */
+export async function listWithMetadata(
+  sandbox: UnsealedSandbox,
+  folder: KvPath,
+): Promise<[name: string, metadata?: Metadata | undefined][]> {
+  const response =
+    folder.engine === 2
+      ? await requestSandbox(sandbox, 'LIST', apiPath(folder, 'detailed-metadata')).catch(() => undefined)
+      : undefined;
+  const details = detailsSchema.safeParse(response).data?.data.key_info;
+  if (details === undefined)
+    return (await listKeys(sandbox, apiPath(folder, 'metadata'))).map((name) => [name]);
+  return keysIn(response).map((name) => [name, metadataSchema.safeParse({ data: details[name] }).data?.data]);
 }
 
 /** Whether a version was deleted at the time of the backup. With `delete_version_after`, its deletion time can be later. */
@@ -164,7 +184,7 @@ export async function readSecret(
 async function readVersions(
   sandbox: UnsealedSandbox,
   secret: KvPath,
-  stored: z.output<typeof metadataSchema>['data']['versions'],
+  stored: Metadata['versions'],
 ): Promise<RecoveredVersion[]> {
   const versions: RecoveredVersion[] = [];
   for (const [number, { created_time: time, deletion_time: end, destroyed }] of Object.entries(stored)) {

@@ -11,6 +11,7 @@ import {
   readPlain,
   readVersion,
   wasDeleted,
+  type Metadata,
   type UnsealedSandbox,
 } from './kv-reader.ts';
 import { locate, type Absence, type Located } from './locate.ts';
@@ -54,9 +55,9 @@ export async function readFolder(
   const { location } = located;
   const found: Collected = { secrets: [], deleted: [], changes: { created: [], deleted: [] } };
   let size = 0;
-  const unreadable = await walkFolder(sandbox, location, async (secret, name) => {
+  const unreadable = await walkFolder(sandbox, location, async (secret, name, metadata) => {
     if (size > maxSize) return;
-    const latest = await readLatest(sandbox, secret, found.changes);
+    const latest = await readLatest(sandbox, secret, metadata, found.changes);
     if (latest === undefined) found.deleted.push(name);
     else found.secrets.push({ name, ...latest });
     size += name.length + JSON.stringify(latest ?? '').length;
@@ -84,10 +85,11 @@ export async function readFolder(
 async function readLatest(
   sandbox: UnsealedSandbox,
   secret: KvPath,
+  listed: Metadata | undefined,
   changes: FolderChanges,
 ): Promise<Omit<FolderSecret, 'name'> | undefined> {
   if (secret.engine === 1) return { metadata: {}, data: required(await readPlain(sandbox, secret)) };
-  const stored = required(await readMetadata(sandbox, secret));
+  const stored = required(listed ?? (await readMetadata(sandbox, secret)));
   const version = stored.current_version;
   const latest = stored.versions[version];
   if (stored.created_time !== undefined) changes.created.push(Date.parse(stored.created_time));
