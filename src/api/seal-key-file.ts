@@ -144,7 +144,7 @@ function objectsIn(text: string, refuse: Refuse): unknown[] {
   if (error !== undefined) throw refuse(`${invalid} (line ${error.linePos?.[0].line ?? 1})`);
   try {
     return documents
-      .map((document): unknown => document.toJS())
+      .map((document) => document.toJS() as unknown)
       .flatMap((object) => listSchema.safeParse(object).data?.items ?? [object]);
   } catch {
     throw refuse(invalid);

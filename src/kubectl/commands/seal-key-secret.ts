@@ -3,7 +3,7 @@ import { dataOfKeys, isSealKey, keysInData, type KeyEntries } from '../../api/se
 import { digestOf } from '../../base/digest.ts';
 import type { KubeClient } from '../../kube/client.ts';
 import { Secret } from '../../kube/kinds.ts';
-import type { Stored } from '../../kube/object.ts';
+import type { Ref, Stored } from '../../kube/object.ts';
 import { KEPT, labelsOf, type ClusterNames } from '../../model/names.ts';
 import { withRetired } from '../diagnosis/seal-key-sources.ts';
 
@@ -11,7 +11,7 @@ type Client = Pick<KubeClient, 'get' | 'create' | 'replace' | 'delete'>;
 type Data = Readonly<Record<string, string>>;
 
 /** The Secret that has all keys while an immutable one is replaced. */
-export function asideName({ unsealKey }: Pick<ClusterNames, 'unsealKey'>): string {
+function asideName({ unsealKey }: Pick<ClusterNames, 'unsealKey'>): string {
   return `${unsealKey}-aside`;
 }
 
@@ -33,14 +33,22 @@ export async function storeSealKeys(
   const data = dataWith(keys, { ...aside?.data, ...before?.data });
   const isChanged = !isDeepStrictEqual({ ...before?.data }, data);
   if (isChanged && before?.immutable === true) {
-    aside = await (aside === undefined
-      ? client.create(Secret, { metadata: { ...ref, annotations: KEPT }, data })
-      : client.replace(Secret, { ...aside, data }));
+    aside = await setAside(client, ref, aside, data);
     await client.delete(Secret, before.metadata, { uid: before.metadata.uid });
   }
   if (isChanged) await write(client, names, before, data);
   if (aside !== undefined) await client.delete(Secret, ref, { uid: aside.metadata.uid });
   return { keys, isChanged };
+}
+
+function setAside(
+  client: Client,
+  ref: Ref,
+  aside: Stored<Secret> | undefined,
+  data: Data,
+): Promise<Stored<Secret>> {
+  if (aside !== undefined) return client.replace(Secret, { ...aside, data });
+  return client.create(Secret, { metadata: { ...ref, annotations: KEPT }, data });
 }
 
 /** An entry that is no valid key may be a damaged copy of one, so it is kept too. */

@@ -5,16 +5,16 @@ import { afterAll, describe, expect, test } from '@jest/globals';
 import type { ClusterStatus } from '../../api/cluster/status.ts';
 import { dataOfKeys, keysInData, type KeyEntries } from '../../api/seal-key-file.ts';
 import { aSealKey } from '../../api/testing/seal-keys.ts';
-import { MemoryKube } from '../../controller/testing/memory-kube.ts';
 import { KubeFailure } from '../../kube/failure.ts';
-import { Secret } from '../../kube/kinds.ts';
+import { PersistentVolumeClaim, Pod, Secret } from '../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
+import { labelsOf } from '../../model/names.ts';
 import { OTHER_KEYS, SEALED_BY } from '../../model/volume-keys.ts';
-import type { Access } from '../connection/access.ts';
 import { describeLoad } from '../render/seal-key-load.ts';
 import type { ReadMemberKeys } from '../state/member-keys.ts';
 import { readSealKeyFile } from '../state/seal-key-file.ts';
 import { readSealKeyState } from '../state/seal-key-state.ts';
+import { MemoryObjects } from '../testing/memory-objects.ts';
 import { forbidden } from '../testing/states.ts';
 import { findKeyOwner, loadSealKeys } from './seal-key-load.ts';
 import { saveSealKeys } from './seal-key-save.ts';
@@ -35,19 +35,27 @@ interface Scene {
   readonly status?: ClusterStatus;
 }
 
+const LABELS = labelsOf('bao', 'server');
+
+function aMember(name: string, isSealed = false) {
+  const labels = { ...LABELS, 'openbao-sealed': String(isSealed) };
+  return {
+    metadata: { name, labels },
+    status: { conditions: [{ type: 'Ready', status: isSealed ? 'False' : 'True' }] },
+  };
+}
+
 /** A cluster whose data needs the right key, with the commands. */
 function scene({ secret, members = [], needed = [right.id], spec = {}, status }: Scene) {
-  const kube = new MemoryKube();
-  kube.putCluster('bao', spec, status ?? { initialized: true });
+  const kube = new MemoryObjects();
+  kube.put(OpenBaoClusters, { metadata: { name: 'bao' }, spec, status: status ?? { initialized: true } });
   const [first, ...others] = needed;
   const annotations = { [SEALED_BY]: first, [OTHER_KEYS]: JSON.stringify(others) };
-  if (first !== undefined) kube.putVolume('bao', 'bao-0', {}, { annotations });
-  for (const index of members.keys()) kube.putMember('bao', `bao-${index}`, { ready: true });
+  if (first !== undefined)
+    kube.put(PersistentVolumeClaim, { metadata: { name: 'data-bao-0', labels: LABELS, annotations } });
+  for (const index of members.keys()) kube.put(Pod, aMember(`bao-${index}`));
   if (secret) kube.put(Secret, { metadata: { name: NAME }, immutable: true, data: dataOfKeys(secret) });
-  // MemoryKube merges, which does for a replacement that only adds.
-  const { client: own } = kube.operator;
-  const client = { ...(own as object), replace: own.apply.bind(own) } as Access['client'];
-  const access = { client, namespace: 'team' };
+  const access = { client: kube.client(), namespace: 'team' };
   const readMember: ReadMemberKeys = (pod) => {
     const keys = members[Number(pod.at(-1))];
     return Promise.resolve(keys ? { pod, keys } : { pod, problem: 'gone' });
@@ -169,6 +177,27 @@ describe('load', () => {
     }
   });
 
+  test('KEYFILE-2: a Secret that was replaced in the meantime is not deleted', async () => {
+    const { kube, access, keys, load } = scene({ secret: { key: wrong.key } });
+    const create = access.client.create.bind(access.client);
+    access.client.create = (kind, object) => {
+      kube.put(Secret, { metadata: { name: NAME }, data: dataOfKeys({ key: newer.key }) });
+      return create(kind, object);
+    };
+    await expect(load({ key: right.key })).rejects.toBeInstanceOf(KubeFailure);
+    expect(keys()).toEqual({ key: newer.key });
+  });
+
+  test('a mutable Secret is changed in place', async () => {
+    const { kube, keys, load } = scene({});
+    const { metadata } = kube.put(Secret, { metadata: { name: NAME }, data: dataOfKeys({ key: wrong.key }) });
+    await load({ key: right.key });
+    expect([kube.get(Secret, NAME)?.metadata, keys()]).toEqual([
+      metadata,
+      { key: right.key, ...retired(wrong) },
+    ]);
+  });
+
   test('KEYFILE-2: keeps a damaged key, other entries and the metadata', async () => {
     const { kube, load } = scene({});
     const data = { key: right.key.subarray(1).toString('base64'), note: 'YWJj' };
@@ -240,7 +269,7 @@ describe('load', () => {
   test('names sealed members, and the file if no member runs', async () => {
     const { kube, load } = scene({});
     await expect(load()).rejects.toMatchObject({ hint: expect.stringContaining('seal-key load FILE') });
-    kube.putMember('bao', 'bao-0', { ready: false, labels: { 'openbao-sealed': 'true' } });
+    kube.put(Pod, aMember('bao-0', true));
     expect((await load({ key: right.key })).text).toMatch(/delete pod bao-0$/);
   });
 
@@ -253,10 +282,9 @@ describe('load', () => {
 
 describe('the cluster of a load', () => {
   async function ownerAmong(names: readonly string[], given?: string, secret?: string): Promise<string> {
-    const kube = new MemoryKube();
-    for (const name of names) kube.putCluster(name, {});
-    return (await findKeyOwner({ client: kube.operator.client, namespace: 'team' }, given, { name: secret }))
-      .name;
+    const kube = new MemoryObjects();
+    for (const name of names) kube.put(OpenBaoClusters, { metadata: { name } });
+    return (await findKeyOwner({ client: kube.client(), namespace: 'team' }, given, { name: secret })).name;
   }
 
   test.each([

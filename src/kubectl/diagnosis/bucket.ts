@@ -3,6 +3,7 @@ import type { ReportedResult } from '../../api/report.ts';
 import type { FailureCode } from '../../base/failure.ts';
 import { shellWord } from '../../base/shell.ts';
 import type { Stored } from '../../kube/object.ts';
+import type { BackupStatus } from '../../model/backup/history.ts';
 import { BACKUPS_INTACT } from '../../model/backup/intact.ts';
 import { withoutCommands } from '../../model/backup/login.ts';
 import { isMissingFrom, LIST_BACKUPS } from '../../model/backup/losses.ts';
@@ -40,18 +41,32 @@ export function adviceOnBucket(
 }
 
 /** Advice on backups that have recently vanished or were overwritten. */
-export function adviceOnLoss({ metadata, status }: Cluster, { kubectl }: Pick<Subject, 'kubectl'>): Advice[] {
-  const condition = status?.conditions?.find(({ type }) => type === BACKUPS_INTACT);
-  if (condition?.status !== 'False') return [];
-  const { lastLoss, lastSuccess } = status?.backup ?? {};
+export function adviceOnLoss(
+  { metadata, status = {} }: Cluster,
+  { kubectl }: Pick<Subject, 'kubectl'>,
+): Advice[] {
+  const condition = status.conditions?.find((one) => one.type === BACKUPS_INTACT && one.status === 'False');
+  if (condition === undefined) return [];
+  const backup = status.backup ?? {};
   const { name } = metadata;
-  const hasBackedUp = Date.parse(lastSuccess?.time ?? '') > Date.parse(lastLoss?.time ?? '');
-  const asOf = lastLoss?.asOf === undefined ? '' : ` --as-of=${shellWord(lastLoss.asOf)}`;
-  const commands = [...(hasBackedUp ? [] : [`openbao backup ${name} --wait`]), `openbao list ${name}${asOf}`];
+  const time = backup.lastLoss?.asOf;
+  const asOf = time === undefined ? '' : ` --as-of=${shellWord(time)}`;
+  const commands = [
+    ...(hasBackupSinceLoss(backup) ? [] : [`openbao backup ${name} --wait`]),
+    `openbao list ${name}${asOf}`,
+  ];
   // A restore is not among the commands: it would discard the newer data of a cluster that serves.
   const message = withoutCommands(condition.message);
   const says = asOf === '' ? message : `${message.replace(/:$/, '')} with restore${asOf}`;
   return [{ says, commands: commands.map(kubectl) }];
+}
+
+function hasBackupSinceLoss({ lastSuccess, lastLoss }: BackupStatus): boolean {
+  return Date.parse(lastSuccess?.time ?? '') > Date.parse(lastLoss?.time ?? '');
+}
+
+function isStoreLost({ targetFailure, lastFailure, consecutiveFailures = 0 }: BackupStatus): boolean {
+  return STORE_LOST.has((targetFailure ?? (consecutiveFailures > 0 ? lastFailure : undefined))?.code);
 }
 
 /** Failures after which a store may not come back. */
@@ -66,9 +81,7 @@ export function withLostStore(
   { status }: Cluster,
   { kubectl, names, spec }: Subject,
 ): Advice {
-  const { targetFailure, lastFailure, consecutiveFailures = 0 } = status?.backup ?? {};
-  const failure = targetFailure ?? (consecutiveFailures > 0 ? lastFailure : undefined);
-  if (!STORE_LOST.has(failure?.code)) return advice;
+  if (!isStoreLost(status?.backup ?? {})) return advice;
   const copies = (spec.backup?.copies ?? []).map(({ name }) => `--copy=${shellWord(name)}`);
   const restore =
     copies.length === 0 ? '' : ` Only if the data is lost too, use restore ${copies.join(' or ')}.`;

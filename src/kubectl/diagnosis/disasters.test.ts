@@ -95,7 +95,7 @@ test('KEYFILE-5: a store that is gone leads to the copy, and no command replaces
   const conditions = [READY, condition('BackupReady', 'False', 'TargetNotUsable')];
   const failing = (code: string) =>
     day(
-      { conditions, backup: { targetFailure: { code, message: 'no' } } } as ClusterStatus,
+      { conditions, backup: { targetFailure: { code, message: 'no' } } },
       {},
       { copies: [{ name: 'offsite' }] },
     ).attention;

@@ -25,10 +25,13 @@ export function keysAfterLoad(state: SealKeyState, found: FoundKeys, onlyAdd: bo
   }
   requireComplete(state, found, missing);
   if (present === undefined) return withUsable(state, withRetired({ ...others, ...found.keys }, others));
-  // The volumes name the newer key last.
-  const rank = (keys: KeyEntries): number => state.needed.indexOf(digestOf(keys.key));
-  const current = rank(present) > rank(found.keys) ? present.key : found.keys.key;
+  const current = newerOf(state, present.key, found.keys.key);
   return withUsable(state, withRetired({ ...others, ...found.keys, key: current }, present, found.keys));
+}
+
+/** The volumes name the newer key last. If they name neither, the loaded one wins. */
+function newerOf({ needed }: SealKeyState, present: Buffer, loaded: Buffer): Buffer {
+  return needed.indexOf(digestOf(present)) > needed.indexOf(digestOf(loaded)) ? present : loaded;
 }
 
 /** Whether the Secret is right, or a new cluster is being initialized with it. */
