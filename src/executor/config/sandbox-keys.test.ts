@@ -40,7 +40,8 @@ test.each([
     { ...current(second), ...previous(first) },
   ],
   [{ keyId: first.id }, current(first)],
-  [{ rootKeyId: first.id }, current(first)],
+  [{ rootKeyId: first.id }, { ...current(third), ...previous(first) }],
+  [{ rootKeyId: 'ours' }, current({ ...third, id: 'ours' })],
   [{}, current(third)],
   [{ keyId: 'ours', rootKeyId: 'ours' }, current({ ...third, id: 'ours' })],
 ])('KEYFILE-4: a backup with %j gets only its keys from a key file', (needs, options) => {

@@ -57,22 +57,32 @@ export function withRetiredKeys(seal: Seal | undefined, needs: SealNeeds): Seal 
     const path = join(dirname(file), RETIRED_PREFIX + id);
     return DIGEST.test(id) && existsSync(path) ? `file://${path}` : undefined;
   };
-  const options = neededIds(needs).map((id): KeyOption => [id, retired(id) ?? configured.get(id)]);
+  const options = neededIds(needs, String(current_key_id)).map((id): KeyOption => [
+    id,
+    retired(id) ?? configured.get(id),
+  ]);
   const isComplete = options.every(([, value]) => value !== undefined);
   if (!isComplete || !options.some(([id]) => retired(id))) return seal;
   return { ...seal, options: { ...others, ...staticOptions(options) } };
 }
 
-/** The key of the checksums, then that of the root key if it differs. */
-function neededIds({ type, keyId, rootKeyId }: SealNeeds): string[] {
-  return type === 'static' ? [...new Set([keyId, rootKeyId])].filter((id) => id !== undefined) : [];
+/**
+ * The key of the checksums, then that of the root key if it differs.
+ * @param current stands in for the first: a snapshot without a manifest names it only at its end
+ */
+function neededIds({ type, keyId, rootKeyId }: SealNeeds, current: string): string[] {
+  if (type !== 'static') return [current];
+  return [...new Set([keyId ?? current, rootKeyId])].filter((id) => id !== undefined);
 }
 
-/** Older manifests and foreign snapshots do not name the key of the root key, which may be the previous one. */
+/** Older manifests do not name the key of the root key, which may be the previous one. */
 function idsToTry(needs: SealNeeds, { key, previous }: KeyEntries): string[] {
-  const needed = neededIds(needs);
-  if (needed.length > 0 && needs.rootKeyId !== undefined) return needed;
-  return [...new Set([needed[0] ?? digestOf(key), ...(previous ? [digestOf(previous)] : [])])];
+  const { rootKeyId } = needs;
+  const needed = neededIds(
+    needs,
+    rootKeyId === undefined || DIGEST.test(rootKeyId) ? digestOf(key) : rootKeyId,
+  );
+  return rootKeyId === undefined && previous ? [...new Set([...needed, digestOf(previous)])] : needed;
 }
 
 function staticOptions([current, previous]: readonly KeyOption[]): Seal['options'] {
