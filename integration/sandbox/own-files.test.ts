@@ -2,6 +2,7 @@ import { chmod, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { beforeAll, expect, test } from '@jest/globals';
+import { formatSealKeyFile } from '../../src/api/seal-key-file.ts';
 import { parseConfiguration } from '../../src/sandbox/hcl.ts';
 import { SPELLINGS } from '../../src/sandbox/testing/spellings.ts';
 import { Folder } from '../servers/folder.ts';
@@ -135,6 +136,14 @@ test.concurrent(
     });
   },
 );
+
+test.concurrent('KEYFILE-4: a key file opens a snapshot', async () => {
+  await writeFile(at('keys.yaml'), formatSealKeyFile('bao-unseal-key', { key: Buffer.alloc(32, 0x33) }));
+  expect(await rehearse('./bao.snap', 'keys.yaml', {})).toMatchObject({
+    exitCode: 0,
+    output: expect.stringContaining('level 4 of 4'),
+  });
+});
 
 test.concurrent('recover and compare take files', async () => {
   const run = (...args: string[]) =>

@@ -148,7 +148,7 @@ export const SETTINGS = {
     env: 'REHEARSAL_SEAL_FILE',
     field: 'spec.backup.rehearsal.sealSecretRef',
     description:
-      'configuration of the servers, as their -config takes it (HCL or JSON, a file or a folder), of which only the seal and its plugin are used; without it the sandbox stays sealed',
+      'configuration of the servers, as their -config takes it (HCL or JSON, a file or a folder), of which only the seal and its plugin are used, or the key file of kubectl openbao seal-key save; without it the sandbox stays sealed',
     parse: text,
   },
   pluginDir: {
