@@ -190,7 +190,8 @@ const MANAGERS = {
   'meta.helm.sh/release-name': 'Helm',
 };
 
-function managerOf({
+/** The tool or object that manages a Secret, and would undo a change; undefined if there is no sign of one. */
+export function managerOf({
   ownerReferences = [],
   labels,
   annotations,
