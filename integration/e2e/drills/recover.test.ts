@@ -1,0 +1,145 @@
+import { expect, test } from '@jest/globals';
+import { forEachConcurrently } from '../../../src/base/concurrently.ts';
+import { retry } from '../../../src/base/time.ts';
+import { Secret } from '../../../src/kube/kinds.ts';
+import { textIn } from '../../../src/kube/secret-value.ts';
+import { logIn } from '../../../src/kubectl/commands/login-token.ts';
+import { PASSWORD } from '../../../src/model/administrator.ts';
+import { OpenBaoClusters } from '../../../src/model/clusters.ts';
+import { API_PORT, namesOf } from '../../../src/model/names.ts';
+import { OpenBaoNode } from '../../../src/openbao/node.ts';
+import { keysIn } from '../../../src/recovery/kv-list.ts';
+import { shared } from '../../servers/shared.ts';
+import { CPU_SHARE } from '../harness/cpu-share.ts';
+import { applyCluster, untilCondition } from '../harness/managed.ts';
+import { TestNamespace } from '../harness/namespace.ts';
+import { StoreInCluster } from '../harness/stores/store.ts';
+import { Terminal } from '../harness/terminal.ts';
+import { drill } from './drill.ts';
+
+const TIMEOUT = 400_000;
+/** Secrets in the engine. docs/recover.md has the time for 1,000. */
+const SECRETS = Number(process.env.DRILL_SECRETS ?? 120);
+const APP = ['app/db', 'app/db/replica', 'app/a b#?%ü'];
+const BULK = Array.from({ length: SECRETS - APP.length }, (_name, index) => `bulk/${index}`);
+
+const space = shared(() => TestNamespace.create('drill-recover'));
+const s3 = shared(() => StoreInCluster.open('s3'));
+const terminal = shared(() => Terminal.open(space().name));
+
+/** The shortest manifest, so that the terminal needs no token, and a client with the administrator's. */
+const bao = shared(async () => {
+  const { target } = await s3().backupFrom(space());
+  await applyCluster(space(), 'bao', {
+    replicas: 1,
+    resources: CPU_SHARE,
+    backup: { schedule: '0 3 1 1 *', target, retention: { maxCount: 30 } },
+  });
+  await untilCondition(space(), 'bao', { type: 'BackupHealthy', status: 'True' });
+  const names = namesOf({ metadata: { name: 'bao', namespace: space().name, uid: '', generation: 1 } });
+  const textOf = async (name: string, key: string): Promise<string> =>
+    textIn(await space().until(Secret, name, 'exists', () => true), key) ?? '';
+  const forward = await space().forward('bao-0', API_PORT);
+  const [address, ca] = [`https://${forward.host}`, await textOf(names.certificate, 'ca.crt')];
+  const password = { secret: names.admin, value: await textOf(names.admin, PASSWORD) };
+  const token = await logIn({ address, ca, close: () => undefined }, password, AbortSignal.timeout(60_000));
+  const node = new OpenBaoNode({ timeout: 120_000, ca }, address);
+  return {
+    request: (method: string, path: string, body?: object) => node.request(method, path, { token, body }),
+    [Symbol.asyncDispose]: async () => {
+      node.close();
+      await forward[Symbol.asyncDispose]();
+    },
+  };
+});
+
+async function backUp(): Promise<void> {
+  expect(await terminal().type('kubectl openbao backup --wait')).toMatchObject({ code: 0 });
+}
+
+async function expectSecrets(names: readonly string[]): Promise<void> {
+  for (const name of names) {
+    const expected = { data: { data: { password: `planted ${name}` } } };
+    expect(await bao().request('GET', `secret/data/${name}`)).toMatchObject(expected);
+  }
+}
+
+const countBulk = async (): Promise<number> =>
+  keysIn(await bao().request('LIST', 'secret/metadata/bulk/')).length;
+
+test(
+  'DRILL-3: a secrets engine that was disabled comes back with its secrets and its configuration',
+  async () => {
+    await bao().request('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
+    const configure = () => bao().request('POST', 'secret/config', { max_versions: 7 });
+    // A new engine refuses requests until it has set up its storage.
+    await retry(configure, { attempts: 8, firstDelay: 100, shouldRetry: () => true });
+    await forEachConcurrently([...APP, ...BULK], async (name) => {
+      await bao().request('POST', `secret/data/${name}`, { data: { password: `planted ${name}` } });
+    });
+    await backUp();
+    await bao().request('DELETE', 'sys/mounts/secret');
+    await backUp();
+    await untilCondition(space(), 'bao', { type: 'RetentionHeld', status: 'True' });
+    const status = await terminal().type('kubectl openbao status');
+
+    const output = await drill(terminal(), 'A secrets engine is disabled', {
+      verify: () => expectSecrets(APP),
+    });
+    expect(output).toContain('logging in as admin with the password in Secret bao-admin');
+    expect(output).toContain(`${SECRETS} of ${SECRETS} secrets written`);
+    expect(await countBulk()).toBe(BULK.length);
+    expect(await bao().request('GET', 'secret/config')).toMatchObject({ data: { max_versions: 7 } });
+    expect(output + (await space().kubectl('get', 'events,jobs,pods', '--output=json'))).not.toContain(
+      'planted',
+    );
+    expect(status.output).toMatch(/openbao recover PATH.* --recursive/);
+  },
+  TIMEOUT,
+);
+
+test(
+  'DRILL-1: a secret that was deleted before the latest backup comes back',
+  async () => {
+    await backUp();
+    await bao().request('DELETE', 'secret/metadata/app/db');
+    await backUp();
+    await drill(terminal(), 'A secret is deleted', { verify: () => expectSecrets(['app/db']) });
+  },
+  TIMEOUT,
+);
+
+test(
+  'DRILL-2: a folder that was deleted before the latest backup comes back, and what was written since stays',
+  async () => {
+    await backUp();
+    for (const name of APP) await bao().request('DELETE', `secret/data/${name}`);
+    await backUp();
+    await bao().request('POST', 'secret/data/app/db', { data: { password: 'new' } });
+    const output = await drill(terminal(), 'A folder is deleted', {
+      verify: () => expectSecrets(APP.slice(1)),
+    });
+    expect(output).toContain('1 changed since: db');
+    expect(await bao().request('GET', 'secret/data/app/db')).toMatchObject({
+      data: { data: { password: 'new' } },
+    });
+  },
+  TIMEOUT,
+);
+
+test(
+  'RECOVER-4: after the terminal was closed in the middle, the same command writes what is left',
+  async () => {
+    await bao().request('DELETE', 'sys/mounts/secret');
+    const { status } = await space().until(OpenBaoClusters, 'bao', 'has backups', () => true);
+    const command = `kubectl openbao recover secret/bulk --recursive --yes --backup=${status?.backup?.recent?.[0]?.key}`;
+    await terminal().type(command, { closeAt: /\d+ of \d+ written/ });
+    const { code, output } = await terminal().type(command);
+    expect({ code, output }).toEqual({ code: 0, output: expect.stringMatching(/\d+ the same/) });
+    expect(await countBulk()).toBe(BULK.length);
+    expect(await bao().request('GET', 'secret/data/bulk/0')).toMatchObject({
+      data: { metadata: { version: 1 } },
+    });
+  },
+  TIMEOUT,
+);
