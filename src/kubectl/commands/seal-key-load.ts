@@ -15,6 +15,7 @@ import { memberKeyReader, type ReadMemberKeys } from '../state/member-keys.ts';
 import { readSealKeyFile } from '../state/seal-key-file.ts';
 import { readSealKeyState, type KeyOwner, type SealKeyState } from '../state/seal-key-state.ts';
 import type { Context } from './context.ts';
+import { managerOf } from './seal-key-rotate.ts';
 import { storeSealKeys } from './seal-key-secret.ts';
 
 /** Annotation of an OpenBaoCluster. The operator does not watch Secrets, but reconciles when this changes. */
@@ -27,7 +28,7 @@ interface LoadFlags {
 }
 
 /** `kubectl openbao seal-key load`. */
-export function sealKeyLoadCommand({ connect, output, signal }: Context): Command {
+export function sealKeyLoadCommand({ connect, output, log, signal }: Context): Command {
   return new Command('load')
     .description('put the seal keys into their Secret, from a file or a running member')
     .argument('[FILE]', 'the file of seal-key save; without it, the keys are taken from a running member')
@@ -59,6 +60,7 @@ export function sealKeyLoadCommand({ connect, output, signal }: Context): Comman
       const readMember = memberKeyReader(access, signal);
       const state = await readSealKeyState(access, await findKeyOwner(access, flags.for, file), readMember);
       const loaded = await loadSealKeys(access, state, file ?? readMember, flags.add === true);
+      for (const warning of loaded.warnings) log(`warning: ${warning}`);
       output(loaded, () => describeLoad(loaded, state, (command) => kubectlCommand(access, command)));
     });
 }
@@ -123,7 +125,14 @@ export async function loadSealKeys(
     ...{ secret: names.unsealKey, source: found.source, changed: isChanged },
     ...{ keyIds: idsIn(keys), verified: needed.length > 0 && lacking(needed, keys).length === 0 },
     replacedKeyId: replacedIn(state, keys),
+    warnings: managerWarnings(state, isChanged),
   };
+}
+
+function managerWarnings({ secret, names }: SealKeyState, isChanged: boolean): string[] {
+  const manager = secret && isChanged ? managerOf(secret.metadata) : undefined;
+  if (manager === undefined) return [];
+  return [`Secret ${names.unsealKey} is managed by ${manager}, which may undo this: correct its source too`];
 }
 
 function replacedIn({ secret }: SealKeyState, keys: KeyEntries): string | undefined {

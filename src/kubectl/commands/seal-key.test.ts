@@ -201,9 +201,9 @@ describe('load', () => {
   test('KEYFILE-2: keeps a damaged key, other entries and the metadata', async () => {
     const { kube, load } = scene({});
     const data = { key: right.key.subarray(1).toString('base64'), note: 'YWJj' };
-    const labels = { team: 'a' };
+    const labels = { 'kustomize.toolkit.fluxcd.io/name': 'apps' };
     kube.put(Secret, { metadata: { name: NAME, labels }, immutable: true, data });
-    await load({ key: right.key });
+    expect((await load({ key: right.key })).warnings).toEqual([expect.stringContaining('managed by Flux')]);
     const secret = kube.get(Secret, NAME);
     expect(Object.values(secret?.data ?? {})).toEqual([...Object.values(data), right.key.toString('base64')]);
     expect(secret?.metadata.labels).toEqual(labels);

@@ -13,6 +13,7 @@ export interface LoadedKeys {
   readonly verified: boolean;
   /** The key that was the current one, and is retired now. */
   readonly replacedKeyId: string | undefined;
+  readonly warnings: readonly string[];
 }
 
 /** What a load has done, and what the cluster does next. */
