@@ -75,3 +75,48 @@ NOT-2: A URL that hangs, redirects or fails changes no exit code, and is never s
 KEY-1: --as-of and source.asOf read a versioned S3 bucket as it was then, whatever was deleted, overwritten or added since.
 KEY-2: Backups that vanish or are overwritten raise the condition BackupsIntact and an alert, unless retention or prune did it.
 KEY-3: check reports what protects the bucket, and prints policies with which backups cannot delete and stay green.
+DRILL-1: A secret that was deleted before the latest backup comes back with the one command of docs/disasters.md.
+DRILL-2: A deleted folder comes back with one command, and what was written since stays.
+DRILL-3: A disabled KV engine comes back with one command, with its secrets and its configuration.
+DRILL-4: A member whose volume is lost gets a new one, and all the data, with the command that status prints.
+DRILL-5: kubectl openbao rescue brings a cluster without a quorum back to Ready, with the survivor's last write.
+DRILL-6: After the loss of the namespace, one command brings back data, administrator and backups.
+DRILL-7: In a Kubernetes cluster with another issuer, signing key and CA, three commands bring back data, administrators and backups.
+DRILL-8: When the bucket is emptied, status prints the command that makes a new backup, and that backup has the secrets.
+DRILL-9: When the provider is gone, backups go to a new bucket as soon as the manifest names it.
+DRILL-10: When the Secret with the seal key is deleted, one command brings it back from a running member, which can then restart.
+DRILL-11: After the seal key has leaked, one command replaces it.
+DRILL-12: With the password, its auth method and the policy admin gone, one command gives an administrator's login.
+DRILL-13: When backups have stopped, doctor names the cause, and the next backup has the secrets.
+DRILL-14: When the bucket is emptied and the data is lost, one command restores it from the versions of the bucket.
+DRILL-15: When the provider is gone and the data is lost, one command restores it from the copy.
+INIT-1: A cluster with initFrom generates no seal key, is not ready and makes no backup while it waits for key, store or version, and continues by itself.
+INIT-2: initFrom never replaces or deletes data, whatever was lost of status, labels and objects.
+INIT-3: A cluster with initFrom starts empty only with ifNone Initialize, and only if neither the store nor a copy has a trace of a backup.
+INIT-4: A cluster with initFrom waits if the old cluster has made a backup since it was created.
+INIT-5: After a restore, only the JWT logins that trusted the old Kubernetes cluster are changed to trust the new one.
+RESCUE-1: A rescue changes nothing while there is a quorum, a member may come back, the survivors are behind, or the seal key is missing.
+RESCUE-2: Lost members cannot return with their old data, and their disks are kept.
+RESCUE-3: A rescue that is interrupted after any write is finished by running it again.
+RESCUE-4: A rescue keeps a copy of the survivor's data, and leaves no peers.json with a running server.
+RESCUE-5: The manual's commands recover the quorum of servers without the operator.
+KEYFILE-1: seal-key save writes all keys, refuses keys that the data is known not to open with, and never overwrites a file.
+KEYFILE-2: seal-key load refuses a key that the data does not need, loses no key of the Secret even if it is interrupted, and is harmless twice.
+KEYFILE-3: A key file is read as people save it, or is refused without showing a key.
+KEYFILE-4: The executor opens a backup with those keys of a key file that it needs.
+KEYFILE-5: status prints the command for each disaster that it can see.
+KEYFILE-6: The recovery card takes the key file, and has the way back into Kubernetes and the choice of a backup.
+ROTATE-1: After a rotation the old key neither logs in nor unseals a new backup.
+ROTATE-2: A rotation that is interrupted after any write continues, and members then start without the old key.
+ROTATE-3: A backup from before or during a rotation is restored with its own key, and the cluster returns to the current one.
+ROTATE-4: A rotation waits for upgrades, restores and members that are down; upgrades and restores wait for it.
+ROTATE-5: The key changes only after the new one is in a file and a person has confirmed that it is saved.
+RECOVER-1: recover --recursive deletes nothing, and overwrites what has changed since the backup only with --overwrite, and never what changes after the plan.
+RECOVER-2: A KV engine is enabled again as it was, and never over another engine.
+RECOVER-3: recover --recursive writes only what the token may read and write, and shows names only where it may list them.
+RECOVER-4: A recovery that breaks off says what is left, and the same command finishes it.
+RECOVER-5: recover finds the last backup that has the path, and names an older backup that has more of a folder.
+ACCESS-1: An emergency token cannot be renewed, is readable only by its requester, and is revoked when the shell or terminal ends.
+ACCESS-2: An emergency login needs the right to edit the cluster, and gives no token without an event, which names the user where Kubernetes has verified the name.
+ACCESS-3: Setting emergencyLogin to false removes the login from OpenBao, and the operator does not bring it back without an administrator's token.
+ACCESS-4: An upgrade of the operator adds no rights in existing data; the emergency login is created when a person asks for it.
