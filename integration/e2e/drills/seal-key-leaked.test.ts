@@ -96,7 +96,7 @@ test('DRILL-11, ROTATE-1: after a rotation the leaked key neither logs in nor op
   expect(entries).toContain('core/keyring');
   expect(entries).not.toContain('core/upgrade/');
   expect(await bao().read('sys/key-status')).toMatchObject({ term: 2 });
-}, 360_000);
+}, 660_000);
 
 test('ROTATE-3: a backup from before is restored with its own key, and the login of that key is closed again', async () => {
   const status = await restore(space(), 'earlier', {

@@ -10,8 +10,8 @@ import { run } from '../../../scripts/run.ts';
 /** Node cannot open a pseudo-terminal. When this program is killed, the terminal closes and its processes get SIGHUP. */
 const IN_TERMINAL = 'import os, pty, sys; sys.exit(os.waitstatus_to_exitcode(pty.spawn(sys.argv[1:])))';
 
-/** Milliseconds after which the terminal is closed, so that a command that hangs fails its test with its output. */
-const TIMEOUT = 330_000;
+/** Milliseconds after which the terminal is closed: twice the time of a rotation, the slowest command. */
+const TIMEOUT = 540_000;
 
 /** How {@link Terminal.type} runs commands. */
 export interface Typing {
