@@ -211,6 +211,50 @@ describe('INIT-3: a cluster starts empty only if asked to, and only if there nev
   });
 });
 
+describe('a source that has stayed in Git', () => {
+  const own = (started: string) => ({ verified: { ...BACKUP, key: 'own.snap', started } });
+  const NEWER = own('2026-12-18T04:00:00Z');
+  const from = (source: object) => ({ initFrom: { source } });
+
+  test.each([{ namespace: 'old' }, { cluster: 'old' }, { target: { bucket: 'old' } }])(
+    '%j does not hide later backups of the cluster, unless the user names its backup',
+    async (source) => {
+      const kube = await searched(undefined, from(source));
+      expect([reason(kube), kube.get(StatefulSet, 'bao')]).toEqual(['Searching', undefined]);
+      expect(JSON.stringify(kube.get(Job, 'bao-find-1'))).not.toMatch(/[="]old"/);
+      await find(kube, NEWER, 'bao-find-1');
+      expectWaiting(kube, 'SourceUnusable', 'own.snap, which is newer');
+      change(kube, { metadata: { annotations: { [CHOSEN_BACKUP]: KEY } } });
+      await find(kube);
+      expect(reason(kube)).toBe('Restoring');
+    },
+  );
+
+  test.each([
+    ['Restoring', UNUSED],
+    ['Restoring', own('2026-12-18T02:00:00Z')],
+    ['SourceUnusable', failure('store-unreachable')],
+  ])('is %s if the own folder reports %j', async (expected, report) => {
+    const kube = await searched(undefined, from({ namespace: 'old' }));
+    await find(kube, report, 'bao-find-1');
+    expect(reason(kube)).toBe(expected);
+  });
+
+  test('needs no second search if it names the own folder', async () => {
+    expect(reason(await searched(undefined, from({ target: SPEC.backup.target })))).toBe('Restoring');
+  });
+
+  test.each([{ copy: 'offsite' }, { target: { bucket: 'old' } }])(
+    '%j is unused, and the cluster does not start empty beside its own backups',
+    async (source) => {
+      const backup = { copies: [{ name: 'offsite', target: { bucket: 'other' } }] };
+      const kube = await searched(UNUSED, { backup, initFrom: { source, ifNone: 'Initialize' } }, null);
+      await find(kube, NEWER, 'bao-find-1');
+      expectWaiting(kube, 'SourceUnusable', 'spec.backup.target has own.snap');
+    },
+  );
+});
+
 describe('INIT-4: a backup from after the creation of the cluster', () => {
   const FRESH = { verified: { ...BACKUP, started: '2026-12-18T09:30:00Z' } };
 

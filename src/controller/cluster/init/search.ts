@@ -1,3 +1,5 @@
+import type { ReportedResult } from '../../../api/report.ts';
+import type { RestoreSource } from '../../../api/restore-source.ts';
 import type { Job } from '../../../kube/kinds.ts';
 import type { KubeManifest } from '../../../kube/object.ts';
 import { labelsOf } from '../../../model/names.ts';
@@ -9,7 +11,7 @@ import { hasSameDigest, withDigest } from '../../model/job-digest.ts';
 import { readSealKeyIds } from '../../model/secrets.ts';
 import { checkSecret, credentialsProblem } from '../backup/check-secrets.ts';
 import { sourceInput, verifyArguments, type NamedSource } from '../backup/source-job.ts';
-import { sourceOf } from './state.ts';
+import { locationOf, sourceOf } from './state.ts';
 
 /** Seconds for which a finished search stays, and so the longest that its result is used. */
 const SEARCH_TTL = 3_600;
@@ -28,22 +30,49 @@ export interface Search extends NamedSource {
   readonly stuck: string | undefined;
 }
 
-/**
- * The search in the source, followed by those in the copies if the source is unused: the first store may be new, or emptied. Empty
- * without `spec.initFrom`.
- */
+/** The search in the source, followed by those that its result calls for. Empty without `spec.initFrom`. */
 export async function observeSearches(ctx: ReadContext): Promise<Search[]> {
   const { names, spec } = ctx;
   if (spec.initFrom === undefined) return [];
   const named = sourceOf(ctx);
   const first = await observeSearch(ctx, named, `${names.cluster}-find`);
-  const { source, field } = named;
-  const isOwnTarget = source.target === undefined && source.copy === undefined;
-  if (!isOwnTarget || !isUnused(first)) return [first];
-  const inCopies = (spec.backup?.copies ?? []).map(({ name: copy }, index) =>
-    observeSearch(ctx, { source: { ...source, copy }, field }, `${names.cluster}-find-${index + 1}`),
-  );
-  return [first, ...(await Promise.all(inCopies))];
+  const others = (isUnused(first) ? besidesUnused(ctx, named) : besidesUsed(ctx, first))
+    .map((source) => ({ source, field: named.field }))
+    .filter((other) => locationOf(ctx, other) !== locationOf(ctx, named))
+    .map((other, index) => observeSearch(ctx, other, `${names.cluster}-find-${index + 1}`));
+  return [first, ...(await Promise.all(others))];
+}
+
+/** The source may be new, emptied or outdated, while another store or the cluster's own folder has backups. */
+function besidesUnused(ctx: ReadContext, { source }: NamedSource): RestoreSource[] {
+  const { backup } = ctx.spec;
+  if (backup === undefined) return [];
+  const stores = [undefined, ...(backup.copies ?? []).map(({ name }) => name)];
+  const ofSource = source.target === undefined ? stores.map((copy) => ({ ...source, copy })) : [];
+  return [...ofSource, ...(isElsewhere(ctx, source) ? stores.map((copy) => ({ copy })) : [])];
+}
+
+/** A source that stays in Git after a move has the data from before it, and the cluster's own folder all later data. */
+function besidesUsed(ctx: ReadContext, first: Search): RestoreSource[] {
+  const { backup, network } = ctx.spec;
+  const { source } = first;
+  const isSettled = source.key !== undefined || network.isolated || backup === undefined;
+  return isSettled || foundBy(first) === undefined || !isElsewhere(ctx, source)
+    ? []
+    : [{ copy: source.copy }];
+}
+
+function isElsewhere({ names }: ReadContext, source: RestoreSource): boolean {
+  const { target, namespace = names.namespace, cluster = names.cluster } = source;
+  return target !== undefined || namespace !== names.namespace || cluster !== names.cluster;
+}
+
+/** A backup that a search has verified. */
+export type FoundBackup = NonNullable<ReportedResult['verified']>;
+
+/** The backup of a search that has succeeded. */
+export function foundBy({ run, problem }: Search): FoundBackup | undefined {
+  return problem === undefined && run?.outcome?.succeeded ? run.outcome.report?.verified : undefined;
 }
 
 /** Whether a search has shown that its location never had a backup. */

@@ -1,5 +1,4 @@
 import type { INIT_CONDITIONS } from '../../../api/cluster/init-from.ts';
-import type { ReportedResult } from '../../../api/report.ts';
 import { sentence } from '../../../base/failure.ts';
 import { shellWord } from '../../../base/shell.ts';
 import { isOlder, minorOf } from '../../../base/version.ts';
@@ -10,11 +9,8 @@ import { storageHint } from '../../manifests/network-policies.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { wantedImage } from '../../model/settings.ts';
 import { withStorageHint } from '../backup/conditions.ts';
-import { isUnused, type Search } from './search.ts';
+import { foundBy, isUnused, type FoundBackup, type Search } from './search.ts';
 import { CHOSEN_BACKUP, locationOf } from './state.ts';
-
-/** A backup that a search has verified. */
-export type FoundBackup = NonNullable<ReportedResult['verified']>;
 
 /** How far `spec.initFrom` is: a reason of its condition. */
 export interface Verdict {
@@ -25,11 +21,13 @@ export interface Verdict {
 
 /** What the searches allow: `Restoring`, `StartedEmpty`, or a reason to wait. */
 export function verdictOf(ctx: ReadContext, searches: readonly Search[], keys: SealKeys): Verdict {
-  const [first, ...inCopies] = searches;
+  const [first, ...others] = searches;
   if (first === undefined) return { reason: 'StartedEmpty', message: 'spec.initFrom was removed' };
-  if (isUnused(first)) return withoutBackup(ctx, first, inCopies);
+  if (isUnused(first)) return withoutBackup(ctx, first, others);
   const backup = foundBy(first);
   if (backup === undefined) return withKeyNote(ctx, unfinished(ctx, first), keys);
+  const doubt = ownFolderObstacle(ctx, backup, others[0]);
+  if (doubt !== undefined) return doubt;
   const obstacle =
     keyObstacle(ctx, backup, keys) ?? versionObstacle(ctx, backup) ?? useObstacle(ctx, first, backup);
   return { reason: 'Restoring', message: `starting the first member for ${backup.key}`, ...obstacle, backup };
@@ -53,8 +51,25 @@ function loadHint({ namespace }: ReadContext['names']): string {
   return `Load the saved key: kubectl openbao seal-key load FILE --namespace=${namespace}`;
 }
 
-function foundBy({ run, problem }: Search): FoundBackup | undefined {
-  return problem === undefined && run?.outcome?.succeeded ? run.outcome.report?.verified : undefined;
+/** The wait while the cluster's own folder has, or may have, later data than its source. */
+function ownFolderObstacle(
+  ctx: ReadContext,
+  backup: FoundBackup,
+  own: Search | undefined,
+): Verdict | undefined {
+  if (own === undefined || isUnused(own)) return undefined;
+  const choice = `To start with ${backup.key} anyway: ${chooseCommand(ctx, backup.key)}`;
+  const latest = foundBy(own);
+  if (latest === undefined) {
+    const open = unfinished(ctx, own);
+    const message = `cannot rule out later backups in ${locationOf(ctx, own)}: ${open.message}. ${choice}`;
+    return open.reason === 'Searching' ? open : { ...open, message };
+  }
+  if (Date.parse(latest.started ?? '') <= Date.parse(backup.started ?? '')) return undefined;
+  const message =
+    `the cluster's own folder has ${latest.key}, which is newer than the backup in spec.initFrom.source. To start with it, remove ` +
+    `target, namespace and cluster from that source. ${choice}`;
+  return { reason: 'SourceUnusable', message };
 }
 
 /** A search that runs, or has failed. */
@@ -101,16 +116,17 @@ function withKeyNote({ names, spec }: ReadContext, verdict: Verdict, keys: SealK
 }
 
 /** A copy is never used unasked, since it may lack the latest backups. */
-function withoutBackup(ctx: ReadContext, first: Search, inCopies: readonly Search[]): Verdict {
+function withoutBackup(ctx: ReadContext, first: Search, others: readonly Search[]): Verdict {
   const none = `there is no backup in ${locationOf(ctx, first)}`;
-  const usable = inCopies
-    .filter(foundBy)
-    .map((search) => `copy ${search.source.copy ?? ''} has ${foundBy(search)?.key ?? ''}`);
+  const usable = others.filter(foundBy).map((search) => {
+    const { copy } = search.source;
+    return `${copy === undefined ? 'spec.backup.target' : `copy ${copy}`} has ${foundBy(search)?.key ?? ''}`;
+  });
   if (usable.length > 0) {
-    const message = `${none}, but ${usable.join(', and ')}. Name the copy in spec.initFrom.source.copy`;
+    const message = `${none}, but ${usable.join(', and ')}. Correct spec.initFrom.source: name a copy in its field copy, and leave the rest out for the cluster's own folder`;
     return { reason: 'SourceUnusable', message };
   }
-  const open = inCopies.find((search) => !isUnused(search));
+  const open = others.find((search) => !isUnused(search));
   if (open !== undefined) return unfinished(ctx, open);
   if (ctx.spec.initFrom?.ifNone === 'Initialize') return { reason: 'StartedEmpty', message: none };
   const fix =
