@@ -125,6 +125,7 @@ export async function loadSealKeys(
     ...{ secret: names.unsealKey, source: found.source, changed: isChanged },
     ...{ keyIds: idsIn(keys), verified: needed.length > 0 && lacking(needed, keys).length === 0 },
     replacedKeyId: replacedIn(state, keys),
+    unsavedKeyId: unsavedIn(keys, from),
     warnings: managerWarnings(state, isChanged),
   };
 }
@@ -133,6 +134,10 @@ function managerWarnings({ secret, names }: SealKeyState, isChanged: boolean): s
   const manager = secret && isChanged ? managerOf(secret.metadata) : undefined;
   if (manager === undefined) return [];
   return [`Secret ${names.unsealKey} is managed by ${manager}, which may undo this: correct its source too`];
+}
+
+function unsavedIn({ key }: KeyEntries, from: FoundKeys | ReadMemberKeys): string | undefined {
+  return typeof from === 'function' ? undefined : lacking([digestOf(key)], from.keys)[0];
 }
 
 function replacedIn({ secret }: SealKeyState, keys: KeyEntries): string | undefined {

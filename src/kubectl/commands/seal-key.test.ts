@@ -258,6 +258,25 @@ describe('load', () => {
     }
   });
 
+  test('an old file does not undo a rotation before the data is back either', async () => {
+    const rotated = { key: newer.key, ...retired(right) };
+    for (const status of [{}, { initFrom: { sealKeyIds: [right.id] } }]) {
+      const { keys, load } = scene({ secret: rotated, needed: [], status });
+      await load({ key: right.key });
+      expect(keys()).toEqual(rotated);
+    }
+  });
+
+  test('asks to save the current key if the file lacks it, as in a cluster that came back empty', async () => {
+    const backup = { sealKeys: [{ id: wrong.id, count: 1, until: '2026-01-01T00:00:00Z' }] };
+    const { load } = scene({ secret: { key: right.key }, status: { initialized: true, backup } });
+    expect((await load({ key: wrong.key })).text).toMatch(
+      new RegExp(`lacks the current key ${right.id}.*seal-key save bao --file=`),
+    );
+    for (const keys of [{ key: right.key }, undefined])
+      expect((await load(keys)).text).not.toContain('WARNING');
+  });
+
   test('a file that is newer than the data starts a re-encryption', async () => {
     const { keys, load } = scene({});
     expect((await load({ key: newer.key, previous: right.key })).text).toContain(

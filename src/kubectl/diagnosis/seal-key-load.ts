@@ -14,7 +14,7 @@ export function keysAfterLoad(state: SealKeyState, found: FoundKeys, onlyAdd: bo
   const { key, ...others } = keysInData(state.secret?.data);
   const present = key && { key, ...others };
   const missing = lacking(state.needed, present ?? others);
-  if (present !== undefined && (onlyAdd || staysCurrent(state, present, missing))) {
+  if (present !== undefined && (onlyAdd || staysCurrent(state, present, found, missing))) {
     if (!onlyAdd) requireWanted(state, found, present);
     return withUsable(state, withRetired(present, found.keys));
   }
@@ -34,14 +34,24 @@ function newerOf({ needed }: SealKeyState, present: Buffer, loaded: Buffer): Buf
   return needed.indexOf(digestOf(present)) > needed.indexOf(digestOf(loaded)) ? present : loaded;
 }
 
-/** Whether the Secret is right, or a new cluster is being initialized with it. */
-function staysCurrent(state: SealKeyState, present: KeyEntries, missing: readonly string[]): boolean {
+/** Whether the Secret is right, a new cluster is being initialized with it, or the file is from before its rotation. */
+function staysCurrent(
+  state: SealKeyState,
+  present: KeyEntries,
+  found: FoundKeys,
+  missing: readonly string[],
+): boolean {
   const { hasData, members, needed, spec } = state;
   if (missing.length > 0) return false;
-  if (!hasData) return members.length > 0;
+  if (!hasData) return members.length > 0 || isOlder(found.keys, present);
   if (needed.length === 0) return members.some(({ serves }) => serves);
   // With the user's own key options, the operator does not fall back on a retired key.
   return spec === undefined || manualKeyField(spec) === undefined || needed.includes(digestOf(present.key));
+}
+
+/** The key of an older file may have been retired because it leaked. */
+function isOlder(loaded: KeyEntries, present: KeyEntries): boolean {
+  return RETIRED_PREFIX + digestOf(loaded.key) in present && !keysById(loaded).has(digestOf(present.key));
 }
 
 function requireComplete(state: SealKeyState, { keys, source }: FoundKeys, missing: readonly string[]): void {

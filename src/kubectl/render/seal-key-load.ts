@@ -13,6 +13,8 @@ export interface LoadedKeys {
   readonly verified: boolean;
   /** The key that was the current one, and is retired now. */
   readonly replacedKeyId: string | undefined;
+  /** The current key, if the file does not have it. */
+  readonly unsavedKeyId: string | undefined;
   readonly warnings: readonly string[];
 }
 
@@ -33,7 +35,24 @@ export function describeLoad(
     ...(replaced === undefined ? [] : [`Its former key is kept as ${RETIRED_PREFIX}${replaced}.`]),
     next,
   ];
-  return [...lines.map((line) => wrap(line, 0)), breakCommand(kubectl(command), '  ')].join('\n');
+  return [
+    ...lines.map((line) => wrap(line, 0)),
+    breakCommand(kubectl(command), '  '),
+    ...saveStep(loaded, state, kubectl),
+  ].join('\n');
+}
+
+/** The operator re-encrypts restored data with the current key, which it may have generated for a cluster that came back empty. */
+function saveStep(
+  { source, unsavedKeyId: id }: LoadedKeys,
+  { names, cluster }: SealKeyState,
+  kubectl: (command: string) => string,
+): string[] {
+  if (id === undefined) return [];
+  const when = cluster === undefined ? 'once the cluster exists' : 'now';
+  const text = `WARNING: ${source} lacks the current key ${id}, so it will NOT open new backups, not even after a restore. Unless you have a file with that key, save one ${when}:`;
+  const command = `openbao seal-key save ${names.cluster} --file=${names.cluster}-seal-key-${id}.yaml`;
+  return [wrap(text, 0), breakCommand(kubectl(command), '  ')];
 }
 
 function nextStep(
