@@ -49,6 +49,11 @@ test.each([
   expect(read(content)).toEqual({ name: NAME, keys: { key } });
 });
 
+test('KEYFILE-3: a key with a typo is refused by the ID in its comment', () => {
+  const typo = (KEY.startsWith('A') ? 'B' : 'A') + KEY.slice(1);
+  expect(refusal(FILE.replace(KEY, typo)).message).toContain(`its comment names ${digestOf(key)}`);
+});
+
 test('a key in text form keeps its bytes, and so its ID', () => {
   const hex = key.toString('hex');
   const manifest = `kind: Secret\nmetadata: { name: a }\nstringData: { key: ${hex} }`;

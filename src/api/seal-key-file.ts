@@ -84,7 +84,21 @@ export function parseSealKeyFile(bytes: Buffer, source: string): SealKeyFile {
   if (damaged !== undefined) throw refuse(`is damaged: the entry ${damaged} is not a complete key`);
   const { key, ...others } = Object.fromEntries(entries.filter(([, value]) => isSealKey(value)));
   if (key === undefined) throw refuse('has no seal key: its Secret has no entry "key"');
+  requireNotedIds(text, { key, ...others }, refuse);
   return { name: metadata.name, keys: { key, ...others } };
+}
+
+/** A key with a typo is still a valid key, so only the comment of {@link formatSealKeyFile} reveals it. */
+function requireNotedIds(text: string, keys: KeyEntries, refuse: Refuse): void {
+  for (const [, entry = '', id = ''] of text.matchAll(/^# (key|previous) has the ID ([0-9a-f]{8})$/gm)) {
+    const key = keys[entry];
+    if (key === undefined || digestOf(key) === id) continue;
+    const hint = `${ANOTHER_COPY} If you have replaced that key on purpose, delete the comment.`;
+    throw refuse(
+      `is damaged: the entry ${entry} has the ID ${digestOf(key)}, but its comment names ${id}`,
+      hint,
+    );
+  }
 }
 
 /** Entries with other names need not be keys. */

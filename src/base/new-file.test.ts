@@ -24,3 +24,7 @@ test('a dangling link is not followed, and a missing folder is named', () => {
   expect(() => writeNewFile(join(folder, 'no/file'), 'key')).toThrow(/cannot write .*no\/file \(ENOENT\)$/);
   expect(readdirSync(folder)).toEqual(['link']);
 });
+
+test('a dash is not taken for the name of a file', () => {
+  expect(() => writeNewFile('-', 'key')).toThrow('takes a path, not -');
+});

@@ -7,6 +7,9 @@ import { Failure } from './failure.ts';
  * @throws {Failure} `config` if the file exists, or cannot be written
  */
 export function writeNewFile(path: string, text: string): void {
+  // Other programs read it as stdout, and a file of that name is easily left behind.
+  if (path === '-')
+    throw new Failure('config', '--file: takes a path, not -', { hint: 'Keys are never printed.' });
   const partial = `${path}.${randomUUID().slice(0, 8)}.partial`;
   try {
     writeFileSync(partial, text, { flag: 'wx', mode: 0o600, flush: true });
