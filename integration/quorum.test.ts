@@ -127,6 +127,19 @@ test('the manual undoes that recovery', async () => {
   expect(await cluster().bao.secret('later')).toBeUndefined();
 });
 
+test('the manual does not undo a recovery with a copy that a full disk has cut short', async () => {
+  const { survivor, undo } = await readManual();
+  const other = 'systemctl() { :; }; data=/tmp/full';
+  const sums = 'sha256sum "$data/vault.db" "$data/raft/raft.db"';
+  const fill = 'mkdir -p "$data/raft"; echo log >"$data/raft/raft.db"; seq 100000 >"$data/vault.db"';
+  const before = await shell(SURVIVOR, `${other}; ${fill}; ${sums}`);
+  await expect(shell(SURVIVOR, `${other}; trap '' XFSZ; ulimit -f 8; ${survivor}`)).rejects.toThrow(
+    'File too large',
+  );
+  await expect(shell(SURVIVOR, `${other}; ${undo}`)).rejects.toThrow('No such file');
+  expect(await shell(SURVIVOR, `${other}; ${sums}`)).toBe(before);
+});
+
 test('term and voters in the database are those that the leader reports', async () => {
   const { bao } = cluster();
   await untilWhole();
