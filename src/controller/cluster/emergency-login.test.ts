@@ -126,6 +126,16 @@ describe('an emergency login', () => {
     expect([cluster.kube.get(Secret, RESPONSE), emergencyTokens(cluster)]).toEqual([own, []]);
   });
 
+  test("reports that the operator's own login is gone", async () => {
+    const cluster = withLogins();
+    cluster.logins.entries.delete('sys/auth/openbao-operator');
+    expect(await logIn(cluster)).toMatchObject({
+      code: 'login-refused',
+      message: expect.stringContaining("needs the operator's own login"),
+      hint: expect.stringContaining('"Locked out"'),
+    });
+  });
+
   test('reports what is missing where the operator cannot give itself the rights', async () => {
     const cluster = withLogins(KMS, { released: true, adminPolicy: 'admin' });
     expect(await logIn(cluster)).toMatchObject({ hint: expect.stringContaining('bao-admin-token') });

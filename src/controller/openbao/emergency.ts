@@ -1,11 +1,11 @@
 import * as z from 'zod';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
-import { asFailure, sentence } from '../../base/failure.ts';
+import { asFailure, Failure, sentence } from '../../base/failure.ts';
 import type { Finding } from '../../kube/conditions.ts';
 import { EMERGENCY_LOGIN, EMERGENCY_MINUTES } from '../../model/emergency-login.ts';
 import type { Send } from '../model/openbao.ts';
 import { adminTokenHint } from './admin-token.ts';
-import { FIRST_LOGIN_POLICY, OPERATOR_ROLE, rolePath } from './operator-login.ts';
+import { FIRST_LOGIN_POLICY, OPERATOR_MOUNT, OPERATOR_ROLE, rolePath } from './operator-login.ts';
 import {
   adoptPrivilege,
   grantByAdministrator,
@@ -24,12 +24,12 @@ const tokenSchema = z.object({ auth: z.object({ client_token: z.string() }) });
  * @param user for OpenBao's audit log
  * @param announce called once the operator has the rights; there is no token if it fails
  */
-export function createEmergencyToken(
+export async function createEmergencyToken(
   logins: Logins,
   user: string,
   announce: () => Promise<void>,
 ): Promise<string> {
-  return withPrivilege(logins, EMERGENCY, async (send) => {
+  const create = async (send: Send): Promise<string> => {
     await announce();
     const life = `${EMERGENCY_MINUTES}m`;
     // An orphan, since the operator revokes its own token right away.
@@ -43,7 +43,25 @@ export function createEmergencyToken(
       meta: { kubernetes_user: user },
     });
     return tokenSchema.parse(response).auth.client_token;
-  });
+  };
+  try {
+    return await withPrivilege(logins, EMERGENCY, create);
+  } catch (error) {
+    throw await explain(logins, error);
+  }
+}
+
+/** Names the cause if the operator's own login is gone: the failure is then that of an attempt to repair it. */
+async function explain(logins: Logins, error: unknown): Promise<unknown> {
+  if (!(error instanceof Failure) || !['server-failed', 'server-forbidden'].includes(error.code))
+    return error;
+  const isRefused = await logins
+    .asRole(OPERATOR_ROLE, () => Promise.resolve(false))
+    .catch((refusal: unknown) => asFailure(refusal).code === 'login-refused');
+  if (!isRefused) return error;
+  const message = `the emergency login needs the operator's own login, and OpenBao refuses that (auth/${OPERATOR_MOUNT})`;
+  const hint = `If no administrator has a token, see the manual under "Locked out". Otherwise the operator can repair it. ${adminTokenHint(logins.names)}`;
+  return new Failure('login-refused', message, { cause: error, hint });
 }
 
 const roleSchema = z.object({

@@ -2,6 +2,7 @@ import { Command, Option } from 'commander';
 import { isExternal, type OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { asFailure, Failure, sentence } from '../../base/failure.ts';
 import { helpText } from '../../base/help.ts';
+import { printable } from '../../base/layout.ts';
 import type { Stored } from '../../kube/object.ts';
 import { ADMIN } from '../../model/administrator.ts';
 import { EMERGENCY_LOGIN, EMERGENCY_MINUTES } from '../../model/emergency-login.ts';
@@ -175,10 +176,14 @@ function connect(
   cluster: Stored<OpenBaoCluster>,
   { log, signal }: Progress,
 ): Promise<Endpoint> {
+  // Without a leader, kubectl is silent for a minute.
+  const ready = cluster.status?.conditions?.find(({ type }) => type === 'Ready');
+  if (ready?.status === 'False')
+    log(`warning: the login needs a leader, and the cluster is not Ready: ${printable(ready.message)}`);
   let first: Endpoint | undefined;
   const forward = async (): Promise<Endpoint> => {
     // After an interruption there is no connection to Kubernetes to read the CA with.
-    const endpoint = await forwardTo(access, cluster, signal, first?.ca);
+    const endpoint = await forwardTo(access, cluster, signal, { knownCa: first?.ca, ignoresAddress: true });
     first ??= endpoint;
     return endpoint;
   };

@@ -7,7 +7,7 @@ import { isRefusal } from '../../kube/failure.ts';
 import { Secret } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { textIn } from '../../kube/secret-value.ts';
-import type { Access } from '../connection/access.ts';
+import { kubectlCommand, type Access } from '../connection/access.ts';
 import { showPrompts } from '../connection/kubectl.ts';
 
 /** An address at which OpenBao can be reached until `close` is called. */
@@ -17,16 +17,23 @@ export interface Endpoint {
   readonly close: () => void;
 }
 
+/** How a command uses a port-forward. */
+interface Forwarding {
+  /** Saves the request for it, which needs the connection to Kubernetes. */
+  readonly knownCa?: string | undefined;
+  /** Whether BAO_ADDR is no way around a failure. */
+  readonly ignoresAddress?: boolean;
+}
+
 /**
  * Forwards a local port to the Service of a cluster.
- * @param knownCa saves the request for it, which needs the connection to Kubernetes
  * @throws {Failure} `config` if that fails, or the servers are external
  */
 export async function forwardTo(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
   signal: AbortSignal,
-  knownCa?: string,
+  { knownCa, ignoresAddress = false }: Forwarding = {},
 ): Promise<Endpoint> {
   const spec = specOf(cluster, cluster.status?.version);
   const { name } = cluster.metadata;
@@ -56,8 +63,25 @@ export async function forwardTo(
   const close = (): void => void child.kill();
   if (port !== undefined) return { address: `https://localhost:${port}`, ca, close };
   close();
-  throw new Failure('config', `kubectl port-forward service/${name}: ${errors.join('; ') || 'no response'}`, {
-    hint: 'Set BAO_ADDR to an address at which you reach OpenBao.',
+  throw forwardFailure(access, name, errors.join('; '), ignoresAddress);
+}
+
+/** Explains why `kubectl port-forward` has ended with these errors. */
+export function forwardFailure(
+  access: Pick<Access, 'typed'>,
+  name: string,
+  errors: string,
+  ignoresAddress: boolean,
+): Failure {
+  const status = `See: ${kubectlCommand(access, `openbao status ${name}`)}`;
+  // kubectl waits for a pod of the Service, which selects the leader.
+  if (errors.includes('timed out waiting for the condition'))
+    return new Failure('config', `${name} has no leader to connect to`, { hint: status });
+  const fix = errors.includes('is forbidden')
+    ? 'Check that you may get services, get and list pods, and create pods/portforward in this namespace.'
+    : status;
+  return new Failure('config', `kubectl port-forward service/${name}: ${errors || 'no response'}`, {
+    hint: ignoresAddress ? fix : 'Set BAO_ADDR to an address at which you reach OpenBao.',
   });
 }
 
