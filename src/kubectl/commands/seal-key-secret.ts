@@ -73,6 +73,6 @@ function write(
     annotations: KEPT,
   };
   const metadata = { namespace, name, labels, annotations, ownerReferences };
-  // Like the operator's own: immutable until it has a second key.
-  return client.create(Secret, { metadata, immutable: Object.keys(data).length === 1, data });
+  // Like the operator's own, so that applying an earlier file cannot overwrite the key.
+  return client.create(Secret, { metadata, immutable: true, data });
 }

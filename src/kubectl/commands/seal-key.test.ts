@@ -125,6 +125,13 @@ describe('save', () => {
 });
 
 describe('load', () => {
+  test('makes a Secret with several keys immutable too', async () => {
+    const { kube, load } = scene({});
+    await load({ key: right.key, previous: Buffer.alloc(32, 7) });
+    const { immutable, data = {} } = kube.get(Secret, NAME) ?? {};
+    expect([immutable, Object.keys(data).length]).toEqual([true, 2]);
+  });
+
   test('KEYFILE-2: recreates a deleted Secret from a member, notifies the operator, and is harmless twice', async () => {
     const { kube, keys, load } = scene({ members: [{ key: right.key }] });
     expect(await load()).toMatchObject({ changed: true, verified: true, source: 'member bao-0' });

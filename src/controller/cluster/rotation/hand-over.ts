@@ -74,7 +74,9 @@ export async function finishHandOver(ctx: ClusterContext): Promise<Stored<Secret
   const request = await readRequest(ctx);
   if (request === undefined || keyIn(request) === undefined) throw lostKeyFailure(ctx);
   const metadata = { namespace: names.namespace, name: names.unsealKey, labels: request.metadata.labels };
-  return secrets.learn(await operator.client.create(Secret, { metadata, data: request.data }, signal));
+  // Otherwise applying an earlier file would overwrite the key, in the running members too.
+  const secret = { metadata, immutable: true, data: request.data };
+  return secrets.learn(await operator.client.create(Secret, secret, signal));
 }
 
 /**

@@ -40,7 +40,11 @@ async function rotating(phase: string, spec: Parameters<typeof World.start>[0] =
   return world;
 }
 
-const isUntouched = ({ kube }: World): boolean => kube.get(Secret, 'bao-unseal-key')?.immutable === true;
+function isUntouched({ kube }: World): boolean {
+  const { immutable, data } = kube.get(Secret, 'bao-unseal-key') ?? {};
+  return immutable === true && Object.values(data ?? {}).join() === KEYS[0].toString('base64');
+}
+
 const isSuspended = ({ kube }: World) => kube.get(CronJob, 'bao-backup')?.spec.jobTemplate.spec?.suspend;
 
 describe('a rotation of the seal key', () => {
@@ -107,6 +111,11 @@ describe('a rotation of the seal key', () => {
       expect(world.backups.at(-1)?.isExposed).toBe(false);
     },
   );
+
+  test('leaves the Secret immutable, so that an earlier file cannot overwrite the new key', async () => {
+    const { kube } = await rotating('Completed');
+    expect(kube.get(Secret, 'bao-unseal-key')?.immutable).toBe(true);
+  });
 
   test('also starts when a tool gives the Secret a new key and retires the old one', async () => {
     const world = await World.start();
