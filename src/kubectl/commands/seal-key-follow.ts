@@ -94,11 +94,10 @@ function resultOf(
   to: string,
   log: Progress['log'],
 ): RotationResult {
-  if (secret === undefined || rotation?.to !== to || !isFinal(rotation.phase)) {
-    throw new Failure('interrupted', `the rotation to ${to} was cancelled, or its Secret was changed`, {
+  if (secret === undefined || rotation?.to !== to || !isFinal(rotation.phase))
+    throw new Failure('interrupted', whyNotFollowed(cluster, secret, to), {
       hint: 'Keep the file, and see kubectl openbao status.',
     });
-  }
   const { from, phase, message = '' } = rotation;
   if (phase === 'Failed')
     throw new Failure('rehearsal-failed', message, {
@@ -112,6 +111,15 @@ function resultOf(
     `Earlier backups still open with the key ${from}. If that has leaked, replace the secrets in them: see "What a leaked key has given away" in the manual.`,
   );
   return { from, to, unneeded };
+}
+
+/** Only a rotation whose key never reached the Secret is cancelled. */
+function whyNotFollowed(cluster: Cluster, secret: Stored<Secret> | undefined, to: string): string {
+  const name = namesOf(cluster).unsealKey;
+  if (secret === undefined) return `Secret ${name} is gone, and the data may already need the key ${to}`;
+  return keyIdIn(secret) === to
+    ? `Secret ${name} has the new key ${to}, but was replaced, so the result of the rotation is unknown`
+    : `the rotation to ${to} was cancelled, or its Secret was changed`;
 }
 
 /** None unless the listing names the keys of all backups. */

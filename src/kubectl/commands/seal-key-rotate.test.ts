@@ -33,8 +33,8 @@ class Session {
   readonly lines: string[] = [];
   spec = {};
   status: object = { initialized: true };
-  /** How the operator ends; `deleted` if a user cancels the request. */
-  end: 'Completed' | 'Failed' | 'deleted' = 'Completed';
+  /** How the operator ends; `deleted` if a user cancels the request. `gone` and `replaced` happen to the Secret of the key. */
+  end: 'Completed' | 'Failed' | 'deleted' | 'gone' | 'replaced' = 'Completed';
 
   /** @param options `file: undefined` leaves the flag out */
   rotate(options: { readonly file?: undefined; readonly ask?: () => Promise<void> } = {}) {
@@ -81,6 +81,8 @@ class Session {
         metadata: { annotations: { [ROTATION]: JSON.stringify(rotation) } },
         data,
       });
+    if (this.end === 'gone') this.secrets.clear();
+    if (this.end === 'replaced') this.secrets.set('bao-unseal-key', { metadata: {}, data });
     return this.#cluster();
   }
 }
@@ -191,4 +193,13 @@ test.each([
   const session = new Session();
   session.end = end;
   await expect(session.rotate()).rejects.toMatchObject({ code });
+});
+
+test.each([
+  ['gone', 'the data may already need the key'],
+  ['replaced', 'has the new key'],
+] as const)('a rotation whose Secret is %s is not reported as cancelled', async (end, message) => {
+  const session = new Session();
+  session.end = end;
+  await expect(session.rotate()).rejects.toThrow(message);
 });
