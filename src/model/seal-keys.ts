@@ -10,6 +10,12 @@ import { PATHS, UNSEAL_KEY_FILE } from './server-pod.ts';
 
 export { digestOf, RETIRED_PREFIX };
 
+/**
+ * Annotation with the time of `seal-key load`. On an OpenBaoCluster it starts a reconcile, since Secrets are not watched. On a Secret
+ * that `load` has created, it shows that the user expects earlier data.
+ */
+export const LOADED = 'openbao.org/seal-key-loaded';
+
 /** The static seal key in its Secret; undefined if it is missing or empty. */
 export function keyIn(secret: Stored<Secret>): Buffer | undefined {
   if (textIn(secret, UNSEAL_KEY_FILE) === undefined) return undefined;

@@ -6,6 +6,7 @@ import { Failure } from '../../base/failure.ts';
 import { helpText } from '../../base/help.ts';
 import { isRefusal } from '../../kube/failure.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
+import { LOADED } from '../../model/seal-keys.ts';
 import { kubectlCommand, type Access } from '../connection/access.ts';
 import { keysAfterLoad } from '../diagnosis/seal-key-load.ts';
 import { idsIn, keysOfMember, keysOfSecret, lacking, type FoundKeys } from '../diagnosis/seal-key-sources.ts';
@@ -17,9 +18,6 @@ import { readSealKeyState, type KeyOwner, type SealKeyState } from '../state/sea
 import type { Context } from './context.ts';
 import { managerOf } from './seal-key-rotate.ts';
 import { storeSealKeys } from './seal-key-secret.ts';
-
-/** Annotation of an OpenBaoCluster. The operator does not watch Secrets, but reconciles when this changes. */
-const LOADED = 'openbao.org/seal-key-loaded';
 
 /** The flags of `seal-key load`. `--cluster` is taken: it is a global flag of kubectl. */
 interface LoadFlags {

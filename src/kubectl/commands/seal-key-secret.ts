@@ -5,6 +5,7 @@ import type { KubeClient } from '../../kube/client.ts';
 import { Secret } from '../../kube/kinds.ts';
 import type { Ref, Stored } from '../../kube/object.ts';
 import { KEPT, labelsOf, type ClusterNames } from '../../model/names.ts';
+import { LOADED } from '../../model/seal-keys.ts';
 import { withRetired } from '../diagnosis/seal-key-sources.ts';
 
 type Client = Pick<KubeClient, 'get' | 'create' | 'replace' | 'delete'>;
@@ -70,7 +71,7 @@ function write(
   if (before !== undefined && before.immutable !== true) return client.replace(Secret, { ...before, data });
   const { labels, annotations, ownerReferences } = before?.metadata ?? {
     labels: labelsOf(cluster, 'server'),
-    annotations: KEPT,
+    annotations: { ...KEPT, [LOADED]: new Date().toISOString() },
   };
   const metadata = { namespace, name, labels, annotations, ownerReferences };
   // Like the operator's own, so that applying an earlier file cannot overwrite the key.

@@ -221,6 +221,7 @@ describe('load', () => {
     kube.delete(OpenBaoClusters, 'bao');
     await expect(load({ key: wrong.key })).rejects.toThrow('but the data needs');
     expect((await load({ key: right.key })).text).toContain('bao does not exist yet');
+    expect(kube.get(Secret, NAME)?.metadata.annotations).toHaveProperty(['openbao.org/seal-key-loaded']);
     expect(keys()).toEqual({ key: right.key });
   });
 

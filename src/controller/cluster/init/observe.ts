@@ -16,7 +16,7 @@ import { observeSetUp, type SetUp } from '../set-up.ts';
 import { readPlaceholderId } from './placeholder.ts';
 import { observeSearches, type Search } from './search.ts';
 import { firstVolume, markOf, STARTING } from './state.ts';
-import { verdictOf, type Verdict } from './verdict.ts';
+import { unlessKeyLoaded, verdictOf, type Verdict } from './verdict.ts';
 
 /** A context that may also log in, to read the marker of a placeholder. */
 type InitReadContext = ReadContext & { readonly openbao: Pick<OpenBao, 'withSession'> };
@@ -54,7 +54,7 @@ export async function observeInit(ctx: InitReadContext): Promise<ObservedInit> {
   const inputs = [cluster.metadata.generation, key?.metadata.resourceVersion, searches[0]?.job];
   return {
     ...{ searches, sealKeys, restore, volume },
-    verdict: verdictOf(ctx, searches, sealKeys),
+    verdict: unlessKeyLoaded(ctx, verdictOf(ctx, searches, sealKeys), key),
     members: readMembers(ctx),
     leaving: leavingVolume(ctx),
     data: await readData(ctx, volume, restore),

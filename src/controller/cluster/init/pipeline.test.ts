@@ -4,7 +4,7 @@ import { merge } from '../../../api/testing/examples.ts';
 import { ConfigMap, Job, PersistentVolumeClaim, Pod, Secret, StatefulSet } from '../../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { OpenBaoRestores } from '../../../model/restores.ts';
-import { digestOf } from '../../../model/seal-keys.ts';
+import { digestOf, LOADED } from '../../../model/seal-keys.ts';
 import { SET_UP } from '../../model/volumes.ts';
 import { reconcileRestore } from '../../restore/reconcile.ts';
 import { endJob } from '../../testing/end-job.ts';
@@ -202,6 +202,20 @@ describe('INIT-3: a cluster starts empty only if asked to, and only if there nev
     expect(reason(kube)).toBe('Searching');
     await find(kube, report, 'bao-find-1');
     expectWaiting(kube, 'SourceUnusable', message);
+  });
+
+  test('it waits if a saved key was loaded, until the user removes that mark', async () => {
+    const kube = new MemoryKube();
+    kube.putCluster('bao', merge(SPEC, INITIALIZE));
+    kube.put(
+      Secret,
+      merge(kube.putSealKey('bao'), { metadata: { annotations: { [LOADED]: 'now' } } }) as never,
+    );
+    await find(kube, UNUSED);
+    expectWaiting(kube, 'NoBackup', `${LOADED}-`);
+    kube.putSealKey('bao');
+    await kube.reconcile('bao');
+    expect(reason(kube)).toBe('StartedEmpty');
   });
 
   test('it starts if the copies are unused too', async () => {

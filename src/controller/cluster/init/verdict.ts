@@ -2,9 +2,11 @@ import type { INIT_CONDITIONS } from '../../../api/cluster/init-from.ts';
 import { sentence } from '../../../base/failure.ts';
 import { shellWord } from '../../../base/shell.ts';
 import { isOlder, minorOf } from '../../../base/version.ts';
+import type { Secret } from '../../../kube/kinds.ts';
+import type { Stored } from '../../../kube/object.ts';
 import { problemOf } from '../../../model/backup/job-outcome.ts';
 import { versionOf } from '../../../model/image-version.ts';
-import type { SealKeys } from '../../../model/seal-keys.ts';
+import { LOADED, type SealKeys } from '../../../model/seal-keys.ts';
 import { storageHint } from '../../manifests/network-policies.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { wantedImage } from '../../model/settings.ts';
@@ -31,6 +33,20 @@ export function verdictOf(ctx: ReadContext, searches: readonly Search[], keys: S
   const obstacle =
     keyObstacle(ctx, backup, keys) ?? versionObstacle(ctx, backup) ?? useObstacle(ctx, first, backup);
   return { reason: 'Restoring', message: `starting the first member for ${backup.key}`, ...obstacle, backup };
+}
+
+/** A user who has loaded a saved key expects its data, so a location without backups is more likely wrong than new. */
+export function unlessKeyLoaded(
+  { names, spec }: ReadContext,
+  verdict: Verdict,
+  secret: Stored<Secret> | undefined,
+): Verdict {
+  const isLoaded = secret?.metadata.annotations?.[LOADED] !== undefined;
+  if (verdict.reason !== 'StartedEmpty' || spec.initFrom === undefined || !isLoaded) return verdict;
+  const message =
+    `${verdict.message}, but a saved seal key was loaded. Check the bucket, pathPrefix, and the names of namespace and cluster. ` +
+    `To start empty with that key: kubectl annotate secret ${names.unsealKey} --namespace=${names.namespace} ${LOADED}-`;
+  return { reason: 'NoBackup', message };
 }
 
 /** The IDs of the seal keys that a backup is known to need. */
