@@ -114,7 +114,7 @@ ROTATE-5: The key changes only after the new one is in a file and a person has c
 RECOVER-1: recover --recursive deletes nothing, and overwrites what has changed since the backup only with --overwrite, and never what changes after the plan.
 RECOVER-2: A KV engine is enabled again as it was, and never over another engine.
 RECOVER-3: recover --recursive writes only what the token may read and write, and shows names only where it may list them.
-RECOVER-4: A recovery that breaks off says what is left, and the same command finishes it.
+RECOVER-4: A recovery that is interrupted reports what is left, and the same command finishes it.
 RECOVER-5: recover finds the last backup that has the path, and names an older backup that has more of a folder.
 ACCESS-1: An emergency token cannot be renewed, is readable only by its requester, and is revoked when the shell or terminal ends.
 ACCESS-2: An emergency login needs the right to edit the cluster, and gives no token without an event, which names the user where Kubernetes has verified the name.

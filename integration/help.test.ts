@@ -10,6 +10,11 @@ const FOREIGN = ['help', 'complete'];
 const helpOf = (program: string, ...args: string[]): Promise<string> =>
   run(process.execPath, [join(BUNDLES, `${program}.mjs`), ...args, '--help']);
 
+function commandsIn(help: string): string[] {
+  const [, list = ''] = /\nCommands:\n(.*?)\n\n/s.exec(help) ?? [];
+  return (list.match(/(?<=^ {2})[a-z-]+/gm) ?? []).filter((name) => !FOREIGN.includes(name));
+}
+
 /** The flags in the examples of a help, up to a pipe or the end of a substitution. */
 function flagsInExamples(help: string, command: string): string[] {
   const examples = help.slice(help.indexOf('\nExamples:')).replace(/ \\\n/g, '');
@@ -23,16 +28,19 @@ test.each(['backup-executor', 'kubectl-openbao'])(
   'the help of each command of %s fits 80 columns, and has examples with flags that exist',
   async (program) => {
     const root = await helpOf(program);
-    const [, list = ''] = /\nCommands:\n(.*?)\n\n/s.exec(root) ?? [];
-    const commands = (list.match(/(?<=^ {2})[a-z-]+/gm) ?? []).filter((name) => !FOREIGN.includes(name));
+    const commands = commandsIn(root);
     expect(commands).toEqual(expect.arrayContaining(['backup', 'list', 'restore']));
     const helps = [root];
     for (const command of commands) {
-      const help = await helpOf(program, command);
+      const help = await helpOf(program, ...command.split(' '));
+      helps.push(help);
+      // The loop reaches these too, and checks the flags there.
+      const subcommands = commandsIn(help).map((name) => `${command} ${name}`);
+      commands.push(...subcommands);
+      if (subcommands.length > 0) continue;
       const known: readonly string[] = help.match(/(?<=^ {2}|^ {2}-\w, )--?[a-zA-Z][\w-]*/gm) ?? [];
       const unknown = flagsInExamples(help, command).filter((flag) => !known.includes(flag));
       expect({ command, unknown }).toEqual({ command, unknown: [] });
-      helps.push(help);
     }
     expect(helps.flatMap((help) => help.split('\n')).filter((line) => line.length > WIDTH)).toEqual([]);
     expect(helps.join()).not.toContain('\x1b');
