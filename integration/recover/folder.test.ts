@@ -151,10 +151,13 @@ test('RECOVER-1: only what is missing or deleted is written, unless --overwrite 
       '  1 the same: same',
       '  1 changed since: changed',
       '  1 changed since, then deleted: later',
-      expect.stringMatching(/^warning: 2 secrets changed since.*add --overwrite/),
+      expect.stringMatching(/^warning: 1 secret changed since.*: changed\..*add --overwrite/),
+      expect.stringMatching(
+        /not all is back.*: later.*add --overwrite.*bao kv undelete -versions=2 plan\/app\/later/,
+      ),
     ]),
   );
-  expect(exit).toBe(0);
+  expect(exit).toBe(25);
   const back = ['app/missing', 'app/deleted', 'app/destroyed', 'app/same'];
   expect(await values()).toEqual([...back, 'newer', undefined, undefined, 'newer']);
 
@@ -317,6 +320,24 @@ test('RECOVER-2: nothing is written over another engine, or to one that has move
   );
 });
 
+test('RECOVER-2: nothing is written if the namespace is gone, not even to an engine that has its name', async () => {
+  await call('POST', 'sys/namespaces/gone', {});
+  await enable('kv', 2, {}, 'gone/');
+  await put('gone/kv/data/a', 'old');
+  const found = await backUp('gone/kv');
+  await call('DELETE', 'sys/namespaces/gone');
+  await until(
+    'the namespace is gone',
+    async () => !keysIn(await call('LIST', 'sys/namespaces')).includes('gone/'),
+  );
+  const refusal = { exit: 2, output: expect.stringContaining('gone/: the namespace is gone') };
+  expect(await recover('gone/kv', found)).toEqual(refusal);
+  await enable('gone', 1);
+  await put('gone/kv/data/a', 'other');
+  expect(await recover('gone/kv', found)).toEqual(refusal);
+  expect(await valueAt('gone/kv/data/a')).toBe('other');
+});
+
 test('RECOVER-3: a narrow token recovers its own secrets, and sees names only where it may list them', async () => {
   const names = ['app/db', 'app/deep/unlisted', 'app/fixed', 'hr/layoffs'];
   await fill('narrow', names);
@@ -400,6 +421,20 @@ test('RECOVER-5: a folder that an older backup has most of is not reported as co
   });
   await recover('most', earlier);
   expect(await recover('most', found)).toMatchObject({ exit: 0, report: { older: [] } });
+});
+
+test('RECOVER-5: with nothing to write, older backups that have more are a failure, and are named newest first', async () => {
+  await fill('few', ['a', 'b', 'c', 'd']);
+  const latest = await backUp('few');
+  if (!('folder' in latest)) throw new Error('the folder was not found');
+  const older = [
+    { backup: 'first.snap', made: '1', names: ['x', 'y', 'z'] },
+    { backup: 'second.snap', made: '2', names: ['x'] },
+  ];
+  const { exit, output } = await recover('few', { folder: { ...latest.folder, older } });
+  expect(exit).toBe(25);
+  expect(output).toContain('without --overwrite, with --backup=second.snap, then with --backup=first.snap');
+  expect(output).toContain('live, which is NOT the cluster that this backup was made of');
 });
 
 test('an entry that OpenBao does not return is named without its value, and the rest comes back', async () => {

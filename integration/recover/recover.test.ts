@@ -312,6 +312,19 @@ test('REC-1: the right to read a name does not extend to that name with a space 
   expect(await plugin('v1/y', { token, file })).toContain('has the value in the backup');
 });
 
+test('a secret that has the values of the backup is not written, and a later deleted version is named', async () => {
+  const path = 'team/v2/data/app/soft';
+  await plugin('team/v2/app/soft');
+  const before = await live.read(path);
+  expect(await plugin('team/v2/app/soft')).toMatch(/Nothing was written.*--before/);
+  expect(await live.read(path)).toEqual(before);
+  await live.write(path, { data: { later: true } });
+  await live.request('DELETE', path);
+  expect(await plugin('team/v2/app/soft')).toMatch(
+    /bao kv undelete -namespace=team -versions=\d+ v2\/app\/soft/,
+  );
+});
+
 test('metadata comes back with a secret that lost it, and other metadata stays', async () => {
   const path = 'team/v2/metadata/app/rich';
   await live.request('DELETE', path);

@@ -35,6 +35,8 @@ const folderSchema = locationSchema.extend({
   backup: z.string(),
   /** When that backup was started. */
   made: z.string(),
+  /** ID of the cluster that it was made of. Absent without a manifest, and from older executors. */
+  clusterId: z.string().optional(),
   /** Keys of newer backups that could not be searched. */
   damaged: namesSchema,
   settings: engineSettingsSchema,

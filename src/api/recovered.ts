@@ -32,6 +32,8 @@ const secretSchema = locationSchema.extend({
   backup: z.string(),
   /** When that backup was started. */
   made: z.string(),
+  /** ID of the cluster that it was made of. Absent without a manifest, and from older executors. */
+  clusterId: z.string().optional(),
   /** Keys of newer backups that could not be searched. */
   damaged: z.array(z.string()).readonly(),
   /** The settings in its metadata that are not defaults, by their names in the API. */

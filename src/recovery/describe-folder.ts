@@ -97,7 +97,7 @@ export function folderWarnings(
     ...older.map(
       ({ backup, made, names }) =>
         `the older backup of ${made} has ${countOf(names.length)} more${listNames(names, maySee)}. ` +
-        `If you need them, run the command again with --backup=${shellWord(backup)}`,
+        `If you need them, run the command again, without --overwrite, with --backup=${shellWord(backup)}`,
     ),
     ...(unchecked === undefined
       ? []

@@ -12,6 +12,14 @@ function pathArguments({ mount, name }: KvPath): string[] {
   return [...(mount.startsWith('-') ? ['--'] : []), mount + name];
 }
 
+/** The command that brings back a deleted version from the live server itself. */
+export function undeleteCommand(secret: KvPath, version: number | undefined): string {
+  return baoCommand('kv undelete', secret.namespace, [
+    `-versions=${String(version)}`,
+    ...pathArguments(secret),
+  ]);
+}
+
 /** Instructions for writing a secret back from a file. */
 export function describeWriteBack(
   secret: KvPath & Pick<RecoveredSecret, 'metadata' | 'mountRequiresCas'>,

@@ -11,12 +11,16 @@ import {
   listNames,
   type MaySee,
 } from './describe-folder.ts';
+import { undeleteCommand } from './kv-commands.ts';
+import { inFolder } from './kv-path.ts';
 import type { EngineAction } from './live/engine.ts';
 import { readFolderAccess, type FolderAccess } from './live/folder-access.ts';
 import { olderWith, planFolder, type FolderPlan, type SecretState } from './live/folder-plan.ts';
 import { writeFolder, type FolderWrites } from './live/folder-write.ts';
+import { describeServer } from './live/identity.ts';
 import type { Permissions } from './live/permissions.ts';
 import type { LiveServer } from './live/server.ts';
+import { SAME_VALUES } from './versions.ts';
 
 /** The flags of `recover` that concern a folder. */
 export interface FolderFlags {
@@ -90,7 +94,7 @@ export async function recoverFolder(
   if (flags.file !== undefined) return saveFolder(folder, flags.file, access, log);
   const session = { live, permissions, access, folder };
   const plan = await planFolder(session, flags.overwrite === true);
-  log(['', `OpenBao: ${live.node.address}`, ...describePlan(folder, plan, maySee)].join('\n'));
+  log(['', await describeServer(live, folder.clusterId), ...describePlan(folder, plan, maySee)].join('\n'));
   const warn = (): void =>
     folderWarnings(folder, plan.older, maySee).forEach((line) => log(`warning: ${line}`));
   const wanted = plan.secrets.filter(({ willWrite }) => willWrite).length;
@@ -105,13 +109,16 @@ export async function recoverFolder(
   }
   const writes = wanted === 0 ? undefined : await writeFolder(session, plan, log);
   const written = writes?.written.length ?? 0;
-  log(`${folder.path}: ${wanted === 0 ? 'nothing to write' : `${written} of ${countOf(wanted)} written`}`);
+  log(`${folder.path}: ${describeResult(plan, wanted, written)}`);
   for (const line of leftovers(plan, writes, maySee)) log(`warning: ${line}`);
   warn();
   const forbidden = plan.secrets.filter(({ state }) => state === 'forbidden').length;
   return {
     report: { ...reportOf(folder, plan.older), ...planReport(plan, maySee), written, left: wanted - written },
-    failure: writeFailure(folder, wanted, writes) ?? incomplete(folder, forbidden, plan.older),
+    failure:
+      writeFailure(folder, wanted, writes) ??
+      incomplete(folder, forbidden, plan.older, written) ??
+      stillDeleted(folder, plan, maySee),
   };
 }
 
@@ -133,8 +140,14 @@ export function saveFolder(
   for (const line of folderWarnings(folder, older, maySee)) log(`warning: ${line}`);
   return {
     report: { ...reportOf(folder, older), written: secrets.length, left: 0 },
-    failure: incomplete(folder, folder.secrets.length - secrets.length, older),
+    failure: incomplete(folder, folder.secrets.length - secrets.length, older, secrets.length),
   };
+}
+
+function describeResult({ secrets }: FolderPlan, wanted: number, written: number): string {
+  if (wanted > 0) return `${written} of ${countOf(wanted)} written`;
+  const isSame = secrets.length > 0 && secrets.every(({ state }) => state === 'same');
+  return `nothing to write${isSame ? `. ${SAME_VALUES}` : ''}`;
 }
 
 function reportOf(
@@ -164,7 +177,7 @@ function leftovers({ secrets }: FolderPlan, writes: FolderWrites | undefined, ma
     names.length === 0 ? [] : [`${countOf(names.length)} ${what}${listNames(names, maySee)}. ${fix}`];
   return [
     ...line(
-      namesOf(secrets.filter(({ state, willWrite }) => state.startsWith('changed') && !willWrite)),
+      namesOf(secrets.filter(({ state, willWrite }) => state === 'changed' && !willWrite)),
       'changed since the backup, and not overwritten',
       'For the values of the backup, add --overwrite',
     ),
@@ -195,11 +208,37 @@ function writeFailure(
   });
 }
 
-/** A few more secrets in an older backup were probably deleted on purpose. As many as the folder has are probably the loss. */
+/** The live server has later values of these than the backup, so `--overwrite` is the second choice. */
+function stillDeleted(folder: RecoveredFolder, { secrets }: FolderPlan, maySee: MaySee): Failure | undefined {
+  const left = secrets.filter(({ state, willWrite }) => state === 'changedThenDeleted' && !willWrite);
+  if (left.length === 0) return undefined;
+  const names = listNames(
+    left.map(({ secret }) => secret.name),
+    maySee,
+  );
+  const first = left.find(({ secret }) => maySee(secret.name));
+  const command =
+    first === undefined
+      ? 'bao kv undelete'
+      : undeleteCommand(inFolder(folder, first.secret.name), first.current.version);
+  return new Failure(
+    'object-missing',
+    `${folder.path}: not all is back: ${countOf(left.length)} changed since the backup, and then deleted${names}`,
+    {
+      hint: `For the older values of the backup, add --overwrite. OpenBao still has the latest ones: undelete each, as in ${command}`,
+    },
+  );
+}
+
+/**
+ * A few more secrets in an older backup were probably deleted on purpose. They are probably the loss if they are as many as the folder
+ * has, or if nothing else was missing.
+ */
 function incomplete(
   folder: RecoveredFolder,
   forbidden: number,
   older: readonly OlderBackup[],
+  written: number,
 ): Failure | undefined {
   const { path, secrets, unreadable } = folder;
   if (forbidden > 0) {
@@ -211,14 +250,15 @@ function incomplete(
       },
     );
   }
-  const [largest] = older.toSorted((one, other) => other.names.length - one.names.length);
   const more = older.reduce((sum, { names }) => sum + names.length, 0);
-  if (largest !== undefined && more >= secrets.length) {
+  if (more > 0 && (more >= secrets.length || written === 0)) {
+    // The newest first: an older backup would fill its gaps with outdated values.
+    const flags = older.map(({ backup }) => `--backup=${shellWord(backup)}`).join(', then with ');
     return new Failure(
       'object-missing',
       `${path}: not all is back: ${countOf(more)} had been deleted before this backup was made`,
       {
-        hint: `To recover them, run the command again with --backup=${shellWord(largest.backup)}`,
+        hint: `To recover them, run the command again, without --overwrite, with ${flags}`,
       },
     );
   }

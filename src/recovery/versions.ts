@@ -1,6 +1,10 @@
 import type { RecoveredSecret, RecoveredVersion } from '../api/recovered.ts';
 import { Failure } from '../base/failure.ts';
 
+/** A backup that was made after a mistake has the wrong values too. */
+export const SAME_VALUES =
+  'OpenBao has the values of this backup already. If they are wrong, add --before with a time before the mistake.';
+
 /**
  * The version with a number, or the latest.
  * @throws {Failure} `config` if there is none

@@ -1,7 +1,7 @@
 import type { Found, OlderBackup, RecoveredFolder } from '../../api/recovered-folder.ts';
 import type { Miss, SearchResult } from '../../api/recovered.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
-import type { BackupFacts } from '../../snapshot/facts.ts';
+import { manifestIn, type BackupFacts } from '../../snapshot/facts.ts';
 import { findSecret, type SecretInBackup } from '../inspect/find-secret.ts';
 import { readFolder, type FolderInBackup } from '../inspect/read-folder.ts';
 import { BackupSearch, type SearchInput } from './recover-search.ts';
@@ -67,9 +67,10 @@ async function findMore(
 function originOf(
   search: BackupSearch<object>,
   manifest: BackupFacts,
-): Pick<RecoveredFolder, 'backup' | 'made' | 'damaged'> {
+): Pick<RecoveredFolder, 'backup' | 'made' | 'clusterId' | 'damaged'> {
   const damaged = [...search.damaged(manifest).keys()];
-  return { backup: manifest.key, made: manifest.started.toISOString(), damaged };
+  const clusterId = manifestIn(manifest)?.cluster.id;
+  return { backup: manifest.key, made: manifest.started.toISOString(), clusterId, damaged };
 }
 
 function closedIn({ key, started }: BackupFacts, { code, message, hint }: Required<Miss['failure']>): Miss {

@@ -7,12 +7,15 @@ import { parseTime } from '../../base/parse-time.ts';
 import { writePrivateFile } from '../../base/private-file.ts';
 import { confirm } from '../../base/prompt.ts';
 import { createOneTimeKey } from '../../recovery/envelope.ts';
+import { undeleteCommand } from '../../recovery/kv-commands.ts';
+import { isSameJson } from '../../recovery/kv-settings.ts';
 import { apiPath, folderPath, secretPath } from '../../recovery/kv-path.ts';
-import { chooseVersion, describeKeys, describeSecret } from '../../recovery/versions.ts';
+import { chooseVersion, describeKeys, describeSecret, SAME_VALUES } from '../../recovery/versions.ts';
 import { execInSandboxPod } from '../jobs/exec-executor.ts';
 import { copyOption, keyWith, type CopyFlag } from '../jobs/use-copy.ts';
 import { failureFrom, type Progress } from '../jobs/wait-for-job.ts';
 import { hiddenFolder } from '../../recovery/live/folder-access.ts';
+import { describeServer } from '../../recovery/live/identity.ts';
 import { liveLocation } from '../../recovery/live/mounts.ts';
 import type { LiveServer } from '../../recovery/live/server.ts';
 import {
@@ -38,7 +41,7 @@ export interface RecoverOptions extends AsOfFlag, CopyFlag, FolderFlags {
 /** The JSON output of `recover`. It has no values. */
 export interface Recovered extends Omit<
   RecoveredSecret,
-  'versions' | 'metadata' | 'mountId' | 'mountRequiresCas' | 'name'
+  'versions' | 'metadata' | 'mountId' | 'clusterId' | 'mountRequiresCas' | 'name'
 > {
   readonly versions: readonly (Omit<RecoveredVersion, 'data'> & { readonly keys: readonly string[] })[];
   /** Whether a version was written to the running OpenBao or to a file. */
@@ -238,19 +241,28 @@ async function writeVersion(
     return true;
   }
   const current = await readCurrent(live, secret);
-  log(`\nOpenBao: ${live.node.address}\n${describeCurrent(current)}`);
-  if (yes !== true) {
-    if (!process.stdin.isTTY) {
-      log(`Nothing was written. To bring ${name} back, add --yes; to get its values, --file.`);
-      return false;
-    }
-    const asks = `Type yes to make ${name} the latest one there`;
-    await confirm({ prompt: asks, expected: 'yes', otherwise: 'nothing was written' }, process, signal);
+  log(`\n${await describeServer(live, secret.clusterId)}\n${describeCurrent(secret, current)}`);
+  // Another write of a wrong value could push the right one out of max_versions.
+  if (isSameJson(current.data, version.data)) {
+    log(`Nothing was written. ${SAME_VALUES}`);
+    return false;
   }
+  if (yes !== true && !(await askToWrite(name, { process, log, signal }))) return false;
   if (current.version === 0 && settings !== '')
     log(`Its metadata (${settings}) ${await restoreMetadata(session, secret)}`);
   const made = await writeBack(live, secret, version, current);
   log(`${secret.path}: ${name} is back${made === undefined ? '' : ` as version ${made}`}`);
+  return true;
+}
+
+/** @returns false without a terminal */
+async function askToWrite(name: string, { process, log, signal }: Terminal): Promise<boolean> {
+  if (!process.stdin.isTTY) {
+    log(`Nothing was written. To bring ${name} back, add --yes; to get its values, --file.`);
+    return false;
+  }
+  const asks = `Type yes to make ${name} the latest one there`;
+  await confirm({ prompt: asks, expected: 'yes', otherwise: 'nothing was written' }, process, signal);
   return true;
 }
 
@@ -267,12 +279,16 @@ async function restoreMetadata({ live, permissions }: Session, secret: Recovered
   }[await writeMetadata(live, secret)];
 }
 
-function describeCurrent({ version, data }: CurrentSecret): string {
+function describeCurrent(
+  secret: RecoveredSecret,
+  { version, time, isDestroyed, data }: CurrentSecret,
+): string {
   if (data !== undefined) {
     const number = version === undefined ? '' : ` version ${version}`;
     return `The running OpenBao has${number}: ${describeKeys(data)}`;
   }
-  return version === undefined || version === 0
-    ? 'The running OpenBao does not have this secret.'
-    : `In the running OpenBao it was deleted after version ${version}.`;
+  if (!version) return 'The running OpenBao does not have this secret.';
+  const deleted = `In the running OpenBao it was deleted after version ${version}.`;
+  if (isDestroyed === true || secret.versions.some((each) => each.time === time)) return deleted;
+  return `${deleted} The backup does not have that version. To get it back instead: ${undeleteCommand(secret, version)}`;
 }

@@ -7,7 +7,7 @@ import { baoCommand } from '../kv-commands.ts';
 import { keysIn } from '../kv-list.ts';
 import { engineOf, folderPath, isKv } from '../kv-path.ts';
 import { changedSettings, isSameJson } from '../kv-settings.ts';
-import { engineAt, liveEngines, type LiveEngine } from './mounts.ts';
+import { engineAt, hasNamespace, liveEngines, type LiveEngine } from './mounts.ts';
 import { ignoreForbidden, type Permissions } from './permissions.ts';
 import type { LiveServer } from './server.ts';
 
@@ -27,8 +27,8 @@ const TO_A_FILE = 'To get the values without writing them, add --file=NEW-FILE.'
 
 /**
  * Compares the secrets engine of a folder with the live one. Changes nothing.
- * @throws {Failure} `config` if it was moved, has another version, or another engine is in its place; `server-forbidden` if it is
- *   gone and the token may not enable it
+ * @throws {Failure} `config` if it was moved, has another version, another engine is in its place, or its namespace is gone;
+ *   `server-forbidden` if it is gone and the token may not enable it
  */
 export async function planEngine(
   live: LiveServer,
@@ -41,6 +41,7 @@ export async function planEngine(
   if (moved !== undefined) throw movedTo(folder, moved.path);
   const found = (await engineAt(live, folder)) ?? engines.find(({ path }) => path.startsWith(mount));
   if (found === undefined) {
+    await requireNamespace(live, folder);
     await requireRightToEnable(permissions, folder);
     return 'enable';
   }
@@ -67,6 +68,13 @@ function requireSameKind({ namespace, mount, engine }: RecoveredFolder, found: L
   if (engineOf(found) === engine) return;
   const message = `${namespace}${mount}: is KV version ${engineOf(found)} now, but version ${engine} in the backup`;
   throw new Failure('config', message, { hint });
+}
+
+async function requireNamespace(live: LiveServer, { namespace }: RecoveredFolder): Promise<void> {
+  if (await hasNamespace(live, namespace)) return;
+  throw new Failure('config', `${namespace}: the namespace is gone, or your token may not use it`, {
+    hint: `Create it with bao namespace create, and run the command again. Its policies and auth methods do not come back. ${TO_A_FILE}`,
+  });
 }
 
 async function requireRightToEnable(

@@ -37,6 +37,11 @@ export async function liveEngines(live: LiveServer, namespace: string): Promise<
   return Object.entries(mounts).map(([path, mount]) => ({ ...mount, path }));
 }
 
+/** Whether the token reaches a namespace. Requests to one that is gone go to a secrets engine with its name, if there is one. */
+export async function hasNamespace(live: LiveServer, namespace: string): Promise<boolean> {
+  return namespace === '' || mountsSchema.safeParse(await readUiMounts(live, namespace)).success;
+}
+
 /** The engine of a backup, wherever it is mounted now. */
 export async function engineById(
   live: LiveServer,

@@ -92,6 +92,11 @@ export const recoverCommand: Command = {
     const flags = input.options as FolderFlags;
     const search = (path: string): Promise<Found> => searchSource(input, path);
     requireFolderFlags(flags);
+    if (flags.yes === true && flags.recursive !== true) {
+      throw new Failure('config', '--yes: works only with --recursive', {
+        hint: 'One secret is not written to the server. Use --file=NEW-FILE instead, and run the command that it prints.',
+      });
+    }
     if (flags.recursive !== true || input.options.for !== undefined) return runRecover(input, search);
     const path = secretPath(namespaceIn(input.env), input.argument);
     return runRecoverFolder(input, flags, async () => {
