@@ -64,8 +64,8 @@ test.each<[string, Partial<Observed>]>([
   [`Failed: the report of the verification was lost. ${UNCHANGED}`, { due: 'check', job: ended({}) }],
   ['Preparing: a.snap is verified', { due: 'check', job: ended({ verified: { key: 'a.snap' } }) }],
   [
-    'Failed: the backup needs seal key k0, but OpenBaoCluster bao uses k1. Create the Secret with the old key first, then a new ' +
-      `cluster, and restore into that. ${UNCHANGED}`,
+    'Failed: the backup needs seal key k0, but OpenBaoCluster bao uses k1. Add that key with kubectl openbao seal-key load ' +
+      `FILE --add, or restore into a new cluster that has it. ${UNCHANGED}`,
     { due: 'check', job: ended({ verified: { key: 'a.snap', sealKeyId: 'k0' } }), sealKeyIds: ['k1'] },
   ],
   [

@@ -22,7 +22,8 @@ export function whyKeyIsMissing({ verified, sealKeyIds, cluster, isForced }: Key
   const uses = `OpenBaoCluster ${cluster} uses ${sealKeyIds.join(' and ')}`;
   if (lacks(sealKeyId)) {
     const both = lacks(rootSealKeyId) ? ` and ${rootSealKeyId}` : '';
-    const fix = 'Create the Secret with the old key first, then a new cluster, and restore into that';
+    const fix =
+      'Add that key with kubectl openbao seal-key load FILE --add, or restore into a new cluster that has it';
     return isForced ? undefined : `the backup needs seal key ${sealKeyId}${both}, but ${uses}. ${fix}`;
   }
   // Refused even if forced: OpenBao accepts such a backup, and members stay sealed only at their next restart.
