@@ -108,7 +108,7 @@ function resultOf(
   if (unneeded.length > 0)
     log(`No backup in the main target needs the key ${unneeded.join(' or ')} any more. Copies may.`);
   log(
-    `Earlier backups still open with the key ${from}. If that has leaked, replace the secrets in them: see "What a leaked key has given away" in the manual.`,
+    `Earlier backups still open with their own key, such as ${from}. If one has leaked, replace the secrets in them: see "What a leaked key has given away" in the manual.`,
   );
   return { from, to, unneeded };
 }

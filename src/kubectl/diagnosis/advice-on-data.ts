@@ -84,7 +84,7 @@ export function adviceOnPredecessor(
   const commands = predecessorCommands(state.cluster.status?.backup ?? {}, names.cluster).map(kubectl);
   if (found?.status !== 'True' || commands.length === 0) return [];
   const says = withoutCommands(found.message);
-  const lacking = keysOfOtherClusters(state).join(' or ');
+  const lacking = lackingKeys(state).join(' or ');
   if (lacking === '') return [{ says, commands }];
   return [
     {
@@ -94,8 +94,17 @@ export function adviceOnPredecessor(
   ];
 }
 
+/** A hint on older backups whose key is not in the Secret. It may have been removed on purpose. */
+export function hintOnEarlierKeys(state: ClusterState, subject: Subject): Advice[] {
+  const lacking = lackingKeys(state).join(' or ');
+  const hasPredecessor = predecessorCommands(state.cluster.status?.backup ?? {}, '').length > 0;
+  if (lacking === '' || hasPredecessor || sealKeyProblem(state) !== undefined) return [];
+  const says = `Older backups need the seal key ${lacking}, which this cluster does not have. To restore them, load its file:`;
+  return [{ says, commands: [loadKeyCommand(subject, 'FILE')] }];
+}
+
 /** IDs of the keys that backups need and the Secret lacks. */
-function keysOfOtherClusters({ cluster, sealKeys }: ClusterState): string[] {
+function lackingKeys({ cluster, sealKeys }: ClusterState): string[] {
   if (typeof sealKeys !== 'object' || sealKeys.state !== 'present') return [];
   const needed = cluster.status?.backup?.sealKeys ?? [];
   return needed.map(({ id }) => id).filter((id) => !sealKeys.ids.includes(id));

@@ -160,6 +160,17 @@ test.each([
   },
 );
 
+test.each([
+  [[], ['openbao seal-key load FILE --for=prod']],
+  [['old'], []],
+])('with the retired keys %j, older backups that need another are a hint', (retired, commands) => {
+  const current = stateOf('prod').cluster.status?.backup?.lastSuccess?.sealKeyId ?? '';
+  const ids = [current, ...retired];
+  const sealKeys = ['old', current].map((id) => ({ id, count: 1, until: ago(5) }));
+  const overview = day({ backup: { sealKeys } }, { sealKeys: { state: 'present', ids } });
+  expect(commandsOf(overview.hints)).toEqual(commands);
+});
+
 test('KEYFILE-5: suspended backups and a missing administrator are hints, and no alarm', () => {
   const overview = day({}, { lacksAdminSecret: true }, { suspend: true });
   expect([overview.state, commandsOf(overview.hints)]).toEqual([

@@ -2,6 +2,7 @@ import type { RotationStatus } from '../../api/cluster/unseal-rotation.ts';
 import { shellWord } from '../../base/shell.ts';
 import { isFinal } from '../../model/seal-key-rotation.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
+import { hintOnEarlierKeys } from './advice-on-data.ts';
 import { adviceOnInit, isInitProgressing, pendingInit } from './advice-on-init.ts';
 import { adviceSubject, type Advice, type Subject } from './subject.ts';
 
@@ -16,6 +17,7 @@ export function hintsFor(state: ClusterState): Advice[] {
   return [
     ...(init && isInitProgressing(init) ? [adviceOnInit(init, subject)] : []),
     ...(rotation && !isOverdue(rotation, state) ? [describeRotation(rotation, subject)] : []),
+    ...hintOnEarlierKeys(state, subject),
     ...hintOnSchedule(subject),
     ...hintOnLogin(state, subject),
   ];
