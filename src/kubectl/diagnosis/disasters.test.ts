@@ -189,6 +189,11 @@ test('KEYFILE-5: suspended backups and a missing administrator are hints, and no
   expect(day({ conditions }, { lacksAdminSecret: true }).hints).toEqual([]);
 });
 
+test.each(['NotPrepared', 'NotSwitchedOff'])('an emergency login that is %s gets a note', (reason) => {
+  const { hints } = day({ conditions: [condition('EmergencyLoginReady', 'False', reason)] });
+  expect(hints).toEqual([{ says: expect.stringMatching(/^Emergency login: /), commands: [] }]);
+});
+
 test.each([
   [undefined, () => Promise.resolve(undefined), true],
   [undefined, forbidden, false],

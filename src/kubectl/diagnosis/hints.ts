@@ -58,7 +58,12 @@ function hintOnSchedule({ spec, kubectl, names }: Subject): Advice[] {
 
 function hintOnLogin({ cluster, lacksAdminSecret }: ClusterState, { kubectl, names }: Subject): Advice[] {
   const login = cluster.status?.conditions?.find(({ type }) => type === 'EmergencyLoginReady');
-  if (lacksAdminSecret !== true || login?.status === 'False') return [];
+  // The message has the command.
+  if (login?.status === 'False')
+    return login.reason === 'SwitchedOff'
+      ? []
+      : [{ says: `Emergency login: ${login.message}`, commands: [] }];
+  if (lacksAdminSecret !== true) return [];
   const says = `The Secret ${names.admin} does not exist. If no administrator can log in:`;
   return [{ says, commands: [kubectl(`openbao login --emergency ${names.cluster}`)] }];
 }
