@@ -254,6 +254,26 @@ describe('a source that has stayed in Git', () => {
     expect(reason(kube)).toBe(expected);
   });
 
+  const EARLIER = '2026-12-18T03:30:00Z';
+  test.each([{ copy: 'offsite' }, { before: EARLIER }, { asOf: EARLIER }, { key: KEY }])(
+    '%j does not hide a later backup, and is used if there is none to read',
+    async (source) => {
+      const backup = { copies: [{ name: 'offsite', target: { bucket: 'other' } }] };
+      for (const [expected, report] of [
+        ['SourceUnusable', NEWER],
+        ['SourceUnusable', failure('snapshot-unproven')],
+        ['Restoring', { verified: BACKUP }],
+        ['Restoring', failure('store-unreachable')],
+      ] as const) {
+        const kube = await searched(undefined, { backup, ...from(source) });
+        expect([reason(kube), kube.get(StatefulSet, 'bao')]).toEqual(['Searching', undefined]);
+        expect(JSON.stringify(kube.get(Job, 'bao-find-1'))).not.toMatch(/--before|--as-of|"other"/);
+        await find(kube, report, 'bao-find-1');
+        expect(reason(kube)).toBe(expected);
+      }
+    },
+  );
+
   test('needs no second search if it names the own folder', async () => {
     expect(reason(await searched(undefined, from({ target: SPEC.backup.target })))).toBe('Restoring');
   });
@@ -311,6 +331,7 @@ describe('the restore', () => {
   test('names the backup that was found, in the copy that the source names', async () => {
     const copies = [{ name: 'offsite', target: { bucket: 'other' } }];
     const kube = await searched(undefined, { backup: { copies }, initFrom: { source: { copy: 'offsite' } } });
+    await find(kube, failure('store-unreachable'), 'bao-find-1');
     expect(JSON.stringify(kube.get(Job, 'bao-find'))).toContain('"value":"other"');
     serve(kube, 'placeholder');
     await kube.reconcile('bao');

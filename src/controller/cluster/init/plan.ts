@@ -1,7 +1,7 @@
 import { hasEnded, INIT_INPUTS } from '../../../model/restores.ts';
 import type { ReadContext } from '../../model/context.ts';
 import type { ObservedInit } from './observe.ts';
-import { isUnused, type Search } from './search.ts';
+import { isUnused, mayFail, type Search } from './search.ts';
 import { markOf } from './state.ts';
 import { missingKey, type Verdict } from './verdict.ts';
 
@@ -122,6 +122,8 @@ export function dueSearches(ctx: ReadContext, { searches, restore, verdict }: Ob
   const now = ctx.operator.now().getTime();
   const isNew = now - Date.parse(ctx.cluster.metadata.creationTimestamp) < FIRST_HOUR;
   const intervalOf = (search: Search): number => {
+    // Another attempt would only delay the restore.
+    if (verdict.reason === 'Restoring' && mayFail(ctx, searches[0] ?? search, search)) return Infinity;
     if (!search.run?.outcome?.succeeded)
       return isNew && !isUnused(search) ? SEARCH_RETRY.first : SEARCH_RETRY.later;
     // The message names the latest backup for the user to choose.

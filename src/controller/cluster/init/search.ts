@@ -11,7 +11,7 @@ import { hasSameDigest, withDigest } from '../../model/job-digest.ts';
 import { readSealKeyIds } from '../../model/secrets.ts';
 import { checkSecret, credentialsProblem } from '../backup/check-secrets.ts';
 import { sourceInput, verifyArguments, type NamedSource } from '../backup/source-job.ts';
-import { locationOf, sourceOf } from './state.ts';
+import { CHOSEN_BACKUP, locationOf, sourceOf } from './state.ts';
 
 /** Seconds for which a finished search stays, and so the longest that its result is used. */
 const SEARCH_TTL = 3_600;
@@ -38,7 +38,11 @@ export async function observeSearches(ctx: ReadContext): Promise<Search[]> {
   const first = await observeSearch(ctx, named, `${names.cluster}-find`);
   const others = (isUnused(first) ? besidesUnused(ctx, named) : besidesUsed(ctx, first))
     .map((source) => ({ source, field: named.field }))
-    .filter((other) => locationOf(ctx, other) !== locationOf(ctx, named))
+    .filter(
+      (other) =>
+        locationOf(ctx, other) !== locationOf(ctx, named) ||
+        (foundBy(first) !== undefined && isPinned(named.source)),
+    )
     .map((other, index) => observeSearch(ctx, other, `${names.cluster}-find-${index + 1}`));
   return [first, ...(await Promise.all(others))];
 }
@@ -52,14 +56,28 @@ function besidesUnused(ctx: ReadContext, { source }: NamedSource): RestoreSource
   return [...ofSource, ...(isElsewhere(ctx, source) ? stores.map((copy) => ({ copy })) : [])];
 }
 
-/** A source that stays in Git after a move has the data from before it, and the cluster's own folder all later data. */
+/** A source that stays in Git after a move or a recovery has the data from before it, and the cluster's own folder all later data. */
 function besidesUsed(ctx: ReadContext, first: Search): RestoreSource[] {
   const { backup, network } = ctx.spec;
   const { source } = first;
-  const isSettled = source.key !== undefined || network.isolated || backup === undefined;
-  return isSettled || foundBy(first) === undefined || !isElsewhere(ctx, source)
-    ? []
-    : [{ copy: source.copy }];
+  const isChosen = Boolean(ctx.cluster.metadata.annotations?.[CHOSEN_BACKUP]);
+  if (isChosen || network.isolated || backup === undefined || foundBy(first) === undefined) return [];
+  return [...new Set([source.copy, undefined])].map((copy) => ({ copy }));
+}
+
+/** Whether a source may select another backup than the latest. */
+function isPinned({ key, before, asOf }: RestoreSource): boolean {
+  return (key ?? before ?? asOf) !== undefined;
+}
+
+/**
+ * Whether a further search may find its store lost or emptied. Users name a copy or an earlier time for that reason,
+ * so only the own folder of a cluster that has moved has to be readable.
+ */
+export function mayFail(ctx: ReadContext, first: Search, other: Search): boolean {
+  const { source } = first;
+  const hasMoved = isElsewhere(ctx, source) && source.key === undefined && other.source.copy === source.copy;
+  return other !== first && foundBy(first) !== undefined && !hasMoved;
 }
 
 function isElsewhere({ names }: ReadContext, source: RestoreSource): boolean {

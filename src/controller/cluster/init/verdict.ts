@@ -11,7 +11,7 @@ import { storageHint } from '../../manifests/network-policies.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { wantedImage } from '../../model/settings.ts';
 import { withStorageHint } from '../backup/conditions.ts';
-import { foundBy, isUnused, type FoundBackup, type Search } from './search.ts';
+import { foundBy, isUnused, mayFail, type FoundBackup, type Search } from './search.ts';
 import { CHOSEN_BACKUP, locationOf } from './state.ts';
 
 /** How far `spec.initFrom` is: a reason of its condition. */
@@ -28,7 +28,9 @@ export function verdictOf(ctx: ReadContext, searches: readonly Search[], keys: S
   if (isUnused(first)) return withoutBackup(ctx, first, others);
   const backup = foundBy(first);
   if (backup === undefined) return withKeyNote(ctx, unfinished(ctx, first), keys);
-  const doubt = ownFolderObstacle(ctx, backup, others[0]);
+  const doubt = others
+    .map((own) => ownFolderObstacle(ctx, backup, own, mayFail(ctx, first, own)))
+    .find((each) => each !== undefined);
   if (doubt !== undefined) return doubt;
   const obstacle =
     keyObstacle(ctx, backup, keys) ?? versionObstacle(ctx, backup) ?? useObstacle(ctx, first, backup);
@@ -71,20 +73,22 @@ function loadHint({ namespace }: ReadContext['names']): string {
 function ownFolderObstacle(
   ctx: ReadContext,
   backup: FoundBackup,
-  own: Search | undefined,
+  own: Search,
+  isOptional: boolean,
 ): Verdict | undefined {
-  if (own === undefined || isUnused(own)) return undefined;
+  if (isUnused(own)) return undefined;
   const choice = `To start with ${backup.key} anyway: ${chooseCommand(ctx, backup.key)}`;
   const latest = foundBy(own);
   if (latest === undefined) {
     const open = unfinished(ctx, own);
+    if (open.reason === 'Searching') return open;
     const message = `cannot rule out later backups in ${locationOf(ctx, own)}: ${open.message}. ${choice}`;
-    return open.reason === 'Searching' ? open : { ...open, message };
+    return isOptional && !hasBackups(own) ? undefined : { ...open, message };
   }
   if (Date.parse(latest.started ?? '') <= Date.parse(backup.started ?? '')) return undefined;
-  const message =
-    `the cluster's own folder has ${latest.key}, which is newer than the backup in spec.initFrom.source. To start with it, remove ` +
-    `target, namespace and cluster from that source. ${choice}`;
+  const { copy } = own.source;
+  const fix = copy === undefined ? 'remove that source' : `leave only copy: ${copy} in that source`;
+  const message = `the cluster's own folder has ${latest.key}, which is newer than the backup in spec.initFrom.source. To start with it, ${fix}. ${choice}`;
   return { reason: 'SourceUnusable', message };
 }
 
@@ -102,6 +106,10 @@ function unfinished(ctx: ReadContext, search: Search): Verdict {
 
 /** Failures after which another backup of the same store may do. */
 const ABOUT_ONE_BACKUP: ReadonlySet<string> = new Set(['config', 'snapshot-unproven', 'not-a-backup']);
+
+function hasBackups({ run }: Search): boolean {
+  return run?.outcome !== undefined && ABOUT_ONE_BACKUP.has(problemOf(run.outcome)?.code ?? '');
+}
 
 function adviceFor(ctx: ReadContext, code: string): string {
   if (ABOUT_ONE_BACKUP.has(code)) return `To start with a particular backup: ${chooseCommand(ctx, 'KEY')}`;
