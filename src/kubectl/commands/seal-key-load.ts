@@ -8,7 +8,7 @@ import { isRefusal } from '../../kube/failure.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { LOADED } from '../../model/seal-keys.ts';
 import { kubectlCommand, type Access } from '../connection/access.ts';
-import { keysAfterLoad } from '../diagnosis/seal-key-load.ts';
+import { keysAfterEmptyReturn, keysAfterLoad } from '../diagnosis/seal-key-load.ts';
 import { idsIn, keysOfMember, keysOfSecret, lacking, type FoundKeys } from '../diagnosis/seal-key-sources.ts';
 import { describeLoad, type LoadedKeys } from '../render/seal-key-load.ts';
 import { listClusters } from '../state/find-cluster.ts';
@@ -17,7 +17,7 @@ import { readSealKeyFile } from '../state/seal-key-file.ts';
 import { readSealKeyState, type KeyOwner, type SealKeyState } from '../state/seal-key-state.ts';
 import type { Context } from './context.ts';
 import { managerOf } from './seal-key-rotate.ts';
-import { storeSealKeys } from './seal-key-secret.ts';
+import { storeForMembers, storeSealKeys } from './seal-key-secret.ts';
 
 /** The flags of `seal-key load`. `--cluster` is taken: it is a global flag of kubectl. */
 interface LoadFlags {
@@ -116,8 +116,7 @@ export async function loadSealKeys(
   const hint = 'Name your copy of the key: kubectl openbao seal-key load FILE.';
   const found =
     typeof from === 'function' ? (keysOfSecret(state) ?? (await keysOfMember(state, from, hint))) : from;
-  const planned = keysAfterLoad(state, found, onlyAdd);
-  const { keys, isChanged } = await storeSealKeys(client, names, secret ?? undefined, planned);
+  const { keys, isChanged } = await storeFound(client, state, found, onlyAdd);
   if (cluster !== undefined) await notifyOperator(client, cluster);
   return {
     ...{ secret: names.unsealKey, source: found.source, changed: isChanged },
@@ -126,6 +125,22 @@ export async function loadSealKeys(
     unsavedKeyId: unsavedIn(keys, from),
     warnings: managerWarnings(state, isChanged),
   };
+}
+
+async function storeFound(
+  client: Access['client'],
+  state: SealKeyState,
+  found: FoundKeys,
+  onlyAdd: boolean,
+): ReturnType<typeof storeSealKeys> {
+  const { names } = state;
+  const secret = state.secret ?? undefined;
+  // A managed Secret has a source, which would bring its key back.
+  const isOwn = secret !== undefined && managerOf(secret.metadata) === undefined;
+  const saved = isOwn ? keysAfterEmptyReturn(state, found, onlyAdd) : undefined;
+  const stored = await storeSealKeys(client, names, secret, saved ?? keysAfterLoad(state, found, onlyAdd));
+  if (saved !== undefined) await storeForMembers(client, names, stored.keys);
+  return stored;
 }
 
 function managerWarnings({ secret, names }: SealKeyState, isChanged: boolean): string[] {

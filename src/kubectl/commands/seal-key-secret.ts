@@ -2,9 +2,11 @@ import { isDeepStrictEqual } from 'node:util';
 import { dataOfKeys, isSealKey, keysInData, type KeyEntries } from '../../api/seal-key-file.ts';
 import { digestOf } from '../../base/digest.ts';
 import type { KubeClient } from '../../kube/client.ts';
+import { isRefusal } from '../../kube/failure.ts';
 import { Secret } from '../../kube/kinds.ts';
 import type { Ref, Stored } from '../../kube/object.ts';
 import { KEPT, labelsOf, type ClusterNames } from '../../model/names.ts';
+import { nextKeyName } from '../../model/seal-key-rotation.ts';
 import { LOADED } from '../../model/seal-keys.ts';
 import { withRetired } from '../diagnosis/seal-key-sources.ts';
 
@@ -40,6 +42,18 @@ export async function storeSealKeys(
   if (isChanged) await write(client, names, before, data);
   if (aside !== undefined) await client.delete(Secret, ref, { uid: aside.metadata.uid });
   return { keys, isChanged };
+}
+
+/**
+ * Stores the keys under the name that members mount during a rotation, since a kubelet keeps serving a replaced immutable Secret. The
+ * operator deletes it afterwards.
+ */
+export async function storeForMembers(client: Client, names: ClusterNames, keys: KeyEntries): Promise<void> {
+  const { namespace, cluster } = names;
+  const metadata = { namespace, name: nextKeyName(names), labels: labelsOf(cluster, 'server') };
+  await client.create(Secret, { metadata, data: dataOfKeys(keys) }).catch((error: unknown) => {
+    if (!isRefusal(error, 'AlreadyExists')) throw error;
+  });
 }
 
 function setAside(

@@ -285,6 +285,41 @@ describe('load', () => {
       expect((await load(keys)).text).not.toContain('WARNING');
   });
 
+  describe('into a cluster that came back empty', () => {
+    const backup = { sealKeys: [{ id: wrong.id, count: 1, until: '2026-01-01T00:00:00Z' }] };
+    const undecided = { type: 'PredecessorBackups', status: 'True', reason: 'Undecided', message: '' };
+    const status = { initialized: true, backup, conditions: [undecided] } as ClusterStatus;
+
+    test.each([{ key: wrong.key }, { key: newer.key, ...retired(wrong) }])(
+      'KEYFILE-2: makes the saved key the current one, so that the file opens later backups (%#)',
+      async (file) => {
+        const { keys, load } = scene({ secret: { key: right.key }, status });
+        await expect(load(file, true)).rejects.toThrow('would not open later backups');
+        expect(await load(file)).toMatchObject({ replacedKeyId: right.id, unsavedKeyId: undefined });
+        const all = { ...file, ...retired(right) };
+        expect([keys(), keys(`${NAME}-next`)]).toEqual([all, all]);
+        expect(await load(file)).toMatchObject({ changed: false });
+      },
+    );
+
+    test('refuses a key that no backup needs', async () => {
+      const { load } = scene({ secret: { key: right.key }, status });
+      await expect(load({ key: newer.key })).rejects.toThrow('does not need');
+    });
+
+    test.each([
+      [{ annotations: { 'openbao.org/seal-key-loaded': 'then' } }, {}],
+      [{ labels: { 'kustomize.toolkit.fluxcd.io/name': 'apps' } }, {}],
+      [{}, retired(newer)],
+    ])('keeps a key that was loaded, is managed, or was rotated to (%#)', async (metadata, others) => {
+      const { kube, keys, load } = scene({ status });
+      const data = dataOfKeys({ key: right.key, ...others });
+      kube.put(Secret, { metadata: { name: NAME, ...metadata }, data });
+      await load({ key: wrong.key });
+      expect([keys().key, keys(`${NAME}-next`)]).toEqual([right.key, {}]);
+    });
+  });
+
   test('a file that is newer than the data starts a re-encryption', async () => {
     const { keys, load } = scene({});
     expect((await load({ key: newer.key, previous: right.key })).text).toContain(

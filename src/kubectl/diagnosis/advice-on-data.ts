@@ -88,7 +88,7 @@ export function adviceOnPredecessor(
   if (lacking === '') return [{ says, commands }];
   return [
     {
-      says: `${says.replace(/[.:]$/, '')}. Backups need the seal key ${lacking}, which this cluster does not have: load its file before a restore. Restored data is encrypted with this cluster's own key, so save that too.`,
+      says: `${says.replace(/[.:]$/, '')}. Backups need the seal key ${lacking}, which this cluster does not have: load its file before a restore.`,
       commands: [loadKeyCommand(subject, 'FILE'), ...commands],
     },
   ];

@@ -2,6 +2,7 @@ import { keysById, keysInData, RETIRED_PREFIX, type KeyEntries } from '../../api
 import { digestOf } from '../../base/digest.ts';
 import { Failure } from '../../base/failure.ts';
 import { manualKeyField } from '../../model/seal-key-rotation.ts';
+import { LOADED } from '../../model/seal-keys.ts';
 import type { SealKeyState } from '../state/seal-key-state.ts';
 import { idsIn, keysOfBackups, lacking, withRetired, type FoundKeys } from './seal-key-sources.ts';
 
@@ -27,6 +28,36 @@ export function keysAfterLoad(state: SealKeyState, found: FoundKeys, onlyAdd: bo
   if (present === undefined) return withUsable(state, withRetired({ ...others, ...found.keys }, others));
   const current = newerOf(state, present.key, found.keys.key);
   return withUsable(state, withRetired({ ...others, ...found.keys, key: current }, present, found.keys));
+}
+
+/**
+ * The keys for a cluster that came back empty with a generated key, and is given those of its predecessor. The saved key becomes the
+ * current one: restored data is encrypted with that, and the generated key may be in no file.
+ * @returns undefined in any other case
+ * @throws {Failure} `config` for `onlyAdd`, which would keep the generated key
+ */
+export function keysAfterEmptyReturn(
+  state: SealKeyState,
+  { keys, source }: FoundKeys,
+  onlyAdd: boolean,
+): KeyEntries | undefined {
+  const generated = generatedKey(state);
+  if (generated === undefined || keysById(keys).has(digestOf(generated))) return undefined;
+  const isUndecided = state.cluster?.status?.conditions?.some(
+    ({ type, status }) => type === 'PredecessorBackups' && status === 'True',
+  );
+  if (isUndecided !== true || !keysOfBackups(state).some((id) => keysById(keys).has(id))) return undefined;
+  if (!onlyAdd) return withRetired(keys, { key: generated });
+  const message = `--add: ${state.names.cluster} has started empty with the new key ${digestOf(generated)}, so ${source} would not open later backups`;
+  throw new Failure('config', message, { hint: 'Nothing was changed. Repeat without --add.' });
+}
+
+/** The only key of the Secret, if the data needs no other, and it came neither from a file nor from a rotation. */
+function generatedKey({ secret, spec, needed, hasData }: SealKeyState): Buffer | undefined {
+  if (!hasData || !secret || !spec || manualKeyField(spec) !== undefined) return undefined;
+  const { key, ...others } = keysInData(secret.data);
+  const isOwn = Object.keys(others).length === 0 && !(LOADED in { ...secret.metadata.annotations });
+  return isOwn && key !== undefined && needed.join() === digestOf(key) ? key : undefined;
 }
 
 /** The volumes name the newer key last. If they name neither, the loaded one wins. */
@@ -79,7 +110,7 @@ function requireWanted(state: SealKeyState, { keys, source }: FoundKeys, present
     'config',
     `${source} has the key ${added.join(' and ')}, which ${cluster} does not need: it uses ${digestOf(present.key)} of Secret ${unsealKey}`,
     {
-      hint: 'Nothing was changed. To restore a backup that needs this key, repeat with --add. To change the key, run seal-key rotate.',
+      hint: 'Nothing was changed. If the cluster has come back empty, repeat once status names the earlier backups. To restore a backup from elsewhere that needs this key, repeat with --add. To change the key, run seal-key rotate.',
     },
   );
 }

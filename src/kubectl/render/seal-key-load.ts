@@ -74,7 +74,10 @@ function nextStep(
   if (!verified)
     return ['It is not known which key the data needs. Restart no member that serves, and see:', status];
   if (!needed.includes(current))
-    return [`The operator re-encrypts the data with ${current}, and restarts the members:`, status];
+    return [
+      `The operator re-encrypts the data with ${current}, and restarts the members. Keep this file: new backups need it. A restore waits some minutes for that. See:`,
+      status,
+    ];
   if (sealed.length > 0)
     return ['It opens the data. Sealed members read it when they restart:', `delete pod ${sealed.join(' ')}`];
   return ['It opens the data: members can restart, and backups can be restored.', status];
