@@ -93,3 +93,28 @@ test.each([
   const conditions = kube.get(OpenBaoClusters, 'bao')?.status?.conditions ?? [];
   expect(conditions.find(({ type }) => type === 'Stalled')).toMatchObject({ reason });
 });
+
+test.each([
+  ['sealed', [], 'Progressing', 'bao-0, bao-1, bao-2: sealed'],
+  ['sealed', ['bao-1'], 'Progressing', 'bao-0, bao-2: sealed'],
+  ['uninitialized', [], 'DataMissing', 'not initialized'],
+] as const)(
+  'members that are labelled uninitialized and respond as %s, beside %j, give %s',
+  async (state, serving: readonly string[], reason, message) => {
+    const kube = new MemoryKube();
+    kube.putCluster('bao', { replicas: 3 }, { initialized: true });
+    kube.putSealKey('bao');
+    for (const name of ['bao-0', 'bao-1', 'bao-2']) {
+      const ready = serving.includes(name);
+      const labels = { 'openbao-initialized': String(ready), 'openbao-sealed': String(!ready) };
+      kube.putVolume('bao', name);
+      kube.putMember('bao', name, { ready, labels: { ...labels, 'openbao-active': 'false' } });
+      kube.startServer(name);
+      kube.openbao.set(name, ready ? {} : { state });
+    }
+    await kube.reconcile('bao');
+    const conditions = kube.get(OpenBaoClusters, 'bao')?.status?.conditions ?? [];
+    expect(conditions.find(({ type }) => type === 'Stalled')).toMatchObject({ reason });
+    expect(conditions.find(({ type }) => type === 'Ready')?.message).toContain(message);
+  },
+);

@@ -19,17 +19,24 @@ function findLostQuorum(members: readonly Member[]): LostQuorum | undefined {
 
 /**
  * If the quorum may be lost, adds what only the servers know: their Raft index, and whether a leader still leads. One that loses the
- * quorum while it becomes active keeps its label.
+ * quorum while it becomes active keeps its label. One that cannot unseal at its start is labelled uninitialized, although it has data.
  */
 export async function withRaftState(
-  { names, openbao }: ReadContext,
+  { names, openbao, cluster }: ReadContext,
   members: readonly Member[],
 ): Promise<readonly Member[]> {
-  if (findLostQuorum(members.map((member) => ({ ...member, active: false }))) === undefined) return members;
+  const mayBeLost = findLostQuorum(members.map((member) => ({ ...member, active: false }))) !== undefined;
+  const mayBeSealed = cluster.status?.initialized === true && members.some(({ empty }) => empty);
+  if (!mayBeLost && !mayBeSealed) return members;
   const states = await openbao.readStates();
   return members.map((member) => {
     const state = states.find(({ address }) => address.startsWith(addressOf(names, member.pod)));
-    return { ...member, active: member.active && state?.role !== 'standby', raftIndex: state?.appliedIndex };
+    return {
+      ...member,
+      active: member.active && state?.role !== 'standby',
+      empty: member.empty && state?.role !== 'sealed',
+      raftIndex: state?.appliedIndex,
+    };
   });
 }
 

@@ -28,7 +28,7 @@ function adviceOnMember(member: Member, members: readonly Member[], subject: Sub
   const { pod, problem, waitingReason, empty } = member;
   if (waitingReason === 'CrashLoopBackOff') return adviceOnCrash(member, members, subject);
   if (empty && problem === undefined) {
-    const says = `${pod}: is empty. It is not initialized and has not joined the other members`;
+    const says = `${pod}: is empty and has not joined the other members, or cannot unseal its data. Its log shows which`;
     return { says, commands: [subject.kubectl(`logs ${pod}`)] };
   }
   const advice = {
