@@ -26,6 +26,8 @@ export function describeState(member: SurveyedMember): string {
       : `${state}, but its earlier volume ${earlierVolumes.join(', ')} still exists`;
   }
   if (probe.role === 'unreachable') return `is down (${probe.error ?? ''})`;
+  // An invalid file keeps an intact member sealed.
+  if (probe.role === 'sealed' && probe.hasPeersFile) return 'is sealed, and has a raft/peers.json';
   return (
     { leader: 'is the leader', standby: 'has data', sealed: 'is sealed' }[probe.role as string] ??
     'runs, but does not respond'

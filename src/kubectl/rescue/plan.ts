@@ -60,7 +60,9 @@ export function planRescue(survey: Survey, { lost = [], allowBehind, skipCopy }:
   const newer = findNewer(survey, survivors);
   if (newer !== undefined && allowBehind !== true) {
     throw new Failure('config', `the survivors are behind: ${newer}`, {
-      hint: 'To continue from the older data, add --allow-behind. A backup can be restored only after that.',
+      hint:
+        'If a member is ahead, unseal it: its log shows why it is sealed. To continue from the older data, add --allow-behind. ' +
+        'A backup can be restored only after that.',
     });
   }
   requireNoRestore(survey);

@@ -63,6 +63,12 @@ describe('RESCUE-1: it changes nothing', () => {
       /bao-2 is sealed: that may be a restart/,
     ],
     [
+      'while a peers.json keeps a member sealed',
+      [EMPTY, {}, { role: 'sealed', unreadyFor: 90, hasPeersFile: true }],
+      {},
+      /bao-2 is sealed, and has a raft.peers.json: that data may come back/,
+    ],
+    [
       'after a single crash',
       [EMPTY, {}, { ...DEAD, unreadyFor: 20, container: crashedAt('08:00:00') }],
       BOTH,
@@ -92,7 +98,7 @@ describe('RESCUE-1: it changes nothing', () => {
       'on a survivor behind a sealed member',
       [EMPTY, {}, { ...DEAD, role: 'sealed', file: fileAt(5, 120).file }],
       BOTH,
-      /ends at index 100, and bao-2 has index 120/,
+      /ends at index 100, and bao-2 has index 120.*unseal it/,
     ],
     [
       'without room for the copy',
