@@ -187,18 +187,6 @@ test.each<[rule: string, allowed: unknown, refused: unknown, message: string]>([
   ],
   ...MEMBER_RULES,
   [
-    'initFrom has a location',
-    { ...SMALLEST, spec: { initFrom: { source: { target: { bucket: 'old' } } } } },
-    { ...SMALLEST, spec: { initFrom: {} } },
-    'set backup.target or initFrom.source.target',
-  ],
-  [
-    'initFrom is not for external servers',
-    spec({ initFrom: { ifNone: 'Initialize' } }),
-    spec({ initFrom: {}, external: { addresses: ['https://bao:8200'] } }),
-    'with external, create an OpenBaoRestore',
-  ],
-  [
     'requests have names of their own',
     requests({ name: 'a' }, { name: 'b' }),
     requests({ name: 'a' }, { name: 'a' }),

@@ -9,7 +9,7 @@ const listener = (changes: object): unknown => spec({ network: { listener: chang
 const mounted = (mount: object): unknown =>
   spec({ volumes: [{ name: 'keys', secret: { secretName: 'keys' } }], volumeMounts: [mount] });
 
-/** The rules for what members carry, and how they are reached. */
+/** The rules for what members carry, how they are reached, and where their first data comes from. */
 export const MEMBER_RULES: readonly Rule[] = [
   [
     'class of a load balancer',
@@ -111,5 +111,17 @@ export const MEMBER_RULES: readonly Rule[] = [
     spec({ sidecars: [{ name: 'a', image: 'a', ports: [{ name: 'metrics', containerPort: 9_100 }] }] }),
     spec({ sidecars: [{ name: 'a', image: 'a', ports: [{ containerPort: 8_200 }] }] }),
     'OpenBao uses the ports 8200 (api) and 8201 (raft)',
+  ],
+  [
+    'initFrom has a location',
+    { ...SMALLEST, spec: { initFrom: { source: { target: { bucket: 'old' } } } } },
+    { ...SMALLEST, spec: { initFrom: {} } },
+    'set backup.target or initFrom.source.target',
+  ],
+  [
+    'initFrom is not for external servers',
+    spec({ initFrom: { ifNone: 'Initialize' } }),
+    spec({ initFrom: {}, external: { addresses: ['https://bao:8200'] } }),
+    'with external, create an OpenBaoRestore',
   ],
 ];

@@ -17,7 +17,7 @@ const terminal = shared(() => Terminal.open(space().name));
 let bucket = '';
 const bao = shared(async () => {
   const backup = await s3().backupFrom(space());
-  bucket = backup.target.bucket ?? '';
+  bucket = backup.target.bucket;
   await s3().enableVersioning(bucket);
   return ManagedCluster.start(space(), 'bao', { backup });
 });

@@ -53,10 +53,7 @@ export function planUpgrade(ctx: ReadContext, members: readonly Member[], isSetU
   const backup = readingJob(ctx);
   const input = { wanted, given, members, runs, backup };
   const isBlueGreen = needsNewSet(ctx, input);
-  const obstacle =
-    sealObstacle(ctx, input) ??
-    rotationObstacle(ctx, input) ??
-    (isBlueGreen ? obstacleToJoin(ctx, input) : findObstacle(ctx, input));
+  const obstacle = firstObstacle(ctx, input, isBlueGreen);
   const found = { wanted, obstacle, backup, runs, bringsNewSet: isBlueGreen && obstacle === undefined };
   if (obstacle !== undefined) {
     const pausesBackups = obstacle.does === 'pause' || obstacle.does === 'snapshot';
@@ -89,6 +86,14 @@ function imageNow({ operator, names, sets }: ReadContext, wanted: string): strin
 type PlanInput = Pick<Situation, 'wanted' | 'given' | 'members' | 'backup'> & {
   readonly runs: readonly Run[];
 };
+
+function firstObstacle(ctx: ReadContext, input: PlanInput, isBlueGreen: boolean): Phase | undefined {
+  return (
+    sealObstacle(ctx, input) ??
+    rotationObstacle(ctx, input) ??
+    (isBlueGreen ? obstacleToJoin(ctx, input) : findObstacle(ctx, input))
+  );
+}
 
 /**
  * Why members keep their image: they could not unseal with the desired one.
