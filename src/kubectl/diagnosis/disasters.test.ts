@@ -189,8 +189,11 @@ test('KEYFILE-5: suspended backups and a missing administrator are hints, and no
   expect(day({ conditions }, { lacksAdminSecret: true }).hints).toEqual([]);
 });
 
-test.each(['NotPrepared', 'NotSwitchedOff'])('an emergency login that is %s gets a note', (reason) => {
-  const { hints } = day({ conditions: [condition('EmergencyLoginReady', 'False', reason)] });
+test.each([
+  ['NotPrepared', 'False'],
+  ['NotSwitchedOff', 'Unknown'],
+] as const)('an emergency login that is %s gets a note', (reason, status) => {
+  const { hints } = day({ conditions: [condition('EmergencyLoginReady', status, reason)] });
   expect(hints).toEqual([{ says: expect.stringMatching(/^Emergency login: /), commands: [] }]);
 });
 

@@ -58,11 +58,10 @@ function hintOnSchedule({ spec, kubectl, names }: Subject): Advice[] {
 
 function hintOnLogin({ cluster, lacksAdminSecret }: ClusterState, { kubectl, names }: Subject): Advice[] {
   const login = cluster.status?.conditions?.find(({ type }) => type === 'EmergencyLoginReady');
+  if (login?.reason === 'SwitchedOff') return [];
   // The message has the command.
-  if (login?.status === 'False')
-    return login.reason === 'SwitchedOff'
-      ? []
-      : [{ says: `Emergency login: ${login.message}`, commands: [] }];
+  if (login !== undefined && (login.status === 'False' || login.reason === 'NotSwitchedOff'))
+    return [{ says: `Emergency login: ${login.message}`, commands: [] }];
   if (lacksAdminSecret !== true) return [];
   const says = `The Secret ${names.admin} does not exist. If no administrator can log in:`;
   return [{ says, commands: [kubectl(`openbao login --emergency ${names.cluster}`)] }];
