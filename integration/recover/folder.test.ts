@@ -338,6 +338,32 @@ test('RECOVER-2: nothing is written if the namespace is gone, not even to an eng
   expect(await valueAt('gone/kv/data/a')).toBe('other');
 });
 
+test('RECOVER-2: nothing is written to a namespace that has taken the path of the engine', async () => {
+  await enable('tenant/kv', 1);
+  await put('tenant/kv/a', 'ours');
+  const found = await backUp('tenant/kv');
+  await call('DELETE', 'sys/mounts/tenant/kv');
+  await call('POST', 'sys/namespaces/tenant', {});
+  await enable('kv', 1, {}, 'tenant/');
+  expect(await recover('tenant/kv', found)).toEqual({
+    exit: 2,
+    output: expect.stringContaining('belongs to the namespace tenant/ now'),
+  });
+  expect(await valueAt('tenant/kv/a')).toBeUndefined();
+});
+
+test('RECOVER-1: a later version that was destroyed needs --overwrite, since a write can drop the one before it', async () => {
+  await fill('rotated', ['a']);
+  const found = await backUp('rotated');
+  await call('POST', 'rotated/metadata/a', { max_versions: 2 });
+  for (const value of ['good', 'bad']) await put('rotated/data/a', value);
+  await call('POST', 'rotated/destroy/a', { versions: [3] });
+  const { exit, output } = await recover('rotated', found);
+  expect({ exit, output }).toEqual({ exit: 25, output: expect.stringContaining('bao kv rollback') });
+  expect(output).not.toContain('undelete');
+  expect(await dataAt('rotated/metadata/a')).toMatchObject({ current_version: 3 });
+});
+
 test('RECOVER-3: a narrow token recovers its own secrets, and sees names only where it may list them', async () => {
   const names = ['app/db', 'app/deep/unlisted', 'app/fixed', 'hr/layoffs'];
   await fill('narrow', names);
@@ -435,6 +461,10 @@ test('RECOVER-5: with nothing to write, older backups that have more are a failu
   expect(exit).toBe(25);
   expect(output).toContain('without --overwrite, with --backup=second.snap, then with --backup=first.snap');
   expect(output).toContain('live, which is NOT the cluster that this backup was made of');
+  expect(await recover('few', { folder: { ...latest.folder, unchecked: ['unread.snap'] } })).toMatchObject({
+    exit: 25,
+    output: expect.stringContaining('nothing was written, and older backups may have more'),
+  });
 });
 
 test('an entry that OpenBao does not return is named without its value, and the rest comes back', async () => {

@@ -112,14 +112,25 @@ export async function recoverFolder(
   log(`${folder.path}: ${describeResult(plan, wanted, written)}`);
   for (const line of leftovers(plan, writes, maySee)) log(`warning: ${line}`);
   warn();
-  const forbidden = plan.secrets.filter(({ state }) => state === 'forbidden').length;
   return {
     report: { ...reportOf(folder, plan.older), ...planReport(plan, maySee), written, left: wanted - written },
-    failure:
-      writeFailure(folder, wanted, writes) ??
-      incomplete(folder, forbidden, plan.older, written) ??
-      stillDeleted(folder, plan, maySee),
+    failure: writeFailure(folder, wanted, writes) ?? planFailure(folder, plan, written, maySee),
   };
+}
+
+/** Why secrets may be missing although all that was planned is written. */
+function planFailure(
+  folder: RecoveredFolder,
+  plan: FolderPlan,
+  written: number,
+  maySee: MaySee,
+): Failure | undefined {
+  const forbidden = plan.secrets.filter(({ state }) => state === 'forbidden').length;
+  return (
+    incomplete(folder, forbidden, plan.older, written) ??
+    stillDeleted(folder, plan, maySee) ??
+    notAllRead(folder, written)
+  );
 }
 
 /**
@@ -216,18 +227,32 @@ function stillDeleted(folder: RecoveredFolder, { secrets }: FolderPlan, maySee: 
     left.map(({ secret }) => secret.name),
     maySee,
   );
-  const first = left.find(({ secret }) => maySee(secret.name));
+  const undeletable = left.filter(({ current }) => current.isDestroyed !== true);
+  const first = undeletable.find(({ secret }) => maySee(secret.name));
   const command =
     first === undefined
       ? 'bao kv undelete'
       : undeleteCommand(inFolder(folder, first.secret.name), first.current.version);
+  const later = [
+    undeletable.length > 0 && `OpenBao still has the latest ones: undelete each, as in ${command}`,
+    undeletable.length < left.length &&
+      'Where the latest version is destroyed, OpenBao may have an earlier one: see bao kv metadata get and bao kv rollback',
+  ];
   return new Failure(
     'object-missing',
     `${folder.path}: not all is back: ${countOf(left.length)} changed since the backup, and then deleted${names}`,
     {
-      hint: `For the older values of the backup, add --overwrite. OpenBao still has the latest ones: undelete each, as in ${command}`,
+      hint: `For the older values of the backup, add --overwrite. ${later.filter(Boolean).toReversed().join('. ')}`,
     },
   );
+}
+
+/** With nothing to write, the loss that the user looks for can be in a backup that was not read. */
+function notAllRead({ path, unchecked: [first] }: RecoveredFolder, written: number): Failure | undefined {
+  if (written > 0 || first === undefined) return undefined;
+  return new Failure('object-missing', `${path}: nothing was written, and older backups may have more`, {
+    hint: `If secrets are missing, add --before with a time before the loss, or --backup=${shellWord(first)}. Write the path as it was then.`,
+  });
 }
 
 /**

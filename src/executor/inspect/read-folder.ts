@@ -29,6 +29,8 @@ export interface FolderChanges {
   readonly created: number[];
   /** When their latest versions were deleted. */
   readonly deleted: number[];
+  /** When their destroyed latest versions were written. OpenBao does not record when a version is destroyed. */
+  readonly destroyed: number[];
 }
 
 /** Names and values of one run, in characters of JSON. Encryption and the report need several times that in memory. */
@@ -53,7 +55,7 @@ export async function readFolder(
   const located = await locate(sandbox, path);
   if (!('location' in located)) return located;
   const { location } = located;
-  const found: Collected = { secrets: [], deleted: [], changes: { created: [], deleted: [] } };
+  const found: Collected = { secrets: [], deleted: [], changes: { created: [], deleted: [], destroyed: [] } };
   let size = 0;
   const unreadable = await walkFolder(sandbox, location, async (secret, name, metadata) => {
     if (size > maxSize) return;
@@ -93,7 +95,11 @@ async function readLatest(
   const version = stored.current_version;
   const latest = stored.versions[version];
   if (stored.created_time !== undefined) changes.created.push(Date.parse(stored.created_time));
-  if (latest === undefined || latest.destroyed) return undefined;
+  if (latest === undefined) return undefined;
+  if (latest.destroyed) {
+    changes.destroyed.push(Date.parse(latest.created_time));
+    return undefined;
+  }
   if (wasDeleted(sandbox, latest.deletion_time)) {
     changes.deleted.push(Date.parse(latest.deletion_time));
     return undefined;

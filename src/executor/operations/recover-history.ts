@@ -8,6 +8,11 @@ function enginesOf(facts: BackupFacts): ReadonlyMap<string, EngineCounts> | unde
   return engines !== undefined && engines.size < MAX_LISTED_ENGINES ? engines : undefined;
 }
 
+/** Whether a manifest lists an engine, wherever it was mounted. */
+export function listsEngine(facts: BackupFacts, mountId: string | undefined): boolean {
+  return [...(enginesOf(facts)?.keys() ?? [])].some((id) => mountId?.startsWith(id) === true);
+}
+
 /** What manifests show about one path. They have counts for each engine, but no names: only a sandbox shows where an engine is mounted. */
 export class PathHistory {
   /** Whether an engine that a sandbox has had served the path. */
@@ -27,7 +32,7 @@ export class PathHistory {
   }
 
   /**
-   * The backups after which secrets have vanished from an engine that may serve the path, the largest loss first.
+   * The backups after which secrets have vanished from an engine that may serve the path: the latest loss, then the largest first.
    * @param backups the newest first
    */
   beforeLosses(backups: readonly BackupFacts[], changes: FolderChanges): BackupFacts[] {
@@ -41,17 +46,22 @@ export class PathHistory {
         new Map(engines.map(([id, { secrets, entries }]) => [id, versioned.has(id) ? secrets : entries]))
       );
     });
-    return backups
-      .flatMap((backup, at) => {
-        const next = backups[at - 1];
-        if (next === undefined) return [];
-        const between = (times: readonly number[]): number =>
-          times.filter((time) => time > backup.started.getTime() && time <= next.finished.getTime()).length;
-        const lost = removed(sizes[at], sizes[at - 1], between(changes.created)) + between(changes.deleted);
-        return lost > 0 ? [{ backup, lost }] : [];
-      })
-      .sort((one, other) => other.lost - one.lost)
-      .map(({ backup }) => backup);
+    const losses = backups.flatMap((backup, at) => {
+      const next = backups[at - 1];
+      if (next === undefined) return [];
+      const between = (times: readonly number[]): number =>
+        times.filter((time) => time > backup.started.getTime() && time <= next.finished.getTime()).length;
+      // If any backup has a version that was destroyed, the first one after its write does.
+      const since = backups[at + 1]?.started.getTime() ?? -Infinity;
+      const destroyed = changes.destroyed.filter((time) => time > since && time <= backup.started.getTime());
+      const lost =
+        removed(sizes[at], sizes[at - 1], between(changes.created)) +
+        between(changes.deleted) +
+        destroyed.length;
+      return lost > 0 ? [{ backup, lost }] : [];
+    });
+    const largest = losses.slice(1).sort((one, other) => other.lost - one.lost);
+    return [...losses.slice(0, 1), ...largest].map(({ backup }) => backup);
   }
 
   #candidates(facts: BackupFacts): [string, EngineCounts][] | undefined {

@@ -16,14 +16,23 @@ interface Engine {
   readonly names?: readonly string[];
   /** Those of `names` whose latest version was deleted just before the backup that first lists them here. */
   readonly deleted?: readonly string[];
+  readonly destroyed?: readonly string[];
+  /** Whether it is mounted at another path. */
+  readonly isElsewhere?: boolean;
   readonly failure?: Failure;
 }
 
-function sandboxOf({ id, names = [], deleted = [] }: Engine, time: Date, deletedAt = time): UnsealedSandbox {
+function sandboxOf(
+  { id, names = [], deleted = [], destroyed = [], isElsewhere }: Engine,
+  time: Date,
+  deletedAt = time,
+): UnsealedSandbox {
+  const own =
+    id === undefined || isElsewhere
+      ? {}
+      : { 'secret/': { type: 'kv', uuid: `${id}-0`, options: { version: '2' } } };
   const respond = (method: string, path: string): unknown => {
     const [, section, name = ''] = /^secret\/(data|metadata)\/(.*)$/.exec(path) ?? [];
-    const own =
-      id === undefined ? {} : { 'secret/': { type: 'kv', uuid: `${id}-0`, options: { version: '2' } } };
     if (path === 'sys/mounts') return { ...own, 'apps/pki/': { type: 'pki', uuid: 'pki-0' } };
     const below = names
       .filter((each) => each.startsWith(name))
@@ -32,6 +41,7 @@ function sandboxOf({ id, names = [], deleted = [] }: Engine, time: Date, deleted
     if (!names.includes(name)) return undefined;
     const version = {
       created_time: '2020-01-01T00:00:00Z',
+      destroyed: destroyed.includes(name),
       deletion_time: deleted.includes(name) ? deletedAt.toISOString() : '',
     };
     return section === 'data' ? { data: { v: name } } : { current_version: 1, versions: { 1: version } };
@@ -105,6 +115,33 @@ test.each([
     expect(history.opened).toEqual([0, 30]);
   },
 );
+
+test('RECOVER-5: an older backup is named that has versions which were destroyed, which no count of secrets shows', async () => {
+  const history = historyOf([...times(3, { ...FULL, destroyed: ['app/b', 'app/c'] }), FULL]);
+  expect(await searchFolder(history, 'secret/app')).toMatchObject({
+    folder: { older: [{ backup: history.keys[3], names: ['b', 'c'] }] },
+  });
+});
+
+test('RECOVER-5: the latest loss is checked, however large the earlier ones are', async () => {
+  const earlier = [0, 2, 4, 6].map((count) => ({
+    id: 'old',
+    names: ['app/a', 'app/b', ...'uvwxyz'.slice(0, count).split('')],
+  }));
+  const history = historyOf([{ id: 'old', names: ['app/a'] }, ...earlier]);
+  await searchFolder(history, 'secret/app');
+  expect(history.opened).toEqual([0, 1, 2, 3]);
+});
+
+test('RECOVER-5: a backup from before a loss counts as not read if the engine had another path in it', async () => {
+  const history = historyOf([
+    { id: 'old', names: ['app/a'] },
+    { ...FULL, isElsewhere: true },
+  ]);
+  expect(await searchFolder(history, 'secret/app')).toMatchObject({
+    folder: { unchecked: [history.keys[1]] },
+  });
+});
 
 test('older backups that may have more and were not read are named, and do not stop the recovery', async () => {
   const shrinking = [0, 1, 2, 3, 4].map((count) => ({

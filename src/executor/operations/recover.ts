@@ -4,6 +4,7 @@ import { asFailure, Failure } from '../../base/failure.ts';
 import { manifestIn, type BackupFacts } from '../../snapshot/facts.ts';
 import { findSecret, type SecretInBackup } from '../inspect/find-secret.ts';
 import { readFolder, type FolderInBackup } from '../inspect/read-folder.ts';
+import { listsEngine } from './recover-history.ts';
 import { BackupSearch, type SearchInput } from './recover-search.ts';
 
 /** Older backups that are opened to see whether they have more of a folder. */
@@ -44,7 +45,7 @@ export async function searchFolder(input: SearchInput, path: string): Promise<Fo
 async function findMore(
   { withSandbox, log }: SearchInput,
   path: string,
-  { secrets, unreadable }: FolderInBackup['folder'],
+  { secrets, unreadable, mountId }: FolderInBackup['folder'],
   suspects: readonly BackupFacts[],
 ): Promise<Pick<RecoveredFolder, 'older' | 'unchecked'>> {
   const known = new Set([...secrets.map(({ name }) => name), ...unreadable]);
@@ -59,9 +60,18 @@ async function findMore(
     else if ('folder' in found) {
       const names = found.folder.secrets.map(({ name }) => name).filter((name) => !known.has(name));
       if (names.length > 0) older.push({ backup: manifest.key, made: manifest.started.toISOString(), names });
-    }
+    } else if (hadOtherPath(manifest, found.miss, mountId)) unchecked.unshift(manifest.key);
   }
   return { older, unchecked };
+}
+
+/** Whether a backup lacks a folder only because its engine was moved later. */
+function hadOtherPath(
+  manifest: BackupFacts,
+  { location }: Partial<Miss>,
+  mountId: string | undefined,
+): boolean {
+  return location?.mountId !== mountId && listsEngine(manifest, mountId);
 }
 
 function originOf(

@@ -7,7 +7,7 @@ import { baoCommand } from '../kv-commands.ts';
 import { keysIn } from '../kv-list.ts';
 import { engineOf, folderPath, isKv } from '../kv-path.ts';
 import { changedSettings, isSameJson } from '../kv-settings.ts';
-import { engineAt, hasNamespace, liveEngines, type LiveEngine } from './mounts.ts';
+import { engineAt, hasNamespace, liveEngines, requireSameNamespace, type LiveEngine } from './mounts.ts';
 import { ignoreForbidden, type Permissions } from './permissions.ts';
 import type { LiveServer } from './server.ts';
 
@@ -39,6 +39,7 @@ export async function planEngine(
   const engines = await liveEngines(live, namespace);
   const moved = engines.find(({ uuid, path }) => uuid !== undefined && uuid === mountId && path !== mount);
   if (moved !== undefined) throw movedTo(folder, moved.path);
+  await requireSameNamespace(live, folder);
   const found = (await engineAt(live, folder)) ?? engines.find(({ path }) => path.startsWith(mount));
   if (found === undefined) {
     await requireNamespace(live, folder);

@@ -13,9 +13,9 @@ import type { LiveServer } from './server.ts';
 /**
  * How a secret of the backup compares with the live one.
  * - `missing`: the live server has no version of it.
- * - `deleted`: the version in the backup was deleted, or the latest one destroyed.
+ * - `deleted`: the version in the backup was deleted or destroyed.
  * - `changed`: it has other values.
- * - `changedThenDeleted`: another version was deleted. A write could push that one out of `max_versions`.
+ * - `changedThenDeleted`: another version was deleted or destroyed. A write could push later values out of `max_versions`.
  * - `forbidden`: the token may not read it, or may not make the write that it needs.
  */
 export type SecretState = 'missing' | 'deleted' | 'same' | 'changed' | 'changedThenDeleted' | 'forbidden';
@@ -92,7 +92,7 @@ function stateOf({ data, version, time }: FolderSecret, current: CurrentSecret):
   if (current.isUnreadable === true) return 'changed';
   if (!current.version) return 'missing';
   const isOfBackup = current.version === version && current.time === time;
-  return isOfBackup || current.isDestroyed === true ? 'deleted' : 'changedThenDeleted';
+  return isOfBackup ? 'deleted' : 'changedThenDeleted';
 }
 
 /** Reads the live secrets with these names. A listing saves one request for each that is missing. */

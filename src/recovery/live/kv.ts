@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { baoCommand } from '../kv-commands.ts';
 import { apiPath, engineOf, isKv, type KvPath } from '../kv-path.ts';
 import { changedSettings, isSameJson } from '../kv-settings.ts';
-import { engineAt, engineById } from './mounts.ts';
+import { engineAt, engineById, requireSameNamespace } from './mounts.ts';
 import { valuesSchema, type RecoveredSecret, type RecoveredVersion } from '../../api/recovered.ts';
 import { Failure } from '../../base/failure.ts';
 import { hideSecretValue } from '../../openbao/refusal.ts';
@@ -66,6 +66,7 @@ async function requireEngine(live: LiveServer, secret: RecoveredSecret): Promise
   const { namespace, mount, engine } = secret;
   const found = await engineAt(live, secret);
   if (found?.path !== mount) throw await missingEngine(live, secret);
+  await requireSameNamespace(live, secret);
   const { type = 'kv' } = found;
   if (!isKv({ type })) {
     throw new Failure('config', `${namespace}${mount}: is a secrets engine of type ${type} now`, {

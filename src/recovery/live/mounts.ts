@@ -42,6 +42,22 @@ export async function hasNamespace(live: LiveServer, namespace: string): Promise
   return namespace === '' || mountsSchema.safeParse(await readUiMounts(live, namespace)).success;
 }
 
+/**
+ * A namespace `team/` with an engine `kv/` serves the same paths as an engine `team/kv/`, but has other administrators.
+ * @throws {Failure} `config` if a namespace has taken the beginning of the engine's path
+ */
+export async function requireSameNamespace(live: LiveServer, { namespace, mount }: KvPath): Promise<void> {
+  const first = mount.slice(0, mount.indexOf('/') + 1);
+  if (first === mount || !(await hasNamespace(live, namespace + first))) return;
+  throw new Failure(
+    'config',
+    `${namespace}${mount}: belongs to the namespace ${namespace}${first} now, but not in the backup`,
+    {
+      hint: 'To get the values without writing them, add --file=NEW-FILE.',
+    },
+  );
+}
+
 /** The engine of a backup, wherever it is mounted now. */
 export async function engineById(
   live: LiveServer,
