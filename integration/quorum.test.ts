@@ -140,6 +140,27 @@ test('the manual does not undo a recovery with a copy that a full disk has cut s
   expect(await shell(SURVIVOR, `${other}; ${sums}`)).toBe(before);
 });
 
+test('the undo of the manual keeps the current data, and continues after an interruption', async () => {
+  const { undo } = await readManual();
+  const other = 'systemctl() { :; }; data=/tmp/undo';
+  const fill = (folder: string, text: string) =>
+    `mkdir -p "${folder}/raft"; echo ${text} | tee "${folder}/vault.db" >"${folder}/raft/raft.db"`;
+  const read = (folder: string) => shell(SURVIVOR, `cat ${folder}/vault.db ${folder}/raft/raft.db`);
+  await shell(SURVIVOR, `${other}; ${fill('$data/before-rescue', 'old')}; ${fill('$data', 'new')}; ${undo}`);
+  expect(await read('/tmp/undo/undone-*')).toBe('new\nnew\n');
+  await shell(SURVIVOR, `${other}; rm "$data/vault.db"; ${undo}`);
+  expect(await read('/tmp/undo')).toBe('old\nold\n');
+});
+
+test('the manual stops a server before it moves its data', async () => {
+  const { other, undo } = await readManual();
+  const setUp = 'data=/tmp/running; systemctl() { echo "$1" $(ls "$data" | grep vault.db) >&3; }';
+  const fill = 'mkdir -p "$data/raft"; touch "$data/vault.db" "$data/raft/raft.db"';
+  const calls = (block: string) => shell(SURVIVOR, `${setUp}; ${fill}; { ${block} } 3>&1 >/dev/null`);
+  expect(await calls(other)).toBe('stop vault.db\nstart\n');
+  expect(await calls(undo)).toBe('stop vault.db\n');
+});
+
 test('term and voters in the database are those that the leader reports', async () => {
   const { bao } = cluster();
   await untilWhole();
