@@ -48,7 +48,10 @@ function flawOf(secret: Stored<Secret>, request: Stored<Secret>): string | undef
   return lost.length > 0 ? `lacks the key ${lost.join(' and ')}` : undefined;
 }
 
-/** Gives the Secret of the seal key the data of the request. */
+/**
+ * Gives the Secret of the seal key the data of the request, and makes it immutable. Otherwise applying an earlier file would overwrite the
+ * new key, in the running members too.
+ */
 export async function handOver(
   ctx: ClusterContext,
   secret: Stored<Secret>,
@@ -61,7 +64,8 @@ export async function handOver(
     await finishHandOver(ctx);
     return;
   }
-  const patch = { metadata: { resourceVersion: metadata.resourceVersion }, data: request.data };
+  const { resourceVersion } = metadata;
+  const patch = { metadata: { resourceVersion }, immutable: true, data: request.data };
   secrets.learn(await operator.client.patch(Secret, metadata, patch, signal));
 }
 

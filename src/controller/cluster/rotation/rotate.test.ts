@@ -117,6 +117,16 @@ describe('a rotation of the seal key', () => {
     expect(kube.get(Secret, 'bao-unseal-key')?.immutable).toBe(true);
   });
 
+  test('makes a Secret immutable that was applied from a saved file', async () => {
+    const world = await World.start();
+    world.request(0, 'bao-unseal-key');
+    expect(world.kube.get(Secret, 'bao-unseal-key')?.immutable).toBeUndefined();
+    world.request();
+    await world.until('Completed');
+    expectRotated(world);
+    expect(world.kube.get(Secret, 'bao-unseal-key')?.immutable).toBe(true);
+  });
+
   test('also starts when a tool gives the Secret a new key and retires the old one', async () => {
     const world = await World.start();
     world.request(1, 'bao-unseal-key');
