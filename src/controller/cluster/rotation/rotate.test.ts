@@ -112,6 +112,18 @@ describe('a rotation of the seal key', () => {
     },
   );
 
+  test('rotates again if its Secret was replaced, and a backup in the meantime links the keys', async () => {
+    const world = await rotating('Settling');
+    world.kube.putSealKey('bao', KEYS[0].toString());
+    await world.run(1);
+    world.schedule();
+    expect(world.backups.at(-1)).toMatchObject({ root: SECOND, isExposed: true });
+    await world.run(1);
+    world.request(1, 'bao-unseal-key');
+    await world.until('Completed');
+    expectRotated(world);
+  });
+
   test('leaves the Secret immutable, so that an earlier file cannot overwrite the new key', async () => {
     const { kube } = await rotating('Completed');
     expect(kube.get(Secret, 'bao-unseal-key')?.immutable).toBe(true);

@@ -1,7 +1,7 @@
 import { Secret } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
 import { ROTATION, type Rotation } from '../../../model/seal-key-rotation.ts';
-import { keyIdIn, previousKeyId, usableRetiredKeys } from '../../../model/seal-keys.ts';
+import { keyIdIn, previousKeyId, rotationIn, usableRetiredKeys } from '../../../model/seal-keys.ts';
 import type { ClusterContext } from '../../model/context.ts';
 import { knownKeys } from '../seal-key.ts';
 
@@ -29,8 +29,17 @@ export function newRotation({ operator }: ClusterContext, secret: Stored<Secret>
 export async function addNeededKey(ctx: ClusterContext, secret: Stored<Secret>): Promise<Stored<Secret>> {
   const retired = usableRetiredKeys(ctx.spec, secret);
   if (retired.length === 0 || previousKeyId(ctx.spec, secret) !== undefined) return secret;
-  const [needed, ...more] = (await knownKeys(ctx)).filter((id) => id !== keyIdIn(secret));
+  const others = (await knownKeys(ctx)).filter((id) => id !== keyIdIn(secret));
+  const [needed = unsettledKey(ctx, secret), ...more] = others;
   // OpenBao takes only one previous key.
   if (needed === undefined || more.length > 0 || !retired.includes(needed)) return secret;
   return writeRotation(ctx, secret, newRotation(ctx, secret, needed));
+}
+
+/** The old key of a rotation whose state was lost while backups had to wait. A backup since then may link that key to the new ones. */
+function unsettledKey({ cluster, spec }: ClusterContext, secret: Stored<Secret>): string | undefined {
+  const last = cluster.status?.sealKeyRotation;
+  if (last === undefined || last.to !== keyIdIn(secret) || rotationIn(spec, secret) !== undefined)
+    return undefined;
+  return last.phase === 'Reencrypting' || last.phase === 'Settling' ? last.from : undefined;
 }
