@@ -9,6 +9,7 @@ import { KubeFailure } from '../../kube/failure.ts';
 import { PersistentVolumeClaim, Pod, Secret } from '../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { labelsOf } from '../../model/names.ts';
+import { SERVER } from '../../model/server-pod.ts';
 import { OTHER_KEYS, SEALED_BY } from '../../model/volume-keys.ts';
 import { describeLoad } from '../render/seal-key-load.ts';
 import type { ReadMemberKeys } from '../state/member-keys.ts';
@@ -333,6 +334,16 @@ describe('load', () => {
     await expect(load()).rejects.toMatchObject({ hint: expect.stringContaining('seal-key load FILE') });
     kube.put(Pod, aMember('bao-0', true));
     expect((await load({ key: right.key })).text).toMatch(/delete pod bao-0$/);
+  });
+
+  test('restarts a member that has started with a wrong key, and so is labelled uninitialized', async () => {
+    const { kube, load } = scene({});
+    const { metadata, status } = aMember('bao-1', true);
+    const labels = { ...metadata.labels, 'openbao-initialized': 'false' };
+    const containerStatuses = [{ name: SERVER, state: { running: { startedAt: '2020-01-01T00:00:00Z' } } }];
+    kube.put(Pod, aMember('bao-0'));
+    kube.put(Pod, { metadata: { ...metadata, labels }, status: { ...status, containerStatuses } });
+    expect((await load({ key: right.key })).text).toMatch(/delete pod bao-1$/);
   });
 
   test('a Secret that may not be read is not taken for a missing one', async () => {

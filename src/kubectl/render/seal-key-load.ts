@@ -70,7 +70,8 @@ function nextStep(
       ? ['The operator restores the backup now:', wait]
       : ['The operator continues with it:', status];
   }
-  const sealed = members.filter((member) => member.sealed === true && !member.empty).map(({ pod }) => pod);
+  // A member that has started with a wrong key is labelled as empty, and a restart does not harm one that is.
+  const sealed = members.filter((member) => member.sealed === true).map(({ pod }) => pod);
   if (!verified)
     return ['It is not known which key the data needs. Restart no member that serves, and see:', status];
   if (!needed.includes(current))

@@ -200,13 +200,15 @@ test.each([
   expect(attention).toEqual([{ says: 'why', commands }]);
 });
 
-test('an uninitialized member is shown as empty, and no restart is suggested', () => {
+test('a member that is labelled uninitialized may also have data, and no restart is suggested', () => {
   const pods = stateOf('sealed').pods.map((pod) => {
     const labels = { ...pod.metadata.labels, 'openbao-initialized': 'false' };
     return { ...pod, metadata: { ...pod.metadata, labels } };
   });
   const text = shown('sealed', { pods });
-  expect(text).toMatch(/ sealed-0: empty\nSeal +static; empty: sealed-0\n[^]*1\. sealed-0: is empty/);
+  expect(text).toMatch(
+    / sealed-0: empty or cannot unseal\nSeal +static; empty or cannot unseal: sealed-0\n[^]*1\. sealed-0: is empty/,
+  );
   expect(text).not.toMatch(/: sealed\b(?!-)|sealed: |delete pod/);
   expect(overviewOf(stateOf('sealed', { pods })).members).toMatchObject([{ initialized: false }]);
 });

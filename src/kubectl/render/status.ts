@@ -71,14 +71,16 @@ function membersIn({ members, wanted, version, leader, unseen }: Overview): stri
   ];
 }
 
-/** OpenBao reports an uninitialized member as sealed, although it has no data to unseal. */
+/** OpenBao gives the same labels to a member without data and to one that has not unsealed its data since it started. */
+const UNOPENED = 'empty or cannot unseal';
+
 function sealStateOf({
   initialized,
   sealed,
-}: ShownMember): 'empty' | 'sealed' | 'unsealed' | 'not known yet' {
+}: ShownMember): typeof UNOPENED | 'sealed' | 'unsealed' | 'not known yet' {
   if (sealed === undefined) return 'not known yet';
   if (!sealed) return 'unsealed';
-  return initialized === false ? 'empty' : 'sealed';
+  return initialized === false ? UNOPENED : 'sealed';
 }
 
 function memberLine(member: ShownMember, common: string | undefined): string {
@@ -91,7 +93,7 @@ function memberLine(member: ShownMember, common: string | undefined): string {
 function sealIn({ seal, members, unseen }: Overview): string {
   if (unseen.includes('pods')) return seal;
   if (members.length === 0) return `${seal}; no member runs`;
-  const exceptions = (['sealed', 'empty', 'not known yet'] as const).flatMap((state) => {
+  const exceptions = (['sealed', UNOPENED, 'not known yet'] as const).flatMap((state) => {
     const pods = members.filter((member) => sealStateOf(member) === state).map(({ pod }) => pod);
     return pods.length === 0 ? [] : [`${state}: ${pods.join(', ')}`];
   });
