@@ -15,11 +15,12 @@ import { until } from './servers/until.ts';
 const NAMES = ['node-0', 'node-1', 'node-2'];
 const [SURVIVOR = '', ...OTHERS] = NAMES;
 
-/** The two verbs of systemctl that the manual uses. */
+/** The verbs of systemctl that the manual uses. */
 const SYSTEMCTL = `
 case $1 in
   start) bao server -config=/test/config.json >>/tmp/log 2>&1 & echo $! >/tmp/pid ;;
   stop) kill "$(cat /tmp/pid)"; while grep -qs bao "/proc/$(cat /tmp/pid)/cmdline"; do sleep 0.1; done ;;
+  restart) sh "$0" stop; sh "$0" start ;;
 esac`;
 
 /** Three machines that stay up while their OpenBao is stopped. */
@@ -150,6 +151,14 @@ test('the undo of the manual keeps the current data, and continues after an inte
   expect(await read('/tmp/undo/undone-*')).toBe('new\nnew\n');
   await shell(SURVIVOR, `${other}; rm "$data/vault.db"; ${undo}`);
   expect(await read('/tmp/undo')).toBe('old\nold\n');
+});
+
+test('the undo of the manual brings back no peers.json, which would split the cluster', async () => {
+  const { undo } = await readManual();
+  const setUp = 'systemctl() { :; }; data=/tmp/peers; mkdir -p "$data/before-rescue/raft"';
+  const fill = 'cd "$data/before-rescue"; touch vault.db raft/raft.db raft/peers.json';
+  await shell(SURVIVOR, `${setUp}; ${fill}; ${undo}`);
+  expect(await shell(SURVIVOR, 'ls /tmp/peers/raft')).toBe('raft.db\n');
 });
 
 test('the manual stops a server before it moves its data', async () => {
