@@ -50,6 +50,11 @@ const folderSchema = locationSchema.extend({
   older: z.array(olderBackupSchema).readonly(),
   /** Keys of older backups that may have more, and were not read. */
   unchecked: namesSchema,
+  /** Secrets of which a newer backup has a later version, as deleted. Absent from older executors. */
+  outdated: z
+    .array(z.object({ name: z.string(), backup: z.string() }))
+    .readonly()
+    .optional(),
 });
 
 /** The result of a search in backups, for a secret or a folder. */

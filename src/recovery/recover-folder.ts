@@ -3,14 +3,7 @@ import { Failure } from '../base/failure.ts';
 import { writePrivateFile } from '../base/private-file.ts';
 import { confirm } from '../base/prompt.ts';
 import { shellWord } from '../base/shell.ts';
-import {
-  countOf,
-  describeFolder,
-  describePlan,
-  folderWarnings,
-  listNames,
-  type MaySee,
-} from './describe-folder.ts';
+import { countOf, describeFolder, describePlan, listNames, type MaySee } from './describe-folder.ts';
 import { undeleteCommand } from './kv-commands.ts';
 import { inFolder } from './kv-path.ts';
 import type { EngineAction } from './live/engine.ts';
@@ -20,6 +13,7 @@ import { writeFolder, type FolderWrites } from './live/folder-write.ts';
 import { describeServer } from './live/identity.ts';
 import type { Permissions } from './live/permissions.ts';
 import type { LiveServer } from './live/server.ts';
+import { allWarnings, outdatedFailure } from './outdated.ts';
 import { SAME_VALUES } from './versions.ts';
 
 /** The flags of `recover` that concern a folder. */
@@ -96,7 +90,7 @@ export async function recoverFolder(
   const plan = await planFolder(session, flags.overwrite === true);
   log(['', await describeServer(live, folder.clusterId), ...describePlan(folder, plan, maySee)].join('\n'));
   const warn = (): void =>
-    folderWarnings(folder, plan.older, maySee).forEach((line) => log(`warning: ${line}`));
+    allWarnings(folder, plan.older, namesFromBackup(plan), maySee).forEach((line) => log(`warning: ${line}`));
   const wanted = plan.secrets.filter(({ willWrite }) => willWrite).length;
   if (wanted > 0 && flags.yes !== true) {
     warn();
@@ -118,6 +112,13 @@ export async function recoverFolder(
   };
 }
 
+/** The secrets that have the values of the backup once the plan is carried out. */
+function namesFromBackup({ secrets }: FolderPlan): string[] {
+  return secrets
+    .filter(({ state, willWrite }) => willWrite || state === 'same')
+    .map(({ secret }) => secret.name);
+}
+
 /** Why secrets may be missing although all that was planned is written. */
 function planFailure(
   folder: RecoveredFolder,
@@ -129,6 +130,7 @@ function planFailure(
   return (
     incomplete(folder, forbidden, plan.older, written) ??
     stillDeleted(folder, plan, maySee) ??
+    outdatedFailure(folder, namesFromBackup(plan)) ??
     notAllRead(folder, written)
   );
 }
@@ -148,10 +150,13 @@ export function saveFolder(
   writePrivateFile(file, Object.fromEntries(secrets.map(({ name, data }) => [name, data])));
   log(`\n${file}: has the values of ${countOf(secrets.length)}, without their metadata`);
   const older = olderWith(folder, isAllowed);
-  for (const line of folderWarnings(folder, older, maySee)) log(`warning: ${line}`);
+  const names = secrets.map(({ name }) => name);
+  for (const line of allWarnings(folder, older, names, maySee)) log(`warning: ${line}`);
   return {
     report: { ...reportOf(folder, older), written: secrets.length, left: 0 },
-    failure: incomplete(folder, folder.secrets.length - secrets.length, older, secrets.length),
+    failure:
+      incomplete(folder, folder.secrets.length - secrets.length, older, secrets.length) ??
+      outdatedFailure(folder, names),
   };
 }
 

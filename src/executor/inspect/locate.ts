@@ -4,9 +4,12 @@ import { namespaceState, readMounts, type Mount, type UnsealedSandbox } from './
 
 /** A backup does not have what is searched. A miss has a failure if its cause is more specific than "not found". */
 export type Absence =
-  | { readonly miss: Partial<Miss> }
+  | { readonly miss: Partial<Miss>; readonly deletedVersions?: DeletedVersions }
   /** Its namespace is sealed or locked, so the backup may have it. */
   | { readonly closed: Required<Miss['failure']> };
+
+/** When the deleted latest versions in a folder were written, in milliseconds, by relative names. A backup still has their values. */
+export type DeletedVersions = ReadonlyMap<string, number>;
 
 /** The KV engine that serves a path. */
 export interface Located {

@@ -14,13 +14,14 @@ import {
   type Metadata,
   type UnsealedSandbox,
 } from './kv-reader.ts';
-import { locate, type Absence, type Located } from './locate.ts';
+import { locate, type Absence, type DeletedVersions, type Located } from './locate.ts';
 import { walkFolder } from './walk-folder.ts';
 
 /** A folder in one backup. */
 export interface FolderInBackup {
   readonly folder: Omit<RecoveredFolder, 'backup' | 'made' | 'damaged' | 'older' | 'unchecked'>;
   readonly changes: FolderChanges;
+  readonly deletedVersions: DeletedVersions;
 }
 
 /** Times in milliseconds that the counts in manifests do not show: a creation hides the removal of another secret. */
@@ -39,6 +40,7 @@ const MAX_SIZE = 64 * 2 ** 20;
 interface Collected {
   readonly secrets: FolderSecret[];
   readonly deleted: string[];
+  readonly deletedVersions: Map<string, number>;
   readonly changes: FolderChanges;
 }
 
@@ -55,11 +57,16 @@ export async function readFolder(
   const located = await locate(sandbox, path);
   if (!('location' in located)) return located;
   const { location } = located;
-  const found: Collected = { secrets: [], deleted: [], changes: { created: [], deleted: [], destroyed: [] } };
+  const found: Collected = {
+    secrets: [],
+    deleted: [],
+    deletedVersions: new Map(),
+    changes: { created: [], deleted: [], destroyed: [] },
+  };
   let size = 0;
   const unreadable = await walkFolder(sandbox, location, async (secret, name, metadata) => {
     if (size > maxSize) return;
-    const latest = await readLatest(sandbox, secret, metadata, found.changes);
+    const latest = await readLatest(sandbox, { secret, name }, metadata, found);
     if (latest === undefined) found.deleted.push(name);
     else found.secrets.push({ name, ...latest });
     size += name.length + JSON.stringify(latest ?? '').length;
@@ -70,7 +77,9 @@ export async function readFolder(
     });
   }
   const hasNamesake = await isSecret(sandbox, location);
-  if (found.secrets.length + unreadable.length === 0) return missAt(path, location, hasNamesake);
+  const { changes, deletedVersions } = found;
+  if (found.secrets.length + unreadable.length === 0)
+    return { ...missAt(path, location, hasNamesake), deletedVersions };
   const folder = {
     ...location,
     path: `${path}/`,
@@ -80,15 +89,15 @@ export async function readFolder(
     unreadable,
     hasNamesake,
   };
-  return { folder, changes: found.changes };
+  return { folder, changes, deletedVersions };
 }
 
 /** @returns undefined if the latest version was deleted or destroyed */
 async function readLatest(
   sandbox: UnsealedSandbox,
-  secret: KvPath,
+  { secret, name }: { readonly secret: KvPath; readonly name: string },
   listed: Metadata | undefined,
-  changes: FolderChanges,
+  { changes, deletedVersions }: Collected,
 ): Promise<Omit<FolderSecret, 'name'> | undefined> {
   if (secret.engine === 1) return { metadata: {}, data: required(await readPlain(sandbox, secret)) };
   const stored = required(listed ?? (await readMetadata(sandbox, secret)));
@@ -102,6 +111,7 @@ async function readLatest(
   }
   if (wasDeleted(sandbox, latest.deletion_time)) {
     changes.deleted.push(Date.parse(latest.deletion_time));
+    deletedVersions.set(name, Date.parse(latest.created_time));
     return undefined;
   }
   const data = required(await readVersion(sandbox, secret, version, latest.deletion_time));
@@ -123,7 +133,11 @@ async function isSecret(sandbox: UnsealedSandbox, location: KvPath): Promise<boo
   return siblings.includes(location.name.slice(at));
 }
 
-function missAt(path: string, location: SecretLocation, isOneSecret: boolean): Absence {
+function missAt(
+  path: string,
+  location: SecretLocation,
+  isOneSecret: boolean,
+): Extract<Absence, { miss: unknown }> {
   const miss = { location, readPath: apiPath(location, 'data'), listPath: folderPath(location) };
   if (!isOneSecret) return { miss };
   const message = `${path}: is a secret, not a folder`;

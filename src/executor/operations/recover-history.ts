@@ -36,16 +36,6 @@ export class PathHistory {
    * @param backups the newest first
    */
   beforeLosses(backups: readonly BackupFacts[], changes: FolderChanges): BackupFacts[] {
-    const counts = backups.flatMap((each) => this.#candidates(each) ?? []);
-    const versioned = new Set(counts.filter(([, { secrets }]) => secrets > 0).map(([id]) => id));
-    // KV version 1 has one entry for each secret.
-    const sizes = backups.map((each) => {
-      const engines = this.#candidates(each);
-      return (
-        engines &&
-        new Map(engines.map(([id, { secrets, entries }]) => [id, versioned.has(id) ? secrets : entries]))
-      );
-    });
     const losses = backups.flatMap((backup, at) => {
       const next = backups[at - 1];
       if (next === undefined) return [];
@@ -55,13 +45,39 @@ export class PathHistory {
       const since = backups[at + 1]?.started.getTime() ?? -Infinity;
       const destroyed = changes.destroyed.filter((time) => time > since && time <= backup.started.getTime());
       const lost =
-        removed(sizes[at], sizes[at - 1], between(changes.created)) +
+        removed(this.#sizes([backup, next]), between(changes.created)) +
+        (between(changes.created) > 0 ? this.#lostAtUpgrade(backup, next) : 0) +
         between(changes.deleted) +
         destroyed.length;
       return lost > 0 ? [{ backup, lost }] : [];
     });
     const largest = losses.slice(1).sort((one, other) => other.lost - one.lost);
     return [...losses.slice(0, 1), ...largest].map(({ backup }) => backup);
+  }
+
+  /** The secrets in each engine. KV version 1 has one entry for each, and may be upgraded after these backups. */
+  #sizes(backups: readonly BackupFacts[]): Sizes[] {
+    const counts = backups.flatMap((each) => this.#candidates(each) ?? []);
+    const versioned = new Set(counts.filter(([, { secrets }]) => secrets > 0).map(([id]) => id));
+    return backups.map((each) => {
+      const engines = this.#candidates(each);
+      return (
+        engines &&
+        new Map(engines.map(([id, { secrets, entries }]) => [id, versioned.has(id) ? secrets : entries]))
+      );
+    });
+  }
+
+  /**
+   * An upgrade to KV version 2 creates every secret again, so it can hide any loss. A manifest does not show the version of an engine
+   * without versioned secrets: one that was empty counts too.
+   */
+  #lostAtUpgrade(backup: BackupFacts, next: BackupFacts): number {
+    const after = new Map(this.#candidates(next));
+    return (this.#candidates(backup) ?? []).reduce((sum, [id, { entries, secrets }]) => {
+      const kept = after.get(id)?.secrets ?? 0;
+      return secrets === 0 && entries > 0 && kept > 0 ? sum + Math.max(1, entries - kept) : sum;
+    }, 0);
   }
 
   #candidates(facts: BackupFacts): [string, EngineCounts][] | undefined {
@@ -76,7 +92,7 @@ export class PathHistory {
 type Sizes = ReadonlyMap<string, number> | undefined;
 
 /** How many secrets were removed at least. Without counts, one may have been. */
-function removed(before: Sizes, after: Sizes, created: number): number {
+function removed([before, after]: readonly Sizes[], created: number): number {
   if (before === undefined || after === undefined) return 1;
   return [...before].reduce((sum, [id, had]) => {
     const kept = Math.max(0, (after.get(id) ?? 0) - created);

@@ -2,9 +2,11 @@ import { expect, test } from '@jest/globals';
 import { Failure } from '../../base/failure.ts';
 import { Random } from '../../base/testing/oracle.ts';
 import { requireFolderFlags } from '../../recovery/recover-folder.ts';
+import { outdatedFailure } from '../../recovery/outdated.ts';
 import type { UnsealedSandbox } from '../inspect/kv-reader.ts';
 import { readFolder } from '../inspect/read-folder.ts';
 import { ago, backup } from '../testing/backups.ts';
+import { PathHistory } from './recover-history.ts';
 import type { SearchInput } from './recover-search.ts';
 import { searchFolder, searchSecret } from './recover.ts';
 
@@ -17,13 +19,15 @@ interface Engine {
   /** Those of `names` whose latest version was deleted just before the backup that first lists them here. */
   readonly deleted?: readonly string[];
   readonly destroyed?: readonly string[];
+  /** Those of `names` that were written again later. */
+  readonly rewritten?: readonly string[];
   /** Whether it is mounted at another path. */
   readonly isElsewhere?: boolean;
   readonly failure?: Failure;
 }
 
 function sandboxOf(
-  { id, names = [], deleted = [], destroyed = [], isElsewhere }: Engine,
+  { id, names = [], deleted = [], destroyed = [], rewritten = [], isElsewhere }: Engine,
   time: Date,
   deletedAt = time,
 ): UnsealedSandbox {
@@ -40,7 +44,7 @@ function sandboxOf(
     if (method === 'LIST') return { keys: section === undefined ? [] : [...new Set(below)] };
     if (!names.includes(name)) return undefined;
     const version = {
-      created_time: '2020-01-01T00:00:00Z',
+      created_time: rewritten.includes(name) ? '2020-01-02T00:00:00Z' : '2020-01-01T00:00:00Z',
       destroyed: destroyed.includes(name),
       deletion_time: deleted.includes(name) ? deletedAt.toISOString() : '',
     };
@@ -121,6 +125,32 @@ test('RECOVER-5: an older backup is named that has versions which were destroyed
   expect(await searchFolder(history, 'secret/app')).toMatchObject({
     folder: { older: [{ backup: history.keys[3], names: ['b', 'c'] }] },
   });
+});
+
+test.each([
+  ['the whole folder', ['app/a', 'app/b', 'app/c']],
+  ['part of the folder', ['app/a', 'app/b']],
+])('RECOVER-5: a later version is named that was deleted with %s', async (_what, deleted) => {
+  const history = historyOf([{ ...FULL, deleted, rewritten: ['app/b'] }, FULL]);
+  expect(await searchFolder(history, 'secret/app')).toMatchObject({
+    folder: { outdated: [{ name: 'b', backup: history.keys[0] }] },
+  });
+});
+
+test('RECOVER-5: a recovery fails only if it leaves a secret with an outdated version', () => {
+  const folder = { path: 'secret/app/', outdated: [{ name: 'b', backup: 'newer' }] };
+  expect(outdatedFailure(folder, ['a', 'b'])).toMatchObject({ code: 'object-missing' });
+  expect(outdatedFailure(folder, ['a'])).toBeUndefined();
+});
+
+test('RECOVER-5: an upgrade to KV version 2 hides no loss', () => {
+  const backups = ['kv:7:2:2', 'kv:3', 'kv:3', 'kv:4'].map((engines, at) => ({
+    ...backup(at * HOUR),
+    contents: { entries: 0, mounts: 1, engines },
+  }));
+  const upgraded = ago(HOUR / 2).getTime();
+  const changes = { created: [upgraded, upgraded], deleted: [], destroyed: [] };
+  expect(new PathHistory().beforeLosses(backups, changes)).toEqual([backups[1], backups[3]]);
 });
 
 test('RECOVER-5: the latest loss is checked, however large the earlier ones are', async () => {

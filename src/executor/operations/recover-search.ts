@@ -2,7 +2,7 @@ import type { Miss } from '../../api/recovered.ts';
 import { asFailure, type Failure } from '../../base/failure.ts';
 import type { BackupFacts } from '../../snapshot/facts.ts';
 import type { UnsealedSandbox } from '../inspect/kv-reader.ts';
-import type { Absence } from '../inspect/locate.ts';
+import type { Absence, DeletedVersions } from '../inspect/locate.ts';
 import { isDamage } from '../repository/object-faults.ts';
 import { withKey, type SandboxCandidate, type WithSandbox } from './open-backup.ts';
 import { PathHistory } from './recover-history.ts';
@@ -30,6 +30,8 @@ export class BackupSearch<T extends object> {
   readonly history = new PathHistory();
   /** What the backups that lack the path have shown, in the order in which they were opened. */
   readonly misses = new Map<BackupFacts, Partial<Miss>>();
+  /** What these backups have of a folder as deleted. */
+  readonly deletedVersions = new Map<BackupFacts, DeletedVersions | undefined>();
   readonly #input: SearchInput;
   readonly #look: (sandbox: UnsealedSandbox) => Promise<T | Absence>;
   readonly #source: AsyncGenerator<SandboxCandidate>;
@@ -144,6 +146,7 @@ export class BackupSearch<T extends object> {
       const found = await this.#input.withSandbox(manifest, this.#look);
       if (!('miss' in found)) return { found, manifest };
       this.misses.set(manifest, found.miss);
+      this.deletedVersions.set(manifest, found.deletedVersions);
       this.history.learn(manifest, found.miss.location?.mountId);
       return 'miss';
     } catch (error) {

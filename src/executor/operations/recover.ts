@@ -1,8 +1,9 @@
-import type { Found, OlderBackup, RecoveredFolder } from '../../api/recovered-folder.ts';
+import type { FolderSecret, Found, OlderBackup, RecoveredFolder } from '../../api/recovered-folder.ts';
 import type { Miss, SearchResult } from '../../api/recovered.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
 import { manifestIn, type BackupFacts } from '../../snapshot/facts.ts';
 import { findSecret, type SecretInBackup } from '../inspect/find-secret.ts';
+import type { DeletedVersions } from '../inspect/locate.ts';
 import { readFolder, type FolderInBackup } from '../inspect/read-folder.ts';
 import { listsEngine } from './recover-history.ts';
 import { BackupSearch, type SearchInput } from './recover-search.ts';
@@ -38,8 +39,27 @@ export async function searchFolder(input: SearchInput, path: string): Promise<Fo
   search.history.learn(manifest, found.folder.mountId);
   const backups = await search.backups();
   const suspects = search.history.beforeLosses(backups.slice(backups.indexOf(manifest)), found.changes);
-  const more = await findMore(input, path, found.folder, suspects);
-  return { folder: { ...found.folder, ...originOf(search, manifest), ...more } };
+  const { further, ...more } = await findMore(input, path, found.folder, suspects);
+  const deletions = [
+    ...backups
+      .slice(0, backups.indexOf(manifest))
+      .map((each) => ({ backup: each.key, versions: search.deletedVersions.get(each) })),
+    { backup: manifest.key, versions: found.deletedVersions },
+  ];
+  const outdated = findOutdated([...found.folder.secrets, ...further], deletions);
+  return { folder: { ...found.folder, ...originOf(search, manifest), ...more, outdated } };
+}
+
+/** @param deletions the newest backup first */
+function findOutdated(
+  secrets: readonly FolderSecret[],
+  deletions: readonly { readonly backup: string; readonly versions: DeletedVersions | undefined }[],
+): RecoveredFolder['outdated'] {
+  return secrets.flatMap(({ name, time }) => {
+    if (time === undefined) return [];
+    const later = deletions.find(({ versions }) => (versions?.get(name) ?? 0) > Date.parse(time));
+    return later === undefined ? [] : [{ name, backup: later.backup }];
+  });
 }
 
 async function findMore(
@@ -47,9 +67,10 @@ async function findMore(
   path: string,
   { secrets, unreadable, mountId }: FolderInBackup['folder'],
   suspects: readonly BackupFacts[],
-): Promise<Pick<RecoveredFolder, 'older' | 'unchecked'>> {
+): Promise<Pick<RecoveredFolder, 'older' | 'unchecked'> & { further: FolderSecret[] }> {
   const known = new Set([...secrets.map(({ name }) => name), ...unreadable]);
   const older: OlderBackup[] = [];
+  const further: FolderSecret[][] = [];
   const unchecked = suspects.slice(OLDER_TRIES).map(({ key }) => key);
   for (const manifest of suspects.slice(0, OLDER_TRIES)) {
     log(`checking whether the older ${manifest.key} has more`);
@@ -58,11 +79,15 @@ async function findMore(
     if (found instanceof Failure && found.code === 'interrupted') throw found;
     if (found instanceof Failure || 'closed' in found) unchecked.unshift(manifest.key);
     else if ('folder' in found) {
-      const names = found.folder.secrets.map(({ name }) => name).filter((name) => !known.has(name));
+      const more = found.folder.secrets.filter(({ name }) => !known.has(name));
+      const names = more.map(({ name }) => name);
+      further.push(more);
       if (names.length > 0) older.push({ backup: manifest.key, made: manifest.started.toISOString(), names });
     } else if (hadOtherPath(manifest, found.miss, mountId)) unchecked.unshift(manifest.key);
   }
-  return { older, unchecked };
+  // Each name counts for its latest version.
+  const byAge = further.flat().toSorted((one, other) => (one.time ?? '').localeCompare(other.time ?? ''));
+  return { older, unchecked, further: [...new Map(byAge.map((each) => [each.name, each])).values()] };
 }
 
 /** Whether a backup lacks a folder only because its engine was moved later. */
