@@ -50,6 +50,8 @@ const folderSchema = locationSchema.extend({
   older: z.array(olderBackupSchema).readonly(),
   /** Keys of older backups that may have more, and were not read. */
   unchecked: namesSchema,
+  /** Secrets that only newer backups have, as deleted. Absent from older executors. */
+  deletedLater: namesSchema.optional(),
   /** Secrets of which a newer backup has a later version, as deleted. Absent from older executors. */
   outdated: z
     .array(z.object({ name: z.string(), backup: z.string() }))

@@ -34,6 +34,11 @@ export function describeFolder(folder: RecoveredFolder, maySee: MaySee): string 
     `${path} in ${backup}, made ${made}`,
     `  ${countOf(secrets.length)} in KV version ${folder.engine}`,
     ...row('already deleted in the backup, not recovered', deleted, maySee),
+    ...row(
+      'created and deleted since the backup, not recovered (try each without --recursive)',
+      folder.deletedLater ?? [],
+      maySee,
+    ),
     ...row('listed but not returned by OpenBao, not recovered', unreadable, maySee),
     ...(hasNamesake && maySee('')
       ? [`  the secret ${path.slice(0, -1)} is not in this folder: recover it without --recursive`]

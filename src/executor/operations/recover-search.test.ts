@@ -137,6 +137,12 @@ test.each([
   });
 });
 
+test('RECOVER-5: a secret is named that was created after the backup, and deleted with its folder', async () => {
+  const names = ['app/a', 'app/b', 'app/c', 'app/new'];
+  const history = historyOf([{ id: 'old', names, deleted: names }, FULL]);
+  expect(await searchFolder(history, 'secret/app')).toMatchObject({ folder: { deletedLater: ['new'] } });
+});
+
 test('RECOVER-5: a recovery fails only if it leaves a secret with an outdated version', () => {
   const folder = { path: 'secret/app/', outdated: [{ name: 'b', backup: 'newer' }] };
   expect(outdatedFailure(folder, ['a', 'b'])).toMatchObject({ code: 'object-missing' });

@@ -47,7 +47,10 @@ export async function searchFolder(input: SearchInput, path: string): Promise<Fo
     { backup: manifest.key, versions: found.deletedVersions },
   ];
   const outdated = findOutdated([...found.folder.secrets, ...further], deletions);
-  return { folder: { ...found.folder, ...originOf(search, manifest), ...more, outdated } };
+  const known = new Set([...found.folder.secrets.map(({ name }) => name), ...found.folder.deleted]);
+  const everDeleted = new Set(deletions.flatMap(({ versions }) => [...(versions?.keys() ?? [])]));
+  const deletedLater = [...everDeleted].filter((name) => !known.has(name));
+  return { folder: { ...found.folder, ...originOf(search, manifest), ...more, outdated, deletedLater } };
 }
 
 /** @param deletions the newest backup first */
