@@ -42,8 +42,7 @@ export async function writeFolder(
     const { name } = planned.secret;
     try {
       if (!(await writeSecret(session, planned))) writes.withoutMetadata.push(name);
-      if (writes.written.push(name) % step === 0)
-        log(`${writes.written.length} of ${wanted.length} written`);
+      if (writes.written.push(name) % step === 0) log(`${writes.written.length} of ${wanted.length} written`);
     } catch (error) {
       const failure = asFailure(withoutHiddenName(access, name, error));
       if (!OF_ONE_SECRET.has(failure.code)) throw failure;
