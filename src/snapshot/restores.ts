@@ -39,6 +39,27 @@ export type KnownBackup = BackupManifest & {
   readonly legacyContents?: BackupManifest['contents'];
 };
 
+/**
+ * The restores that followed the backup at a position, in the order in which they happened. One without a backup of its own is recorded
+ * beside the last backup that its store had, and a copy can get later backups from the other store.
+ * @param history oldest first. `stored` is when the store received a backup, which corrects a clock that was ahead.
+ */
+export function restoresSince(
+  history: readonly (KnownBackup & { readonly stored?: Date | undefined })[],
+  position: number,
+): RestoreRecord[] {
+  const dated = history.map(({ finished, stored = finished, replacedBy: record }, at) => {
+    const made = Math.min(finished.getTime(), stored.getTime());
+    const delay = record?.time === undefined ? 0 : Date.parse(record.time) - finished.getTime();
+    return { record, at, made, time: made + Math.max(delay, 0) };
+  });
+  const since = dated[position]?.made ?? -Infinity;
+  return dated
+    .filter(({ at, made, time }) => at >= position || (made <= since && since < time))
+    .sort((a, b) => a.time - b.time)
+    .flatMap(({ record }) => record ?? []);
+}
+
 /** Whether a release made the backup that neither lists engines nor records restores. */
 export function isLegacy({ contents, legacyContents }: KnownBackup): boolean {
   return contents?.engines === undefined || legacyContents !== undefined;

@@ -5,6 +5,7 @@ import type { BackupManifest } from './manifest.ts';
 import {
   disregardedRestore,
   isFromElsewhere,
+  restoresSince,
   serverOf,
   withAllAddresses,
   type KnownBackup,
@@ -139,8 +140,7 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
 /** Names of the backups that were restored after the last ordinary one. Until the next, no other may have the live data. */
 function restoredSinceLastBackup(ordered: readonly KnownBackup[]): Set<string> {
   const last = ordered.findLastIndex(({ kind }) => kind !== 'pre-restore');
-  const records = ordered.slice(Math.max(last, 0)).flatMap(({ replacedBy }) => replacedBy ?? []);
-  return new Set(records.map(({ key }) => backupName(key)));
+  return new Set(restoresSince(ordered, last).map(({ key }) => backupName(key)));
 }
 
 /** The backups that must neither hide a loss nor be needed to see one. */

@@ -1,6 +1,7 @@
 import { expect, jest, test } from '@jest/globals';
 import { Failure } from '../../base/failure.ts';
 import type { Limits } from '../../snapshot/retention-limits.ts';
+import { previewPlan } from '../maintenance/plan.ts';
 import { ago, repositoryIn } from '../testing/backups.ts';
 import type { CopyStore } from '../testing/copy-store.ts';
 import { HOUR, signal, stores, warningsIn, writes } from '../testing/copies.ts';
@@ -14,7 +15,13 @@ async function restorable() {
   await from.addBackup(4 * HOUR, 200, { kind: 'pre-restore' });
   let count = 0;
   const restore = async (store: CopyStore, at: number, isPending = false): Promise<void> => {
-    const record = { key: keys[at] ?? '', raftIndex: 100 + at, clusterId, addresses: [], proven: !isPending };
+    const record = {
+      key: keys[at] ?? '',
+      raftIndex: 100 + at,
+      clusterId,
+      addresses: ['http://live'],
+      proven: !isPending,
+    };
     const time = ago(HOUR - (count += 1));
     await recordRestore(
       repositoryIn(store),
@@ -58,6 +65,71 @@ test.each([[[0]], [[1, 0]]])(
     expect(await warningsIn(to)).toEqual(restored(keys[1]));
   },
 );
+
+test.each([0, 3])('the last restore counts, beside whichever backup it is recorded: %i', async (at) => {
+  const { from, to, keys, copy, restore } = await restorable();
+  await restore(from, 1);
+  await copy();
+  await to.addBackup(3 * HOUR, 201, { kind: 'pre-restore' });
+  await restore(to, 3 - at);
+  await restore(from, at);
+  await copy();
+  expect(await warningsIn(to)).toEqual(at === 3 ? [] : restored(keys[at]));
+});
+
+test('a restore from a copy that was behind counts after it has caught up, until the next backup', async () => {
+  const { from, to, keys, copy, restore } = await restorable();
+  await copy();
+  await from.addBackup(2 * HOUR, 201);
+  await restore(to, 0);
+  await copy({ maxCount: 1 });
+  expect(await warningsIn(to)).toEqual(restored(keys[0]));
+  const repository = repositoryIn(to);
+  const policy = { maxCount: 1, abandonedAfter: HOUR };
+  const catalogue = await repository.list(signal);
+  expect((await previewPlan({ repository, catalogue, policy, now: ago(0), signal })).delete).toEqual([]);
+  await from.addBackup(HOUR / 2, 202);
+  expect((await copy({ maxCount: 1 })).deleted).toContain(keys[0]);
+  expect(await warningsIn(to)).toEqual([]);
+});
+
+test('a snapshot that an interrupted run has left hides no later restore', async () => {
+  const { from, to, keys, copy, restore } = await restorable();
+  const left = await from.addBackup(5.5 * HOUR, 104);
+  await from.addBackup(5 * HOUR, 105);
+  await restore(from, 1);
+  to.set(
+    left,
+    Buffer.concat(await Array.fromAsync(await repositoryIn(from).read(left, signal))),
+    ago(HOUR / 2),
+  );
+  await repositoryIn(from).delete(left, signal);
+  expect((await copy()).backups.map(({ key }) => key)).toContain(left);
+  expect(await warningsIn(to)).toEqual(restored(keys[1]));
+});
+
+test('one run brings an unconfirmed restore from the source that followed one from the copy', async () => {
+  const { from, to, keys, copy, restore } = await restorable();
+  await copy();
+  await restore(to, 0);
+  await restore(from, 1, true);
+  await copy();
+  expect(await warningsIn(to)).toEqual(restored(keys[1]));
+});
+
+test('one run brings a restore from a source that has been copied back to', async () => {
+  const { from, to, keys, copy, restore } = await restorable();
+  await restore(from, 0);
+  await copy();
+  await restore(to, 1);
+  await copy({}, { source: repositoryIn(to), destination: repositoryIn(from) });
+  await restore(from, 2);
+  await copy();
+  expect(await warningsIn(to)).toEqual(restored(keys[2]));
+  writes(to);
+  await copy();
+  expect(writes(to)).toEqual([]);
+});
 
 test('a copy that may not delete gets a second record, and a note about a third', async () => {
   const { from, to, keys, copy, restore } = await restorable();

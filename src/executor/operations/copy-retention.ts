@@ -1,4 +1,5 @@
 import { asFailure, Failure } from '../../base/failure.ts';
+import { parseObjectKey } from '../../snapshot/keys.ts';
 import { supersedes } from '../../snapshot/restores.ts';
 import type { Kept, RetentionPlan } from '../../snapshot/retention.ts';
 import { hasLimit } from '../../snapshot/retention-limits.ts';
@@ -103,7 +104,10 @@ async function listCompleted(
   const inSource = new Set([...from.backups, ...from.unusable].map(({ key }) => keyBelow(prefix, key)));
   // One that was not there at the start belongs to another run.
   const left = new Set(run.to.orphans.map(({ key }) => key)).difference(inSource);
-  const orphans = catalogue.orphans.filter(({ key }) => left.has(key));
+  // The store's time is that of the copying, and would date the backup after later backups and restores.
+  const orphans = catalogue.orphans
+    .filter(({ key }) => left.has(key))
+    .map((each) => ({ ...each, modified: parseObjectKey(each.key)?.time ?? each.modified }));
   const { adopted, notes } = await adoptOrphans(destination, { ...catalogue, orphans }, made, signal);
   return { catalogue: adopted.length > 0 ? await destination.list(signal) : catalogue, notes };
 }

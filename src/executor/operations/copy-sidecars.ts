@@ -34,11 +34,13 @@ export function lacksSidecars(ends: Ends, backup: ListedBackup): boolean {
 export async function copySidecars(ends: Ends, backup: ListedBackup): Promise<string[]> {
   const { source, destination, signal } = ends;
   const key = keyBelow(destination.prefix, backup.key);
+  const isRevised = isOutdated(ends, backup);
   for (const kind of missingKinds(ends, backup)) {
+    if (kind === 'revised' && isRevised) continue;
     const text = await source.readText(sidecarKey({ key: backup.key, kind }), signal).catch(ignoreGone);
     if (text !== undefined) await destination.addSidecar({ key, kind }, text.trimEnd(), signal);
   }
-  return isOutdated(ends, backup) ? reviseRecord(ends, backup, key) : [];
+  return isRevised ? reviseRecord(ends, backup, key) : [];
 }
 
 /** A sidecar may have been removed or archived since the listing. */
@@ -59,8 +61,10 @@ function isOutdated({ destination, from, to }: Ends, { key: original, replacedBy
   if (replacedBy === undefined) return false;
   const key = keyBelow(destination.prefix, original);
   const kind = RECORDS.find((each) => from.sidecars.has(sidecarKey({ key: original, kind: each })));
-  if (kind === undefined || !to.sidecars.has(sidecarKey({ key, kind }))) return false;
+  if (kind === undefined) return false;
   const own = to.backups.find((each) => each.key === key)?.replacedBy;
+  // Copying a missing record is enough, unless the copy's own would still take precedence.
+  if (!to.sidecars.has(sidecarKey({ key, kind })) && (kind === 'replaced' || own === undefined)) return false;
   return !isDeepStrictEqual(own, replacedBy) && supersedes(replacedBy, own);
 }
 

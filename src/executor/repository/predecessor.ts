@@ -2,7 +2,7 @@ import type { Inventory } from '../../api/report.ts';
 import { acceptsBackup, backupName } from '../../snapshot/acceptance.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
-import type { RestoreRecord } from '../../snapshot/restores.ts';
+import { restoresSince, type RestoreRecord } from '../../snapshot/restores.ts';
 import type { Catalogue, ListedBackup, Unusable } from './catalogue.ts';
 import { byFinish, latestBackup, newestBackup } from './latest.ts';
 import { decisionsIn, lineageOf } from './lineage.ts';
@@ -105,9 +105,7 @@ export function findRollback(
   const own = backups.filter(({ origin }) => origin === latest.origin).sort(byFinish);
   // Neither a pre-restore backup nor one of a rebuilt cluster takes the place of `latest`.
   const last = own.findLastIndex(({ kind, cluster }) => kind !== 'pre-restore' && cluster.id === id);
-  const records = own
-    .slice(Math.max(last, 0))
-    .flatMap(({ replacedBy }) => (replacedBy?.clusterId === id ? [replacedBy] : []));
+  const records = restoresSince(own, last).filter(({ clusterId }) => clusterId === id);
   const at = records.findLastIndex(({ raftIndex }) => raftIndex < latest.raft.index);
   const record = records[at];
   if (record === undefined) return undefined;
