@@ -21,9 +21,6 @@ export const initFromSchema = z
     'Start a new cluster with the data of a backup. A cluster that has or ever had data ignores it, so it is safe to keep in Git.',
   );
 
-/** `spec.initFrom` with all defaults filled in. */
-export type InitFromSpec = z.output<typeof initFromSchema>;
-
 /** Rules between `initFrom` and the other fields of `spec`. */
 export const initFromRules: readonly CelRule[] = [
   {

@@ -23,7 +23,7 @@ import {
   recoveryToken,
   type OperatorIdentity,
 } from './operator-login.ts';
-import type { Logins } from './privileged-sessions.ts';
+import { REFUSALS, type Logins } from './privileged-sessions.ts';
 
 /** Milliseconds for each request. A cluster that takes longer is tried again later. */
 const REQUEST_TIMEOUT = 10_000;
@@ -197,10 +197,7 @@ function sendWith(leader: OpenBaoNode, token: string, signal: AbortSignal): Send
     leader.request(method, path, { token, signal, query, ...(body && { body }) });
 }
 
-/** The failures from a cluster that this operator did not set up. */
-const REFUSALS: ReadonlySet<string> = new Set(['login-refused', 'server-forbidden']);
-
 /** Whether a failure shows that OpenBao does not accept the operator. */
 export function isLockedOut(error: unknown): error is Failure {
-  return error instanceof Failure && (REFUSALS.has(error.code) || isAboutCertificate(error));
+  return error instanceof Failure && (REFUSALS.includes(error.code) || isAboutCertificate(error));
 }

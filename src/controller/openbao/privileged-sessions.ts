@@ -150,7 +150,8 @@ function administratorPolicies({ selfInit }: ClusterSpec): string[] {
   return [...own, ADMIN.policy];
 }
 
-const REFUSALS = ['login-refused', 'server-forbidden'];
+/** The failure codes with which OpenBao refuses a login or a request. */
+export const REFUSALS: readonly string[] = ['login-refused', 'server-forbidden'];
 
 function isOneOf(codes: readonly string[], error: unknown): boolean {
   return error instanceof Failure && codes.includes(error.code);

@@ -19,6 +19,7 @@ import { namesOf } from '../../model/names.ts';
 import { manualKeyField, nextKeyName } from '../../model/seal-key-rotation.ts';
 import { digestOf, keyIdIn, RETIRED_PREFIX } from '../../model/seal-keys.ts';
 import { kubectlCommand, type Access } from '../connection/access.ts';
+import { withRetired } from '../diagnosis/seal-key-sources.ts';
 import type { Progress } from '../jobs/wait-for-job.ts';
 import { findCluster } from '../state/find-cluster.ts';
 import { readSealKeyFile } from '../state/seal-key-file.ts';
@@ -137,9 +138,9 @@ function requireKey(
 
 /** A new key with all earlier ones, or those of a file that an interrupted run has written. */
 function chooseKeys(secret: Stored<Secret>, file: string, saved: KeyEntries | undefined): KeyEntries {
-  const earlier = [...keysById(keysInData(secret.data))];
-  const retired = Object.fromEntries(earlier.map(([id, key]) => [`${RETIRED_PREFIX}${id}`, key]));
-  if (saved === undefined) return { key: randomBytes(32), ...retired };
+  const present = keysInData(secret.data);
+  if (saved === undefined) return withRetired({ key: randomBytes(32) }, present);
+  const earlier = [...keysById(present)];
   const id = digestOf(saved.key);
   const isUnused = earlier.every(([one, key]) => one !== id && saved[`${RETIRED_PREFIX}${one}`]?.equals(key));
   if (isUnused && saved.key.length === 32) return saved;
