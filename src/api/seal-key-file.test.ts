@@ -26,8 +26,13 @@ function refusal(content: string | Buffer): Failure {
   throw new Error('the file was accepted');
 }
 
-test('the file is a Secret with all keys, and without namespace, owner or server fields', () => {
-  expect(parse(FILE)).toEqual({ ...SECRET, data: { key: KEY, previous: PREVIOUS } });
+test('the file is an immutable Secret with all keys, marked as loaded, and without namespace, owner or server fields', () => {
+  expect(parse(FILE)).toEqual({
+    ...SECRET,
+    data: { key: KEY, previous: PREVIOUS },
+    immutable: true,
+    metadata: { name: NAME, annotations: { 'openbao.org/seal-key-loaded': 'file' } },
+  });
   expect(FILE).toContain(`# previous has the ID ${digestOf(previous)}\n`);
   expect(read(FILE)).toEqual({ name: NAME, keys: { key, previous } });
 });

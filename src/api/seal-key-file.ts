@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { digestOf } from '../base/digest.ts';
 import { Failure } from '../base/failure.ts';
 import { readText } from '../base/given-text.ts';
-import { RETIRED_PREFIX } from './cluster/unseal-rotation.ts';
+import { LOADED, RETIRED_PREFIX } from './cluster/unseal-rotation.ts';
 
 export { RETIRED_PREFIX };
 
@@ -43,13 +43,15 @@ export function keysById({ key, ...others }: Readonly<Record<string, Buffer>>): 
 }
 
 /**
- * The text of a key file. It has no namespace and no owner, so `kubectl apply` takes it anywhere.
+ * The text of a key file. It has no namespace and no owner, so `kubectl apply` takes it anywhere. The Secret is immutable, so
+ * that applying an earlier file cannot overwrite its keys.
  * @param name of the Secret
  */
 export function formatSealKeyFile(name: string, keys: KeyEntries): string {
   const ids = Object.entries(keys).map(([entry, key]) => `# ${entry} has the ID ${digestOf(key)}`);
+  const metadata = { annotations: { [LOADED]: 'file' }, name };
   // kubectl's order: a file that is cut off in its keys lacks kind and name, and is refused.
-  const secret = { apiVersion: 'v1', data: dataOfKeys(keys), kind: 'Secret', metadata: { name } };
+  const secret = { apiVersion: 'v1', data: dataOfKeys(keys), immutable: true, kind: 'Secret', metadata };
   return [
     '# Seal keys of OpenBao. They decrypt its data and backups: keep this file safe, and apart from them.',
     '# To put them back: kubectl openbao seal-key load FILE',

@@ -1,5 +1,5 @@
 import type { ClusterSpec } from '../api/cluster/spec.ts';
-import { RETIRED_PREFIX } from '../api/cluster/unseal-rotation.ts';
+import { LOADED, RETIRED_PREFIX } from '../api/cluster/unseal-rotation.ts';
 import { digestOf } from '../base/digest.ts';
 import type { Secret } from '../kube/kinds.ts';
 import type { Stored } from '../kube/object.ts';
@@ -8,13 +8,7 @@ import type { BackupMade } from './backup/history.ts';
 import { hasBothKeys, manualKeyField, recordedRotation, type Rotation } from './seal-key-rotation.ts';
 import { PATHS, UNSEAL_KEY_FILE } from './server-pod.ts';
 
-export { digestOf, RETIRED_PREFIX };
-
-/**
- * Annotation with the time of `seal-key load`. On an OpenBaoCluster it starts a reconcile, since Secrets are not watched. On a Secret
- * that `load` has created, it shows that the user expects earlier data.
- */
-export const LOADED = 'openbao.org/seal-key-loaded';
+export { digestOf, LOADED, RETIRED_PREFIX };
 
 /** The static seal key in its Secret; undefined if it is missing or empty. */
 export function keyIn(secret: Stored<Secret>): Buffer | undefined {

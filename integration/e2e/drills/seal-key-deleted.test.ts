@@ -65,7 +65,7 @@ test('DRILL-10, KEYFILE-1: the key of a deleted Secret comes back from a running
 test('KEYFILE-2: a wrong key is refused from a file, and is kept aside when it is in the Secret', async () => {
   const [key, wrong] = [await savedKey('saved.yaml'), randomBytes(32)];
   const manifest = formatSealKeyFile('bao-unseal-key', { key: wrong });
-  await writeFile(at('wrong.yaml'), `${manifest}immutable: true\n`);
+  await writeFile(at('wrong.yaml'), manifest);
   expect(await terminal().type('kubectl openbao seal-key load wrong.yaml')).toMatchObject({
     code: 2,
     output: expect.stringContaining('which bao does not need'),
@@ -84,4 +84,21 @@ test('KEYFILE-2: a wrong key is refused from a file, and is kept aside when it i
   expect(await keysOf('bao-unseal-key-aside')).toEqual({});
   await untilCondition(space(), 'bao', { type: 'Stalled', status: 'False' });
   await restartAndRead();
+});
+
+test('KEYFILE-2: applying another file does not overwrite a Secret that was made from a saved one', async () => {
+  const key = await savedKey('saved.yaml');
+  const saved = await readFile(at('saved.yaml'), 'utf8');
+  await writeFile(at('mutable.yaml'), saved.replace('immutable: true\n', ''));
+  for (const putBack of [
+    'kubectl replace --force --filename=saved.yaml',
+    'kubectl replace --force --filename=mutable.yaml && kubectl openbao seal-key load',
+  ]) {
+    expect(await terminal().type(putBack)).toMatchObject({ code: 0 });
+    expect(await terminal().type('kubectl apply --filename=wrong.yaml')).toMatchObject({
+      code: 1,
+      output: expect.stringContaining('field is immutable'),
+    });
+    expect(await keysOf('bao-unseal-key')).toEqual({ key });
+  }
 });

@@ -3,6 +3,12 @@ import * as z from 'zod';
 /** Prefix of the entries with earlier keys in the seal key's Secret. The key's ID follows. */
 export const RETIRED_PREFIX = 'retired-';
 
+/**
+ * Annotation with any value. On an OpenBaoCluster, `seal-key load` changes it to start a reconcile, since Secrets are not watched. On a
+ * Secret that came from a saved file, it shows that the user expects earlier data.
+ */
+export const LOADED = 'openbao.org/seal-key-loaded';
+
 /** `status.sealKeyRotation` of an OpenBaoCluster. */
 export const rotationStatusSchema = z.object({
   phase: z

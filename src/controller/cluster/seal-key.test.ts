@@ -104,6 +104,16 @@ test.each([
   expect(recorded(kube)).toBe(RIGHT);
 });
 
+test('a Secret that was overwritten and made immutable is not taken for the one that members started with', async () => {
+  const kube = await serving();
+  const secret = kube.putSealKey('bao', 'wrong');
+  const managedFields = [{ ...WRITTEN, time: LABELLED.time }];
+  kube.put(Secret, { ...secret, metadata: { ...secret.metadata, managedFields } });
+  await kube.reconcile('bao');
+  expect(stalled(kube)).toMatchObject({ status: 'True', message: expect.stringContaining(RIGHT) });
+  expect(recorded(kube)).not.toBe(WRONG);
+});
+
 test('members that do not serve get the key that users provide after a forced restore', async () => {
   const kube = await serving();
   await kube.reconcile('bao');

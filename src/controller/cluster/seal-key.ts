@@ -1,13 +1,14 @@
 import * as z from 'zod';
 import { Failure } from '../../base/failure.ts';
 import { parseJson } from '../../base/json.ts';
+import { matches } from '../../kube/apply.ts';
 import { ConfigMap, type Pod, type Secret } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { availableKeys, digestOf, keyIn, sealKeyIds } from '../../model/seal-keys.ts';
 import { CONFIGURATION_FILE } from '../manifests/configuration.ts';
 import type { ReadContext } from '../model/context.ts';
 import { hasNeverUnsealed, isReady } from '../../model/members.ts';
-import { memberNames, volumeOf } from '../../model/names.ts';
+import { memberNames, selectorOf, volumeOf } from '../../model/names.ts';
 import { isObserved } from '../model/rollout.ts';
 import { dataVolumes, readMarks, rootKeyEvidence } from '../model/seal-marks.ts';
 import { RESTART_ON, restartOnIn } from '../../model/server-pod.ts';
@@ -131,7 +132,7 @@ async function keysOfMembers(ctx: ReadContext, secret: Stored<Secret>, id: strin
   const [current = id] = sealKeyIds(ctx.spec, id);
   const configured = await readConfiguredKeys(ctx);
   const withPrevious = (key: string): string[] => [...new Set([...configured.slice(1), key])];
-  const written = current === id ? lastWritten(secret) : undefined;
+  const written = current === id ? lastWritten(ctx, secret) : undefined;
   if (written !== undefined && serving.some(({ metadata }) => metadata.creationTimestamp >= written))
     return withPrevious(id);
   if (configured.length > 0 && serving.some((pod) => isConfigured(ctx, pod))) return configured.toReversed();
@@ -155,15 +156,18 @@ function isConfigured(
 }
 
 /** When the data of a Secret was last written; undefined if Kubernetes has not recorded it. */
-function lastWritten({ immutable, metadata }: Stored<Secret>): string | undefined {
-  if (immutable) return metadata.creationTimestamp;
-  const { managedFields = [] } = metadata;
-  return managedFields
+function lastWritten({ names }: ReadContext, { immutable, metadata }: Stored<Secret>): string | undefined {
+  const { managedFields = [], labels } = metadata;
+  const created = immutable ? metadata.creationTimestamp : undefined;
+  // Only our own are immutable from the start. Applying a key file can overwrite another, and make it immutable.
+  if (immutable && matches(labels, selectorOf(names.cluster, 'server'))) return created;
+  const written = managedFields
     .filter(({ fieldsV1 = {} }) => 'f:data' in fieldsV1 || 'f:stringData' in fieldsV1)
     .map(({ time }) => time)
     .filter((time) => time !== undefined)
     .toSorted()
     .at(-1);
+  return written ?? created;
 }
 
 const staticSealSchema = z.object({ current_key_id: z.string(), previous_key_id: z.string().optional() });

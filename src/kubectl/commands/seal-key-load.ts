@@ -15,8 +15,8 @@ import { listClusters } from '../state/find-cluster.ts';
 import { memberKeyReader, type ReadMemberKeys } from '../state/member-keys.ts';
 import { readSealKeyFile } from '../state/seal-key-file.ts';
 import { readSealKeyState, type KeyOwner, type SealKeyState } from '../state/seal-key-state.ts';
+import { managerOf } from '../state/secret-manager.ts';
 import type { Context } from './context.ts';
-import { managerOf } from './seal-key-rotate.ts';
 import { storeForMembers, storeSealKeys } from './seal-key-secret.ts';
 
 /** The flags of `seal-key load`. `--cluster` is taken: it is a global flag of kubectl. */

@@ -23,6 +23,7 @@ import { withRetired } from '../diagnosis/seal-key-sources.ts';
 import type { Progress } from '../jobs/wait-for-job.ts';
 import { findCluster } from '../state/find-cluster.ts';
 import { readSealKeyFile } from '../state/seal-key-file.ts';
+import { managerOf } from '../state/secret-manager.ts';
 import { clusterCommand, type Context } from './context.ts';
 import { followRotation, notifyOperator, readRotationState, type RotationResult } from './seal-key-follow.ts';
 
@@ -182,24 +183,4 @@ async function request(
   const next = { namespace: names.namespace, name: nextKeyName(names), labels: metadata.labels };
   await access.client.create(Secret, { metadata: next, data: { ...data, ...dataOfKeys(keys) } }, signal);
   log('The operator continues if you close this terminal.');
-}
-
-/** Labels and annotations with which tools mark the objects that they apply. */
-const MANAGERS = {
-  'kustomize.toolkit.fluxcd.io/name': 'Flux',
-  'argocd.argoproj.io/tracking-id': 'Argo CD',
-  'meta.helm.sh/release-name': 'Helm',
-};
-
-/** The tool or object that manages a Secret, and would undo a change; undefined if there is no sign of one. */
-export function managerOf({
-  ownerReferences = [],
-  labels,
-  annotations,
-}: Stored<Secret>['metadata']): string | undefined {
-  const owner = ownerReferences.find(({ kind }) => kind !== 'OpenBaoCluster');
-  const marks = { ...labels, ...annotations };
-  return owner
-    ? `${owner.kind} ${owner.name}`
-    : Object.entries(MANAGERS).find(([mark]) => mark in marks)?.[1];
 }

@@ -9,6 +9,7 @@ import { KEPT, labelsOf, type ClusterNames } from '../../model/names.ts';
 import { nextKeyName } from '../../model/seal-key-rotation.ts';
 import { LOADED } from '../../model/seal-keys.ts';
 import { withRetired } from '../diagnosis/seal-key-sources.ts';
+import { managerOf } from '../state/secret-manager.ts';
 
 type Client = Pick<KubeClient, 'get' | 'create' | 'replace' | 'delete'>;
 type Data = Readonly<Record<string, string>>;
@@ -22,7 +23,7 @@ function asideName({ unsealKey }: Pick<ClusterNames, 'unsealKey'>): string {
  * Writes the seal keys into their Secret. After each step, every key is in a Secret, and a repeated call completes the work. It takes no
  * signal: Ctrl-C should not stop it between two steps.
  * @param before the Secret from which the keys were planned. It fails if that has changed
- * @returns the keys of the Secret, and whether it was written
+ * @returns the keys of the Secret, and whether they have changed
  */
 export async function storeSealKeys(
   client: Client,
@@ -39,7 +40,7 @@ export async function storeSealKeys(
     aside = await setAside(client, ref, aside, data);
     await client.delete(Secret, before.metadata, { uid: before.metadata.uid });
   }
-  if (isChanged) await write(client, names, before, data);
+  if (isChanged || needsFreezing(before)) await write(client, names, before, data);
   if (aside !== undefined) await client.delete(Secret, ref, { uid: aside.metadata.uid });
   return { keys, isChanged };
 }
@@ -54,6 +55,11 @@ export async function storeForMembers(client: Client, names: ClusterNames, keys:
   await client.create(Secret, { metadata, data: dataOfKeys(keys) }).catch((error: unknown) => {
     if (!isRefusal(error, 'AlreadyExists')) throw error;
   });
+}
+
+/** Applying an earlier file overwrites a mutable Secret, in the running members too. A managed one has to follow its source. */
+function needsFreezing(secret: Stored<Secret> | undefined): boolean {
+  return secret !== undefined && secret.immutable !== true && managerOf(secret.metadata) === undefined;
 }
 
 function setAside(
@@ -82,7 +88,8 @@ function write(
   before: Stored<Secret> | undefined,
   data: Data,
 ): Promise<unknown> {
-  if (before !== undefined && before.immutable !== true) return client.replace(Secret, { ...before, data });
+  if (before !== undefined && before.immutable !== true)
+    return client.replace(Secret, { ...before, data, ...(needsFreezing(before) && { immutable: true }) });
   const { labels, annotations, ownerReferences } = before?.metadata ?? {
     labels: labelsOf(cluster, 'server'),
     annotations: { ...KEPT, [LOADED]: new Date().toISOString() },

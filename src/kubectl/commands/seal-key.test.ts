@@ -206,6 +206,21 @@ describe('load', () => {
     ]);
   });
 
+  test.each([
+    [right, {}, true],
+    [wrong, {}, true],
+    [right, { 'kustomize.toolkit.fluxcd.io/name': 'apps' }, undefined],
+    [wrong, { 'kustomize.toolkit.fluxcd.io/name': 'apps' }, undefined],
+  ])(
+    'KEYFILE-2: leaves a Secret immutable, unless it has to follow a source (%#)',
+    async ({ key }, labels, immutable) => {
+      const { kube, keys, load } = scene({});
+      kube.put(Secret, { metadata: { name: NAME, labels }, data: dataOfKeys({ key }) });
+      expect(await load({ key: right.key })).toMatchObject({ changed: key !== right.key });
+      expect([keys().key, kube.get(Secret, NAME)?.immutable]).toEqual([right.key, immutable]);
+    },
+  );
+
   test('KEYFILE-2: keeps a damaged key, other entries and the metadata', async () => {
     const { kube, load } = scene({});
     const data = { key: right.key.subarray(1).toString('base64'), note: 'YWJj' };
