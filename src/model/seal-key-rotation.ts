@@ -54,6 +54,11 @@ export function hasBothKeys(phase: Phase): boolean {
   return mayNeedOldKey(phase) || phase === 'Settling' || phase === 'Verifying';
 }
 
+/** Whether no backup may start in a phase. */
+export function suspendsBackups(rotation: Pick<Rotation, 'phase'> | undefined): boolean {
+  return rotation?.phase === 'Reencrypting' || rotation?.phase === 'Settling';
+}
+
 /** Whether a rotation has ended. */
 export function isFinal(phase: Phase): boolean {
   return phase === 'Completed' || phase === 'Failed';

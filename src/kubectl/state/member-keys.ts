@@ -1,7 +1,8 @@
 import { keysInData, type KeyEntries } from '../../api/seal-key-file.ts';
-import { PATHS, SERVER } from '../../model/server-pod.ts';
+import { PATHS } from '../../model/server-pod.ts';
 import type { Access } from '../connection/access.ts';
-import { kubectlError, runKubectl } from '../connection/kubectl.ts';
+import { kubectlExec } from '../connection/exec.ts';
+import { kubectlError } from '../connection/kubectl.ts';
 
 /** The keys that a member has, or why they cannot be read. */
 export type MemberKeys = { readonly pod: string } & (
@@ -16,10 +17,9 @@ export type ReadMemberKeys = (pod: string) => Promise<MemberKeys>;
 const PRINT_KEYS = `cd ${PATHS.unseal} && for name in *; do echo "#$name"; base64 "./$name" || exit; done`;
 
 /** Reads through `kubectl exec`. A pod keeps the files of a Secret that was deleted. */
-export function memberKeyReader({ flags }: Pick<Access, 'flags'>, signal: AbortSignal): ReadMemberKeys {
+export function memberKeyReader(access: Pick<Access, 'flags'>, signal: AbortSignal): ReadMemberKeys {
   return async (pod) => {
-    const exec = ['exec', pod, `--container=${SERVER}`, ...flags, '--', 'sh', '-c', PRINT_KEYS];
-    const { code, output, errors } = await runKubectl(exec, signal);
+    const { code, output, errors } = await kubectlExec(access)(pod, ['sh', '-c', PRINT_KEYS], signal);
     if (code !== 0) return { pod, problem: kubectlError(errors) };
     const files = [...output.matchAll(/^#(.+)\n([^#]*)/gm)].map(
       ([, name = '', text = '']) => [name, text] as const,
