@@ -5,13 +5,9 @@ import { shortId } from '../../snapshot/short-id.ts';
 import type { Catalogue, ListedBackup, Unusable } from '../repository/catalogue.ts';
 import { findMisdated, isFuture, latestBackup, misdatedMessage } from '../repository/latest.ts';
 import { backupsWithLostData, lostDataMessage } from '../repository/lost-data.ts';
-import {
-  discardedNote,
-  predecessorBackups,
-  rolledBackNote,
-  unusablePredecessorNote,
-  type Successor,
-} from '../repository/predecessor.ts';
+import { predecessorBackups, type Successor } from '../repository/predecessor.ts';
+import { discardedNote, unusablePredecessorNote } from '../repository/predecessor-messages.ts';
+import { rolledBackNote } from '../repository/rollback.ts';
 import { findUnusable, futureBackups, mayBeRunning } from '../repository/unusable.ts';
 import { retentionMarks } from './retention-marks.ts';
 

@@ -3,7 +3,7 @@ import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
 import { latestBackup } from '../repository/latest.ts';
 import { isDamage } from '../repository/object-faults.ts';
-import { rolledBackNote } from '../repository/predecessor.ts';
+import { rolledBackNote } from '../repository/rollback.ts';
 import type { Repository } from '../repository/repository.ts';
 import { olderHint, type SelectedBackup } from '../repository/select.ts';
 import type { SnapshotReader } from '../repository/snapshot-reader.ts';

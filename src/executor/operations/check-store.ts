@@ -4,7 +4,8 @@ import { pinFailure } from '../maintenance/missing-pins.ts';
 import { newestOf, summarizeBackups } from '../repository/inventory.ts';
 import { latestBackup } from '../repository/latest.ts';
 import { PERMISSIONS, type Permission } from '../repository/permissions.ts';
-import { discardedNote, type Successor } from '../repository/predecessor.ts';
+import type { Successor } from '../repository/predecessor.ts';
+import { discardedNote } from '../repository/predecessor-messages.ts';
 import type { Repository } from '../repository/repository.ts';
 import { runCheck, type Finding } from './finding.ts';
 

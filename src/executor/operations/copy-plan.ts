@@ -3,7 +3,7 @@ import type { RetentionPolicy } from '../../snapshot/retention.ts';
 import { wantedInCopy } from '../../snapshot/retention-copy.ts';
 import { endOfAges, type Catalogue, type ListedBackup } from '../repository/catalogue.ts';
 import { latestBackup, newestBackup } from '../repository/latest.ts';
-import { findRollback } from '../repository/predecessor.ts';
+import { findRollback } from '../repository/rollback.ts';
 
 /** What decides which backups a destination should have. */
 export interface CopyPlanning {

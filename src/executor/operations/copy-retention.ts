@@ -12,7 +12,7 @@ import { endOfAges, type Catalogue, type ListedBackup } from '../repository/cata
 import { latestBackup } from '../repository/latest.ts';
 import { snapshotKeyOf } from '../repository/listing.ts';
 import { backupsWithLostData } from '../repository/lost-data.ts';
-import { findRollback } from '../repository/predecessor.ts';
+import { findRollback } from '../repository/rollback.ts';
 import { sidecarKey } from '../repository/sidecars.ts';
 import { mayBeRunning, newerUnusable } from '../repository/unusable.ts';
 import type { Transfer } from './copy-backup.ts';

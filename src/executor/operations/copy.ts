@@ -4,12 +4,8 @@ import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { Catalogue, ListedBackup } from '../repository/catalogue.ts';
 import { latestBackup } from '../repository/latest.ts';
 import { isDamage } from '../repository/object-faults.ts';
-import {
-  findPredecessor,
-  predecessorBackups,
-  unusablePredecessor,
-  unusableRestore,
-} from '../repository/predecessor.ts';
+import { findPredecessor, predecessorBackups, unusablePredecessor } from '../repository/predecessor.ts';
+import { unusableRestore } from '../repository/rollback.ts';
 import { mayBeRunning, newerUnusable } from '../repository/unusable.ts';
 import { conflict, copyBackup, type Transfer } from './copy-backup.ts';
 import { keyBelow, wantedBackups, withCredibleTimes, type CopyPlanning } from './copy-plan.ts';

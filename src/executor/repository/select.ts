@@ -7,16 +7,9 @@ import { findMisdated, latestBackup, misdatedMessage } from './latest.ts';
 import { overwrittenMessage } from './lost-backups.ts';
 import { backupsWithLostData, lostDataMessage } from './lost-data.ts';
 import { missingManifest } from './manifest-io.ts';
-import {
-  ambiguousMessage,
-  discardedMessage,
-  doubtsAbout,
-  rolledBackNoteAt,
-  unreadableRecordNote,
-  unusablePredecessorNote,
-  unusableRestore,
-  type Doubts,
-} from './predecessor.ts';
+import { doubtsAbout, type Doubts } from './predecessor.ts';
+import { ambiguousMessage, discardedMessage, unusablePredecessorNote } from './predecessor-messages.ts';
+import { rolledBackNoteAt, unreadableRecordNote, unusableRestore } from './rollback.ts';
 import type { Repository } from './repository.ts';
 import {
   futureBackups,
