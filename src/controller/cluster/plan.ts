@@ -1,5 +1,6 @@
 import type { Member } from '../../model/members.ts';
 import { restoresOf } from '../../model/restores.ts';
+import { suspendsBackups } from '../../model/seal-key-rotation.ts';
 import type { ReadContext } from '../model/context.ts';
 import { isProgressing, isRollingOut } from '../model/rollout.ts';
 import type { ObservedBackups } from './backup/observe.ts';
@@ -7,7 +8,6 @@ import { planBackups, type BackupFacts, type BackupPlan } from './backup/plan.ts
 import { isClosed } from './external/servers.ts';
 import { firstBackupSteps } from './first-backup.ts';
 import type { Observed } from './observe.ts';
-import { suspendsBackups } from './rotation/steps.ts';
 import { planScale, type ScalePlan } from './scale.ts';
 import { planUpgrade, type UpgradePlan } from './upgrade/plan.ts';
 import { planSecondSet, type SecondSet } from './upgrade/second-set.ts';

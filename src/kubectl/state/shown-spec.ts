@@ -5,6 +5,7 @@ export interface ShownSpec {
   readonly replicas: number;
   readonly unseal: { readonly type: string };
   readonly selfInit?: { readonly requests?: readonly unknown[] };
+  readonly initFrom?: { readonly source?: object; readonly ifNone?: string };
   readonly external?: {
     readonly addresses?: readonly string[];
     readonly caSecretRef?: { readonly name: string };
