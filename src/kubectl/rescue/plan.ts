@@ -1,6 +1,7 @@
 import { Failure } from '../../base/failure.ts';
 import { formatBytes } from '../../base/units.ts';
 import { hostOf, namesOf, RAFT_PORT } from '../../model/names.ts';
+import { isOldVolume, rescueRecordOf } from '../../model/old-volumes.ts';
 import { hasBegun } from '../../model/restores.ts';
 import { PATHS } from '../../model/server-pod.ts';
 import { isSurvivor, requireGone, requireNoSurvivorNamed, statesOf } from './lost-members.ts';
@@ -54,6 +55,7 @@ const HEADROOM = 64 * 2 ** 20;
  */
 export function planRescue(survey: Survey, { lost = [], allowBehind, skipCopy }: RescueFlags): RescuePlan {
   const survivors = survey.members.filter(isSurvivor).toSorted(newestFirst);
+  requireNoOldVolume(survey, survivors);
   requireNoQuorum(survey, survivors);
   requireNoSurvivorNamed(survey, lost);
   const replaced = requireGone(survey, lost);
@@ -98,6 +100,17 @@ function hasVote({ name, isInActiveSet, probe }: SurveyedMember): boolean {
 function newestFirst(a: SurveyedMember, b: SurveyedMember): number {
   const terms = a.probe.file && b.probe.file ? b.probe.file.term - a.probe.file.term : 0;
   return terms || b.probe.index - a.probe.index || Number(hasVote(b)) - Number(hasVote(a));
+}
+
+/** The index of a member with a volume from before an earlier rescue says nothing about its data. */
+function requireNoOldVolume({ members }: Survey, survivors: readonly SurveyedMember[]): void {
+  const record = rescueRecordOf(members.flatMap(({ claim }) => claim ?? []));
+  const old = survivors.filter(({ claim }) => claim !== undefined && isOldVolume(claim, record));
+  if (old.length === 0) return;
+  const names = old.map(({ name }) => name).join(' and ');
+  throw new Failure('config', `${names}: the volume may be from before an earlier rescue`, {
+    hint: 'Follow the manual under "An old disk returns" first.',
+  });
 }
 
 function requireNoQuorum({ members }: Survey, survivors: readonly SurveyedMember[]): void {

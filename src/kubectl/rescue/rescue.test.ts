@@ -2,6 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import { sentence, type Failure } from '../../base/failure.ts';
 import { PersistentVolumeClaim, Pod, Secret } from '../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
+import { RESCUED, rescueRecordOf } from '../../model/old-volumes.ts';
 import { OpenBaoRestores } from '../../model/restores.ts';
 import { digestOf, RETIRED_PREFIX } from '../../model/seal-keys.ts';
 import type { RescueFlags } from './plan.ts';
@@ -30,6 +31,9 @@ async function refusal(scene: Scene, flags?: RescueFlags): Promise<string> {
   return text;
 }
 
+const recordedVolumes = (scene: Scene) =>
+  rescueRecordOf([scene.get(PersistentVolumeClaim, 'data-bao-1') ?? []].flat())?.volumes;
+
 const votesOf = (scene: Scene, pod: string) =>
   scene.peers.get(pod)?.map((peer) => [peer.id, !peer.non_voter]);
 
@@ -37,7 +41,7 @@ test('it shows each member, copies the survivor, and restarts it as the only pee
   const scene = new Scene([EMPTY, {}, EMPTY]);
   await scene.rescue();
   expect(scene.logged[0]).toMatch(/^bao-1 +100 +5 +node +has data$/m);
-  expect(scene.writes).toEqual(['copy bao-1 before-rescue-100', 'restart bao-1']);
+  expect(scene.writes).toEqual(['copy bao-1 before-rescue-100', 'patch data-bao-1', 'restart bao-1']);
   expect(scene.peers.get('bao-1')).toEqual([
     { id: 'bao-1', address: 'bao-1.bao-internal.team.svc:8201', non_voter: false },
   ]);
@@ -141,7 +145,7 @@ describe('RESCUE-1: it changes nothing', () => {
       /bao-0 is empty, but its earlier volume old still exists.*--lost=bao-0\./,
     );
     await scene.rescue({ lost: ['bao-0'] });
-    expect(scene.writes).toEqual(['copy bao-1 before-rescue-100', 'restart bao-1']);
+    expect(scene.writes).toEqual(['copy bao-1 before-rescue-100', 'patch data-bao-1', 'restart bao-1']);
   });
 
   test('while a member beyond the replicas has a volume', async () => {
@@ -197,6 +201,32 @@ describe('RESCUE-1: it changes nothing', () => {
   );
 });
 
+describe('a second rescue', () => {
+  function rescuedBefore(members: readonly MemberState[], volume: string): Scene {
+    const scene = new Scene(members);
+    const { annotations } = scene.get(PersistentVolumeClaim, 'data-bao-1')?.metadata ?? {};
+    const record = JSON.stringify({ volumes: [volume], newestClaim: '' });
+    scene.put(
+      PersistentVolumeClaim,
+      'data-bao-1',
+      {},
+      { annotations: { ...annotations, [RESCUED]: record } },
+    );
+    return scene;
+  }
+
+  test('keeps the record of the first', async () => {
+    const scene = rescuedBefore([EMPTY, {}, DEAD], 'first');
+    await scene.rescue(BOTH);
+    expect(recordedVolumes(scene)).toEqual(['disk-bao-2', 'first']);
+  });
+
+  test('RESCUE-6: does not continue from a disk that the first has left behind', async () => {
+    const scene = rescuedBefore([EMPTY, {}, { index: 200 }, EMPTY, EMPTY], 'disk-bao-2');
+    expect(await refusal(scene)).toContain('bao-2: the volume may be from before an earlier rescue');
+  });
+});
+
 describe('lost members with a volume', () => {
   test.each<[string, MemberState]>([
     ['is on a dead node', DEAD],
@@ -212,6 +242,7 @@ describe('lost members with a volume', () => {
         'patch disk-bao-2',
         'delete data-bao-2',
         'delete bao-2',
+        'patch data-bao-1',
         'restart bao-1',
       ]);
       expect(scene.get(PersistentVolume, 'disk-bao-2')?.spec?.persistentVolumeReclaimPolicy).toBe('Retain');
@@ -242,7 +273,7 @@ describe('lost members with a volume', () => {
     expect(scene.peers.size).toBe(0);
   });
 
-  test.each([0, 1, 2, 3, 4, 5, 6, 7])(
+  test.each([0, 1, 2, 3, 4, 5, 6, 7, 8])(
     'RESCUE-3: a rescue that is interrupted after %i writes is finished by a rerun',
     async (writes) => {
       const scene = new Scene([DEAD, {}, DEAD]);
@@ -252,6 +283,7 @@ describe('lost members with a volume', () => {
       scene.writesLeft = Infinity;
       await scene.rescue(BOTH);
       expect(votesOf(scene, 'bao-1')).toEqual([['bao-1', true]]);
+      expect(recordedVolumes(scene)).toEqual(['disk-bao-0', 'disk-bao-2']);
       for (const name of BOTH.lost) {
         expect([scene.get(Pod, name), scene.get(PersistentVolumeClaim, `data-${name}`)]).toEqual([
           undefined,
@@ -318,8 +350,8 @@ test('after a blue/green upgrade it uses the green names, also if the database i
 });
 
 test.each<[string, MemberState, RescueFlags, number]>([
-  ['the copy of an earlier run needs no more room', { freeBytes: 1e8, copies: ['before-rescue-100'] }, {}, 2],
-  ['--skip-copy needs no room', { freeBytes: 0 }, { skipCopy: true }, 1],
+  ['the copy of an earlier run needs no more room', { freeBytes: 1e8, copies: ['before-rescue-100'] }, {}, 3],
+  ['--skip-copy needs no room', { freeBytes: 0 }, { skipCopy: true }, 2],
 ])('%s', async (_what, survivor, flags, writes) => {
   const scene = new Scene([EMPTY, survivor, EMPTY]);
   await scene.rescue(flags);

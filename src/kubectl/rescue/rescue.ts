@@ -9,6 +9,7 @@ import { isReady } from '../../model/members.ts';
 import { PATHS } from '../../model/server-pod.ts';
 import { describeMembers, describePlan } from './describe.ts';
 import { isSurvivor } from './lost-members.ts';
+import { recordOldVolumes } from './old-volumes.ts';
 import { planRescue, type RescueFlags, type RescuePlan } from './plan.ts';
 import { replaceLost, type Replacing } from './replace-lost.ts';
 import type { Servers } from './servers.ts';
@@ -44,8 +45,9 @@ export async function rescue(
   const plan = planRescue(survey, flags);
   log(describePlan(plan, survey));
   await ctx.confirm();
-  const verify = async (): Promise<void> => {
-    if (isDeepStrictEqual(planRescue(await surveyCluster(ctx, cluster), flags), plan)) return;
+  const verify = async (): Promise<Survey> => {
+    const current = await surveyCluster(ctx, cluster);
+    if (isDeepStrictEqual(planRescue(current, flags), plan)) return current;
     throw new Failure('config', 'the members have changed in the meantime', {
       hint: 'Nothing was deleted or restarted. Run this command again.',
     });
@@ -57,8 +59,9 @@ export async function rescue(
     log(`${name}: copied its data to ${PATHS.data}/${copy}`);
   }
   // A large copy takes minutes.
-  await verify();
+  const last = await verify();
   await replaceLost(ctx, plan.lost);
+  await recordOldVolumes(ctx, last, plan);
   await Promise.all(
     plan.survivors.map(({ name, index }) => servers.restartWithPeers(name, index, plan.peers)),
   );

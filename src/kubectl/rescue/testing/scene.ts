@@ -144,10 +144,16 @@ export class Scene {
         await allow(`list ${kind}`);
         return [...this.#objects].filter(([key]) => key.startsWith(`${kind} `)).map(([, object]) => object);
       },
-      patch: async (kind: typeof PersistentVolume, { name }: Ref, { spec }: PersistentVolume) => {
+      patch: async (
+        kind: typeof PersistentVolume,
+        { name }: Ref,
+        { spec, metadata }: Partial<PersistentVolume>,
+      ) => {
+        const before = this.get(kind, name);
+        const annotations = { ...before?.metadata.annotations, ...metadata?.annotations };
         await allow(`patch ${kind.kind}`);
         await this.#write(`patch ${name}`, () =>
-          this.put(kind, name, { spec: { ...this.get(kind, name)?.spec, ...spec } }),
+          this.put(kind, name, { spec: { ...before?.spec, ...spec } }, { ...before?.metadata, annotations }),
         );
         return this.get(kind, name);
       },

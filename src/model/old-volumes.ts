@@ -1,0 +1,53 @@
+import * as z from 'zod';
+import { parseJson } from '../base/json.ts';
+import type { PersistentVolumeClaim } from '../kube/kinds.ts';
+import type { Stored } from '../kube/object.ts';
+
+type Claim = Stored<PersistentVolumeClaim>;
+
+/** Annotation of the claims of a rescued cluster: its {@link RescueRecord} as JSON. */
+export const RESCUED = 'openbao.org/rescued';
+/** Annotation with which a user states that the volume of a claim has no data from before a rescue. */
+export const ACCEPT_VOLUME = 'openbao.org/accept-volume';
+/** Kubernetes sets it on a claim that did not name its volume. */
+const BOUND_BY_CONTROLLER = 'pv.kubernetes.io/bound-by-controller';
+
+const recordSchema = z.object({
+  /** PersistentVolumes of the members that were lost. */
+  volumes: z.array(z.string()),
+  /** Creation time of the newest claim that a rescue has kept. */
+  newestClaim: z.string(),
+});
+
+/** What rescues have left behind. Raft cannot detect such a volume: its entries may have the same index and term as newer ones. */
+export type RescueRecord = z.infer<typeof recordSchema>;
+
+/** The records of some claims and `more` as one; undefined if the cluster was never rescued. */
+export function rescueRecordOf(claims: readonly Claim[], ...more: RescueRecord[]): RescueRecord | undefined {
+  const records = claims
+    .flatMap(
+      ({ metadata }) => recordSchema.safeParse(parseJson(metadata.annotations?.[RESCUED] ?? '')).data ?? [],
+    )
+    .concat(more);
+  const newestClaim = records
+    .map((record) => record.newestClaim)
+    .sort()
+    .at(-1);
+  if (newestClaim === undefined) return undefined;
+  return { volumes: [...new Set(records.flatMap(({ volumes }) => volumes))].sort(), newestClaim };
+}
+
+/** Whether a claim has a volume that a rescue has left behind, or may have its data under another name. */
+export function isOldVolume(claim: Claim, record: RescueRecord | undefined): boolean {
+  const { annotations = {}, creationTimestamp } = claim.metadata;
+  if (record === undefined || annotations[ACCEPT_VOLUME] === 'true') return false;
+  if (record.volumes.includes(claim.spec?.volumeName ?? '')) return true;
+  // A claim with the record was checked before, and may have been restored with its namespace.
+  return creationTimestamp > record.newestClaim && !(RESCUED in annotations) && bringsData(claim);
+}
+
+/** Whether a claim was bound by hand, or filled from a snapshot or another claim. */
+function bringsData({ metadata, spec = {} }: Claim): boolean {
+  const isBoundByHand = Boolean(spec.volumeName) && metadata.annotations?.[BOUND_BY_CONTROLLER] === undefined;
+  return isBoundByHand || (spec.dataSource ?? spec.dataSourceRef) !== undefined;
+}
