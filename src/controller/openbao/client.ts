@@ -14,7 +14,7 @@ import { readSealKey } from '../model/secrets.ts';
 import { createLogins } from './admin-token.ts';
 import { createEmergencyToken, maintainEmergencyLogin, tokenWantedSince } from './emergency.ts';
 import { ClusterLogins, isLockedOut } from './logins.ts';
-import { adoptingRequests, OPERATOR_ROLE, RESTORE_ROLE } from './operator-login.ts';
+import { adoptingRequests, identityOf, OPERATOR_ROLE, RESTORE_ROLE } from './operator-login.ts';
 import { withPrivilege } from './privileged-sessions.ts';
 import { ROTATION, sendAll } from './privileges.ts';
 import { readPeers } from './raft.ts';
@@ -129,12 +129,13 @@ export class OpenBaoClient implements OpenBao {
         namespace: names.namespace,
         account: names.backupAccount,
       };
+      const issuer = await tokenIssuer.read(names.namespace, signal);
       await createLogins(send, {
-        operator: await this.#logins.identity(),
+        operator: identityOf({ operator: this.#operator, names }, issuer),
         sealKey: await readSealKey(this.#target),
         backups: role === undefined ? undefined : { role, ...account },
         spec,
-        issuer: await tokenIssuer.read(names.namespace, signal),
+        issuer,
       });
     });
   }
