@@ -60,6 +60,9 @@ export const CLUSTER_CONDITIONS = {
       SeveralClusters:
         'Members were initialized separately and have different data. Decide which data to keep, then delete the volumes and pods ' +
         'of the other members.',
+      OldVolume:
+        'A member has a volume that may be from before a rescue, and is kept stopped. ' +
+        '[Give it an empty one](../quorum.md#an-old-disk-returns).',
       NotJoined: 'See `MembersJoined`.',
       ForeignData:
         'A volume contains data of an OpenBao that this cluster did not initialize. Delete the volume and its pod if you do not ' +

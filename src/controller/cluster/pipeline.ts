@@ -1,3 +1,4 @@
+import type { Finding } from '../../kube/conditions.ts';
 import type { ClusterContext } from '../model/context.ts';
 import { act } from './act.ts';
 import { ensureSecrets } from './ensure-secrets.ts';
@@ -5,22 +6,32 @@ import { runInit } from './init/pipeline.ts';
 import { awaitsData } from './init/state.ts';
 import { appliesMembers, type Mode } from './mode.ts';
 import { observe } from './observe.ts';
+import { guardVolumes } from './old-volumes.ts';
 import { planFor } from './plan.ts';
 import { reportOf } from './report.ts';
-import { requeueAfter } from './requeue.ts';
+import { RECHECK_INTERVAL, requeueAfter } from './requeue.ts';
 import { writeStatus } from './status.ts';
 
 /**
- * One pass over a cluster, the same in every mode: observe, plan, act, report. Only `ensureSecrets`, `act` and `writeStatus` get a
+ * One pass over a cluster, the same in every mode: observe, plan, act, report. Only `guardVolumes`, `ensureSecrets`, `act` and `writeStatus` get a
  * context that can write. Secrets come first, since nothing about members can be decided without the seal key.
  * @returns milliseconds after which to reconcile again
  */
 export async function runPipeline(ctx: ClusterContext, mode: Mode): Promise<number> {
+  const old = await guardVolumes(ctx, mode);
+  if (old === undefined) return runPass(ctx, mode, []);
+  const stalled: Mode = mode.name === 'paused' ? mode : { name: 'stalled', failure: old.failure };
+  return Math.min(RECHECK_INTERVAL, await runPass(ctx, stalled, old.findings));
+}
+
+/** @param urgent replace the findings of their types */
+async function runPass(ctx: ClusterContext, mode: Mode, urgent: readonly Finding[]): Promise<number> {
   if (appliesMembers(mode) && awaitsData(ctx)) return runInit(ctx);
   const secrets = appliesMembers(mode) ? await ensureSecrets(ctx) : undefined;
   const observed = await observe(ctx, mode, secrets);
   const plan = planFor(ctx, observed);
   const reconciled = { observed, plan, done: await act(ctx, observed, plan) };
   const report = reportOf(ctx, reconciled);
-  return requeueAfter(reconciled, report, await writeStatus(ctx, report));
+  const status = await writeStatus(ctx, { ...report, findings: [...report.findings, ...urgent] });
+  return requeueAfter(reconciled, report, status);
 }

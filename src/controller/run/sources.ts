@@ -32,7 +32,7 @@ export function clusterSource(operator: Operator, applied: readonly Informer<Kub
     owns(statefulSets, OpenBaoClusters, ofStatefulSet),
     watches(pods, clusterOf, ofPod),
     watches(jobs, clusterOf, ofJob),
-    watches(claims, clusterOf, ({ metadata }) => metadata.uid),
+    watches(claims, clusterOf, ({ metadata, spec }) => `${metadata.uid} ${spec?.volumeName ?? ''}`),
     watches(restores, ({ metadata, spec }) => [`${metadata.namespace}/${spec?.cluster ?? ''}`], ofRestore),
     sealKeyChanges(operator),
   ]);

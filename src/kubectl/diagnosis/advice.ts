@@ -81,6 +81,7 @@ function adviceBeforeData(
 const DATA_AT_RISK: ReadonlySet<string | undefined> = new Set([
   'QuorumLost',
   'LastCopy',
+  'OldVolume',
   'DataMissing',
   'NeedsAttention',
 ]);
