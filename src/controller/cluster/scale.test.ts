@@ -47,7 +47,8 @@ describe('a cluster that is scaled down', () => {
     });
     await led.reconcile('bao');
     expect(led.openbao.writes).toContain('PUT sys/step-down');
-    expect(look(led)).toEqual({ peers: 5, volumes: 5, replicas: 5 });
+    expect(led.openbao.peers.map(({ node_id: id }) => id)).toEqual(['bao-0', 'bao-1', 'bao-2', 'bao-4']);
+    expect(look(led)).toEqual({ peers: 4, volumes: 5, replicas: 5 });
   });
 
   test('keeps all members while OpenBao does not let the operator in', async () => {

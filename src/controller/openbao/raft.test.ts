@@ -49,9 +49,12 @@ test('one that autopilot has added again is waited for', async () => {
   });
 });
 
-test('one that leads steps down first', async () => {
+test('one that leads steps down when no other leaving member can succeed it', async () => {
   const waits = 'bao-4 to step down as leader';
-  expect(await shrink({ leader: 4 })).toEqual({ waits, asked: ['sys/step-down'] });
+  expect(await shrink({ leader: 4 })).toEqual({
+    waits,
+    asked: ['sys/storage/raft/remove-peer bao-3', 'sys/step-down'],
+  });
 });
 
 test.each([0, 4])(

@@ -77,7 +77,7 @@ const AUTOPILOT = 5_000;
 /**
  * Takes members beyond the first `replicas` out of the Raft cluster, which has to be done before their pods go: a peer
  * that is gone for good still counts for the majority. None is taken out before all that stay have a vote, since it may be
- * what makes the majority. If one of them leads, it only steps down.
+ * what makes the majority. If one of them leads, it steps down after the others have left, so that none of them succeeds it.
  * @param wait waits for so many milliseconds
  * @returns what has to come first; undefined when none of them is a peer any more
  */
@@ -95,12 +95,12 @@ export async function removePeers(
   const nonVoter = memberNames(names.members, replicas).find((member) => !voters.has(member));
   if (nonVoter !== undefined) return `${nonVoter} to become a voter`;
   const leader = leaving.find((peer) => peer.leader);
+  for (const { node_id: id } of leaving.filter((peer) => peer !== leader))
+    await send('POST', 'sys/storage/raft/remove-peer', { server_id: id });
   if (leader !== undefined) {
     await send('PUT', 'sys/step-down');
     return `${leader.node_id} to step down as leader`;
   }
-  for (const { node_id: id } of leaving)
-    await send('POST', 'sys/storage/raft/remove-peer', { server_id: id });
   await wait(AUTOPILOT);
   const back = (await readPeers(send)).find(isLeaving);
   return back && `${back.node_id} to leave the Raft cluster`;
