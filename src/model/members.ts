@@ -116,12 +116,15 @@ function failsBySidecar(pod: Stored<Pod>): boolean {
   return serverOf(pod)?.ready === true && containerStatuses.some(({ ready }) => !ready);
 }
 
-/** Whether a member has data, and has stayed sealed since it started a while ago. */
+/**
+ * Whether a member has stayed sealed since it started a while ago. Only the server knows whether it has data: OpenBao labels a pod as
+ * initialized when it unseals.
+ */
 export function hasNeverUnsealed(pod: Stored<Pod>, now: Date): boolean {
   const { labels = {} } = pod.metadata;
   const { ready, since } = readinessOf(pod);
   const running = runningFor(pod, now);
-  const isSealed = labels['openbao-initialized'] === 'true' && labels['openbao-sealed'] === 'true';
+  const isSealed = labels['openbao-sealed'] === 'true';
   return isSealed && !ready && running > START && now.getTime() - since.getTime() >= running;
 }
 

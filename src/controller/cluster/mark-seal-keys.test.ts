@@ -54,9 +54,14 @@ class KeyChange {
 
   /** Starts the member with the present configuration. */
   async restart(ready = true): Promise<void> {
-    const labels = { 'openbao-initialized': 'true', 'openbao-sealed': String(!ready) };
+    const labels = { 'openbao-initialized': String(ready), 'openbao-sealed': String(!ready) };
     this.kube.putMember('bao', 'bao-0', { ready, labels });
     this.kube.startServer('bao-0');
+    if (ready) this.kube.openbao.servers.delete('bao-0');
+    else {
+      this.kube.openbao.join('bao-0');
+      this.kube.openbao.set('bao-0', { state: 'sealed' });
+    }
     await this.kube.reconcile('bao');
   }
 
@@ -168,6 +173,9 @@ describe('on a volume that release 0.1.0 has marked with the new key', () => {
     change.markWrongly();
     await change.configure('new');
     await change.restart(false);
+    change.kube.openbao.set('bao-0', { state: 'uninitialized' });
+    expect(await change.configure('old')).toContain(NEW);
+    change.kube.openbao.set('bao-0', { state: 'sealed' });
     expect(await change.configure('old')).toBeUndefined();
     expect(change.kube.get(ConfigMap, 'bao-config')?.data?.['server.json']).toContain(OLD);
     await change.restart();

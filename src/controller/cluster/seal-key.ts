@@ -8,7 +8,7 @@ import { availableKeys, digestOf, keyIn, sealKeyIds } from '../../model/seal-key
 import { CONFIGURATION_FILE } from '../manifests/configuration.ts';
 import type { ReadContext } from '../model/context.ts';
 import { hasNeverUnsealed, isReady } from '../../model/members.ts';
-import { memberNames, selectorOf, volumeOf } from '../../model/names.ts';
+import { addressOf, memberNames, selectorOf, volumeOf } from '../../model/names.ts';
 import { isObserved } from '../model/rollout.ts';
 import { dataVolumes, readMarks, rootKeyEvidence } from '../model/seal-marks.ts';
 import { RESTART_ON, restartOnIn } from '../../model/server-pod.ts';
@@ -110,9 +110,21 @@ async function isMarkRefuted(ctx: ReadContext): Promise<boolean> {
   const marks = readMarks(ctx);
   const isUnverified = marks.since === undefined && rootKeyEvidence(ctx.cluster, marks) === undefined;
   const pods = podsOf(ctx);
-  if (!isUnverified || !pods.some((pod) => hasNeverUnsealed(pod, ctx.operator.now()))) return false;
+  if (!isUnverified || !(await cannotUnsealData(ctx, pods))) return false;
   // Members that still serve have a key to lose, so OpenBao has to confirm the one in the Secret.
   return !pods.some(isReady) || ctx.openbao.knowsSealKey();
+}
+
+/** Whether a member has never unsealed although it has data. An empty one is sealed with any key. */
+async function cannotUnsealData(ctx: ReadContext, pods: readonly Stored<Pod>[]): Promise<boolean> {
+  const sealed = pods
+    .filter((pod) => hasNeverUnsealed(pod, ctx.operator.now()))
+    .map(({ metadata }) => addressOf(ctx.names, metadata.name));
+  if (sealed.length === 0) return false;
+  const states = await ctx.openbao.readStates();
+  return states.some(
+    ({ address, role }) => role === 'sealed' && sealed.some((one) => address.startsWith(one)),
+  );
 }
 
 function podsOf({ operator, names }: ReadContext): Stored<Pod>[] {
