@@ -4,6 +4,7 @@ import * as z from 'zod';
 import { digestOf } from '../base/digest.ts';
 import { Failure } from '../base/failure.ts';
 import { readText } from '../base/given-text.ts';
+import { mapValues } from '../base/map-values.ts';
 import { LOADED, RETIRED_PREFIX } from './cluster/unseal-rotation.ts';
 
 export { RETIRED_PREFIX };
@@ -33,7 +34,7 @@ export function keysInData(data: Readonly<Record<string, string>> = {}): Record<
 
 /** Keys as the `data` of a Secret. */
 export function dataOfKeys(keys: Readonly<Record<string, Buffer>>): Record<string, string> {
-  return Object.fromEntries(Object.entries(keys).map(([name, key]) => [name, key.toString('base64')]));
+  return mapValues(keys, (key) => key.toString('base64'));
 }
 
 /** The distinct keys by their IDs, the current one first. */
@@ -165,11 +166,4 @@ function objectsIn(text: string, refuse: Refuse): unknown[] {
   } catch {
     throw refuse(invalid);
   }
-}
-
-function mapValues(
-  entries: Readonly<Record<string, string>>,
-  decode: (value: string) => Buffer,
-): Record<string, Buffer> {
-  return Object.fromEntries(Object.entries(entries).map(([name, value]) => [name, decode(value)]));
 }

@@ -1,6 +1,7 @@
 import type { SelfInitRequest } from '../../api/cluster/self-init.ts';
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import { isOlder } from '../../base/version.ts';
+import { mapValues } from '../../base/map-values.ts';
 import { versionOf } from '../../model/image-version.ts';
 import { API_PORT, memberAddresses, RAFT_PORT, type ClusterNames } from '../../model/names.ts';
 import { PATHS, UNSEAL_KEY_FILE } from '../../model/server-pod.ts';
@@ -95,15 +96,11 @@ function withAuditDevices(configuration: ClusterSpec['configuration']): object |
   if (!Array.isArray(configuration?.['audit'])) return configuration;
   const complete = (device: unknown): unknown =>
     isRecord(device) && Object.keys(device).length === 1 ? { description: '', ...device } : device;
+  const ofType = (devices: unknown): unknown => (isRecord(devices) ? mapValues(devices, complete) : devices);
   const audit = configuration['audit'].map((block: unknown) =>
-    mapValues(block, (devices) => mapValues(devices, complete)),
+    isRecord(block) ? mapValues(block, ofType) : block,
   );
   return { ...configuration, audit };
-}
-
-function mapValues(value: unknown, change: (value: unknown) => unknown): unknown {
-  if (!isRecord(value)) return value;
-  return Object.fromEntries(Object.entries(value).map(([key, each]) => [key, change(each)]));
 }
 
 function isRecord(value: unknown): value is Record<string, unknown> {

@@ -35,17 +35,27 @@ export async function readCa({ secrets, names, spec }: SecretSource): Promise<st
   return (secret && textIn(secret, 'ca.crt')) ?? '';
 }
 
+/** The Secret of the static seal; undefined if it is missing, the seal has another type, or others run the servers. */
+export async function readSealSecret({
+  secrets,
+  names,
+  spec,
+}: SecretSource): Promise<Stored<Secret> | undefined> {
+  return spec.external === undefined && spec.unseal.type === 'static'
+    ? secrets.get(names.unsealKey)
+    : undefined;
+}
+
 /** The static seal key; undefined if it is missing, or the seal has another type. */
-export async function readSealKey({ secrets, names, spec }: SecretSource): Promise<Buffer | undefined> {
-  if (spec.unseal.type !== 'static') return undefined;
-  const secret = await secrets.get(names.unsealKey);
+export async function readSealKey(ctx: SecretSource): Promise<Buffer | undefined> {
+  const secret = await readSealSecret(ctx);
   return secret && keyIn(secret);
 }
 
 /** ID of the retired key that members get too; undefined outside of a rotation. */
-export async function readPreviousKeyId({ secrets, names, spec }: SecretSource): Promise<string | undefined> {
-  const secret = spec.unseal.type === 'static' ? await secrets.get(names.unsealKey) : undefined;
-  return secret && previousKeyId(spec, secret);
+export async function readPreviousKeyId(ctx: SecretSource): Promise<string | undefined> {
+  const secret = await readSealSecret(ctx);
+  return secret && previousKeyId(ctx.spec, secret);
 }
 
 /** IDs of the static keys that members have or can get; undefined if the seal has another type. */
@@ -56,9 +66,8 @@ export async function readSealKeyIds(ctx: SecretSource): Promise<readonly string
 }
 
 /** The seal keys that a restore would have. */
-export async function readSealKeys({ secrets, names, spec }: SecretSource): Promise<SealKeys> {
-  const isStatic = spec.external === undefined && spec.unseal.type === 'static';
-  return sealKeysOf(spec, isStatic ? await secrets.get(names.unsealKey) : undefined);
+export async function readSealKeys(ctx: SecretSource): Promise<SealKeys> {
+  return sealKeysOf(ctx.spec, await readSealSecret(ctx));
 }
 
 /** The certificate and key in a Secret; undefined where one of them is missing or empty. */

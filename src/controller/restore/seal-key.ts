@@ -1,6 +1,7 @@
 import type { ReportedResult } from '../../api/report.ts';
 import { delaysRestores, mayNeedOldKey, type Rotation } from '../../model/seal-key-rotation.ts';
 import { retiredKeyFor, rotationIn, usableRetiredKeys } from '../../model/seal-keys.ts';
+import { readSealSecret } from '../model/secrets.ts';
 import type { RestoreReadContext } from './context.ts';
 
 /** What decides whether a cluster can open a backup. */
@@ -46,7 +47,7 @@ export function rotationObstacle({ operator, cluster }: RestoreReadContext): str
 /** Why the verified backup cannot be sent yet: the cluster's own reconcile first restarts members with the key that it needs. */
 export async function retiredKeyObstacle(ctx: RestoreReadContext): Promise<string | undefined> {
   const { spec, restore } = ctx;
-  const secret = await readSecret(ctx);
+  const secret = await readSealSecret(ctx);
   if (secret === undefined) return undefined;
   const found = rotationIn(spec, secret);
   const rotation = found && mayNeedOldKey(found.phase) ? found : undefined;
@@ -71,14 +72,8 @@ function whyMembersLack(needed: string, rotation: Rotation | undefined): string 
  * data, so OpenBao has to skip the signature of the checksums.
  */
 export async function lacksSignatureKey(ctx: RestoreReadContext): Promise<boolean> {
-  const secret = await readSecret(ctx);
+  const secret = await readSealSecret(ctx);
   const { sealKeyId = '', rootSealKeyId = '' } = ctx.restore.status ?? {};
   const retired = secret ? usableRetiredKeys(ctx.spec, secret) : [];
   return sealKeyId !== rootSealKeyId && [sealKeyId, rootSealKeyId].every((id) => retired.includes(id));
-}
-
-async function readSecret({ secrets, names, spec }: RestoreReadContext) {
-  return spec.external === undefined && spec.unseal.type === 'static'
-    ? secrets.get(names.unsealKey)
-    : undefined;
 }

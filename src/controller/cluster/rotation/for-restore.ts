@@ -6,7 +6,7 @@ import { previousKeyId, retiredKeyFor, rotationIn, type BackupKeys } from '../..
 import { readingJob } from '../../model/backup-runs.ts';
 import type { ClusterContext } from '../../model/context.ts';
 import { readMarks } from '../../model/seal-marks.ts';
-import type { ClusterSecrets } from '../../model/secrets.ts';
+import { readSealSecret, type ClusterSecrets } from '../../model/secrets.ts';
 import { writeMarks } from '../mark-seal-keys.ts';
 import { replaceOutdated } from '../replace.ts';
 import type { Step } from './runs.ts';
@@ -50,7 +50,7 @@ export async function withKeysOfBackup(
   secrets: ClusterSecrets,
   backup: BackupKeys,
 ): Promise<ClusterSecrets> {
-  const secret = ctx.spec.unseal.type === 'static' ? await ctx.secrets.get(ctx.names.unsealKey) : undefined;
+  const secret = await readSealSecret(ctx);
   const needed = secret && retiredKeyFor(ctx.spec, secret, backup);
   if (secret === undefined || needed === undefined) return secrets;
   const rotation = rotationIn(ctx.spec, secret);

@@ -1,6 +1,6 @@
 import { Secret } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
-import { ROTATION, type Rotation } from '../../../model/seal-key-rotation.ts';
+import { ROTATION, suspendsBackups, type Rotation } from '../../../model/seal-key-rotation.ts';
 import { keyIdIn, previousKeyId, rotationIn, usableRetiredKeys } from '../../../model/seal-keys.ts';
 import type { ClusterContext } from '../../model/context.ts';
 import { knownKeys } from '../seal-key.ts';
@@ -41,5 +41,5 @@ function unsettledKey({ cluster, spec }: ClusterContext, secret: Stored<Secret>)
   const last = cluster.status?.sealKeyRotation;
   if (last === undefined || last.to !== keyIdIn(secret) || rotationIn(spec, secret) !== undefined)
     return undefined;
-  return last.phase === 'Reencrypting' || last.phase === 'Settling' ? last.from : undefined;
+  return suspendsBackups(last) ? last.from : undefined;
 }

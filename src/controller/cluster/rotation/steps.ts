@@ -1,7 +1,7 @@
 /** The phases of a rotation. Each step is idempotent, and the state is written after it. */
 import * as z from 'zod';
 import { Failure, sentence } from '../../../base/failure.ts';
-import type { Rotation } from '../../../model/seal-key-rotation.ts';
+import { suspendsBackups, type Rotation } from '../../../model/seal-key-rotation.ts';
 import { readingJob } from '../../model/backup-runs.ts';
 import type { ClusterContext } from '../../model/context.ts';
 import { readMarks, rootKeyEvidence } from '../../model/seal-marks.ts';
@@ -33,11 +33,6 @@ const STEPS: Readonly<Partial<Record<Rotation['phase'], Phase>>> = {
   },
   Rehearsing: (ctx, _, rotation) => rehearse(ctx, rotation),
 };
-
-/** Whether no backup may start in a phase. */
-export function suspendsBackups(rotation: Rotation | undefined): boolean {
-  return rotation?.phase === 'Reencrypting' || rotation?.phase === 'Settling';
-}
 
 /** Performs the step of the current phase. A failure of OpenBao is a reason to wait. */
 export async function takeStep(ctx: ClusterContext, situation: Situation, rotation: Rotation): Promise<Step> {
