@@ -76,9 +76,11 @@ test('KEYFILE-2: a wrong key is refused from a file, and is kept aside when it i
   await space().kubectl('annotate', 'openbaocluster', 'bao', 'example.com/reconcile=now');
   await untilCondition(space(), 'bao', { type: 'Stalled', status: 'True' });
   const load = 'kubectl openbao seal-key load saved.yaml';
-  expect(await terminal().type(`${load}; ${load}`)).toMatchObject({
+  expect(await terminal().type(`${load} && kubectl openbao status && ${load}`)).toMatchObject({
     code: 0,
-    output: expect.stringMatching(/Loaded from saved\.yaml[^]*kept as retired-[^]*Nothing to change/),
+    output: expect.stringMatching(
+      /Loaded from saved\.yaml[^]*kept as retired-[^]*healthy[^]*Nothing to change/,
+    ),
   });
   expect(await keysOf('bao-unseal-key')).toEqual({ key, [`retired-${digestOf(wrong)}`]: wrong });
   expect(await keysOf('bao-unseal-key-aside')).toEqual({});

@@ -42,8 +42,19 @@ export const initFromStatusSchema = z
     backup: z.string().optional().describe('Object key of the backup that was found.'),
     time: z.string().meta({ format: 'date-time' }).optional().describe('When that backup was started.'),
     sealKeyIds: z.array(z.string()).optional().describe('IDs of the seal keys that it needs.'),
+    unchecked: z
+      .string()
+      .optional()
+      .describe(
+        "The cluster's own folder, if it could not be checked for a later backup than the one in spec.initFrom.source.",
+      ),
   })
   .describe('What spec.initFrom has found. The condition Initialized has its progress.');
+
+/** Whether the condition `Initialized` has a reason that needs no user. */
+export function isInitProgressing({ reason }: { readonly reason: string }): boolean {
+  return reason === 'Searching' || reason === 'Restoring';
+}
 
 /** The condition of `spec.initFrom`. */
 export const INIT_CONDITIONS = {

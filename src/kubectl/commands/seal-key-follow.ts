@@ -9,6 +9,7 @@ import { isFinal, nextKeyName, REQUESTED, type Rotation } from '../../model/seal
 import { keyIdIn, retiredKeysIn, rotationIn } from '../../model/seal-keys.ts';
 import type { Access } from '../connection/access.ts';
 import type { Progress } from '../jobs/wait-for-job.ts';
+import { notifyOperator } from './seal-key-notify.ts';
 
 type Cluster = Stored<OpenBaoCluster>;
 
@@ -44,16 +45,6 @@ export async function readRotationState(
   return { secret, rotation, underWay: (request && keyIdIn(request)) ?? running };
 }
 
-/** Has the operator look for a request now. */
-export async function notifyOperator(
-  { client }: Pick<Access, 'client'>,
-  { metadata }: Pick<Cluster, 'metadata'>,
-  signal: AbortSignal,
-): Promise<void> {
-  const annotations = { [REQUESTED]: new Date().toISOString() };
-  await client.patch(OpenBaoClusters, metadata, { metadata: { uid: metadata.uid, annotations } }, signal);
-}
-
 /**
  * Logs each step of the rotation to a key, until it has ended.
  * @throws {Failure} `interrupted` if it was cancelled, `rehearsal-failed` if its last step failed
@@ -64,7 +55,7 @@ export async function followRotation(
   to: string,
   { log, signal }: Progress,
 ): Promise<RotationResult> {
-  await notifyOperator(access, { metadata }, signal);
+  await notifyOperator(access, { metadata }, REQUESTED, signal);
   let logged: string | undefined;
   for (;;) {
     const cluster = await access.client.get(OpenBaoClusters, metadata, signal);

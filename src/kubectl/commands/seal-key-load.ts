@@ -1,11 +1,9 @@
 import { Command } from 'commander';
-import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { keysInData, type KeyEntries, type SealKeyFile } from '../../api/seal-key-file.ts';
 import { digestOf } from '../../base/digest.ts';
 import { Failure } from '../../base/failure.ts';
 import { helpText } from '../../base/help.ts';
 import { isRefusal } from '../../kube/failure.ts';
-import { OpenBaoClusters } from '../../model/clusters.ts';
 import { LOADED } from '../../model/seal-keys.ts';
 import { kubectlCommand, type Access } from '../connection/access.ts';
 import { keysAfterEmptyReturn, keysAfterLoad } from '../diagnosis/seal-key-load.ts';
@@ -17,6 +15,7 @@ import { readSealKeyFile } from '../state/seal-key-file.ts';
 import { readSealKeyState, type KeyOwner, type SealKeyState } from '../state/seal-key-state.ts';
 import { managerOf } from '../state/secret-manager.ts';
 import type { Context } from './context.ts';
+import { notifyOperator, untilKeyNoticed } from './seal-key-notify.ts';
 import { storeForMembers, storeSealKeys } from './seal-key-secret.ts';
 
 /** The flags of `seal-key load`. `--cluster` is taken: it is a global flag of kubectl. */
@@ -60,6 +59,10 @@ export function sealKeyLoadCommand({ connect, output, log, signal }: Context): C
       const loaded = await loadSealKeys(access, state, file ?? readMember, flags.add === true);
       for (const warning of loaded.warnings) log(`warning: ${warning}`);
       output(loaded, () => describeLoad(loaded, state, (command) => kubectlCommand(access, command)));
+      if (state.cluster !== undefined && !(await untilKeyNoticed(access, state.cluster, signal)))
+        log(
+          'warning: the status of the cluster still reports a missing seal key: see kubectl openbao status',
+        );
     });
 }
 
@@ -117,7 +120,7 @@ export async function loadSealKeys(
   const found =
     typeof from === 'function' ? (keysOfSecret(state) ?? (await keysOfMember(state, from, hint))) : from;
   const { keys, isChanged } = await storeFound(client, state, found, onlyAdd);
-  if (cluster !== undefined) await notifyOperator(client, cluster);
+  if (cluster !== undefined) await notifyOperator({ client }, cluster, LOADED).catch(leaveToResync);
   return {
     ...{ secret: names.unsealKey, source: found.source, changed: isChanged },
     ...{ keyIds: idsIn(keys), verified: needed.length > 0 && lacking(needed, keys).length === 0 },
@@ -158,10 +161,7 @@ function replacedIn({ secret }: SealKeyState, keys: KeyEntries): string | undefi
   return key === undefined || key.equals(keys.key) ? undefined : digestOf(key);
 }
 
-async function notifyOperator(client: Access['client'], { metadata }: OpenBaoCluster): Promise<void> {
-  const annotations = { [LOADED]: new Date().toISOString() };
-  await client.patch(OpenBaoClusters, metadata, { metadata: { annotations } }).catch((error: unknown) => {
-    // The operator then finds the key at its next resync.
-    if (!isRefusal(error, 'Forbidden', 'NotFound')) throw error;
-  });
+/** The operator also finds the key at its next resync. */
+function leaveToResync(error: unknown): void {
+  if (!isRefusal(error, 'Forbidden', 'NotFound')) throw error;
 }

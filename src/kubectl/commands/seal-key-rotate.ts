@@ -16,7 +16,7 @@ import { confirm, type Question } from '../../base/prompt.ts';
 import { Secret } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { namesOf } from '../../model/names.ts';
-import { manualKeyField, nextKeyName } from '../../model/seal-key-rotation.ts';
+import { manualKeyField, nextKeyName, REQUESTED } from '../../model/seal-key-rotation.ts';
 import { digestOf, keyIdIn, RETIRED_PREFIX } from '../../model/seal-keys.ts';
 import { kubectlCommand, type Access } from '../connection/access.ts';
 import { withRetired } from '../diagnosis/seal-key-sources.ts';
@@ -25,7 +25,8 @@ import { findCluster } from '../state/find-cluster.ts';
 import { readSealKeyFile } from '../state/seal-key-file.ts';
 import { managerOf } from '../state/secret-manager.ts';
 import { clusterCommand, type Context } from './context.ts';
-import { followRotation, notifyOperator, readRotationState, type RotationResult } from './seal-key-follow.ts';
+import { followRotation, readRotationState, type RotationResult } from './seal-key-follow.ts';
+import { notifyOperator } from './seal-key-notify.ts';
 
 /** `kubectl openbao seal-key rotate`. */
 export function sealKeyRotateCommand({ connect, process, output, log, signal }: Context): Command {
@@ -178,7 +179,7 @@ async function request(
   );
   await ask({ prompt: 'Type yes when it is saved', expected: 'yes', otherwise: 'the key was not changed' });
   // First, so that the request is found even if this process ends right after creating it.
-  await notifyOperator(access, cluster, signal);
+  await notifyOperator(access, cluster, REQUESTED, signal);
   // The labels decide whether the Secret is deleted with the cluster.
   const next = { namespace: names.namespace, name: nextKeyName(names), labels: metadata.labels };
   await access.client.create(Secret, { metadata: next, data: { ...data, ...dataOfKeys(keys) } }, signal);

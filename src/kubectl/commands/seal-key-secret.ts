@@ -34,8 +34,9 @@ export async function storeSealKeys(
   const ref = { namespace: names.namespace, name: asideName(names) };
   let aside = await client.get(Secret, ref);
   const keys = withRetired(planned, keysInData(aside?.data));
-  const data = dataWith(keys, { ...aside?.data, ...before?.data });
-  const isChanged = !isDeepStrictEqual({ ...before?.data }, data);
+  const present = { ...before?.data };
+  const data = dataWith(keys, { ...aside?.data, ...present });
+  const isChanged = !isDeepStrictEqual(present, data);
   if (isChanged && before?.immutable === true) {
     aside = await setAside(client, ref, aside, data);
     await client.delete(Secret, before.metadata, { uid: before.metadata.uid });

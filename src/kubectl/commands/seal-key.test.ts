@@ -18,6 +18,7 @@ import { readSealKeyState } from '../state/seal-key-state.ts';
 import { MemoryObjects } from '../testing/memory-objects.ts';
 import { forbidden } from '../testing/states.ts';
 import { findKeyOwner, loadSealKeys } from './seal-key-load.ts';
+import { untilKeyNoticed } from './seal-key-notify.ts';
 import { saveSealKeys } from './seal-key-save.ts';
 
 const [right, wrong, newer] = [aSealKey('right'), aSealKey('wrong'), aSealKey('newer')];
@@ -359,6 +360,30 @@ describe('load', () => {
     kube.put(Pod, aMember('bao-0'));
     kube.put(Pod, { metadata: { ...metadata, labels }, status: { ...status, containerStatuses } });
     expect((await load({ key: right.key })).text).toMatch(/delete pod bao-1$/);
+  });
+
+  test('INIT-3: names the folder in which a cluster that started empty found no backup', async () => {
+    const conditions = [{ type: 'Initialized', status: 'True', reason: 'StartedEmpty' }];
+    const status = { initialized: true, conditions, initFrom: { location: 's3://own' } } as ClusterStatus;
+    await expect(
+      scene({ secret: { key: right.key }, status }).load({ key: wrong.key }),
+    ).rejects.toMatchObject({
+      hint: expect.stringContaining('started EMPTY: there was no backup in s3://own'),
+    });
+  });
+
+  test.each([
+    { unusableSecrets: [{ field: 'spec.unseal' }] },
+    { conditions: [{ type: 'Initialized', reason: 'WrongSealKey' }] },
+  ])('waits until the status no longer has %j, but not for ever', async (status) => {
+    const { kube, access } = scene({ status: status as never });
+    const cluster = { metadata: { name: 'bao' } };
+    const wait = (pause: () => unknown) =>
+      untilKeyNoticed(access, cluster as never, new AbortController().signal, async () => {
+        await pause();
+      });
+    expect(await wait(() => undefined)).toBe(false);
+    expect(await wait(() => kube.put(OpenBaoClusters, cluster))).toBe(true);
   });
 
   test('a Secret that may not be read is not taken for a missing one', async () => {

@@ -42,7 +42,18 @@ export function stalledByKey(state: ClusterState): Condition | undefined {
   return conditions.find(({ type, reason }) => type === 'Stalled' && reason === 'NeedsAttention');
 }
 
-function unusableSealSecret({ cluster }: ClusterState): UnusableSecret | undefined {
+/** Whether the operator's status asks for a seal key, for the data or for the backup of `spec.initFrom`. */
+export function reportsMissingKey(cluster: ClusterState['cluster']): boolean {
+  const isAwaited = cluster.status?.conditions?.some((one) => one.type === 'Initialized' && awaitsKey(one));
+  return isAwaited === true || unusableSealSecret({ cluster }) !== undefined;
+}
+
+/** Whether the condition `Initialized` waits for a seal key. */
+export function awaitsKey({ reason }: Condition): boolean {
+  return reason === 'SealKeyMissing' || reason === 'WrongSealKey';
+}
+
+function unusableSealSecret({ cluster }: Pick<ClusterState, 'cluster'>): UnusableSecret | undefined {
   return cluster.status?.unusableSecrets?.find(({ field }) => field === SEAL_KEY_FIELD);
 }
 

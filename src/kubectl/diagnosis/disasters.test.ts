@@ -212,3 +212,46 @@ test.each([
     expect(state.lacksAdminSecret).toBe(lacks);
   },
 );
+
+test('a cluster without a leader is not healthy, even while its condition is', () => {
+  const standbys = pods.filter(({ metadata }) => metadata.labels?.['openbao-active'] !== 'true');
+  const stateWith = (more: Partial<ClusterState>) => day({ conditions: [READY] }, more).state;
+  expect([{}, { pods: standbys }, { pods: [] }, { pods: [], unseen: ['pods'] }].map(stateWith)).toEqual([
+    'healthy',
+    'not ready yet',
+    'not ready yet',
+    'healthy',
+  ]);
+});
+
+/** A cluster that `spec.initFrom` has started some minutes ago. */
+function afterInit(
+  reason: string,
+  initFrom: object,
+  found: ClusterStatus['initFrom'],
+  minutes = 5,
+): Overview {
+  const init = { ...condition('Initialized', 'True', reason), lastTransitionTime: ago(minutes) };
+  const cluster = changedCluster({ conditions: [READY, init], initFrom: found });
+  return overviewOf(
+    stateOf('prod', { cluster: { ...cluster, spec: { ...(cluster.spec as object), initFrom } } }),
+  );
+}
+
+test('INIT-6: data that may not be the latest needs attention until its source is removed, and is noted for a month', () => {
+  const found = { backup: 'old.snap', unchecked: 's3://own' };
+  const doubt = [{ says: expect.stringMatching(/may not be the latest.*old\.snap.*s3:\/\/own/) }];
+  const fromCopy = { source: { copy: 'offsite' } };
+  expect(afterInit('Restored', fromCopy, found, 99_999)).toMatchObject({ attention: doubt, hints: [] });
+  expect(afterInit('Restored', { source: {} }, found)).toMatchObject({ state: 'healthy', hints: doubt });
+  expect(afterInit('Restored', {}, found, 99_999).hints).toEqual([]);
+  expect(afterInit('Restored', fromCopy, { backup: 'old.snap' })).toMatchObject({ attention: [], hints: [] });
+});
+
+test('INIT-3: an empty start is noted until ifNone is removed', () => {
+  const hintsWith = (ifNone: string) => afterInit('StartedEmpty', { ifNone }, { location: 's3://own' }).hints;
+  expect(hintsWith('Initialize')).toMatchObject([
+    { says: expect.stringMatching(/started EMPTY.*s3:\/\/own.*names of namespace/) },
+  ]);
+  expect(hintsWith('Fail')).toEqual([]);
+});

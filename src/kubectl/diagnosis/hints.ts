@@ -1,9 +1,11 @@
+import { isInitProgressing } from '../../api/cluster/init-from.ts';
 import type { RotationStatus } from '../../api/cluster/unseal-rotation.ts';
 import { shellWord } from '../../base/shell.ts';
+import { EMERGENCY_LOGIN } from '../../model/emergency-login.ts';
 import { isFinal } from '../../model/seal-key-rotation.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import { hintOnEarlierKeys } from './advice-on-data.ts';
-import { adviceOnInit, isInitProgressing, pendingInit } from './advice-on-init.ts';
+import { adviceOnInit, hintsOnStart, pendingInit } from './advice-on-init.ts';
 import { adviceSubject, type Advice, type Subject } from './subject.ts';
 
 /** Milliseconds after which an unfinished rotation needs attention. One takes a few minutes. */
@@ -16,6 +18,7 @@ export function hintsFor(state: ClusterState): Advice[] {
   const rotation = unfinishedRotation(state);
   return [
     ...(init && isInitProgressing(init) ? [adviceOnInit(init, subject)] : []),
+    ...hintsOnStart(state, subject),
     ...(rotation && !isOverdue(rotation, state) ? [describeRotation(rotation, subject)] : []),
     ...hintOnEarlierKeys(state, subject),
     ...hintOnSchedule(subject),
@@ -57,7 +60,7 @@ function hintOnSchedule({ spec, kubectl, names }: Subject): Advice[] {
 }
 
 function hintOnLogin({ cluster, lacksAdminSecret }: ClusterState, { kubectl, names }: Subject): Advice[] {
-  const login = cluster.status?.conditions?.find(({ type }) => type === 'EmergencyLoginReady');
+  const login = cluster.status?.conditions?.find(({ type }) => type === EMERGENCY_LOGIN);
   if (login?.reason === 'SwitchedOff') return [];
   // The message has the command.
   if (login !== undefined && (login.status === 'False' || login.reason === 'NotSwitchedOff'))

@@ -102,13 +102,14 @@ export function overviewOf(state: ClusterState): Overview {
   const restore = recentRestores(state).at(-1);
   const attention = adviceFor(state, members);
   const stale = stalenessOf(state);
-  const isReady = stale === undefined && isTrue(status.conditions, 'Ready');
+  const servers = serversOf(state, members);
+  const isReady = stale === undefined && isTrue(status.conditions, 'Ready') && !lacksLeader(servers, unseen);
   return {
     namespace,
     name,
     state: attention.length > 0 ? 'needs attention' : isReady ? 'healthy' : 'not ready yet',
     version: status.version,
-    ...serversOf(state, members),
+    ...servers,
     certificateExpiry: status.certificateExpiry,
     backups: backup && backupsOf(backup, status.backup ?? {}),
     upgrade: status.upgrade,
@@ -119,6 +120,14 @@ export function overviewOf(state: ClusterState): Overview {
     unchecked: uncheckedIn(state),
     stale,
   };
+}
+
+/** The pods show a restart before the condition `Ready` does. */
+function lacksLeader(
+  { leader, servers }: Pick<Overview, 'leader' | 'servers'>,
+  unseen: readonly string[],
+): boolean {
+  return leader === undefined && servers === undefined && !unseen.includes('pods');
 }
 
 function uncheckedIn({ operator, sealKeys }: ClusterState): Unchecked[] {

@@ -4,6 +4,7 @@ import { Failure } from '../../base/failure.ts';
 import { manualKeyField } from '../../model/seal-key-rotation.ts';
 import { LOADED } from '../../model/seal-keys.ts';
 import type { SealKeyState } from '../state/seal-key-state.ts';
+import { emptyLocation, IF_DATA_EXPECTED } from './advice-on-init.ts';
 import { idsIn, keysOfBackups, lacking, withRetired, type FoundKeys } from './seal-key-sources.ts';
 
 /**
@@ -106,11 +107,16 @@ function requireWanted(state: SealKeyState, { keys, source }: FoundKeys, present
   const isRelated = added.some((id) => wanted.includes(id)) || wanted.includes(digestOf(keys.key));
   if (added.length === 0 || isRelated) return;
   const { cluster, unsealKey } = state.names;
+  const location = emptyLocation(state.cluster);
+  const ifEmpty =
+    location === undefined
+      ? 'If the cluster has come back empty, repeat once status names the earlier backups.'
+      : `The cluster started EMPTY: there was no backup in ${location}. ${IF_DATA_EXPECTED}`;
   throw new Failure(
     'config',
     `${source} has the key ${added.join(' and ')}, which ${cluster} does not need: it uses ${digestOf(present.key)} of Secret ${unsealKey}`,
     {
-      hint: 'Nothing was changed. If the cluster has come back empty, repeat once status names the earlier backups. To restore a backup from elsewhere that needs this key, repeat with --add. To change the key, run seal-key rotate.',
+      hint: `Nothing was changed. ${ifEmpty} To restore a backup from elsewhere that needs this key, repeat with --add. To change the key, run seal-key rotate.`,
     },
   );
 }

@@ -256,14 +256,16 @@ describe('a source that has stayed in Git', () => {
 
   const EARLIER = '2026-12-18T03:30:00Z';
   test.each([{ copy: 'offsite' }, { before: EARLIER }, { asOf: EARLIER }, { key: KEY }])(
-    '%j does not hide a later backup, and is used if there is none to read',
+    '%j does not hide a later backup, and is used if there is none, or its store is lost',
     async (source) => {
       const backup = { copies: [{ name: 'offsite', target: { bucket: 'other' } }] };
       for (const [expected, report] of [
         ['SourceUnusable', NEWER],
         ['SourceUnusable', failure('snapshot-unproven')],
         ['Restoring', { verified: BACKUP }],
-        ['Restoring', failure('store-unreachable')],
+        ['Restoring', failure('object-missing')],
+        // Without a copy, that store has just been read.
+        ['copy' in source ? 'Restoring' : 'SourceUnusable', failure('store-unreachable')],
       ] as const) {
         const kube = await searched(undefined, { backup, ...from(source) });
         expect([reason(kube), kube.get(StatefulSet, 'bao')]).toEqual(['Searching', undefined]);
@@ -271,6 +273,42 @@ describe('a source that has stayed in Git', () => {
         await find(kube, report, 'bao-find-1');
         expect(reason(kube)).toBe(expected);
       }
+    },
+  );
+
+  test('is not used until the same store has been searched for a later backup', async () => {
+    const kube = await searched(undefined, from({ before: EARLIER }));
+    await find(kube, failure('store-unreachable'), 'bao-find-1');
+    expectWaiting(kube, 'SourceUnusable', 'cannot rule out later backups');
+    later(kube, 6);
+    await find(kube, { verified: BACKUP }, 'bao-find-1');
+    expect(reason(kube)).toBe('Restoring');
+  });
+
+  test.each([
+    [failure('store-unreachable'), true],
+    [failure('object-missing'), true],
+    [UNUSED, false],
+    [{ verified: BACKUP }, false],
+  ])(
+    'INIT-6: after the own folder reports %j, the status keeps whether it is unchecked',
+    async (report, isUnchecked) => {
+      const copies = [{ name: 'offsite', target: { bucket: 'other' } }];
+      const kube = await searched(undefined, { backup: { copies }, ...from({ copy: 'offsite' }) });
+      await find(kube, report, 'bao-find-1');
+      serve(kube, 'placeholder');
+      await kube.reconcile('bao');
+      kube.put(OpenBaoRestores, {
+        ...kube.get(OpenBaoRestores, 'bao-init'),
+        status: { phase: 'Completed' },
+      } as never);
+      kube.delete(Job, 'bao-find-1');
+      serve(kube, 'real');
+      for (let pass = 0; pass < 3; pass += 1) await kube.reconcile('bao');
+      const { initialized, initFrom } = kube.get(OpenBaoClusters, 'bao')?.status ?? {};
+      expect([initialized, reason(kube)]).toEqual([true, 'Restored']);
+      expect(initFrom?.unchecked).toBe(isUnchecked ? 's3://backups, folder team/bao' : undefined);
+      expect(condition(kube)?.message.includes('may not be the latest data')).toBe(isUnchecked);
     },
   );
 

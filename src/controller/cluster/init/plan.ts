@@ -106,8 +106,13 @@ function afterRestore({ restore }: ObservedInit): Verdict | undefined {
 }
 
 function restored({ cluster }: ReadContext, { restore }: ObservedInit): Verdict {
-  const key = restore?.status?.key ?? cluster.status?.initFrom?.backup ?? 'a backup';
-  return { reason: 'Restored', message: `started with the data of ${key}` };
+  const { backup = 'a backup', unchecked } = cluster.status?.initFrom ?? {};
+  const key = restore?.status?.key ?? backup;
+  const doubt =
+    unchecked === undefined
+      ? ''
+      : `. That may not be the latest data: ${unchecked} could not be checked for later backups`;
+  return { reason: 'Restored', message: `started with the data of ${key}${doubt}` };
 }
 
 function isRetryDue({ operator }: ReadContext, { restore, inputs }: ObservedInit): boolean {

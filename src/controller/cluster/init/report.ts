@@ -1,3 +1,4 @@
+import { isInitProgressing } from '../../../api/cluster/init-from.ts';
 import type { ClusterStatus } from '../../../api/cluster/status.ts';
 import { isTrue, type Finding } from '../../../kube/conditions.ts';
 import type { EventDetails } from '../../../kube/events.ts';
@@ -9,8 +10,6 @@ import type { InitPlan } from './plan.ts';
 import { initCondition, INITIALIZED, locationOf } from './state.ts';
 import { neededKeys, type Verdict } from './verdict.ts';
 
-/** Reasons that need no user. */
-const PROGRESSING: ReadonlySet<string> = new Set(['Searching', 'Restoring']);
 /** Reasons whose search is repeated. */
 const REPEATED: ReadonlySet<string | undefined> = new Set(['SourceUnusable', 'NoBackup', 'SourceInUse']);
 
@@ -29,7 +28,7 @@ export function reportInit(
   const problem = seen.members.find((member) => member.problem)?.problem ?? podless;
   const message = problem === undefined || isDone ? what : `${what}; first member: ${problem}`;
   const own: Finding = { type: INITIALIZED, status: isDone ? 'True' : 'False', reason, message };
-  const isBlocked = !isDone && !PROGRESSING.has(reason);
+  const isBlocked = !isDone && !isInitProgressing(own);
   const ready = seen.members.filter((member) => member.ready).length;
   return {
     fields: {
@@ -76,7 +75,7 @@ function foundIn(
   { searches: [first] }: ObservedInit,
   { verdict }: InitPlan,
 ): ClusterStatus['initFrom'] {
-  const { reason, backup } = verdict;
+  const { reason, backup, unchecked } = verdict;
   const before = ctx.cluster.status?.initFrom;
   if (backup === undefined && ['Restoring', 'RestoreFailed', 'Restored'].includes(reason)) return before;
   if (first === undefined || reason === 'HadData') return undefined;
@@ -84,6 +83,7 @@ function foundIn(
   return {
     location,
     ...(backup && { backup: backup.key, time: backup.started, sealKeyIds: neededKeys(backup) }),
+    ...(unchecked !== undefined && { unchecked }),
   };
 }
 
@@ -93,5 +93,6 @@ function eventsFor(
   isBlocked: boolean,
 ): EventDetails[] {
   if (initCondition(ctx)?.reason === reason || (status === 'False' && !isBlocked)) return [];
-  return [{ type: isBlocked ? 'Warning' : 'Normal', reason, action: 'Initialize', note }];
+  const isDoubtful = reason === 'Restored' && ctx.cluster.status?.initFrom?.unchecked !== undefined;
+  return [{ type: isBlocked || isDoubtful ? 'Warning' : 'Normal', reason, action: 'Initialize', note }];
 }

@@ -2,6 +2,7 @@ import type { ReportedResult } from '../../../api/report.ts';
 import type { RestoreSource } from '../../../api/restore-source.ts';
 import type { Job } from '../../../kube/kinds.ts';
 import type { KubeManifest } from '../../../kube/object.ts';
+import { problemOf } from '../../../model/backup/job-outcome.ts';
 import { labelsOf } from '../../../model/names.ts';
 import { executorJob } from '../../manifests/executor-pod.ts';
 import { storageBlocked } from '../../manifests/network-policies.ts';
@@ -71,13 +72,20 @@ function isPinned({ key, before, asOf }: RestoreSource): boolean {
 }
 
 /**
- * Whether a further search may find its store lost or emptied. Users name a copy or an earlier time for that reason,
- * so only the own folder of a cluster that has moved has to be readable.
+ * Whether a further search may find its store lost or emptied: users name a copy or an earlier time for that reason. The store of the
+ * source itself is not lost, and the own folder of a cluster that has moved has to be readable.
  */
 export function mayFail(ctx: ReadContext, first: Search, other: Search): boolean {
   const { source } = first;
-  const hasMoved = isElsewhere(ctx, source) && source.key === undefined && other.source.copy === source.copy;
-  return other !== first && foundBy(first) !== undefined && !hasMoved;
+  if (other === first || foundBy(first) === undefined) return false;
+  if (other.source.copy !== source.copy) return true;
+  if (source.key === undefined && isElsewhere(ctx, source)) return false;
+  return source.target !== undefined || failureCode(other) === 'object-missing';
+}
+
+/** The code with which a search has failed. */
+export function failureCode({ run }: Search): string | undefined {
+  return run?.outcome && problemOf(run.outcome)?.code;
 }
 
 function isElsewhere({ names }: ReadContext, source: RestoreSource): boolean {

@@ -11,7 +11,7 @@ import { storageHint } from '../../manifests/network-policies.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { wantedImage } from '../../model/settings.ts';
 import { withStorageHint } from '../backup/conditions.ts';
-import { foundBy, isUnused, mayFail, type FoundBackup, type Search } from './search.ts';
+import { failureCode, foundBy, isUnused, mayFail, type FoundBackup, type Search } from './search.ts';
 import { CHOSEN_BACKUP, locationOf } from './state.ts';
 
 /** How far `spec.initFrom` is: a reason of its condition. */
@@ -19,6 +19,8 @@ export interface Verdict {
   readonly reason: keyof typeof INIT_CONDITIONS.Initialized.reasons;
   readonly message: string;
   readonly backup?: FoundBackup | undefined;
+  /** The own folder, if it may have a later backup than `backup`. */
+  readonly unchecked?: string | undefined;
 }
 
 /** What the searches allow: `Restoring`, `StartedEmpty`, or a reason to wait. */
@@ -34,7 +36,13 @@ export function verdictOf(ctx: ReadContext, searches: readonly Search[], keys: S
   if (doubt !== undefined) return doubt;
   const obstacle =
     keyObstacle(ctx, backup, keys) ?? versionObstacle(ctx, backup) ?? useObstacle(ctx, first, backup);
-  return { reason: 'Restoring', message: `starting the first member for ${backup.key}`, ...obstacle, backup };
+  const message = `starting the first member for ${backup.key}`;
+  return { reason: 'Restoring', message, ...obstacle, backup, unchecked: uncheckedAmong(ctx, others) };
+}
+
+function uncheckedAmong(ctx: ReadContext, searches: readonly Search[]): string | undefined {
+  const failed = searches.filter((search) => foundBy(search) === undefined && !isUnused(search));
+  return failed.map((search) => locationOf(ctx, search)).join(' and ') || undefined;
 }
 
 /** A user who has loaded a saved key expects its data, so a location without backups is more likely wrong than new. */
@@ -107,8 +115,8 @@ function unfinished(ctx: ReadContext, search: Search): Verdict {
 /** Failures after which another backup of the same store may do. */
 const ABOUT_ONE_BACKUP: ReadonlySet<string> = new Set(['config', 'snapshot-unproven', 'not-a-backup']);
 
-function hasBackups({ run }: Search): boolean {
-  return run?.outcome !== undefined && ABOUT_ONE_BACKUP.has(problemOf(run.outcome)?.code ?? '');
+function hasBackups(search: Search): boolean {
+  return ABOUT_ONE_BACKUP.has(failureCode(search) ?? '');
 }
 
 function adviceFor(ctx: ReadContext, code: string): string {
