@@ -49,30 +49,6 @@ export function failWhenIdle<T extends http.Agent>(agent: T, timeout: number): T
   return agent;
 }
 
-/** Bytes that are read at a time at the most. */
-const READ = 2 ** 16;
-
-/**
- * Makes each connection of an agent read into one buffer. By default every read gets new memory, and a download of 400 MB spends
- * a quarter of its CPU time on collecting that. Node's HTTP client only listens for `data`, and copies what it keeps.
- */
-export function reuseReadBuffer(agent: http.Agent): void {
-  const connect = agent.createConnection.bind(agent);
-  agent.createConnection = (options, done) => {
-    const buffer = Buffer.allocUnsafeSlow(READ);
-    const onread: net.OnReadOpts = {
-      buffer,
-      callback: (length) => {
-        connection?.emit('data', buffer.subarray(0, length));
-        // The client pauses the connection itself.
-        return true;
-      },
-    };
-    const connection = connect({ ...options, onread } as http.ClientRequestArgs, done);
-    return connection;
-  };
-}
-
 /** Bytes passed to a connection at a time. */
 const SLICE = 2 ** 20;
 

@@ -6,8 +6,9 @@ import { readCertificates } from '../../base/certificates.ts';
 import { trustAlso } from '../../base/network.ts';
 import { privateCertificatesIn } from '../../base/system-certificates.ts';
 import type { StoreAccess } from '../store.ts';
-import { failWhenIdle, reuseReadBuffer } from './connection.ts';
+import { failWhenIdle } from './connection.ts';
 import { proxiesFor, type Proxies } from './proxy.ts';
+import { reuseReadBuffer } from './read-buffer.ts';
 
 /** Milliseconds before a request is sent for the second time. */
 const RETRY_DELAY = 500;
