@@ -4,11 +4,11 @@ import { copyOption, type CopyFlag } from '../jobs/use-copy.ts';
 import { kubernetesStepOf, stepsOf } from '../render/card-steps.ts';
 import { describeCard } from '../render/card.ts';
 import { readCard } from '../state/card.ts';
-import { findCluster } from '../state/find-cluster.ts';
+import { findAppliedCluster } from '../state/applied-cluster.ts';
 import { clusterCommand, type Context } from './context.ts';
 
 /** `kubectl openbao card`. */
-export function cardCommand({ connect, output }: Context): Command {
+export function cardCommand({ connect, output, log, signal }: Context): Command {
   return clusterCommand('card', 'print instructions for the day when Kubernetes is gone')
     .addOption(copyOption())
     .addHelpText(
@@ -23,7 +23,7 @@ export function cardCommand({ connect, output }: Context): Command {
     )
     .action(async (name: string | undefined, { copy }: CopyFlag) => {
       const access = await connect('read');
-      const card = await readCard(access, await findCluster(access, name), copy);
+      const card = await readCard(access, await findAppliedCluster(access, name, { log, signal }), copy);
       output({ ...card, kubernetes: kubernetesStepOf(card), steps: stepsOf(card) }, () =>
         describeCard(card, new Date()),
       );

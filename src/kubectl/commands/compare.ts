@@ -9,7 +9,7 @@ import type { Access } from '../connection/access.ts';
 import { execInSandboxPod } from '../jobs/exec-executor.ts';
 import { readPermissions } from '../../recovery/live/permissions.ts';
 import { withLiveServer } from '../live/session.ts';
-import { findCluster } from '../state/find-cluster.ts';
+import { findAppliedCluster } from '../state/applied-cluster.ts';
 import { asOfFlags, asOfOption, type AsOfFlag } from './as-of.ts';
 import { clusterArgument, type Context } from './context.ts';
 
@@ -36,7 +36,8 @@ export function compareCommand(context: Context): Command {
     .action(async (one: string, other: string, name: string | undefined, options: AsOfFlag) => {
       const args = [...asOfFlags(options), '--', one, other];
       const access = await context.connect('change');
-      const compared = await compare(access, await findCluster(access, name), args, context);
+      const cluster = await findAppliedCluster(access, name, context);
+      const compared = await compare(access, cluster, args, context);
       context.output(compared, () => describeCompared(compared));
     });
 }

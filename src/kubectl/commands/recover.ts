@@ -27,7 +27,7 @@ import {
 import { readCurrent, writeBack, writeMetadata, type CurrentSecret } from '../../recovery/live/kv.ts';
 import { readPermissions, type Permissions } from '../../recovery/live/permissions.ts';
 import { withLiveServer } from '../live/session.ts';
-import { findCluster } from '../state/find-cluster.ts';
+import { findAppliedCluster } from '../state/applied-cluster.ts';
 import { asOfFlags, asOfOption, type AsOfFlag } from './as-of.ts';
 import { clusterArgument, type Context } from './context.ts';
 import { administratorLogin } from './recover-login.ts';
@@ -99,7 +99,7 @@ export function recoverCommand({ connect, output, process, log, signal }: Contex
     .action(async (path: string, name: string | undefined, options: RecoverOptions) => {
       requireFolderFlags(options);
       const access = await connect('change');
-      const cluster = await findCluster(access, name);
+      const cluster = await findAppliedCluster(access, name, { log, signal });
       const inCopy = (key: string | undefined) => key && keyWith(cluster, options, key);
       const source: BackupSource = {
         runExecutor: (args) => execInSandboxPod(access, cluster, args, { log, signal, copy: options.copy }),
