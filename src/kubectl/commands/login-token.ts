@@ -25,6 +25,9 @@ const RETRY_DELAYS = [5_000, 15_000];
 const WITHOUT_TOKEN =
   'To log in yourself, add --connect-only and run bao login. If no administrator can, add --emergency instead.';
 
+/** The administrator's password cannot be used. The hint names flags of `login`. */
+export class NoAdminLogin extends Failure {}
+
 /** A password, and the Secret that it is from. */
 export interface Password {
   readonly secret: string;
@@ -50,14 +53,14 @@ export async function readPassword(
   const found = await access.client.get(Secret, { namespace, name }).catch((error: unknown) => {
     if (!isRefusal(error, 'Forbidden')) throw error;
     const message = `Secret ${name}: you may not read the password of the administrator`;
-    throw new Failure('kubernetes-refused', message, { hint: WITHOUT_TOKEN, cause: error });
+    throw new NoAdminLogin('kubernetes-refused', message, { hint: WITHOUT_TOKEN, cause: error });
   });
   const secret = found ?? (named === undefined ? await untilRecreated(access, cluster, progress) : undefined);
   if (secret === undefined && named === undefined) return undefined;
   const value = secret && textIn(secret, PASSWORD);
   if (value !== undefined) return { secret: name, value, isNew: found === undefined };
   const problem = secret === undefined ? 'does not exist' : `has no ${PASSWORD}`;
-  throw new Failure('config', `Secret ${name} ${problem}`, { hint: WITHOUT_TOKEN });
+  throw new NoAdminLogin('config', `Secret ${name} ${problem}`, { hint: WITHOUT_TOKEN });
 }
 
 /** The Secret that the operator creates again; undefined once the administrator has logged in. */
@@ -77,7 +80,7 @@ async function untilRecreated(
     const now = await client.get(OpenBaoClusters, cluster.metadata);
     if (now?.status?.awaitsFirstLogin !== true) return undefined;
   }
-  throw new Failure('config', `Secret ${name} is missing, and the operator has not created it again`, {
+  throw new NoAdminLogin('config', `Secret ${name} is missing, and the operator has not created it again`, {
     hint: 'It needs a cluster that is ready and not paused: see kubectl openbao status. To log in without it, add --emergency.',
   });
 }
@@ -117,7 +120,7 @@ async function logInOnce(
     return loginSchema.parse(response).auth.client_token;
   } catch (error) {
     if (!(error instanceof Failure) || !isRejected(error)) throw error;
-    throw new Failure(
+    throw new NoAdminLogin(
       'login-refused',
       `OpenBao refuses the password in Secret ${password.secret}: ${error.message}`,
       {

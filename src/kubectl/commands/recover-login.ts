@@ -5,7 +5,7 @@ import { ADMIN } from '../../model/administrator.ts';
 import type { Access, Reader } from '../connection/access.ts';
 import type { Progress } from '../jobs/wait-for-job.ts';
 import type { Login } from '../live/session.ts';
-import { logIn, readPassword } from './login-token.ts';
+import { logIn, NoAdminLogin, readPassword } from './login-token.ts';
 
 /**
  * The login of `kubectl openbao login`, for a user without a token.
@@ -28,7 +28,7 @@ export async function administratorLogin(
 
 /** The hints of `login` name flags that `recover` does not have. */
 function withOwnHint(error: unknown): never {
-  if (!(error instanceof Failure) || error.hint?.includes('--connect-only') !== true) throw error;
+  if (!(error instanceof NoAdminLogin)) throw error;
   throw new Failure(error.code, `you have no token for OpenBao, and ${error.message}`, {
     cause: error,
     hint: 'Run bao login, or set BAO_TOKEN.',
