@@ -141,5 +141,10 @@ function abortOnSignals(process: NodeJS.Process): AbortSignal {
   // A second Ctrl-C skips the cleanup. A closing terminal sends SIGHUP twice, and writing to it fails.
   process.once('SIGTERM', interrupt).once('SIGINT', interrupt).on('SIGHUP', interrupt);
   process.stderr.on('error', () => undefined);
+  // `head` and pagers close the pipe early.
+  process.stdout.on('error', (error: NodeJS.ErrnoException) => {
+    if (error.code !== 'EPIPE') throw error;
+    interrupt('a closed pipe');
+  });
   return stop.signal;
 }

@@ -1,16 +1,18 @@
 import process from 'node:process';
-import { setFlagsFromString } from 'node:v8';
 import { Command as Program, CommanderError } from 'commander';
 import { config as configureZod } from 'zod';
 import { FAILURES } from '../base/failure.ts';
+import { limitYoungGeneration } from '../executor/cli/collect-garbage.ts';
 import { addCommand, describeProgram } from '../executor/cli/command-line.ts';
 import type { Command } from '../executor/cli/command.ts';
-import { runCommand } from '../executor/cli/run.ts';
+import { ignoreClosedPipe, runCommand } from '../executor/cli/run.ts';
 import packageJson from '../../package.json' with { type: 'json' };
 
-// V8 grows its young generation for as long as a program runs: by 25 MB during a backup of 5 GB.
-// Wait until the code is loaded: once a flag has changed, V8 rejects all cached bytecode.
-setTimeout(() => setFlagsFromString('--semi-space-growth-factor=1'), 1_000).unref();
+// By then the code is loaded.
+setTimeout(limitYoungGeneration, 1_000).unref();
+
+// For the help, which is printed without a run.
+process.stdout.on('error', ignoreClosedPipe);
 
 /** A command that reads backups, with `--as-of`. */
 async function readsAsOf(command: Command): Promise<Command> {

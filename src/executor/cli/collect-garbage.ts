@@ -19,6 +19,14 @@ export function garbageCollector(): (bytes: number) => void {
   };
 }
 
+/**
+ * Stops the growth of V8's young generation, which would take 25 MB during a backup of 5 GB, and 50 MiB for two long listings.
+ * Call it after the code is loaded: once a flag has changed, V8 rejects all cached bytecode.
+ */
+export function limitYoungGeneration(): void {
+  setFlagsFromString('--semi-space-growth-factor=1');
+}
+
 /** Not at startup: once a flag has changed, V8 rejects all cached bytecode. */
 function exposeGc(): NodeJS.GCFunction {
   setFlagsFromString('--expose-gc');

@@ -1,4 +1,3 @@
-import { setFlagsFromString } from 'node:v8';
 import type { ReportedResult } from '../../../api/report.ts';
 import type { Settings } from '../../../api/settings.ts';
 import { Failure } from '../../../base/failure.ts';
@@ -9,7 +8,7 @@ import { policyOf } from '../../config/retention.ts';
 import { copyBackups, type CopyResult } from '../../operations/copy.ts';
 import { latestBackup } from '../../repository/latest.ts';
 import { isDamage } from '../../repository/object-faults.ts';
-import { garbageCollector } from '../collect-garbage.ts';
+import { garbageCollector, limitYoungGeneration } from '../collect-garbage.ts';
 import { LOCATION_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
 import { explainHold } from '../explain-hold.ts';
 
@@ -49,8 +48,8 @@ export const copyCommand: Command = {
     const dryRun = options.dryRun === true;
     await using source = await openRepository(settings);
     await using destination = await openRepository(to);
-    // The code is loaded now. A second later, when this is set for any command, two long listings have cost 50 MiB.
-    setFlagsFromString('--semi-space-growth-factor=1');
+    // The listings come before the timer that does this for all commands.
+    limitYoungGeneration();
     const plan = { policy, origin, accepted, addresses, now: now() };
     const collectGarbage = garbageCollector();
     const onBytes = (bytes: number, total: number): void => {
