@@ -20,6 +20,7 @@ const SYSTEMCTL = `
 case $1 in
   start) bao server -config=/test/config.json >>/tmp/log 2>&1 & echo $! >/tmp/pid ;;
   stop) kill "$(cat /tmp/pid)"; while grep -qs bao "/proc/$(cat /tmp/pid)/cmdline"; do sleep 0.1; done ;;
+  is-active) grep -qs bao "/proc/$(cat /tmp/pid)/cmdline" || { echo inactive >&2; exit 3; } ;;
   restart) sh "$0" stop; sh "$0" start ;;
 esac`;
 
@@ -64,7 +65,12 @@ async function exec(name: string, command: readonly string[]) {
 
 async function shell(name: string, script: string): Promise<string> {
   const setUp = `systemctl() { sh /test/systemctl "$@"; }; data=${PATHS.data} id=${name} address=${name}:8201`;
-  const { code, output, errors } = await exec(name, ['sh', '-c', `${setUp}\n${script}`]);
+  const others = NAMES.filter((other) => other !== name).map((other) => `https://${other}:${API_PORT}`);
+  const { code, output, errors } = await exec(name, [
+    'sh',
+    '-c',
+    `${setUp} others='${others.join(' ')}'\n${script}`,
+  ]);
   if (code !== 0) throw new Error(`${name}: ${script}: ${errors}`);
   return output;
 }
@@ -104,6 +110,25 @@ async function loseQuorum(secret: string) {
   return untilRole(SURVIVOR, 'standby');
 }
 
+/** Runs step 3 of the manual after `setUp`, and expects that it changes nothing. */
+async function expectRefusal(name: string, message: string, setUp = ''): Promise<void> {
+  const look = () => shell(name, 'cat /tmp/pid; ls "$data" "$data/raft"');
+  const before = await look();
+  await expect(shell(name, `${setUp}\n${(await readManual()).survivor}`)).rejects.toThrow(message);
+  expect(await look()).toBe(before);
+}
+
+test.each([
+  ['', 'https://node-1:8200'],
+  ['others="https://127.0.0.1:1 https://node-2:8200"', 'https://node-2:8200'],
+  ['unset BAO_CACERT', 'https://node-1:8200'],
+  ['others=node-1:8200', 'node-1:8200'],
+])('RESCUE-5: the manual refuses while another server runs, with %j', async (setUp, address) => {
+  await untilWhole();
+  await expectRefusal(SURVIVOR, `${address} may still run`, setUp);
+  expect((await servers.probe(SURVIVOR)).role).toMatch(/leader|standby/);
+});
+
 test('RESCUE-5: the commands of the manual recover servers without the operator, with their last write', async () => {
   const manual = await readManual();
   const { index } = await loseQuorum('in no backup');
@@ -111,6 +136,8 @@ test('RESCUE-5: the commands of the manual recover servers without the operator,
 
   await shell(SURVIVOR, manual.survivor);
   expect(await untilRole(SURVIVOR, 'leader')).toMatchObject({ hasPeersFile: false });
+  await expectRefusal('node-1', 'inactive');
+  await expectRefusal('node-1', 'https://node-0:8200 may still run', 'systemctl() { :; }');
   await cluster().bao.setSecret('later', 'after the rescue');
   const disks = await onEach(OTHERS, 'sha256sum <"$data/vault.db"');
   await onEach(OTHERS, manual.other);
@@ -130,7 +157,7 @@ test('the manual undoes that recovery', async () => {
 
 test('the manual does not undo a recovery with a copy that a full disk has cut short', async () => {
   const { survivor, undo } = await readManual();
-  const other = 'systemctl() { :; }; data=/tmp/full';
+  const other = 'systemctl() { :; }; data=/tmp/full others=https://127.0.0.1:1';
   const sums = 'sha256sum "$data/vault.db" "$data/raft/raft.db"';
   const fill = 'mkdir -p "$data/raft"; echo log >"$data/raft/raft.db"; seq 100000 >"$data/vault.db"';
   const before = await shell(SURVIVOR, `${other}; ${fill}; ${sums}`);
