@@ -253,6 +253,14 @@ const unusableSecret = z.object({
 /** A Secret that is missing or has the wrong content. */
 export type UnusableSecret = z.output<typeof unusableSecret>;
 
+const oldVolume = z.object({
+  member: z.string().describe('Name of the member.'),
+  volume: z.string().optional().describe('Name of its PersistentVolume, once it is bound.'),
+});
+
+/** A member whose volume may be from before a rescue. */
+export type OldVolume = z.output<typeof oldVolume>;
+
 /** `status` of an OpenBaoCluster. */
 export const clusterStatusSchema = z.object({
   ...commonStatus,
@@ -285,6 +293,7 @@ export const clusterStatusSchema = z.object({
     .array(unusableSecret)
     .optional()
     .describe('Secrets of backups or of the seal key that are missing or have the wrong content.'),
+  oldVolumes: z.array(oldVolume).optional().describe('Members whose volumes may be from before a rescue.'),
   backup: backup.optional().describe('State of the backups.'),
   sealKeyRotation: rotationStatusSchema
     .optional()

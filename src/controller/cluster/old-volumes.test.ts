@@ -76,12 +76,11 @@ test.each([{}, { [RESCUED]: 'not JSON' }])('a cluster with the record %j is left
   expect(await reconcile(kube)).toMatchObject(RUNS);
 });
 
-test('RESCUE-6: a scale-down deletes no old volume, and the way out keeps its disk', async () => {
+test('RESCUE-6: a scale-down deletes no old volume, and the status names it', async () => {
   const kube = await rescued({ replicas: 1 });
   putClaim(kube, { volumeName: 'old' });
-  expect((await reconcile(kube)).message).toMatch(
-    /^bao-2: kept stopped.*kubectl patch pv old .*"Retain".* && kubectl --namespace=team delete pvc\/data-bao-2 pod\/bao-2\./,
-  );
+  expect((await reconcile(kube)).message).toMatch(/^bao-2: kept stopped/);
+  expect(kube.get(OpenBaoClusters, 'bao')?.status?.oldVolumes).toEqual([{ member: 'bao-2', volume: 'old' }]);
   expect(kube.get(PersistentVolumeClaim, 'data-bao-2')).toBeDefined();
   expect(kube.openbao.writes).toEqual([]);
 });
@@ -94,6 +93,7 @@ test('a stopped pod is replaced only when it has another volume', async () => {
   expect((await reconcile(kube)).images).toContain(STOPPED);
   putClaim(kube, {});
   expect(await reconcile(kube)).toMatchObject({ reason: 'Progressing', images: undefined });
+  expect(kube.get(OpenBaoClusters, 'bao')?.status?.oldVolumes).toBeUndefined();
 });
 
 test('the record outlives the volume of the survivor', async () => {

@@ -1,3 +1,4 @@
+import type { OldVolume } from '../../api/cluster/status.ts';
 import { Failure } from '../../base/failure.ts';
 import type { Finding } from '../../kube/conditions.ts';
 import { KubeFailure } from '../../kube/failure.ts';
@@ -23,6 +24,7 @@ interface Slot {
 
 /** Members that have a volume from before a rescue. */
 export interface OldVolumes {
+  readonly status: OldVolume[];
   /** Stalls the cluster: scaling or an upgrade could delete these volumes. */
   readonly failure: Failure;
   /** They take precedence over all others. */
@@ -40,11 +42,11 @@ export async function guardVolumes(ctx: ClusterContext, mode: Mode): Promise<Old
   if (record === undefined && !cached.some(({ pod }) => isStopped(pod))) return undefined;
   const slots = await Promise.all(cached.map((slot) => withCurrentClaim(ctx, slot)));
   const old = slots.filter(({ claim }) => claim !== undefined && isOldVolume(claim, record));
-  if (mode.name === 'paused') return describe(ctx, old, 'spec.paused is true');
+  if (mode.name === 'paused') return describe(old, 'spec.paused is true');
   const refusals = await Promise.all(old.map((slot) => stop(ctx, slot)));
   for (const slot of slots.filter((one) => !old.includes(one)))
     await admit(ctx, slot, JSON.stringify(record));
-  return describe(ctx, old, refusals.find(Boolean));
+  return describe(old, refusals.find(Boolean));
 }
 
 /** The members of both sets. Another cluster may be named like the second one. */
@@ -111,25 +113,16 @@ async function admit(
 }
 
 /** @param notStopped why these members may still run */
-function describe(
-  { names }: ReadContext,
-  old: readonly Slot[],
-  notStopped: string | undefined,
-): OldVolumes | undefined {
+function describe(old: readonly Slot[], notStopped: string | undefined): OldVolumes | undefined {
   if (old.length === 0) return undefined;
-  const kubectl = `kubectl --namespace=${names.namespace}`;
-  const members = old.map(({ member }) => member);
-  const claims = members.map((member) => `pvc/${volumeOf(member)}`).join(' ');
-  const disks = old.flatMap(({ claim }) => claim?.spec?.volumeName ?? []);
-  const retain = `kubectl patch pv ${disks.join(' ')} --patch '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}' && `;
-  const pods = members.map((member) => `pod/${member}`).join(' ');
   const state = notStopped === undefined ? 'kept stopped' : `not stopped (${notStopped})`;
   const message =
-    `${members.join(' and ')}: ${state}. The volume may be from before a rescue, and members would then have different secrets. ` +
-    `Keep the disk, and start with an empty one: ${disks.length > 0 ? retain : ''}${kubectl} delete ${claims} ${pods}. ` +
-    `Only if it has no such data: ${kubectl} annotate ${claims} ${ACCEPT_VOLUME}=true. See the manual under "An old disk returns"`;
+    `${old.map(({ member }) => member).join(' and ')}: ${state}. The volume may be from before a rescue, and members would then have ` +
+    'different secrets. Set the reclaim policy of its PersistentVolume to Retain, then delete claim and pod. If it has no such ' +
+    `data, annotate the claim with ${ACCEPT_VOLUME}=true instead. See the manual under "An old disk returns"`;
   const finding = { reason: 'OldVolume', message } as const;
   return {
+    status: old.map(({ member, claim }) => ({ member, volume: claim?.spec?.volumeName })),
     failure: new Failure('config', message),
     findings: [
       { type: 'Stalled', status: 'True', ...finding },

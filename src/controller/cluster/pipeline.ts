@@ -1,4 +1,3 @@
-import type { Finding } from '../../kube/conditions.ts';
 import type { ClusterContext } from '../model/context.ts';
 import { act } from './act.ts';
 import { ensureSecrets } from './ensure-secrets.ts';
@@ -6,7 +5,7 @@ import { runInit } from './init/pipeline.ts';
 import { awaitsData } from './init/state.ts';
 import { appliesMembers, type Mode } from './mode.ts';
 import { observe } from './observe.ts';
-import { guardVolumes } from './old-volumes.ts';
+import { guardVolumes, type OldVolumes } from './old-volumes.ts';
 import { planFor } from './plan.ts';
 import { reportOf } from './report.ts';
 import { RECHECK_INTERVAL, requeueAfter } from './requeue.ts';
@@ -19,19 +18,22 @@ import { writeStatus } from './status.ts';
  */
 export async function runPipeline(ctx: ClusterContext, mode: Mode): Promise<number> {
   const old = await guardVolumes(ctx, mode);
-  if (old === undefined) return runPass(ctx, mode, []);
+  if (old === undefined) return runPass(ctx, mode);
   const stalled: Mode = mode.name === 'paused' ? mode : { name: 'stalled', failure: old.failure };
-  return Math.min(RECHECK_INTERVAL, await runPass(ctx, stalled, old.findings));
+  return Math.min(RECHECK_INTERVAL, await runPass(ctx, stalled, old));
 }
 
-/** @param urgent replace the findings of their types */
-async function runPass(ctx: ClusterContext, mode: Mode, urgent: readonly Finding[]): Promise<number> {
+async function runPass(ctx: ClusterContext, mode: Mode, old?: OldVolumes): Promise<number> {
   if (appliesMembers(mode) && awaitsData(ctx)) return runInit(ctx);
   const secrets = appliesMembers(mode) ? await ensureSecrets(ctx) : undefined;
   const observed = await observe(ctx, mode, secrets);
   const plan = planFor(ctx, observed);
   const reconciled = { observed, plan, done: await act(ctx, observed, plan) };
   const report = reportOf(ctx, reconciled);
-  const status = await writeStatus(ctx, { ...report, findings: [...report.findings, ...urgent] });
+  const status = await writeStatus(ctx, {
+    ...report,
+    fields: { ...report.fields, oldVolumes: old?.status },
+    findings: [...report.findings, ...(old?.findings ?? [])],
+  });
   return requeueAfter(reconciled, report, status);
 }

@@ -2,7 +2,7 @@ import { DEFAULT_AUDIENCE } from '../../api/audience.ts';
 import type { UnusableSecret } from '../../api/cluster/status.ts';
 import { shellWord } from '../../base/shell.ts';
 import { commandsToFixLogin } from '../../model/backup/login.ts';
-import type { Component } from '../../model/names.ts';
+import { volumeOf, type Component } from '../../model/names.ts';
 import { SEAL_KEY_FIELD, type Subject } from './subject.ts';
 
 type Commands = (subject: Subject) => readonly string[];
@@ -54,6 +54,17 @@ function fixSecret({ field, name, exists, missingKeys = [] }: UnusableSecret, { 
   return `patch secret ${shellWord(name)} --patch ${shellWord(JSON.stringify({ stringData }))}`;
 }
 
+/** One command, so that no claim is deleted unless its disk is retained. */
+const replaceOldVolumes: Commands = (subject) => {
+  const { kubectl, oldVolumes } = subject;
+  const bound = oldVolumes.flatMap(({ member, volume }) => (volume === undefined ? [] : { member, volume }));
+  if (bound.length === 0) return describe(subject);
+  const retain = shellWord(JSON.stringify({ spec: { persistentVolumeReclaimPolicy: 'Retain' } }));
+  const disks = bound.map(({ volume }) => shellWord(volume)).join(' ');
+  const objects = bound.flatMap(({ member }) => [`pvc/${volumeOf(member)}`, `pod/${member}`]).map(shellWord);
+  return [`${kubectl(`patch pv ${disks} --patch ${retain}`)} && ${kubectl(`delete ${objects.join(' ')}`)}`];
+};
+
 /** The commands for a reason of `BackupReady` that is about the login. */
 export function loginCommandsFor(reason: string, subject: Subject): readonly string[] {
   const { names, spec, loginAudience: audience = DEFAULT_AUDIENCE } = subject;
@@ -80,6 +91,7 @@ const COMMANDS: Readonly<Record<string, Commands>> = {
   BackupMissing: (subject) => [...backUp(subject), ...doctor(subject)],
   BackupDamaged: backUp,
   QuorumLost: ({ kubectl, names }) => [kubectl(`openbao rescue ${names.cluster}`)],
+  OldVolume: replaceOldVolumes,
   NoBackupYet: backUp,
   PodStuck: describeAll('jobs,pods', 'backup'),
   LoginRefused: ({ kubectl }) => [kubectl('openbao logs --from=operator')],

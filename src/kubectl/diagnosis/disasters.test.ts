@@ -42,6 +42,15 @@ test.each([
   expect(commandsOf(day({ conditions: [cause] }).attention)).toEqual(commands);
 });
 
+test('RESCUE-6: status keeps an old disk before it deletes the claim, and deletes no claim whose disk is unknown', () => {
+  const oldVolumes = [{ member: 'prod-0', volume: 'old' }, { member: 'prod-2' }];
+  const { attention } = day({ conditions: [condition('Stalled', 'True', 'OldVolume')], oldVolumes });
+  expect(attention.flatMap(({ commands }) => commands)).toEqual([
+    `kubectl patch pv old --patch '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}' --namespace=prod && ` +
+      'kubectl delete pvc/data-prod-0 pod/prod-0 --namespace=prod',
+  ]);
+});
+
 test('KEYFILE-5: without a member that serves, the seal key has to come from a file', () => {
   const { attention } = day({}, { pods: [], sealKeys: { state: 'missing' } });
   expect(commandsOf(attention)).toEqual(['openbao seal-key load FILE --for=prod']);

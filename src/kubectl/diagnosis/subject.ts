@@ -1,4 +1,4 @@
-import type { UnusableSecret } from '../../api/cluster/status.ts';
+import type { OldVolume, UnusableSecret } from '../../api/cluster/status.ts';
 import { namesOf, type ClusterNames } from '../../model/names.ts';
 import { kubectlCommand } from '../connection/access.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
@@ -23,6 +23,7 @@ export interface Subject {
   readonly names: ClusterNames;
   readonly spec: ShownSpec;
   readonly unusableSecrets: readonly UnusableSecret[];
+  readonly oldVolumes: readonly OldVolume[];
   /** Audience of the tokens of backups, while their login fails. */
   readonly loginAudience: string | undefined;
   /** Adds the flags that lead to the cluster. */
@@ -35,6 +36,7 @@ export function adviceSubject({ cluster, typed }: Pick<ClusterState, 'cluster' |
     names: namesOf(cluster),
     spec: shownSpecOf(cluster),
     unusableSecrets: cluster.status?.unusableSecrets ?? [],
+    oldVolumes: cluster.status?.oldVolumes ?? [],
     loginAudience: cluster.status?.backup?.loginAudience,
     kubectl: (command) => kubectlCommand({ typed }, command),
   };
