@@ -25,10 +25,36 @@ export function lineageOf(
   backups: readonly ListedBackup[],
   { origin, clusterId }: ClusterIdentity,
 ): ListedBackup[] {
-  const ordered = backups.toSorted(byFinish);
+  const ordered = withLateRestores(backups.toSorted(byFinish));
   const first = ordered.findIndex((each) => each.origin === origin && each.cluster.id === clusterId);
   const leading = ordered.filter((each, at) => first < 0 || at < first || each.origin === origin);
   return withoutOtherIds(withoutTests(leading));
+}
+
+/**
+ * Repeats a restore at its own time if later backups came between it and the one that has its record. One without a backup of its own
+ * is recorded beside the last backup of the replaced ID in its store.
+ */
+function withLateRestores(ordered: readonly ListedBackup[]): ListedBackup[] {
+  const lineage = [...ordered];
+  for (const restore of ordered.flatMap(atTimeOfRestore).sort(byFinish)) {
+    const at = lineage.findLastIndex((each) => byFinish(each, restore) <= 0) + 1;
+    const previous = lineage.slice(0, at).findLast(({ origin }) => origin === restore.origin);
+    // If the cluster had another ID by then, a clock was wrong.
+    if (previous !== undefined && idAfter(previous) === restore.cluster.id) lineage.splice(at, 0, restore);
+  }
+  return lineage;
+}
+
+/** The backup as if it had been made just before the restore that changed its cluster's ID. Empty without such a restore. */
+function atTimeOfRestore(backup: ListedBackup): ListedBackup[] {
+  const { cluster, finished, stored = finished, replacedBy: record } = backup;
+  if (record?.time === undefined || record.clusterId === cluster.id) return [];
+  const time = new Date(record.time);
+  const delay = time.getTime() - finished.getTime();
+  if (delay <= 0) return [];
+  const times = { started: time, finished: time, stored: new Date(stored.getTime() + delay) };
+  return [{ ...backup, ...times, kind: 'pre-restore' }];
 }
 
 /**

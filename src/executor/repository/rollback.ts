@@ -7,7 +7,7 @@ import type { Catalogue, ListedBackup, Unusable } from './catalogue.ts';
 import { byFinish } from './latest.ts';
 import { sidecarKey } from './sidecars.ts';
 
-/** The restore of an older backup of the same cluster, if no backup of the result has been made yet. */
+/** The restore of an older backup's data into the same cluster, if no backup of the result has been made yet. */
 export function findRollback(
   backups: readonly ListedBackup[],
   latest: BackupManifest,
@@ -16,16 +16,33 @@ export function findRollback(
   const own = backups.filter(({ origin }) => origin === latest.origin).sort(byFinish);
   // Neither a pre-restore backup nor one of a rebuilt cluster takes the place of `latest`.
   const last = own.findLastIndex(({ kind, cluster }) => kind !== 'pre-restore' && cluster.id === id);
-  const records = restoresSince(own, last).filter(({ clusterId }) => clusterId === id);
-  const at = records.findLastIndex(({ raftIndex }) => raftIndex < latest.raft.index);
-  const record = records[at];
+  // A backup that was made after a rollback has the older data too, despite its date and Raft index.
+  const madeAfter = new Map<string, RestoreRecord | undefined>();
+  const isRollback = (record: RestoreRecord): boolean =>
+    isOlder(record, latest) || sharesServer(record, madeAfter.get(backupName(record.key)));
+  const rollbackIn = (history: readonly ListedBackup[]): RestoreRecord | undefined => {
+    const records = restoresSince(history, last).filter(({ clusterId }) => clusterId === id);
+    const at = records.findLastIndex(isRollback);
+    // A later restore undoes it, unless that was a test on other servers.
+    return records.slice(at + 1).some((later) => sharesServer(later, records[at])) ? undefined : records[at];
+  };
+  for (const [at, { key, kind }] of own.entries())
+    if (at > last && kind === 'pre-restore') madeAfter.set(backupName(key), rollbackIn(own.slice(0, at)));
+  const record = rollbackIn(own);
   if (record === undefined) return undefined;
-  // A later restore undoes it, unless that was a test on other servers.
-  const later = records.slice(at + 1).flatMap(({ addresses }) => addresses);
-  if (later.some((address) => record.addresses.includes(address))) return undefined;
   // A copy may have the backup below another prefix.
   const restored = backups.find(({ key }) => backupName(key) === backupName(record.key));
   return { ...record, key: restored?.key ?? record.key };
+}
+
+/** The Raft log goes back after a restore into new servers, so an older backup can have the higher index. */
+function isOlder({ key, raftIndex }: RestoreRecord, latest: BackupManifest): boolean {
+  if (raftIndex > latest.raft.index) return backupName(key) < backupName(latest.key);
+  return raftIndex < latest.raft.index;
+}
+
+function sharesServer(one: RestoreRecord, other: RestoreRecord | undefined): boolean {
+  return one.addresses.some((address) => other?.addresses.includes(address) === true);
 }
 
 /** A pre-restore backup after the latest that is unusable, and with it the record of its restore. */
@@ -60,8 +77,9 @@ export function unreadableRecordNote(
 export function rolledBackNote(backups: readonly ListedBackup[], latest: BackupManifest): string | undefined {
   const record = findRollback(backups, latest);
   if (record === undefined) return undefined;
+  const which = isOlder(record, latest) ? `the older ${record.key}` : `${record.key}, which has older data,`;
   return (
-    `${latest.key} may have data that was discarded: the older ${record.key} has since been restored into ` +
+    `${latest.key} may have data that was discarded: ${which} has since been restored into ` +
     `${record.addresses.join(', ')}. To use that one, name its key`
   );
 }

@@ -1,0 +1,74 @@
+import { describe, expect, test } from '@jest/globals';
+import { objectKey, type BackupKind } from '../../snapshot/keys.ts';
+import { aManifest } from '../../snapshot/testing/manifest.ts';
+import { ago, LOCATION } from '../testing/backups.ts';
+import type { ListedBackup } from './catalogue.ts';
+import { doubtsAbout } from './predecessor.ts';
+import { findRollback, rolledBackNote } from './rollback.ts';
+
+const [FIRST, REBUILT] = ['11111111', '22222222'];
+const timeAt = (hour: number): Date => ago((100 - hour) * 3_600_000);
+
+function madeAt(hour: number, kind: BackupKind, { id = FIRST, index = hour } = {}): ListedBackup {
+  const time = timeAt(hour);
+  const key = objectKey({ ...LOCATION, time, kind, clusterId: id });
+  const [cluster, raft] = [
+    { id, name: '' },
+    { index, term: 1 },
+  ];
+  return aManifest({ key, kind, cluster, raft, started: time, finished: time });
+}
+
+/** A backup with the record of a restore at this hour. */
+function replaced(backup: ListedBackup, by: ListedBackup, hour: number, address = 'here'): ListedBackup {
+  const { key, raft, cluster } = by;
+  const record = { key, raftIndex: raft.index, clusterId: cluster.id, addresses: [address], proven: true };
+  return { ...backup, replacedBy: { ...record, time: timeAt(hour).toISOString() } };
+}
+
+describe('after restores of the same cluster', () => {
+  const [a, b, latest] = [madeAt(1, 'scheduled'), madeAt(2, 'scheduled'), madeAt(3, 'scheduled')];
+  const [p1, p2, p3] = [madeAt(4, 'pre-restore'), madeAt(6, 'pre-restore'), madeAt(8, 'pre-restore')];
+  const twice = [a, b, latest, replaced(p1, a, 5), replaced(p2, b, 7)];
+
+  test('latest still warns if only the second of two is undone', () => {
+    expect(rolledBackNote([...twice, replaced(p3, p2, 9)], latest)).toContain(
+      `${p2.key}, which has older data, has since been restored`,
+    );
+    expect(findRollback([a, b, latest, replaced(p1, a, 5), replaced(p2, p2, 7)], latest)?.key).toBe(p2.key);
+  });
+
+  test('latest does not warn if the first is undone, or was a test', () => {
+    expect(findRollback([...twice, replaced(p3, p1, 9)], latest)).toBeUndefined();
+    const tested = [a, b, latest, replaced(p1, a, 5, 'scratch'), replaced(p2, p2, 7)];
+    expect(findRollback(tested, latest)?.addresses).toEqual(['scratch']);
+  });
+
+  test('latest warns of an older backup with a higher Raft index, but not of one with the same', () => {
+    const after = (index: number): string | undefined => {
+      const older = madeAt(1, 'scheduled', { index });
+      return findRollback([older, latest, replaced(p1, older, 5)], latest)?.key;
+    };
+    expect([after(99), after(latest.raft.index)]).toEqual([a.key, undefined]);
+  });
+});
+
+describe('a restore that is recorded beside an earlier backup', () => {
+  const [full, empty] = [madeAt(1, 'scheduled'), madeAt(2, 'scheduled', { id: REBUILT })];
+  const [p1, p2] = [madeAt(3, 'pre-restore', { id: REBUILT }), madeAt(5, 'pre-restore')];
+  const isDiscarded = (latest: ListedBackup, ...others: ListedBackup[]): boolean =>
+    doubtsAbout(latest, [full, ...others, latest], {}).isDiscarded;
+
+  test('counts at its own time', () => {
+    expect(isDiscarded(empty, replaced(p1, full, 4), replaced(p2, empty, 6))).toBe(false);
+    expect(isDiscarded(empty, replaced(p1, full, 7), replaced(p2, empty, 6))).toBe(true);
+    expect(isDiscarded(empty, replaced(p1, full, 7), replaced(p2, empty, 8))).toBe(false);
+    expect(isDiscarded(madeAt(3, 'scheduled', { id: REBUILT }), replaced(empty, full, 4))).toBe(true);
+  });
+
+  test('does not count again if a wrong clock dates it after the backups of its result', () => {
+    const latest = madeAt(6, 'scheduled');
+    const doubts = doubtsAbout(latest, [full, empty, replaced(p1, full, 50), latest], {});
+    expect(doubts).toEqual({ predecessors: [], isDiscarded: false });
+  });
+});
