@@ -1,3 +1,5 @@
+import { randomBytes } from 'node:crypto';
+import { isRefusal } from '../../kube/failure.ts';
 import { Job, type CronJob } from '../../kube/kinds.ts';
 import type { KubeManifest, Stored } from '../../kube/object.ts';
 import { EXECUTOR } from '../../model/backup/job-failure.ts';
@@ -8,6 +10,8 @@ type Container = NonNullable<NonNullable<Job['spec']>['template']['spec']>['cont
 
 /** The component label of the plugin's own Jobs. The operator neither counts nor waits for them. */
 export const AD_HOC = 'by-hand';
+
+const STAMP_LENGTH = 10;
 
 /** A time as the suffix of a name: `1218093000` for 18 December, 09:30:00 UTC. */
 export function stampOf(time: Date): string {
@@ -44,14 +48,19 @@ export function adHocJob(
   };
 }
 
-/** Creates a Job, and deletes it when `work` ends, even after `signal` was aborted. */
+/** Creates a Job whose name ends in a {@link stampOf}, and deletes it when `work` ends, even after `signal` was aborted. */
 export async function withJob<T>(
   { client }: Pick<Access, 'client'>,
   manifest: KubeManifest<Job>,
   signal: AbortSignal,
   work: (job: Stored<Job>) => Promise<T>,
 ): Promise<T> {
-  const job = await client.create(Job, manifest, signal);
+  const job = await client.create(Job, manifest, signal).catch((error: unknown) => {
+    // Another command has started in the same second.
+    if (!isRefusal(error, 'AlreadyExists')) throw error;
+    const name = `${manifest.metadata.name.slice(0, -STAMP_LENGTH)}${randomBytes(STAMP_LENGTH / 2).toString('hex')}`;
+    return client.create(Job, { ...manifest, metadata: { ...manifest.metadata, name } }, signal);
+  });
   const { namespace, name, uid } = job.metadata;
   try {
     return await work(job);

@@ -38,7 +38,8 @@ export async function execInSandboxPod(
   { log, signal, copy }: Progress & CopyFlag,
 ): Promise<Readonly<Record<string, unknown>>> {
   const cronJob = await findRehearsalCronJob(access, cluster);
-  const name = `${cluster.metadata.name}-recover-${stampOf(new Date())}`;
+  // The name of a Job has at most 63 characters.
+  const name = `${cluster.metadata.name.slice(0, 44)}-recover-${stampOf(new Date())}`;
   const manifest = adHocJob(cronJob, name, DEADLINE_SECONDS, { command: IDLE, args: [] });
   return withJob(access, withCopy(manifest, cluster, { copy }), signal, async (job) => {
     const pod = await untilRuns(access, job, { log, signal, startTimeout: START_TIMEOUT });
