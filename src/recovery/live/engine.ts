@@ -7,7 +7,7 @@ import { baoCommand } from '../kv-commands.ts';
 import { keysIn } from '../kv-list.ts';
 import { engineOf, folderPath, isKv } from '../kv-path.ts';
 import { changedSettings, isSameJson } from '../kv-settings.ts';
-import { engineAt, hasNamespace, liveEngines, requireSameNamespace, type LiveEngine } from './mounts.ts';
+import { engineAt, liveEngines, requireSameNamespace, type LiveEngine } from './mounts.ts';
 import { ignoreForbidden, type Permissions } from './permissions.ts';
 import type { LiveServer } from './server.ts';
 
@@ -37,12 +37,12 @@ export async function planEngine(
 ): Promise<EngineAction> {
   const { namespace, mount, mountId } = folder;
   const engines = await liveEngines(live, namespace);
-  const moved = engines.find(({ uuid, path }) => uuid !== undefined && uuid === mountId && path !== mount);
+  const moved = engines?.find(({ uuid, path }) => uuid !== undefined && uuid === mountId && path !== mount);
   if (moved !== undefined) throw movedTo(folder, moved.path);
   await requireSameNamespace(live, folder);
-  const found = (await engineAt(live, folder)) ?? engines.find(({ path }) => path.startsWith(mount));
+  const found = (await engineAt(live, folder)) ?? engines?.find(({ path }) => path.startsWith(mount));
   if (found === undefined) {
-    await requireNamespace(live, folder);
+    requireNamespace(folder, engines);
     await requireRightToEnable(permissions, folder);
     return 'enable';
   }
@@ -71,8 +71,8 @@ function requireSameKind({ namespace, mount, engine }: RecoveredFolder, found: L
   throw new Failure('config', message, { hint });
 }
 
-async function requireNamespace(live: LiveServer, { namespace }: RecoveredFolder): Promise<void> {
-  if (await hasNamespace(live, namespace)) return;
+function requireNamespace({ namespace }: RecoveredFolder, engines: LiveEngine[] | undefined): void {
+  if (namespace === '' || engines !== undefined) return;
   throw new Failure('config', `${namespace}: the namespace is gone, or your token may not use it`, {
     hint: `Create it with bao namespace create, and run the command again. Its policies and auth methods do not come back. ${TO_A_FILE}`,
   });

@@ -31,15 +31,13 @@ export async function engineAt(
   return mountAtSchema.safeParse(await readUiMounts(live, namespace, `/${mount}${name}`)).data?.data;
 }
 
-/** The engines of a namespace that the token may use. */
-export async function liveEngines(live: LiveServer, namespace: string): Promise<LiveEngine[]> {
-  const mounts = mountsSchema.safeParse(await readUiMounts(live, namespace)).data?.data.secret ?? {};
-  return Object.entries(mounts).map(([path, mount]) => ({ ...mount, path }));
-}
-
-/** Whether the token reaches a namespace. Requests to one that is gone go to a secrets engine with its name, if there is one. */
-export async function hasNamespace(live: LiveServer, namespace: string): Promise<boolean> {
-  return namespace === '' || mountsSchema.safeParse(await readUiMounts(live, namespace)).success;
+/**
+ * The engines of a namespace that the token may use.
+ * @returns undefined if it does not reach the namespace. Requests to one that is gone go to a secrets engine with its name, if there is one.
+ */
+export async function liveEngines(live: LiveServer, namespace: string): Promise<LiveEngine[] | undefined> {
+  const mounts = mountsSchema.safeParse(await readUiMounts(live, namespace)).data?.data.secret;
+  return mounts && Object.entries(mounts).map(([path, mount]) => ({ ...mount, path }));
 }
 
 /**
@@ -48,7 +46,7 @@ export async function hasNamespace(live: LiveServer, namespace: string): Promise
  */
 export async function requireSameNamespace(live: LiveServer, { namespace, mount }: KvPath): Promise<void> {
   const first = mount.slice(0, mount.indexOf('/') + 1);
-  if (first === mount || !(await hasNamespace(live, namespace + first))) return;
+  if (first === mount || (await liveEngines(live, namespace + first)) === undefined) return;
   throw new Failure(
     'config',
     `${namespace}${mount}: belongs to the namespace ${namespace}${first} now, but not in the backup`,
@@ -63,7 +61,7 @@ export async function engineById(
   live: LiveServer,
   { namespace, mountId }: SecretLocation,
 ): Promise<LiveEngine | undefined> {
-  return (await liveEngines(live, namespace)).find(({ uuid }) => uuid !== undefined && uuid === mountId);
+  return (await liveEngines(live, namespace))?.find(({ uuid }) => uuid !== undefined && uuid === mountId);
 }
 
 /**
