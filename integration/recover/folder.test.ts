@@ -467,6 +467,32 @@ test('RECOVER-5: with nothing to write, older backups that have more are a failu
   });
 });
 
+test.each([
+  ['deletedLater', 25],
+  ['shortLived', 0],
+] as const)(
+  'RECOVER-5: a secret that backups have only as deleted (%s) is a failure until it is back',
+  async (field, exit) => {
+    const mount = field.toLowerCase();
+    await fill(mount, ['a', 'b']);
+    const latest = await backUp(mount);
+    if (!('folder' in latest)) throw new Error('the folder was not found');
+    const found = { folder: { ...latest.folder, [field]: ['sub/new'] } };
+    await put(`${mount}/data/sub/new`, 'new');
+    for (const name of ['a', 'sub/new']) await call('DELETE', `${mount}/data/${name}`);
+    const shown = field === 'shortLived' ? { folder: { ...found.folder, deleted: ['sub/new'] } } : found;
+
+    expect((await recover(mount, shown, { file: join(files().address, `${mount}.json`) })).exit).toBe(exit);
+    expect(await recover(mount, shown)).toMatchObject({ exit, report: { written: 1 } });
+    expect(await recover(mount, shown)).toMatchObject({
+      exit: 25,
+      output: expect.stringContaining('the backups have 1 secret only as deleted: sub/new'),
+    });
+    await call('POST', `${mount}/undelete/sub/new`, { versions: [1] });
+    expect((await recover(mount, shown)).exit).toBe(0);
+  },
+);
+
 test('an entry that OpenBao does not return is named without its value, and the rest comes back', async () => {
   await enable('odd', 1);
   await call('POST', 'odd/last-run', { error: 'planted' });

@@ -50,8 +50,10 @@ const folderSchema = locationSchema.extend({
   older: z.array(olderBackupSchema).readonly(),
   /** Keys of older backups that may have more, and were not read. */
   unchecked: namesSchema,
-  /** Secrets that only newer backups have, as deleted. Absent from older executors. */
+  /** Secrets that were written after the backup, and that newer backups have as deleted. Absent from older executors. */
   deletedLater: namesSchema.optional(),
+  /** Those of `deleted` that were written and deleted between the same two backups. Absent from older executors. */
+  shortLived: namesSchema.optional(),
   /** Secrets of which a newer backup has a later version, as deleted. Absent from older executors. */
   outdated: z
     .array(z.object({ name: z.string(), backup: z.string() }))

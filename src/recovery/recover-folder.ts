@@ -8,11 +8,18 @@ import { undeleteCommand } from './kv-commands.ts';
 import { inFolder } from './kv-path.ts';
 import type { EngineAction } from './live/engine.ts';
 import { readFolderAccess, type FolderAccess } from './live/folder-access.ts';
-import { olderWith, planFolder, type FolderPlan, type SecretState } from './live/folder-plan.ts';
+import {
+  olderWith,
+  onlyDeletedIn,
+  planFolder,
+  type FolderPlan,
+  type SecretState,
+} from './live/folder-plan.ts';
 import { writeFolder, type FolderWrites } from './live/folder-write.ts';
 import { describeServer } from './live/identity.ts';
 import type { Permissions } from './live/permissions.ts';
 import type { LiveServer } from './live/server.ts';
+import { onlyDeletedFailure } from './only-deleted.ts';
 import { allWarnings, outdatedFailure } from './outdated.ts';
 import { SAME_VALUES } from './versions.ts';
 
@@ -131,6 +138,7 @@ function planFailure(
     incomplete(folder, forbidden, plan.older, written) ??
     stillDeleted(folder, plan, maySee) ??
     outdatedFailure(folder, namesFromBackup(plan)) ??
+    onlyDeletedFailure(folder, plan, written, maySee) ??
     notAllRead(folder, written)
   );
 }
@@ -150,13 +158,15 @@ export function saveFolder(
   writePrivateFile(file, Object.fromEntries(secrets.map(({ name, data }) => [name, data])));
   log(`\n${file}: has the values of ${countOf(secrets.length)}, without their metadata`);
   const older = olderWith(folder, isAllowed);
+  const onlyDeleted = onlyDeletedIn(folder).filter(isAllowed);
   const names = secrets.map(({ name }) => name);
   for (const line of allWarnings(folder, older, names, maySee)) log(`warning: ${line}`);
   return {
     report: { ...reportOf(folder, older), written: secrets.length, left: 0 },
     failure:
       incomplete(folder, folder.secrets.length - secrets.length, older, secrets.length) ??
-      outdatedFailure(folder, names),
+      outdatedFailure(folder, names) ??
+      onlyDeletedFailure(folder, { older, onlyDeleted }, secrets.length, maySee),
   };
 }
 

@@ -22,6 +22,8 @@ export interface FolderInBackup {
   readonly folder: Omit<RecoveredFolder, 'backup' | 'made' | 'damaged' | 'older' | 'unchecked'>;
   readonly changes: FolderChanges;
   readonly deletedVersions: DeletedVersions;
+  /** When these versions were deleted. */
+  readonly deletionTimes: ReadonlyMap<string, number>;
 }
 
 /** Times in milliseconds that the counts in manifests do not show: a creation hides the removal of another secret. */
@@ -41,6 +43,7 @@ interface Collected {
   readonly secrets: FolderSecret[];
   readonly deleted: string[];
   readonly deletedVersions: Map<string, number>;
+  readonly deletionTimes: Map<string, number>;
   readonly changes: FolderChanges;
 }
 
@@ -61,6 +64,7 @@ export async function readFolder(
     secrets: [],
     deleted: [],
     deletedVersions: new Map(),
+    deletionTimes: new Map(),
     changes: { created: [], deleted: [], destroyed: [] },
   };
   let size = 0;
@@ -77,7 +81,7 @@ export async function readFolder(
     });
   }
   const hasNamesake = await isSecret(sandbox, location);
-  const { changes, deletedVersions } = found;
+  const { changes, deletedVersions, deletionTimes } = found;
   if (found.secrets.length + unreadable.length === 0)
     return { ...missAt(path, location, hasNamesake), deletedVersions };
   const folder = {
@@ -89,7 +93,7 @@ export async function readFolder(
     unreadable,
     hasNamesake,
   };
-  return { folder, changes, deletedVersions };
+  return { folder, changes, deletedVersions, deletionTimes };
 }
 
 /** @returns undefined if the latest version was deleted or destroyed */
@@ -97,7 +101,7 @@ async function readLatest(
   sandbox: UnsealedSandbox,
   { secret, name }: { readonly secret: KvPath; readonly name: string },
   listed: Metadata | undefined,
-  { changes, deletedVersions }: Collected,
+  { changes, deletedVersions, deletionTimes }: Collected,
 ): Promise<Omit<FolderSecret, 'name'> | undefined> {
   if (secret.engine === 1) return { metadata: {}, data: required(await readPlain(sandbox, secret)) };
   const stored = required(listed ?? (await readMetadata(sandbox, secret)));
@@ -112,6 +116,7 @@ async function readLatest(
   if (wasDeleted(sandbox, latest.deletion_time)) {
     changes.deleted.push(Date.parse(latest.deletion_time));
     deletedVersions.set(name, Date.parse(latest.created_time));
+    deletionTimes.set(name, Date.parse(latest.deletion_time));
     return undefined;
   }
   const data = required(await readVersion(sandbox, secret, version, latest.deletion_time));

@@ -21,13 +21,15 @@ interface Engine {
   readonly destroyed?: readonly string[];
   /** Those of `names` that were written again later. */
   readonly rewritten?: readonly string[];
+  /** Those of `deleted` that were written just before their deletion. */
+  readonly recent?: readonly string[];
   /** Whether it is mounted at another path. */
   readonly isElsewhere?: boolean;
   readonly failure?: Failure;
 }
 
 function sandboxOf(
-  { id, names = [], deleted = [], destroyed = [], rewritten = [], isElsewhere }: Engine,
+  { id, names = [], deleted = [], destroyed = [], rewritten = [], recent = [], isElsewhere }: Engine,
   time: Date,
   deletedAt = time,
 ): UnsealedSandbox {
@@ -35,6 +37,12 @@ function sandboxOf(
     id === undefined || isElsewhere
       ? {}
       : { 'secret/': { type: 'kv', uuid: `${id}-0`, options: { version: '2' } } };
+  const versionOf = (name: string): object => ({
+    created_time: rewritten.includes(name) ? '2020-01-02T00:00:00Z' : '2020-01-01T00:00:00Z',
+    ...(recent.includes(name) && { created_time: new Date(deletedAt.getTime() - 1).toISOString() }),
+    destroyed: destroyed.includes(name),
+    deletion_time: deleted.includes(name) ? deletedAt.toISOString() : '',
+  });
   const respond = (method: string, path: string): unknown => {
     const [, section, name = ''] = /^secret\/(data|metadata)\/(.*)$/.exec(path) ?? [];
     if (path === 'sys/mounts') return { ...own, 'apps/pki/': { type: 'pki', uuid: 'pki-0' } };
@@ -43,12 +51,9 @@ function sandboxOf(
       .map((each) => each.slice(name.length).replace(/\/.*/, '/'));
     if (method === 'LIST') return { keys: section === undefined ? [] : [...new Set(below)] };
     if (!names.includes(name)) return undefined;
-    const version = {
-      created_time: rewritten.includes(name) ? '2020-01-02T00:00:00Z' : '2020-01-01T00:00:00Z',
-      destroyed: destroyed.includes(name),
-      deletion_time: deleted.includes(name) ? deletedAt.toISOString() : '',
-    };
-    return section === 'data' ? { data: { v: name } } : { current_version: 1, versions: { 1: version } };
+    return section === 'data'
+      ? { data: { v: name } }
+      : { current_version: 1, versions: { 1: versionOf(name) } };
   };
   const request = (method: string, path: string) => {
     const data = respond(method, path);
@@ -141,6 +146,42 @@ test('RECOVER-5: a secret is named that was created after the backup, and delete
   const names = ['app/a', 'app/b', 'app/c', 'app/new'];
   const history = historyOf([{ id: 'old', names, deleted: names }, FULL]);
   expect(await searchFolder(history, 'secret/app')).toMatchObject({ folder: { deletedLater: ['new'] } });
+});
+
+test('RECOVER-5: a secret that was deleted in the backup counts as deleted later only if it was written again', async () => {
+  const names = ['app/a', 'app/b', 'app/c'];
+  const history = historyOf([
+    { id: 'old', names, deleted: names, rewritten: ['app/b'] },
+    { id: 'old', names, deleted: ['app/b', 'app/c'] },
+  ]);
+  expect(await searchFolder(history, 'secret/app')).toMatchObject({
+    folder: { deletedLater: ['b'], shortLived: [] },
+  });
+});
+
+test('RECOVER-5: a secret is named that was written and deleted between two backups', async () => {
+  const after = {
+    id: 'old',
+    names: [...FULL.names, 'app/new'],
+    deleted: ['app/b', 'app/new'],
+    recent: ['app/new'],
+  };
+  expect(await searchFolder(historyOf([after, after, FULL]), 'secret/app')).toMatchObject({
+    folder: { shortLived: ['new'], older: [{ names: ['b'] }] },
+  });
+  expect(await searchFolder(historyOf([after, after]), 'secret/app')).toMatchObject({
+    folder: { shortLived: [] },
+  });
+});
+
+test('RECOVER-5: a folder that backups have only as deleted is not taken for a wrong path', async () => {
+  const history = historyOf([{}, { id: 'old', names: ['app/a'], deleted: ['app/a'] }]);
+  const message = expect.stringContaining(`${history.keys[1]} has secrets there, but only as deleted`);
+  expect(await searchFolder(history, 'secret/app')).toMatchObject({
+    miss: {
+      failure: { code: 'object-missing', message, hint: expect.stringContaining('without --recursive') },
+    },
+  });
 });
 
 test('RECOVER-5: a recovery fails only if it leaves a secret with an outdated version', () => {

@@ -33,7 +33,7 @@ export async function searchSecret(input: SearchInput, path: string): Promise<Se
 export async function searchFolder(input: SearchInput, path: string): Promise<Found> {
   const search = new BackupSearch<FolderInBackup>(input, (sandbox) => readFolder(sandbox, path));
   const hit = await search.run();
-  if (hit === undefined) return { miss: await missOf(search, input, path) };
+  if (hit === undefined) return { miss: await folderMissOf(search, input, path) };
   const { found, manifest } = hit;
   if ('closed' in found) return { miss: closedIn(manifest, found.closed) };
   search.history.learn(manifest, found.folder.mountId);
@@ -47,10 +47,43 @@ export async function searchFolder(input: SearchInput, path: string): Promise<Fo
     { backup: manifest.key, versions: found.deletedVersions },
   ];
   const outdated = findOutdated([...found.folder.secrets, ...further], deletions);
-  const known = new Set([...found.folder.secrets.map(({ name }) => name), ...found.folder.deleted]);
-  const everDeleted = new Set(deletions.flatMap(({ versions }) => [...(versions?.keys() ?? [])]));
-  const deletedLater = [...everDeleted].filter((name) => !known.has(name));
-  return { folder: { ...found.folder, ...originOf(search, manifest), ...more, outdated, deletedLater } };
+  const deletedLater = findDeletedLater(found, deletions);
+  const shortLived = findShortLived(found, backups);
+  const origin = originOf(search, manifest);
+  return { folder: { ...found.folder, ...origin, ...more, outdated, deletedLater, shortLived } };
+}
+
+/** A folder is also a miss if all its secrets are deleted in every backup. */
+async function folderMissOf(search: BackupSearch<object>, input: SearchInput, path: string): Promise<Miss> {
+  const miss = await missOf(search, input, path);
+  const [backup] = [...search.deletedVersions].find(([, versions]) => (versions?.size ?? 0) > 0) ?? [];
+  if (backup === undefined || miss.failure.code !== 'object-missing') return miss;
+  const message = `${miss.failure.message}. ${backup.key} has secrets there, but only as deleted`;
+  const hint = 'Try bao kv undelete. Otherwise recover each of them without --recursive.';
+  return { ...miss, failure: { ...miss.failure, message, hint } };
+}
+
+function findDeletedLater(
+  { folder, deletedVersions }: FolderInBackup,
+  deletions: readonly { readonly versions: DeletedVersions | undefined }[],
+): string[] {
+  const known = new Set(folder.secrets.map(({ name }) => name));
+  const later = deletions
+    .flatMap(({ versions }) => [...(versions ?? [])])
+    .filter(([name, written]) => !known.has(name) && written > (deletedVersions.get(name) ?? 0));
+  return [...new Set(later.map(([name]) => name))];
+}
+
+/** Deleted versions that no backup has undeleted. Those that were deleted before the oldest backup do not count. */
+function findShortLived(
+  { deletedVersions, deletionTimes }: FolderInBackup,
+  backups: readonly BackupFacts[],
+): string[] {
+  return [...deletionTimes].flatMap(([name, deleted]) => {
+    const previous = backups.find(({ finished }) => finished.getTime() < deleted);
+    const written = deletedVersions.get(name) ?? 0;
+    return previous !== undefined && written > previous.started.getTime() ? [name] : [];
+  });
 }
 
 /** @param deletions the newest backup first */

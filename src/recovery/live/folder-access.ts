@@ -33,6 +33,7 @@ export async function readFolderAccess(
   const names = [
     ...own,
     ...folder.deleted,
+    ...(folder.deletedLater ?? []),
     ...folder.unreadable,
     ...folder.older.flatMap((each) => each.names),
   ];

@@ -35,6 +35,8 @@ export interface FolderPlan {
   readonly secrets: readonly PlannedSecret[];
   /** Older backups, each with the secrets that only it can bring back. */
   readonly older: readonly OlderBackup[];
+  /** Secrets that are missing, and whose latest values the backups have only as deleted. */
+  readonly onlyDeleted: readonly string[];
 }
 
 /** A folder of a backup, and the server that it goes to. */
@@ -57,7 +59,11 @@ const MAX_LIST_BYTES = 64 * 2 ** 20;
 export async function planFolder(session: FolderSession, overwrite: boolean): Promise<FolderPlan> {
   const { live, permissions, access, folder } = session;
   const engine = await planEngine(live, permissions, folder);
-  const names = [...folder.secrets.map(({ name }) => name), ...folder.older.flatMap((each) => each.names)];
+  const names = [
+    ...folder.secrets.map(({ name }) => name),
+    ...folder.older.flatMap((each) => each.names),
+    ...onlyDeletedIn(folder),
+  ];
   const readable = new Set(names.filter((name) => access.may('read', name)));
   const present =
     engine === 'enable' ? new Map<string, CurrentSecret>() : await readPresent(session, readable);
@@ -72,7 +78,17 @@ export async function planFolder(session: FolderSession, overwrite: boolean): Pr
     return { secret, current, willWrite, state: isWanted && !willWrite ? 'forbidden' : state };
   });
   const isLost = (name: string): boolean => readable.has(name) && present.get(name)?.data === undefined;
-  return { engine, secrets, older: olderWith(folder, isLost) };
+  return {
+    engine,
+    secrets,
+    older: olderWith(folder, isLost),
+    onlyDeleted: onlyDeletedIn(folder).filter(isLost),
+  };
+}
+
+/** The secrets whose latest values no backup has undeleted, so that `--recursive` cannot bring them back. */
+export function onlyDeletedIn({ deletedLater = [], shortLived = [] }: RecoveredFolder): string[] {
+  return [...new Set([...deletedLater, ...shortLived])];
 }
 
 /** The older backups with some names. Each name counts for the newest backup that has it. */
