@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { manifestKey } from '../../snapshot/keys.ts';
-import { backup, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
+import { manifestKey, objectKey } from '../../snapshot/keys.ts';
+import { backup, LOCATION, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
 import { recordRestore } from './record-restore.ts';
 
 const { signal } = new AbortController();
@@ -42,3 +42,28 @@ test.each([
   const recorded = await recordRestore(repositoryIn(store), { origin, clusterId, time: NOW }, record, signal);
   expect(recorded.problem).toContain(problem);
 });
+
+test.each([
+  ['here', 'second'],
+  ['scratch', 'first'],
+])(
+  'after a restore into a rebuilt cluster and another into %s, the record names the %s',
+  async (address, named) => {
+    const [lost, made] = [backup(9), backup(8)];
+    const cluster = { id: '22222222', name: '' };
+    const key = objectKey({ ...LOCATION, time: made.started, kind: 'pre-restore', clusterId: cluster.id });
+    const store = storeWith(lost, { ...made, key, kind: 'pre-restore', cluster });
+    const restore = (clusterId: string, key: string, addresses: string[]) =>
+      recordRestore(
+        repositoryIn(store),
+        { origin: undefined, clusterId, time: NOW },
+        { key, raftIndex: 1, clusterId: lost.cluster.id, addresses, proven: true },
+        signal,
+      );
+    await restore(cluster.id, 'first', ['here']);
+    const { problem } = await restore(lost.cluster.id, 'second', [address]);
+    const { backups } = await repositoryIn(store).list(signal);
+    expect(backups.map(({ replacedBy }) => replacedBy?.key)).toEqual([undefined, named]);
+    expect(problem === undefined).toBe(named === 'second');
+  },
+);

@@ -26,7 +26,8 @@ export interface Recorded {
 
 /**
  * Records a restore next to the last backup of the replaced data, so that retention can distinguish it from a loss. That has to be
- * a pre-restore backup, unless the cluster ID has changed: other backups are not kept for long.
+ * a pre-restore backup, unless the cluster ID has changed: other backups are not kept for long. If the replaced data was itself
+ * restored into a rebuilt cluster, and has no backup since, the new record takes the place of that one.
  */
 export async function recordRestore(
   repository: Repository,
@@ -36,11 +37,12 @@ export async function recordRestore(
 ): Promise<Recorded> {
   const backups = backupsOf(repository, replaced, signal);
   const { value: last } = await backups.next();
-  if (last === undefined || (last.kind !== 'pre-restore' && record.clusterId === replaced.clusterId))
-    return { problem: notRecorded(repository, replaced, last) };
-  const { key, kind } = last;
+  if (last === undefined) return { problem: notRecorded(repository, replaced, last) };
+  const isKept = last.kind === 'pre-restore' || record.clusterId !== replaced.clusterId;
+  const key = isKept ? last.key : await findEarlierRecord(repository, { last, replaced, record }, signal);
+  if (key === undefined) return { problem: notRecorded(repository, replaced, last) };
   const { repeated, problem } =
-    kind === 'pre-restore' ? await lookBack(repository, backups, record, signal) : {};
+    last.kind === 'pre-restore' ? await lookBack(repository, backups, record, signal) : {};
   const isStale = replaced.isPending === true && (await hasRecord(repository, key, signal));
   const text = JSON.stringify({ ...record, ...(repeated && { repeated }), time: replaced.time });
   // An earlier restore may have followed the same backup, and its record names other data than the cluster has now.
@@ -50,6 +52,29 @@ export async function recordRestore(
     signal,
   );
   return { key, isStale, ...(problem !== undefined && { problem }) };
+}
+
+/** Key of a backup after `last` that has the record of a restore of the same cluster into the same servers. */
+async function findEarlierRecord(
+  repository: Repository,
+  {
+    last,
+    replaced,
+    record,
+  }: { readonly last: BackupManifest; readonly replaced: Replaced; readonly record: RestoreRecord },
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  for await (const { key, origin } of repository.newestFirst(
+    (each) => each > last.key,
+    replaced.time,
+    signal,
+  )) {
+    const earlier = origin === replaced.origin ? await repository.readRestoreRecord(key, signal) : undefined;
+    if (earlier?.clusterId !== record.clusterId) continue;
+    // A test on other servers must not replace the record of a real restore.
+    if (earlier.addresses.some((address) => record.addresses.includes(address))) return key;
+  }
+  return undefined;
 }
 
 /** A failure to read must not prevent the new record. */
