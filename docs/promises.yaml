@@ -95,11 +95,13 @@ INIT-2: initFrom never replaces or deletes data, whatever was lost of status, la
 INIT-3: A cluster with initFrom starts empty only with ifNone Initialize, and only if neither the store nor a copy has a trace of a backup.
 INIT-4: A cluster with initFrom waits if the old cluster has made a backup since it was created.
 INIT-5: After a restore, only the JWT logins that trusted the old Kubernetes cluster are changed to trust the new one.
+INIT-6: If a cluster starts from initFrom.source while its own folder could not be checked for later backups, its status keeps reporting that.
 RESCUE-1: A rescue changes nothing while there is a quorum, a member may come back, the survivors are behind, or the seal key is missing.
 RESCUE-2: Lost members cannot return with their old data, and their disks are kept.
 RESCUE-3: A rescue that is interrupted after any write is finished by running it again.
 RESCUE-4: A rescue keeps a copy of the survivor's data, and leaves no peers.json with a running server.
 RESCUE-5: The manual's commands recover the quorum of servers without the operator.
+RESCUE-6: A member that gets a volume from before a rescue is stopped and reported, and no volume is deleted.
 KEYFILE-1: seal-key save writes all keys, refuses keys that the data is known not to open with, and never overwrites a file.
 KEYFILE-2: seal-key load refuses a key that the data does not need, loses no key of the Secret even if it is interrupted, and is harmless twice.
 KEYFILE-3: A key file is read as people save it, or is refused without showing a key.
