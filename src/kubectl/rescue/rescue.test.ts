@@ -221,6 +221,14 @@ describe('a second rescue', () => {
     expect(recordedVolumes(scene)).toEqual(['disk-bao-2', 'first']);
   });
 
+  test('does not advise bringing back a disk that the first has left behind', async () => {
+    const scene = rescuedBefore([EMPTY, {}, EMPTY], 'first');
+    const claimRef = { namespace: 'team', name: 'data-bao-0', uid: 'gone' };
+    scene.put(PersistentVolume, 'first', { spec: { claimRef, persistentVolumeReclaimPolicy: 'Retain' } });
+    await scene.rescue();
+    expect(scene.logged[0]).not.toContain('first');
+  });
+
   test('RESCUE-6: does not continue from a disk that the first has left behind', async () => {
     const scene = rescuedBefore([EMPTY, {}, { index: 200 }, EMPTY, EMPTY], 'disk-bao-2');
     expect(await refusal(scene)).toContain('bao-2: the volume may be from before an earlier rescue');

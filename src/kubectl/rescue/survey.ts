@@ -7,6 +7,7 @@ import type { Kind, Stored, Wire } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { observeMembers, serverOf, type Member } from '../../model/members.ts';
 import { memberNames, memberSets, namesOf, volumeOf } from '../../model/names.ts';
+import { rescueRecordOf } from '../../model/old-volumes.ts';
 import { hasEnded, OpenBaoRestores } from '../../model/restores.ts';
 import { turnOf } from '../../model/server-pod.ts';
 import type { Reader } from '../connection/access.ts';
@@ -31,7 +32,7 @@ export interface SurveyedMember {
   /** Whether OpenBao has started and failed since the pod was last ready. */
   readonly crashes: boolean;
   readonly claim: Stored<PersistentVolumeClaim> | undefined;
-  /** Names of retained PersistentVolumes that were bound to an earlier claim of this member. */
+  /** Names of retained PersistentVolumes that were bound to an earlier claim of this member, since the last rescue. */
   readonly earlierVolumes: readonly string[];
   readonly probe: Probe;
 }
@@ -115,6 +116,9 @@ async function surveyMembers(
       }))
       .filter(({ pod, claim }, ordinal) => ordinal < replicas || pod !== undefined || claim !== undefined);
   });
+  // Those that an earlier rescue has left behind must not come back.
+  const outdated = rescueRecordOf(claims)?.volumes ?? [];
+  const candidates = volumes.filter(({ metadata }) => !outdated.includes(metadata.name));
   return Promise.all(
     members.map(async (member) => {
       const pod = pods.find(({ metadata }) => metadata.name === member.name);
@@ -123,7 +127,7 @@ async function surveyMembers(
         ...member,
         node: pod?.spec?.nodeName,
         crashes: hasFailedSince(server, member.pod?.since),
-        earlierVolumes: earlierVolumes(volumes, namespace, member),
+        earlierVolumes: earlierVolumes(candidates, namespace, member),
         probe: server?.state?.running ? await servers.probe(member.name) : unreachable(whyDown(member.pod)),
       };
     }),
