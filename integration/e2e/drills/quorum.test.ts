@@ -18,6 +18,9 @@ const space = shared(() => TestNamespace.create('drill-quorum'));
 const terminal = shared(() => Terminal.open(space().name));
 const bao = shared(() => ManagedCluster.start(space(), 'bao', { replicas: 3, podSecurityContext }));
 
+/** The PersistentVolumes that the last rescue has kept. */
+let disks: readonly string[] = [];
+
 const refTo = (name: string) => ({ namespace: space().name, name });
 const claimOf = (pod: string) => space().client.get(PersistentVolumeClaim, refTo(volumeOf(pod)));
 const inPod = (pod: string, script: string) =>
@@ -104,7 +107,7 @@ test('DRILL-5: the survivor of a lost quorum brings the cluster back with its la
 test('RESCUE-2: lost members are detached from their disks, which are kept, also if the terminal closes', async () => {
   await writeToAll('before the crash');
   const lost = ['bao-0', 'bao-2'];
-  const disks = await Promise.all(lost.map(async (pod) => (await claimOf(pod))?.spec?.volumeName ?? ''));
+  disks = await Promise.all(lost.map(async (pod) => (await claimOf(pod))?.spec?.volumeName ?? ''));
   await Promise.all(lost.map(corrupt));
   const command = 'kubectl openbao rescue --yes --lost=bao-0,bao-2';
   expect(await terminal().type(command, { closeAt: /bao-1: copied/ })).toMatchObject({ code: null });
@@ -116,10 +119,33 @@ test('RESCUE-2: lost members are detached from their disks, which are kept, also
     const { spec, status } = (await space().client.get(PersistentVolume, { name })) ?? {};
     expect([status?.phase, spec?.persistentVolumeReclaimPolicy]).toEqual(['Released', 'Retain']);
     expect(await onNode(node, 'ls', spec?.hostPath?.path ?? '')).toContain('vault.db.intact');
-    await space().client.patch(
-      PersistentVolume,
-      { name },
-      { spec: { persistentVolumeReclaimPolicy: 'Delete' } },
-    );
   }
+});
+
+test('RESCUE-6: a member that gets its old disk back is stopped, and status prints the way out', async () => {
+  const [name = ''] = disks;
+  await writeToAll('after the rescue');
+  const node = nodeOf(await space().until(Pod, 'bao-1', 'exists', () => true));
+  const path = (await space().client.get(PersistentVolume, { name }))?.spec?.hostPath?.path ?? '';
+  await onNode(node, 'mv', `${path}/vault.db.intact`, `${path}/vault.db`);
+  // The next claim of that name gets this disk.
+  const claimRef = { uid: null, resourceVersion: null };
+  await space().client.patch(PersistentVolume, { name }, { spec: { claimRef } });
+  await space().kubectl('delete', 'pvc/data-bao-0', 'pod/bao-0', '--wait=false');
+
+  await untilCondition(space(), 'bao', { type: 'Ready', status: 'False', reason: 'OldVolume' });
+  await space().until(
+    Pod,
+    'bao-0',
+    'is stopped',
+    (pod) => serverOf(pod)?.state?.waiting?.reason === 'InvalidImageName',
+  );
+  const { output } = await terminal().type('kubectl openbao status');
+  expect(output).toMatch(/What needs attention\s+1\. +bao-0: kept stopped/);
+  const [wayOut = 'false'] = /kubectl patch pv .* pod\/bao-0.*/.exec(output.replaceAll('\\\n', '')) ?? [];
+  expect(await terminal().type(wayOut)).toMatchObject({ code: 0 });
+  await expectSecret('after the rescue');
+  expect(await onNode(node, 'ls', path)).toContain('vault.db');
+  const spec = { persistentVolumeReclaimPolicy: 'Delete' };
+  for (const disk of disks) await space().client.patch(PersistentVolume, { name: disk }, { spec });
 });
