@@ -3,10 +3,11 @@ import { helpText } from '../../base/help.ts';
 import { confirm } from '../../base/prompt.ts';
 import { sleep } from '../../base/time.ts';
 import { kubectlCommand } from '../connection/access.ts';
+import { kubectlExec } from '../connection/exec.ts';
 import { describeResult } from '../rescue/describe.ts';
 import type { RescueFlags } from '../rescue/plan.ts';
 import { rescue, untilRescued, type RescueContext } from '../rescue/rescue.ts';
-import { kubectlExec, serversThrough } from '../rescue/servers.ts';
+import { serversThrough } from '../rescue/servers.ts';
 import { findCluster } from '../state/find-cluster.ts';
 import { clusterCommand, type Context } from './context.ts';
 

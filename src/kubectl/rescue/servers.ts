@@ -1,9 +1,9 @@
 import * as z from 'zod';
 import { Failure } from '../../base/failure.ts';
 import { parseJson } from '../../base/json.ts';
-import { PATHS, SERVER } from '../../model/server-pod.ts';
-import type { Access } from '../connection/access.ts';
-import { kubectlError, runKubectl } from '../connection/kubectl.ts';
+import { PATHS } from '../../model/server-pod.ts';
+import type { Exec } from '../connection/exec.ts';
+import { kubectlError } from '../connection/kubectl.ts';
 import { readRaftFile, type RaftFile } from './raft-file.ts';
 import { COPY, DISABLE_PEERS, PROBE, READ_BLOCK, RESTART_WITH_PEERS } from './scripts.ts';
 
@@ -46,13 +46,6 @@ export interface Servers extends ServerReader {
   disablePeers(pod: string): Promise<void>;
 }
 
-/** Runs a command in OpenBao's container of a pod. */
-export type Exec = (
-  pod: string,
-  command: readonly string[],
-  signal: AbortSignal,
-) => ReturnType<typeof runKubectl>;
-
 /** Milliseconds for a short script. A dead node never responds. */
 const SCRIPT_TIMEOUT = 20_000;
 /** Milliseconds for a copy: many gigabytes on a slow disk. */
@@ -69,12 +62,6 @@ const statusSchema = z.object({
 export function unreachable(error: string): Probe {
   const nothing = { index: 0, dataBytes: 0, freeBytes: 0, copies: [], keys: {}, hasPeersFile: false };
   return { role: 'unreachable', error, ...nothing };
-}
-
-/** An {@link Exec} through `kubectl exec`. */
-export function kubectlExec({ flags }: Pick<Access, 'flags'>): Exec {
-  return (pod, command, signal) =>
-    runKubectl(['exec', pod, `--container=${SERVER}`, ...flags, '--', ...command], signal);
 }
 
 /** Reaches servers by scripts in their containers, which needs neither a login nor a leader. */
