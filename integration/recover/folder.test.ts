@@ -272,6 +272,9 @@ test('RECOVER-2: an engine that was enabled again gets its configuration only wh
   await fill('again', ['a']);
   await call('POST', 'again/config', { max_versions: 1 });
   const found = await backUp('again');
+  await call('DELETE', 'sys/mounts/again');
+  const token = await tokenWith('no-config', { 'again/data/*': ['read'], 'sys/mounts/again': ['update'] });
+  expect((await recover('again', found, { token })).output).toContain('needs: path "again/config"');
   for (const [names, engineAction, versions] of [
     [['new'], 'differs', 0],
     [[], 'configure', 1],

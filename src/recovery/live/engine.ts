@@ -78,19 +78,21 @@ function requireNamespace({ namespace }: RecoveredFolder, engines: LiveEngine[] 
   });
 }
 
-async function requireRightToEnable(
-  permissions: Permissions,
-  { namespace, mount }: RecoveredFolder,
-): Promise<void> {
-  const path = `${namespace}sys/mounts/${mount.slice(0, -1)}`;
-  if (await permissions.allow('update', path)) return;
-  throw new Failure(
-    'server-forbidden',
-    `${namespace}${mount}: the secrets engine is gone, and your token may not enable it`,
-    {
-      hint: `Its policy needs: path ${JSON.stringify(path)} { capabilities = ["update"] }. ${TO_A_FILE}`,
-    },
-  );
+async function requireRightToEnable(permissions: Permissions, folder: RecoveredFolder): Promise<void> {
+  const { namespace, mount, settings } = folder;
+  const paths = [`${namespace}sys/mounts/${mount.slice(0, -1)}`];
+  // A later run would fill an engine that was left with the defaults.
+  if (!isSameJson(settings.config, {})) paths.push(configPath(folder));
+  for (const path of paths) {
+    if (await permissions.allow('update', path)) continue;
+    throw new Failure(
+      'server-forbidden',
+      `${namespace}${mount}: the secrets engine is gone, and your token may not enable it`,
+      {
+        hint: `Its policy needs: path ${JSON.stringify(path)} { capabilities = ["update"] }. ${TO_A_FILE}`,
+      },
+    );
+  }
 }
 
 const configSchema = z.object({ data: valuesSchema });
