@@ -52,7 +52,7 @@ const folderSchema = locationSchema.extend({
   unchecked: namesSchema,
   /** Secrets that were written after the backup, and that newer backups have as deleted. Absent from older executors. */
   deletedLater: namesSchema.optional(),
-  /** Those of `deleted` that were written and deleted between the same two backups. Absent from older executors. */
+  /** Secrets of `deleted`, or removed since, that were written and deleted between the same two backups. Absent from older executors. */
   shortLived: namesSchema.optional(),
   /** Secrets of which a newer backup has a later version, as deleted. Absent from older executors. */
   outdated: z

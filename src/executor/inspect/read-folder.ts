@@ -18,8 +18,12 @@ import { locate, type Absence, type DeletedVersions, type Located } from './loca
 import { walkFolder } from './walk-folder.ts';
 
 /** A folder in one backup. */
-export interface FolderInBackup {
+export interface FolderInBackup extends FolderPast {
   readonly folder: Omit<RecoveredFolder, 'backup' | 'made' | 'damaged' | 'older' | 'unchecked'>;
+}
+
+/** What a backup records of earlier changes in a folder, also if all its secrets are deleted. */
+export interface FolderPast {
   readonly changes: FolderChanges;
   readonly deletedVersions: DeletedVersions;
   /** When these versions were deleted. */
@@ -56,7 +60,7 @@ export async function readFolder(
   sandbox: UnsealedSandbox,
   path: string,
   maxSize = MAX_SIZE,
-): Promise<FolderInBackup | Absence> {
+): Promise<FolderInBackup | Absence | (Absence & FolderPast)> {
   const located = await locate(sandbox, path);
   if (!('location' in located)) return located;
   const { location } = located;
@@ -83,7 +87,7 @@ export async function readFolder(
   const hasNamesake = await isSecret(sandbox, location);
   const { changes, deletedVersions, deletionTimes } = found;
   if (found.secrets.length + unreadable.length === 0)
-    return { ...missAt(path, location, hasNamesake), deletedVersions };
+    return { ...missAt(path, location, hasNamesake), changes, deletedVersions, deletionTimes };
   const folder = {
     ...location,
     path: `${path}/`,

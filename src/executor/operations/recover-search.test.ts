@@ -133,6 +133,35 @@ test('RECOVER-5: an older backup is named that has versions which were destroyed
 });
 
 test.each([
+  ['deleted', ['app/a'], { ...FULL, deleted: ['app/b', 'app/c'] }, ['b', 'c']],
+  ['destroyed', ['app/a'], { ...FULL, destroyed: ['app/b', 'app/c'] }, ['b', 'c']],
+  ['all deleted', ['app/new'], { ...FULL, deleted: ['app/a', 'app/b', 'app/c'] }, ['a', 'b', 'c']],
+])(
+  'RECOVER-5: an older backup is named that has secrets which were %s, and removed later',
+  async (_what, left, between, names) => {
+    const history = historyOf([{ id: 'old', names: left }, ...times(3, between), FULL]);
+    expect(await searchFolder(history, 'secret/app')).toMatchObject({
+      folder: { older: [{ backup: history.keys[4], names }], unchecked: [] },
+    });
+    expect(history.opened).toEqual([0, 1, 4]);
+  },
+);
+
+test('RECOVER-5: values are named that only an older backup has, as deleted', async () => {
+  const between = {
+    id: 'old',
+    names: [...FULL.names, 'app/new'],
+    deleted: ['app/b', 'app/new'],
+    rewritten: ['app/b'],
+    recent: ['app/new'],
+  };
+  const history = historyOf([{ id: 'old', names: ['app/a', 'app/c'] }, between, FULL]);
+  expect(await searchFolder(history, 'secret/app')).toMatchObject({
+    folder: { shortLived: ['new'], outdated: [{ name: 'b', backup: history.keys[1] }] },
+  });
+});
+
+test.each([
   ['the whole folder', ['app/a', 'app/b', 'app/c']],
   ['part of the folder', ['app/a', 'app/b']],
 ])('RECOVER-5: a later version is named that was deleted with %s', async (_what, deleted) => {

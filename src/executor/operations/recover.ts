@@ -1,15 +1,13 @@
-import type { FolderSecret, Found, OlderBackup, RecoveredFolder } from '../../api/recovered-folder.ts';
+import type { FolderSecret, Found, RecoveredFolder } from '../../api/recovered-folder.ts';
 import type { Miss, SearchResult } from '../../api/recovered.ts';
-import { asFailure, Failure } from '../../base/failure.ts';
+import { Failure } from '../../base/failure.ts';
 import { manifestIn, type BackupFacts } from '../../snapshot/facts.ts';
 import { findSecret, type SecretInBackup } from '../inspect/find-secret.ts';
 import type { DeletedVersions } from '../inspect/locate.ts';
-import { readFolder, type FolderInBackup } from '../inspect/read-folder.ts';
-import { listsEngine } from './recover-history.ts';
+import { readFolder, type FolderInBackup, type FolderPast } from '../inspect/read-folder.ts';
+import { findMore } from './recover-older.ts';
 import { BackupSearch, type SearchInput } from './recover-search.ts';
 
-/** Older backups that are opened to see whether they have more of a folder. */
-const OLDER_TRIES = 3;
 /** Backups that a failure names one by one. */
 const NAMED_BACKUPS = 3;
 
@@ -38,17 +36,27 @@ export async function searchFolder(input: SearchInput, path: string): Promise<Fo
   if ('closed' in found) return { miss: closedIn(manifest, found.closed) };
   search.history.learn(manifest, found.folder.mountId);
   const backups = await search.backups();
-  const suspects = search.history.beforeLosses(backups.slice(backups.indexOf(manifest)), found.changes);
-  const { further, ...more } = await findMore(input, path, found.folder, suspects);
+  const earlier = backups.slice(backups.indexOf(manifest));
+  const { further, pasts, ...more } = await findMore(input, path, found, (changes) =>
+    search.history.beforeLosses(earlier, changes),
+  );
   const deletions = [
     ...backups
       .slice(0, backups.indexOf(manifest))
       .map((each) => ({ backup: each.key, versions: search.deletedVersions.get(each) })),
     { backup: manifest.key, versions: found.deletedVersions },
   ];
-  const outdated = findOutdated([...found.folder.secrets, ...further], deletions);
+  const olderDeletions = earlier.map((each) => ({
+    backup: each.key,
+    versions: pasts.get(each)?.deletedVersions,
+  }));
+  const outdated = findOutdated([...found.folder.secrets, ...further], [...deletions, ...olderDeletions]);
   const deletedLater = findDeletedLater(found, deletions);
-  const shortLived = findShortLived(found, backups);
+  const listed = new Set([...found.folder.secrets.map(({ name }) => name), ...found.folder.deleted]);
+  const removed = [...pasts.values()]
+    .flatMap((past) => findShortLived(past, backups))
+    .filter((name) => !listed.has(name));
+  const shortLived = [...new Set([...findShortLived(found, backups), ...removed])];
   const origin = originOf(search, manifest);
   return { folder: { ...found.folder, ...origin, ...more, outdated, deletedLater, shortLived } };
 }
@@ -76,7 +84,7 @@ function findDeletedLater(
 
 /** Deleted versions that no backup has undeleted. Those that were deleted before the oldest backup do not count. */
 function findShortLived(
-  { deletedVersions, deletionTimes }: FolderInBackup,
+  { deletedVersions, deletionTimes }: FolderPast,
   backups: readonly BackupFacts[],
 ): string[] {
   return [...deletionTimes].flatMap(([name, deleted]) => {
@@ -96,43 +104,6 @@ function findOutdated(
     const later = deletions.find(({ versions }) => (versions?.get(name) ?? 0) > Date.parse(time));
     return later === undefined ? [] : [{ name, backup: later.backup }];
   });
-}
-
-async function findMore(
-  { withSandbox, log }: SearchInput,
-  path: string,
-  { secrets, unreadable, mountId }: FolderInBackup['folder'],
-  suspects: readonly BackupFacts[],
-): Promise<Pick<RecoveredFolder, 'older' | 'unchecked'> & { further: FolderSecret[] }> {
-  const known = new Set([...secrets.map(({ name }) => name), ...unreadable]);
-  const older: OlderBackup[] = [];
-  const further: FolderSecret[][] = [];
-  const unchecked = suspects.slice(OLDER_TRIES).map(({ key }) => key);
-  for (const manifest of suspects.slice(0, OLDER_TRIES)) {
-    log(`checking whether the older ${manifest.key} has more`);
-    // An older backup that cannot be opened must not keep the newer one from being used.
-    const found = await withSandbox(manifest, (sandbox) => readFolder(sandbox, path)).catch(asFailure);
-    if (found instanceof Failure && found.code === 'interrupted') throw found;
-    if (found instanceof Failure || 'closed' in found) unchecked.unshift(manifest.key);
-    else if ('folder' in found) {
-      const more = found.folder.secrets.filter(({ name }) => !known.has(name));
-      const names = more.map(({ name }) => name);
-      further.push(more);
-      if (names.length > 0) older.push({ backup: manifest.key, made: manifest.started.toISOString(), names });
-    } else if (hadOtherPath(manifest, found.miss, mountId)) unchecked.unshift(manifest.key);
-  }
-  // Each name counts for its latest version.
-  const byAge = further.flat().toSorted((one, other) => (one.time ?? '').localeCompare(other.time ?? ''));
-  return { older, unchecked, further: [...new Map(byAge.map((each) => [each.name, each])).values()] };
-}
-
-/** Whether a backup lacks a folder only because its engine was moved later. */
-function hadOtherPath(
-  manifest: BackupFacts,
-  { location }: Partial<Miss>,
-  mountId: string | undefined,
-): boolean {
-  return location?.mountId !== mountId && listsEngine(manifest, mountId);
 }
 
 function originOf(

@@ -34,6 +34,7 @@ export async function readFolderAccess(
     ...own,
     ...folder.deleted,
     ...(folder.deletedLater ?? []),
+    ...(folder.shortLived ?? []),
     ...folder.unreadable,
     ...folder.older.flatMap((each) => each.names),
   ];
