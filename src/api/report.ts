@@ -202,6 +202,8 @@ const resultSchema = z.looseObject({
     .pick({ key: true, sealKeyId: true, rootSealKeyId: true })
     // From its manifest. Missing from older executors.
     .extend({ started: z.iso.datetime().optional(), openbaoVersion: z.string().optional() })
+    // For `latest`: a later restore may have discarded its data. `restored` is the backup of that restore, if it is known.
+    .extend({ discarded: z.object({ restored: z.string().optional() }).optional() })
     .optional()
     .catch(undefined),
   /** For a failed `verify latest`: set if the location has no trace of any backup. Missing from older executors. */

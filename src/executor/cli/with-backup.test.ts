@@ -144,6 +144,12 @@ test('an older backup that is offered for a damaged one comes with a warning if 
   writeFileSync(join(bucket, key), snapshot);
   writeFileSync(join(bucket, manifestKey(key)), JSON.stringify(manifest));
   writeFileSync(join(bucket, `${key}.replaced`), JSON.stringify(record));
+  expect((await run(verifyCommand, {})).data.verified).not.toHaveProperty('discarded');
+  const options = { before: new Date(newest.started.getTime() - 1).toISOString() };
+  expect((await run(verifyCommand, { options })).data.verified).toMatchObject({
+    key: `main/${old.key}`,
+    discarded: { restored: 'earlier.snap' },
+  });
   writeFileSync(join(bucket, 'main', newest.key), Buffer.from(snapshot).fill(0, 100, 120));
   const lines: string[] = [];
   await expect(run(verifyCommand, { log: (line) => void lines.push(line) })).rejects.toThrow(newest.key);

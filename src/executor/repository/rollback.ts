@@ -90,6 +90,28 @@ export function rolledBackNoteAt(
   selected: BackupManifest,
   before: Date | undefined,
 ): string | undefined {
-  const earlier = backups.filter(({ finished }) => before === undefined || finished < before);
-  return rolledBackNote(backups, selected) ?? rolledBackNote(earlier, selected);
+  return rolledBackNote(backups, selected) ?? rolledBackNote(finishedBefore(backups, before), selected);
+}
+
+/** A restore that may have discarded the data of a backup. */
+export interface Discarded {
+  /** Key of the backup that was restored; absent if the record is lost. */
+  readonly restored?: string;
+}
+
+/** What the notes of this file point out, for programs. */
+export function findDiscarded(
+  catalogue: Catalogue,
+  selected: BackupManifest,
+  before: Date | undefined,
+): Discarded | undefined {
+  const { backups } = catalogue;
+  const record = findRollback(backups, selected) ?? findRollback(finishedBefore(backups, before), selected);
+  if (record !== undefined) return { restored: record.key };
+  if (before !== undefined) return undefined;
+  return (unreadableRecordNote(catalogue, selected) ?? unusableRestore(catalogue, selected)) ? {} : undefined;
+}
+
+function finishedBefore(backups: readonly ListedBackup[], before: Date | undefined): ListedBackup[] {
+  return backups.filter(({ finished }) => before === undefined || finished < before);
 }

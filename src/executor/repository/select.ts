@@ -9,7 +9,13 @@ import { backupsWithLostData, lostDataMessage } from './lost-data.ts';
 import { missingManifest } from './manifest-io.ts';
 import { doubtsAbout, type Doubts } from './predecessor.ts';
 import { ambiguousMessage, discardedMessage, unusablePredecessorNote } from './predecessor-messages.ts';
-import { rolledBackNoteAt, unreadableRecordNote, unusableRestore } from './rollback.ts';
+import {
+  findDiscarded,
+  rolledBackNoteAt,
+  unreadableRecordNote,
+  unusableRestore,
+  type Discarded,
+} from './rollback.ts';
 import type { Repository } from './repository.ts';
 import {
   futureBackups,
@@ -27,6 +33,8 @@ export interface SelectedBackup {
   readonly key: string;
   /** Absent only when `withoutManifest` allowed it. */
   readonly manifest?: BackupManifest;
+  /** Only for `latest`. */
+  readonly discarded?: Discarded;
 }
 
 /** Which backup to use. */
@@ -67,7 +75,8 @@ export async function selectBackup(
   const { overwritten } = await repository.readChanges(selector.now, signal);
   if (overwritten !== undefined) selector.warn?.(overwrittenMessage(overwritten));
   const [newer] = skipped;
-  if (newer === undefined) return { key: manifest.key, manifest };
+  const discarded = findDiscarded(history, manifest, selector.before);
+  if (newer === undefined) return { key: manifest.key, manifest, ...(discarded && { discarded }) };
   const { message, hint } = newer.failure;
   const code = newer.reason === 'unreadable' ? 'store-forbidden' : newer.failure.code;
   throw new Failure(

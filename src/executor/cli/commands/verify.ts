@@ -39,7 +39,7 @@ export const verifyCommand: Command = {
 };
 
 function verifyOne(input: CommandInput): Promise<CommandResult> {
-  return withBackup(input, async ({ key, manifest }, reader, { repository }) => {
+  return withBackup(input, async ({ key, manifest, discarded }, reader, { repository }) => {
     const isStored = manifest !== undefined && reader === repository;
     const archive = isStored
       ? await verifyStored(repository, manifest, input)
@@ -51,6 +51,7 @@ function verifyOne(input: CommandInput): Promise<CommandResult> {
     const made = manifest && {
       started: manifest.started.toISOString(),
       openbaoVersion: manifest.openbao.version,
+      ...(discarded && { discarded }),
     };
     return {
       data: { verified: { key, bytes, sha256, raftIndex: raft.index, sealKeyId, rootSealKeyId, ...made } },
