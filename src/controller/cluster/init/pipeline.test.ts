@@ -153,6 +153,14 @@ describe('INIT-1: a new cluster waits, and continues by itself', () => {
     expect(reason(kube)).toBe('Restoring');
   });
 
+  test.each(['older.snap', undefined])('for a choice after a later restore of %s', async (restored) => {
+    const kube = await searched({ verified: { ...BACKUP, discarded: { restored } } });
+    expectWaiting(kube, 'SourceUnusable', `${CHOSEN_BACKUP}=${restored ?? 'KEY'}`);
+    change(kube, { metadata: { annotations: { [CHOSEN_BACKUP]: KEY } } });
+    await find(kube);
+    expect(reason(kube)).toBe('Restoring');
+  });
+
   test('for a version that can read the backup', async () => {
     const newer = { verified: { ...BACKUP, openbaoVersion: '2.7.1' } };
     const kube = await searched(newer, { version: '2.6.2' });
@@ -271,6 +279,7 @@ describe('a source that has stayed in Git', () => {
         expect([reason(kube), kube.get(StatefulSet, 'bao')]).toEqual(['Searching', undefined]);
         expect(JSON.stringify(kube.get(Job, 'bao-find-1'))).not.toMatch(/--before|--as-of|"other"/);
         await find(kube, report, 'bao-find-1');
+        if (!('copy' in source)) await find(kube, UNUSED, 'bao-find-2');
         expect(reason(kube)).toBe(expected);
       }
     },
@@ -309,6 +318,27 @@ describe('a source that has stayed in Git', () => {
       expect([initialized, reason(kube)]).toEqual([true, 'Restored']);
       expect(initFrom?.unchecked).toBe(isUnchecked ? 's3://backups, folder team/bao' : undefined);
       expect(condition(kube)?.message.includes('may not be the latest data')).toBe(isUnchecked);
+    },
+  );
+
+  test.each([
+    [{}, NEWER, 'SourceUnusable', undefined],
+    [{}, { verified: BACKUP }, 'Restoring', undefined],
+    [{}, failure('store-unreachable'), 'Restoring', undefined],
+    [{}, failure('snapshot-unproven'), 'Restoring', undefined],
+    [{ namespace: 'old' }, NEWER, 'SourceUnusable', undefined],
+    [{ namespace: 'old' }, failure('store-unreachable'), 'Restoring', 's3://other, folder team/bao'],
+  ])(
+    '%j, with backups deleted, and a copy that reports %j, is %s',
+    async (source, report, why, unchecked) => {
+      const copies = [{ name: 'offsite', target: { bucket: 'other' } }];
+      const kube = await searched(undefined, { backup: { copies }, ...from(source) });
+      if ('namespace' in source) await find(kube, UNUSED, 'bao-find-1');
+      expect(reason(kube)).toBe('Searching');
+      await find(kube, report, 'namespace' in source ? 'bao-find-2' : 'bao-find-1');
+      const { initFrom } = kube.get(OpenBaoClusters, 'bao')?.status ?? {};
+      expect([reason(kube), initFrom?.unchecked]).toEqual([why, unchecked]);
+      if (report === NEWER) expectWaiting(kube, why, 'copy offsite has own.snap, which is newer');
     },
   );
 

@@ -127,8 +127,8 @@ export function dueSearches(ctx: ReadContext, { searches, restore, verdict }: Ob
   const now = ctx.operator.now().getTime();
   const isNew = now - Date.parse(ctx.cluster.metadata.creationTimestamp) < FIRST_HOUR;
   const intervalOf = (search: Search): number => {
-    // Another attempt would only delay the restore.
-    if (verdict.reason === 'Restoring' && mayFail(ctx, searches[0] ?? search, search)) return Infinity;
+    // Another attempt would only delay the restore, or hide what it waits for.
+    if (verdict.backup !== undefined && mayFail(ctx, searches[0] ?? search, search)) return Infinity;
     if (!search.run?.outcome?.succeeded)
       return isNew && !isUnused(search) ? SEARCH_RETRY.first : SEARCH_RETRY.later;
     // The message names the latest backup for the user to choose.

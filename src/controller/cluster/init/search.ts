@@ -57,13 +57,17 @@ function besidesUnused(ctx: ReadContext, { source }: NamedSource): RestoreSource
   return [...ofSource, ...(isElsewhere(ctx, source) ? stores.map((copy) => ({ copy })) : [])];
 }
 
-/** A source that stays in Git after a move or a recovery has the data from before it, and the cluster's own folder all later data. */
+/**
+ * A source that stays in Git after a move or a recovery has the data from before it, and the cluster's own folder all later data. A copy
+ * keeps the backups that were deleted there.
+ */
 function besidesUsed(ctx: ReadContext, first: Search): RestoreSource[] {
   const { backup, network } = ctx.spec;
   const { source } = first;
   const isChosen = Boolean(ctx.cluster.metadata.annotations?.[CHOSEN_BACKUP]);
   if (isChosen || network.isolated || backup === undefined || foundBy(first) === undefined) return [];
-  return [...new Set([source.copy, undefined])].map((copy) => ({ copy }));
+  const copies = (backup.copies ?? []).map(({ name }) => name);
+  return [...new Set([source.copy, undefined, ...copies])].map((copy) => ({ copy }));
 }
 
 /** Whether a source may select another backup than the latest. */

@@ -30,14 +30,37 @@ export function verdictOf(ctx: ReadContext, searches: readonly Search[], keys: S
   if (isUnused(first)) return withoutBackup(ctx, first, others);
   const backup = foundBy(first);
   if (backup === undefined) return withKeyNote(ctx, unfinished(ctx, first), keys);
-  const doubt = others
-    .map((own) => ownFolderObstacle(ctx, backup, own, mayFail(ctx, first, own)))
-    .find((each) => each !== undefined);
+  const relevant = withoutFailedCopies(ctx, first, others);
+  const doubt = [
+    ...relevant.map((own) => ownFolderObstacle(ctx, backup, own, mayFail(ctx, first, own))),
+    discardedObstacle(ctx, backup),
+  ].find((each) => each !== undefined);
   if (doubt !== undefined) return doubt;
   const obstacle =
     keyObstacle(ctx, backup, keys) ?? versionObstacle(ctx, backup) ?? useObstacle(ctx, first, backup);
   const message = `starting the first member for ${backup.key}`;
-  return { reason: 'Restoring', message, ...obstacle, backup, unchecked: uncheckedAmong(ctx, others) };
+  return { reason: 'Restoring', message, ...obstacle, backup, unchecked: uncheckedAmong(ctx, relevant) };
+}
+
+/** A copy that cannot be searched is no cause for doubt while the folder that it is made from has backups. */
+function withoutFailedCopies(ctx: ReadContext, first: Search, others: readonly Search[]): readonly Search[] {
+  const own = locationOf(ctx, { ...first, source: {} });
+  if (![first, ...others].some((search) => foundBy(search) && locationOf(ctx, search) === own)) return others;
+  return others.filter((search) => {
+    const { copy } = search.source;
+    if (copy === undefined || copy === first.source.copy) return true;
+    return foundBy(search) !== undefined || unfinished(ctx, search).reason === 'Searching';
+  });
+}
+
+/** After the restore of an older backup, the latest one has the data that was discarded, until the next backup. */
+function discardedObstacle(ctx: ReadContext, { key, discarded }: FoundBackup): Verdict | undefined {
+  if (discarded === undefined) return undefined;
+  const { restored } = discarded;
+  const message =
+    `${key} may have data that was discarded: ${restored ?? 'another backup'} was restored after it. ` +
+    `To start with that one: ${chooseCommand(ctx, restored ?? 'KEY')}. To start with the discarded data: ${chooseCommand(ctx, key)}`;
+  return { reason: 'SourceUnusable', message };
 }
 
 function uncheckedAmong(ctx: ReadContext, searches: readonly Search[]): string | undefined {
@@ -95,8 +118,11 @@ function ownFolderObstacle(
   }
   if (Date.parse(latest.started ?? '') <= Date.parse(backup.started ?? '')) return undefined;
   const { copy } = own.source;
-  const fix = copy === undefined ? 'remove that source' : `leave only copy: ${copy} in that source`;
-  const message = `the cluster's own folder has ${latest.key}, which is newer than the backup in spec.initFrom.source. To start with it, ${fix}. ${choice}`;
+  const [where, fix] =
+    copy === undefined
+      ? ["the cluster's own folder", 'remove spec.initFrom.source']
+      : [`copy ${copy}`, `set spec.initFrom.source to { copy: ${copy} }`];
+  const message = `${where} has ${latest.key}, which is newer than ${backup.key}. To start with it, ${fix}. ${choice}`;
   return { reason: 'SourceUnusable', message };
 }
 
