@@ -56,7 +56,8 @@ test.each([
 
 test('KEYFILE-3: a key with a typo is refused by the ID in its comment', () => {
   const typo = (KEY.startsWith('A') ? 'B' : 'A') + KEY.slice(1);
-  expect(refusal(FILE.replace(KEY, typo)).message).toContain(`its comment names ${digestOf(key)}`);
+  for (const file of [FILE, FILE.replaceAll('\n', ' \n')])
+    expect(refusal(file.replace(KEY, typo)).message).toContain(`its comment names ${digestOf(key)}`);
 });
 
 test('a key in text form keeps its bytes, and so its ID', () => {

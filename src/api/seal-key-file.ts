@@ -93,7 +93,9 @@ export function parseSealKeyFile(bytes: Buffer, source: string): SealKeyFile {
 
 /** A key with a typo is still a valid key, so only the comment of {@link formatSealKeyFile} reveals it. */
 function requireNotedIds(text: string, keys: KeyEntries, refuse: Refuse): void {
-  for (const [, entry = '', id = ''] of text.matchAll(/^# (key|previous) has the ID ([0-9a-f]{8})$/gm)) {
+  for (const [, entry = '', id = ''] of text.matchAll(
+    /^ *# (key|previous) has the ID ([0-9a-f]{8})[ \t]*$/gm,
+  )) {
     const key = keys[entry];
     if (key === undefined || digestOf(key) === id) continue;
     const hint = `${ANOTHER_COPY} If you have replaced that key on purpose, delete the comment.`;

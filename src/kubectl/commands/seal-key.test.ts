@@ -252,6 +252,19 @@ describe('load', () => {
     expect(keys()).toEqual({ key: right.key, ...retired(wrong) });
   });
 
+  test('refuses a second, unrelated file until it is known which key is needed', async () => {
+    const { kube, keys, load } = scene({ needed: [], status: {} });
+    await load({ key: right.key });
+    await expect(load({ key: wrong.key })).rejects.toThrow('nothing shows yet which one');
+    expect(keys()).toEqual({ key: right.key });
+    await load({ key: newer.key, ...retired(right) });
+    expect(keys().key).toEqual(newer.key);
+    const status = { initFrom: { sealKeyIds: [wrong.id] } };
+    kube.put(OpenBaoClusters, { metadata: { name: 'bao' }, spec: {}, status });
+    await load({ key: wrong.key });
+    expect(keys().key).toEqual(wrong.key);
+  });
+
   test('does not replace the key with which members are being initialized', async () => {
     const { load } = scene({
       secret: { key: right.key },

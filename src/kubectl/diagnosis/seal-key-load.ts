@@ -27,6 +27,7 @@ export function keysAfterLoad(state: SealKeyState, found: FoundKeys, onlyAdd: bo
   }
   requireComplete(state, found, missing);
   if (present === undefined) return withUsable(state, withRetired({ ...others, ...found.keys }, others));
+  requireDecidable(state, found, present);
   const current = newerOf(state, present.key, found.keys.key);
   return withUsable(state, withRetired({ ...others, ...found.keys, key: current }, present, found.keys));
 }
@@ -98,6 +99,21 @@ function requireComplete(state: SealKeyState, { keys, source }: FoundKeys, missi
   throw new Failure('config', message, {
     hint: `Nothing was changed. Find the file with that key: its first lines name the IDs.${fromMember}`,
   });
+}
+
+/** Of two unrelated files, the wrong one must not become current: restored data would be encrypted with its key. */
+function requireDecidable(state: SealKeyState, { keys, source }: FoundKeys, present: KeyEntries): void {
+  const { hasData, needed, secret, names } = state;
+  const isLoaded = LOADED in { ...secret?.metadata.annotations };
+  if (hasData || needed.length > 0 || !isLoaded || idsIn(keys).some((id) => keysById(present).has(id)))
+    return;
+  throw new Failure(
+    'config',
+    `${source} has the key ${digestOf(keys.key)}, but the key ${digestOf(present.key)} was loaded before, and nothing shows yet which one ${names.cluster} needs`,
+    {
+      hint: `Nothing was changed. With spec.initFrom, repeat once status asks for this key. Or, if the earlier file was wrong and you still have it, delete Secret ${names.unsealKey} first.`,
+    },
+  );
 }
 
 /** Refuses new keys that neither the data nor a backup needs. */
