@@ -1,4 +1,5 @@
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import type { Condition } from '../../api/condition.ts';
 import { Failure } from '../../base/failure.ts';
 import { CronJob } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
@@ -22,9 +23,14 @@ export async function findBackupCronJob(
       hint: 'Add it, with the bucket that backups go to.',
     });
   }
-  const readiness = status?.conditions?.find(
-    ({ type, status: is }) => type === 'BackupReady' && is !== 'True',
-  );
+  const unmet = (wanted: string): Condition | undefined =>
+    status?.conditions?.find(({ type, status: is }) => type === wanted && is !== 'True');
+  if (unmet('Initialized') !== undefined) {
+    throw new Failure('config', `${cluster.metadata.name} still waits for the data of spec.initFrom`, {
+      hint: 'kubectl openbao status shows what it waits for. To list the backups meanwhile, use backup-executor list.',
+    });
+  }
+  const readiness = unmet('BackupReady');
   throw new Failure(
     'config',
     `the CronJob ${backup} does not exist: ${readiness?.message ?? 'the operator has not created it'}`,
