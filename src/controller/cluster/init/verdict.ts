@@ -59,7 +59,7 @@ function discardedObstacle(ctx: ReadContext, { key, discarded }: FoundBackup): V
   const { restored } = discarded;
   const message =
     `${key} may have data that was discarded: ${restored ?? 'another backup'} was restored after it. ` +
-    `To start with that one: ${chooseCommand(ctx, restored ?? 'KEY')}. To start with the discarded data: ${chooseCommand(ctx, key)}`;
+    `Name one of the two. To start with the restored one: ${chooseCommand(ctx, restored ?? 'KEY')}`;
   return { reason: 'SourceUnusable', message };
 }
 
