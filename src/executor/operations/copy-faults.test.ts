@@ -235,3 +235,15 @@ test('with nothing to copy, each store is listed once', async () => {
   for (const { requests } of [from, to])
     expect(requests.filter((each) => each.startsWith('list'))).toHaveLength(1);
 });
+
+test('a copy of the past says why the retention of the destination wants none of it', async () => {
+  const { from, to, keys, copy } = await stores(3);
+  await to.addBackup(HOUR, 200);
+  expect(await copy({ maxCount: 1 })).toMatchObject({ copied: [], notes: [] });
+  Object.assign(from, { live: to });
+  const note = expect.stringContaining(
+    `3 backup(s) up to ${keys[2]} are not copied: the destination's retention`,
+  );
+  expect(await copy({ maxCount: 1 })).toMatchObject({ copied: [], notes: [note] });
+  expect(await copy()).toMatchObject({ copied: keys, notes: [] });
+});

@@ -49,7 +49,7 @@ export async function copyBackups(input: CopyInput): Promise<CopyResult> {
     ...retained,
     copied,
     skipped: new Map([...skipped].sort(([a], [b]) => (a < b ? 1 : -1))),
-    notes: [...notes, ...retained.notes],
+    notes: [...notes, ...unwantedNote(run, wanted, skipped), ...retained.notes],
   };
 }
 
@@ -62,6 +62,25 @@ interface Done {
   readonly skipped: Map<string, Failure>;
   readonly copied: string[];
   readonly notes: string[];
+}
+
+/** A copy with `--as-of` is meant to bring backups back, but the destination's retention may not want them. */
+function unwantedNote(
+  { source, from, to, prefix }: Run,
+  wanted: readonly ListedBackup[],
+  skipped: Done['skipped'],
+): string[] {
+  if (source.live === source) return [];
+  const present = new Set([...to.backups, ...to.archived, ...to.orphans].map(({ key }) => key));
+  const left = from.backups.filter(
+    (each) => !wanted.includes(each) && !skipped.has(each.key) && !present.has(keyBelow(prefix, each.key)),
+  );
+  const newest = left.at(-1);
+  if (newest === undefined) return [];
+  return [
+    `${left.length} backup(s) up to ${newest.key} are not copied: the destination's retention would delete them in favour of ` +
+      'later ones. To get all, copy to a new bucket or prefix without retention',
+  ];
 }
 
 /** Followed as it is, a hint about a setting would change the source. */
