@@ -119,14 +119,13 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
   const losses = lossesIn(ordered);
   const { held, isTotal, withData, evidence } = losses;
   const ofOtherServers = lastOfOtherServers(history, verified, stored);
-  const restored = restoredSinceLastBackup(ordered);
   const guarded = addReasons(assessed, [
     ['Held', () => isTotal],
     ['Verified', (key) => key === verified.key],
     ['LostData', (key) => withData.has(key)],
     ['ShowsLoss', (key) => evidence.has(key)],
     ['OtherServer', (key) => ofOtherServers.has(key)],
-    ['Restored', (key) => restored.has(backupName(key))],
+    ...restoredSinceLastBackup(ordered),
   ]);
   // These rules come last: they depend on what the others keep.
   const restores = neededRestores(guarded, ordered, lossesIn);
@@ -137,10 +136,21 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
   return { held: withCause(held, history, plan), holdsAll: isTotal, withLostData: [...withData], ...plan };
 }
 
-/** Names of the backups that were restored after the last ordinary one. Until the next, no other may have the live data. */
-function restoredSinceLastBackup(ordered: readonly KnownBackup[]): Set<string> {
+/**
+ * Keeps the backups that were restored after the last ordinary one: until the next, no other may have the live data. In a copy, an
+ * older backup can have the record of that.
+ */
+function restoredSinceLastBackup(ordered: readonly KnownBackup[]): Rule[] {
   const last = ordered.findLastIndex(({ kind }) => kind !== 'pre-restore');
-  return new Set(restoresSince(ordered, last).map(({ key }) => backupName(key)));
+  const records = restoresSince(ordered, last);
+  const names = new Set(records.map(({ key }) => backupName(key)));
+  const showing = ordered.filter(
+    ({ replacedBy }, at) => at < last && replacedBy && records.includes(replacedBy),
+  );
+  return [
+    ['Restored', (key) => names.has(backupName(key))],
+    ['ShowsRestore', (key) => showing.some((each) => each.key === key)],
+  ];
 }
 
 /** The backups that must neither hide a loss nor be needed to see one. */

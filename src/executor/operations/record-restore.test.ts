@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { manifestKey, objectKey } from '../../snapshot/keys.ts';
 import { backup, LOCATION, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
-import { recordRestore } from './record-restore.ts';
+import { recordRestore, warningsOf } from './record-restore.ts';
 
 const { signal } = new AbortController();
 
@@ -67,3 +67,13 @@ test.each([
     expect(problem === undefined).toBe(named === 'second');
   },
 );
+
+test("a restore warns unless the cluster's own store has its record", () => {
+  expect(warningsOf({ key: 'backup', isInCopy: false })).toEqual([]);
+  expect(warningsOf({})).toEqual([
+    expect.stringContaining("the cluster's store has no record of this restore"),
+  ]);
+  expect(warningsOf({ key: 'backup', isInCopy: true })).toEqual([
+    expect.stringContaining('the first store has no record'),
+  ]);
+});

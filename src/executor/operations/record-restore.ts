@@ -21,13 +21,18 @@ export interface Recorded {
   /** Of a pending record: whether an earlier restore followed that backup, which so lacks the data that is replaced now. */
   readonly isStale?: boolean;
   /** Why retention may mistake the restore for a loss. */
-  readonly problem?: string;
+  readonly problem?: string | undefined;
+  /** Whether that backup is of another cluster, since the replaced one has none. */
+  readonly isUnrelated?: boolean;
+  /** Whether the store is a copy. The first store then has no record. */
+  readonly isInCopy?: boolean;
 }
 
+type Details = Pick<Recorded, 'problem'> & Pick<RestoreRecord, 'repeated'>;
+
 /**
- * Records a restore next to the last backup of the replaced data, so that retention can distinguish it from a loss. That has to be
- * a pre-restore backup, unless the cluster ID has changed: other backups are not kept for long. If the replaced data was itself
- * restored into a rebuilt cluster, and has no backup since, the new record takes the place of that one.
+ * Records a restore next to the last backup of the replaced data, or else next to the newest backup. `latest` and retention then know
+ * which backup has the live data. To excuse a loss, it has to be next to a pre-restore backup, unless the cluster ID has changed.
  */
 export async function recordRestore(
   repository: Repository,
@@ -37,12 +42,15 @@ export async function recordRestore(
 ): Promise<Recorded> {
   const backups = backupsOf(repository, replaced, signal);
   const { value: last } = await backups.next();
-  if (last === undefined) return { problem: notRecorded(repository, replaced, last) };
-  const isKept = last.kind === 'pre-restore' || record.clusterId !== replaced.clusterId;
-  const key = isKept ? last.key : await findEarlierRecord(repository, { last, replaced, record }, signal);
-  if (key === undefined) return { problem: notRecorded(repository, replaced, last) };
+  const isOwn =
+    last !== undefined && (last.kind === 'pre-restore' || record.clusterId !== replaced.clusterId);
+  const holder = isOwn ? last : await newestOfServers(repository, replaced, record, signal);
+  if (holder === undefined) return { problem: notRecorded(repository, replaced, last) };
+  const { key } = holder;
   const { repeated, problem } =
-    last.kind === 'pre-restore' ? await lookBack(repository, backups, record, signal) : {};
+    last?.kind === 'pre-restore'
+      ? await lookBack(repository, backups, record, signal)
+      : unexcused(holder, record);
   const isStale = replaced.isPending === true && (await hasRecord(repository, key, signal));
   const text = JSON.stringify({ ...record, ...(repeated && { repeated }), time: replaced.time });
   // An earlier restore may have followed the same backup, and its record names other data than the cluster has now.
@@ -51,30 +59,56 @@ export async function recordRestore(
     text,
     signal,
   );
-  return { key, isStale, ...(problem !== undefined && { problem }) };
+  const isInCopy = await isCopy(repository, replaced, signal);
+  return { key, isStale, isUnrelated: last === undefined, isInCopy, problem };
 }
 
-/** Key of a backup after `last` that has the record of a restore of the same cluster into the same servers. */
-async function findEarlierRecord(
+/** What a person has to know about the record of a restore. */
+export function warningsOf({ key, problem, isInCopy }: Recorded): string[] {
+  const warnings = problem === undefined ? [] : [`retention may mistake this restore for a loss: ${problem}`];
+  if (key !== undefined && isInCopy !== true) return warnings;
+  const store = key === undefined ? "the cluster's store" : 'this store is a copy, and the first store';
+  return [
+    ...warnings,
+    `${store} has no record of this restore. Make a backup now: until then, latest there may select the replaced data, and ` +
+      'retention may delete the restored backup',
+  ];
+}
+
+/** The newest backup of the origin, unless the restore is a test on other servers: that must not replace the record of a real one. */
+async function newestOfServers(
   repository: Repository,
-  {
-    last,
-    replaced,
-    record,
-  }: { readonly last: BackupManifest; readonly replaced: Replaced; readonly record: RestoreRecord },
+  { origin, time }: Replaced,
+  { addresses }: RestoreRecord,
   signal: AbortSignal,
-): Promise<string | undefined> {
-  for await (const { key, origin } of repository.newestFirst(
-    (each) => each > last.key,
-    replaced.time,
-    signal,
-  )) {
-    const earlier = origin === replaced.origin ? await repository.readRestoreRecord(key, signal) : undefined;
-    if (earlier?.clusterId !== record.clusterId) continue;
-    // A test on other servers must not replace the record of a real restore.
-    if (earlier.addresses.some((address) => record.addresses.includes(address))) return key;
+): Promise<BackupManifest | undefined> {
+  const { value: newest } = await backupsOf(repository, { origin, time }, signal).next();
+  if (newest === undefined) return undefined;
+  const earlier = await repository.readRestoreRecord(newest.key, signal);
+  const isTest = earlier
+    ? !earlier.addresses.some((address) => addresses.includes(address))
+    : isFromElsewhere(newest, addresses);
+  return isTest ? undefined : newest;
+}
+
+/** Whether the last ordinary backup was copied here. */
+async function isCopy(
+  repository: Repository,
+  { origin, time }: Replaced,
+  signal: AbortSignal,
+): Promise<boolean> {
+  try {
+    for await (const { kind, firstStored } of backupsOf(repository, { origin, time }, signal))
+      if (firstStored !== undefined || kind !== 'pre-restore') return firstStored !== undefined;
+  } catch {
+    // The record is written already.
   }
-  return undefined;
+  return false;
+}
+
+function unexcused({ kind, cluster }: BackupManifest, { clusterId }: RestoreRecord): Details {
+  const isExcused = kind === 'pre-restore' || cluster.id !== clusterId;
+  return isExcused ? {} : { problem: 'the last backup is no pre-restore backup' };
 }
 
 /** A failure to read must not prevent the new record. */
@@ -86,18 +120,18 @@ function notRecorded({ prefix }: Repository, { origin }: Replaced, last: BackupM
   const which = origin === undefined ? 'without an origin' : `with the origin ${origin}`;
   return last === undefined
     ? `it is not recorded, since ${prefix} has no backup of the replaced data ${which}. Give restore the same location and --origin as backup`
-    : `it is not recorded, since the last backup ${which} is no pre-restore backup`;
+    : `it is not recorded, since the last backup ${which} is no pre-restore backup, and is from other servers`;
 }
 
-/** The backups of the replaced data, newest first. */
+/** The backups of an origin from before the restore, newest first. With an ID, only that cluster's. */
 async function* backupsOf(
   repository: Repository,
-  { origin, clusterId, time }: Replaced,
+  { origin, clusterId, time }: Pick<Replaced, 'origin' | 'time'> & { readonly clusterId?: string },
   signal: AbortSignal,
 ): AsyncGenerator<BackupManifest, undefined> {
   const matches = (key: string): boolean => {
     const parts = parseObjectKey(key);
-    return parts !== undefined && clusterId.startsWith(parts.clusterId) && parts.time <= time;
+    return parts !== undefined && clusterId?.startsWith(parts.clusterId) !== false && parts.time <= time;
   };
   for await (const manifest of repository.newestFirst(matches, time, signal)) {
     if (manifest.origin === origin) yield manifest;
@@ -110,7 +144,7 @@ async function lookBack(
   older: AsyncIterable<BackupManifest>,
   { addresses }: RestoreRecord,
   signal: AbortSignal,
-): Promise<{ readonly repeated?: boolean; readonly problem?: string }> {
+): Promise<Details> {
   let repeated = false;
   try {
     for await (const backup of older) {

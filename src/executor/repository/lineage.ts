@@ -40,16 +40,27 @@ function withLateRestores(ordered: readonly ListedBackup[]): ListedBackup[] {
   for (const restore of ordered.flatMap(atTimeOfRestore).sort(byFinish)) {
     const at = lineage.findLastIndex((each) => byFinish(each, restore) <= 0) + 1;
     const previous = lineage.slice(0, at).findLast(({ origin }) => origin === restore.origin);
-    // If the cluster had another ID by then, a clock was wrong.
-    if (previous !== undefined && idAfter(previous) === restore.cluster.id) lineage.splice(at, 0, restore);
+    const replaced = previous && replacedId(previous, restore);
+    if (replaced !== undefined)
+      lineage.splice(at, 0, { ...restore, cluster: { ...restore.cluster, id: replaced } });
   }
   return lineage;
 }
 
-/** The backup as if it had been made just before the restore that changed its cluster's ID. Empty without such a restore. */
+/** The ID that a late restore has replaced with another, given what came just before it. */
+function replacedId(previous: ListedBackup, restore: ListedBackup): string | undefined {
+  const id = idAfter(previous);
+  if (id === idAfter(restore)) return undefined;
+  // Its store may have missed the previous backup or restore. Otherwise, if the cluster had another ID by then, a clock was wrong.
+  const mayLag = restore.firstStored !== undefined || previous.replacedBy !== undefined;
+  const hasMissed = mayLag && restore.cluster.id === idAfter(restore);
+  return hasMissed || id === restore.cluster.id ? id : undefined;
+}
+
+/** The backup as if it had been made just before the restore that it has the record of. Empty without one. */
 function atTimeOfRestore(backup: ListedBackup): ListedBackup[] {
-  const { cluster, finished, stored = finished, replacedBy: record } = backup;
-  if (record?.time === undefined || record.clusterId === cluster.id) return [];
+  const { finished, stored = finished, replacedBy: record } = backup;
+  if (record?.time === undefined) return [];
   const time = new Date(record.time);
   const delay = time.getTime() - finished.getTime();
   if (delay <= 0) return [];

@@ -1,6 +1,7 @@
 import type { Catalogue, ListedBackup } from './catalogue.ts';
 import { byFinish, latestBackup } from './latest.ts';
 import { doubtsAbout, unusablePredecessor, type Successor } from './predecessor.ts';
+import { findReplacement } from './rollback.ts';
 
 /** Earlier clusters that a message names. It has to fit into a report. */
 const NAMED_CLUSTERS = 4;
@@ -25,7 +26,16 @@ export function ambiguousMessage(
 }
 
 /** Why `latest` refuses a backup whose data was discarded, for people. */
-export function discardedMessage({ key }: ListedBackup, earlier: ListedBackup | undefined): string {
+export function discardedMessage(
+  selected: ListedBackup,
+  backups: readonly ListedBackup[],
+  predecessors: readonly ListedBackup[],
+  { now, before }: { readonly now: Date; readonly before?: Date | undefined },
+): string {
+  const { key } = selected;
+  const id = before === undefined ? findReplacement(backups, selected)?.clusterId : undefined;
+  const restored = predecessors.filter(({ cluster }) => id === undefined || cluster.id === id);
+  const earlier = latestBackup(restored, now, { before });
   const other = earlier === undefined ? '' : `. The latest backup of that one is ${earlier.key}`;
   return `latest would be ${key}, whose data a restore has since replaced with that of another cluster${other}`;
 }
@@ -37,7 +47,7 @@ export function discardedNote(backups: readonly ListedBackup[], viewer: Successo
   if (latest === undefined) return undefined;
   const { predecessors, isDiscarded } = doubtsAbout(latest, backups, { accepted });
   if (!isDiscarded) return undefined;
-  return `${discardedMessage(latest, latestBackup(predecessors, now))}. Restore a backup by its key, or make a new one`;
+  return `${discardedMessage(latest, backups, predecessors, { now })}. Restore a backup by its key, or make a new one`;
 }
 
 /** Points out an {@link unusablePredecessor}. Without its manifests it is not known whether a person has decided against it, so `latest` only warns. */

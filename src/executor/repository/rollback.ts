@@ -2,10 +2,22 @@
 import { backupName } from '../../snapshot/acceptance.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
-import { restoresSince, type RestoreRecord } from '../../snapshot/restores.ts';
+import { isFromElsewhere, restoresSince, type RestoreRecord } from '../../snapshot/restores.ts';
 import type { Catalogue, ListedBackup, Unusable } from './catalogue.ts';
 import { byFinish } from './latest.ts';
+import { decisionsIn, lineageOf } from './lineage.ts';
 import { sidecarKey } from './sidecars.ts';
+
+/** The last restore into the servers of `latest`, if no ordinary backup has followed it and it has given them another cluster's data. */
+export function findReplacement(
+  backups: readonly ListedBackup[],
+  latest: BackupManifest,
+): RestoreRecord | undefined {
+  const own = backups.filter(({ origin }) => origin === latest.origin).sort(byFinish);
+  const last = own.findLastIndex(({ kind }) => kind !== 'pre-restore');
+  const record = restoresSince(own, last).findLast(({ addresses }) => !isFromElsewhere(latest, addresses));
+  return record?.clusterId === latest.cluster.id ? undefined : record;
+}
 
 /** The restore of an older backup's data into the same cluster, if no backup of the result has been made yet. */
 export function findRollback(
@@ -19,26 +31,39 @@ export function findRollback(
   // A backup that was made after a rollback has the older data too, despite its date and Raft index.
   const madeAfter = new Map<string, RestoreRecord | undefined>();
   const isRollback = (record: RestoreRecord): boolean =>
-    isOlder(record, latest) || sharesServer(record, madeAfter.get(backupName(record.key)));
+    isOlder(record, latest, backups) || sharesServer(record, madeAfter.get(backupName(record.key)));
   const rollbackIn = (history: readonly ListedBackup[]): RestoreRecord | undefined => {
     const records = restoresSince(history, last).filter(({ clusterId }) => clusterId === id);
     const at = records.findLastIndex(isRollback);
     // A later restore undoes it, unless that was a test on other servers.
     return records.slice(at + 1).some((later) => sharesServer(later, records[at])) ? undefined : records[at];
   };
-  for (const [at, { key, kind }] of own.entries())
-    if (at > last && kind === 'pre-restore') madeAfter.set(backupName(key), rollbackIn(own.slice(0, at)));
+  for (const [at, { key, kind }] of own.entries()) {
+    if (at <= last || kind !== 'pre-restore') continue;
+    // A later record beside an earlier backup may have taken the place of a rollback's.
+    const late = restoresSince(own, at).find((each) =>
+      own.slice(0, at).some(({ replacedBy }) => replacedBy === each),
+    );
+    madeAfter.set(backupName(key), late ?? rollbackIn(own.slice(0, at)));
+  }
   const record = rollbackIn(own);
-  if (record === undefined) return undefined;
-  // A copy may have the backup below another prefix.
-  const restored = backups.find(({ key }) => backupName(key) === backupName(record.key));
-  return { ...record, key: restored?.key ?? record.key };
+  return record && { ...record, key: keyIn(backups, record) };
 }
 
-/** The Raft log goes back after a restore into new servers, so an older backup can have the higher index. */
-function isOlder({ key, raftIndex }: RestoreRecord, latest: BackupManifest): boolean {
-  if (raftIndex > latest.raft.index) return backupName(key) < backupName(latest.key);
-  return raftIndex < latest.raft.index;
+/** The Raft log goes back after a restore into new servers, so an older backup can have a higher index, or the same with other data. */
+function isOlder(
+  { key, raftIndex }: RestoreRecord,
+  latest: BackupManifest,
+  backups: readonly ListedBackup[],
+): boolean {
+  if (raftIndex < latest.raft.index) return true;
+  if (backupName(key) >= backupName(latest.key)) return false;
+  const restored = backups.find((each) => backupName(each.key) === backupName(key)) ?? latest;
+  return raftIndex > latest.raft.index || stateOf(restored) !== stateOf(latest);
+}
+
+function stateOf({ entries }: BackupManifest): string | undefined {
+  return entries.find(({ name }) => name === 'state.bin')?.sha256;
 }
 
 function sharesServer(one: RestoreRecord, other: RestoreRecord | undefined): boolean {
@@ -77,11 +102,43 @@ export function unreadableRecordNote(
 export function rolledBackNote(backups: readonly ListedBackup[], latest: BackupManifest): string | undefined {
   const record = findRollback(backups, latest);
   if (record === undefined) return undefined;
-  const which = isOlder(record, latest) ? `the older ${record.key}` : `${record.key}, which has older data,`;
+  const which = isOlder(record, latest, backups)
+    ? `the older ${record.key}`
+    : `${record.key}, which has older data,`;
+  return restoredNote(latest, which, record);
+}
+
+/** Points out a restore of another cluster's data that `latest` does not refuse for: that cluster has only pre-restore backups. */
+export function replacedNote(
+  backups: readonly ListedBackup[],
+  latest: BackupManifest,
+  accepted: string | undefined,
+): string | undefined {
+  const record = findReplacement(backups, latest);
+  if (record !== undefined)
+    return restoredNote(latest, `${keyIn(backups, record)} of another cluster`, record);
+  const { origin, cluster } = latest;
+  const lineage = lineageOf(backups, { origin, clusterId: cluster.id });
+  const { open } = decisionsIn(lineage, accepted);
+  const earlier = restoresSince(lineage, 0).at(-1);
+  if (earlier === undefined || earlier.clusterId === cluster.id || !open.has(earlier.clusterId))
+    return undefined;
+  return (
+    `${latest.key} may lack the data of an earlier cluster with this name, into which ${keyIn(backups, earlier)} was restored. ` +
+    'To use that one, name its key'
+  );
+}
+
+function restoredNote(latest: BackupManifest, which: string, { addresses }: RestoreRecord): string {
   return (
     `${latest.key} may have data that was discarded: ${which} has since been restored into ` +
-    `${record.addresses.join(', ')}. To use that one, name its key`
+    `${addresses.join(', ')}. To use that one, name its key`
   );
+}
+
+/** A copy may have the restored backup below another prefix. */
+function keyIn(backups: readonly ListedBackup[], record: RestoreRecord): string {
+  return backups.find(({ key }) => backupName(key) === backupName(record.key))?.key ?? record.key;
 }
 
 /** {@link rolledBackNote} for a backup that was selected by time. The first backup of the restored data may be later than that time. */
@@ -109,6 +166,8 @@ export function findDiscarded(
   const record = findRollback(backups, selected) ?? findRollback(finishedBefore(backups, before), selected);
   if (record !== undefined) return { restored: record.key };
   if (before !== undefined) return undefined;
+  const replacement = findReplacement(backups, selected);
+  if (replacement !== undefined) return { restored: keyIn(backups, replacement) };
   return (unreadableRecordNote(catalogue, selected) ?? unusableRestore(catalogue, selected)) ? {} : undefined;
 }
 

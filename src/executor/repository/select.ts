@@ -11,6 +11,7 @@ import { doubtsAbout, type Doubts } from './predecessor.ts';
 import { ambiguousMessage, discardedMessage, unusablePredecessorNote } from './predecessor-messages.ts';
 import {
   findDiscarded,
+  replacedNote,
   rolledBackNoteAt,
   unreadableRecordNote,
   unusableRestore,
@@ -53,7 +54,7 @@ export interface BackupSelector extends LatestQuery {
 
 /** One step back in the history of a cluster. */
 export interface Candidate {
-  readonly manifest: BackupManifest;
+  readonly manifest: ListedBackup;
   /** Unusable backups between this one and the previous candidate, newest first. The caller has to report them. */
   readonly skipped: readonly Unusable[];
 }
@@ -178,13 +179,17 @@ function selectLatest(repository: Repository, history: BackupHistory, selector: 
 
 function warnOfData(
   catalogue: Catalogue,
-  latest: BackupManifest,
+  latest: ListedBackup,
   { accepted, before, warn }: BackupSelector,
 ): void {
   const [kept] = backupsWithLostData(catalogue, latest, accepted);
   if (kept !== undefined) warn?.(lostDataMessage(latest, kept));
+  // With a predecessor or discarded data, `requireDecided` has reported the restore.
+  const { predecessors, isDiscarded } = doubtsAbout(latest, catalogue.backups, { accepted, before });
+  const isDecided = before === undefined && !isDiscarded && predecessors.length === 0;
+  const replaced = isDecided ? replacedNote(catalogue.backups, latest, accepted) : undefined;
   const rolledBack = rolledBackNoteAt(catalogue.backups, latest, before);
-  if (rolledBack !== undefined) warn?.(rolledBack);
+  for (const note of [rolledBack, replaced]) if (note !== undefined) warn?.(note);
   if (before === undefined) warnOfUnknownRestore(catalogue, latest, warn);
 }
 
@@ -235,11 +240,15 @@ function noBackup(repository: Repository, history: BackupHistory, selector: Back
 /** A cluster that was created again makes backups of its empty data before the old data is restored. */
 function requireDecided(history: BackupHistory, selected: ListedBackup, selector: BackupSelector): void {
   const doubts = doubtsAbout(selected, history.backups, selector);
-  const failure = undecided(selected, doubts, selector);
+  const failure = undecided(selected, doubts, history, selector);
   if (failure === undefined) return;
-  const earlier = latestBackup(doubts.predecessors, selector.now, { before: selector.before });
-  if (earlier !== undefined) warnOfOffered(history, earlier, selector);
+  for (const backups of Map.groupBy(doubts.predecessors, ({ cluster }) => cluster.id).values()) {
+    const earlier = latestBackup(backups, selector.now, { before: selector.before });
+    if (earlier !== undefined) warnOfOffered(history, earlier, selector);
+  }
   if (selector.ignorePredecessor) return selector.warn?.(failure.message);
+  const rolledBack = rolledBackNoteAt(history.backups, selected, selector.before);
+  if (rolledBack !== undefined) selector.warn?.(rolledBack);
   throw failure;
 }
 
@@ -259,12 +268,15 @@ function warnOfOffered(history: BackupHistory, offered: ListedBackup, selector: 
 function undecided(
   selected: ListedBackup,
   { predecessors, isDiscarded }: Doubts,
+  { backups }: BackupHistory,
   { now, before }: BackupSelector,
 ): Failure | undefined {
   const { key } = selected;
-  const earlier = latestBackup(predecessors, now, { before });
   const hint = 'Name the key of the one that you want (source.key of an OpenBaoRestore).';
-  if (isDiscarded) return new Failure('config', discardedMessage(selected, earlier), { hint });
+  if (isDiscarded)
+    return new Failure('config', discardedMessage(selected, backups, predecessors, { now, before }), {
+      hint,
+    });
   const message = ambiguousMessage(selected, predecessors, { now, before });
   if (message === undefined) return undefined;
   return new Failure('config', message, {

@@ -1,0 +1,26 @@
+import { expect, test } from '@jest/globals';
+import { forAll, oracleTimeout, Random } from '../../base/testing/oracle.ts';
+import { checkLife } from '../testing/check-life.ts';
+
+const STEPS = 14;
+
+test(
+  'after any backups, restores, rebuilds, prunes and copies, the backup of the live data is kept, and latest gives or names it',
+  async () => {
+    expect(await forAll(25, (random) => checkLife(random, STEPS))).toBeGreaterThan(0);
+  },
+  oracleTimeout(),
+);
+
+// Other steps or policies in the model give these seeds other histories.
+test.each([
+  ['three clusters, and the first is restored', 75],
+  ['a cluster with only pre-restore backups is restored', 94],
+  ['the same, and it is rebuilt afterwards', 1723],
+  ['the record is beside a backup that the copy would delete', 97],
+  ['the source has missed a restore of another cluster', 1198],
+  ['the copy has missed the backups of two clusters', 2060],
+  ['a rebuilt cluster is chosen by restoring its own backup', 2285],
+])('a rare history: %s', async (_history, seed) => {
+  await expect(checkLife(new Random(seed), STEPS)).resolves.toBeUndefined();
+});
