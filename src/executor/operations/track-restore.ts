@@ -3,7 +3,7 @@ import { withoutPassword } from '../../base/urls.ts';
 import { mayBeApplied } from '../../openbao/restore.ts';
 import type { RestoredCluster } from '../../openbao/wait-until-restored.ts';
 import type { Repository } from '../repository/repository.ts';
-import { recordRestore, type Recorded } from './record-restore.ts';
+import { recordRestore, warningsOf, type Recorded } from './record-restore.ts';
 import type { RestorePlan } from './restore-plan.ts';
 import { restoreBackup, type RestoreInput } from './restore.ts';
 import { withPossibleUndo, withUndo } from './undo-hint.ts';
@@ -33,9 +33,8 @@ export function restoreAndRecord(
 ): Promise<RestoredCluster> {
   const onAccepted = async (wait: () => Promise<RestoredCluster>): Promise<RestoredCluster> => {
     const pending = await record(input, plan, tracking);
-    const warn = ({ problem }: Recorded): void => {
-      if (problem !== undefined)
-        input.log(`warning: retention may mistake this restore for a loss: ${problem}`);
+    const warn = (recorded: Recorded): void => {
+      for (const warning of warningsOf(recorded)) input.log(`warning: ${warning}`);
     };
     let restored: RestoredCluster;
     try {

@@ -18,9 +18,10 @@ export function withPossibleUndo(failure: Failure, command: string | undefined):
   return withHint(failure, howToUndo(command, {}));
 }
 
-function howToUndo(command: string | undefined, { key, isStale }: Recorded): string {
+function howToUndo(command: string | undefined, { key, isStale, isUnrelated }: Recorded): string {
   if (command !== undefined) return `To undo: ${command}`;
-  if (key === undefined) return 'To undo: restore the last backup from before this restore';
+  if (key === undefined || isUnrelated === true)
+    return 'To undo: restore the last backup from before this restore';
   return isStale === true
     ? `The replaced data was not backed up: the last backup, ${key}, is from before an earlier restore.`
     : `To undo: restore ${key}`;
