@@ -129,6 +129,11 @@ test.each([
   expect((await servers.probe(SURVIVOR)).role).toMatch(/leader|standby/);
 });
 
+test('RESCUE-5: the manual refuses a blank list of servers', async () => {
+  await expectRefusal(SURVIVOR, 'others is empty', 'others=" "');
+  expect((await servers.probe(SURVIVOR)).role).toMatch(/leader|standby/);
+});
+
 test('RESCUE-5: the commands of the manual recover servers without the operator, with their last write', async () => {
   const manual = await readManual();
   const { index } = await loseQuorum('in no backup');

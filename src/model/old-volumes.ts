@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { parseJson } from '../base/json.ts';
 import type { PersistentVolumeClaim } from '../kube/kinds.ts';
@@ -11,6 +12,8 @@ export const RESCUED = 'openbao.org/rescued';
 export const ACCEPT_VOLUME = 'openbao.org/accept-volume';
 /** Kubernetes sets it on a claim that did not name its volume. */
 const BOUND_BY_CONTROLLER = 'pv.kubernetes.io/bound-by-controller';
+/** Most provisioners name a volume after the UID of the claim that it was made for. */
+const PROVISIONED_FOR = /^pvc-([\da-f-]{36})$/;
 
 const recordSchema = z.object({
   /** PersistentVolumes of the members that were lost. */
@@ -37,17 +40,24 @@ export function rescueRecordOf(claims: readonly Claim[], ...more: RescueRecord[]
   return { volumes: [...new Set(records.flatMap(({ volumes }) => volumes))].sort(), newestClaim };
 }
 
+/** Until a claim is bound it may still get an old volume, so it must not count as checked. */
+export function isBound({ spec }: Claim): boolean {
+  return Boolean(spec?.volumeName);
+}
+
 /** Whether a claim has a volume that a rescue has left behind, or may have its data under another name. */
 export function isOldVolume(claim: Claim, record: RescueRecord | undefined): boolean {
   const { annotations = {}, creationTimestamp } = claim.metadata;
   if (record === undefined || annotations[ACCEPT_VOLUME] === 'true') return false;
   if (record.volumes.includes(claim.spec?.volumeName ?? '')) return true;
-  // A claim with the record was checked before, and may have been restored with its namespace.
-  return creationTimestamp > record.newestClaim && !(RESCUED in annotations) && bringsData(claim);
+  // A claim with this record was checked before, and may have been restored with its namespace. One with an earlier record is outdated.
+  const wasChecked = isDeepStrictEqual(rescueRecordOf([claim]), record);
+  return creationTimestamp > record.newestClaim && !wasChecked && bringsData(claim);
 }
 
-/** Whether a claim was bound by hand, or filled from a snapshot or another claim. */
+/** Whether a claim was bound by hand or to the volume of another claim, or filled from a snapshot or another claim. */
 function bringsData({ metadata, spec = {} }: Claim): boolean {
   const isBoundByHand = Boolean(spec.volumeName) && metadata.annotations?.[BOUND_BY_CONTROLLER] === undefined;
-  return isBoundByHand || (spec.dataSource ?? spec.dataSourceRef) !== undefined;
+  const [, madeFor = metadata.uid] = PROVISIONED_FOR.exec(spec.volumeName ?? '') ?? [];
+  return isBoundByHand || madeFor !== metadata.uid || (spec.dataSource ?? spec.dataSourceRef) !== undefined;
 }

@@ -8,6 +8,8 @@ import { MemoryKube } from '../testing/memory-kube.ts';
 import { STOPPED } from './old-volumes.ts';
 
 const RECORD = JSON.stringify({ volumes: ['old'], newestClaim: '2026-12-18T09:00:00Z' });
+const EARLIER = JSON.stringify({ volumes: [], newestClaim: '2026-12-01T09:00:00Z' });
+const UID = 'b01eac5c-bebf-4e04-8d36-2e1f6ab4c6d2';
 const BOUND = { 'pv.kubernetes.io/bound-by-controller': 'yes' };
 
 /** Stores a new claim for `bao-2`. */
@@ -24,6 +26,8 @@ async function rescued(spec: object = {}, annotations: object = { [RESCUED]: REC
   await kube.reconcile('bao');
   for (const name of memberNames('bao', 3)) {
     kube.putVolume('bao', name, {}, name === 'bao-1' ? { annotations } : {});
+    const claim = { metadata: { name: `data-${name}` }, ...kube.get(PersistentVolumeClaim, `data-${name}`) };
+    kube.put(PersistentVolumeClaim, { ...claim, spec: { volumeName: `disk-${name}` } });
     kube.putMember('bao', name, { ready: true, labels: { 'openbao-active': String(name === 'bao-0') } });
     const containers = ['sidecar', 'openbao'].map((container) => ({ name: container, image: container }));
     kube.put(Pod, { metadata: { name }, ...kube.get(Pod, name), spec: { containers } });
@@ -49,6 +53,12 @@ test.each<[string, object, object]>([
   ['whose claim has no labels', { volumeName: 'old' }, { labels: {} }],
   ['whose claim has the record', { volumeName: 'old' }, { annotations: { [RESCUED]: RECORD } }],
   ['that was bound by hand under another name', { volumeName: 'renamed' }, {}],
+  [
+    'whose claim was saved after an earlier rescue',
+    { volumeName: 'renamed' },
+    { annotations: { [RESCUED]: EARLIER } },
+  ],
+  ['that was made for another claim', { volumeName: `pvc-${UID}` }, { annotations: BOUND }],
   ['from a snapshot', { dataSource: { kind: 'VolumeSnapshot', name: 'a' } }, {}],
 ])('RESCUE-6: a member with a volume %s is stopped, and stays so', async (_what, spec, metadata) => {
   const kube = await rescued();
@@ -60,6 +70,7 @@ test.each<[string, object, object]>([
 
 test.each<[string, object, object]>([
   ['new', { volumeName: 'new' }, { annotations: BOUND }],
+  ['made for its claim', { volumeName: `pvc-${UID}` }, { uid: UID, annotations: BOUND }],
   ['not bound yet', {}, {}],
   ['bound by hand before the rescue', { volumeName: 'mine' }, { creationTimestamp: '2026-12-18T09:00:00Z' }],
   ['restored with its namespace', { volumeName: 'restored' }, { annotations: { [RESCUED]: RECORD } }],
@@ -94,6 +105,14 @@ test('a stopped pod is replaced only when it has another volume', async () => {
   putClaim(kube, {});
   expect(await reconcile(kube)).toMatchObject({ reason: 'Progressing', images: undefined });
   expect(kube.get(OpenBaoClusters, 'bao')?.status?.oldVolumes).toBeUndefined();
+});
+
+test('RESCUE-6: a claim that waits, and is then bound by hand, is checked', async () => {
+  const kube = await rescued();
+  putClaim(kube, {});
+  await reconcile(kube);
+  putClaim(kube, { volumeName: 'renamed' }, kube.get(PersistentVolumeClaim, 'data-bao-2')?.metadata);
+  expect(await reconcile(kube)).toMatchObject(IS_STOPPED);
 });
 
 test('the record outlives the volume of the survivor', async () => {

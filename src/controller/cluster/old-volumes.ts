@@ -5,7 +5,7 @@ import { KubeFailure } from '../../kube/failure.ts';
 import { PersistentVolumeClaim, Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { memberNames, memberSets, volumeOf } from '../../model/names.ts';
-import { ACCEPT_VOLUME, isOldVolume, RESCUED, rescueRecordOf } from '../../model/old-volumes.ts';
+import { ACCEPT_VOLUME, isBound, isOldVolume, RESCUED, rescueRecordOf } from '../../model/old-volumes.ts';
 import { SERVER } from '../../model/server-pod.ts';
 import type { ClusterContext, ReadContext } from '../model/context.ts';
 import type { Mode } from './mode.ts';
@@ -107,7 +107,7 @@ async function admit(
   if (pod !== undefined && isStopped(pod) && pod.metadata.deletionTimestamp === undefined)
     await operator.client.delete(Pod, pod.metadata, { uid: pod.metadata.uid }, signal);
   const { uid, annotations } = claim.metadata;
-  if (record === undefined || annotations?.[RESCUED] === record) return;
+  if (record === undefined || !isBound(claim) || annotations?.[RESCUED] === record) return;
   const metadata = { uid, annotations: { [RESCUED]: record } };
   await operator.client.patch(PersistentVolumeClaim, claim.metadata, { metadata }, signal);
 }

@@ -18,7 +18,10 @@ export function describeMembers({ members }: Survey): string {
 }
 
 /** What a rescue is going to do, and what is lost. */
-export function describePlan({ survivors, lost, newer }: RescuePlan, { restores, cluster }: Survey): string {
+export function describePlan(
+  { survivors, lost, newer }: RescuePlan,
+  { restores, cluster, mayListVolumes }: Survey,
+): string {
   const names = survivors.map(({ name }) => name).join(' and ');
   const steps = [
     ...survivors.flatMap(({ name, copy }) =>
@@ -33,6 +36,8 @@ export function describePlan({ survivors, lost, newer }: RescuePlan, { restores,
   const warnings = [
     `Writes that did not reach ${names} are lost.`,
     lost.length > 0 && 'Failed nodes must be off: members that still run there could be a second cluster.',
+    !mayListVolumes &&
+      'You may not list PersistentVolumes: an earlier disk of an empty member may still exist, with newer data.',
     newer !== undefined && `The survivors are behind: ${newer}.`,
     restores.length > 0 && 'A restore has begun, and continues afterwards.',
     specOf(cluster, cluster.status?.version).unseal.type !== 'static' &&

@@ -1,6 +1,6 @@
 import { PersistentVolumeClaim } from '../../kube/kinds.ts';
 import { volumeOf } from '../../model/names.ts';
-import { RESCUED, rescueRecordOf, type RescueRecord } from '../../model/old-volumes.ts';
+import { isBound, RESCUED, rescueRecordOf, type RescueRecord } from '../../model/old-volumes.ts';
 import type { RescuePlan } from './plan.ts';
 import type { Replacing } from './replace-lost.ts';
 import type { Survey, SurveyedMember } from './survey.ts';
@@ -17,7 +17,7 @@ export async function recordOldVolumes(
   { survivors, lost }: RescuePlan,
 ): Promise<void> {
   const isLost = ({ name }: SurveyedMember): boolean => lost.some((one) => one.name === name);
-  const kept = claimsOf(members.filter((member) => !isLost(member)));
+  const kept = claimsOf(members.filter((member) => !isLost(member))).filter(isBound);
   const current: RescueRecord = {
     volumes: [
       ...claimsOf(members.filter(isLost)).flatMap(({ spec }) => spec?.volumeName ?? []),

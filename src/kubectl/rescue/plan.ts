@@ -55,7 +55,7 @@ const HEADROOM = 64 * 2 ** 20;
  */
 export function planRescue(survey: Survey, { lost = [], allowBehind, skipCopy }: RescueFlags): RescuePlan {
   const survivors = survey.members.filter(isSurvivor).toSorted(newestFirst);
-  requireNoOldVolume(survey, survivors);
+  requireNoOldVolume(survey, lost);
   requireNoQuorum(survey, survivors);
   requireNoSurvivorNamed(survey, lost);
   const replaced = requireGone(survey, lost);
@@ -102,10 +102,12 @@ function newestFirst(a: SurveyedMember, b: SurveyedMember): number {
   return terms || b.probe.index - a.probe.index || Number(hasVote(b)) - Number(hasVote(a));
 }
 
-/** The index of a member with a volume from before an earlier rescue says nothing about its data. */
-function requireNoOldVolume({ members }: Survey, survivors: readonly SurveyedMember[]): void {
+/** A volume from before an earlier rescue must neither lead nor be brought back, whatever its index. `--lost` may replace it. */
+function requireNoOldVolume({ members }: Survey, lost: readonly string[]): void {
   const record = rescueRecordOf(members.flatMap(({ claim }) => claim ?? []));
-  const old = survivors.filter(({ claim }) => claim !== undefined && isOldVolume(claim, record));
+  const old = members
+    .filter((member) => isSurvivor(member) || !lost.includes(member.name))
+    .filter(({ claim }) => claim !== undefined && isOldVolume(claim, record));
   if (old.length === 0) return;
   const names = old.map(({ name }) => name).join(' and ');
   throw new Failure('config', `${names}: the volume may be from before an earlier rescue`, {

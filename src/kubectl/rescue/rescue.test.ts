@@ -201,6 +201,21 @@ describe('RESCUE-1: it changes nothing', () => {
   );
 });
 
+test('it warns if it cannot look for earlier disks', async () => {
+  const scene = new Scene([EMPTY, {}, EMPTY]);
+  scene.forbidden = ['list PersistentVolume'];
+  await scene.rescue();
+  expect(scene.logged[1]).toMatch(/may\snot\slist\sPersistentVolumes/);
+});
+
+test('RESCUE-6: a claim that is not bound yet does not count as kept', async () => {
+  const scene = new Scene([EMPTY, {}, EMPTY]);
+  scene.put(PersistentVolumeClaim, 'data-bao-2', {}, { creationTimestamp: '2026-12-18T09:59:00Z' });
+  await scene.rescue();
+  const record = rescueRecordOf([scene.get(PersistentVolumeClaim, 'data-bao-1') ?? []].flat());
+  expect(record?.newestClaim).toBe('');
+});
+
 describe('a second rescue', () => {
   function rescuedBefore(members: readonly MemberState[], volume: string): Scene {
     const scene = new Scene(members);
@@ -227,6 +242,13 @@ describe('a second rescue', () => {
     scene.put(PersistentVolume, 'first', { spec: { claimRef, persistentVolumeReclaimPolicy: 'Retain' } });
     await scene.rescue();
     expect(scene.logged[0]).not.toContain('first');
+  });
+
+  test('RESCUE-6: does not advise starting a stopped member with such a disk, and replaces it if named', async () => {
+    const scene = rescuedBefore([EMPTY, {}, DEAD], 'disk-bao-2');
+    expect(await refusal(scene)).toContain('bao-2: the volume may be from before an earlier rescue');
+    await scene.rescue(BOTH);
+    expect(scene.writes).toContain('delete data-bao-2');
   });
 
   test('RESCUE-6: does not continue from a disk that the first has left behind', async () => {
