@@ -4,14 +4,15 @@
  */
 import { Secret } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
+import { labelsOf } from '../../../model/names.ts';
 import { restoresOf } from '../../../model/restores.ts';
 import { manualKeyField, nextKeyName } from '../../../model/seal-key-rotation.ts';
-import { keyIdIn, keyIn, keysLostBy } from '../../../model/seal-keys.ts';
+import { keyIdIn, keyIn, keysLostBy, previousKeyId } from '../../../model/seal-keys.ts';
 import { UNSEAL_KEY_FILE } from '../../../model/server-pod.ts';
 import { isActive, runsOf } from '../../model/backup-runs.ts';
 import type { ClusterContext, ReadContext } from '../../model/context.ts';
 import { adoptSecret } from '../kept-secrets.ts';
-import { lostKeyFailure } from '../seal-key.ts';
+import { lostKeyFailure, readConfiguredKeys } from '../seal-key.ts';
 import { whyUnsteady, type Situation } from './situation.ts';
 
 /** The Secret that requests a rotation, if there is one. */
@@ -91,9 +92,27 @@ export async function handedOverSecret(
   ctx: ClusterContext,
   secret: Stored<Secret>,
 ): Promise<string | undefined> {
-  const request = await readRequest(ctx);
+  const request = (await readRequest(ctx)) ?? (await copyForMembers(ctx, secret));
   const isSame = request && keyIdIn(request) === keyIdIn(secret) && keysLostBy(secret, request).length === 0;
   return isSame ? request.metadata.name : undefined;
+}
+
+/**
+ * Creates a request with the keys of the Secret: for a rotation that began without one, or whose request was deleted too late to cancel it.
+ * Members that already have both keys from the Secret are left alone.
+ */
+async function copyForMembers(
+  ctx: ClusterContext,
+  secret: Stored<Secret>,
+): Promise<Stored<Secret> | undefined> {
+  const { operator, names, secrets, sets, spec, signal } = ctx;
+  const name = nextKeyName(names);
+  const volumes = sets.active?.spec?.template.spec?.volumes ?? [];
+  const isMounted = volumes.some((volume) => volume.secret?.secretName === name);
+  const wanted = [keyIdIn(secret), previousKeyId(spec, secret)];
+  if (!isMounted && (await readConfiguredKeys(ctx)).join() === wanted.join()) return undefined;
+  const metadata = { namespace: names.namespace, name, labels: labelsOf(names.cluster, 'server') };
+  return secrets.learn(await operator.client.create(Secret, { metadata, data: secret.data }, signal));
 }
 
 /** Deletes a request whose keys are all in the Secret, once no member mounts it. */

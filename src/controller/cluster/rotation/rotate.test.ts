@@ -124,6 +124,14 @@ describe('a rotation of the seal key', () => {
     expectRotated(world);
   });
 
+  test.each([1, 2, 3])('continues if it is cancelled %d reconciles too late', async (late) => {
+    const world = await rotating('AddingKey', { replicas: 3 });
+    await world.run(late - 1);
+    world.kube.delete(Secret, 'bao-unseal-key-next');
+    await world.until('Completed');
+    expectRotated(world);
+  });
+
   test('leaves the Secret immutable, so that an earlier file cannot overwrite the new key', async () => {
     const { kube } = await rotating('Completed');
     expect(kube.get(Secret, 'bao-unseal-key')?.immutable).toBe(true);
@@ -141,6 +149,14 @@ describe('a rotation of the seal key', () => {
 
   test('also starts when a tool gives the Secret a new key and retires the old one', async () => {
     const world = await World.start();
+    world.request(1, 'bao-unseal-key');
+    await world.until('Completed');
+    expectRotated(world);
+  });
+
+  test('gives the new key to members on one node if a tool has replaced the Secret', async () => {
+    const world = await World.start({ replicas: 3 });
+    world.kube.delete(Secret, 'bao-unseal-key');
     world.request(1, 'bao-unseal-key');
     await world.until('Completed');
     expectRotated(world);
