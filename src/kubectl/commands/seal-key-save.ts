@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { formatSealKeyFile, keysInData } from '../../api/seal-key-file.ts';
+import { formatSealKeyFile, keysInData, type KeyEntries } from '../../api/seal-key-file.ts';
 import { digestOf } from '../../base/digest.ts';
 import { helpText } from '../../base/help.ts';
 import { writeNewFile } from '../../base/new-file.ts';
@@ -80,7 +80,8 @@ export async function saveSealKeys(
     : 'The cluster has no key yet: see kubectl openbao status.';
   const { keys: found, source } = keysOfSecret(state) ?? (await keysOfMember(state, readMember, hint));
   const next = await readSecretIfAllowed(client, { namespace: names.namespace, name: nextKeyName(names) });
-  const keys = withRetired(found, keysInData(secret?.data), keysInData(next?.data));
+  const requested = keysInData(next?.data);
+  const keys = withRetired(withRequested(found, requested), keysInData(secret?.data), requested);
   writeNewFile(file, formatSealKeyFile(names.unsealKey, keys));
   const warnings = [
     ...warningsOn(state, keys),
@@ -93,6 +94,15 @@ export async function saveSealKeys(
     ...{ file, source, keyIds: idsIn(keys), verified: needed.length > 0, warnings },
     summary: `Saved ${describeKeys(keys)} from ${source} in ${file}. Keep this file outside of Kubernetes, and apart from the backups.`,
   };
+}
+
+/** The key of a pending rotation becomes the current one. Otherwise loading the file later would rotate back to the old key. */
+function withRequested(found: KeyEntries, requested: SomeKeys): KeyEntries {
+  const { key } = requested;
+  if (key === undefined) return found;
+  const isPending =
+    lacking([digestOf(key)], found).length > 0 && lacking(idsIn(found), requested).length === 0;
+  return isPending ? withRetired({ ...requested, key }, found) : found;
 }
 
 function warningsOn(state: SealKeyState, keys: SomeKeys & { readonly key: Buffer }): string[] {

@@ -92,6 +92,19 @@ describe('save', () => {
     });
   });
 
+  test('makes the key of a pending rotation the current one, so that the file does not undo the rotation', async () => {
+    const rotated = { key: newer.key, ...retired(right) };
+    const pending = scene({ secret: { key: right.key } });
+    pending.kube.put(Secret, { metadata: { name: `${NAME}-next` }, data: dataOfKeys(rotated) });
+    await pending.save('pending');
+    expect(saved('pending').keys).toEqual(rotated);
+    const ended = scene({ secret: rotated, needed: [newer.id] });
+    const earlier = dataOfKeys({ key: right.key, ...retired(newer) });
+    ended.kube.put(Secret, { metadata: { name: `${NAME}-next` }, data: earlier });
+    await ended.save('ended');
+    expect(saved('ended').keys).toEqual(rotated);
+  });
+
   test('KEYFILE-1: takes the key from the member that has it if the Secret is wrong', async () => {
     const { save } = scene({ secret: { key: wrong.key }, members: [{ key: wrong.key }, { key: right.key }] });
     expect(await save('member')).toMatchObject({
