@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
@@ -164,6 +164,8 @@ test.each<[string, (session: Session) => unknown, string]>([
     ({ file }) => writeFileSync(file, formatSealKeyFile('other', { key: OTHER })),
     'has other keys',
   ],
+  ['an empty file', ({ file }) => writeFileSync(file, ''), 'exists, and is empty'],
+  ['a device', ({ file }) => symlinkSync('/dev/null', file), 'exists, and is not a regular file'],
   ['any other file', ({ file }) => writeFileSync(file, 'notes'), 'neither the manifest'],
 ])('it refuses %s, and writes nothing', async (_what, cause, message) => {
   const session = new Session();

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { existsSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import type { Command } from 'commander';
 import { specOf, type OpenBaoCluster } from '../../api/cluster/resource.ts';
 import {
@@ -81,7 +81,7 @@ export async function rotateSealKey(
   const { file, log, signal } = options;
   requireOwnKey(cluster);
   const { secret, underWay } = await readRotationState(access, cluster, signal);
-  const saved = file !== undefined && existsSync(file) ? readSealKeyFile(file).keys : undefined;
+  const saved = file === undefined ? undefined : readSaved(file);
   const savedId = saved && digestOf(saved.key);
   if (underWay !== undefined) {
     log(`A rotation to the key ${underWay} is under way. No second one is started.`);
@@ -103,6 +103,17 @@ export async function rotateSealKey(
   if (saved === undefined) writeNewFile(file, formatSealKeyFile(namesOf(cluster).unsealKey, keys));
   await request(access, cluster, keys, { ...options, file });
   return followRotation(access, cluster, digestOf(keys.key), options);
+}
+
+/** The keys of a file that exists. Reading a device or a pipe, such as /dev/stdout, would block even signals. */
+function readSaved(file: string): KeyEntries | undefined {
+  if (!existsSync(file)) return undefined;
+  const found = statSync(file);
+  if (found.isFile() && found.size > 0) return readSealKeyFile(file).keys;
+  const problem = found.isFile() ? 'empty' : 'not a regular file';
+  throw new Failure('config', `--file: ${file} exists, and is ${problem}`, {
+    hint: 'For a new key, name a new file. No file is ever overwritten.',
+  });
 }
 
 function requireOwnKey(cluster: Cluster): void {
