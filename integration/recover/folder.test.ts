@@ -448,6 +448,11 @@ test('RECOVER-5: a folder that an older backup has most of is not reported as co
     exit: 25,
     output: expect.stringMatching(/has 3 secrets more: b, c, d[^]*not all is back.*--backup=older.snap/),
   });
+  const token = await tokenWith('only-a', { 'most/data/a': ['read'] });
+  expect(await recover('most', found, { token })).toMatchObject({
+    exit: 25,
+    output: expect.stringContaining('has 3 secrets more. '),
+  });
   await recover('most', earlier);
   expect(await recover('most', found)).toMatchObject({ exit: 0, report: { older: [] } });
 });
@@ -466,16 +471,13 @@ test('RECOVER-5: with nothing to write, older backups that have more are a failu
   expect(output).toContain('live, which is NOT the cluster that this backup was made of');
   expect(await recover('few', { folder: { ...latest.folder, unchecked: ['unread.snap'] } })).toMatchObject({
     exit: 25,
-    output: expect.stringContaining('nothing was written, and older backups may have more'),
+    output: expect.stringContaining('other backups may have more, and were not read'),
   });
 });
 
-test.each([
-  ['deletedLater', 25],
-  ['shortLived', 0],
-] as const)(
+test.each(['deletedLater', 'shortLived'] as const)(
   'RECOVER-5: a secret that backups have only as deleted (%s) is a failure until it is back',
-  async (field, exit) => {
+  async (field) => {
     const mount = field.toLowerCase();
     await fill(mount, ['a', 'b']);
     const latest = await backUp(mount);
@@ -485,8 +487,8 @@ test.each([
     for (const name of ['a', 'sub/new']) await call('DELETE', `${mount}/data/${name}`);
     const shown = field === 'shortLived' ? { folder: { ...found.folder, deleted: ['sub/new'] } } : found;
 
-    expect((await recover(mount, shown, { file: join(files().address, `${mount}.json`) })).exit).toBe(exit);
-    expect(await recover(mount, shown)).toMatchObject({ exit, report: { written: 1 } });
+    expect((await recover(mount, shown, { file: join(files().address, `${mount}.json`) })).exit).toBe(25);
+    expect(await recover(mount, shown)).toMatchObject({ exit: 25, report: { written: 1 } });
     expect(await recover(mount, shown)).toMatchObject({
       exit: 25,
       output: expect.stringContaining('the backups have 1 secret only as deleted: sub/new'),

@@ -48,7 +48,7 @@ const folderSchema = locationSchema.extend({
   /** Whether a secret has the name of the folder. */
   hasNamesake: z.boolean(),
   older: z.array(olderBackupSchema).readonly(),
-  /** Keys of older backups that may have more, and were not read. */
+  /** Keys of backups that may have more and were not read, also newer ones that have the engine at another path. */
   unchecked: namesSchema,
   /** Secrets that were written after the backup, and that newer backups have as deleted. Absent from older executors. */
   deletedLater: namesSchema.optional(),

@@ -107,7 +107,7 @@ export function folderWarnings(
     ...(unchecked === undefined
       ? []
       : [
-          `${folder.unchecked.length} older backups may have more of this folder, and were not read. To try one, add --backup=${shellWord(unchecked)}`,
+          `${folder.unchecked.length} other backups may have more of this folder, and were not read. To try one, add --backup=${shellWord(unchecked)}`,
         ]),
   ];
 }

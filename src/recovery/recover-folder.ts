@@ -2,7 +2,6 @@ import type { OlderBackup, RecoveredFolder } from '../api/recovered-folder.ts';
 import { Failure } from '../base/failure.ts';
 import { writePrivateFile } from '../base/private-file.ts';
 import { confirm } from '../base/prompt.ts';
-import { shellWord } from '../base/shell.ts';
 import { countOf, describeFolder, describePlan, listNames, type MaySee } from './describe-folder.ts';
 import { undeleteCommand } from './kv-commands.ts';
 import { inFolder } from './kv-path.ts';
@@ -19,7 +18,7 @@ import { writeFolder, type FolderWrites } from './live/folder-write.ts';
 import { describeServer } from './live/identity.ts';
 import type { Permissions } from './live/permissions.ts';
 import type { LiveServer } from './live/server.ts';
-import { onlyDeletedFailure } from './only-deleted.ts';
+import { notBackFailure } from './not-back.ts';
 import { allWarnings, outdatedFailure } from './outdated.ts';
 import { SAME_VALUES } from './versions.ts';
 
@@ -115,7 +114,7 @@ export async function recoverFolder(
   warn();
   return {
     report: { ...reportOf(folder, plan.older), ...planReport(plan, maySee), written, left: wanted - written },
-    failure: writeFailure(folder, wanted, writes) ?? planFailure(folder, plan, written, maySee),
+    failure: writeFailure(folder, wanted, writes) ?? planFailure(folder, plan, maySee),
   };
 }
 
@@ -127,19 +126,13 @@ function namesFromBackup({ secrets }: FolderPlan): string[] {
 }
 
 /** Why secrets may be missing although all that was planned is written. */
-function planFailure(
-  folder: RecoveredFolder,
-  plan: FolderPlan,
-  written: number,
-  maySee: MaySee,
-): Failure | undefined {
+function planFailure(folder: RecoveredFolder, plan: FolderPlan, maySee: MaySee): Failure | undefined {
   const forbidden = plan.secrets.filter(({ state }) => state === 'forbidden').length;
   return (
-    incomplete(folder, forbidden, plan.older, written) ??
+    incomplete(folder, forbidden) ??
     stillDeleted(folder, plan, maySee) ??
     outdatedFailure(folder, namesFromBackup(plan)) ??
-    onlyDeletedFailure(folder, plan, written, maySee) ??
-    notAllRead(folder, written)
+    notBackFailure(folder, plan, maySee)
   );
 }
 
@@ -157,16 +150,16 @@ export function saveFolder(
   const secrets = folder.secrets.filter(({ name }) => isAllowed(name));
   writePrivateFile(file, Object.fromEntries(secrets.map(({ name, data }) => [name, data])));
   log(`\n${file}: has the values of ${countOf(secrets.length)}, without their metadata`);
-  const older = olderWith(folder, isAllowed);
-  const onlyDeleted = onlyDeletedIn(folder).filter(isAllowed);
+  const older = olderWith(folder, () => true);
+  const onlyDeleted = onlyDeletedIn(folder);
   const names = secrets.map(({ name }) => name);
   for (const line of allWarnings(folder, older, names, maySee)) log(`warning: ${line}`);
   return {
     report: { ...reportOf(folder, older), written: secrets.length, left: 0 },
     failure:
-      incomplete(folder, folder.secrets.length - secrets.length, older, secrets.length) ??
+      incomplete(folder, folder.secrets.length - secrets.length) ??
       outdatedFailure(folder, names) ??
-      onlyDeletedFailure(folder, { older, onlyDeleted }, secrets.length, maySee),
+      notBackFailure(folder, { older, onlyDeleted }, maySee),
   };
 }
 
@@ -262,43 +255,14 @@ function stillDeleted(folder: RecoveredFolder, { secrets }: FolderPlan, maySee: 
   );
 }
 
-/** With nothing to write, the loss that the user looks for can be in a backup that was not read. */
-function notAllRead({ path, unchecked: [first] }: RecoveredFolder, written: number): Failure | undefined {
-  if (written > 0 || first === undefined) return undefined;
-  return new Failure('object-missing', `${path}: nothing was written, and older backups may have more`, {
-    hint: `If secrets are missing, add --before with a time before the loss, or --backup=${shellWord(first)}. Write the path as it was then.`,
-  });
-}
-
-/**
- * A few more secrets in an older backup were probably deleted on purpose. They are probably the loss if they are as many as the folder
- * has, or if nothing else was missing.
- */
-function incomplete(
-  folder: RecoveredFolder,
-  forbidden: number,
-  older: readonly OlderBackup[],
-  written: number,
-): Failure | undefined {
-  const { path, secrets, unreadable } = folder;
+/** Secrets of the chosen backup that the token or OpenBao has refused. */
+function incomplete({ path, unreadable }: RecoveredFolder, forbidden: number): Failure | undefined {
   if (forbidden > 0) {
     return new Failure(
       'server-forbidden',
       `${path}: ${countOf(forbidden)} not recovered: your token is not permitted`,
       {
         hint: 'It needs read, create and update on each secret, or read and list for --file. Run the command again with such a token.',
-      },
-    );
-  }
-  const more = older.reduce((sum, { names }) => sum + names.length, 0);
-  if (more > 0 && (more >= secrets.length || written === 0)) {
-    // The newest first: an older backup would fill its gaps with outdated values.
-    const flags = older.map(({ backup }) => `--backup=${shellWord(backup)}`).join(', then with ');
-    return new Failure(
-      'object-missing',
-      `${path}: not all is back: ${countOf(more)} had been deleted before this backup was made`,
-      {
-        hint: `To recover them, run the command again, without --overwrite, with ${flags}`,
       },
     );
   }

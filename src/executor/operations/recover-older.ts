@@ -89,8 +89,8 @@ function beyond(
   return { older, further: [...new Map(byAge.map((each) => [each.name, each])).values()] };
 }
 
-/** Whether a backup lacks a folder only because its engine was moved later. */
-function hadOtherPath(
+/** Whether a backup lacks a folder only because its engine has another path in it. */
+export function hadOtherPath(
   manifest: BackupFacts,
   { location }: Partial<Miss>,
   mountId: string | undefined,

@@ -249,6 +249,13 @@ test('RECOVER-5: a backup from before a loss counts as not read if the engine ha
   });
 });
 
+test('RECOVER-5: a newer backup counts as not read if the engine was moved before it', async () => {
+  const history = historyOf([{}, { ...FULL, isElsewhere: true }, FULL]);
+  expect(await searchFolder(history, 'secret/app')).toMatchObject({
+    folder: { backup: history.keys[2], unchecked: [history.keys[1]] },
+  });
+});
+
 test('older backups that may have more and were not read are named, and do not stop the recovery', async () => {
   const shrinking = [0, 1, 2, 3, 4].map((count) => ({
     id: 'old',

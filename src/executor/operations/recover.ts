@@ -5,7 +5,7 @@ import { manifestIn, type BackupFacts } from '../../snapshot/facts.ts';
 import { findSecret, type SecretInBackup } from '../inspect/find-secret.ts';
 import type { DeletedVersions } from '../inspect/locate.ts';
 import { readFolder, type FolderInBackup, type FolderPast } from '../inspect/read-folder.ts';
-import { findMore } from './recover-older.ts';
+import { findMore, hadOtherPath } from './recover-older.ts';
 import { BackupSearch, type SearchInput } from './recover-search.ts';
 
 /** Backups that a failure names one by one. */
@@ -37,13 +37,16 @@ export async function searchFolder(input: SearchInput, path: string): Promise<Fo
   search.history.learn(manifest, found.folder.mountId);
   const backups = await search.backups();
   const earlier = backups.slice(backups.indexOf(manifest));
+  const newer = backups.slice(0, backups.indexOf(manifest));
+  const moved = newer.filter((each) => {
+    const miss = search.misses.get(each);
+    return miss !== undefined && hadOtherPath(each, miss, found.folder.mountId);
+  });
   const { further, pasts, ...more } = await findMore(input, path, found, (changes) =>
     search.history.beforeLosses(earlier, changes),
   );
   const deletions = [
-    ...backups
-      .slice(0, backups.indexOf(manifest))
-      .map((each) => ({ backup: each.key, versions: search.deletedVersions.get(each) })),
+    ...newer.map((each) => ({ backup: each.key, versions: search.deletedVersions.get(each) })),
     { backup: manifest.key, versions: found.deletedVersions },
   ];
   const olderDeletions = earlier.map((each) => ({
@@ -58,7 +61,8 @@ export async function searchFolder(input: SearchInput, path: string): Promise<Fo
     .filter((name) => !listed.has(name));
   const shortLived = [...new Set([...findShortLived(found, backups), ...removed])];
   const origin = originOf(search, manifest);
-  return { folder: { ...found.folder, ...origin, ...more, outdated, deletedLater, shortLived } };
+  const unchecked = [...moved.map(({ key }) => key), ...more.unchecked];
+  return { folder: { ...found.folder, ...origin, ...more, unchecked, outdated, deletedLater, shortLived } };
 }
 
 /** A folder is also a miss if all its secrets are deleted in every backup. */

@@ -77,7 +77,8 @@ export async function planFolder(session: FolderSession, overwrite: boolean): Pr
     const willWrite = isWanted && access.may(state === 'missing' ? 'create' : 'update', secret.name);
     return { secret, current, willWrite, state: isWanted && !willWrite ? 'forbidden' : state };
   });
-  const isLost = (name: string): boolean => readable.has(name) && present.get(name)?.data === undefined;
+  // A secret that the token may not read is not known to be back.
+  const isLost = (name: string): boolean => present.get(name)?.data === undefined;
   return {
     engine,
     secrets,
