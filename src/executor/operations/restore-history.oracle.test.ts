@@ -21,6 +21,8 @@ test.each([
   ['the source has missed a restore of another cluster', 1198],
   ['the copy has missed the backups of two clusters', 2060],
   ['a rebuilt cluster is chosen by restoring its own backup', 2285],
+  ['a third cluster is restored while two are undecided', 2312],
+  ['an ID returns by a restore from the copy', 2499],
 ])('a rare history: %s', async (_history, seed) => {
   await expect(checkLife(new Random(seed), STEPS)).resolves.toBeUndefined();
 });

@@ -123,6 +123,9 @@ export function replacedNote(
   const earlier = restoresSince(lineage, 0).at(-1);
   if (earlier === undefined || earlier.clusterId === cluster.id || !open.has(earlier.clusterId))
     return undefined;
+  // An ID that returns shows a restore that has no record here.
+  const time = new Date(earlier.time ?? 0);
+  if (lineage.some((each) => each.cluster.id === cluster.id && each.finished < time)) return undefined;
   return (
     `${latest.key} may lack the data of an earlier cluster with this name, into which ${keyIn(backups, earlier)} was restored. ` +
     'To use that one, name its key'

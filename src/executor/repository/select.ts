@@ -11,6 +11,7 @@ import { doubtsAbout, type Doubts } from './predecessor.ts';
 import { ambiguousMessage, discardedMessage, unusablePredecessorNote } from './predecessor-messages.ts';
 import {
   findDiscarded,
+  findReplacement,
   replacedNote,
   rolledBackNoteAt,
   unreadableRecordNote,
@@ -247,9 +248,20 @@ function requireDecided(history: BackupHistory, selected: ListedBackup, selector
     if (earlier !== undefined) warnOfOffered(history, earlier, selector);
   }
   if (selector.ignorePredecessor) return selector.warn?.(failure.message);
-  const rolledBack = rolledBackNoteAt(history.backups, selected, selector.before);
-  if (rolledBack !== undefined) selector.warn?.(rolledBack);
+  const note = noteOnRefused(history, selected, doubts, selector);
+  if (note !== undefined) selector.warn?.(note);
   throw failure;
+}
+
+/** The error itself names a restore only if it is known to have discarded the data. */
+function noteOnRefused(
+  { backups }: BackupHistory,
+  selected: ListedBackup,
+  { isDiscarded }: Doubts,
+  { before, accepted }: BackupSelector,
+): string | undefined {
+  const isReplaced = before === undefined && !isDiscarded && findReplacement(backups, selected) !== undefined;
+  return isReplaced ? replacedNote(backups, selected, accepted) : rolledBackNoteAt(backups, selected, before);
 }
 
 /** An error offers this backup, and a restore by its key does not warn. */
