@@ -1,6 +1,8 @@
 import { API_VERSION } from '../api/cluster/resource.ts';
 import type { OpenBaoRestore, RestoreStatus } from '../api/restore.ts';
 import type { Kind, Stored } from '../kube/object.ts';
+import { backupName } from '../snapshot/acceptance.ts';
+import { parseObjectKey } from '../snapshot/keys.ts';
 import type { ClusterNames } from './names.ts';
 
 /** How OpenBaoRestores are found in the API. */
@@ -58,6 +60,27 @@ export function restoresOf(
     .list(namespace)
     .filter((restore) => restore.spec?.cluster === cluster && !hasEnded(restore))
     .sort((a, b) => (age(a) < age(b) ? -1 : 1));
+}
+
+/**
+ * The last restore into a cluster, if it came after a backup and was of another one: that backup has the data that it discarded. A store
+ * has no record of a restore from a copy or from another bucket.
+ * @param before later restores do not count
+ */
+export function restoreAfter(
+  key: string,
+  restores: readonly Stored<OpenBaoRestore>[],
+  { cluster, before }: { readonly cluster: string; readonly before?: string | undefined },
+): Stored<OpenBaoRestore> | undefined {
+  const timeOf = ({ status }: OpenBaoRestore): number => Date.parse(status?.startTime ?? '');
+  const from = parseObjectKey(key)?.time.getTime() ?? Infinity;
+  const until = before === undefined ? Infinity : Date.parse(before);
+  const last = restores
+    .filter(({ spec, status }) => spec?.cluster === cluster && status?.phase !== 'Failed')
+    .filter((restore) => from < timeOf(restore) && timeOf(restore) < until)
+    .sort((a, b) => timeOf(a) - timeOf(b))
+    .at(-1);
+  return backupName(last?.status?.key ?? key) === backupName(key) ? undefined : last;
 }
 
 /** Whether the data of a cluster is being replaced, or about to be: its members and backups have to stay as they are. */

@@ -83,7 +83,9 @@ async function observePreparation(ctx: RestoreReadContext): Promise<Partial<Obse
   if (obstacle !== undefined) return { obstacle };
   if (ctx.restore.status?.key !== undefined) return observeLastChecks(ctx);
   const job = await observeJob(ctx, 'check');
-  return { due: 'check', job, ...(job.outcome && { sealKeyIds: await serversOf(ctx).sealKeyIds(ctx) }) };
+  if (job.outcome === undefined) return { due: 'check', job };
+  const restores = ctx.operator.restores.list(ctx.names.namespace);
+  return { due: 'check', job, restores, sealKeyIds: await serversOf(ctx).sealKeyIds(ctx) };
 }
 
 /** The steps between verifying the backup and replacing the data. */

@@ -39,6 +39,8 @@ export interface Observed {
   readonly job?: ObservedJob;
   /** IDs of the cluster's seal keys; undefined for an external seal. */
   readonly sealKeyIds?: readonly string[] | undefined;
+  /** All restores of the namespace, once the backup is verified. */
+  readonly restores?: readonly Stored<OpenBaoRestore>[];
   /** The Job that will replace the data, once it is created. */
   readonly created?: RestoreStatus['job'];
   /** Whether the marker in the old data is gone. */

@@ -3,6 +3,7 @@ import { sentence } from '../../base/failure.ts';
 import type { Outcome } from '../../model/backup/job-outcome.ts';
 import { ENDS, isInitRestore, type Phase } from '../../model/restores.ts';
 import { adminTokenHint } from '../openbao/admin-token.ts';
+import { whyDiscarded } from './discarded.ts';
 import { failedMessage, withoutStop } from './failed-message.ts';
 import type { Observed, Purpose } from './observed.ts';
 import { whyKeyIsMissing } from './seal-key.ts';
@@ -192,6 +193,11 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
       message: (seen) => causeOf(seen) ?? 'the report of the verification was lost',
     },
     {
+      when: (seen) => whyDiscarded(seen) !== undefined,
+      next: 'Failed',
+      message: (seen) => whyDiscarded(seen) ?? '',
+    },
+    {
       when: (seen) => seen.due === 'check' && foreignKeyIn(seen) !== undefined,
       next: 'Failed',
       message: (seen) => foreignKeyIn(seen) ?? '',
@@ -341,7 +347,7 @@ export function decide(seen: Observed): Step {
 }
 
 function failed(cause: string, seen: Observed): RestoreProgress {
-  const ofJob = seen.job?.outcome?.failure?.code;
+  const ofJob = whyDiscarded(seen) === undefined ? seen.job?.outcome?.failure?.code : 'config';
   const failureCode = ofJob ?? seen.failure?.code;
   // The Job for the pre-restore backup reads other data.
   const sourceFailure = seen.due === 'snapshot' ? undefined : ofJob;
