@@ -326,6 +326,7 @@ describe('a source that has stayed in Git', () => {
     [{}, { verified: BACKUP }, 'Restoring', undefined],
     [{}, failure('store-unreachable'), 'Restoring', undefined],
     [{}, failure('snapshot-unproven'), 'Restoring', undefined],
+    [{}, { verified: { ...BACKUP, discarded: { restored: 'older.snap' } } }, 'SourceUnusable', undefined],
     [{ namespace: 'old' }, NEWER, 'SourceUnusable', undefined],
     [{ namespace: 'old' }, failure('store-unreachable'), 'Restoring', 's3://other, folder team/bao'],
   ])(

@@ -7,6 +7,7 @@ import type { Stored } from '../../../kube/object.ts';
 import { problemOf } from '../../../model/backup/job-outcome.ts';
 import { versionOf } from '../../../model/image-version.ts';
 import { LOADED, type SealKeys } from '../../../model/seal-keys.ts';
+import { backupName } from '../../../snapshot/acceptance.ts';
 import { storageHint } from '../../manifests/network-policies.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { wantedImage } from '../../model/settings.ts';
@@ -34,6 +35,7 @@ export function verdictOf(ctx: ReadContext, searches: readonly Search[], keys: S
   const doubt = [
     ...relevant.map((own) => ownFolderObstacle(ctx, backup, own, mayFail(ctx, first, own))),
     discardedObstacle(ctx, backup),
+    ...relevant.map((other) => discardedElsewhere(ctx, first, other)),
   ].find((each) => each !== undefined);
   if (doubt !== undefined) return doubt;
   const obstacle =
@@ -60,6 +62,22 @@ function discardedObstacle(ctx: ReadContext, { key, discarded }: FoundBackup): V
   const message =
     `${key} may have data that was discarded: ${restored ?? 'another backup'} was restored after it. ` +
     `Name one of the two. To start with the restored one: ${chooseCommand(ctx, restored ?? 'KEY')}`;
+  return { reason: 'SourceUnusable', message };
+}
+
+/** A restore from a copy is recorded only there, and a copy may lack the record of the first store. */
+function discardedElsewhere(ctx: ReadContext, first: Search, other: Search): Verdict | undefined {
+  const [backup, latest] = [foundBy(first), foundBy(other)];
+  if (backup === undefined || latest?.discarded === undefined) return undefined;
+  const { restored } = latest.discarded;
+  const isSame = (key = ''): boolean => backupName(key) === backupName(backup.key);
+  if (!isSame(latest.key) || isSame(restored)) return undefined;
+  const { copy } = other.source;
+  const fix =
+    copy === undefined ? 'remove spec.initFrom.source' : `set spec.initFrom.source to { copy: ${copy} }`;
+  const message =
+    `${backup.key} may have data that was discarded: ${restored ?? 'another backup'} was restored after it. ` +
+    `To choose that one, first ${fix}. To start with ${backup.key} anyway: ${chooseCommand(ctx, backup.key)}`;
   return { reason: 'SourceUnusable', message };
 }
 
