@@ -168,10 +168,28 @@ export function findDiscarded(
   const { backups } = catalogue;
   const record = findRollback(backups, selected) ?? findRollback(finishedBefore(backups, before), selected);
   if (record !== undefined) return { restored: record.key };
+  const other = findOtherRestore(finishedBefore(backups, before), selected);
+  if (other !== undefined) return { restored: keyIn(backups, other) };
   if (before !== undefined) return undefined;
   const replacement = findReplacement(backups, selected);
   if (replacement !== undefined) return { restored: keyIn(backups, replacement) };
   return (unreadableRecordNote(catalogue, selected) ?? unusableRestore(catalogue, selected)) ? {} : undefined;
+}
+
+/**
+ * The last restore into the servers of `latest`, if it was of another backup of that cluster: also a newer one, which undoes a restore.
+ * Any origin counts, since a cluster that was created again from `latest` has its own.
+ */
+function findOtherRestore(
+  backups: readonly ListedBackup[],
+  latest: BackupManifest,
+): RestoreRecord | undefined {
+  const ordered = backups.toSorted(byFinish);
+  const at = ordered.findIndex(({ key }) => key === latest.key);
+  const record = restoresSince(ordered, at).findLast(({ addresses }) => !isFromElsewhere(latest, addresses));
+  const isOther =
+    record?.clusterId === latest.cluster.id && backupName(record.key) !== backupName(latest.key);
+  return at >= 0 && isOther ? record : undefined;
 }
 
 function finishedBefore(backups: readonly ListedBackup[], before: Date | undefined): ListedBackup[] {

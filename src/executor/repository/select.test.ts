@@ -200,6 +200,30 @@ test('latest warns after a restore of an older backup, until that is undone or b
   expect(await warnings(at(3))).toEqual([]);
 });
 
+test.each(['the same', 'a later'])(
+  'latest reports a restore of another backup into %s origin',
+  async (origin) => {
+    const at = (index: number): BackupManifest => ({
+      ...backup((9 - index) * HOUR),
+      raft: { index, term: 1 },
+      origin: 'the same',
+    });
+    const saved = (index: number): BackupManifest => ({ ...at(index), kind: 'pre-restore', origin });
+    const [good, latest, newer, last] = [at(1), at(2), saved(3), saved(4)];
+    const discarded = async ({ key, raft, cluster }: BackupManifest, before?: Date): Promise<unknown> => {
+      const store = storeWith(good, latest, newer, last);
+      const addresses = [latest.source?.address ?? 'a'];
+      const record = { key, raftIndex: raft.index, clusterId: cluster.id, addresses, proven: true };
+      store.set(`${last.key}.replaced`, Buffer.from(JSON.stringify(record)), last.finished);
+      return (await selectBackup(repositoryIn(store), { ...selector, before }, signal)).discarded;
+    };
+    expect(await discarded(good)).toEqual({ restored: good.key });
+    expect(await discarded(newer)).toEqual({ restored: newer.key });
+    expect(await discarded(latest)).toBeUndefined();
+    expect(await discarded(newer, newer.started)).toBeUndefined();
+  },
+);
+
 describe('a cluster that was created again', () => {
   const made = (
     hours: number,

@@ -14,8 +14,14 @@ import { keyOf } from '../jobs/list.ts';
 import { copyOption } from '../jobs/use-copy.ts';
 import type { Progress } from '../jobs/wait-for-job.ts';
 import { describeRestore } from '../render/restore.ts';
-import { chooseBackup, type BackupSelector, type SelectedBackup } from '../state/choose-backup.ts';
+import {
+  chooseBackup,
+  requireNotDiscarded,
+  type BackupSelector,
+  type SelectedBackup,
+} from '../state/choose-backup.ts';
 import { findAppliedCluster } from '../state/applied-cluster.ts';
+import { listIfAllowed } from '../state/if-allowed.ts';
 import { asOfFlags, asOfOption } from './as-of.ts';
 import { clusterCommand, type Context } from './context.ts';
 
@@ -67,6 +73,8 @@ export function restoreCommand({ connect, output, process, log, signal }: Contex
           { log, signal, copy: options.copy },
         ));
       const selected = chooseBackup(cluster, { ...options, backup });
+      if ([backup, options.before, options.asOf, options.copy].every((flag) => flag === undefined))
+        requireNotDiscarded(cluster, selected, await listIfAllowed(access, OpenBaoRestores, []));
       log(describeRestore(cluster, selected, new Date()));
       if (options.yes !== true) await confirm(restoreQuestion(cluster), process, signal);
       const created = await createRestore(access, cluster, selected, { ...options, signal });

@@ -1,7 +1,9 @@
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import type { OpenBaoRestore } from '../../api/restore.ts';
 import { Failure } from '../../base/failure.ts';
 import { parseAsOf, parseTime } from '../../base/parse-time.ts';
 import { shellWord } from '../../base/shell.ts';
+import type { Stored } from '../../kube/object.ts';
 import { findCopy } from '../../model/backup/copies.ts';
 import {
   failedRuns,
@@ -10,6 +12,7 @@ import {
   type BackupMade,
 } from '../../model/backup/history.ts';
 import { REPORT_LOST } from '../../model/backup/job-outcome.ts';
+import { restoreAfter } from '../../model/restores.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import { shownSpecOf } from './shown-spec.ts';
 
@@ -56,6 +59,36 @@ export function chooseBackup(
   throw new Failure('config', '--before: has no effect with --backup, which names one backup', {
     hint: 'Remove one of them.',
   });
+}
+
+/**
+ * Verifies that no other backup was restored after the latest one. The operator checks that only if the OpenBaoRestore has no key.
+ * @throws {Failure} `config` with both candidates
+ */
+export function requireNotDiscarded(
+  { metadata, status }: Pick<Stored<OpenBaoCluster>, 'metadata' | 'status'>,
+  { source, known }: SelectedBackup,
+  restores: readonly Stored<OpenBaoRestore>[],
+): void {
+  const key = source.key ?? (known ?? regularBackups(status?.backup ?? {})[0])?.key ?? '';
+  const later = restoreAfter(key, restores, { cluster: metadata.name });
+  if (later !== undefined) throw discarded(key, later);
+}
+
+function discarded(key: string, later: Stored<OpenBaoRestore>): Failure {
+  const { copy } = later.spec?.source ?? {};
+  const hint = [
+    'Choose a backup:',
+    `  --backup=${shellWord(later.status?.key ?? '')}${copy === undefined ? '' : ` --copy=${copy}`}`,
+    `      restored since, by OpenBaoRestore ${later.metadata.name}`,
+    `  --backup=${shellWord(key)}`,
+    '      the latest, from before that restore',
+  ].join('\n');
+  return new Failure(
+    'config',
+    'nothing was restored, because the latest backup may have data that was discarded',
+    { hint },
+  );
 }
 
 /** The status describes the bucket as it is now, so the choice is left to the executor. */
