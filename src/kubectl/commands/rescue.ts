@@ -4,7 +4,7 @@ import { confirm } from '../../base/prompt.ts';
 import { sleep } from '../../base/time.ts';
 import { kubectlCommand } from '../connection/access.ts';
 import { kubectlExec } from '../connection/exec.ts';
-import { describeResult } from '../rescue/describe.ts';
+import { describeNewerBackup, describeResult } from '../rescue/describe.ts';
 import type { RescueFlags } from '../rescue/plan.ts';
 import { rescue, untilRescued, type RescueContext } from '../rescue/rescue.ts';
 import { serversThrough } from '../rescue/servers.ts';
@@ -54,7 +54,11 @@ export function rescueCommand({ connect, output, process, log, signal }: Context
       const kubectl = (command: string): string => kubectlCommand(access, command);
       const plan = await rescue(ctx, cluster, options);
       // Before the wait, which may fail or be interrupted.
-      log(describeResult(plan, kubectl));
+      log(
+        [describeResult(plan, kubectl), describeNewerBackup(plan, cluster, kubectl)]
+          .filter(Boolean)
+          .join('\n'),
+      );
       const leader = await untilRescued(ctx, cluster, plan);
       const backup = kubectl(`openbao backup ${cluster.metadata.name} --wait`);
       const next = cluster.status?.backup === undefined ? '' : `, and back up:\n  ${backup}`;

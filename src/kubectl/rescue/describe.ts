@@ -1,5 +1,7 @@
-import { specOf } from '../../api/cluster/resource.ts';
+import { specOf, type OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { printable, table, wrap } from '../../base/layout.ts';
+import { shellWord } from '../../base/shell.ts';
+import type { Stored } from '../../kube/object.ts';
 import { PATHS, SERVER } from '../../model/server-pod.ts';
 import { describeState } from './lost-members.ts';
 import type { RescuePlan } from './plan.ts';
@@ -50,6 +52,22 @@ export function describePlan(
     '',
     wrap(warnings.join(' '), 0),
   ].join('\n');
+}
+
+/**
+ * How to restore a backup that has newer data than the survivors; empty without one. It names the key: the next backup has the older
+ * data, and becomes the latest.
+ * @param cluster as it was before the rescue
+ */
+export function describeNewerBackup(
+  { survivors }: RescuePlan,
+  { metadata, status }: Stored<OpenBaoCluster>,
+  kubectl: (command: string) => string,
+): string {
+  const { key, raftIndex = 0 } = status?.backup?.lastSuccess ?? {};
+  if (key === undefined || survivors.some(({ index }) => index >= raftIndex)) return '';
+  const restore = kubectl(`openbao restore ${metadata.name} --backup=${shellWord(key)}`);
+  return `A backup has newer data. To restore it when the cluster is Ready:\n  ${restore}`;
 }
 
 /**

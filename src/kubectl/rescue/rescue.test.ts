@@ -5,6 +5,7 @@ import { OpenBaoClusters } from '../../model/clusters.ts';
 import { RESCUED, rescueRecordOf } from '../../model/old-volumes.ts';
 import { OpenBaoRestores } from '../../model/restores.ts';
 import { digestOf, RETIRED_PREFIX } from '../../model/seal-keys.ts';
+import { describeNewerBackup } from './describe.ts';
 import type { RescueFlags } from './plan.ts';
 import { untilRescued } from './rescue.ts';
 import { PersistentVolume } from './survey.ts';
@@ -214,6 +215,17 @@ test('RESCUE-6: a claim that is not bound yet does not count as kept', async () 
   await scene.rescue();
   const record = rescueRecordOf([scene.get(PersistentVolumeClaim, 'data-bao-1') ?? []].flat());
   expect(record?.newestClaim).toBe('');
+});
+
+test.each([
+  [101, 'openbao restore bao --backup=ahead.snap'],
+  [100, ''],
+])('for a backup with index %d it prints %j', async (raftIndex, command) => {
+  const scene = new Scene([EMPTY, {}, EMPTY], {
+    status: { backup: { lastSuccess: { key: 'ahead.snap', raftIndex } } },
+  });
+  const text = describeNewerBackup(await scene.rescue({ allowBehind: true }), scene.cluster, String);
+  expect(text.split('\n  ').at(-1)).toBe(command);
 });
 
 describe('a second rescue', () => {
