@@ -31,6 +31,11 @@ export function supersedes(one: RestoreRecord, other: RestoreRecord | undefined)
   return later === 0 ? one.proven || !other.proven : later > 0;
 }
 
+/** Whether two restores went to the same cluster, as far as their addresses show. */
+export function sharesServer(one: RestoreRecord, other: RestoreRecord | undefined): boolean {
+  return one.addresses.some((address) => other?.addresses.includes(address) === true);
+}
+
 /** A manifest, with what was learned about its backup later. */
 export type KnownBackup = BackupManifest & {
   /** The restore that followed it. */

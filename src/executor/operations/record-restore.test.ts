@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { manifestKey, objectKey } from '../../snapshot/keys.ts';
+import { findRollback } from '../repository/rollback.ts';
 import { backup, LOCATION, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
 import { recordRestore, warningsOf } from './record-restore.ts';
 
@@ -76,4 +77,52 @@ test("a restore warns unless the cluster's own store has its record", () => {
   expect(warningsOf({ key: 'backup', isInCopy: true })).toEqual([
     expect.stringContaining('the first store has no record'),
   ]);
+});
+
+// A step is the server, the restored backup (C is the latest), and how: after a pre-restore backup, the same in an empty server, or without.
+test.each([
+  ['here A backup, scratch C skip', 'A'],
+  ['here A skip, scratch C backup, scratch B skip', 'A'],
+  ['scratch C empty, here A skip', 'A'],
+  ['here A backup, scratch C empty, here B skip', 'B'],
+  ['here A backup, scratch C backup, here B skip, scratch C skip', 'B'],
+  ['here B backup, scratch A backup', 'B'],
+  ['here B backup, scratch A backup, scratch C backup', 'B'],
+  ['here A backup, scratch C empty, here C skip', undefined],
+  ['alias A backup, here C skip', undefined],
+])('a test restore hides no rollback: after %s, that is to %s', async (steps, expected) => {
+  const madeBy = (address: string, age: number) => ({
+    ...backup(age),
+    raft: { ...backup(age).raft, index: 1000 - age },
+    source: { role: 'leader' as const, address },
+  });
+  const ordinary = { A: madeBy('here', 99), B: madeBy('here', 98), C: madeBy('here', 97) };
+  const store = storeWith(...Object.values(ordinary));
+  const { id } = ordinary.C.cluster;
+  for (const [at, step] of steps.split(', ').entries()) {
+    const [address = '', name, how] = step.split(' ');
+    const made = madeBy(address, 90 - at);
+    const cluster = { id: how === 'empty' ? '22222222' : id, name: '' };
+    const key = objectKey({ ...LOCATION, time: made.started, kind: 'pre-restore', clusterId: cluster.id });
+    if (how !== 'skip') {
+      store.set(key, Buffer.from('snap'), made.finished);
+      const manifest = { ...made, key, kind: 'pre-restore', cluster };
+      store.set(manifestKey(key), Buffer.from(JSON.stringify(manifest)), made.finished);
+    }
+    const restored = ordinary[name as keyof typeof ordinary];
+    await recordRestore(
+      repositoryIn(store),
+      { origin: undefined, clusterId: cluster.id, time: made.finished },
+      {
+        key: restored.key,
+        raftIndex: restored.raft.index,
+        clusterId: id,
+        addresses: [address],
+        proven: true,
+      },
+      signal,
+    );
+  }
+  const { backups } = await repositoryIn(store).list(signal);
+  expect(findRollback(backups, ordinary.C)?.key).toBe(expected && ordinary[expected as 'A' | 'B'].key);
 });

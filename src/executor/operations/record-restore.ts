@@ -1,6 +1,6 @@
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
-import { isFromElsewhere, serverOf, type RestoreRecord } from '../../snapshot/restores.ts';
+import { isFromElsewhere, serverOf, sharesServer, type RestoreRecord } from '../../snapshot/restores.ts';
 import type { Repository } from '../repository/repository.ts';
 
 /** The cluster whose data a restore has replaced. */
@@ -42,9 +42,7 @@ export async function recordRestore(
 ): Promise<Recorded> {
   const backups = backupsOf(repository, replaced, signal);
   const { value: last } = await backups.next();
-  const isOwn =
-    last !== undefined && (last.kind === 'pre-restore' || record.clusterId !== replaced.clusterId);
-  const holder = isOwn ? last : await newestOfServers(repository, replaced, record, signal);
+  const holder = await holderOf({ repository, replaced, record, signal }, last);
   if (holder === undefined) return { problem: notRecorded(repository, replaced, last) };
   const { key } = holder;
   const { repeated, problem } =
@@ -75,20 +73,52 @@ export function warningsOf({ key, problem, isInCopy }: Recorded): string[] {
   ];
 }
 
-/** The newest backup of the origin, unless the restore is a test on other servers: that must not replace the record of a real one. */
-async function newestOfServers(
-  repository: Repository,
-  { origin, time }: Replaced,
-  { addresses }: RestoreRecord,
-  signal: AbortSignal,
+/** A restore that needs a place for its record. */
+interface Search {
+  readonly repository: Repository;
+  readonly replaced: Replaced;
+  readonly record: RestoreRecord;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * The backup that gets the record. Each has only one, and that of a test on other servers must not replace that of a real restore.
+ * @param last the last backup with the replaced ID, which a clone has too
+ */
+async function holderOf(
+  search: Search,
+  last: BackupManifest | undefined,
 ): Promise<BackupManifest | undefined> {
-  const { value: newest } = await backupsOf(repository, { origin, time }, signal).next();
-  if (newest === undefined) return undefined;
-  const earlier = await repository.readRestoreRecord(newest.key, signal);
-  const isTest = earlier
-    ? !earlier.addresses.some((address) => addresses.includes(address))
-    : isFromElsewhere(newest, addresses);
-  return isTest ? undefined : newest;
+  const { repository, replaced, record, signal } = search;
+  if (last === undefined || (last.kind !== 'pre-restore' && record.clusterId === replaced.clusterId))
+    return newestOfServers(search);
+  const earlier = await repository.readRestoreRecord(last.key, signal).catch(() => undefined);
+  if (earlier === undefined || sharesServer(earlier, record)) return last;
+  return (await isTest(search)) ? newestOfServers(search) : last;
+}
+
+/** Whether the last ordinary backup came from other servers than the restore went to. */
+async function isTest({ repository, replaced: { origin, time }, record, signal }: Search): Promise<boolean> {
+  for await (const backup of backupsOf(repository, { origin, time }, signal))
+    if (backup.kind !== 'pre-restore') return isFromElsewhere(backup, record.addresses);
+  return false;
+}
+
+/** The newest backup of the restored servers, back to the last ordinary one. Tests leave pre-restore backups of other servers. */
+async function newestOfServers(search: Search): Promise<BackupManifest | undefined> {
+  const { repository, record, signal } = search;
+  const { origin, time } = search.replaced;
+  let isNewest = true;
+  for await (const backup of backupsOf(repository, { origin, time }, signal)) {
+    const earlier = await repository.readRestoreRecord(backup.key, signal);
+    const isOwn = earlier
+      ? sharesServer(earlier, record)
+      : !isFromElsewhere(backup, record.addresses) && (isNewest || serverOf(backup) !== undefined);
+    if (isOwn) return backup;
+    if (backup.kind !== 'pre-restore') break;
+    isNewest = false;
+  }
+  return undefined;
 }
 
 /** Whether the last ordinary backup was copied here. */
@@ -120,7 +150,7 @@ function notRecorded({ prefix }: Repository, { origin }: Replaced, last: BackupM
   const which = origin === undefined ? 'without an origin' : `with the origin ${origin}`;
   return last === undefined
     ? `it is not recorded, since ${prefix} has no backup of the replaced data ${which}. Give restore the same location and --origin as backup`
-    : `it is not recorded, since the last backup ${which} is no pre-restore backup, and is from other servers`;
+    : `it is not recorded, since it has no pre-restore backup, and the last backup ${which} is from other servers`;
 }
 
 /** The backups of an origin from before the restore, newest first. With an ID, only that cluster's. */

@@ -2,7 +2,7 @@
 import { backupName } from '../../snapshot/acceptance.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
-import { isFromElsewhere, restoresSince, type RestoreRecord } from '../../snapshot/restores.ts';
+import { isFromElsewhere, restoresSince, sharesServer, type RestoreRecord } from '../../snapshot/restores.ts';
 import type { Catalogue, ListedBackup, Unusable } from './catalogue.ts';
 import { byFinish } from './latest.ts';
 import { decisionsIn, lineageOf } from './lineage.ts';
@@ -32,11 +32,16 @@ export function findRollback(
   const madeAfter = new Map<string, RestoreRecord | undefined>();
   const isRollback = (record: RestoreRecord): boolean =>
     isOlder(record, latest, backups) || sharesServer(record, madeAfter.get(backupName(record.key)));
-  const rollbackIn = (history: readonly ListedBackup[]): RestoreRecord | undefined => {
-    const records = restoresSince(history, last).filter(({ clusterId }) => clusterId === id);
+  const rollbackAmong = (records: readonly RestoreRecord[]): RestoreRecord | undefined => {
     const at = records.findLastIndex(isRollback);
     // A later restore undoes it, unless that was a test on other servers.
     return records.slice(at + 1).some((later) => sharesServer(later, records[at])) ? undefined : records[at];
+  };
+  const rollbackIn = (history: readonly ListedBackup[]): RestoreRecord | undefined => {
+    const records = restoresSince(history, last).filter(({ clusterId }) => clusterId === id);
+    // A test on other servers must not hide a rollback of the cluster.
+    const real = records.filter(({ addresses }) => !isFromElsewhere(latest, addresses));
+    return rollbackAmong(real) ?? rollbackAmong(records);
   };
   for (const [at, { key, kind }] of own.entries()) {
     if (at <= last || kind !== 'pre-restore') continue;
@@ -64,10 +69,6 @@ function isOlder(
 
 function stateOf({ entries }: BackupManifest): string | undefined {
   return entries.find(({ name }) => name === 'state.bin')?.sha256;
-}
-
-function sharesServer(one: RestoreRecord, other: RestoreRecord | undefined): boolean {
-  return one.addresses.some((address) => other?.addresses.includes(address) === true);
 }
 
 /** A pre-restore backup after the latest that is unusable, and with it the record of its restore. */
