@@ -264,3 +264,15 @@ test('INIT-3: an empty start is noted until ifNone is removed', () => {
   ]);
   expect(hintsWith('Fail')).toEqual([]);
 });
+
+test('status advises a backup after the restore of another one than the latest', () => {
+  const key = 'prod/prod/20200102T030000.000Z-scheduled-0123abcd.snap';
+  const { backup } = stateOf('prod').cluster.status ?? {};
+  const recent = [{ key, kind: 'scheduled' as const, time: ago(9), bytes: 1 }];
+  const after = (restored: string) => {
+    const status = { phase: 'Completed', key: restored, startTime: ago(1) };
+    const restores = [{ metadata: { name: 'undo' }, spec: { cluster: 'prod' }, status } as never];
+    return commandsOf(day({ backup: { ...backup, recent } }, { restores }).hints);
+  };
+  expect([after('older.snap'), after(key)]).toEqual([['openbao backup prod --wait'], []]);
+});

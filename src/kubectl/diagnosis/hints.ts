@@ -1,7 +1,9 @@
 import { isInitProgressing } from '../../api/cluster/init-from.ts';
 import type { RotationStatus } from '../../api/cluster/unseal-rotation.ts';
 import { shellWord } from '../../base/shell.ts';
+import { regularBackups } from '../../model/backup/history.ts';
 import { EMERGENCY_LOGIN } from '../../model/emergency-login.ts';
+import { restoreAfter } from '../../model/restores.ts';
 import { isFinal } from '../../model/seal-key-rotation.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import { hintOnEarlierKeys } from './advice-on-data.ts';
@@ -19,6 +21,7 @@ export function hintsFor(state: ClusterState): Advice[] {
   return [
     ...(init && isInitProgressing(init) ? [adviceOnInit(init, subject)] : []),
     ...hintsOnStart(state, subject),
+    ...hintOnRestore(state, subject),
     ...(rotation && !isOverdue(rotation, state) ? [describeRotation(rotation, subject)] : []),
     ...hintOnEarlierKeys(state, subject),
     ...hintOnSchedule(subject),
@@ -50,6 +53,16 @@ function describeRotation({ phase, from, to, message }: RotationStatus, { kubect
     says: `The rotation of the seal key from ${from} to ${to} is in the phase ${phase}: ${message}`,
     commands: [kubectl(`${command} ${names.cluster}`)],
   };
+}
+
+/** A store does not learn of every restore, so only a backup makes the restored data the latest. */
+function hintOnRestore({ cluster, restores }: ClusterState, { kubectl, names }: Subject): Advice[] {
+  const [latest] = regularBackups(cluster.status?.backup ?? {});
+  const restore = latest && restoreAfter(latest.key, restores, names);
+  if (restore?.status?.phase !== 'Completed') return [];
+  const says =
+    'The latest backup to restore still has the data from before this restore. If the restored data is right, back it up:';
+  return [{ says, commands: [kubectl(`openbao backup ${names.cluster} --wait`)] }];
 }
 
 function hintOnSchedule({ spec, kubectl, names }: Subject): Advice[] {
