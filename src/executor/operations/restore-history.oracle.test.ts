@@ -23,6 +23,7 @@ test.each([
   ['a rebuilt cluster is chosen by restoring its own backup', 2285],
   ['a third cluster is restored while two are undecided', 2312],
   ['an ID returns by a restore from the copy', 2499],
+  ['a refusal offers no backup of the cluster that was restored last', 3018825428],
 ])('a rare history: %s', async (_history, seed) => {
   await expect(checkLife(new Random(seed), STEPS)).resolves.toBeUndefined();
 });

@@ -109,11 +109,15 @@ export function rolledBackNote(backups: readonly ListedBackup[], latest: BackupM
   return restoredNote(latest, which, record);
 }
 
-/** Points out a restore of another cluster's data that `latest` does not refuse for: that cluster has only pre-restore backups. */
+/**
+ * Points out a restore of another cluster's data that `latest` does not refuse for: that cluster has only pre-restore backups.
+ * @param offered the backups of earlier clusters that a refusal has to choose from
+ */
 export function replacedNote(
   backups: readonly ListedBackup[],
   latest: BackupManifest,
   accepted: string | undefined,
+  offered: readonly ListedBackup[] = [],
 ): string | undefined {
   const record = findReplacement(backups, latest);
   if (record !== undefined)
@@ -124,6 +128,7 @@ export function replacedNote(
   const earlier = restoresSince(lineage, 0).at(-1);
   if (earlier === undefined || earlier.clusterId === cluster.id || !open.has(earlier.clusterId))
     return undefined;
+  if (offered.some((each) => each.cluster.id === earlier.clusterId)) return undefined;
   // An ID that returns shows a restore that has no record here.
   const time = new Date(earlier.time ?? 0);
   if (lineage.some((each) => each.cluster.id === cluster.id && each.finished < time)) return undefined;

@@ -257,11 +257,13 @@ function requireDecided(history: BackupHistory, selected: ListedBackup, selector
 function noteOnRefused(
   { backups }: BackupHistory,
   selected: ListedBackup,
-  { isDiscarded }: Doubts,
+  { isDiscarded, predecessors }: Doubts,
   { before, accepted }: BackupSelector,
 ): string | undefined {
-  const isReplaced = before === undefined && !isDiscarded && findReplacement(backups, selected) !== undefined;
-  return isReplaced ? replacedNote(backups, selected, accepted) : rolledBackNoteAt(backups, selected, before);
+  const rolledBack = rolledBackNoteAt(backups, selected, before);
+  if (before !== undefined || isDiscarded) return rolledBack;
+  const replaced = replacedNote(backups, selected, accepted, predecessors);
+  return findReplacement(backups, selected) === undefined ? (rolledBack ?? replaced) : replaced;
 }
 
 /** An error offers this backup, and a restore by its key does not warn. */
