@@ -16,6 +16,11 @@ test.each([
   });
 });
 
+test('RECOVER-5: earlier deletions do not read as a failure to recover the chosen backup', () => {
+  const found = { ...COMPLETE, older: [{ backup: 'old', made: '1', names: ['a'] }] };
+  expect(notBackFailure(found, found, () => true)?.hint).toMatch(/^No secret is missing that existed when/);
+});
+
 test('RECOVER-5: a recovery of a folder succeeds if no other backup may have more', () => {
   expect(notBackFailure(COMPLETE, COMPLETE, () => true)).toBeUndefined();
 });

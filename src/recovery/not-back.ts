@@ -4,11 +4,12 @@ import { shellWord } from '../base/shell.ts';
 import { countOf, listNames, type MaySee } from './describe-folder.ts';
 import type { FolderPlan } from './live/folder-plan.ts';
 
-const ON_PURPOSE = 'If they were deleted on purpose, nothing is left to do.';
+const BACKUP_IS_BACK = 'No secret is missing that existed when this backup was made.';
+const ON_PURPOSE = 'If the others were deleted on purpose, nothing is left to do.';
 
 /**
  * Fails if another backup has a secret that is still missing, or may have one and was not read. Neither their number nor what was written
- * matters: only the user knows which deletions were intended.
+ * matters: only the user knows which deletions were intended. Call it only if nothing of the chosen backup is missing.
  */
 export function notBackFailure(
   { path, damaged, unchecked }: Pick<RecoveredFolder, 'path' | 'damaged' | 'unchecked'>,
@@ -16,7 +17,7 @@ export function notBackFailure(
   maySee: MaySee,
 ): Failure | undefined {
   const failure = (message: string, hint: string): Failure =>
-    new Failure('object-missing', `${path}: ${message}`, { hint });
+    new Failure('object-missing', `${path}: ${message}`, { hint: `${BACKUP_IS_BACK} ${hint}` });
   if (older.length > 0) {
     const count = countOf(older.flatMap(({ names }) => names).length);
     // The newest first: an older backup would fill its gaps with outdated values.
