@@ -36,6 +36,8 @@ const secretSchema = locationSchema.extend({
   clusterId: z.string().optional(),
   /** Keys of newer backups that could not be searched. */
   damaged: z.array(z.string()).readonly(),
+  /** Keys of newer backups that have its secrets engine at another path, the newest first. Absent if there is none. */
+  moved: z.array(z.string()).readonly().optional(),
   /** The settings in its metadata that are not defaults, by their names in the API. */
   metadata: valuesSchema,
   /** Whether the settings of its secrets engine require check-and-set. */

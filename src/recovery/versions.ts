@@ -41,13 +41,17 @@ export function describeSecret(secret: RecoveredSecret): string {
 export function warningsAbout({
   damaged,
   destroyedVersion,
-}: Pick<RecoveredSecret, 'damaged' | 'destroyedVersion'>): string[] {
+  moved = [],
+}: Pick<RecoveredSecret, 'damaged' | 'destroyedVersion' | 'moved'>): string[] {
   return [
     ...(destroyedVersion === undefined
       ? []
       : [
           `its latest version, ${destroyedVersion}, was destroyed: only an older backup can have it (--before)`,
         ]),
+    ...moved
+      .slice(0, 1)
+      .map((key) => `${key} is newer, and has this engine at another path: for a later value, use that path`),
     ...damaged.map((key) => `${key} is newer, but damaged or unreadable: it may have had a later value`),
   ];
 }

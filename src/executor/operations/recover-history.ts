@@ -47,6 +47,7 @@ export class PathHistory {
       const lost =
         removed(this.#sizes([backup, next]), between(changes.created)) +
         (between(changes.created) > 0 ? this.#lostAtUpgrade(backup, next) : 0) +
+        Number(this.#mayBeReplaced(backup, next)) +
         between(changes.deleted) +
         destroyed.length;
       return lost > 0 ? [{ backup, lost }] : [];
@@ -78,6 +79,14 @@ export class PathHistory {
       const kept = after.get(id)?.secrets ?? 0;
       return secrets === 0 && entries > 0 && kept > 0 ? sum + Math.max(1, entries - kept) : sum;
     }, 0);
+  }
+
+  /** Whether the engine at the path is new in `next`, and one that is gone by now may have been moved away for it. */
+  #mayBeReplaced(backup: BackupFacts, next: BackupFacts): boolean {
+    const idsIn = (facts: BackupFacts): string[] => (this.#candidates(facts) ?? []).map(([id]) => id);
+    const serves = (id: string): boolean => this.#serves.get(id) === true;
+    const before = idsIn(backup);
+    return before.length > 0 && !before.some(serves) && idsIn(next).some(serves);
   }
 
   #candidates(facts: BackupFacts): [string, EngineCounts][] | undefined {

@@ -42,19 +42,21 @@ export async function findMore(
     log(`checking whether the older ${next.key} has more`);
     // An older backup that cannot be opened must not keep the newer one from being used.
     const found = await withSandbox(next, (sandbox) => readFolder(sandbox, path)).catch(unlessInterrupted);
-    if (
-      found === undefined ||
-      'closed' in found ||
-      ('miss' in found && hadOtherPath(next, found.miss, mountId))
-    ) {
+    if (found === undefined || 'closed' in found) {
       failed.unshift(next);
       continue;
     }
+    if (hadOtherPath(next, engineIn(found), mountId)) failed.unshift(next);
     if ('changes' in found) pasts.set(next, found);
     if ('folder' in found) folders.set(next, found.folder.secrets);
   }
   const known = new Set([...secrets.map(({ name }) => name), ...unreadable]);
   return { ...beyond(known, folders), pasts, unchecked: [...failed, ...suspects()].map(({ key }) => key) };
+}
+
+/** The ID of the KV engine that serves the path in a backup. */
+function engineIn(found: FolderInBackup | { readonly miss: Partial<Miss> }): string | undefined {
+  return 'folder' in found ? found.folder.mountId : found.miss.location?.mountId;
 }
 
 function unlessInterrupted(error: unknown): undefined {
@@ -89,11 +91,14 @@ function beyond(
   return { older, further: [...new Map(byAge.map((each) => [each.name, each])).values()] };
 }
 
-/** Whether a backup lacks a folder only because its engine has another path in it. */
+/**
+ * Whether an engine has another path in a backup.
+ * @param atPath the engine that serves the path in that backup
+ */
 export function hadOtherPath(
   manifest: BackupFacts,
-  { location }: Partial<Miss>,
+  atPath: string | undefined,
   mountId: string | undefined,
 ): boolean {
-  return location?.mountId !== mountId && listsEngine(manifest, mountId);
+  return atPath !== mountId && listsEngine(manifest, mountId);
 }

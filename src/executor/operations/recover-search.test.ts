@@ -3,6 +3,7 @@ import { Failure } from '../../base/failure.ts';
 import { Random } from '../../base/testing/oracle.ts';
 import { requireFolderFlags } from '../../recovery/recover-folder.ts';
 import { outdatedFailure } from '../../recovery/outdated.ts';
+import { warningsAbout } from '../../recovery/versions.ts';
 import type { UnsealedSandbox } from '../inspect/kv-reader.ts';
 import { readFolder } from '../inspect/read-folder.ts';
 import { ago, backup } from '../testing/backups.ts';
@@ -25,18 +26,29 @@ interface Engine {
   readonly recent?: readonly string[];
   /** Whether it is mounted at another path. */
   readonly isElsewhere?: boolean;
+  /** ID of another engine that has taken its path, with the same names. */
+  readonly replacedBy?: string;
   readonly failure?: Failure;
 }
 
 function sandboxOf(
-  { id, names = [], deleted = [], destroyed = [], rewritten = [], recent = [], isElsewhere }: Engine,
+  {
+    id,
+    names = [],
+    deleted = [],
+    destroyed = [],
+    rewritten = [],
+    recent = [],
+    isElsewhere,
+    replacedBy,
+  }: Engine,
   time: Date,
   deletedAt = time,
 ): UnsealedSandbox {
   const own =
     id === undefined || isElsewhere
       ? {}
-      : { 'secret/': { type: 'kv', uuid: `${id}-0`, options: { version: '2' } } };
+      : { 'secret/': { type: 'kv', uuid: `${replacedBy ?? id}-0`, options: { version: '2' } } };
   const versionOf = (name: string): object => ({
     created_time: rewritten.includes(name) ? '2020-01-02T00:00:00Z' : '2020-01-01T00:00:00Z',
     ...(recent.includes(name) && { created_time: new Date(deletedAt.getTime() - 1).toISOString() }),
@@ -229,6 +241,17 @@ test('RECOVER-5: an upgrade to KV version 2 hides no loss', () => {
   expect(new PathHistory().beforeLosses(backups, changes)).toEqual([backups[1], backups[3]]);
 });
 
+test('RECOVER-5: the last backup before an engine was enabled is checked if another one is gone since', () => {
+  const backups = ['new:5:1:1', 'new:3 old:9:3:3', 'old:9:3:3', 'old:9:3:3'].map((engines, at) => ({
+    ...backup(at * HOUR),
+    contents: { entries: 0, mounts: 2, engines },
+  }));
+  const history = new PathHistory();
+  for (const each of backups.slice(0, 1)) history.learn(each, 'new-0');
+  const changes = { created: [], deleted: [], destroyed: [] };
+  expect(history.beforeLosses(backups, changes)).toEqual([backups[1], backups[2]]);
+});
+
 test('RECOVER-5: the latest loss is checked, however large the earlier ones are', async () => {
   const earlier = [0, 2, 4, 6].map((count) => ({
     id: 'old',
@@ -254,6 +277,28 @@ test('RECOVER-5: a newer backup counts as not read if the engine was moved befor
   expect(await searchFolder(history, 'secret/app')).toMatchObject({
     folder: { backup: history.keys[2], unchecked: [history.keys[1]] },
   });
+});
+
+test('RECOVER-5: a backup from before a loss counts as not read if another engine had the path in it', async () => {
+  const history = historyOf([
+    { id: 'old', names: ['app/a'] },
+    { id: 'old', names: ['app/a', 'other'], replacedBy: 'green' },
+  ]);
+  expect(await searchFolder(history, 'secret/app')).toMatchObject({
+    folder: { older: [], unchecked: [history.keys[1]] },
+  });
+});
+
+test('RECOVER-5: one secret comes with a warning if a newer backup has its engine at another path', async () => {
+  const warnings = async (history: SearchInput): Promise<string[] | false> => {
+    const result = await searchSecret(history, 'secret/app/a');
+    return 'secret' in result && warningsAbout(result.secret);
+  };
+  const history = historyOf([{}, { ...FULL, isElsewhere: true }, FULL]);
+  expect(await warnings(history)).toEqual([
+    expect.stringContaining(`${history.keys[1]} is newer, and has this engine at another path`),
+  ]);
+  expect(await warnings(historyOf([{}, { id: 'old' }, FULL]))).toEqual([]);
 });
 
 test('older backups that may have more and were not read are named, and do not stop the recovery', async () => {

@@ -72,6 +72,12 @@ export class BackupSearch<T extends object> {
     return this.#candidates.map(({ manifest }) => manifest);
   }
 
+  /** The usable backups that are newer than one of them, the newest first. */
+  newerThan(backup: BackupFacts): BackupFacts[] {
+    const backups = this.#candidates.map(({ manifest }) => manifest);
+    return backups.slice(0, backups.indexOf(backup));
+  }
+
   /** The backups that could not be searched, by their keys: all, or those that are newer than one. */
   damaged(newerThan?: BackupFacts): Map<string, Failure> {
     const found = new Map<string, Failure>();

@@ -21,7 +21,8 @@ export async function searchSecret(input: SearchInput, path: string): Promise<Se
   if (hit === undefined) return { miss: await missOf(search, input, path) };
   const { found, manifest } = hit;
   if ('closed' in found) return { miss: closedIn(manifest, found.closed) };
-  return { secret: { ...found.secret, ...originOf(search, manifest) } };
+  const moved = movedSince(search, manifest, found.secret.mountId);
+  return { secret: { ...found.secret, ...originOf(search, manifest), ...(moved.length > 0 && { moved }) } };
 }
 
 /**
@@ -37,11 +38,7 @@ export async function searchFolder(input: SearchInput, path: string): Promise<Fo
   search.history.learn(manifest, found.folder.mountId);
   const backups = await search.backups();
   const earlier = backups.slice(backups.indexOf(manifest));
-  const newer = backups.slice(0, backups.indexOf(manifest));
-  const moved = newer.filter((each) => {
-    const miss = search.misses.get(each);
-    return miss !== undefined && hadOtherPath(each, miss, found.folder.mountId);
-  });
+  const newer = search.newerThan(manifest);
   const { further, pasts, ...more } = await findMore(input, path, found, (changes) =>
     search.history.beforeLosses(earlier, changes),
   );
@@ -61,8 +58,16 @@ export async function searchFolder(input: SearchInput, path: string): Promise<Fo
     .filter((name) => !listed.has(name));
   const shortLived = [...new Set([...findShortLived(found, backups), ...removed])];
   const origin = originOf(search, manifest);
-  const unchecked = [...moved.map(({ key }) => key), ...more.unchecked];
+  const unchecked = [...movedSince(search, manifest, found.folder.mountId), ...more.unchecked];
   return { folder: { ...found.folder, ...origin, ...more, unchecked, outdated, deletedLater, shortLived } };
+}
+
+/** Keys of the newer backups that were opened and have an engine at another path, the newest first. */
+function movedSince(search: BackupSearch<object>, hit: BackupFacts, mountId: string | undefined): string[] {
+  return search.newerThan(hit).flatMap((each) => {
+    const miss = search.misses.get(each);
+    return miss !== undefined && hadOtherPath(each, miss.location?.mountId, mountId) ? [each.key] : [];
+  });
 }
 
 /** A folder is also a miss if all its secrets are deleted in every backup. */

@@ -185,9 +185,21 @@ export async function recoverInto(
   terminal.log(`\n${describeSecret(secret)}`);
   const version = chooseVersion(secret, options.secretVersion);
   const written = await writeVersion({ live, permissions }, secret, version, { ...options, ...terminal });
-  const { namespace, mount, engine, backup, made, damaged, destroyedVersion } = secret;
+  const { namespace, mount, engine, backup, made, damaged, moved, destroyedVersion } = secret;
   const versions = secret.versions.map(({ data, ...one }) => ({ ...one, keys: Object.keys(data) }));
-  return { path, namespace, mount, engine, backup, made, damaged, destroyedVersion, versions, written };
+  return {
+    path,
+    namespace,
+    mount,
+    engine,
+    backup,
+    made,
+    damaged,
+    moved,
+    destroyedVersion,
+    versions,
+    written,
+  };
 }
 
 function searchFlags({ before, backup }: RecoverOptions, { lastGood }: BackupSource): string[] {
