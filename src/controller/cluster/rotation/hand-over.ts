@@ -7,7 +7,7 @@ import type { Stored } from '../../../kube/object.ts';
 import { labelsOf } from '../../../model/names.ts';
 import { restoresOf } from '../../../model/restores.ts';
 import { manualKeyField, nextKeyName } from '../../../model/seal-key-rotation.ts';
-import { keyIdIn, keyIn, keysLostBy, previousKeyId } from '../../../model/seal-keys.ts';
+import { keyIdIn, keyIn, keysLostBy, previousKeyId, retiredKeysIn } from '../../../model/seal-keys.ts';
 import { UNSEAL_KEY_FILE } from '../../../model/server-pod.ts';
 import { isActive, runsOf } from '../../model/backup-runs.ts';
 import type { ClusterContext, ReadContext } from '../../model/context.ts';
@@ -85,16 +85,18 @@ export async function finishHandOver(ctx: ClusterContext): Promise<Stored<Secret
 }
 
 /**
- * The name of the request, if it has the same keys as the Secret. Members with both keys mount that one: a kubelet keeps serving a
- * replaced immutable Secret until no pod on its node uses the name.
+ * The name of the request, if it has both keys of the rotation. Members mount that one, also after other keys were added to the Secret:
+ * a kubelet keeps serving a replaced immutable Secret until no pod on its node uses the name.
  */
 export async function handedOverSecret(
   ctx: ClusterContext,
   secret: Stored<Secret>,
 ): Promise<string | undefined> {
   const request = (await readRequest(ctx)) ?? (await copyForMembers(ctx, secret));
-  const isSame = request && keyIdIn(request) === keyIdIn(secret) && keysLostBy(secret, request).length === 0;
-  return isSame ? request.metadata.name : undefined;
+  if (request === undefined || keyIdIn(request) !== keyIdIn(secret)) return undefined;
+  return retiredKeysIn(request).has(previousKeyId(ctx.spec, secret) ?? '')
+    ? request.metadata.name
+    : undefined;
 }
 
 /**

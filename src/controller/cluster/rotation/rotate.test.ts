@@ -132,6 +132,27 @@ describe('a rotation of the seal key', () => {
     expectRotated(world);
   });
 
+  test.each([1, 3])('keeps members on the request if a key is added after %d reconciles', async (late) => {
+    const world = await rotating('AddingKey', { replicas: 3 });
+    const { kube } = world;
+    await world.run(late - 1);
+    const template = kube.get(StatefulSet, 'bao')?.spec?.template;
+    const { metadata, data } = kube.get(Secret, 'bao-unseal-key') ?? {};
+    const added = { ...data, [`retired-${THIRD}`]: KEYS[2].toString('base64') };
+    kube.delete(Secret, 'bao-unseal-key');
+    const { labels, annotations } = metadata ?? {};
+    kube.put(Secret, {
+      metadata: { name: 'bao-unseal-key', labels, annotations },
+      immutable: true,
+      data: added,
+    });
+    await world.run(1);
+    expect(kube.get(StatefulSet, 'bao')?.spec?.template).toEqual(template);
+    await world.until('Completed');
+    expect({ sealed: world.sealed, root: world.root }).toEqual({ sealed: [], root: SECOND });
+    expect(kube.get(Secret, 'bao-unseal-key')?.data).toEqual(added);
+  });
+
   test('leaves the Secret immutable, so that an earlier file cannot overwrite the new key', async () => {
     const { kube } = await rotating('Completed');
     expect(kube.get(Secret, 'bao-unseal-key')?.immutable).toBe(true);
