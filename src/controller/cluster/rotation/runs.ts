@@ -44,7 +44,8 @@ export async function backUp(ctx: ClusterContext, rotation: Rotation): Promise<s
   const run = await ensureRun(ctx, 'backup', { cronJob: names.backup, name });
   const failure = run?.outcome?.failure;
   if (failure === undefined) return waitFor(ctx, run, name);
-  return `waiting for a backup. Job ${name} failed: ${sentence(failure)}. Once that is fixed: kubectl openbao backup`;
+  const cause = sentence(failure).replace(/\.$/, '');
+  return `waiting for a backup. Job ${name} failed: ${cause}. Once that is fixed: kubectl openbao backup`;
 }
 
 const laterOf = (time: string, other = time): string => (other > time ? other : time);
