@@ -73,6 +73,7 @@ export const restoreStatusSchema = z.object({
     ),
   phaseTime: time.optional().describe('When the current phase began.'),
   message: z.string().optional().describe('Current step, or the result and what to do next.'),
+  warning: z.string().optional().describe('Why the selected backup may not be the one that you meant.'),
   waitingForUser: z
     .boolean()
     .optional()

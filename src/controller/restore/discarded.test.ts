@@ -17,21 +17,27 @@ const earlier = (status: object = {}, cluster = 'bao'): object => ({
   status: { phase: 'Completed', key: `second/${OLDER}`, startTime: '2026-12-17T09:00:00Z', ...status },
 });
 
-test('latest is not restored if the store has the record of a later restore', () => {
-  expect(afterCheck({ discarded: { restored: OLDER } })).toEqual({
-    phase: 'Failed',
-    failureCode: 'config',
-    message:
-      `the latest backup, ${LATEST}, may have data that was discarded: ${OLDER} was restored after it. ` +
-      "The cluster's data is unchanged. To retry, create a new OpenBaoRestore that names the backup in source.key",
+test('latest is restored with a warning if the store has the record of a later restore', () => {
+  expect(afterCheck({ discarded: { restored: OLDER } })).toMatchObject({
+    phase: 'Preparing',
+    key: LATEST,
+    warning: `the latest backup, ${LATEST}, may have data that was discarded: ${OLDER} was restored after it`,
   });
-  expect(afterCheck({ discarded: {} }).phase).toBe('Failed');
+  expect(afterCheck({ discarded: {} }).warning).toContain('another backup was restored');
 });
 
-test('nor after a restore from a copy, of which the store has no record', () => {
-  expect(afterCheck({}, {}, earlier())).toMatchObject({
-    phase: 'Failed',
-    message: expect.stringContaining(`second/${OLDER} of copy offsite was restored after it`),
+test('also after a restore from a copy, of which the store has no record', () => {
+  expect(afterCheck({}, {}, earlier()).warning).toContain(
+    `second/${OLDER} of copy offsite was restored after it`,
+  );
+});
+
+test('the result repeats the warning', () => {
+  const { restore } = aContext({ status: { phase: 'Settling', key: LATEST, warning: 'it is old' } });
+  const seen = { restore, elapsed: 0, job: { job: {}, outcome: {} }, hasAccess: true, isVerified: true };
+  expect(decide(seen as unknown as Observed).progress).toMatchObject({
+    phase: 'Completed',
+    message: expect.stringContaining(`restored ${LATEST}. Warning: it is old. Log in again`),
   });
 });
 
@@ -47,6 +53,10 @@ test.each<[string, object, object[]]>([
     {},
     [earlier({ key: `second/${LATEST}`, startTime: '2026-12-17T10:00:00Z' }), earlier()],
   ],
-])('it is restored if %s', (_why, source, restores) => {
-  expect(afterCheck({}, source, ...restores)).toMatchObject({ phase: 'Preparing', key: LATEST });
+])('there is no warning if %s', (_why, source, restores) => {
+  expect(afterCheck({}, source, ...restores)).toMatchObject({
+    phase: 'Preparing',
+    key: LATEST,
+    warning: undefined,
+  });
 });

@@ -30,7 +30,10 @@ interface Row {
   /** Further status fields. */
   readonly keep?: (
     seen: Observed,
-  ) => Pick<RestoreStatus, 'key' | 'sealKeyId' | 'rootSealKeyId' | 'snapshot' | 'job' | 'waitingForUser'>;
+  ) => Pick<
+    RestoreStatus,
+    'key' | 'sealKeyId' | 'rootSealKeyId' | 'snapshot' | 'job' | 'waitingForUser' | 'warning'
+  >;
 }
 
 /** Milliseconds that a restore waits for its cluster, or for OpenBao. Starting a day late would surprise users. */
@@ -193,11 +196,6 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
       message: (seen) => causeOf(seen) ?? 'the report of the verification was lost',
     },
     {
-      when: (seen) => whyDiscarded(seen) !== undefined,
-      next: 'Failed',
-      message: (seen) => whyDiscarded(seen) ?? '',
-    },
-    {
       when: (seen) => seen.due === 'check' && foreignKeyIn(seen) !== undefined,
       next: 'Failed',
       message: (seen) => foreignKeyIn(seen) ?? '',
@@ -206,7 +204,7 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
     {
       when: ({ due }) => due === 'check',
       message: (seen) => `${reportOf(seen)?.verified?.key ?? ''} is verified`,
-      keep: verifiedBackup,
+      keep: (seen) => ({ ...verifiedBackup(seen), warning: whyDiscarded(seen) }),
     },
     {
       when: ({ due }) => due === 'isolation',
@@ -295,7 +293,7 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
       when: (seen) => seen.isVerified === true || reportOf(seen)?.restored?.proven === true,
       next: 'Completed',
       message: (seen) =>
-        `restored ${backupOf(seen)}. Log in again: users, policies and tokens are now the ones from the backup` +
+        `restored ${backupOf(seen)}. ${warningIn(seen)}Log in again: users, policies and tokens are now the ones from the backup` +
         (seen.hasAccess === false ? noAccess(seen) : ''),
     },
     {
@@ -310,6 +308,9 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
     },
   ],
 };
+
+const warningIn = ({ restore: { status } }: Observed): string =>
+  status?.warning === undefined ? '' : `Warning: ${status.warning}. `;
 
 const noAccess = ({ restore, cluster = '' }: Observed): string =>
   `. The operator can no longer log in. ${adminTokenHint({ namespace: restore.metadata.namespace, cluster })}`;
@@ -347,7 +348,7 @@ export function decide(seen: Observed): Step {
 }
 
 function failed(cause: string, seen: Observed): RestoreProgress {
-  const ofJob = whyDiscarded(seen) === undefined ? seen.job?.outcome?.failure?.code : 'config';
+  const ofJob = seen.job?.outcome?.failure?.code;
   const failureCode = ofJob ?? seen.failure?.code;
   // The Job for the pre-restore backup reads other data.
   const sourceFailure = seen.due === 'snapshot' ? undefined : ofJob;

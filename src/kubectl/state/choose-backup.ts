@@ -61,33 +61,19 @@ export function chooseBackup(
   });
 }
 
-/**
- * Verifies that no other backup was restored after the latest one. The operator checks that only if the OpenBaoRestore has no key.
- * @throws {Failure} `config` with both candidates
- */
-export function requireNotDiscarded(
+/** A warning if another backup was restored after the latest one. The operator checks that only if the OpenBaoRestore has no key. */
+export function discardedWarning(
   { metadata, status }: Pick<Stored<OpenBaoCluster>, 'metadata' | 'status'>,
   { source, known }: SelectedBackup,
   restores: readonly Stored<OpenBaoRestore>[],
-): void {
+): string | undefined {
   const key = source.key ?? (known ?? regularBackups(status?.backup ?? {})[0])?.key ?? '';
   const later = restoreAfter(key, restores, { cluster: metadata.name });
-  if (later !== undefined) throw discarded(key, later);
-}
-
-function discarded(key: string, later: Stored<OpenBaoRestore>): Failure {
+  if (later === undefined) return undefined;
   const { copy } = later.spec?.source ?? {};
-  const hint = [
-    'Choose a backup:',
-    `  --backup=${shellWord(later.status?.key ?? '')}${copy === undefined ? '' : ` --copy=${copy}`}`,
-    `      restored since, by OpenBaoRestore ${later.metadata.name}`,
-    `  --backup=${shellWord(key)}`,
-    '      the latest, from before that restore',
-  ].join('\n');
-  return new Failure(
-    'config',
-    'nothing was restored, because the latest backup may have data that was discarded',
-    { hint },
+  return (
+    `warning: this backup may have data that was discarded: OpenBaoRestore ${later.metadata.name} has restored another one since. ` +
+    `To use that one, add --backup=${shellWord(later.status?.key ?? '')}${copy === undefined ? '' : ` --copy=${copy}`}`
   );
 }
 
