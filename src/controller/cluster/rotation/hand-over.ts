@@ -7,13 +7,21 @@ import type { Stored } from '../../../kube/object.ts';
 import { labelsOf } from '../../../model/names.ts';
 import { restoresOf } from '../../../model/restores.ts';
 import { manualKeyField, nextKeyName } from '../../../model/seal-key-rotation.ts';
-import { keyIdIn, keyIn, keysLostBy, previousKeyId, retiredKeysIn } from '../../../model/seal-keys.ts';
+import {
+  keyIdIn,
+  keyIn,
+  keysLostBy,
+  previousKeyId,
+  retiredKeysIn,
+  rotationIn,
+} from '../../../model/seal-keys.ts';
 import { UNSEAL_KEY_FILE } from '../../../model/server-pod.ts';
 import { isActive, runsOf } from '../../model/backup-runs.ts';
 import type { ClusterContext, ReadContext } from '../../model/context.ts';
 import { adoptSecret } from '../kept-secrets.ts';
 import { lostKeyFailure, readConfiguredKeys } from '../seal-key.ts';
 import { whyUnsteady, type Situation } from './situation.ts';
+import { writeRotation } from './state.ts';
 
 /** The Secret that requests a rotation, if there is one. */
 export function readRequest(ctx: ClusterContext): Promise<Stored<Secret> | undefined> {
@@ -62,7 +70,10 @@ export async function handOver(
   const { metadata } = secret;
   if (secret.immutable === true) {
     await operator.client.delete(Secret, metadata, { uid: metadata.uid }, signal);
-    await finishHandOver(ctx);
+    const created = await finishHandOver(ctx);
+    // The request of a running rotation puts back an earlier key that was removed meanwhile.
+    const rotation = keyIdIn(created) === keyIdIn(secret) ? rotationIn(ctx.spec, secret) : undefined;
+    if (rotation !== undefined) await writeRotation(ctx, created, rotation);
     return;
   }
   const { resourceVersion } = metadata;

@@ -153,6 +153,26 @@ describe('a rotation of the seal key', () => {
     expect(kube.get(Secret, 'bao-unseal-key')?.data).toEqual(added);
   });
 
+  test('still rehearses if an earlier key is removed meanwhile, and puts that key back', async () => {
+    const world = await rotating('Completed');
+    const { kube } = world;
+    await world.run(2);
+    world.request(2);
+    await world.until('Settling');
+    const { metadata, data = {} } = kube.get(Secret, 'bao-unseal-key') ?? {};
+    const rest = Object.fromEntries(Object.entries(data).filter(([name]) => name !== `retired-${FIRST}`));
+    kube.delete(Secret, 'bao-unseal-key');
+    const { labels, annotations } = metadata ?? {};
+    kube.put(Secret, {
+      metadata: { name: 'bao-unseal-key', labels, annotations },
+      immutable: true,
+      data: rest,
+    });
+    await world.until('Completed');
+    await world.run(2);
+    expectRotated(world, 2);
+  });
+
   test('leaves the Secret immutable, so that an earlier file cannot overwrite the new key', async () => {
     const { kube } = await rotating('Completed');
     expect(kube.get(Secret, 'bao-unseal-key')?.immutable).toBe(true);
