@@ -115,6 +115,17 @@ test('after a terminal was closed at the question, the same command uses the sav
   await expect(session.rotate()).rejects.toThrow(/exists, and has the current key/);
 });
 
+test.each([NEXT, 'bao-unseal-key'])(
+  'requests nothing if %s gets another key during the question',
+  async (name) => {
+    const session = new Session();
+    const data = dataOfKeys({ key: OTHER, [`retired-${digestOf(OLD)}`]: OLD });
+    const ask = () => Promise.resolve(void session.secrets.set(name, { metadata: {}, data }));
+    await expect(session.rotate({ ask })).rejects.toThrow(/the key of .*new\.yaml is not used/);
+    expect(session.writes).toEqual([]);
+  },
+);
+
 test.each(['its file', 'no file', 'another file'])(
   'with %s it follows a rotation that is under way, and starts no second',
   async (which) => {

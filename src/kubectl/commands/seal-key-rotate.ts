@@ -189,6 +189,16 @@ async function request(
     'Copy it to a safe place outside of Kubernetes now: from here on, the data and new backups are lost without it.',
   );
   await ask({ prompt: 'Type yes when it is saved', expected: 'yes', otherwise: 'the key was not changed' });
+  const now = await readRotationState(access, cluster, signal);
+  if (now.underWay !== undefined || (now.secret && keyIdIn(now.secret)) !== (secret && keyIdIn(secret))) {
+    throw new Failure(
+      'config',
+      `the seal key was changed in the meantime, so the key of ${file} is not used`,
+      {
+        hint: `That file will not open new backups. Save the right one: ${kubectlCommand(access, 'openbao seal-key save --file=FILE')}`,
+      },
+    );
+  }
   // First, so that the request is found even if this process ends right after creating it.
   await notifyOperator(access, cluster, REQUESTED, signal);
   // The labels decide whether the Secret is deleted with the cluster.
