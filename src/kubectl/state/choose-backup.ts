@@ -69,12 +69,17 @@ export function discardedWarning(
 ): string | undefined {
   const key = source.key ?? (known ?? regularBackups(status?.backup ?? {})[0])?.key ?? '';
   const later = restoreAfter(key, restores, { cluster: metadata.name });
-  if (later === undefined) return undefined;
-  const { copy } = later.spec?.source ?? {};
   return (
+    later &&
     `warning: this backup may have data that was discarded: OpenBaoRestore ${later.metadata.name} has restored another one since. ` +
-    `To use that one, add --backup=${shellWord(later.status?.key ?? '')}${copy === undefined ? '' : ` --copy=${copy}`}`
+      `To use that one, add ${flagsOf(later)}`
   );
+}
+
+/** The flags of `restore` that select the same backup. */
+function flagsOf({ spec, status }: OpenBaoRestore): string {
+  const copy = spec?.source?.copy;
+  return `--backup=${shellWord(status?.key ?? '')}${copy === undefined ? '' : ` --copy=${copy}`}`;
 }
 
 /** The status describes the bucket as it is now, so the choice is left to the executor. */
