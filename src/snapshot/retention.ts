@@ -9,6 +9,7 @@ import {
   serverOf,
   withAllAddresses,
   type KnownBackup,
+  type RestoreRecord,
 } from './restores.ts';
 import { applyLimits, hasLimit, type Limits } from './retention-limits.ts';
 import { neededLinks, type Guard } from './retention-links.ts';
@@ -35,6 +36,8 @@ export interface StoredBackups {
   readonly archived?: readonly { readonly key: string; readonly isMarked: boolean }[];
   /** Manifests without their snapshot, and when they were stored. */
   readonly withoutObject: readonly { readonly key: string; readonly modified: Date }[];
+  /** The restores that followed unusable backups, by the keys of those. */
+  readonly afterUnusable?: ReadonlyMap<string, RestoreRecord>;
   /** Key of a backup that a person has accepted. Losses up to it do not count. */
   readonly accepted?: string | undefined;
   readonly modified?: StoredTimes | undefined;
@@ -125,7 +128,7 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
     ['LostData', (key) => withData.has(key)],
     ['ShowsLoss', (key) => evidence.has(key)],
     ['OtherServer', (key) => ofOtherServers.has(key)],
-    ...restoredSinceLastBackup(ordered),
+    ...restoredSinceLastBackup(ordered, stored),
   ]);
   // These rules come last: they depend on what the others keep.
   const restores = neededRestores(guarded, ordered, lossesIn);
@@ -137,19 +140,22 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
 }
 
 /**
- * Keeps the backups that were restored after the last ordinary one: until the next, no other may have the live data. In a copy, an
- * older backup can have the record of that.
+ * Keeps the backups that were restored after the last good ordinary one: until the next, no other may have the live data. In a copy, an
+ * older backup can have the record of that, and in any store an unusable one.
  */
-function restoredSinceLastBackup(ordered: readonly KnownBackup[]): Rule[] {
-  const last = ordered.findLastIndex(({ kind }) => kind !== 'pre-restore');
+function restoredSinceLastBackup(ordered: readonly KnownBackup[], stored: StoredBackups): Rule[] {
+  const { afterUnusable = [] } = stored;
+  const doubtful = doubtfulOf(stored);
+  const last = ordered.findLastIndex(({ key, kind }) => kind !== 'pre-restore' && !doubtful.has(key));
   const records = restoresSince(ordered, last);
-  const names = new Set(records.map(({ key }) => backupName(key)));
+  const unusable = new Map([...afterUnusable].filter(([key]) => key > (ordered[last]?.key ?? '')));
+  const names = new Set([...records, ...unusable.values()].map(({ key }) => backupName(key)));
   const showing = ordered.filter(
     ({ replacedBy }, at) => at < last && replacedBy && records.includes(replacedBy),
   );
   return [
     ['Restored', (key) => names.has(backupName(key))],
-    ['ShowsRestore', (key) => showing.some((each) => each.key === key)],
+    ['ShowsRestore', (key) => unusable.has(key) || showing.some((each) => each.key === key)],
   ];
 }
 

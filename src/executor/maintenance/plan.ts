@@ -1,5 +1,5 @@
 import type { BackupManifest } from '../../snapshot/manifest.ts';
-import { isLegacy } from '../../snapshot/restores.ts';
+import { isLegacy, type RestoreRecord } from '../../snapshot/restores.ts';
 import { planRetention, type RetentionPlan, type RetentionPolicy } from '../../snapshot/retention.ts';
 import { hasLimit } from '../../snapshot/retention-limits.ts';
 import { endOfAges, markedBackups, type Catalogue } from '../repository/catalogue.ts';
@@ -57,7 +57,8 @@ export async function planFor(planning: Planning): Promise<CheckedPlan> {
 export async function previewPlan(planning: Planning): Promise<RetentionPlan> {
   const recounter = new Recounter(planning.repository, planning.signal);
   await recounter.load(planning.catalogue.backups);
-  return planOnce(planning, recounter.apply(planning.catalogue.backups), new Map()).plan;
+  const manifests = recounter.apply(planning.catalogue.backups);
+  return planOnce(planning, manifests, new Map(), await restoresAfterUnusable(planning)).plan;
 }
 
 /** Before a plan may delete a backup, those that replace it are checked. One that fails is set aside, and the plan is made again. */
@@ -67,9 +68,10 @@ async function planWithChecks(planning: Planning): Promise<CheckedPlan> {
   const failedChecks = checks.failed;
   const recounter = new Recounter(repository, signal);
   await recounter.load(catalogue.backups);
+  const afterUnusable = await restoresAfterUnusable(planning);
   for (;;) {
     const manifests = recounter.apply(catalogue.backups);
-    const { plan, verified } = planOnce(planning, manifests, failedChecks);
+    const { plan, verified } = planOnce(planning, manifests, failedChecks, afterUnusable);
     if (verified !== undefined && hasLimit(policy)) {
       const older = olderThan(verified, manifests).filter(({ key }) => !failedChecks.has(key));
       if (await recounter.count(toRecount(plan, verified, older))) continue;
@@ -81,10 +83,25 @@ async function planWithChecks(planning: Planning): Promise<CheckedPlan> {
   }
 }
 
+/** The records that the catalogue lacks, since their backups are unusable. They may name the only backup of the live data. */
+async function restoresAfterUnusable({
+  repository,
+  catalogue,
+  signal,
+}: Planning): Promise<Map<string, RestoreRecord>> {
+  const found = new Map<string, RestoreRecord>();
+  for (const { key, backup } of catalogue.unusable) {
+    const record = !backup && (await repository.readRestoreRecord(key, signal));
+    if (record) found.set(key, record);
+  }
+  return found;
+}
+
 function planOnce(
   planning: Planning,
   usable: readonly BackupManifest[],
   failedChecks: ReadonlyMap<string, string>,
+  afterUnusable: ReadonlyMap<string, RestoreRecord>,
 ): { readonly plan: RetentionPlan; readonly verified: BackupManifest | undefined } {
   const { catalogue, policy, made, accepted, addresses, now } = planning;
   const { withoutObject, modified, received } = catalogue;
@@ -99,6 +116,7 @@ function planOnce(
     damaged,
     archived,
     withoutObject,
+    afterUnusable,
     accepted,
     modified,
     received,

@@ -71,15 +71,14 @@ function stateOf({ entries }: BackupManifest): string | undefined {
   return entries.find(({ name }) => name === 'state.bin')?.sha256;
 }
 
-/** A pre-restore backup after the latest that is unusable, and with it the record of its restore. */
+/** A backup after the latest that is unusable, and with it the record of its restore. */
 export function unusableRestore(
   { unusable, sidecars }: Pick<Catalogue, 'unusable' | 'sidecars'>,
   latest: BackupManifest,
 ): Unusable | undefined {
   const id = parseObjectKey(latest.key)?.clusterId;
   return unusable.findLast(({ key }) => {
-    const { kind, clusterId } = parseObjectKey(key) ?? {};
-    const isAfter = kind === 'pre-restore' && clusterId === id && key > latest.key;
+    const isAfter = parseObjectKey(key)?.clusterId === id && key > latest.key;
     return isAfter && sidecars.has(sidecarKey({ key, kind: 'replaced' }));
   });
 }
