@@ -258,7 +258,7 @@ describe('a first member that does not become ready after a restart', () => {
     const kube = await halfSetUp((there) => {
       there.putVolume('bao', 'bao-0', {}, { deletionTimestamp: '2026-12-18T09:59:59Z' });
       there.putMember('bao', 'bao-0', { ready: false });
-      there.put(Pod, { ...there.get(Pod, 'bao-0'), spec: { nodeName: 'node' } } as never);
+      there.put(Pod, { ...there.get(Pod, 'bao-0'), spec: { nodeName: 'node', containers: [] } } as never);
     });
     expect(isThere(kube)).toEqual([true, false]);
   });
