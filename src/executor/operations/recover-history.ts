@@ -41,7 +41,8 @@ export class PathHistory {
       if (next === undefined) return [];
       const between = (times: readonly number[]): number =>
         times.filter((time) => time > backup.started.getTime() && time <= next.finished.getTime()).length;
-      // If any backup has a version that was destroyed, the first one after its write does.
+      // If any backup has a version that was destroyed, the first one after its write does. Otherwise the last one before it has
+      // the previous version.
       const since = backups[at + 1]?.started.getTime() ?? -Infinity;
       const destroyed = changes.destroyed.filter((time) => time > since && time <= backup.started.getTime());
       const lost =
@@ -49,6 +50,7 @@ export class PathHistory {
         (between(changes.created) > 0 ? this.#lostAtUpgrade(backup, next) : 0) +
         Number(this.#mayBeReplaced(backup, next)) +
         between(changes.deleted) +
+        between(changes.destroyed) +
         destroyed.length;
       return lost > 0 ? [{ backup, lost }] : [];
     });

@@ -36,7 +36,7 @@ export async function findMore(
   const folders = new Map<BackupFacts, readonly FolderSecret[]>();
   const failed: BackupFacts[] = [];
   const suspects = (): BackupFacts[] =>
-    beforeLosses([...pasts.values()].reduce(withDeletions, changes)).filter((each) => !opened.has(each));
+    beforeLosses([...pasts.values()].reduce(withChanges, changes)).filter((each) => !opened.has(each));
   for (let [next] = suspects(); next !== undefined && opened.size < OLDER_TRIES; [next] = suspects()) {
     opened.add(next);
     log(`checking whether the older ${next.key} has more`);
@@ -65,13 +65,13 @@ function unlessInterrupted(error: unknown): undefined {
   return undefined;
 }
 
-/** Adds the deletions that only an older backup records. */
-function withDeletions(known: FolderChanges, { changes }: FolderPast): FolderChanges {
-  const merged = (kind: 'deleted' | 'destroyed'): number[] => {
+/** Adds the changes that only an older backup records. */
+function withChanges(known: FolderChanges, { changes }: FolderPast): FolderChanges {
+  const merged = (kind: keyof FolderChanges): number[] => {
     const seen = new Set(known[kind]);
     return [...known[kind], ...changes[kind].filter((time) => !seen.has(time))];
   };
-  return { ...known, deleted: merged('deleted'), destroyed: merged('destroyed') };
+  return { created: merged('created'), deleted: merged('deleted'), destroyed: merged('destroyed') };
 }
 
 /** The secrets of older backups that are not among the known ones. */

@@ -24,6 +24,8 @@ interface Engine {
   readonly rewritten?: readonly string[];
   /** Those of `deleted` that were written just before their deletion. */
   readonly recent?: readonly string[];
+  /** When some of `names` were created. */
+  readonly created?: Readonly<Record<string, Date>>;
   /** Whether it is mounted at another path. */
   readonly isElsewhere?: boolean;
   /** ID of another engine that has taken its path, with the same names. */
@@ -39,6 +41,7 @@ function sandboxOf(
     destroyed = [],
     rewritten = [],
     recent = [],
+    created,
     isElsewhere,
     replacedBy,
   }: Engine,
@@ -65,7 +68,11 @@ function sandboxOf(
     if (!names.includes(name)) return undefined;
     return section === 'data'
       ? { data: { v: name } }
-      : { current_version: 1, versions: { 1: versionOf(name) } };
+      : {
+          current_version: 1,
+          created_time: created?.[name]?.toISOString(),
+          versions: { 1: versionOf(name) },
+        };
   };
   const request = (method: string, path: string) => {
     const data = respond(method, path);
@@ -158,6 +165,25 @@ test.each([
     expect(history.opened).toEqual([0, 1, 4]);
   },
 );
+
+test('RECOVER-5: an older backup is named that has a secret whose next version was written and destroyed between two backups', async () => {
+  const after = { ...FULL, deleted: [], destroyed: ['app/b'], recent: ['app/b'] };
+  const history = historyOf([after, after, FULL, FULL]);
+  expect(await searchFolder(history, 'secret/app')).toMatchObject({
+    folder: { older: [{ backup: history.keys[2], names: ['b'] }], unchecked: [] },
+  });
+});
+
+test('RECOVER-5: a loss is not hidden by a new secret in the folder that was removed later', async () => {
+  const history = historyOf([
+    { id: 'old', names: ['app/a'] },
+    { id: 'old', names: ['app/a', 'app/new'], created: { 'app/new': ago(1.5 * HOUR) } },
+    { id: 'old', names: ['app/a', 'app/b'] },
+  ]);
+  expect(await searchFolder(history, 'secret/app')).toMatchObject({
+    folder: { older: [{ names: ['new'] }, { backup: history.keys[2], names: ['b'] }], unchecked: [] },
+  });
+});
 
 test('RECOVER-5: values are named that only an older backup has, as deleted', async () => {
   const between = {
