@@ -1,4 +1,5 @@
 import { Failure } from '../../base/failure.ts';
+import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
 import { backupsWithLostData } from '../repository/lost-data.ts';
 import type { Repository } from '../repository/repository.ts';
@@ -13,11 +14,14 @@ export async function* backupsToSearch(
 ): AsyncGenerator<Candidate> {
   const seen = new Set<string>();
   let latest: BackupManifest | undefined;
+  let oldest: BackupManifest | undefined;
   for await (const candidate of backupsToTry(repository, selector, signal)) {
     for (const { key } of [candidate.manifest, ...candidate.skipped]) seen.add(key);
     latest ??= candidate.manifest;
+    oldest = candidate.manifest;
     yield candidate;
   }
+  await warnOfOlderUnusable(repository, selector, oldest, signal);
   const older =
     fallback === undefined
       ? await keptForData(repository, selector, latest, signal)
@@ -25,6 +29,25 @@ export async function* backupsToSearch(
         ? []
         : [await readFallback(repository, fallback, signal)];
   for (const manifest of older.filter(({ key }) => !seen.has(key))) yield { manifest, skipped: [] };
+}
+
+/** Candidates name only the unusable backups that are newer than they are. */
+async function warnOfOlderUnusable(
+  repository: Repository,
+  { wanted, warn }: BackupSelector,
+  oldest: BackupManifest | undefined,
+  signal: AbortSignal,
+): Promise<void> {
+  if (wanted !== LATEST || oldest === undefined) return;
+  const older = (await repository.list(signal)).unusable.filter(
+    ({ key }) => key < oldest.key && parseObjectKey(key)?.clusterId === oldest.cluster.id.slice(0, 8),
+  );
+  const newest = older.at(-1);
+  if (newest === undefined) return;
+  const others = older.length > 1 ? `, as are ${older.length - 1} before it` : '';
+  warn?.(
+    `the older ${newest.key} is skipped${others}: ${newest.failure.message.replace(`${newest.key}: `, '')}`,
+  );
 }
 
 async function keptForData(

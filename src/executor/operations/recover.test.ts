@@ -267,6 +267,27 @@ test('the backup that retention keeps for its data is searched last, and a pre-r
   });
 });
 
+test('an unusable backup is named that is older than all usable ones', async () => {
+  const [good, cut] = [backup(1), backup(9)];
+  const store = storeWith(good, cut);
+  store.set(cut.key, Buffer.from('s'), cut.finished);
+  const warningsFor = async (wanted: string): Promise<string[]> => {
+    const warnings: string[] = [];
+    const selector = {
+      wanted,
+      now: NOW,
+      withoutManifest: false,
+      warn: (line: string) => warnings.push(line),
+    };
+    await Array.fromAsync(
+      backupsToSearch(repositoryIn(store), selector, undefined, new AbortController().signal),
+    );
+    return warnings;
+  };
+  expect(await warningsFor(LATEST)).toEqual([expect.stringContaining(`the older ${cut.key} is skipped: `)]);
+  expect(await warningsFor(good.key)).toEqual([]);
+});
+
 test('a version that expired after the backup was not deleted in it', async () => {
   const sandbox = { ...sandboxWith(RESPONSES), time: new Date('2020-01-02T00:00:00Z') };
   const versions = { 3: version('2020-01-01T00:00:00Z', '2020-01-03T00:00:00Z') };
