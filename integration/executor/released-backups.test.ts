@@ -51,15 +51,21 @@ describe.each(STORES)('release $commit', ({ commit, openbao, password, kinds, pr
     .sort()
     .map((name) => `${FOLDER}/${name}`);
 
-  const store = shared(async () => {
+  async function copyStore(): Promise<Folder> {
     const folder = await Folder.start();
     await cp(join(released, 'store'), folder.address, { recursive: true });
     return folder;
-  });
+  }
+
+  const store = shared(copyStore);
 
   /** Runs today's executor where the released one kept its backups. */
-  function run(args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<Run> {
-    const target = targetEnv(store().target(store().address, { pathPrefix: 'clusters/one' }));
+  function run(
+    args: readonly string[],
+    env: Readonly<Record<string, string>> = {},
+    folder = store(),
+  ): Promise<Run> {
+    const target = targetEnv(folder.target(folder.address, { pathPrefix: 'clusters/one' }));
     return runExecutor({
       args,
       env: { ...target, BACKUP_NAMESPACE: 'vault', BACKUP_CLUSTER: 'bao', ...env },
@@ -97,7 +103,9 @@ describe.each(STORES)('release $commit', ({ commit, openbao, password, kinds, pr
   test.each(Object.entries(pruned))(
     'with %s retention deletes the same backups as the release did',
     async (limit, given) => {
-      const { report } = await run(['prune', '--dry-run', limit]);
+      // The restores above leave a record, for which retention keeps a backup.
+      await using untouched = await copyStore();
+      const { report } = await run(['prune', '--dry-run', limit], {}, untouched);
       const deleted = (report?.delete as { key: string }[]).map(({ key }) => keys.indexOf(key) + 1);
       expect(deleted).toEqual(given);
     },
