@@ -28,12 +28,16 @@ const KEEP_REASONS = {
   OtherServer:
     'it is the last one from a server that --address does not name, which may be a clone of this cluster',
   Restored: 'it was restored, and no backup has been made since',
+  MayBeRestored: 'the record of a restore cannot be read, and no backup has been made since',
   ShowsRestore: 'it shows that older data was replaced on purpose',
   ShowsNoLoss: 'it shows that the older backups differ from the newer ones without a loss',
 } as const;
 
 /** A reason to keep a backup. */
 export type KeepReason = keyof typeof KEEP_REASONS;
+
+/** A reason, and whether it applies to a key. */
+export type Rule = readonly [KeepReason, (key: string) => boolean];
 
 /** The reason for the first backup of each period. */
 export const PERIOD_REASONS = {

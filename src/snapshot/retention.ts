@@ -5,15 +5,14 @@ import type { BackupManifest } from './manifest.ts';
 import {
   disregardedRestore,
   isFromElsewhere,
-  restoresSince,
   serverOf,
   withAllAddresses,
   type KnownBackup,
-  type RestoreRecord,
 } from './restores.ts';
 import { applyLimits, hasLimit, type Limits } from './retention-limits.ts';
 import { neededLinks, type Guard } from './retention-links.ts';
-import { explain, periodsOf, type Assessment, type KeepReason } from './retention-reasons.ts';
+import { explain, periodsOf, type Assessment, type KeepReason, type Rule } from './retention-reasons.ts';
+import { restoredSinceLastBackup, type StoredRecords } from './retention-restored.ts';
 import { applyRules, unmatchedPins } from './retention-rules.ts';
 import { splitByScope } from './retention-scope.ts';
 
@@ -24,7 +23,7 @@ export interface RetentionPolicy extends Limits {
 }
 
 /** The backups of a cluster that exist. */
-export interface StoredBackups {
+export interface StoredBackups extends StoredRecords {
   /** The backup that this run has verified. Only older ones of its cluster and origin are deleted. */
   readonly verified: BackupManifest | undefined;
   readonly manifests: readonly KnownBackup[];
@@ -36,12 +35,9 @@ export interface StoredBackups {
   readonly archived?: readonly { readonly key: string; readonly isMarked: boolean }[];
   /** Manifests without their snapshot, and when they were stored. */
   readonly withoutObject: readonly { readonly key: string; readonly modified: Date }[];
-  /** The restores that followed unusable backups, by the keys of those. */
-  readonly afterUnusable?: ReadonlyMap<string, RestoreRecord>;
   /** Key of a backup that a person has accepted. Losses up to it do not count. */
   readonly accepted?: string | undefined;
-  readonly modified?: StoredTimes | undefined;
-  /** The same by the listing alone. In `modified`, the manifest of a copy gives the time of the first store. */
+  /** When the store received each snapshot, by the listing alone. In `modified`, the manifest of a copy gives the time of the first store. */
   readonly received?: StoredTimes | undefined;
   /** The addresses of the cluster's servers, as far as this run knows them. */
   readonly addresses?: readonly string[] | undefined;
@@ -128,7 +124,7 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
     ['LostData', (key) => withData.has(key)],
     ['ShowsLoss', (key) => evidence.has(key)],
     ['OtherServer', (key) => ofOtherServers.has(key)],
-    ...restoredSinceLastBackup(ordered, stored),
+    ...restoredSinceLastBackup(ordered, doubtful, stored),
   ]);
   // These rules come last: they depend on what the others keep.
   const restores = neededRestores(guarded, ordered, lossesIn);
@@ -137,26 +133,6 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
   const plan = { ...pins, ...planOf(linked) };
   if (held === undefined) return plan;
   return { held: withCause(held, history, plan), holdsAll: isTotal, withLostData: [...withData], ...plan };
-}
-
-/**
- * Keeps the backups that were restored after the last good ordinary one: until the next, no other may have the live data. In a copy, an
- * older backup can have the record of that, and in any store an unusable one.
- */
-function restoredSinceLastBackup(ordered: readonly KnownBackup[], stored: StoredBackups): Rule[] {
-  const { afterUnusable = [] } = stored;
-  const doubtful = doubtfulOf(stored);
-  const last = ordered.findLastIndex(({ key, kind }) => kind !== 'pre-restore' && !doubtful.has(key));
-  const records = restoresSince(ordered, last);
-  const unusable = new Map([...afterUnusable].filter(([key]) => key > (ordered[last]?.key ?? '')));
-  const names = new Set([...records, ...unusable.values()].map(({ key }) => backupName(key)));
-  const showing = ordered.filter(
-    ({ replacedBy }, at) => at < last && replacedBy && records.includes(replacedBy),
-  );
-  return [
-    ['Restored', (key) => names.has(backupName(key))],
-    ['ShowsRestore', (key) => unusable.has(key) || showing.some((each) => each.key === key)],
-  ];
 }
 
 /** The backups that must neither hide a loss nor be needed to see one. */
@@ -215,9 +191,6 @@ function withCause(held: Hold, history: readonly KnownBackup[], plan: RetentionP
   );
   return cause === undefined ? held : { ...held, message: `${held.message}. ${cause}` };
 }
-
-/** A reason, and whether it applies to a key. */
-type Rule = readonly [KeepReason, (key: string) => boolean];
 
 function addReasons(assessed: readonly Assessment[], rules: readonly Rule[]): Assessment[] {
   return assessed.map((each) => {

@@ -4,10 +4,10 @@ import type { RetentionPlan } from '../../snapshot/retention.ts';
 import { shortId } from '../../snapshot/short-id.ts';
 import type { Catalogue, ListedBackup, Unusable } from '../repository/catalogue.ts';
 import { findMisdated, isFuture, latestBackup, misdatedMessage } from '../repository/latest.ts';
-import { backupsWithLostData, lostDataMessage } from '../repository/lost-data.ts';
+import { backupsWithLostData, lostDataNote } from '../repository/lost-data.ts';
 import { predecessorBackups, type Successor } from '../repository/predecessor.ts';
 import { discardedNote, unusablePredecessorNote } from '../repository/predecessor-messages.ts';
-import { rolledBackNote } from '../repository/rollback.ts';
+import { rolledBackNote, unreadableRecordNote } from '../repository/rollback.ts';
 import { findUnusable, futureBackups, mayBeRunning } from '../repository/unusable.ts';
 import { retentionMarks } from './retention-marks.ts';
 
@@ -97,11 +97,11 @@ function notesOnLatest(catalogue: Catalogue, viewer: Successor): string[] {
   const latest = latestBackup(catalogue.backups, viewer.now, viewer);
   if (latest === undefined) return [];
   const misdated = findMisdated(catalogue.backups, latest);
-  const [kept] = backupsWithLostData(catalogue, latest, viewer.accepted);
   return [
     misdated && misdatedMessage(latest, misdated),
-    kept && lostDataMessage(latest, kept),
+    lostDataNote(catalogue, latest, viewer.accepted),
     rolledBackNote(catalogue.backups, latest),
+    unreadableRecordNote(catalogue, latest),
     unusablePredecessorNote(catalogue, latest, viewer.accepted),
   ].filter((note) => note !== undefined);
 }

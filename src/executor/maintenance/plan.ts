@@ -5,7 +5,7 @@ import { hasLimit } from '../../snapshot/retention-limits.ts';
 import { endOfAges, markedBackups, type Catalogue } from '../repository/catalogue.ts';
 import { latestBackup, newestBackup } from '../repository/latest.ts';
 import type { Repository } from '../repository/repository.ts';
-import { sidecarKey } from '../repository/sidecars.ts';
+import { RECORDS, sidecarKey } from '../repository/sidecars.ts';
 import { PlanChecks } from './plan-checks.ts';
 import { Recounter } from './recount.ts';
 
@@ -84,17 +84,31 @@ async function planWithChecks(planning: Planning): Promise<CheckedPlan> {
 }
 
 /** The records that the catalogue lacks, since their backups are unusable. They may name the only backup of the live data. */
-async function restoresAfterUnusable({
+export async function restoresAfterUnusable({
   repository,
   catalogue,
   signal,
-}: Planning): Promise<Map<string, RestoreRecord>> {
+}: Pick<Planning, 'repository' | 'catalogue' | 'signal'>): Promise<Map<string, RestoreRecord>> {
   const found = new Map<string, RestoreRecord>();
   for (const { key, backup } of catalogue.unusable) {
     const record = !backup && (await repository.readRestoreRecord(key, signal));
     if (record) found.set(key, record);
   }
   return found;
+}
+
+/** Keys of the backups whose record of a restore is listed, but damaged or unreadable. It may name any backup. */
+function withUnreadableRecord(
+  { backups, unusable, sidecars }: Catalogue,
+  afterUnusable: ReadonlyMap<string, RestoreRecord>,
+): string[] {
+  const unread = [
+    ...backups.filter(({ replacedBy }) => !replacedBy),
+    ...unusable.filter(({ key, backup }) => !backup?.replacedBy && !afterUnusable.has(key)),
+  ];
+  return unread
+    .map(({ key }) => key)
+    .filter((key) => RECORDS.some((kind) => sidecars.has(sidecarKey({ key, kind }))));
 }
 
 function planOnce(
@@ -117,6 +131,7 @@ function planOnce(
     archived,
     withoutObject,
     afterUnusable,
+    withUnreadableRecord: withUnreadableRecord(catalogue, afterUnusable),
     accepted,
     modified,
     received,

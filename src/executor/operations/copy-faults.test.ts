@@ -247,3 +247,31 @@ test('a copy of the past says why the retention of the destination wants none of
   expect(await copy({ maxCount: 1 })).toMatchObject({ copied: [], notes: [note] });
   expect(await copy()).toMatchObject({ copied: keys, notes: [] });
 });
+
+test.each(['is corrupt', 'is truncated', 'is marked as damaged', 'has no manifest'])(
+  'the copy gets and keeps a restored backup if the one with the record %s',
+  async (fault) => {
+    const { from, to, keys, copy, restore } = await restorable();
+    await restore(from, 0);
+    const key = (await from.snapshots()).at(-1) ?? '';
+    const { bytes = 0 } = (await repositoryIn(from).readManifest(key, signal)) ?? {};
+    if (fault === 'has no manifest') await from.delete(`${key}.json`);
+    else if (fault === 'is marked as damaged') from.set(`${key}.damaged`, Buffer.from('x'), ago(0));
+    else from.set(key, Buffer.alloc(fault === 'is corrupt' ? bytes : 1), ago(4 * HOUR));
+    expect([...(await copy({ maxCount: 1 })).skipped.keys()]).toEqual([key]);
+    expect(await copy({ maxCount: 1 })).toMatchObject({ deleted: [] });
+    expect(await to.snapshots()).toEqual([keys[0], keys[3]]);
+
+    const next = await from.addBackup(0, 300);
+    await copy({ maxCount: 1 });
+    expect(await to.snapshots()).toEqual([next]);
+  },
+);
+
+test('a copy notes a record of a restore that cannot be read', async () => {
+  const { from, keys, copy } = await stores(3);
+  from.set(`${keys[2]}.replaced`, Buffer.from('{'));
+  expect((await copy({ maxCount: 1 })).notes).toEqual([
+    expect.stringContaining('may lack the restored backup'),
+  ]);
+});

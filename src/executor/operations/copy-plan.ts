@@ -1,7 +1,8 @@
 import { posix } from 'node:path';
+import type { RestoreRecord } from '../../snapshot/restores.ts';
 import type { RetentionPolicy } from '../../snapshot/retention.ts';
 import { wantedInCopy } from '../../snapshot/retention-copy.ts';
-import { endOfAges, type Catalogue, type ListedBackup } from '../repository/catalogue.ts';
+import { endOfAges, markedBackups, type Catalogue, type ListedBackup } from '../repository/catalogue.ts';
 import { latestBackup, newestBackup } from '../repository/latest.ts';
 import { findRollback } from '../repository/rollback.ts';
 
@@ -9,6 +10,8 @@ import { findRollback } from '../repository/rollback.ts';
 export interface CopyPlanning {
   readonly from: Catalogue;
   readonly to: Catalogue;
+  /** The restores that followed unusable backups of the source, by the keys of those. */
+  readonly afterUnusable?: ReadonlyMap<string, RestoreRecord>;
   /** What the keys in the destination begin with. */
   readonly prefix: string;
   /** The retention of the destination. */
@@ -40,6 +43,18 @@ export function withCredibleTimes(from: Catalogue, to: Catalogue, prefix: string
   return { ...from, backups };
 }
 
+/** The backups that were restored since the latest, by records that the destination does not get: their own backups cannot be copied. */
+function restoredAfterSkipped(
+  { from, prefix, afterUnusable = new Map<string, RestoreRecord>() }: CopyPlanning,
+  skipped: ReadonlySet<string>,
+  latest: ListedBackup | undefined,
+): string[] {
+  const damaged = [...from.backups.filter(({ key }) => skipped.has(key)), ...markedBackups(from.unusable)];
+  return [...damaged.map(({ key, replacedBy }) => [key, replacedBy] as const), ...afterUnusable]
+    .filter(([key]) => keyBelow(prefix, key) >= (latest?.key ?? ''))
+    .flatMap(([, record]) => (record ? keyBelow(prefix, record.key) : []));
+}
+
 /**
  * The source's backups that the destination's retention would keep, whether or not it has them, in the order in which the source received them. Retention is
  * planned over both lists, so nothing is copied only to be deleted.
@@ -60,6 +75,7 @@ export function wantedBackups(planning: CopyPlanning, skipped: ReadonlySet<strin
   // Until the next backup, a restored one is the only backup of the live data.
   const rollback = latest && findRollback(all, latest);
   if (rollback !== undefined) kept.add(rollback.key);
+  for (const key of restoredAfterSkipped(planning, skipped, latest)) kept.add(key);
   const timeOf = ({ stored, finished }: ListedBackup): number => (stored ?? finished).getTime();
   return offered.filter(({ key }) => kept.has(keyBelow(prefix, key))).sort((a, b) => timeOf(a) - timeOf(b));
 }

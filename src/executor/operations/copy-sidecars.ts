@@ -4,7 +4,7 @@ import { supersedes } from '../../snapshot/restores.ts';
 import type { Catalogue, ListedBackup } from '../repository/catalogue.ts';
 import { isDamage } from '../repository/object-faults.ts';
 import type { Repository } from '../repository/repository.ts';
-import { sidecarKey } from '../repository/sidecars.ts';
+import { RECORDS, sidecarKey } from '../repository/sidecars.ts';
 import { keyBelow } from './copy-plan.ts';
 
 /** Both ends of a copy, and what they had when the run began. */
@@ -15,9 +15,6 @@ export interface Ends {
   readonly to: Catalogue;
   readonly signal: AbortSignal;
 }
-
-/** The records of a restore. The first that exists counts. */
-const RECORDS = ['revised', 'replaced', 'replacing'] as const;
 
 /** The sidecars that are about a backup's data, and so are true of its copy too. */
 const COPIED = ['keep', 'replaced', 'replacing', 'revised', 'counts'] as const;

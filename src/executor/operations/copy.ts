@@ -1,11 +1,12 @@
 import { asFailure, Failure } from '../../base/failure.ts';
 import { sameLocation } from '../../api/target-location.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
+import { restoresAfterUnusable } from '../maintenance/plan.ts';
 import type { Catalogue, ListedBackup } from '../repository/catalogue.ts';
 import { latestBackup } from '../repository/latest.ts';
 import { isDamage } from '../repository/object-faults.ts';
 import { findPredecessor, predecessorBackups, unusablePredecessor } from '../repository/predecessor.ts';
-import { unusableRestore } from '../repository/rollback.ts';
+import { unreadableRecordNote, unusableRestore } from '../repository/rollback.ts';
 import { mayBeRunning, newerUnusable } from '../repository/unusable.ts';
 import { conflict, copyBackup, type Transfer } from './copy-backup.ts';
 import { keyBelow, wantedBackups, withCredibleTimes, type CopyPlanning } from './copy-plan.ts';
@@ -38,7 +39,8 @@ export async function copyBackups(input: CopyInput): Promise<CopyResult> {
   const listed = await source.list(signal);
   requireBackups(input, listed);
   const [to, prefix] = [await destination.list(signal).catch(inDestination), destination.prefix];
-  const run = { ...input, from: withCredibleTimes(listed, to, prefix), to, prefix };
+  const afterUnusable = await restoresAfterUnusable({ repository: source, catalogue: listed, signal });
+  const run = { ...input, from: withCredibleTimes(listed, to, prefix), to, prefix, afterUnusable };
   if (!dryRun) await requireTwoLocations(run);
   const skipped = findUnusable(run);
   const copied: string[] = [];
@@ -49,7 +51,7 @@ export async function copyBackups(input: CopyInput): Promise<CopyResult> {
     ...retained,
     copied,
     skipped: new Map([...skipped].sort(([a], [b]) => (a < b ? 1 : -1))),
-    notes: [...notes, ...unwantedNote(run, wanted, skipped), ...retained.notes],
+    notes: [...notes, ...unwantedNote(run, wanted, skipped), ...unknownRestoreNote(run), ...retained.notes],
   };
 }
 
@@ -81,6 +83,15 @@ function unwantedNote(
     `${left.length} backup(s) up to ${newest.key} are not copied: the destination's retention would delete them in favour of ` +
       'later ones. To get all, copy to a new bucket or prefix without retention',
   ];
+}
+
+/** The restored backup is not known then, and so is not copied unless the destination's retention wants it anyway. */
+function unknownRestoreNote({ from, now, origin }: Run): string[] {
+  const latest = latestBackup(from.backups, now, { origin });
+  const note = latest && unreadableRecordNote(from, latest);
+  return note === undefined
+    ? []
+    : [`${note}. The copy may lack the restored backup: make a new backup, and copy again`];
 }
 
 /** Followed as it is, a hint about a setting would change the source. */

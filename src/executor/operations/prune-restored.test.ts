@@ -1,12 +1,20 @@
 import { expect, test } from '@jest/globals';
 import { manifestKey, objectKey } from '../../snapshot/keys.ts';
 import { planRetention } from '../../snapshot/retention.ts';
+import type { MemoryStore } from '../../stores/testing/memory-store.ts';
 import { previewPlan } from '../maintenance/plan.ts';
 import { unusableRestore } from '../repository/rollback.ts';
-import { backup, LOCATION, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
+import { ago, backup, LOCATION, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
 
 const { signal } = new AbortController();
 const policy = { maxCount: 1, abandonedAfter: 0 };
+
+async function deletedIn(store: MemoryStore): Promise<string[]> {
+  const repository = repositoryIn(store);
+  const catalogue = await repository.list(signal);
+  const plan = await previewPlan({ repository, catalogue, policy, now: NOW, signal });
+  return plan.delete.map((each) => each.key);
+}
 
 test.each([
   ['manual', 'is truncated'],
@@ -25,18 +33,12 @@ test.each([
     if (fault !== 'has no snapshot') store.set(key, Buffer.from('s'), made.finished);
     if (fault !== 'has no manifest')
       store.set(manifestKey(key), Buffer.from(JSON.stringify({ ...made, key, kind })), made.started);
-    const deleted = async (): Promise<string[]> => {
-      const repository = repositoryIn(store);
-      const catalogue = await repository.list(signal);
-      const plan = await previewPlan({ repository, catalogue, policy, now: NOW, signal });
-      return plan.delete.map((each) => each.key);
-    };
-    expect(await deleted()).toEqual([other.key]);
+    expect(await deletedIn(store)).toEqual([other.key]);
     expect(unusableRestore(await repositoryIn(store).list(signal), latest)?.key).toBe(key);
 
     store.set(next.key, Buffer.from('snap'), next.finished);
     store.set(manifestKey(next.key), Buffer.from(JSON.stringify(next)), next.finished);
-    expect(await deleted()).toContain(restored.key);
+    expect(await deletedIn(store)).toContain(restored.key);
   },
 );
 
@@ -67,3 +69,47 @@ test.each(['failedChecks', 'damaged'] as const)(
     expect(plan.delete.map(({ key }) => key)).toEqual([other.key]);
   },
 );
+
+test.each([
+  ['replaced', 'snap'],
+  ['replacing', 'snap'],
+  ['revised', 'snap'],
+  ['replaced', 'truncated'],
+])('all backups stay until the next one if .%s is unreadable beside "%s"', async (kind, snapshot) => {
+  const [first, second, last, next] = [backup(9), backup(8), backup(7), backup(5)];
+  const store = storeWith(first, second, last);
+  store.set(last.key, Buffer.from(snapshot), last.finished);
+  store.set(`${last.key}.${kind}`, Buffer.from('{"key":'), last.finished);
+  expect(await deletedIn(store)).toEqual([]);
+
+  store.set(next.key, Buffer.from('snap'), next.finished);
+  store.set(manifestKey(next.key), Buffer.from(JSON.stringify(next)), next.finished);
+  expect(await deletedIn(store)).toEqual(expect.arrayContaining([first.key, second.key]));
+});
+
+test.each([
+  ['backups is ahead', 120_000, 0],
+  ['restores is behind', 0, -120_000],
+])('a restored backup stays if the clock of %s by minutes', (_, ahead, behind) => {
+  const [restored, other] = [backup(900_000), backup(800_000)];
+  const [verified, made] = [backup(300_000 - ahead), backup(240_000 - behind)];
+  const replacedBy = {
+    key: restored.key,
+    raftIndex: 1,
+    clusterId: made.cluster.id,
+    addresses: ['here'],
+    proven: true,
+    time: made.finished.toISOString(),
+  };
+  const manifests = [restored, other, verified, { ...made, kind: 'pre-restore' as const, replacedBy }];
+  const deleted = (age: number): string[] => {
+    const modified = new Map([
+      [verified.key, ago(age)],
+      [made.key, ago(240_000)],
+    ]);
+    const plan = planRetention({ verified, manifests, modified, withoutObject: [] }, policy, NOW);
+    return plan.delete.map(({ key }) => key);
+  };
+  expect(deleted(300_000)).toEqual([other.key]);
+  expect(deleted(100_000)).toEqual([restored.key, other.key]);
+});

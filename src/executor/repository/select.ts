@@ -5,7 +5,7 @@ import type { Catalogue, ListedBackup, Unusable } from './catalogue.ts';
 import { keyOf } from './find-by-id.ts';
 import { findMisdated, latestBackup, misdatedMessage } from './latest.ts';
 import { overwrittenMessage } from './lost-backups.ts';
-import { backupsWithLostData, lostDataMessage } from './lost-data.ts';
+import { lostDataNote } from './lost-data.ts';
 import { missingManifest } from './manifest-io.ts';
 import { doubtsAbout, type Doubts } from './predecessor.ts';
 import { ambiguousMessage, discardedMessage, unusablePredecessorNote } from './predecessor-messages.ts';
@@ -183,14 +183,13 @@ function warnOfData(
   latest: ListedBackup,
   { accepted, before, warn }: BackupSelector,
 ): void {
-  const [kept] = backupsWithLostData(catalogue, latest, accepted);
-  if (kept !== undefined) warn?.(lostDataMessage(latest, kept));
+  const lost = lostDataNote(catalogue, latest, accepted);
   // With a predecessor or discarded data, `requireDecided` has reported the restore.
   const { predecessors, isDiscarded } = doubtsAbout(latest, catalogue.backups, { accepted, before });
   const isDecided = before === undefined && !isDiscarded && predecessors.length === 0;
   const replaced = isDecided ? replacedNote(catalogue.backups, latest, accepted) : undefined;
   const rolledBack = rolledBackNoteAt(catalogue.backups, latest, before);
-  for (const note of [rolledBack, replaced]) if (note !== undefined) warn?.(note);
+  for (const note of [lost, rolledBack, replaced]) if (note !== undefined) warn?.(note);
   if (before === undefined) warnOfUnknownRestore(catalogue, latest, warn);
 }
 

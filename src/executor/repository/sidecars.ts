@@ -9,6 +9,9 @@
  */
 export const SIDECARS = ['keep', 'replaced', 'replacing', 'revised', 'counts', 'damaged'] as const;
 
+/** The records of a restore. The first that exists counts. */
+export const RECORDS = ['revised', 'replaced', 'replacing'] as const;
+
 /** One sidecar of the backup with this key. */
 export interface Sidecar {
   readonly key: string;

@@ -1,0 +1,27 @@
+import { expect, test } from '@jest/globals';
+import { manifestKey } from '../../snapshot/keys.ts';
+import { backup, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
+import { LATEST, selectBackup } from './select.ts';
+
+const { signal } = new AbortController();
+const [kept, latest] = [backup(9), backup(8)];
+
+test.each([
+  ['is marked as damaged', `${kept.key}.damaged`],
+  ['is truncated', kept.key],
+  ['has an invalid manifest', manifestKey(kept.key)],
+])('latest warns of lost data until it is accepted if the backup with it %s', async (_, damaged) => {
+  const store = storeWith(kept, latest);
+  store.set(damaged, Buffer.from('x'), kept.finished);
+  const warnings = async (accepted?: string): Promise<string[]> => {
+    const found: string[] = [];
+    const selector = { wanted: LATEST, withoutManifest: false, now: NOW, accepted };
+    await selectBackup(repositoryIn(store), { ...selector, warn: (each) => found.push(each) }, signal);
+    return found.filter((each) => each.includes('may lack data'));
+  };
+  expect(await warnings()).toEqual([]);
+
+  store.set(`${kept.key}.keep`, Buffer.from('x'), latest.finished);
+  expect(await warnings()).toEqual([expect.stringContaining(`the older ${kept.key}, which cannot be used`)]);
+  expect(await warnings(latest.key)).toEqual([]);
+});
