@@ -2,6 +2,7 @@ import { posix } from 'node:path';
 import * as z from 'zod';
 import { trimSlashes } from '../base/paths.ts';
 import { withoutPassword, withPlainScheme } from '../base/urls.ts';
+import { SKEW } from './history.ts';
 import type { BackupManifest } from './manifest.ts';
 
 /** What `restore` writes next to the last backup of the data that it has replaced. */
@@ -44,25 +45,47 @@ export type KnownBackup = BackupManifest & {
   readonly legacyContents?: BackupManifest['contents'];
 };
 
+/** A backup, and when the store received it. */
+type ReceivedBackup = KnownBackup & { readonly stored?: Date | undefined };
+
 /**
  * The restores that followed the backup at a position, in the order in which they happened. One without a backup of its own is recorded
  * beside the last backup that its store had, and a copy can get later backups from the other store.
  * @param history oldest first. `stored` is when the store received a backup, which corrects a clock that was ahead.
  */
-export function restoresSince(
-  history: readonly (KnownBackup & { readonly stored?: Date | undefined })[],
-  position: number,
-): RestoreRecord[] {
-  const dated = history.map(({ finished, stored = finished, replacedBy: record }, at) => {
+export function restoresSince(history: readonly ReceivedBackup[], position: number): RestoreRecord[] {
+  const dated = history.map((backup, at) => {
+    const { finished, stored = finished, replacedBy: record } = backup;
     const made = Math.min(finished.getTime(), stored.getTime());
     const delay = record?.time === undefined ? 0 : Date.parse(record.time) - finished.getTime();
-    return { record, at, made, time: made + Math.max(delay, 0) };
+    const isMisdated = at < position && followsByStore(backup, history[position]);
+    return {
+      record,
+      at,
+      made,
+      isMisdated,
+      time: (isMisdated ? stored.getTime() : made) + Math.max(delay, 0),
+    };
   });
   const since = dated[position]?.made ?? -Infinity;
   return dated
-    .filter(({ at, made, time }) => at >= position || (made <= since && since < time))
+    .filter(
+      ({ at, made, time, isMisdated }) => at >= position || isMisdated || (made <= since && since < time),
+    )
     .sort((a, b) => a.time - b.time)
     .flatMap(({ record }) => record ?? []);
+}
+
+/** Whether both the store's clock and the Raft log put a pre-restore backup after an ordinary one. The restoring machine's clock may be behind. */
+function followsByStore(
+  { kind, cluster, raft, stored }: ReceivedBackup,
+  other: ReceivedBackup | undefined,
+): boolean {
+  if (stored === undefined || other?.stored === undefined) return false;
+  if (kind !== 'pre-restore' || other.kind === 'pre-restore' || cluster.id !== other.cluster.id) return false;
+  // The times of a copy of the bucket are those of the copying.
+  if (other.stored.getTime() > other.finished.getTime() + SKEW) return false;
+  return stored > other.stored && raft.index >= other.raft.index;
 }
 
 /** Whether a release made the backup that neither lists engines nor records restores. */

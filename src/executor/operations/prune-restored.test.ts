@@ -3,7 +3,7 @@ import { manifestKey, objectKey } from '../../snapshot/keys.ts';
 import { planRetention } from '../../snapshot/retention.ts';
 import type { MemoryStore } from '../../stores/testing/memory-store.ts';
 import { previewPlan } from '../maintenance/plan.ts';
-import { unusableRestore } from '../repository/rollback.ts';
+import { findRollback, unusableRestore } from '../repository/rollback.ts';
 import { ago, backup, LOCATION, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
 
 const { signal } = new AbortController();
@@ -113,3 +113,37 @@ test.each([
   expect(deleted(300_000)).toEqual([other.key]);
   expect(deleted(100_000)).toEqual([restored.key, other.key]);
 });
+
+test.each([
+  { when: 'with the same Raft index', ahead: 0, received: 1, isAfter: true },
+  { when: 'with a higher Raft index', ahead: 1, received: 1, isAfter: true },
+  { when: 'with a lower Raft index', ahead: -1, received: 1, isAfter: false },
+  { when: 'before the latest', ahead: 0, received: 25, isAfter: false },
+])(
+  'a restore by a clock that is behind, whose backup is stored $when',
+  async ({ ahead, received, isAfter }) => {
+    const MINUTE = 60_000;
+    const [old, latest, made] = [backup(30 * MINUTE), backup(20 * MINUTE), backup(60 * MINUTE)];
+    const restored = { ...old, raft: { ...old.raft, index: old.raft.index - 2 } };
+    const [kind, clusterId] = ['pre-restore' as const, made.cluster.id];
+    const key = objectKey({ ...LOCATION, time: made.started, kind, clusterId });
+    const raft = { ...made.raft, index: made.raft.index + ahead };
+    const record = {
+      key: restored.key,
+      raftIndex: 1,
+      clusterId,
+      addresses: ['here'],
+      proven: true,
+      time: made.finished,
+    };
+    const store = storeWith(restored, latest);
+    const stored = ago(received * MINUTE);
+    store.set(key, Buffer.from('snap'), stored);
+    store.set(manifestKey(key), Buffer.from(JSON.stringify({ ...made, key, kind, raft })), stored);
+    store.set(`${key}.replaced`, Buffer.from(JSON.stringify(record)), stored);
+
+    const { backups } = await repositoryIn(store).list(signal);
+    expect(findRollback(backups, latest)?.key).toBe(isAfter ? restored.key : undefined);
+    expect((await deletedIn(store)).includes(restored.key)).toBe(!isAfter);
+  },
+);
