@@ -28,9 +28,8 @@ export type RescueRecord = z.infer<typeof recordSchema>;
 /** The records of some claims and `more` as one; undefined if the cluster was never rescued. */
 export function rescueRecordOf(claims: readonly Claim[], ...more: RescueRecord[]): RescueRecord | undefined {
   const records = claims
-    .flatMap(
-      ({ metadata }) => recordSchema.safeParse(parseJson(metadata.annotations?.[RESCUED] ?? '')).data ?? [],
-    )
+    .flatMap(({ metadata }) => metadata.annotations?.[RESCUED] ?? [])
+    .flatMap((text) => recordSchema.safeParse(parseJson(text)).data ?? [])
     .concat(more);
   const newestClaim = records
     .map((record) => record.newestClaim)
@@ -56,8 +55,9 @@ export function isOldVolume(claim: Claim, record: RescueRecord | undefined): boo
 }
 
 /** Whether a claim was bound by hand or to the volume of another claim, or filled from a snapshot or another claim. */
-function bringsData({ metadata, spec = {} }: Claim): boolean {
-  const isBoundByHand = Boolean(spec.volumeName) && metadata.annotations?.[BOUND_BY_CONTROLLER] === undefined;
+function bringsData(claim: Claim): boolean {
+  const { metadata, spec = {} } = claim;
+  const isBoundByHand = isBound(claim) && metadata.annotations?.[BOUND_BY_CONTROLLER] === undefined;
   const [, madeFor = metadata.uid] = PROVISIONED_FOR.exec(spec.volumeName ?? '') ?? [];
   return isBoundByHand || madeFor !== metadata.uid || (spec.dataSource ?? spec.dataSourceRef) !== undefined;
 }

@@ -1,6 +1,7 @@
 import { Failure } from '../../base/failure.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
+import type { Catalogue } from '../repository/catalogue.ts';
 import { backupsWithLostData } from '../repository/lost-data.ts';
 import type { Repository } from '../repository/repository.ts';
 import { backupsToTry, LATEST, type BackupSelector, type Candidate } from '../repository/select.ts';
@@ -21,10 +22,11 @@ export async function* backupsToSearch(
     oldest = candidate.manifest;
     yield candidate;
   }
-  await warnOfOlderUnusable(repository, selector, oldest, signal);
+  const catalogue = selector.wanted === LATEST && latest ? await repository.list(signal) : undefined;
+  warnOfOlderUnusable(catalogue, selector, oldest);
   const older =
     fallback === undefined
-      ? await keptForData(repository, selector, latest, signal)
+      ? keptForData(catalogue, selector, latest)
       : seen.has(fallback)
         ? []
         : [await readFallback(repository, fallback, signal)];
@@ -32,14 +34,13 @@ export async function* backupsToSearch(
 }
 
 /** Candidates name only the unusable backups that are newer than they are. */
-async function warnOfOlderUnusable(
-  repository: Repository,
-  { wanted, warn }: BackupSelector,
+function warnOfOlderUnusable(
+  catalogue: Catalogue | undefined,
+  { warn }: BackupSelector,
   oldest: BackupManifest | undefined,
-  signal: AbortSignal,
-): Promise<void> {
-  if (wanted !== LATEST || oldest === undefined) return;
-  const older = (await repository.list(signal)).unusable.filter(
+): void {
+  if (catalogue === undefined || oldest === undefined) return;
+  const older = catalogue.unusable.filter(
     ({ key }) => key < oldest.key && parseObjectKey(key)?.clusterId === oldest.cluster.id.slice(0, 8),
   );
   const newest = older.at(-1);
@@ -50,14 +51,13 @@ async function warnOfOlderUnusable(
   );
 }
 
-async function keptForData(
-  repository: Repository,
-  { wanted, before, accepted }: BackupSelector,
+function keptForData(
+  catalogue: Catalogue | undefined,
+  { before, accepted }: BackupSelector,
   latest: BackupManifest | undefined,
-  signal: AbortSignal,
-): Promise<BackupManifest[]> {
-  if (wanted !== LATEST || before !== undefined || latest === undefined) return [];
-  const kept = backupsWithLostData(await repository.list(signal), latest, accepted);
+): BackupManifest[] {
+  if (catalogue === undefined || before !== undefined || latest === undefined) return [];
+  const kept = backupsWithLostData(catalogue, latest, accepted);
   // Never continue with the backups of a predecessor.
   return kept.filter(({ cluster }) => cluster.id === latest.cluster.id);
 }
