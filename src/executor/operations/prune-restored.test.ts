@@ -9,6 +9,10 @@ import { ago, backup, LOCATION, NOW, repositoryIn, storeWith } from '../testing/
 const { signal } = new AbortController();
 const policy = { maxCount: 1, abandonedAfter: 0 };
 
+function recordOf({ key, cluster }: ReturnType<typeof backup>) {
+  return { key, raftIndex: 1, clusterId: cluster.id, addresses: ['here'], proven: true };
+}
+
 async function deletedIn(store: MemoryStore): Promise<string[]> {
   const repository = repositoryIn(store);
   const catalogue = await repository.list(signal);
@@ -28,7 +32,7 @@ test.each([
     const clusterId = made.cluster.id;
     const key = objectKey({ ...LOCATION, time: made.started, kind, clusterId });
     const store = storeWith(restored, other, latest);
-    const record = { key: restored.key, raftIndex: 1, clusterId, addresses: ['here'], proven: true };
+    const record = recordOf(restored);
     store.set(`${key}.replaced`, Buffer.from(JSON.stringify(record)), made.finished);
     if (fault !== 'has no snapshot') store.set(key, Buffer.from('s'), made.finished);
     if (fault !== 'has no manifest')
@@ -46,13 +50,7 @@ test.each(['failedChecks', 'damaged'] as const)(
   'a restored backup stays if the only later one is in %s',
   (fault) => {
     const [restored, other, verified, made, next] = [backup(9), backup(8), backup(7), backup(6), backup(5)];
-    const replacedBy = {
-      key: restored.key,
-      raftIndex: 1,
-      clusterId: made.cluster.id,
-      addresses: ['here'],
-      proven: true,
-    };
+    const replacedBy = recordOf(restored);
     const manifests = [
       restored,
       other,
@@ -93,14 +91,7 @@ test.each([
 ])('a restored backup stays if the clock of %s by minutes', (_, ahead, behind) => {
   const [restored, other] = [backup(900_000), backup(800_000)];
   const [verified, made] = [backup(300_000 - ahead), backup(240_000 - behind)];
-  const replacedBy = {
-    key: restored.key,
-    raftIndex: 1,
-    clusterId: made.cluster.id,
-    addresses: ['here'],
-    proven: true,
-    time: made.finished.toISOString(),
-  };
+  const replacedBy = { ...recordOf(restored), time: made.finished.toISOString() };
   const manifests = [restored, other, verified, { ...made, kind: 'pre-restore' as const, replacedBy }];
   const deleted = (age: number): string[] => {
     const modified = new Map([

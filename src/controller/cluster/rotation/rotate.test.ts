@@ -33,6 +33,13 @@ function expectRotated(world: World, index = 1): void {
   expect(kube.get(Secret, 'bao-unseal-key-next')).toBeUndefined();
 }
 
+/** Creates the immutable Secret again with other keys. */
+function replaceKeys({ kube }: World, data: Record<string, string>): void {
+  const { labels, annotations } = kube.get(Secret, 'bao-unseal-key')?.metadata ?? {};
+  kube.delete(Secret, 'bao-unseal-key');
+  kube.put(Secret, { metadata: { name: 'bao-unseal-key', labels, annotations }, immutable: true, data });
+}
+
 async function rotating(phase: string, spec: Parameters<typeof World.start>[0] = {}): Promise<World> {
   const world = await World.start(spec);
   world.request();
@@ -137,15 +144,9 @@ describe('a rotation of the seal key', () => {
     const { kube } = world;
     await world.run(late - 1);
     const template = kube.get(StatefulSet, 'bao')?.spec?.template;
-    const { metadata, data } = kube.get(Secret, 'bao-unseal-key') ?? {};
+    const { data } = kube.get(Secret, 'bao-unseal-key') ?? {};
     const added = { ...data, [`retired-${THIRD}`]: KEYS[2].toString('base64') };
-    kube.delete(Secret, 'bao-unseal-key');
-    const { labels, annotations } = metadata ?? {};
-    kube.put(Secret, {
-      metadata: { name: 'bao-unseal-key', labels, annotations },
-      immutable: true,
-      data: added,
-    });
+    replaceKeys(world, added);
     await world.run(1);
     expect(kube.get(StatefulSet, 'bao')?.spec?.template).toEqual(template);
     await world.until('Completed');
@@ -159,15 +160,9 @@ describe('a rotation of the seal key', () => {
     await world.run(2);
     world.request(2);
     await world.until('Settling');
-    const { metadata, data = {} } = kube.get(Secret, 'bao-unseal-key') ?? {};
+    const { data = {} } = kube.get(Secret, 'bao-unseal-key') ?? {};
     const rest = Object.fromEntries(Object.entries(data).filter(([name]) => name !== `retired-${FIRST}`));
-    kube.delete(Secret, 'bao-unseal-key');
-    const { labels, annotations } = metadata ?? {};
-    kube.put(Secret, {
-      metadata: { name: 'bao-unseal-key', labels, annotations },
-      immutable: true,
-      data: rest,
-    });
+    replaceKeys(world, rest);
     await world.until('Completed');
     await world.run(2);
     expectRotated(world, 2);
