@@ -1,3 +1,4 @@
+import { withoutStop } from '../base/failure.ts';
 import type { Setting } from './setting.ts';
 import {
   describeField,
@@ -31,7 +32,7 @@ function settingOf(row: TargetRow): Setting<unknown> {
     ...(value !== undefined && { value }),
     env: `BACKUP_${name.replace(/[A-Z]/g, '_$&').toUpperCase()}`,
     field: `spec.backup.target.${path}`,
-    description: describeField(row).replace(/\.$/, '').split('. ').map(uncapitalize).join('; '),
+    description: withoutStop(describeField(row)).split('. ').map(uncapitalize).join('; '),
     ...(shownDefault !== '' && { default: shownDefault }),
     parse,
   };

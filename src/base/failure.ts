@@ -120,6 +120,11 @@ export function sentence({
   readonly message: string;
   readonly hint?: string | undefined;
 }): string {
-  const what = `${message.replace(/\.$/, '')} (${code})`;
+  const what = `${withoutStop(message)} (${code})`;
   return hint === undefined ? what : `${what}. ${hint}`;
+}
+
+/** A sentence without its final period. */
+export function withoutStop(text = ''): string {
+  return text.replace(/\.$/, '');
 }

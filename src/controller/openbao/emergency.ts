@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
-import { asFailure, Failure, sentence } from '../../base/failure.ts';
+import { asFailure, Failure, sentence, withoutStop } from '../../base/failure.ts';
 import type { Finding } from '../../kube/conditions.ts';
 import { EMERGENCY_LOGIN, EMERGENCY_MINUTES } from '../../model/emergency-login.ts';
 import type { Send } from '../model/openbao.ts';
@@ -134,7 +134,7 @@ async function prepare(
   try {
     if ((await isTokenGiven()) && (await grantByAdministrator(logins, EMERGENCY))) return AVAILABLE;
   } catch (error) {
-    return missing(sentence(asFailure(error)).replace(/\.$/, ''));
+    return missing(withoutStop(sentence(asFailure(error))));
   }
   return missing(
     mayWork

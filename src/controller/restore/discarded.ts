@@ -17,8 +17,8 @@ export function whyDiscarded(seen: Observed): string | undefined {
   );
 }
 
-function verifiedLatest({ due, job, wanted }: Observed): ReportedResult['verified'] {
-  return due === 'check' && wanted?.source.key === undefined ? job?.outcome?.report?.verified : undefined;
+function verifiedLatest({ job, wanted }: Observed): ReportedResult['verified'] {
+  return wanted?.source.key === undefined ? job?.outcome?.report?.verified : undefined;
 }
 
 function laterRestore(

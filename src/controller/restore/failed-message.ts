@@ -1,4 +1,5 @@
 import type { OpenBaoRestore } from '../../api/restore.ts';
+import { withoutStop } from '../../base/failure.ts';
 import type { Stored } from '../../kube/object.ts';
 
 /** Advice by the failures that the same source would cause again. */
@@ -35,9 +36,4 @@ export function failedMessage(
   const keep = asOf === undefined ? '' : '. Set source.asOf there too';
   const other = copy === undefined && STORE_LOST.has(sourceFailure) ? `. ${TRY_A_COPY}` : '';
   return `${withoutStop(cause)}. The cluster's data is unchanged. ${advice}${keep}${other}`;
-}
-
-/** A sentence without its final period. */
-export function withoutStop(text = ''): string {
-  return text.replace(/\.$/, '');
 }

@@ -1,10 +1,10 @@
 import type { OpenBaoRestore, RestoreStatus } from '../../api/restore.ts';
-import { sentence } from '../../base/failure.ts';
+import { sentence, withoutStop } from '../../base/failure.ts';
 import type { Outcome } from '../../model/backup/job-outcome.ts';
 import { ENDS, isInitRestore, type Phase } from '../../model/restores.ts';
 import { adminTokenHint } from '../openbao/admin-token.ts';
 import { whyDiscarded } from './discarded.ts';
-import { failedMessage, withoutStop } from './failed-message.ts';
+import { failedMessage } from './failed-message.ts';
 import type { Observed, Purpose } from './observed.ts';
 import { whyKeyIsMissing } from './seal-key.ts';
 

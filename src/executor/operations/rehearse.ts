@@ -1,5 +1,5 @@
 import type { ReportedRehearsal } from '../../api/report.ts';
-import { asFailure, Failure, sentence } from '../../base/failure.ts';
+import { asFailure, Failure, sentence, withoutStop } from '../../base/failure.ts';
 import { openSandbox, type Sandbox } from '../../sandbox/sandbox.ts';
 import { programName } from '../../sandbox/engines.ts';
 import { requireFacts, type BackupFacts } from '../../snapshot/facts.ts';
@@ -63,7 +63,7 @@ export async function rehearse(input: RehearsalInput): Promise<RehearsalResult> 
 
 /** Adds the older backup that passed to the failure of the newest. */
 function withFallback(failure: Failure, { key, level }: ReportedRehearsal): Failure {
-  const message = `${failure.message.replace(/\.$/, '')}; the older backup ${key} reached level ${level}`;
+  const message = `${withoutStop(failure.message)}; the older backup ${key} reached level ${level}`;
   return new Failure(failure.code, message, {
     cause: failure,
     hint: `Make a new backup. Until then, restore the older one by its key. ${failure.hint ?? ''}`.trim(),

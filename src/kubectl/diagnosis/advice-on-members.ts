@@ -1,3 +1,4 @@
+import { withoutStop } from '../../base/failure.ts';
 import type { Member } from '../../model/members.ts';
 import { volumeOf } from '../../model/names.ts';
 import { GRACE_PERIOD, type Advice, type Subject } from './subject.ts';
@@ -36,7 +37,7 @@ function adviceOnMember(member: Member, members: readonly Member[], subject: Sub
     commands: [subject.kubectl(`describe pod ${pod}`)],
   };
   if (!VOLUME_UNAVAILABLE.test(problem ?? '')) return advice;
-  const says = `${advice.says.replace(/\.$/, '')}. If its node or disk does not come back, its data is lost`;
+  const says = `${withoutStop(advice.says)}. If its node or disk does not come back, its data is lost`;
   return withVolumeFix({ ...advice, says }, pod, members, subject);
 }
 

@@ -1,5 +1,6 @@
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { ReportedResult } from '../../api/report.ts';
+import { withoutStop } from '../../base/failure.ts';
 import type { FailureCode } from '../../base/failure.ts';
 import { shellWord } from '../../base/shell.ts';
 import type { Stored } from '../../kube/object.ts';
@@ -86,7 +87,7 @@ export function withLostStore(
   const restore =
     copies.length === 0 ? '' : ` Only if the data is lost too, use restore ${copies.join(' or ')}.`;
   return {
-    says: `${advice.says.replace(/\.$/, '')}. If the store is gone for good, give spec.backup.target another bucket.${restore}`,
+    says: `${withoutStop(advice.says)}. If the store is gone for good, give spec.backup.target another bucket.${restore}`,
     commands: [...advice.commands, ...copies.map((copy) => kubectl(`openbao list ${names.cluster} ${copy}`))],
   };
 }

@@ -2,7 +2,7 @@ import type { BackupSpec } from '../../../api/cluster/backup.ts';
 import type { CopySpec } from '../../../api/cluster/copies.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { isSameLocation } from '../../../api/target-location.ts';
-import { sentence } from '../../../base/failure.ts';
+import { sentence, withoutStop } from '../../../base/failure.ts';
 import type { Finding } from '../../../kube/conditions.ts';
 import { BACKUP_COPIED, isFailing, type CopyStatus } from '../../../model/backup/copies.ts';
 import { lateFrom } from '../../../model/backup/schedule.ts';
@@ -109,6 +109,6 @@ export function copiedFindings({ cluster }: ReadContext, copies: readonly CopySt
       : pending.length > 0
         ? (['Unknown', pending] as const)
         : (['True', copies] as const);
-  const message = shown.map((copy) => `copy ${copy.name}: ${copy.message.replace(/\.$/, '')}`).join('; ');
+  const message = shown.map((copy) => `copy ${copy.name}: ${withoutStop(copy.message)}`).join('; ');
   return [{ type, status, reason: shown[0]?.reason as Reason, message }];
 }

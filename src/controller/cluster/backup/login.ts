@@ -1,5 +1,5 @@
 import type { BackupSpec } from '../../../api/cluster/backup.ts';
-import { sentence } from '../../../base/failure.ts';
+import { sentence, withoutStop } from '../../../base/failure.ts';
 import type { Finding } from '../../../kube/conditions.ts';
 import { authPathOf, commandsToFixLogin, withCommands } from '../../../model/backup/login.ts';
 import type { ReadContext } from '../../model/context.ts';
@@ -45,7 +45,7 @@ function refusal({ operator, names, spec }: ReadContext, backup: BackupSpec, fai
     return { ...finding, reason: 'PolicyMissing', message: withCommands(what, commandsFor('PolicyMissing')) };
   }
   const field = spec.external === undefined ? '' : '. The addresses are in spec.external.addresses';
-  const message = `backups do not reach OpenBao: ${sentence(failure).replace(/\.$/, '')}${field}`;
+  const message = `backups do not reach OpenBao: ${withoutStop(sentence(failure))}${field}`;
   return { ...finding, reason: 'Unreachable', message };
 }
 

@@ -1,5 +1,5 @@
 import type { INIT_CONDITIONS } from '../../../api/cluster/init-from.ts';
-import { sentence } from '../../../base/failure.ts';
+import { sentence, withoutStop } from '../../../base/failure.ts';
 import { shellWord } from '../../../base/shell.ts';
 import { isOlder, minorOf } from '../../../base/version.ts';
 import type { Secret } from '../../../kube/kinds.ts';
@@ -72,13 +72,15 @@ function discardedElsewhere(ctx: ReadContext, first: Search, other: Search): Ver
   const { restored } = latest.discarded;
   const isSame = (key = ''): boolean => backupName(key) === backupName(backup.key);
   if (!isSame(latest.key) || isSame(restored)) return undefined;
-  const { copy } = other.source;
-  const fix =
-    copy === undefined ? 'remove spec.initFrom.source' : `set spec.initFrom.source to { copy: ${copy} }`;
   const message =
     `${backup.key} may have data that was discarded: ${restored ?? 'another backup'} was restored after it. ` +
-    `To choose that one, first ${fix}. To start with ${backup.key} anyway: ${chooseCommand(ctx, backup.key)}`;
+    `To choose that one, first ${howToSelect(other)}. To start with ${backup.key} anyway: ${chooseCommand(ctx, backup.key)}`;
   return { reason: 'SourceUnusable', message };
+}
+
+/** The change of the spec that makes the store of a further search the source. */
+function howToSelect({ source: { copy } }: Search): string {
+  return copy === undefined ? 'remove spec.initFrom.source' : `set spec.initFrom.source to { copy: ${copy} }`;
 }
 
 function uncheckedAmong(ctx: ReadContext, searches: readonly Search[]): string | undefined {
@@ -136,11 +138,8 @@ function ownFolderObstacle(
   }
   if (Date.parse(latest.started ?? '') <= Date.parse(backup.started ?? '')) return undefined;
   const { copy } = own.source;
-  const [where, fix] =
-    copy === undefined
-      ? ["the cluster's own folder", 'remove spec.initFrom.source']
-      : [`copy ${copy}`, `set spec.initFrom.source to { copy: ${copy} }`];
-  const message = `${where} has ${latest.key}, which is newer than ${backup.key}. To start with it, ${fix}. ${choice}`;
+  const where = copy === undefined ? "the cluster's own folder" : `copy ${copy}`;
+  const message = `${where} has ${latest.key}, which is newer than ${backup.key}. To start with it, ${howToSelect(own)}. ${choice}`;
   return { reason: 'SourceUnusable', message };
 }
 
@@ -151,7 +150,7 @@ function unfinished(ctx: ReadContext, search: Search): Verdict {
   if (run?.outcome === undefined)
     return { reason: 'Searching', message: `looking for the backup in ${locationOf(ctx, search)}` };
   const failure = problemOf(run.outcome) ?? { code: 'report-lost', message: 'its report names no backup' };
-  const cause = sentence(withStorageHint(failure, storageHint(ctx.spec))).replace(/\.$/, '');
+  const cause = withoutStop(sentence(withStorageHint(failure, storageHint(ctx.spec))));
   const store = search.source.copy === undefined ? '' : `copy ${search.source.copy}: `;
   return { reason: 'SourceUnusable', message: `${store}${cause}. ${adviceFor(ctx, failure.code)}` };
 }

@@ -1,5 +1,5 @@
 /** The backup and the rehearsal that end a rotation. */
-import { sentence } from '../../../base/failure.ts';
+import { sentence, withoutStop } from '../../../base/failure.ts';
 import { CronJob } from '../../../kube/kinds.ts';
 import type { BackupMade } from '../../../model/backup/history.ts';
 import { jobFromCronJob } from '../../../model/backup/job-from-cron-job.ts';
@@ -44,7 +44,7 @@ export async function backUp(ctx: ClusterContext, rotation: Rotation): Promise<s
   const run = await ensureRun(ctx, 'backup', { cronJob: names.backup, name });
   const failure = run?.outcome?.failure;
   if (failure === undefined) return waitFor(ctx, run, name);
-  const cause = sentence(failure).replace(/\.$/, '');
+  const cause = withoutStop(sentence(failure));
   return `waiting for a backup. Job ${name} failed: ${cause}. Once that is fixed: kubectl openbao backup`;
 }
 
