@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
 import type { RetentionPlan } from '../../snapshot/retention.ts';
+import { withoutKey } from '../repository/object-faults.ts';
 import type { CheckDepth, Repository } from '../repository/repository.ts';
 
 /** How many of the newest kept backups must have passed a check before a deletion. */
@@ -65,7 +66,7 @@ export class PlanChecks {
     const failure = await this.#repository.check(manifest, depth, this.#signal);
     if (failure === undefined) this.#passed.add(`${depth} ${key}`);
     else if (!mayBeArchived || failure.code !== 'object-archived')
-      this.failed.set(key, failure.message.replace(`${key}: `, ''));
+      this.failed.set(key, withoutKey(failure.message, key));
   }
 }
 

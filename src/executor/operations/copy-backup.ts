@@ -4,7 +4,7 @@ import { manifestKey } from '../../snapshot/keys.ts';
 import { requireDescribed, type BackupManifest } from '../../snapshot/manifest.ts';
 import { verifyStream } from '../../snapshot/verify-stream.ts';
 import type { ListedBackup } from '../repository/catalogue.ts';
-import { isDamage } from '../repository/object-faults.ts';
+import { isDamage, withoutKey } from '../repository/object-faults.ts';
 import type { Repository } from '../repository/repository.ts';
 import { keyBelow } from './copy-plan.ts';
 import { copySidecars, type Ends } from './copy-sidecars.ts';
@@ -76,7 +76,7 @@ async function finish(destination: Repository, manifest: BackupManifest): Promis
 
 /** The error for an object in the destination that has the key of a backup, and other content. */
 export function conflict(destination: Repository, key: string, difference: string): Failure {
-  const detail = difference.replace(`${key}: `, '');
+  const detail = withoutKey(difference, key);
   return new Failure('object-exists', `${destination.url} has another object as ${key}: ${detail}`, {
     hint:
       'Nothing is overwritten. Run backup-executor verify on both, and delete one that fails with its manifest. ' +

@@ -7,6 +7,7 @@ import { findMisdated, latestBackup, misdatedMessage } from './latest.ts';
 import { overwrittenMessage } from './lost-backups.ts';
 import { lostDataNote } from './lost-data.ts';
 import { missingManifest } from './manifest-io.ts';
+import { withoutKey } from './object-faults.ts';
 import { doubtsAbout, type Doubts } from './predecessor.ts';
 import { ambiguousMessage, discardedMessage, unusablePredecessorNote } from './predecessor-messages.ts';
 import {
@@ -83,7 +84,7 @@ export async function selectBackup(
   const code = newer.reason === 'unreadable' ? 'store-forbidden' : newer.failure.code;
   throw new Failure(
     code,
-    `${newer.key} is newer than ${manifest.key}, and cannot be used: ${message.replace(`${newer.key}: `, '')}`,
+    `${newer.key} is newer than ${manifest.key}, and cannot be used: ${withoutKey(message, newer.key)}`,
     {
       hint: olderHint(manifest, hint),
       cause: newer.failure,

@@ -7,7 +7,7 @@ import { openRepository } from '../../config/repository.ts';
 import { policyOf } from '../../config/retention.ts';
 import { copyBackups, type CopyResult } from '../../operations/copy.ts';
 import { latestBackup } from '../../repository/latest.ts';
-import { isDamage } from '../../repository/object-faults.ts';
+import { isDamage, withoutKey } from '../../repository/object-faults.ts';
 import { garbageCollector, limitYoungGeneration } from '../collect-garbage.ts';
 import { LOCATION_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
 import { explainHold } from '../explain-hold.ts';
@@ -94,11 +94,6 @@ function skippedFailure({ skipped }: CopyResult): Failure | undefined {
     hint: `All others were copied. ${isDamage(cause) && cause.code !== 'object-archived' ? fix : (cause.hint ?? '')}`.trim(),
     cause,
   });
-}
-
-/** Only at the start: elsewhere the key is part of a sentence. */
-function withoutKey(message: string, key: string): string {
-  return message.startsWith(`${key}: `) ? message.slice(key.length + 2) : message;
 }
 
 function linesOf(done: CopyResult, dryRun: boolean, settings: Settings): string[] {
