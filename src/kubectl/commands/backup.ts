@@ -7,7 +7,7 @@ import type { Stored } from '../../kube/object.ts';
 import { hasBackup } from '../../model/backup/history.ts';
 import { jobFromCronJob } from '../../model/backup/job-from-cron-job.ts';
 import { kubectlCommand, type Access } from '../connection/access.ts';
-import { stampOf } from '../jobs/ad-hoc-job.ts';
+import { createStamped, stampOf } from '../jobs/ad-hoc-job.ts';
 import { failureOf, untilEnded, type Progress } from '../jobs/wait-for-job.ts';
 import { findAppliedCronJob } from '../state/applied-retention.ts';
 import { findAppliedCluster } from '../state/applied-cluster.ts';
@@ -56,10 +56,8 @@ async function backUpNow(
   const unapplied = cluster.status?.conditions?.find(({ reason }) => reason === 'NotApplied');
   if (unapplied !== undefined) log(`warning: ${unapplied.message}`);
   const { name } = cluster.metadata;
-  const job = await access.client.create(
-    Job,
-    jobFromCronJob(cronJob, `${name}-manual-${stampOf(new Date())}`),
-    signal,
+  const job = await createStamped(jobFromCronJob(cronJob, `${name}-manual-${stampOf(new Date())}`), (named) =>
+    access.client.create(Job, named, signal),
   );
   const { name: jobName } = job.metadata;
   log(`Job ${jobName}: created`);

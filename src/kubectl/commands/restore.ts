@@ -9,7 +9,7 @@ import type { Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { hasEnded, OpenBaoRestores } from '../../model/restores.ts';
 import type { Access } from '../connection/access.ts';
-import { stampOf } from '../jobs/ad-hoc-job.ts';
+import { createStamped, stampOf } from '../jobs/ad-hoc-job.ts';
 import { keyOf } from '../jobs/list.ts';
 import { copyOption } from '../jobs/use-copy.ts';
 import type { Progress } from '../jobs/wait-for-job.ts';
@@ -144,7 +144,7 @@ async function createRestore(
     spec: { cluster: name, source, ...(tokenSecret && { tokenSecretRef: { name: tokenSecret } }) },
   };
   // The CRD of an older operator would drop source.asOf, and another backup would be restored.
-  return client.createStrictly(OpenBaoRestores, restore, signal);
+  return createStamped(restore, (named) => client.createStrictly(OpenBaoRestores, named, signal));
 }
 
 /**

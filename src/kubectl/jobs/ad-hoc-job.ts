@@ -18,6 +18,18 @@ export function stampOf(time: Date): string {
   return time.toISOString().slice(5, 19).replace(/\D/g, '');
 }
 
+/** Creates an object whose name ends in a {@link stampOf}. If another command has taken that name, it gets a random suffix instead. */
+export function createStamped<M extends { readonly metadata: { readonly name: string } }, T>(
+  manifest: M,
+  create: (manifest: M) => Promise<T>,
+): Promise<T> {
+  return create(manifest).catch((error: unknown) => {
+    if (!isRefusal(error, 'AlreadyExists')) throw error;
+    const name = `${manifest.metadata.name.slice(0, -STAMP_LENGTH)}${randomBytes(STAMP_LENGTH / 2).toString('hex')}`;
+    return create({ ...manifest, metadata: { ...manifest.metadata, name } });
+  });
+}
+
 /**
  * A Job from a CronJob, with another command for the executor.
  * @param seconds its deadline, and the time after which Kubernetes deletes it if the plugin was killed
@@ -55,12 +67,7 @@ export async function withJob<T>(
   signal: AbortSignal,
   work: (job: Stored<Job>) => Promise<T>,
 ): Promise<T> {
-  const job = await client.create(Job, manifest, signal).catch((error: unknown) => {
-    // Another command has started in the same second.
-    if (!isRefusal(error, 'AlreadyExists')) throw error;
-    const name = `${manifest.metadata.name.slice(0, -STAMP_LENGTH)}${randomBytes(STAMP_LENGTH / 2).toString('hex')}`;
-    return client.create(Job, { ...manifest, metadata: { ...manifest.metadata, name } }, signal);
-  });
+  const job = await createStamped(manifest, (named) => client.create(Job, named, signal));
   const { namespace, name, uid } = job.metadata;
   try {
     return await work(job);
