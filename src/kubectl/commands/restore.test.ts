@@ -211,3 +211,13 @@ test('a cluster without backups leaves one predecessor to the executor, and does
     expect.objectContaining({ code: 'config', hint: expect.stringMatching(/old\.snap[^]*18\.snap/) }),
   );
 });
+
+test.each([
+  ['False', true],
+  ['True', false],
+])('with Initialized %s, a warning that the restore waits for initFrom: %s', (initialized, isWarned) => {
+  const conditions = [{ type: 'Initialized', status: initialized }];
+  const cluster = { metadata: { name: 'bao', namespace: 'prod' }, status: { conditions } };
+  const text = describeRestore(cluster as never, chooseBackup({}, { backup: 'x' }), new Date());
+  expect(/^Warning .*waits for spec.initFrom[^]*init-from=KEY/m.test(text)).toBe(isWarned);
+});

@@ -1,6 +1,7 @@
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { formatBytes } from '../../base/units.ts';
 import type { Stored } from '../../kube/object.ts';
+import { pendingInit } from '../diagnosis/advice-on-init.ts';
 import { hasOtherData, warningsAbout, type SelectedBackup } from '../state/choose-backup.ts';
 import { shownSpecOf } from '../state/shown-spec.ts';
 import { ageOf, wrap } from './text.ts';
@@ -25,6 +26,7 @@ export function describeRestore(
     ...(source.asOf === undefined
       ? warningsOf(cluster, source.key ?? known?.key).map((warning) => wrap(warning, 10, 'Warning'))
       : [wrap(`as it was before ${source.asOf}`, 10, 'Bucket')]),
+    ...describeWait(cluster),
     wrap(`everything written since ${since ?? 'that backup'}`, 10, 'Lost'),
     wrap(
       hasBackups
@@ -43,6 +45,15 @@ function describeBackup({ source, known }: SelectedBackup, now: Date): string[] 
   if (known === undefined) return [which];
   const details = `made ${ageOf(known.time, now)} ago (${known.time}), ${known.kind}, ${formatBytes(known.bytes)}`;
   return [which, ...(source.key === undefined ? [wrap(`probably ${known.key}`, 10)] : []), wrap(details, 10)];
+}
+
+/** The restore stays pending, and would replace the data long after the command has ended. */
+function describeWait(cluster: Stored<OpenBaoCluster>): string[] {
+  if (pendingInit({ cluster }) === undefined) return [];
+  const warning =
+    'the cluster waits for spec.initFrom, and this restore does not end that wait: it replaces the data only afterwards, if that is ' +
+    'within an hour. To choose the first data, annotate the OpenBaoCluster with openbao.org/init-from=KEY instead';
+  return [wrap(warning, 10, 'Warning')];
 }
 
 function describeCopy({ status }: Stored<OpenBaoCluster>, name: string | undefined): string[] {
