@@ -51,13 +51,16 @@ export function adviceOnUnchecked(state: ClusterState, subject: Subject): Advice
   return hasSource(subject) ? describeUnchecked(state, subject, ' Then remove spec.initFrom.source.') : [];
 }
 
+/** Advice on an empty start: a renamed namespace looks like a first installation. Removing `spec.initFrom.ifNone` acknowledges it. */
+export function adviceOnEmptyStart({ cluster }: ClusterState, { spec }: Subject): Advice[] {
+  const location = emptyLocation(cluster);
+  if (location === undefined || spec.initFrom?.ifNone !== 'Initialize') return [];
+  const says = `The cluster started EMPTY: there was no backup in ${location}. ${IF_DATA_EXPECTED} Otherwise remove spec.initFrom.ifNone.`;
+  return [{ says, commands: [] }];
+}
+
 /** Hints on a cluster that may have started with other data than expected. */
 export function hintsOnStart(state: ClusterState, subject: Subject): Advice[] {
-  const location = emptyLocation(state.cluster);
-  if (location !== undefined && subject.spec.initFrom?.ifNone === 'Initialize') {
-    const says = `The cluster started EMPTY: there was no backup in ${location}. ${IF_DATA_EXPECTED} Otherwise remove spec.initFrom.ifNone.`;
-    return [{ says, commands: [] }];
-  }
   const age = state.now.getTime() - Date.parse(initCondition(state.cluster)?.lastTransitionTime ?? '');
   return !hasSource(subject) && age < UNCHECKED_NOTE ? describeUnchecked(state, subject) : [];
 }

@@ -257,12 +257,13 @@ test('INIT-6: data that may not be the latest needs attention until its source i
   expect(afterInit('Restored', fromCopy, { backup: 'old.snap' })).toMatchObject({ attention: [], hints: [] });
 });
 
-test('INIT-3: an empty start is noted until ifNone is removed', () => {
-  const hintsWith = (ifNone: string) => afterInit('StartedEmpty', { ifNone }, { location: 's3://own' }).hints;
-  expect(hintsWith('Initialize')).toMatchObject([
+test('INIT-3: an empty start needs attention until ifNone is removed', () => {
+  const startedWith = (ifNone: string) => afterInit('StartedEmpty', { ifNone }, { location: 's3://own' });
+  expect(startedWith('Initialize').state).not.toBe('healthy');
+  expect(startedWith('Initialize').attention).toMatchObject([
     { says: expect.stringMatching(/started EMPTY.*s3:\/\/own.*names of namespace/) },
   ]);
-  expect(hintsWith('Fail')).toEqual([]);
+  expect(startedWith('Fail')).toMatchObject({ state: 'healthy', attention: [], hints: [] });
 });
 
 test('status advises a backup after the restore of another one than the latest', () => {

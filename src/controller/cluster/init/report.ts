@@ -26,7 +26,8 @@ export function reportInit(
   const isDone = plan.act === 'finish';
   const { reason, message: what } = steady(ctx, plan.verdict);
   const problem = seen.members.find((member) => member.problem)?.problem ?? podless;
-  const message = problem === undefined || isDone ? what : `${what}; first member: ${problem}`;
+  const message =
+    problem === undefined || isDone ? withEmptyNote(ctx, reason, what) : `${what}; first member: ${problem}`;
   const own: Finding = { type: INITIALIZED, status: isDone ? 'True' : 'False', reason, message };
   const isBlocked = !isDone && !isInitProgressing(own);
   const ready = seen.members.filter((member) => member.ready).length;
@@ -39,6 +40,17 @@ export function reportInit(
     findings: [own, ...standardFindings(seen, message, isBlocked)],
     events: eventsFor(ctx, own, isBlocked),
   };
+}
+
+/** A renamed namespace looks like a first installation. */
+function withEmptyNote(ctx: ReadContext, reason: string, message: string): string {
+  return isEmptyStart(ctx, reason)
+    ? `${message}, so the cluster starts EMPTY. Backups under another pathPrefix, namespace or cluster name were not searched`
+    : message;
+}
+
+function isEmptyStart({ spec }: ReadContext, reason: string): boolean {
+  return reason === 'StartedEmpty' && spec.initFrom !== undefined;
 }
 
 /** A search that is only repeated must not end the alert of the last one. */
@@ -93,6 +105,18 @@ function eventsFor(
   isBlocked: boolean,
 ): EventDetails[] {
   if (initCondition(ctx)?.reason === reason || (status === 'False' && !isBlocked)) return [];
-  const isDoubtful = reason === 'Restored' && ctx.cluster.status?.initFrom?.unchecked !== undefined;
-  return [{ type: isBlocked || isDoubtful ? 'Warning' : 'Normal', reason, action: 'Initialize', note }];
+  return [
+    {
+      type: isBlocked || isDoubtful(ctx, reason) ? 'Warning' : 'Normal',
+      reason,
+      action: 'Initialize',
+      note,
+    },
+  ];
+}
+
+/** Whether the cluster may start with other data than expected. */
+function isDoubtful(ctx: ReadContext, reason: string): boolean {
+  const isUnchecked = reason === 'Restored' && ctx.cluster.status?.initFrom?.unchecked !== undefined;
+  return isUnchecked || isEmptyStart(ctx, reason);
 }
