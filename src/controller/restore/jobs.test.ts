@@ -71,3 +71,15 @@ test('a foreign key becomes neither a flag nor the value of a variable', () => {
   for (const job of [checkJob(ctx), restoreJob(ctx, key, loginOf(ctx))])
     expect(containerOf(job)?.args?.[1]).toBe('/-$$(BACKUP_BUCKET) old.snap');
 });
+
+test('without a pre-restore backup too, the Job gets the store, folder and origin of the cluster for its record', () => {
+  const ctx = aContext({ wanted: { source: { key: 'a.snap' }, preRestoreSnapshot: false } });
+  expect(containerOf(restoreJob(ctx, 'a.snap', loginOf(ctx)))?.env).toEqual(
+    expect.arrayContaining([
+      { name: 'BACKUP_BUCKET', value: BACKUP.target.bucket },
+      { name: 'BACKUP_NAMESPACE', value: 'team' },
+      { name: 'BACKUP_CLUSTER', value: ctx.names.cluster },
+      { name: 'BACKUP_ORIGIN', value: ctx.cluster.metadata.uid },
+    ]),
+  );
+});
