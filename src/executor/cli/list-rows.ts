@@ -7,7 +7,7 @@ import { findMisdated, isFuture, latestBackup, misdatedMessage } from '../reposi
 import { backupsWithLostData, lostDataNote } from '../repository/lost-data.ts';
 import { predecessorBackups, type Successor } from '../repository/predecessor.ts';
 import { discardedNote, unusablePredecessorNote } from '../repository/predecessor-messages.ts';
-import { rolledBackNote, unreadableRecordNote } from '../repository/rollback.ts';
+import { rolledBackNote, unknownRestoreNote } from '../repository/rollback.ts';
 import { findUnusable, futureBackups, mayBeRunning } from '../repository/unusable.ts';
 import { retentionMarks } from './retention-marks.ts';
 
@@ -101,7 +101,7 @@ function notesOnLatest(catalogue: Catalogue, viewer: Successor): string[] {
     misdated && misdatedMessage(latest, misdated),
     lostDataNote(catalogue, latest, viewer.accepted),
     rolledBackNote(catalogue.backups, latest),
-    unreadableRecordNote(catalogue, latest),
+    unknownRestoreNote(catalogue, latest),
     unusablePredecessorNote(catalogue, latest, viewer.accepted),
   ].filter((note) => note !== undefined);
 }

@@ -32,6 +32,7 @@ export async function applyPlan(
   const failures = new Map<Deletion, Failure>();
   await forEachConcurrently(plan.delete, async (deletion) => {
     try {
+      if (await isNewlyRestored(repository, checked, deletion, signal)) return;
       if (!(await deleteChecked(repository, deletion, needed, signal))) return;
       deleted(deletion.key);
       const sidecars = SIDECARS.map((kind) => ({ key: snapshotKeyOf(deletion.key), kind }));
@@ -46,6 +47,20 @@ export async function applyPlan(
     plan.delete.flatMap((deletion) => failures.get(deletion) ?? []),
     plan.delete.length,
   );
+}
+
+/** Whether a backup was restored after the listing. */
+async function isNewlyRestored(
+  repository: Repository,
+  { catalogue }: CheckedPlan,
+  { key, newer }: Deletion,
+  signal: AbortSignal,
+): Promise<boolean> {
+  if (newer === undefined) return false;
+  const marked = await repository.storedAt(sidecarKey({ key, kind: 'restored' }), signal);
+  const listed = catalogue.restored.get(key);
+  // Some stores round the time to seconds in only one of the two responses.
+  return marked !== undefined && (listed === undefined || marked.getTime() >= listed.getTime() + 1000);
 }
 
 /**

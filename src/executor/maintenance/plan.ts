@@ -118,7 +118,7 @@ function planOnce(
   afterUnusable: ReadonlyMap<string, RestoreRecord>,
 ): { readonly plan: RetentionPlan; readonly verified: BackupManifest | undefined } {
   const { catalogue, policy, made, accepted, addresses, now } = planning;
-  const { withoutObject, modified, received } = catalogue;
+  const { withoutObject, modified, received, restored } = catalogue;
   const archived = catalogue.archived.map(({ key }) => ({ key, isMarked: isMarked(key, planning) }));
   const verified = made ?? newestOfOrigin(usable, planning, failedChecks);
   const marked = markedBackups(catalogue.unusable);
@@ -135,6 +135,7 @@ function planOnce(
     accepted,
     modified,
     received,
+    restored,
     addresses,
   };
   return { plan: planRetention(stored, policy, endOfAges(catalogue, now)), verified };

@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import type { RestoreRecord } from '../../snapshot/restores.ts';
+import { markedSince, type RestoreRecord } from '../../snapshot/restores.ts';
 import type { RetentionPolicy } from '../../snapshot/retention.ts';
 import { wantedInCopy } from '../../snapshot/retention-copy.ts';
 import { endOfAges, markedBackups, type Catalogue, type ListedBackup } from '../repository/catalogue.ts';
@@ -73,6 +73,7 @@ export function wantedBackups(planning: CopyPlanning, skipped: ReadonlySet<strin
   const lists = { source: renamed, copy: others, latest, modified, accepted, addresses };
   const kept = new Set(wantedInCopy(lists, policy, end).map(({ key }) => key));
   // Until the next backup, a restored one is the only backup of the live data.
+  for (const key of latest ? markedSince(from.restored, latest) : []) kept.add(keyBelow(prefix, key));
   const rollback = latest && findRollback(all, latest);
   if (rollback !== undefined) kept.add(rollback.key);
   for (const key of restoredAfterSkipped(planning, skipped, latest)) kept.add(key);

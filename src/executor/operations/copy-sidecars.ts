@@ -5,7 +5,9 @@ import type { Catalogue, ListedBackup } from '../repository/catalogue.ts';
 import { isDamage } from '../repository/object-faults.ts';
 import type { Repository } from '../repository/repository.ts';
 import { RECORDS, sidecarKey } from '../repository/sidecars.ts';
+import { ignoreRefusal } from '../repository/small-objects.ts';
 import { keyBelow } from './copy-plan.ts';
+import { markRestored } from './mark-restored.ts';
 
 /** Both ends of a copy, and what they had when the run began. */
 export interface Ends {
@@ -21,7 +23,7 @@ const COPIED = ['keep', 'replaced', 'replacing', 'revised', 'counts'] as const;
 
 /** Whether {@link copySidecars} has anything to write. */
 export function lacksSidecars(ends: Ends, backup: ListedBackup): boolean {
-  return missingKinds(ends, backup).length > 0 || isOutdated(ends, backup);
+  return missingKinds(ends, backup).length > 0 || isOutdated(ends, backup) || lacksMark(ends, backup);
 }
 
 /**
@@ -37,7 +39,18 @@ export async function copySidecars(ends: Ends, backup: ListedBackup): Promise<st
     const text = await source.readText(sidecarKey({ key: backup.key, kind }), signal).catch(ignoreGone);
     if (text !== undefined) await destination.addSidecar({ key, kind }, text.trimEnd(), signal);
   }
+  if (lacksMark(ends, backup)) await markRestored(destination, key, signal).catch(ignoreRefusal);
   return isRevised ? reviseRecord(ends, backup, key) : [];
+}
+
+/** The mark of a restore gets a new time in the copy, so it is only copied until the next backup. */
+function lacksMark({ destination, from, to }: Ends, { key }: ListedBackup): boolean {
+  const marked = from.restored.get(key);
+  const own = to.restored.get(keyBelow(destination.prefix, key));
+  if (marked === undefined || (own !== undefined && own >= marked)) return false;
+  return from.backups.every(
+    ({ kind, finished, stored = finished }) => kind === 'pre-restore' || stored < marked,
+  );
 }
 
 /** A sidecar may have been removed or archived since the listing. */

@@ -1,6 +1,7 @@
 import { asFailure, Failure } from '../../base/failure.ts';
 import { sameLocation } from '../../api/target-location.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
+import { markedSince } from '../../snapshot/restores.ts';
 import { restoresAfterUnusable } from '../maintenance/plan.ts';
 import type { Catalogue, ListedBackup } from '../repository/catalogue.ts';
 import { latestBackup } from '../repository/latest.ts';
@@ -51,7 +52,12 @@ export async function copyBackups(input: CopyInput): Promise<CopyResult> {
     ...retained,
     copied,
     skipped: new Map([...skipped].sort(([a], [b]) => (a < b ? 1 : -1))),
-    notes: [...notes, ...unwantedNote(run, wanted, skipped), ...unknownRestoreNote(run), ...retained.notes],
+    notes: [
+      ...notes,
+      ...unwantedNote(run, wanted, skipped),
+      ...unreadableRestoreNote(run),
+      ...retained.notes,
+    ],
   };
 }
 
@@ -86,7 +92,7 @@ function unwantedNote(
 }
 
 /** The restored backup is not known then, and so is not copied unless the destination's retention wants it anyway. */
-function unknownRestoreNote({ from, now, origin }: Run): string[] {
+function unreadableRestoreNote({ from, now, origin }: Run): string[] {
   const latest = latestBackup(from.backups, now, { origin });
   const note = latest && unreadableRecordNote(from, latest);
   return note === undefined
@@ -142,14 +148,15 @@ function findUnusable(run: Run): Map<string, Failure> {
   return new Map([...found, ...missingPredecessor(run), ...incompletePredecessor(run)]);
 }
 
-/** Backups that are incomplete or archived, and would be the latest or record a restore after it. In the copy, nothing would show that they are missing. */
+/** Backups that are incomplete or archived, and would be the latest, were restored after it or record that. In the copy, nothing would show that they are missing. */
 function newerIncomplete({ from, to, prefix, now, origin }: Run): Catalogue['unusable'] {
   const archived = new Set(to.archived.map(({ key }) => key));
   const latest = latestBackup(from.backups, now, { origin });
   const restore = latest && unusableRestore(from, latest);
   // A restore is recorded after the manifest was written, so that backup is no longer running.
   const newer = newerUnusable(from, latest, { now, origin }).filter((each) => !mayBeRunning(each, now));
-  return [...newer, ...(restore ? [restore] : [])]
+  const marked = new Set(latest && markedSince(from.restored, latest));
+  return [...newer, ...(restore ? [restore] : []), ...from.unusable.filter(({ key }) => marked.has(key))]
     .filter(({ key }) => !archived.has(keyBelow(prefix, key)))
     .filter(({ reason }) => INCOMPLETE.includes(reason));
 }

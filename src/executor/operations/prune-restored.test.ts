@@ -98,7 +98,9 @@ test.each([
       [verified.key, ago(age)],
       [made.key, ago(240_000)],
     ]);
-    const plan = planRetention({ verified, manifests, modified, withoutObject: [] }, policy, NOW);
+    const marks = new Map([[restored.key, ago(239_000)]]);
+    const stored = { verified, manifests, modified, restored: marks, withoutObject: [] };
+    const plan = planRetention(stored, policy, NOW);
     return plan.delete.map(({ key }) => key);
   };
   expect(deleted(300_000)).toEqual([other.key]);

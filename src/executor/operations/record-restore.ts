@@ -26,6 +26,8 @@ export interface Recorded {
   readonly isUnrelated?: boolean;
   /** Whether the store is a copy. The first store then has no record. */
   readonly isInCopy?: boolean;
+  /** Whether the restored backup itself has a mark. */
+  readonly isMarked?: boolean;
 }
 
 type Details = Pick<Recorded, 'problem'> & Pick<RestoreRecord, 'repeated'>;
@@ -62,9 +64,11 @@ export async function recordRestore(
 }
 
 /** What a person has to know about the record of a restore. */
-export function warningsOf({ key, problem, isInCopy }: Recorded): string[] {
+export function warningsOf({ key, problem, isInCopy, isMarked }: Recorded): string[] {
   const warnings = problem === undefined ? [] : [`retention may mistake this restore for a loss: ${problem}`];
   if (key !== undefined && isInCopy !== true) return warnings;
+  if (key === undefined && isMarked === true)
+    return [...warnings, 'Make a backup now: until then, latest may select the replaced data'];
   const store = key === undefined ? "the cluster's store" : 'this store is a copy, and the first store';
   return [
     ...warnings,

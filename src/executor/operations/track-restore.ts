@@ -3,6 +3,7 @@ import { withoutPassword } from '../../base/urls.ts';
 import { mayBeApplied } from '../../openbao/restore.ts';
 import type { RestoredCluster } from '../../openbao/wait-until-restored.ts';
 import type { Repository } from '../repository/repository.ts';
+import { markRestored } from './mark-restored.ts';
 import { recordRestore, warningsOf, type Recorded } from './record-restore.ts';
 import type { RestorePlan } from './restore-plan.ts';
 import { restoreBackup, type RestoreInput } from './restore.ts';
@@ -71,16 +72,16 @@ async function record(
     verified: false,
   };
   const addresses = cluster.addresses.map(withoutPassword);
-  try {
-    return await recordRestore(
-      repository,
-      { origin, clusterId: before, time, isPending: restored === undefined },
-      { key: backup.key, raftIndex: archive.raft.index, clusterId, addresses, proven },
-      AbortSignal.timeout(RECORD_TIMEOUT),
-    );
-  } catch (error) {
-    return { problem: `it was not recorded in the store: ${messageOf(error)}` };
-  }
+  const signal = AbortSignal.timeout(RECORD_TIMEOUT);
+  // Either one protects the backup without the other.
+  const isMarked = await markRestored(repository, backup.key, signal).catch(() => false);
+  const recorded = await recordRestore(
+    repository,
+    { origin, clusterId: before, time, isPending: restored === undefined },
+    { key: backup.key, raftIndex: archive.raft.index, clusterId, addresses, proven },
+    signal,
+  ).catch((error: unknown) => ({ problem: `it was not recorded in the store: ${messageOf(error)}` }));
+  return { ...recorded, isMarked };
 }
 
 /** Removes a pending record. One that stays ends no hold, and goes with its backup. */

@@ -51,6 +51,8 @@ export interface Catalogue {
   readonly modified: ReadonlyMap<string, Date>;
   /** The same by the listing alone. In `modified`, a manifest can claim an earlier time. */
   readonly received: ReadonlyMap<string, Date>;
+  /** When each snapshot was last marked as restored, by the store's clock. */
+  readonly restored: ReadonlyMap<string, Date>;
 }
 
 /** How the objects of a listing are read. */
@@ -79,8 +81,17 @@ export async function readCatalogue(listing: Listing, source: CatalogueSource): 
   const invalid = failed.map(({ failure }) => failure.message).sort();
   const archivedKeys = new Set(failed.filter(({ reason }) => reason === 'archived').map(({ key }) => key));
   const archived = whole.filter(({ key }) => archivedKeys.has(key));
-  const times = { lastModified, modified, received };
+  const times = { lastModified, modified, received, restored: restoreMarks(listing) };
   return { backups, orphans, withoutObject, invalid, archived, unusable, sidecars, ...times };
+}
+
+function restoreMarks({ objects, snapshots }: Listing): Map<string, Date> {
+  return new Map(
+    snapshots.flatMap(({ key }) => {
+      const mark = objects.get(sidecarKey({ key, kind: 'restored' }));
+      return mark === undefined ? [] : [[key, mark.modified] as const];
+    }),
+  );
 }
 
 const byKey = (a: { readonly key: string }, b: { readonly key: string }): number => (a.key < b.key ? -1 : 1);

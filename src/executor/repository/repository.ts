@@ -147,6 +147,11 @@ export class Repository implements AsyncDisposable {
     return (await this.#store.head(key, signal)) !== undefined;
   }
 
+  /** When the store received an object that exists at this moment. */
+  async storedAt(key: string, signal: AbortSignal): Promise<Date | undefined> {
+    return (await this.#store.head(key, signal))?.modified;
+  }
+
   /** The bytes of a snapshot, not verified. */
   async read(key: string, signal: AbortSignal): Promise<AsyncIterable<Buffer>> {
     return (await this.#store.read(key, signal)).chunks;

@@ -2,11 +2,17 @@
 import { backupName } from '../../snapshot/acceptance.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
-import { isFromElsewhere, restoresSince, sharesServer, type RestoreRecord } from '../../snapshot/restores.ts';
+import {
+  isFromElsewhere,
+  markedSince,
+  restoresSince,
+  sharesServer,
+  type RestoreRecord,
+} from '../../snapshot/restores.ts';
 import type { Catalogue, ListedBackup, Unusable } from './catalogue.ts';
 import { byFinish } from './latest.ts';
 import { decisionsIn, lineageOf } from './lineage.ts';
-import { sidecarKey } from './sidecars.ts';
+import { RECORDS, sidecarKey } from './sidecars.ts';
 
 /** The last restore into the servers of `latest`, if no ordinary backup has followed it and it has given them another cluster's data. */
 export function findReplacement(
@@ -83,6 +89,22 @@ export function unusableRestore(
   });
 }
 
+/** Points out a restore after the latest backup that no readable record describes. */
+export function unknownRestoreNote(catalogue: Catalogue, latest: ListedBackup): string | undefined {
+  const key = unrecordedRestore(catalogue, latest);
+  return key === undefined
+    ? unreadableRecordNote(catalogue, latest)
+    : `${latest.key} may have data that was discarded: ${key} has since been restored. Unless that was a test, name its key`;
+}
+
+/** Key of another backup that was marked as restored after the latest, and that no record since then names. */
+function unrecordedRestore({ backups, restored }: Catalogue, latest: ListedBackup): string | undefined {
+  const own = backups.filter(({ origin }) => origin === latest.origin).sort(byFinish);
+  const at = own.findIndex(({ key }) => key === latest.key);
+  const known = new Set([latest, ...restoresSince(own, at)].map(({ key }) => backupName(key)));
+  return markedSince(restored, latest).findLast((key) => !known.has(backupName(key)));
+}
+
 /** Points out a restore after the latest backup whose record cannot be read. */
 export function unreadableRecordNote(
   { backups, sidecars }: Pick<Catalogue, 'backups' | 'sidecars'>,
@@ -90,7 +112,7 @@ export function unreadableRecordNote(
 ): string | undefined {
   const record = backups
     .filter(({ key, origin, replacedBy }) => key >= latest.key && origin === latest.origin && !replacedBy)
-    .map(({ key }) => sidecarKey({ key, kind: 'replaced' }))
+    .flatMap(({ key }) => RECORDS.map((kind) => sidecarKey({ key, kind })))
     .findLast((key) => sidecars.has(key));
   return (
     record &&
@@ -167,7 +189,7 @@ export interface Discarded {
 /** What the notes of this file point out, for programs. */
 export function findDiscarded(
   catalogue: Catalogue,
-  selected: BackupManifest,
+  selected: ListedBackup,
   before: Date | undefined,
 ): Discarded | undefined {
   const { backups } = catalogue;
@@ -178,6 +200,8 @@ export function findDiscarded(
   if (before !== undefined) return undefined;
   const replacement = findReplacement(backups, selected);
   if (replacement !== undefined) return { restored: keyIn(backups, replacement) };
+  const marked = unrecordedRestore(catalogue, selected);
+  if (marked !== undefined) return { restored: marked };
   return (unreadableRecordNote(catalogue, selected) ?? unusableRestore(catalogue, selected)) ? {} : undefined;
 }
 

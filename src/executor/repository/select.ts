@@ -15,7 +15,7 @@ import {
   findReplacement,
   replacedNote,
   rolledBackNoteAt,
-  unreadableRecordNote,
+  unknownRestoreNote,
   unusableRestore,
   type Discarded,
 } from './rollback.ts';
@@ -196,11 +196,11 @@ function warnOfData(
 
 function warnOfUnknownRestore(
   catalogue: Catalogue,
-  latest: BackupManifest,
+  latest: ListedBackup,
   warn: BackupSelector['warn'],
 ): void {
-  const unreadable = unreadableRecordNote(catalogue, latest);
-  if (unreadable !== undefined) warn?.(unreadable);
+  const note = unknownRestoreNote(catalogue, latest);
+  if (note !== undefined) warn?.(note);
   const restore = unusableRestore(catalogue, latest);
   if (restore !== undefined)
     warn?.(`${latest.key} may have data that was discarded: a restore followed the unusable ${restore.key}`);

@@ -4,10 +4,19 @@
  * - `replaced`: a restore has replaced its data.
  * - `replacing`: the server has accepted a restore, and the run has not seen the cluster come back.
  * - `revised`: in a copy, which keeps the first record: the one that has since taken its place in the source.
+ * - `restored`: it was restored. Only the time at which the store received this mark counts.
  * - `counts`: its contents per engine, which a manifest of an earlier release lacks.
  * - `damaged`: it has failed a verification.
  */
-export const SIDECARS = ['keep', 'replaced', 'replacing', 'revised', 'counts', 'damaged'] as const;
+export const SIDECARS = [
+  'keep',
+  'replaced',
+  'replacing',
+  'revised',
+  'restored',
+  'counts',
+  'damaged',
+] as const;
 
 /** The records of a restore. The first that exists counts. */
 export const RECORDS = ['revised', 'replaced', 'replacing'] as const;

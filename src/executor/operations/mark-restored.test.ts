@@ -1,0 +1,100 @@
+import { expect, test } from '@jest/globals';
+import { manifestKey } from '../../snapshot/keys.ts';
+import { applyPlan } from '../maintenance/apply-plan.ts';
+import { planFor } from '../maintenance/plan.ts';
+import { selectBackup } from '../repository/select.ts';
+import { ago, NOW, repositoryIn } from '../testing/backups.ts';
+import { HOUR, signal, stores, warningsIn, writes } from '../testing/copies.ts';
+import type { CopyStore } from '../testing/copy-store.ts';
+import { markRestored } from './mark-restored.ts';
+import { prune } from './prune.ts';
+
+const policy = { maxCount: 1, abandonedAfter: 24 * HOUR };
+
+function mark(store: CopyStore, key: string, age: number): void {
+  store.set(`${key}.restored`, Buffer.from(''), ago(age));
+}
+
+async function leftByPrune(store: CopyStore): Promise<string[]> {
+  await prune({ repository: repositoryIn(store), policy, now: NOW, dryRun: false, signal });
+  return store.snapshots();
+}
+
+test('a backup is marked by its name, and only if the store has it', async () => {
+  const { from, keys } = await stores(3);
+  expect(await markRestored(repositoryIn(from), '/tmp/other.snap', signal)).toBe(false);
+  expect(writes(from)).toEqual([]);
+  expect(await markRestored(repositoryIn(from), `offsite/${keys[0]}`, signal)).toBe(true);
+  expect(await leftByPrune(from)).toEqual([keys[0], keys[2]]);
+});
+
+test('without any record, a marked backup stays until the next good one, and its mark goes with it', async () => {
+  const { from, keys } = await stores(3);
+  mark(from, keys[0], 4 * HOUR);
+  expect(await leftByPrune(from)).toEqual([keys[0], keys[2]]);
+
+  const damaged = await from.addBackup(3 * HOUR, 200);
+  from.set(damaged, Buffer.from('truncated'), ago(3 * HOUR));
+  expect(await leftByPrune(from)).toContain(keys[0]);
+
+  await from.addBackup(2 * HOUR, 201);
+  expect(await leftByPrune(from)).not.toContain(keys[0]);
+  expect(await from.head(`${keys[0]}.restored`)).toBeUndefined();
+});
+
+test.each([
+  ['for the first time', undefined],
+  ['again', 7.5 * HOUR],
+])('a backup that is restored %s after the plan is not deleted', async (_, earlier) => {
+  const { from, keys } = await stores(3);
+  if (earlier !== undefined) mark(from, keys[0], earlier);
+  const repository = repositoryIn(from);
+  const catalogue = await repository.list(signal);
+  const checked = await planFor({ repository, catalogue, policy, now: NOW, signal });
+  expect(checked.plan.delete.map(({ key }) => key)).toEqual([keys[0], keys[1]]);
+  mark(from, keys[0], 0);
+  await applyPlan(repository, checked, { deleted: () => undefined, signal });
+  expect(await from.snapshots()).toEqual([keys[0], keys[2]]);
+});
+
+test('latest warns of a marked backup, unless it is the latest itself or a backup has followed', async () => {
+  const { from, keys } = await stores(3);
+  mark(from, keys[2], 5 * HOUR);
+  expect(await warningsIn(from)).toEqual([]);
+
+  mark(from, keys[0], 4 * HOUR);
+  expect(await warningsIn(from)).toEqual([expect.stringContaining(`${keys[0]} has since been restored`)]);
+  const selector = { wanted: 'latest', withoutManifest: false, now: NOW };
+  const { discarded } = await selectBackup(repositoryIn(from), selector, signal);
+  expect(discarded).toEqual({ restored: keys[0] });
+
+  await from.addBackup(3 * HOUR, 200);
+  expect(await warningsIn(from)).toEqual([]);
+});
+
+test('a copy gets a marked backup with its mark, and writes that once', async () => {
+  const { from, to, keys, copy } = await stores(3);
+  await copy({ maxCount: 1 });
+  mark(from, keys[0], 4 * HOUR);
+  await copy({ maxCount: 1 });
+  expect(await leftByPrune(to)).toEqual([keys[0], keys[2]]);
+  expect(await warningsIn(to)).toEqual([expect.stringContaining(`${keys[0]} has since been restored`)]);
+  writes(to);
+  await copy({ maxCount: 1 });
+  expect(writes(to)).toEqual([]);
+});
+
+test('a mark that a backup has followed is not copied', async () => {
+  const { from, to, keys, copy } = await stores(3);
+  mark(from, keys[0], 6.5 * HOUR);
+  await copy();
+  expect(await warningsIn(to)).toEqual([]);
+  expect(await leftByPrune(to)).toEqual([keys[2]]);
+});
+
+test('a copy reports a restored backup that has no manifest', async () => {
+  const { from, keys, copy } = await stores(3);
+  await from.delete(manifestKey(keys[0]));
+  mark(from, keys[0], 4 * HOUR);
+  expect([...(await copy()).skipped.keys()]).toEqual([keys[0]]);
+});
