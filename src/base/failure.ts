@@ -96,6 +96,14 @@ export class Failure extends Error {
   }
 }
 
+/** The command has done its work, but the user has to decide whether that is enough. It has an exit code, and is not printed as an error. */
+export class Notice extends Failure {}
+
+/** The word that a command line prints before a failure. */
+export function labelOf(failure: Failure): 'note' | 'error' {
+  return failure instanceof Notice ? 'note' : 'error';
+}
+
 /** `error` itself if it is a {@link Failure}; otherwise a new one with `code`, the same message, and `error` as its cause. */
 export function asFailure(error: unknown, code: FailureCode = 'internal'): Failure {
   return error instanceof Failure ? error : new Failure(code, messageOf(error), { cause: error });

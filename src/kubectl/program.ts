@@ -1,6 +1,6 @@
 import tab from '@bomb.sh/tab/commander';
 import { Command, CommanderError, Option } from 'commander';
-import { asFailure, Failure, FAILURES, sentence } from '../base/failure.ts';
+import { asFailure, Failure, FAILURES, labelOf, sentence } from '../base/failure.ts';
 import { highlight } from '../base/colour.ts';
 import { HELP_LAYOUT, helpText } from '../base/help.ts';
 import { causesOf, isWarning, traceRequests } from '../base/verbose.ts';
@@ -92,7 +92,7 @@ export async function runPlugin(process: NodeJS.Process, version: string): Promi
       process.exitCode = error.exitCode === 0 ? 0 : FAILURES.config.exit;
     } else {
       const failure = asFailure(signal.aborted ? signal.reason : error);
-      log(`error: ${sentence(failure)}`);
+      log(`${labelOf(failure)}: ${sentence(failure)}`);
       for (const line of causesOf(failure)) debug(line);
       process.exitCode = failure.exitCode;
     }

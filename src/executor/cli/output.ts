@@ -1,7 +1,7 @@
 import type { ExecutorReport } from '../../api/report.ts';
 import { SETTINGS, type Settings } from '../../api/settings.ts';
 import { highlight } from '../../base/colour.ts';
-import { Failure } from '../../base/failure.ts';
+import { Failure, labelOf, Notice } from '../../base/failure.ts';
 import { causesOf, isWarning } from '../../base/verbose.ts';
 import type { CommandResult } from './command.ts';
 import { withFlagWording } from './flag-wording.ts';
@@ -52,8 +52,10 @@ export class Output {
   }
 
   /** The failure in the words that fit this run. */
-  reworded({ code, message, hint, cause }: Failure): Failure {
-    return new Failure(code, this.#reword(message), { cause, ...(hint && { hint: this.#reword(hint) }) });
+  reworded(failure: Failure): Failure {
+    const { code, message, hint, cause } = failure;
+    const Kind = failure instanceof Notice ? Notice : Failure;
+    return new Kind(code, this.#reword(message), { cause, ...(hint && { hint: this.#reword(hint) }) });
   }
 
   /** Prints the result on stdout, and the failure on stderr. */
@@ -65,7 +67,9 @@ export class Output {
     if (failure === undefined) return;
     const { code, message, hint, cause } = failure;
     const stack = code === 'internal' && cause instanceof Error ? cause.stack : undefined;
-    this.#progress.line([`error (${code}): ${message}`, hint, stack].filter(Boolean).join('\n'));
+    this.#progress.line(
+      [`${labelOf(failure)} (${code}): ${message}`, hint, stack].filter(Boolean).join('\n'),
+    );
     for (const line of causesOf(failure)) this.debug(line);
   }
 
