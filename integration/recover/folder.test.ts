@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { expect, test } from '@jest/globals';
-import type { Found } from '../../src/api/recovered-folder.ts';
+import type { Found, RecoveredFolder } from '../../src/api/recovered-folder.ts';
 import { asFailure, Failure, sentence } from '../../src/base/failure.ts';
 import { parseExactJson } from '../../src/base/json.ts';
 import { runRecover } from '../../src/executor/cli/commands/recover.ts';
@@ -69,8 +69,16 @@ function backUp(path: string): Promise<Found> {
   );
 }
 
+async function backUpFolder(path: string): Promise<RecoveredFolder> {
+  const found = await backUp(path);
+  if (!('folder' in found)) throw new Error('the folder was not found');
+  return found.folder;
+}
+
 interface Run extends RecoverOptions {
   readonly token?: string;
+  /** What the executor finds with `--backup=saved.snap`. */
+  readonly saved?: Found;
   /** Runs while the prompt is open, and returns what is typed. */
   readonly atPrompt?: () => Promise<string>;
   /** Runs before each request to the live server. */
@@ -81,12 +89,14 @@ interface Run extends RecoverOptions {
 async function recover(
   path: string,
   found: Found,
-  { token = bao().token, atPrompt, beforeRequest, ...options }: Run = {},
+  { token = bao().token, atPrompt, beforeRequest, saved, ...options }: Run = {},
 ): Promise<{ exit: number; output: string; report?: FolderReport }> {
   const lines: string[] = [];
   const runExecutor = async (args: readonly string[]) => {
     const given = { for: args[1]?.slice('--for='.length), envelope: 'jwe' };
-    return (await runRecover({ argument: path, options: given, env: {} }, () => Promise.resolve(found))).data;
+    const result = (args.includes('--backup=saved.snap') && saved) || found;
+    return (await runRecover({ argument: path, options: given, env: {} }, () => Promise.resolve(result)))
+      .data;
   };
   const [stdin, stderr] = [
     Object.assign(new PassThrough(), { isTTY: atPrompt !== undefined }),
@@ -435,44 +445,63 @@ test('RECOVER-4: wherever a run breaks off, it says what is left, and the same c
   }
 });
 
-test('RECOVER-5: a folder that an older backup has most of is not reported as complete', async () => {
+test('RECOVER-5: what an older backup has more is a warning, and exit code 25 only with nothing to write', async () => {
   await fill('most', ['a', 'b', 'c', 'd']);
   const earlier = await backUp('most');
   for (const name of ['b', 'c', 'd']) await call('DELETE', `most/metadata/${name}`);
-  const latest = await backUp('most');
-  if (!('folder' in latest)) throw new Error('the folder was not found');
+  const folder = await backUpFolder('most');
   const found = {
-    folder: { ...latest.folder, older: [{ backup: 'older.snap', made: 'then', names: ['b', 'c', 'd'] }] },
+    folder: { ...folder, older: [{ backup: 'older.snap', made: 'then', names: ['b', 'c', 'd'] }] },
   };
+  await call('DELETE', 'most/metadata/a');
+  const end = `: has 1 of 1 secret as in the backup of ${folder.made}.\nSecrets removed before.*--before.*$`;
+  const output = expect.stringMatching(`has 3 secrets more: b, c, d.*--backup=older.snap\n.*${end}`);
+  for (const run of [{ file: join(files().address, 'most.json') }, {}])
+    expect(await recover('most', found, run)).toMatchObject({ exit: 0, output });
   expect(await recover('most', found)).toMatchObject({
     exit: 25,
-    output: expect.stringMatching(/has 3 secrets more: b, c, d[^]*not all is back.*--backup=older.snap/),
+    output: expect.stringMatching(
+      /has 3 secrets more: b, c, d[^]*no secret of this backup is missing.*--backup=older.snap/,
+    ),
   });
   const token = await tokenWith('only-a', { 'most/data/a': ['read'] });
-  expect(await recover('most', found, { token })).toMatchObject({
-    exit: 25,
-    output: expect.stringContaining('has 3 secrets more. '),
-  });
+  const withoutNames = expect.stringContaining('has 3 secrets more. ');
+  expect(await recover('most', found, { token })).toMatchObject({ exit: 25, output: withoutNames });
   await recover('most', earlier);
   expect(await recover('most', found)).toMatchObject({ exit: 0, report: { older: [] } });
 });
 
 test('RECOVER-5: with nothing to write, older backups that have more are a failure, and are named newest first', async () => {
   await fill('few', ['a', 'b', 'c', 'd']);
-  const latest = await backUp('few');
-  if (!('folder' in latest)) throw new Error('the folder was not found');
+  const folder = await backUpFolder('few');
   const older = [
     { backup: 'first.snap', made: '1', names: ['x', 'y', 'z'] },
     { backup: 'second.snap', made: '2', names: ['x'] },
   ];
-  const { exit, output } = await recover('few', { folder: { ...latest.folder, older } });
+  const { exit, output } = await recover('few', { folder: { ...folder, older } });
   expect(exit).toBe(25);
   expect(output).toContain('without --overwrite, with --backup=second.snap, then with --backup=first.snap');
   expect(output).toContain('live, which is NOT the cluster that this backup was made of');
-  expect(await recover('few', { folder: { ...latest.folder, unchecked: ['unread.snap'] } })).toMatchObject({
+  expect(await recover('few', { folder: { ...folder, unchecked: ['unread.snap'] } })).toMatchObject({
     exit: 25,
-    output: expect.stringContaining('other backups may have more, and were not read'),
+    output: expect.stringContaining('older backups may have more, and were not read'),
   });
+});
+
+test('RECOVER-5: a pre-restore backup is named, and counts only with nothing to write', async () => {
+  await fill('undone', ['a', 'b']);
+  const saved = await backUp('undone');
+  await call('DELETE', 'undone/metadata/b');
+  const folder = await backUpFolder('undone');
+  const run = () => recover('undone', { folder: { ...folder, replaced: 'saved.snap' } }, { saved });
+  await call('DELETE', 'undone/metadata/a');
+  const { exit, output } = await run();
+  expect({ exit, output }).toEqual({ exit: 0, output: expect.stringMatching(/warning: .*=saved.snap/) });
+  expect(output).not.toContain('checking whether');
+  const notice = expect.stringMatching(/1 secret more.*=saved.snap/);
+  expect(await run()).toMatchObject({ exit: 25, output: notice });
+  await recover('undone', saved);
+  expect((await run()).exit).toBe(0);
 });
 
 test.each(['deletedLater', 'shortLived'] as const)(
@@ -480,9 +509,8 @@ test.each(['deletedLater', 'shortLived'] as const)(
   async (field) => {
     const mount = field.toLowerCase();
     await fill(mount, ['a', 'b']);
-    const latest = await backUp(mount);
-    if (!('folder' in latest)) throw new Error('the folder was not found');
-    const found = { folder: { ...latest.folder, [field]: ['sub/new'] } };
+    const folder = await backUpFolder(mount);
+    const found = { folder: { ...folder, [field]: ['sub/new'] } };
     await put(`${mount}/data/sub/new`, 'new');
     for (const name of ['a', 'sub/new']) await call('DELETE', `${mount}/data/${name}`);
     const shown = field === 'shortLived' ? { folder: { ...found.folder, deleted: ['sub/new'] } } : found;

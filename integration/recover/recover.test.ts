@@ -408,7 +408,7 @@ test('with BAO_NAMESPACE, the executor reads what bao reads, and its printed com
   ]);
 });
 
-test('RECOVER-2: the executor enables a disabled engine again, from a real sandbox', async () => {
+test('RECOVER-2: the executor enables a disabled engine again, and finds more in a pre-restore backup, with real sandboxes', async () => {
   const ofEngine = CASES.filter(({ namespace, mount }) => namespace === 'team/' && mount === 'v1/');
   await live.request('DELETE', 'team/sys/mounts/v1');
   const args = [
@@ -428,4 +428,13 @@ test('RECOVER-2: the executor enables a disabled engine again, from a real sandb
     output: expect.stringContaining(`team/v1/: ${ofEngine.length} written`),
   });
   for (const one of ofEngine) expect([one, await rawValues(one)]).toEqual([one, stored.get(one)]);
+
+  await live.request('POST', 'team/v1/undone', { v: 1 });
+  const { report } = await harness.run(['backup', '--kind=pre-restore']);
+  await live.request('DELETE', 'team/v1/undone');
+  const { exitCode, output } = await sandbox.execute([...args, '--yes'], env);
+  expect({ exitCode, output }).toEqual({
+    exitCode: 25,
+    output: expect.stringMatching(`note .*restore has 1 secret more\\s.*--backup=${report?.backup?.key}`),
+  });
 });

@@ -48,8 +48,12 @@ const folderSchema = locationSchema.extend({
   /** Whether a secret has the name of the folder. */
   hasNamesake: z.boolean(),
   older: z.array(olderBackupSchema).readonly(),
-  /** Keys of backups that may have more and were not read, also newer ones that have the engine at another path. */
+  /** Keys of older backups that may have more and were not read. */
   unchecked: namesSchema,
+  /** Keys of newer backups that have the engine at another path. */
+  moved: namesSchema.optional(),
+  /** Key of a pre-restore backup that may have the engine. It was not read. */
+  replaced: z.string().optional(),
   /** Secrets that were written after the backup, and that newer backups have as deleted. Absent from older executors. */
   deletedLater: namesSchema.optional(),
   /** Secrets of `deleted`, or removed since, that were written and deleted between the same two backups. Absent from older executors. */

@@ -1,7 +1,7 @@
-import type { OlderBackup, RecoveredFolder } from '../api/recovered-folder.ts';
+import type { RecoveredFolder } from '../api/recovered-folder.ts';
 import { shellWord } from '../base/shell.ts';
 import type { EngineAction } from './live/engine.ts';
-import type { FolderPlan, SecretState } from './live/folder-plan.ts';
+import type { FolderPlan, Gaps, SecretState } from './live/folder-plan.ts';
 import { printableName, warningsAbout } from './versions.ts';
 
 /** Whether a relative name may be shown. */
@@ -90,10 +90,25 @@ function describeEngine(
   return text === undefined ? [] : [`  the secrets engine ${namespace}${mount} ${text}`];
 }
 
+/**
+ * The closing lines of a recovery. They claim nothing beyond one backup.
+ * @param count its secrets that `place` now has with the same values
+ */
+export function describeEnd(
+  { made, secrets, unreadable }: RecoveredFolder,
+  place: string,
+  count: number,
+): string {
+  return (
+    `${place}: has ${count} of ${countOf(secrets.length + unreadable.length)} as in the backup of ${made}.\n` +
+    'Secrets removed before that time are not included: --before selects an earlier backup.'
+  );
+}
+
 /** Why other backups may have more, or later values. */
 export function folderWarnings(
   folder: RecoveredFolder,
-  older: readonly OlderBackup[],
+  { older, olderDeleted }: Gaps,
   maySee: MaySee,
 ): string[] {
   const [unchecked] = folder.unchecked;
@@ -104,10 +119,20 @@ export function folderWarnings(
         `the older backup of ${made} has ${countOf(names.length)} more${listNames(names, maySee)}. ` +
         `If you need them, run the command again, without --overwrite, with --backup=${shellWord(backup)}`,
     ),
+    ...(olderDeleted.length === 0
+      ? []
+      : [
+          `older backups have ${countOf(olderDeleted.length)} more, but only as deleted${listNames(olderDeleted, maySee)}. If you need them, recover each without --recursive`,
+        ]),
+    ...(folder.replaced === undefined
+      ? []
+      : [
+          `a restore may have removed secrets of this folder. For those, run the command again, without --overwrite, with --backup=${shellWord(folder.replaced)}`,
+        ]),
     ...(unchecked === undefined
       ? []
       : [
-          `${folder.unchecked.length} other backups may have more of this folder, and were not read. To try one, add --backup=${shellWord(unchecked)}`,
+          `${folder.unchecked.length} older backups may have more of this folder, and were not read. To try one, add --backup=${shellWord(unchecked)}`,
         ]),
   ];
 }

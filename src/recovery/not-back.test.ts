@@ -1,26 +1,54 @@
 import { expect, test } from '@jest/globals';
-import { notBackFailure } from './not-back.ts';
+import { labelOf } from '../base/failure.ts';
+import { elsewhereNotice, notBackFailure } from './not-back.ts';
 
-const COMPLETE = { path: 'secret/app/', damaged: [], unchecked: [], older: [], onlyDeleted: [] };
+const COMPLETE = {
+  path: 'secret/app/',
+  damaged: [],
+  unchecked: [],
+  older: [],
+  onlyDeleted: [],
+  olderDeleted: [],
+};
 
 test.each([
-  ['an older backup has one more', { older: [{ backup: 'old', made: '1', names: ['a'] }] }, '--backup=old'],
   ['one is only in a deleted version', { onlyDeleted: ['a'] }, 'undelete'],
-  ['a backup that may have more was not read', { unchecked: ['unread'] }, '--backup=unread'],
+  ['a newer backup has the engine at another path', { moved: ['newer'] }, '--backup=newer'],
   ['a newer backup is damaged', { damaged: ['newer'] }, 'damaged backup'],
 ])('RECOVER-5: a recovery of a folder fails if %s', (_what, gap, hint) => {
   const found = { ...COMPLETE, ...gap };
-  expect(notBackFailure(found, found, () => true)).toMatchObject({
-    exitCode: 25,
-    hint: expect.stringContaining(hint),
-  });
+  const failure = notBackFailure(found, found.onlyDeleted, () => true);
+  expect(failure).toMatchObject({ exitCode: 25, hint: expect.stringContaining(hint) });
+  expect(failure && labelOf(failure)).toBe('error');
 });
 
-test('RECOVER-5: earlier deletions do not read as a failure to recover the chosen backup', () => {
-  const found = { ...COMPLETE, older: [{ backup: 'old', made: '1', names: ['a'] }] };
-  expect(notBackFailure(found, found, () => true)?.hint).toMatch(/^No secret is missing that existed when/);
-});
+test.each([
+  [
+    'an older backup has one more',
+    { older: [{ backup: 'old', made: '1', names: ['a'] }] },
+    0,
+    '--backup=old',
+  ],
+  ['an older backup has one as deleted', { olderDeleted: ['a'] }, 0, 'without --recursive'],
+  ['an older backup was not read', { unchecked: ['unread'] }, 0, '--backup=unread'],
+  ['a pre-restore backup has one more', { replaced: 'saved' }, 1, '--backup=saved'],
+  ['a pre-restore backup cannot be read', { replaced: 'saved' }, 'unknown', '--backup=saved'],
+] as const)(
+  'RECOVER-5: it is no error, but exit code 25 with nothing to write, if %s',
+  (_what, gap, inReplaced, hint) => {
+    const found = { ...COMPLETE, ...gap };
+    const notice = elsewhereNotice(found, found, inReplaced);
+    expect(notice).toMatchObject({
+      exitCode: 25,
+      message: expect.stringContaining('no secret of this backup is missing'),
+      hint: expect.stringContaining(hint),
+    });
+    expect(notice && labelOf(notice)).toBe('note');
+    expect(notBackFailure(found, [], () => true)).toBeUndefined();
+  },
+);
 
 test('RECOVER-5: a recovery of a folder succeeds if no other backup may have more', () => {
-  expect(notBackFailure(COMPLETE, COMPLETE, () => true)).toBeUndefined();
+  expect(notBackFailure(COMPLETE, [], () => true)).toBeUndefined();
+  expect(elsewhereNotice({ ...COMPLETE, replaced: 'saved' }, COMPLETE, 0)).toBeUndefined();
 });

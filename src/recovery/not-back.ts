@@ -1,48 +1,71 @@
 import type { RecoveredFolder } from '../api/recovered-folder.ts';
-import { Failure } from '../base/failure.ts';
+import { Failure, Notice } from '../base/failure.ts';
 import { shellWord } from '../base/shell.ts';
 import { countOf, listNames, type MaySee } from './describe-folder.ts';
-import type { FolderPlan } from './live/folder-plan.ts';
+import type { Gaps } from './live/folder-plan.ts';
+import type { ReplacedSecrets } from './replaced.ts';
 
-const BACKUP_IS_BACK = 'No secret is missing that existed when this backup was made.';
-const ON_PURPOSE = 'If the others were deleted on purpose, nothing is left to do.';
+const AGAIN = 'run the command again, without --overwrite, with';
 
-/**
- * Fails if another backup has a secret that is still missing, or may have one and was not read. Neither their number nor what was written
- * matters: only the user knows which deletions were intended. Call it only if nothing of the chosen backup is missing.
- */
+/** Fails if the chosen backup or a newer one has, or may have, values that were not recovered. */
 export function notBackFailure(
-  { path, damaged, unchecked }: Pick<RecoveredFolder, 'path' | 'damaged' | 'unchecked'>,
-  { older, onlyDeleted }: Pick<FolderPlan, 'older' | 'onlyDeleted'>,
+  { path, damaged, moved = [] }: Pick<RecoveredFolder, 'path' | 'damaged' | 'moved'>,
+  onlyDeleted: Gaps['onlyDeleted'],
   maySee: MaySee,
 ): Failure | undefined {
   const failure = (message: string, hint: string): Failure =>
-    new Failure('object-missing', `${path}: ${message}`, { hint: `${BACKUP_IS_BACK} ${hint}` });
-  if (older.length > 0) {
-    const count = countOf(older.flatMap(({ names }) => names).length);
-    // The newest first: an older backup would fill its gaps with outdated values.
-    const flags = older.map(({ backup }) => `--backup=${shellWord(backup)}`).join(', then with ');
-    return failure(
-      `not all is back: ${count} had been deleted before this backup was made`,
-      `${ON_PURPOSE} To recover them, run the command again, without --overwrite, with ${flags}`,
-    );
-  }
+    new Failure('object-missing', `${path}: ${message}`, { hint });
   if (onlyDeleted.length > 0) {
     return failure(
       `not all is back: the backups have ${countOf(onlyDeleted.length)} only as deleted${listNames(onlyDeleted, maySee)}`,
-      `Try bao kv undelete. Otherwise recover each of them without --recursive. ${ON_PURPOSE}`,
+      'Try bao kv undelete. Otherwise recover each of them without --recursive. If they were deleted on purpose, nothing is left to do.',
     );
   }
-  if (unchecked[0] !== undefined) {
+  if (moved[0] !== undefined) {
     return failure(
-      'may be incomplete: other backups may have more, and were not read',
-      `Check the secrets. If some are missing or outdated, add --before with a time before the loss, or --backup=${shellWord(unchecked[0])}. ` +
-        'If the engine was moved, write the path as it was in that backup.',
+      'may be incomplete: a newer backup has this engine at another path',
+      `Check the secrets. If some are missing or outdated, use that path, with --backup=${shellWord(moved[0])}`,
     );
   }
   if (damaged.length === 0) return undefined;
   return failure(
     'may be incomplete: a newer backup is damaged',
     'Check the secrets: what was written after this backup is not back. A copy of the damaged backup in another target may be intact.',
+  );
+}
+
+/**
+ * For a run with nothing to write: whether an older or a pre-restore backup has, or may have, a missing secret. Either the loss is not in
+ * the chosen backup, or an earlier run has recovered it. Only the user knows which, so the text must fit both.
+ */
+export function elsewhereNotice(
+  { path, unchecked, replaced }: Pick<RecoveredFolder, 'path' | 'unchecked' | 'replaced'>,
+  { older, olderDeleted }: Pick<Gaps, 'older' | 'olderDeleted'>,
+  inReplaced: ReplacedSecrets,
+): Notice | undefined {
+  const notice = (message: string, how: string): Notice =>
+    new Notice('object-missing', `${path}: no secret of this backup is missing, but ${message}`, {
+      hint: `If you have the secrets that you need, nothing is left to do. Otherwise ${how}`,
+    });
+  if (replaced !== undefined && inReplaced !== 0) {
+    const more = inReplaced === 'unknown' ? 'may have more' : `has ${countOf(inReplaced)} more`;
+    return notice(`the backup from before a restore ${more}`, `${AGAIN} --backup=${shellWord(replaced)}`);
+  }
+  if (older.length > 0) {
+    // The newest first: an older backup would fill its gaps with outdated values.
+    const flags = older.map(({ backup }) => `--backup=${shellWord(backup)}`).join(', then with ');
+    const count = countOf(older.flatMap(({ names }) => names).length);
+    return notice(`older backups have ${count} more`, `${AGAIN} ${flags}`);
+  }
+  if (olderDeleted.length > 0) {
+    return notice(
+      `older backups have ${countOf(olderDeleted.length)} more, as deleted`,
+      'recover each of them without --recursive.',
+    );
+  }
+  if (unchecked[0] === undefined) return undefined;
+  return notice(
+    'older backups may have more, and were not read',
+    `add --before with a time before the loss, or --backup=${shellWord(unchecked[0])}. If the engine was moved, write the path as it was in that backup.`,
   );
 }

@@ -1,7 +1,8 @@
-import type { OlderBackup, RecoveredFolder } from '../api/recovered-folder.ts';
+import type { RecoveredFolder } from '../api/recovered-folder.ts';
 import { Failure } from '../base/failure.ts';
 import { shellWord } from '../base/shell.ts';
 import { countOf, folderWarnings, listNames, type MaySee } from './describe-folder.ts';
+import type { Gaps } from './live/folder-plan.ts';
 
 type Outdated = Pick<RecoveredFolder, 'path' | 'outdated'>;
 
@@ -23,15 +24,15 @@ function outdatedWarnings(folder: Outdated, names: readonly string[], maySee: Ma
   });
 }
 
-/** Why other backups may have more, or later values of `names` and of the secrets in `older`. */
+/** Why other backups may have more, or later values of `names` and of the secrets in older backups. */
 export function allWarnings(
   folder: RecoveredFolder,
-  older: readonly OlderBackup[],
+  gaps: Gaps,
   names: readonly string[],
   maySee: MaySee,
 ): string[] {
-  const all = [...names, ...older.flatMap((each) => each.names)];
-  return [...folderWarnings(folder, older, maySee), ...outdatedWarnings(folder, all, maySee)];
+  const all = [...names, ...gaps.older.flatMap((each) => each.names)];
+  return [...folderWarnings(folder, gaps, maySee), ...outdatedWarnings(folder, all, maySee)];
 }
 
 /** @param names the secrets that now have the values of the backup */

@@ -2,24 +2,26 @@ import type { OlderBackup, RecoveredFolder } from '../api/recovered-folder.ts';
 import { Failure } from '../base/failure.ts';
 import { writePrivateFile } from '../base/private-file.ts';
 import { confirm } from '../base/prompt.ts';
-import { countOf, describeFolder, describePlan, listNames, type MaySee } from './describe-folder.ts';
+import {
+  countOf,
+  describeEnd,
+  describeFolder,
+  describePlan,
+  listNames,
+  type MaySee,
+} from './describe-folder.ts';
 import { undeleteCommand } from './kv-commands.ts';
 import { inFolder } from './kv-path.ts';
 import type { EngineAction } from './live/engine.ts';
 import { readFolderAccess, type FolderAccess } from './live/folder-access.ts';
-import {
-  olderWith,
-  onlyDeletedIn,
-  planFolder,
-  type FolderPlan,
-  type SecretState,
-} from './live/folder-plan.ts';
+import { gapsOf, planFolder, type FolderPlan, type SecretState } from './live/folder-plan.ts';
 import { writeFolder, type FolderWrites } from './live/folder-write.ts';
 import { describeServer } from './live/identity.ts';
 import type { Permissions } from './live/permissions.ts';
 import type { LiveServer } from './live/server.ts';
-import { notBackFailure } from './not-back.ts';
+import { elsewhereNotice, notBackFailure } from './not-back.ts';
 import { allWarnings, outdatedFailure } from './outdated.ts';
+import { checkReplaced, type SearchIn } from './replaced.ts';
 import { SAME_VALUES } from './versions.ts';
 
 /** The flags of `recover` that concern a folder. */
@@ -41,7 +43,7 @@ export interface FolderTerminal {
 /** The JSON output of `recover --recursive`. It has no values, and only names that the token may list. */
 export interface FolderReport extends Pick<
   RecoveredFolder,
-  'path' | 'backup' | 'made' | 'damaged' | 'unchecked'
+  'path' | 'backup' | 'made' | 'damaged' | 'moved' | 'unchecked' | 'replaced'
 > {
   /** Absent with `--file`, as is `plan`. */
   readonly engineAction?: EngineAction;
@@ -54,7 +56,7 @@ export interface FolderReport extends Pick<
   readonly older: readonly { readonly backup: string; readonly count: number }[];
 }
 
-/** The end of a recovery. It has a failure unless everything is back. */
+/** The end of a recovery. Without a failure, it is complete for its backup, which says nothing about older ones. */
 export interface FolderOutcome {
   readonly report: FolderReport;
   readonly failure?: Failure | undefined;
@@ -82,7 +84,11 @@ export function requireFolderFlags({ recursive, overwrite, secretVersion, file }
  * @throws {Failure} only before anything is written
  */
 export async function recoverFolder(
-  { live, permissions }: { readonly live: LiveServer; readonly permissions: Permissions },
+  {
+    live,
+    permissions,
+    searchIn,
+  }: { readonly live: LiveServer; readonly permissions: Permissions; readonly searchIn: SearchIn },
   folder: RecoveredFolder,
   flags: FolderFlags,
   terminal: FolderTerminal,
@@ -96,26 +102,35 @@ export async function recoverFolder(
   const plan = await planFolder(session, flags.overwrite === true);
   log(['', await describeServer(live, folder.clusterId), ...describePlan(folder, plan, maySee)].join('\n'));
   const warn = (): void =>
-    allWarnings(folder, plan.older, namesFromBackup(plan), maySee).forEach((line) => log(`warning: ${line}`));
+    allWarnings(folder, plan, namesFromBackup(plan), maySee).forEach((line) => log(`warning: ${line}`));
   const wanted = plan.secrets.filter(({ willWrite }) => willWrite).length;
-  if (wanted > 0 && flags.yes !== true) {
-    warn();
-    const question = {
-      prompt: `Type yes to write ${countOf(wanted)} there`,
-      expected: 'yes',
-      otherwise: 'nothing was written',
-    };
-    await confirm(question, terminal.process, terminal.signal);
-  }
+  await confirmPlan(wanted, flags, terminal, warn);
   const writes = wanted === 0 ? undefined : await writeFolder(session, plan, log);
   const written = writes?.written.length ?? 0;
+  const failure =
+    writeFailure(folder, wanted, writes) ??
+    planFailure(folder, plan, maySee) ??
+    (wanted === 0 ? elsewhereNotice(folder, plan, await checkReplaced(session, searchIn, log)) : undefined);
   log(`${folder.path}: ${describeResult(plan, wanted, written)}`);
   for (const line of leftovers(plan, writes, maySee)) log(`warning: ${line}`);
   warn();
+  log(describeEnd(folder, folder.path, namesFromBackup(plan).length - (wanted - written)));
   return {
     report: { ...reportOf(folder, plan.older), ...planReport(plan, maySee), written, left: wanted - written },
-    failure: writeFailure(folder, wanted, writes) ?? planFailure(folder, plan, maySee),
+    failure,
   };
+}
+
+async function confirmPlan(
+  wanted: number,
+  { yes }: FolderFlags,
+  { process, signal }: FolderTerminal,
+  warn: () => void,
+): Promise<void> {
+  if (wanted === 0 || yes === true) return;
+  warn();
+  const prompt = `Type yes to write ${countOf(wanted)} there`;
+  await confirm({ prompt, expected: 'yes', otherwise: 'nothing was written' }, process, signal);
 }
 
 /** The secrets that have the values of the backup once the plan is carried out. */
@@ -132,7 +147,7 @@ function planFailure(folder: RecoveredFolder, plan: FolderPlan, maySee: MaySee):
     incomplete(folder, forbidden) ??
     stillDeleted(folder, plan, maySee) ??
     outdatedFailure(folder, namesFromBackup(plan)) ??
-    notBackFailure(folder, plan, maySee)
+    notBackFailure(folder, plan.onlyDeleted, maySee)
   );
 }
 
@@ -150,16 +165,16 @@ export function saveFolder(
   const secrets = folder.secrets.filter(({ name }) => isAllowed(name));
   writePrivateFile(file, Object.fromEntries(secrets.map(({ name, data }) => [name, data])));
   log(`\n${file}: has the values of ${countOf(secrets.length)}, without their metadata`);
-  const older = olderWith(folder, () => true);
-  const onlyDeleted = onlyDeletedIn(folder);
+  const gaps = gapsOf(folder, () => true);
   const names = secrets.map(({ name }) => name);
-  for (const line of allWarnings(folder, older, names, maySee)) log(`warning: ${line}`);
+  for (const line of allWarnings(folder, gaps, names, maySee)) log(`warning: ${line}`);
+  log(describeEnd(folder, file, secrets.length));
   return {
-    report: { ...reportOf(folder, older), written: secrets.length, left: 0 },
+    report: { ...reportOf(folder, gaps.older), written: secrets.length, left: 0 },
     failure:
       incomplete(folder, folder.secrets.length - secrets.length) ??
       outdatedFailure(folder, names) ??
-      notBackFailure(folder, { older, onlyDeleted }, maySee),
+      notBackFailure(folder, gaps.onlyDeleted, maySee),
   };
 }
 
@@ -170,11 +185,11 @@ function describeResult({ secrets }: FolderPlan, wanted: number, written: number
 }
 
 function reportOf(
-  { path, backup, made, damaged, unchecked }: RecoveredFolder,
+  { path, backup, made, damaged, moved, unchecked, replaced }: RecoveredFolder,
   older: readonly OlderBackup[],
 ): Omit<FolderReport, 'written' | 'left'> {
   const counts = older.map((each) => ({ backup: each.backup, count: each.names.length }));
-  return { path, backup, made, damaged, unchecked, older: counts };
+  return { path, backup, made, damaged, moved, unchecked, replaced, older: counts };
 }
 
 function planReport(

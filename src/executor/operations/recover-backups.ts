@@ -3,6 +3,7 @@ import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
 import type { Catalogue } from '../repository/catalogue.ts';
 import { backupsWithLostData } from '../repository/lost-data.ts';
+import { withoutKey } from '../repository/object-faults.ts';
 import type { Repository } from '../repository/repository.ts';
 import { backupsToTry, LATEST, type BackupSelector, type Candidate } from '../repository/select.ts';
 
@@ -46,9 +47,7 @@ function warnOfOlderUnusable(
   const newest = older.at(-1);
   if (newest === undefined) return;
   const others = older.length > 1 ? `, as are ${older.length - 1} before it` : '';
-  warn?.(
-    `the older ${newest.key} is skipped${others}: ${newest.failure.message.replace(`${newest.key}: `, '')}`,
-  );
+  warn?.(`the older ${newest.key} is skipped${others}: ${withoutKey(newest.failure.message, newest.key)}`);
 }
 
 function keptForData(
@@ -67,11 +66,13 @@ export async function findPreRestore(
   repository: Repository,
   { wanted, origin }: BackupSelector,
   signal: AbortSignal,
+  mayHave: (backup: BackupManifest) => boolean = () => true,
 ): Promise<string | undefined> {
   if (wanted !== LATEST) return undefined;
   const { backups } = await repository.list(signal);
   const saved = backups.filter(
-    (each) => each.kind === 'pre-restore' && (origin === undefined || each.origin === origin),
+    (each) =>
+      each.kind === 'pre-restore' && (origin === undefined || each.origin === origin) && mayHave(each),
   );
   // Of several restores in a row, only the first has replaced data of its own.
   return (saved.findLast(({ replacedBy }) => replacedBy?.repeated !== true) ?? saved.at(-1))?.key;

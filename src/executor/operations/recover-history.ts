@@ -25,6 +25,11 @@ export class PathHistory {
     }
   }
 
+  /** Whether a backup may have an engine that serves the path. */
+  mayHaveEngine(facts: BackupFacts): boolean {
+    return this.#candidates(facts)?.length !== 0;
+  }
+
   /** Whether two backups have the same counts in every engine that may serve the path. They can still differ. */
   isAlike(one: BackupFacts, other: BackupFacts): boolean {
     const [first, second] = [this.#candidates(one), this.#candidates(other)];

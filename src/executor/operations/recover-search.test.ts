@@ -6,7 +6,9 @@ import { outdatedFailure } from '../../recovery/outdated.ts';
 import { warningsAbout } from '../../recovery/versions.ts';
 import type { UnsealedSandbox } from '../inspect/kv-reader.ts';
 import { readFolder } from '../inspect/read-folder.ts';
-import { ago, backup } from '../testing/backups.ts';
+import { LATEST } from '../repository/select.ts';
+import { ago, backup, repositoryIn, storeWith } from '../testing/backups.ts';
+import { findPreRestore } from './recover-backups.ts';
 import { PathHistory } from './recover-history.ts';
 import type { SearchInput } from './recover-search.ts';
 import { searchFolder, searchSecret } from './recover.ts';
@@ -301,9 +303,30 @@ test('RECOVER-5: a backup from before a loss counts as not read if the engine ha
 test('RECOVER-5: a newer backup counts as not read if the engine was moved before it', async () => {
   const history = historyOf([{}, { ...FULL, isElsewhere: true }, FULL]);
   expect(await searchFolder(history, 'secret/app')).toMatchObject({
-    folder: { backup: history.keys[2], unchecked: [history.keys[1]] },
+    folder: { backup: history.keys[2], moved: [history.keys[1]], unchecked: [] },
   });
 });
+
+test.each([
+  ['has the engine', 'pki:1 old:9:3:3', true],
+  ['has an engine that is gone since', 'pki:1 gone:9:3:3', true],
+  ['does not list its engines', undefined, true],
+  ['has only other engines', 'pki:1', false],
+])(
+  'RECOVER-5: a pre-restore backup that %s is named if it may have the path, and is not opened',
+  async (_what, engines, isNamed) => {
+    const contents = { entries: 0, mounts: 2, ...(engines && { engines }) };
+    const saved = { ...backup(HOUR / 2), kind: 'pre-restore', contents } as const;
+    const history = historyOf([FULL]);
+    const selector = { wanted: LATEST, now: ago(0), withoutManifest: false };
+    const findReplaced: SearchInput['findReplaced'] = (mayHave) =>
+      findPreRestore(repositoryIn(storeWith(saved)), selector, new AbortController().signal, mayHave);
+    expect(await searchFolder({ ...history, findReplaced }, 'secret/app')).toMatchObject({
+      folder: { replaced: isNamed ? saved.key : undefined },
+    });
+    expect(history.opened).toEqual([0]);
+  },
+);
 
 test('RECOVER-5: a backup from before a loss counts as not read if another engine had the path in it', async () => {
   const history = historyOf([

@@ -3,7 +3,7 @@ import { asFailure, type Failure } from '../../base/failure.ts';
 import type { BackupFacts } from '../../snapshot/facts.ts';
 import type { UnsealedSandbox } from '../inspect/kv-reader.ts';
 import type { Absence, DeletedVersions } from '../inspect/locate.ts';
-import { isDamage } from '../repository/object-faults.ts';
+import { isDamage, withoutKey } from '../repository/object-faults.ts';
 import { withKey, type SandboxCandidate, type WithSandbox } from './open-backup.ts';
 import { PathHistory } from './recover-history.ts';
 
@@ -12,8 +12,8 @@ export interface SearchInput {
   /** The newest first. */
   readonly backups: AsyncIterable<SandboxCandidate> | Iterable<SandboxCandidate>;
   readonly withSandbox: WithSandbox;
-  /** Finds the key of a pre-restore backup that may have the path. Called only if no backup has it. */
-  readonly findReplaced?: () => Promise<string | undefined>;
+  /** Finds the key of a pre-restore backup that may have the path. */
+  readonly findReplaced?: (mayHave?: (backup: BackupFacts) => boolean) => Promise<string | undefined>;
   readonly log: (line: string) => void;
 }
 
@@ -165,6 +165,6 @@ export class BackupSearch<T extends object> {
   }
 
   #warn(key: string, { message }: Failure): void {
-    this.#input.log(`warning: ${key} is skipped: ${message.replace(`${key}: `, '')}`);
+    this.#input.log(`warning: ${key} is skipped: ${withoutKey(message, key)}`);
   }
 }

@@ -58,8 +58,12 @@ export async function searchFolder(input: SearchInput, path: string): Promise<Fo
     .filter((name) => !listed.has(name));
   const shortLived = [...new Set([...findShortLived(found, backups), ...removed])];
   const origin = originOf(search, manifest);
-  const unchecked = [...movedSince(search, manifest, found.folder.mountId), ...more.unchecked];
-  return { folder: { ...found.folder, ...origin, ...more, unchecked, outdated, deletedLater, shortLived } };
+  const moved = movedSince(search, manifest, found.folder.mountId);
+  const replaced = await input.findReplaced?.(
+    (each) => each.key !== manifest.key && search.history.mayHaveEngine(each),
+  );
+  const others = { ...more, moved, replaced, outdated, deletedLater, shortLived };
+  return { folder: { ...found.folder, ...origin, ...others } };
 }
 
 /** Keys of the newer backups that were opened and have an engine at another path, the newest first. */

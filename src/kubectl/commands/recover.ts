@@ -34,7 +34,7 @@ import { administratorLogin } from './recover-login.ts';
 
 /** The flags of `recover`. */
 export interface RecoverOptions extends AsOfFlag, CopyFlag, FolderFlags {
-  readonly before?: string;
+  readonly before?: string | undefined;
   readonly backup?: string | undefined;
 }
 
@@ -156,7 +156,10 @@ export async function recoverFolderInto(
   terminal: Terminal,
 ): Promise<FolderOutcome> {
   const { path, permissions, result } = await search(live, source, { ...options, recursive: true });
-  if ('folder' in result) return recoverFolder({ live, permissions }, result.folder, options, terminal);
+  const searchIn = async (backup: string): Promise<Found> =>
+    (await search(live, source, { ...options, recursive: true, backup, before: undefined })).result;
+  if ('folder' in result)
+    return recoverFolder({ live, permissions, searchIn }, result.folder, options, terminal);
   if (!('miss' in result))
     throw new Failure('internal', 'the backup executor sent a secret instead of a folder');
   const miss = await withLivePaths(live, result.miss);

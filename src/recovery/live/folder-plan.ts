@@ -29,14 +29,20 @@ export interface PlannedSecret {
   readonly willWrite: boolean;
 }
 
-/** What a recovery of a folder would do. */
-export interface FolderPlan {
-  readonly engine: EngineAction;
-  readonly secrets: readonly PlannedSecret[];
+/** The missing secrets that the chosen backup cannot bring back. */
+export interface Gaps {
   /** Older backups, each with the secrets that only it can bring back. */
   readonly older: readonly OlderBackup[];
-  /** Secrets that are missing, and whose latest values the backups have only as deleted. */
+  /** The chosen backup or a newer one has their latest values, but only as deleted. */
   readonly onlyDeleted: readonly string[];
+  /** Only an older backup has their latest values, as deleted. */
+  readonly olderDeleted: readonly string[];
+}
+
+/** What a recovery of a folder would do. */
+export interface FolderPlan extends Gaps {
+  readonly engine: EngineAction;
+  readonly secrets: readonly PlannedSecret[];
 }
 
 /** A folder of a backup, and the server that it goes to. */
@@ -62,7 +68,8 @@ export async function planFolder(session: FolderSession, overwrite: boolean): Pr
   const names = [
     ...folder.secrets.map(({ name }) => name),
     ...folder.older.flatMap((each) => each.names),
-    ...onlyDeletedIn(folder),
+    ...(folder.deletedLater ?? []),
+    ...(folder.shortLived ?? []),
   ];
   const readable = new Set(names.filter((name) => access.may('read', name)));
   const present =
@@ -79,21 +86,32 @@ export async function planFolder(session: FolderSession, overwrite: boolean): Pr
   });
   // A secret that the token may not read is not known to be back.
   const isLost = (name: string): boolean => present.get(name)?.data === undefined;
+  return { engine, secrets, ...gapsOf(folder, isLost) };
+}
+
+/** The secrets among these that the live server lacks, or that the token may not read. */
+export async function findLost(session: FolderSession, names: readonly string[]): Promise<string[]> {
+  const present = await readPresent(
+    session,
+    new Set(names.filter((name) => session.access.may('read', name))),
+  );
+  return names.filter((name) => present.get(name)?.data === undefined);
+}
+
+/** What the search has found beyond the secrets of the chosen backup, as far as it is lost. */
+export function gapsOf(folder: RecoveredFolder, isLost: (name: string) => boolean): Gaps {
+  const { deleted, deletedLater = [], shortLived = [] } = folder;
+  const listed = new Set([...deleted, ...deletedLater]);
+  const lost = [...new Set([...deletedLater, ...shortLived])].filter(isLost);
   return {
-    engine,
-    secrets,
     older: olderWith(folder, isLost),
-    onlyDeleted: onlyDeletedIn(folder).filter(isLost),
+    onlyDeleted: lost.filter((name) => listed.has(name)),
+    olderDeleted: lost.filter((name) => !listed.has(name)),
   };
 }
 
-/** The secrets whose latest values no backup has undeleted, so that `--recursive` cannot bring them back. */
-export function onlyDeletedIn({ deletedLater = [], shortLived = [] }: RecoveredFolder): string[] {
-  return [...new Set([...deletedLater, ...shortLived])];
-}
-
 /** The older backups with some names. Each name counts for the newest backup that has it. */
-export function olderWith({ older }: RecoveredFolder, isWanted: (name: string) => boolean): OlderBackup[] {
+function olderWith({ older }: RecoveredFolder, isWanted: (name: string) => boolean): OlderBackup[] {
   const seen = new Set<string>();
   return older
     .toSorted((one, other) => other.made.localeCompare(one.made))

@@ -11,6 +11,7 @@ import {
   type FolderFlags,
   type FolderOutcome,
 } from '../../../recovery/recover-folder.ts';
+import type { SearchIn } from '../../../recovery/replaced.ts';
 import { loginCredentials } from '../../config/server-login.ts';
 import { clusterAccess } from '../../config/server.ts';
 import type { CommandInput, CommandResult } from '../command.ts';
@@ -26,6 +27,7 @@ export async function runRecoverFolder(
   input: Pick<CommandInput, 'settings' | 'env' | 'log' | 'signal'>,
   flags: FolderFlags,
   find: () => Promise<RecoveredFolder>,
+  searchIn: SearchIn,
 ): Promise<CommandResult> {
   const { settings, env, log, signal } = input;
   if (flags.file !== undefined) {
@@ -44,7 +46,9 @@ export async function runRecoverFolder(
     try {
       const live = { node, token: session.token, namespace: namespaceIn(env), signal };
       const permissions = await readPermissions(live);
-      return resultOf(await recoverFolder({ live, permissions }, folder, flags, { process, log, signal }));
+      return resultOf(
+        await recoverFolder({ live, permissions, searchIn }, folder, flags, { process, log, signal }),
+      );
     } finally {
       await session.end();
     }
@@ -52,6 +56,6 @@ export async function runRecoverFolder(
 }
 
 function resultOf({ report, failure }: FolderOutcome): CommandResult {
-  const text = `${report.path}: ${report.written} written, from ${report.backup}`;
+  const text = `${report.path}: ${report.written} written, from ${report.backup}, made ${report.made}`;
   return { data: { recovered: { key: report.backup }, folder: report }, text, ...(failure && { failure }) };
 }

@@ -1,7 +1,7 @@
 import { describeWriteBack } from '../../../recovery/kv-commands.ts';
 import { namespaceIn, secretPath } from '../../../recovery/kv-path.ts';
 import { chooseVersion, describeSecret, warningsAbout } from '../../../recovery/versions.ts';
-import type { Found } from '../../../api/recovered-folder.ts';
+import type { Found, RecoveredFolder } from '../../../api/recovered-folder.ts';
 import { requireFolderFlags, type FolderFlags } from '../../../recovery/recover-folder.ts';
 import { Failure, type FailureCode } from '../../../base/failure.ts';
 import { writePrivateFile } from '../../../base/private-file.ts';
@@ -9,6 +9,7 @@ import { SANDBOX_SETTINGS, sandboxSettings } from '../../config/sandbox.ts';
 import { sandboxOpener } from '../../operations/open-backup.ts';
 import { searchFolder, searchSecret } from '../../operations/recover.ts';
 import { backupsToSearch, findPreRestore } from '../../operations/recover-backups.ts';
+import type { SearchInput } from '../../operations/recover-search.ts';
 import { LATEST } from '../../repository/select.ts';
 import { LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
 import { candidatesOf, openSource } from '../backup-source.ts';
@@ -99,11 +100,17 @@ export const recoverCommand: Command = {
     }
     if (flags.recursive !== true || input.options.for !== undefined) return runRecover(input, search);
     const path = secretPath(namespaceIn(input.env), input.argument);
-    return runRecoverFolder(input, flags, async () => {
+    const find = async (): Promise<RecoveredFolder> => {
       const result = await search(path);
       if ('folder' in result) return result.folder;
       throw failureOf(result);
-    });
+    };
+    return runRecoverFolder(input, flags, find, (backup) =>
+      searchSource(
+        { ...input, options: { ...input.options, backup, before: undefined, fallback: undefined } },
+        path,
+      ),
+    );
   },
 };
 
@@ -165,7 +172,8 @@ async function searchSource(input: CommandInput, path: string): Promise<Found> {
   const last = typeof fallback === 'string' ? fallback : undefined;
   const backups = candidatesOf(source, (stored) => backupsToSearch(stored, selector, last, signal), signal);
   const withSandbox = sandboxOpener(reader, sandboxSettingsFor(input), signal);
-  const findReplaced = async () => repository && (await findPreRestore(repository, selector, signal));
+  const findReplaced: SearchInput['findReplaced'] = async (mayHave) =>
+    repository && (await findPreRestore(repository, selector, signal, mayHave));
   const search = options.recursive === true ? searchFolder : searchSecret;
   return await search({ backups, withSandbox, findReplaced, log }, path);
 }

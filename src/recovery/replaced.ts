@@ -1,0 +1,37 @@
+import type { Found } from '../api/recovered-folder.ts';
+import { asFailure } from '../base/failure.ts';
+import { readFolderAccess } from './live/folder-access.ts';
+import { findLost, type FolderSession } from './live/folder-plan.ts';
+
+/** Looks for the same folder in one other backup. */
+export type SearchIn = (backup: string) => Promise<Found>;
+
+/** How many missing secrets a pre-restore backup has. */
+export type ReplacedSecrets = number | 'unknown';
+
+/** Opens the pre-restore backup that the search has named. That takes a sandbox, so call it only if there is nothing to write. */
+export async function checkReplaced(
+  session: FolderSession,
+  searchIn: SearchIn,
+  log: (line: string) => void,
+): Promise<ReplacedSecrets> {
+  const { live, permissions, folder } = session;
+  if (folder.replaced === undefined) return 0;
+  log(`checking whether the pre-restore backup ${folder.replaced} has more`);
+  try {
+    const found = await searchIn(folder.replaced);
+    if (!('folder' in found))
+      return 'miss' in found && found.miss.failure.code === 'object-missing' ? 0 : 'unknown';
+    const { backup, made, secrets } = found.folder;
+    const known = new Set(folder.secrets.map(({ name }) => name));
+    const names = secrets.map(({ name }) => name).filter((name) => !known.has(name));
+    const access = await readFolderAccess(live, permissions, { ...folder, older: [{ backup, made, names }] });
+    return (await findLost({ ...session, access }, names)).length;
+  } catch (error) {
+    const { code } = asFailure(error);
+    if (code === 'interrupted' || live.signal.aborted) throw error;
+    // The message could have names that the token may not list.
+    log(`warning: ${folder.replaced} could not be checked (${code})`);
+    return 'unknown';
+  }
+}
