@@ -7,7 +7,9 @@ import { imageIn } from '../../../model/server-pod.ts';
 import { contextOf } from '../../model/context.ts';
 import type { RestoreReadContext } from '../../restore/context.ts';
 import { lacksSignatureKey, retiredKeyObstacle, rotationObstacle } from '../../restore/seal-key.ts';
+import { resumeAll } from '../backup/resume.ts';
 import { markBeforeRestore } from '../mark-seal-keys.ts';
+import { SETTLE_TIME } from './steps.ts';
 import { IDS, KEYS, World, type WorldBackup } from './testing/world.ts';
 
 const [FIRST, SECOND, THIRD] = IDS;
@@ -103,6 +105,21 @@ describe('a rotation of the seal key', () => {
     world.schedule();
     expect(world.backups.at(-1)).toMatchObject({ root: SECOND, isExposed: true });
     world.change({ paused: false });
+    await world.until('Completed');
+    expectRotated(world);
+  });
+
+  test.each([
+    ['has succeeded', undefined],
+    ['has failed after its upload', { failure: { code: 'store-login', exitCode: 21, message: 'refused' } }],
+  ])('rotates again if such a backup %s while no operator was running', async (_how, failed) => {
+    const world = await rotating('Settling');
+    await resumeAll(world.kube.operator, signal);
+    world.report = (_, report) => failed ?? report;
+    world.schedule();
+    world.report = (_, report) => report;
+    expect(world.backups.at(-1)).toMatchObject({ root: SECOND, isExposed: true });
+    world.pass(SETTLE_TIME);
     await world.until('Completed');
     expectRotated(world);
   });

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { Failure, sentence } from '../../../base/failure.ts';
 import { suspendsBackups, type Rotation } from '../../../model/seal-key-rotation.ts';
-import { readingJob } from '../../model/backup-runs.ts';
+import { outcomesOf, readingJob, runsOf } from '../../model/backup-runs.ts';
 import type { ClusterContext } from '../../model/context.ts';
 import { readMarks, rootKeyEvidence } from '../../model/seal-marks.ts';
 import { readSealKey } from '../../model/secrets.ts';
@@ -82,7 +82,7 @@ async function reencrypt(ctx: ClusterContext, _: Situation, { from, to }: Rotati
 const leaderSchema = z.object({ active_time: z.string().optional() });
 
 async function settle(ctx: ClusterContext, _: Situation, { since }: Rotation): Promise<Step> {
-  const { operator, cluster, openbao } = ctx;
+  const { operator, openbao } = ctx;
   const message =
     'backups wait two minutes, until OpenBao has deleted the link from the old encryption key to the new one';
   const left = (time: string): number => Date.parse(time) + SETTLE_TIME - operator.now().getTime();
@@ -92,9 +92,17 @@ async function settle(ctx: ClusterContext, _: Situation, { since }: Rotation): P
     await openbao.withSession((send) => send('GET', 'sys/leader')),
   );
   if (left(elected) > 0) return { message, requeueAfter: left(elected) };
-  // A paused or stalled cluster resumes its backups.
-  const isCaptured = Date.parse(cluster.status?.backup?.lastSuccess?.time ?? '') > Date.parse(since);
-  return { next: isCaptured || readingJob(ctx) !== undefined ? 'Reencrypting' : 'Verifying' };
+  return { next: mayHaveBackedUp(ctx, since) ? 'Reencrypting' : 'Verifying' };
+}
+
+/**
+ * Backups resume in a paused or stalled cluster, and when the operator stops. The stored status lacks the Jobs that have ended since the
+ * last reconcile, and a failed one may have uploaded its snapshot.
+ */
+function mayHaveBackedUp(ctx: ClusterContext, since: string): boolean {
+  const ends = outcomesOf(runsOf(ctx, 'backup')).map(({ ended }) => ended.getTime());
+  const counted = Date.parse(ctx.cluster.status?.backup?.lastSuccess?.time ?? '');
+  return readingJob(ctx) !== undefined || [counted, ...ends].some((time) => time > Date.parse(since));
 }
 
 /** Members lose the old key only if a backup shows that the data does not need it, and all of them have that data. */

@@ -133,6 +133,11 @@ export class World {
     }
   }
 
+  /** Lets time pass without a reconcile. */
+  pass(milliseconds: number): void {
+    this.#time += milliseconds;
+  }
+
   /** Reconciles until the rotation is in a phase. */
   async until(phase: string, each: () => Promise<void> = () => this.run(1)): Promise<void> {
     for (let steps = 0; this.rotation?.phase !== phase; steps += 1) {
