@@ -1,4 +1,5 @@
 import { specOf, type OpenBaoCluster } from '../../api/cluster/resource.ts';
+import type { RotationStatus } from '../../api/cluster/unseal-rotation.ts';
 import { Failure } from '../../base/failure.ts';
 import { sleep } from '../../base/time.ts';
 import { Secret } from '../../kube/kinds.ts';
@@ -7,7 +8,7 @@ import { OpenBaoClusters } from '../../model/clusters.ts';
 import { namesOf } from '../../model/names.ts';
 import { isFinal, nextKeyName, REQUESTED, type Rotation } from '../../model/seal-key-rotation.ts';
 import { keyIdIn, retiredKeysIn, rotationIn } from '../../model/seal-keys.ts';
-import type { Access } from '../connection/access.ts';
+import { kubectlCommand, type Access } from '../connection/access.ts';
 import type { Progress } from '../jobs/wait-for-job.ts';
 import { notifyOperator } from './seal-key-notify.ts';
 
@@ -41,8 +42,27 @@ export async function readRotationState(
   const request = await read(nextKeyName(names));
   const secret = await read(names.unsealKey);
   const rotation = secret && rotationIn(specOf(cluster), secret);
-  const running = rotation && !isFinal(rotation.phase) ? rotation.to : undefined;
+  const last = rotation ?? lostRotation(cluster, secret);
+  const running = last && !isFinal(last.phase) ? last.to : undefined;
   return { secret, rotation, underWay: (request && keyIdIn(request)) ?? running };
+}
+
+/**
+ * The rotation whose state was lost when the Secret was replaced, until the operator has noticed. Members still mount the name of the
+ * request, so a second request would replace their key.
+ */
+function lostRotation({ status }: Cluster, secret: Stored<Secret> | undefined): RotationStatus | undefined {
+  const reported = status?.sealKeyRotation;
+  return secret && reported?.to === keyIdIn(secret) ? reported : undefined;
+}
+
+/** What a paused cluster waits for, with the command. */
+export function describePause(access: Pick<Access, 'typed'>, { metadata }: Cluster): string {
+  const resume = kubectlCommand(
+    access,
+    `patch openbaocluster ${metadata.name} --type=merge --patch='{"spec":{"paused":false}}'`,
+  );
+  return `spec.paused is true, and the old key is not replaced before you run: ${resume}`;
 }
 
 /**
@@ -50,7 +70,7 @@ export async function readRotationState(
  * @throws {Failure} `interrupted` if it was cancelled, `rehearsal-failed` if its last step failed
  */
 export async function followRotation(
-  access: Pick<Access, 'client'>,
+  access: Pick<Access, 'client' | 'typed'>,
   { metadata }: Cluster,
   to: string,
   { log, signal }: Progress,
@@ -62,7 +82,9 @@ export async function followRotation(
     if (cluster === undefined) throw new Failure('interrupted', `the cluster ${metadata.name} was deleted`);
     const state = await readRotationState(access, cluster, signal);
     if (state.underWay !== to) return resultOf(cluster, state, to, log);
-    const line = describeProgress(cluster, to);
+    const line = specOf(cluster).paused
+      ? `Waiting: ${describePause(access, cluster)}`
+      : describeProgress(cluster, to);
     if (line !== logged) log(line);
     logged = line;
     await sleep(1_000, signal);
@@ -70,13 +92,12 @@ export async function followRotation(
 }
 
 function describeProgress(cluster: Cluster, to: string): string {
-  if (specOf(cluster).paused) return 'Waiting: spec.paused is true';
   const { conditions = [], sealKeyRotation: rotation } = cluster.status ?? {};
   const stalled = conditions.find(({ type, status }) => type === 'Stalled' && status === 'True');
   if (stalled !== undefined) return `Waiting: the cluster is stalled: ${stalled.message}`;
-  return rotation?.to === to && !isFinal(rotation.phase)
-    ? `${rotation.phase}: ${rotation.message}`
-    : 'Waiting for the operator';
+  if (rotation === undefined || isFinal(rotation.phase)) return 'Waiting for the operator';
+  const step = `${rotation.phase}: ${rotation.message}`;
+  return rotation.to === to ? step : `Waiting for the earlier rotation to ${rotation.to}. ${step}`;
 }
 
 function resultOf(

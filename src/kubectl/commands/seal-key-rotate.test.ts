@@ -9,6 +9,7 @@ import { ROTATION } from '../../model/seal-key-rotation.ts';
 import { digestOf } from '../../model/seal-keys.ts';
 import type { Access } from '../connection/access.ts';
 import { readSealKeyFile } from '../state/seal-key-file.ts';
+import { readRotationState } from './seal-key-follow.ts';
 import { rotateSealKey } from './seal-key-rotate.ts';
 
 const [OLD, OTHER] = [Buffer.alloc(32, 1), Buffer.alloc(32, 2)];
@@ -137,6 +138,39 @@ test.each(['its file', 'no file', 'another file'])(
     if (which === 'another file') await expect(result).rejects.toThrow('was not written');
     else expect((await result).to).toBe(digestOf(OTHER));
     expect([session.writes, existsSync(session.file)]).toEqual([['notify'], which === 'its file']);
+  },
+);
+
+test('on a paused cluster it warns before it asks, and names the command that resumes', async () => {
+  const session = new Session();
+  session.spec = { paused: true };
+  const ask = () => Promise.resolve(void session.lines.push('question'));
+  await session.rotate({ ask });
+  const before = session.lines.slice(0, session.lines.indexOf('question'));
+  expect(before.join('\n')).toMatch(
+    /^warning: spec.paused .* kubectl patch openbaocluster bao --type=merge --patch='{"spec":{"paused":false}}'$/m,
+  );
+  expect(session.lines.join()).not.toContain('The operator continues');
+});
+
+test.each([
+  ['Settling', OLD, digestOf(OLD)],
+  ['Completed', OLD, undefined],
+  ['Pending', OTHER, undefined],
+])(
+  'a rotation that only the status shows, in %s, is under way if it has not ended and its key is current',
+  async (phase, key, underWay) => {
+    const secret = { metadata: {}, data: dataOfKeys({ key: OLD }) };
+    const get = (_: unknown, { name }: Ref) => Promise.resolve(name === NEXT ? undefined : secret);
+    const status = { sealKeyRotation: { phase, to: digestOf(key) } };
+    const cluster = {
+      metadata: { name: 'bao', namespace: 'team' },
+      spec: {},
+      status,
+    } as Stored<OpenBaoCluster>;
+    const client = { get } as unknown as Access['client'];
+    const state = await readRotationState({ client }, cluster, new AbortController().signal);
+    expect(state.underWay).toBe(underWay);
   },
 );
 

@@ -25,7 +25,7 @@ import { findCluster } from '../state/find-cluster.ts';
 import { readSealKeyFile } from '../state/seal-key-file.ts';
 import { managerOf } from '../state/secret-manager.ts';
 import { clusterCommand, type Context } from './context.ts';
-import { followRotation, readRotationState, type RotationResult } from './seal-key-follow.ts';
+import { describePause, followRotation, readRotationState, type RotationResult } from './seal-key-follow.ts';
 import { notifyOperator } from './seal-key-notify.ts';
 
 /** `kubectl openbao seal-key rotate`. */
@@ -185,6 +185,7 @@ async function request(
       },
     );
   }
+  if (specOf(cluster).paused) log(`warning: ${describePause(access, cluster)}`);
   log(
     'Copy it to a safe place outside of Kubernetes now: from here on, the data and new backups are lost without it.',
   );
@@ -204,5 +205,5 @@ async function request(
   // The labels decide whether the Secret is deleted with the cluster.
   const next = { namespace: names.namespace, name: nextKeyName(names), labels: metadata.labels };
   await access.client.create(Secret, { metadata: next, data: { ...data, ...dataOfKeys(keys) } }, signal);
-  log('The operator continues if you close this terminal.');
+  if (!specOf(cluster).paused) log('The operator continues if you close this terminal.');
 }
