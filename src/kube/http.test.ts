@@ -63,6 +63,14 @@ test('requests share connections up to the stream limit of the server', async ()
   }
 });
 
+test('a response that is complete before it is read arrives whole', async () => {
+  const send = await listen(createSecureServer(certificate, (_request, response) => response.end('grüße')));
+  const { body } = await send('/');
+  // A later response on the same connection follows the end of the first.
+  await text((await send('/')).body);
+  expect(await text(body)).toBe('grüße');
+});
+
 test('falls back to HTTP/1.1 for a server or proxy without HTTP/2', async () => {
   const send = await listen(
     createServer(certificate, ({ httpVersion, url }, response) => {

@@ -8,7 +8,7 @@ import {
 } from 'node:http2';
 import https, { type RequestOptions } from 'node:https';
 import { isIP } from 'node:net';
-import type { Readable } from 'node:stream';
+import { PassThrough, pipeline, type Readable } from 'node:stream';
 import { type ConnectionOptions, type TLSSocket, connect as connectTls } from 'node:tls';
 import { untilAborted } from '../base/time.ts';
 import { SilenceError } from './failure.ts';
@@ -218,12 +218,13 @@ class Http2Connection {
       { ...headers, ':method': method, ':path': url.pathname + url.search },
       { endStream: body === undefined, ...(signal && { signal }) },
     );
+    // Read from the start: Node reports "Premature close" for a stream that has closed before its first read.
+    const received = pipeline(stream, new PassThrough({ encoding: 'utf8' }), () => undefined);
     return new Promise((resolve, reject) => {
       let responded = false;
-      stream.setEncoding('utf8');
       stream.once('response', ({ ':status': status = 0, ...rest }) => {
         responded = true;
-        resolve({ status, headers: rest, body: stream });
+        resolve({ status, headers: rest, body: received });
       });
       stream.on('error', reject);
       stream.setTimeout(timeout, () => {
