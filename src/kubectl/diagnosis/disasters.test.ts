@@ -180,6 +180,15 @@ test.each([
   expect(commandsOf(overview.hints)).toEqual(commands);
 });
 
+test('a paused cluster is a hint, since a requested rotation does not show in its status', () => {
+  const { cluster } = stateOf('prod');
+  const overview = day({}, { cluster: { ...cluster, spec: { ...(cluster.spec as object), paused: true } } });
+  expect([overview.state, commandsOf(overview.hints)]).toEqual([
+    'healthy',
+    [`patch openbaocluster prod --type=merge --patch='{"spec":{"paused":false}}'`],
+  ]);
+});
+
 test('KEYFILE-5: suspended backups and a missing administrator are hints, and no alarm', () => {
   const overview = day({}, { lacksAdminSecret: true }, { suspend: true });
   expect([overview.state, commandsOf(overview.hints)]).toEqual([

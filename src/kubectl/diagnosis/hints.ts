@@ -24,6 +24,7 @@ export function hintsFor(state: ClusterState): Advice[] {
     ...hintOnRestore(state, subject),
     ...(rotation && !isOverdue(rotation, state) ? [describeRotation(rotation, subject)] : []),
     ...hintOnEarlierKeys(state, subject),
+    ...hintOnPause(subject),
     ...hintOnSchedule(subject),
     ...hintOnLogin(state, subject),
   ];
@@ -63,6 +64,14 @@ function hintOnRestore({ cluster, restores }: ClusterState, { kubectl, names }: 
   const says =
     'The latest backup to restore still has the data from before this restore. If the restored data is right, back it up:';
   return [{ says, commands: [kubectl(`openbao backup ${names.cluster} --wait`)] }];
+}
+
+function hintOnPause({ spec, kubectl, names }: Subject): Advice[] {
+  if (spec.paused !== true) return [];
+  const patch = shellWord(JSON.stringify({ spec: { paused: false } }));
+  const command = kubectl(`patch openbaocluster ${names.cluster} --type=merge --patch=${patch}`);
+  const says = 'The cluster is paused: changes, restores and a rotation of the seal key wait. To resume:';
+  return [{ says, commands: [command] }];
 }
 
 function hintOnSchedule({ spec, kubectl, names }: Subject): Advice[] {

@@ -3,6 +3,7 @@ import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 /** The fields of a spec that are shown. */
 export interface ShownSpec {
   readonly replicas: number;
+  readonly paused?: boolean;
   readonly unseal: { readonly type: string };
   readonly selfInit?: { readonly requests?: readonly unknown[] };
   readonly initFrom?: { readonly source?: object; readonly ifNone?: string };
