@@ -11,7 +11,8 @@ import type { Progress } from '../jobs/wait-for-job.ts';
 import { forwardTo, type Endpoint } from '../live/port-forward.ts';
 import { findCluster } from '../state/find-cluster.ts';
 import { clusterArgument, type Context } from './context.ts';
-import { passwordAdvice, REVOKE_TIMEOUT, revokeEmergencyToken } from './login-emergency-session.ts';
+import { passwordAdvice } from './login-emergency-advice.ts';
+import { REVOKE_TIMEOUT, revokeEmergencyToken, senderTo } from './login-emergency-session.ts';
 import { checkEmergencyLogin, requestEmergencyToken } from './login-emergency.ts';
 import { runInSession, type Session } from './login-shell.ts';
 import { logIn, readPassword } from './login-token.ts';
@@ -163,7 +164,7 @@ async function emergencyLogin(
     log(
       `${cluster.metadata.name} is at ${tunnel.address}. Logged in as an administrator for ${EMERGENCY_MINUTES} minutes, and recorded in an event.`,
     );
-    for (const line of await passwordAdvice(access, cluster, { endpoint: tunnel, token })) log(line);
+    for (const line of await passwordAdvice(access, cluster, senderTo(tunnel, token))) log(line);
     return await run(command, { ...tunnel, token }, context);
   } finally {
     if (token !== undefined) log(await revokeEmergencyToken(tunnel, token));

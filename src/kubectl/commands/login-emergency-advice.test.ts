@@ -1,0 +1,57 @@
+import { expect, test } from '@jest/globals';
+import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import type { Stored } from '../../kube/object.ts';
+import { passwordAdvice, type Send } from './login-emergency-advice.ts';
+
+const cluster = { metadata: { namespace: 'team', name: 'bao' }, spec: {} } as Stored<OpenBaoCluster>;
+const USER = 'auth/userpass/users/admin';
+const INTACT = {
+  'sys/auth': { 'userpass/': { accessor: 'a1' } },
+  'sys/policies/acl/admin': { policy: 'all\n' },
+  'sys/policies/acl/openbao-operator-emergency': { policy: 'all' },
+  [USER]: { token_policies: ['admin'], token_bound_cidrs: [] },
+  'identity/lookup/entity': { id: 'e1', disabled: false },
+};
+
+const adviceBy = (send: Send) => passwordAdvice({ typed: [] }, cluster, send);
+
+/** The lines after those for a new password. */
+async function furtherAdvice(changes: object): Promise<string[]> {
+  const paths: Record<string, object> = { ...INTACT, ...changes };
+  return (await adviceBy((_method, path) => Promise.resolve({ data: paths[path] }))).slice(4);
+}
+
+test.each([
+  ['nothing more for an intact user', {}, []],
+  [
+    'a changed policy',
+    { 'sys/policies/acl/admin': { policy: 'little' } },
+    [
+      expect.stringContaining('may lack rights'),
+      '  bao policy read openbao-operator-emergency | bao policy write admin -',
+    ],
+  ],
+  [
+    'a limit on addresses',
+    { [USER]: { token_policies: ['admin'], token_bound_cidrs: ['10.0.0.0/8'] } },
+    [expect.stringContaining('only from 10.0.0.0/8'), `  bao write ${USER} token_bound_cidrs=`],
+  ],
+  [
+    'a disabled entity',
+    { 'identity/lookup/entity': { id: 'e1', disabled: true } },
+    [expect.stringContaining('disabled'), '  bao write identity/entity/id/e1 disabled=false'],
+  ],
+  [
+    'the policies that the user would lose',
+    { [USER]: { token_policies: ['admin', 'audit'], token_bound_cidrs: [] } },
+    [expect.stringMatching(/loses these policies.*: audit$/)],
+  ],
+])('the advice names %s', async (_what, changes, lines) => {
+  expect(await furtherAdvice(changes)).toEqual(lines);
+});
+
+test('a failed request does not end the session', async () => {
+  expect(await adviceBy(() => Promise.reject(new Error('rate limit')))).toEqual([
+    'warning: cannot check the login of the user admin: rate limit',
+  ]);
+});
