@@ -54,11 +54,8 @@ export function rescueCommand({ connect, output, process, log, signal }: Context
       const kubectl = (command: string): string => kubectlCommand(access, command);
       const plan = await rescue(ctx, cluster, options);
       // Before the wait, which may fail or be interrupted.
-      log(
-        [describeResult(plan, kubectl), describeNewerBackup(plan, cluster, kubectl)]
-          .filter(Boolean)
-          .join('\n'),
-      );
+      for (const text of [describeResult(plan, kubectl), describeNewerBackup(plan, cluster, kubectl)])
+        if (text !== '') log(text);
       const leader = await untilRescued(ctx, cluster, plan);
       const backup = kubectl(`openbao backup ${cluster.metadata.name} --wait`);
       const next = cluster.status?.backup === undefined ? '' : `, and back up:\n  ${backup}`;

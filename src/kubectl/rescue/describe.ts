@@ -2,8 +2,9 @@ import { specOf, type OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { printable, table, wrap } from '../../base/layout.ts';
 import { shellWord } from '../../base/shell.ts';
 import type { Stored } from '../../kube/object.ts';
+import { volumeOf } from '../../model/names.ts';
 import { PATHS, SERVER } from '../../model/server-pod.ts';
-import { describeState } from './lost-members.ts';
+import { describeState, isSurvivor } from './lost-members.ts';
 import type { RescuePlan } from './plan.ts';
 import type { Survey } from './survey.ts';
 
@@ -17,6 +18,19 @@ export function describeMembers({ members }: Survey): string {
     return [member.name, ...numbers, member.node ?? '-', printable(state)];
   });
   return table([['MEMBER', 'INDEX', 'TERM', 'NODE', 'STATE'], ...rows]);
+}
+
+/** One warning for each survivor whose disk exists only for as long as its pod. A refusal may advise deleting that pod. */
+export function warningsOnClaims({ members }: Survey): string[] {
+  return members
+    .filter((member) => isSurvivor(member) && member.claim?.metadata.deletionTimestamp !== undefined)
+    .map(({ name }) =>
+      wrap(
+        `warning: the claim ${volumeOf(name)} is being deleted. Do not delete the pod ${name}: its data would go with it. Once the ` +
+          'other members have the data, the operator replaces that volume, and any copy on it is gone.',
+        0,
+      ),
+    );
 }
 
 /** What a rescue is going to do, and what is lost. */
@@ -67,7 +81,7 @@ export function describeNewerBackup(
   const { key, raftIndex = 0 } = status?.backup?.lastSuccess ?? {};
   if (key === undefined || survivors.some(({ index }) => index >= raftIndex)) return '';
   const restore = kubectl(`openbao restore ${metadata.name} --backup=${shellWord(key)}`);
-  return `A backup has newer data. To restore it when the cluster is Ready:\n  ${restore}`;
+  return `warning: a backup has newer data. To restore it when the cluster is Ready:\n  ${restore}`;
 }
 
 /**

@@ -1,5 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { sentence, type Failure } from '../../base/failure.ts';
+import { isWarning } from '../../base/verbose.ts';
 import { PersistentVolumeClaim, Pod, Secret } from '../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { RESCUED, rescueRecordOf } from '../../model/old-volumes.ts';
@@ -46,6 +47,19 @@ test('it shows each member, copies the survivor, and restarts it as the only pee
   expect(scene.peers.get('bao-1')).toEqual([
     { id: 'bao-1', address: 'bao-1.bao-internal.team.svc:8201', non_voter: false },
   ]);
+});
+
+test('it warns of a survivor whose claim is being deleted, also before a refusal', async () => {
+  const scene = new Scene([EMPTY, {}, EMPTY]);
+  const warnings = () => scene.logged.filter((line) => line.startsWith('warning'));
+  for (const name of ['data-bao-0', 'data-bao-1']) {
+    const { spec } = scene.get(PersistentVolumeClaim, name) ?? {};
+    scene.put(PersistentVolumeClaim, name, { spec }, { deletionTimestamp: '2026-12-18T09:00:00Z' });
+  }
+  expect(await refusal(scene, { lost: ['typo'] })).toMatch(/is not a member/);
+  expect(warnings()).toEqual([expect.stringMatching(/data-bao-1 is being deleted. Do not delete the pod/)]);
+  await scene.rescue();
+  expect(scene.writes).toContain('restart bao-1');
 });
 
 describe('RESCUE-1: it changes nothing', () => {
@@ -226,6 +240,7 @@ test.each([
   });
   const text = describeNewerBackup(await scene.rescue({ allowBehind: true }), scene.cluster, String);
   expect(text.split('\n  ').at(-1)).toBe(command);
+  expect(isWarning(text)).toBe(command !== '');
 });
 
 describe('a second rescue', () => {

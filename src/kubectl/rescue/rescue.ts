@@ -7,7 +7,7 @@ import type { Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { isReady } from '../../model/members.ts';
 import { PATHS } from '../../model/server-pod.ts';
-import { describeMembers, describePlan } from './describe.ts';
+import { describeMembers, describePlan, warningsOnClaims } from './describe.ts';
 import { isSurvivor } from './lost-members.ts';
 import { recordOldVolumes } from './old-volumes.ts';
 import { planRescue, type RescueFlags, type RescuePlan } from './plan.ts';
@@ -41,6 +41,7 @@ export async function rescue(
   const { servers, log } = ctx;
   const survey = await surveyCluster(ctx, cluster);
   log(describeMembers(survey));
+  for (const warning of warningsOnClaims(survey)) log(warning);
   await disableStalePeers(ctx, survey);
   const plan = planRescue(survey, flags);
   log(describePlan(plan, survey));
