@@ -59,3 +59,7 @@ test.each([
   const expected = ['BackupHealthy=False: Late', 'Ready=False: MembersMissing', why];
   expect(reported).toEqual(expect.arrayContaining(expected));
 });
+
+test('a paused cluster with members that are not ready is checked again soon, to report a lost quorum', async () => {
+  expect(await paused(running).reconcile('bao')).toBe(15_000);
+});

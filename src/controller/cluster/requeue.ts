@@ -1,5 +1,6 @@
 import type { ClusterStatus } from '../../api/cluster/status.ts';
 import { isTrue } from '../../kube/conditions.ts';
+import type { Member } from '../../model/members.ts';
 import { RESYNC_INTERVAL } from '../model/maintenance-schedule.ts';
 import type { MembersDone } from './act.ts';
 import type { ObservedRunning } from './observe.ts';
@@ -29,8 +30,15 @@ export function requeueAfter(
     status.awaitsFirstLogin === true ? FIRST_LOGIN_INTERVAL : RESYNC_INTERVAL,
     done.rotation?.requeueAfter ?? RESYNC_INTERVAL,
     backups.needsPolling ? RECHECK_INTERVAL : RESYNC_INTERVAL,
-    observed.running && done.members ? forMembers(observed.running, done.members, status) : RESYNC_INTERVAL,
+    observed.running && done.members
+      ? forMembers(observed.running, done.members, status)
+      : forUntouched(observed.members),
   );
+}
+
+/** Time alone turns members that are not ready into a lost quorum, which a paused cluster reports too. */
+function forUntouched(members: readonly Member[]): number {
+  return members.every(({ ready }) => ready) ? RESYNC_INTERVAL : RECHECK_INTERVAL;
 }
 
 function forMembers(
