@@ -180,13 +180,8 @@ test.each([
   expect(commandsOf(overview.hints)).toEqual(commands);
 });
 
-<<<<<<< Updated upstream
 test('a paused cluster is a hint, since a requested rotation does not show in its status', () => {
   const { cluster } = stateOf('prod');
-=======
-test('a paused cluster has a hint, and no alarm', () => {
-  const cluster = changedCluster({});
->>>>>>> Stashed changes
   const overview = day({}, { cluster: { ...cluster, spec: { ...(cluster.spec as object), paused: true } } });
   expect([overview.state, commandsOf(overview.hints)]).toEqual([
     'healthy',

@@ -70,11 +70,7 @@ function hintOnPause({ spec, kubectl, names }: Subject): Advice[] {
   if (spec.paused !== true) return [];
   const patch = shellWord(JSON.stringify({ spec: { paused: false } }));
   const command = kubectl(`patch openbaocluster ${names.cluster} --type=merge --patch=${patch}`);
-<<<<<<< Updated upstream
   const says = 'The cluster is paused: changes, restores and a rotation of the seal key wait. To resume:';
-=======
-  const says = 'The cluster is paused: the operator replaces no member, and starts no restore. To resume it:';
->>>>>>> Stashed changes
   return [{ says, commands: [command] }];
 }
 
