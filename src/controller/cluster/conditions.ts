@@ -39,6 +39,7 @@ export function conditionsOf(
     ),
     ...parts.certificates,
     ...modeFindings(observed.mode),
+    ...lastCopyWhilePaused(observed),
   ];
   return consistent(findings, observed.running?.setUp.done);
 }
@@ -95,6 +96,14 @@ function modeFindings(mode: Mode): Finding[] {
     return [{ type: 'Stalled', status: 'True', reason: 'NeedsAttention', message: sentence(mode.failure) }];
   const message = 'spec.paused is true: reconciliation is paused';
   return mode.name === 'paused' ? [{ type: 'Reconciling', status: 'False', reason: 'Paused', message }] : [];
+}
+
+/** Otherwise replacing a member finds this, which a paused cluster does not attempt. */
+function lastCopyWhilePaused({ mode, members }: Observed): Finding[] {
+  if (mode.name !== 'paused' || members.length === 0 || members.some((one) => !one.volumeLeaving)) return [];
+  const message =
+    'the volumes of all members are being deleted, and go with their pods: delete no pod. Back up now, and then set spec.paused to false';
+  return [{ type: 'Stalled', status: 'True', reason: 'LastCopy', message }];
 }
 
 /**

@@ -63,3 +63,14 @@ test.each([
 test('a paused cluster with members that are not ready is checked again soon, to report a lost quorum', async () => {
   expect(await paused(running).reconcile('bao')).toBe(15_000);
 });
+
+test.each([
+  [['bao-0', 'bao-1'], 'Progressing'],
+  [['bao-0', 'bao-1', 'bao-2'], 'LastCopy'],
+])('a paused cluster that loses the volumes of %j reports %s', async (members, reason) => {
+  const kube = paused(running);
+  for (const name of members) kube.putVolume('bao', name, {}, { deletionTimestamp: '2026-12-18T09:59:00Z' });
+  await kube.reconcile('bao');
+  const { conditions } = kube.get(OpenBaoClusters, 'bao')?.status ?? {};
+  expect(conditions?.find(({ type }) => type === 'Stalled')?.reason).toBe(reason);
+});
