@@ -72,6 +72,26 @@ test('latest warns of a marked backup, unless it is the latest itself or a backu
   expect(await warningsIn(from)).toEqual([]);
 });
 
+test.each<[string, object, number, boolean]>([
+  ['a later one', {}, 3 * HOUR, false],
+  ['an earlier one', { time: ago(5 * HOUR) }, 5 * HOUR, true],
+  ['an earlier one whose mark was copied later', { time: ago(5 * HOUR) }, 3 * HOUR, true],
+  ['an earlier one from a clock that was ahead', {}, 5 * HOUR, true],
+  ['a later one that is unconfirmed', { proven: false }, 3 * HOUR, true],
+  ['a later test', { addresses: ['http://scratch'] }, 3 * HOUR, true],
+])('the warning of a marked restore beside the record of %s', async (_, more, age, warns) => {
+  const { from, keys } = await stores(2);
+  keys[2] = await from.addBackup(5.5 * HOUR, 102, { source: { role: 'leader', address: 'http://live' } });
+  const { raft, cluster } = (await repositoryIn(from).readManifest(keys[2], signal)) ?? {};
+  const restored = { key: keys[2], raftIndex: raft?.index, clusterId: cluster?.id };
+  const record = { ...restored, addresses: ['http://live'], proven: true, time: ago(3 * HOUR), ...more };
+  from.set(`${keys[2]}.replaced`, Buffer.from(JSON.stringify(record)), ago(age));
+  mark(from, keys[2], age);
+  mark(from, keys[0], 4 * HOUR);
+  const warning = expect.stringContaining(`${keys[0]} has since been restored`);
+  expect(await warningsIn(from)).toEqual(warns ? [warning] : []);
+});
+
 test('a copy gets a marked backup with its mark, and writes that once', async () => {
   const { from, to, keys, copy } = await stores(3);
   await copy({ maxCount: 1 });

@@ -6,6 +6,7 @@ import {
   isFromElsewhere,
   markedSince,
   restoresSince,
+  serverOf,
   sharesServer,
   type RestoreRecord,
 } from '../../snapshot/restores.ts';
@@ -97,12 +98,23 @@ export function unknownRestoreNote(catalogue: Catalogue, latest: ListedBackup): 
     : `${latest.key} may have data that was discarded: ${key} has since been restored. Unless that was a test, name its key`;
 }
 
-/** Key of another backup that was marked as restored after the latest, and that no record since then names. */
+/** Key of another backup that was marked as restored after the latest, and that no record since then names or undoes. */
 function unrecordedRestore({ backups, restored }: Catalogue, latest: ListedBackup): string | undefined {
   const own = backups.filter(({ origin }) => origin === latest.origin).sort(byFinish);
   const at = own.findIndex(({ key }) => key === latest.key);
-  const known = new Set([latest, ...restoresSince(own, at)].map(({ key }) => backupName(key)));
-  return markedSince(restored, latest).findLast((key) => !known.has(backupName(key)));
+  const records = restoresSince(own, at);
+  const known = new Set([latest, ...records].map(({ key }) => backupName(key)));
+  const real = records.filter(
+    ({ proven, addresses }) =>
+      proven && serverOf(latest) !== undefined && !isFromElsewhere(latest, addresses),
+  );
+  // A later restore may have taken the place of its record. Both clocks have to show that: a copy's marks have other times.
+  const isUndone = (key: string): boolean =>
+    real.some((record) => {
+      const times = [Date.parse(record.time ?? ''), Number(restored.get(keyIn(backups, record)))];
+      return Number(restored.get(key)) < Math.min(...times);
+    });
+  return markedSince(restored, latest).findLast((key) => !known.has(backupName(key)) && !isUndone(key));
 }
 
 /** Points out a restore after the latest backup whose record cannot be read. */
