@@ -122,6 +122,14 @@ describe('verify --all', () => {
     expect((await new Bucket().verifyAll())[1]?.code).toBe('object-missing');
   });
 
+  test('warns of a snapshot whose run may still write the manifest', async () => {
+    const bucket = await Bucket.with(1);
+    const { key } = backup(60_000);
+    bucket.store.set(key, SNAPSHOT, NOW);
+    expect(await bucket.verifyAll()).toEqual([['verified'], undefined]);
+    expect(bucket.lines).toContain(`warning: ${key} has no manifest yet, and is not verified`);
+  });
+
   test.each([
     ['object-archived', 'archived', undefined],
     ['object-missing', 'gone', undefined],
@@ -145,6 +153,15 @@ describe('the mark of a damaged backup', () => {
       .mockResolvedValueOnce({ bytes: ROTTEN.length, chunks: ReadableStream.from([ROTTEN]) });
     const { result } = await verdictByKey(repositoryIn(bucket.store), bucket.key(0), bucket.reading);
     expect([result, await bucket.usable()]).toEqual(['damaged', [bucket.key(0)]]);
+  });
+
+  test('is not questioned because an earlier version passes', async () => {
+    const bucket = await Bucket.with(1);
+    bucket.store.set(`${bucket.key(0)}.damaged`, Buffer.from('x'), NOW);
+    Object.assign(bucket.store, { live: new CountingStore() });
+    jest.spyOn(bucket.store, 'delete').mockRejectedValue(new Failure('config', 'read-only'));
+    expect(await bucket.verifyAll()).toEqual([['verified'], undefined]);
+    expect(bucket.lines.filter((line) => line.startsWith('warning'))).toEqual([]);
   });
 
   test('that cannot be written is a warning', async () => {

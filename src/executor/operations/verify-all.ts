@@ -29,8 +29,10 @@ export async function verifyAll(repository: Repository, now: Date, reading: Read
     log(`verifying ${at + 1} of ${listed.length}: ${key}`);
     verdicts.push(await verdictByKey(repository, key, reading));
   }
-  for (const each of unusable.filter((one) => one.backup === undefined && !mayBeRunning(one, now)))
-    verdicts.push(await verdictWithoutReading(repository, each, signal));
+  for (const each of unusable.filter(({ backup }) => backup === undefined)) {
+    if (mayBeRunning(each, now)) log(`warning: ${each.key} has no manifest yet, and is not verified`);
+    else verdicts.push(await verdictWithoutReading(repository, each, signal));
+  }
   verdicts.sort((a, b) => (a.key < b.key ? -1 : 1));
   return { verdicts, failure: failureOf(verdicts, repository) };
 }

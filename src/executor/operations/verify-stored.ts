@@ -45,7 +45,8 @@ export async function verifyStored(
     if (isBadContent(error)) await markDamaged(repository, manifest, reading);
     throw error;
   });
-  await unmark(repository, manifest.key, reading);
+  // An earlier version shows nothing about the one that has overwritten it.
+  if (repository.live === repository) await unmark(repository, manifest.key, reading);
   return archive;
 }
 
