@@ -7,9 +7,10 @@ import type { Catalogue, ListedBackup } from '../repository/catalogue.ts';
 import { latestBackup } from '../repository/latest.ts';
 import { isDamage } from '../repository/object-faults.ts';
 import { findPredecessor, predecessorBackups, unusablePredecessor } from '../repository/predecessor.ts';
-import { unreadableRecordNote, unusableRestore } from '../repository/rollback.ts';
+import { unusableRestore } from '../repository/rollback.ts';
 import { mayBeRunning, newerUnusable } from '../repository/unusable.ts';
 import { conflict, copyBackup, type Transfer } from './copy-backup.ts';
+import { notesOnCopy } from './copy-notes.ts';
 import { keyBelow, wantedBackups, withCredibleTimes, type CopyPlanning } from './copy-plan.ts';
 import { previewCopy, retainCopy, type Copied, type Retained } from './copy-retention.ts';
 import { copySidecars, lacksSidecars } from './copy-sidecars.ts';
@@ -52,12 +53,7 @@ export async function copyBackups(input: CopyInput): Promise<CopyResult> {
     ...retained,
     copied,
     skipped: new Map([...skipped].sort(([a], [b]) => (a < b ? 1 : -1))),
-    notes: [
-      ...notes,
-      ...unwantedNote(run, wanted, skipped),
-      ...unreadableRestoreNote(run),
-      ...retained.notes,
-    ],
+    notes: [...notes, ...notesOnCopy(run, wanted, skipped), ...retained.notes],
   };
 }
 
@@ -70,34 +66,6 @@ interface Done {
   readonly skipped: Map<string, Failure>;
   readonly copied: string[];
   readonly notes: string[];
-}
-
-/** A copy with `--as-of` is meant to bring backups back, but the destination's retention may not want them. */
-function unwantedNote(
-  { source, from, to, prefix }: Run,
-  wanted: readonly ListedBackup[],
-  skipped: Done['skipped'],
-): string[] {
-  if (source.live === source) return [];
-  const present = new Set([...to.backups, ...to.archived, ...to.orphans].map(({ key }) => key));
-  const left = from.backups.filter(
-    (each) => !wanted.includes(each) && !skipped.has(each.key) && !present.has(keyBelow(prefix, each.key)),
-  );
-  const newest = left.at(-1);
-  if (newest === undefined) return [];
-  return [
-    `${left.length} backup(s) up to ${newest.key} are not copied: the destination's retention would delete them in favour of ` +
-      'later ones. To get all, copy to a new bucket or prefix without retention',
-  ];
-}
-
-/** The restored backup is not known then, and so is not copied unless the destination's retention wants it anyway. */
-function unreadableRestoreNote({ from, now, origin }: Run): string[] {
-  const latest = latestBackup(from.backups, now, { origin });
-  const note = latest && unreadableRecordNote(from, latest);
-  return note === undefined
-    ? []
-    : [`${note}. The copy may lack the restored backup: make a new backup, and copy again`];
 }
 
 /** Followed as it is, a hint about a setting would change the source. */

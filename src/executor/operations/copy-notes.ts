@@ -1,0 +1,66 @@
+import type { Failure } from '../../base/failure.ts';
+import type { ListedBackup } from '../repository/catalogue.ts';
+import { latestBackup } from '../repository/latest.ts';
+import { findRollback, unreadableRecordNote } from '../repository/rollback.ts';
+import { futureBackups } from '../repository/unusable.ts';
+import { keyBelow, type CopyPlanning } from './copy-plan.ts';
+import type { Ends } from './copy-sidecars.ts';
+
+type Run = Ends & CopyPlanning;
+type Skipped = ReadonlyMap<string, Failure>;
+
+/** What a user must know before relying on a copy, although the run itself has not failed. */
+export function notesOnCopy(run: Run, wanted: readonly ListedBackup[], skipped: Skipped): string[] {
+  return [
+    ...unwantedNote(run, wanted, skipped),
+    ...unreadableRestoreNote(run),
+    ...missingRestoredNote(run),
+    ...futureNote(run),
+  ];
+}
+
+/** A copy with `--as-of` is meant to bring backups back, but the destination's retention may not want them. */
+function unwantedNote(
+  { source, from, to, prefix }: Run,
+  wanted: readonly ListedBackup[],
+  skipped: Skipped,
+): string[] {
+  if (source.live === source) return [];
+  const present = new Set([...to.backups, ...to.archived, ...to.orphans].map(({ key }) => key));
+  const left = from.backups.filter(
+    (each) => !wanted.includes(each) && !skipped.has(each.key) && !present.has(keyBelow(prefix, each.key)),
+  );
+  const newest = left.at(-1);
+  if (newest === undefined) return [];
+  return [
+    `${left.length} backup(s) up to ${newest.key} are not copied: the destination's retention would delete them in favour of ` +
+      'later ones. To get all, copy to a new bucket or prefix without retention',
+  ];
+}
+
+/** The restored backup is not known then, and so is not copied unless the destination's retention wants it anyway. */
+function unreadableRestoreNote({ from, now, origin }: Run): string[] {
+  const latest = latestBackup(from.backups, now, { origin });
+  const note = latest && unreadableRecordNote(from, latest);
+  return note === undefined
+    ? []
+    : [`${note}. The copy may lack the restored backup: make a new backup, and copy again`];
+}
+
+/** Until the next backup, only the restored one has the live data. */
+function missingRestoredNote({ from, to, prefix, now, origin }: Run): string[] {
+  const latest = latestBackup(from.backups, now, { origin });
+  const restored = latest && findRollback(from.backups, latest)?.key;
+  if (restored === undefined) return [];
+  const keys = [...from.backups, ...to.backups].map(({ key }) => keyBelow(prefix, key));
+  if (keys.includes(keyBelow(prefix, restored))) return [];
+  return [
+    `${restored} was restored after the latest backup, and neither store has it: make a new backup, and copy again`,
+  ];
+}
+
+function futureNote({ from, now }: Run): string[] {
+  return futureBackups(from.backups, now)
+    .slice(-1)
+    .map(({ failure }) => `${failure.message}, so latest may fail in both stores. ${failure.hint ?? ''}`);
+}
