@@ -24,6 +24,7 @@ export type EngineAction = 'enable' | 'configure' | 'differs' | 'keep';
 const [POLL_INTERVAL, POLLS] = [100, 300];
 
 const TO_A_FILE = 'To get the values without writing them, add --file=NEW-FILE.';
+const THROUGH_A_FILE = 'add --file=NEW-FILE, and write the secrets that you need with bao kv put.';
 
 /**
  * Compares the secrets engine of a folder with the live one. Changes nothing.
@@ -38,7 +39,7 @@ export async function planEngine(
   const { namespace, mount, mountId } = folder;
   const engines = await liveEngines(live, namespace);
   const moved = engines?.find(({ uuid, path }) => uuid !== undefined && uuid === mountId && path !== mount);
-  if (moved !== undefined) throw movedTo(folder, moved.path);
+  if (moved !== undefined) throw movedTo(folder, moved, engines);
   await requireSameNamespace(live, folder);
   const found = (await engineAt(live, folder)) ?? engines?.find(({ path }) => path.startsWith(mount));
   if (found === undefined) {
@@ -50,16 +51,21 @@ export async function planEngine(
   return found.uuid === mountId || folder.engine === 1 ? 'keep' : planConfig(live, permissions, folder);
 }
 
-function movedTo({ namespace, mount }: RecoveredFolder, path: string): Failure {
+function movedTo(folder: RecoveredFolder, moved: LiveEngine, engines: readonly LiveEngine[] = []): Failure {
+  const { namespace, mount } = folder;
+  const { path } = moved;
   const message = `${namespace}${mount}: the secrets engine was moved to ${namespace}${path} since the backup`;
+  const isTaken = engines.some((other) => other.path.startsWith(mount) || mount.startsWith(other.path));
+  const otherwise =
+    isTaken || engineOf(moved) !== folder.engine
+      ? THROUGH_A_FILE
+      : `move the engine back for the recovery: ${baoCommand('secrets move', namespace, [path, mount])}. ${TO_A_FILE}`;
   return new Failure('config', message, {
-    hint:
-      'Use the new path if a backup since then has the secrets. Otherwise move the engine back for the recovery: ' +
-      `${baoCommand('secrets move', namespace, [path, mount])}. ${TO_A_FILE}`,
+    hint: `Use the new path if a backup since then has the secrets. Otherwise ${otherwise}`,
   });
 }
 
-function requireSameKind({ namespace, mount, engine }: RecoveredFolder, found: LiveEngine): void {
+function requireSameKind({ namespace, mount, mountId, engine }: RecoveredFolder, found: LiveEngine): void {
   const { path, type = 'kv' } = found;
   const hint = `To recover into this path, move that engine away first: ${baoCommand('secrets move', namespace, [path, 'NEW-PATH'])}. ${TO_A_FILE}`;
   if (path !== mount || !isKv({ type })) {
@@ -68,7 +74,13 @@ function requireSameKind({ namespace, mount, engine }: RecoveredFolder, found: L
   }
   if (engineOf(found) === engine) return;
   const message = `${namespace}${mount}: is KV version ${engineOf(found)} now, but version ${engine} in the backup`;
-  throw new Failure('config', message, { hint });
+  // Moving an upgraded engine takes its secrets from the applications, and the next run refuses a moved engine.
+  const isUpgraded = found.uuid !== undefined && found.uuid === mountId;
+  throw new Failure('config', message, {
+    hint: isUpgraded
+      ? `The engine was upgraded. Use a backup since then if one has the secrets. Otherwise ${THROUGH_A_FILE}`
+      : hint,
+  });
 }
 
 function requireNamespace({ namespace }: RecoveredFolder, engines: LiveEngine[] | undefined): void {

@@ -1,0 +1,27 @@
+import { expect, test } from '@jest/globals';
+import type { RecoveredFolder } from '../../api/recovered-folder.ts';
+import { planEngine } from './engine.ts';
+import type { Permissions } from './permissions.ts';
+import type { LiveServer } from './server.ts';
+
+const FOLDER = { namespace: '', mount: 'kv/', name: 'app', engine: 1, mountId: 'own' } as RecoveredFolder;
+const kv = (uuid: string, version: string): object => ({ type: 'kv', uuid, options: { version } });
+
+test.each([
+  ['was moved', { 'new/': kv('own', '1') }, 'bao secrets move new/ kv/'],
+  ['was replaced by version 2', { 'kv/': kv('other', '2') }, 'bao secrets move kv/ NEW-PATH'],
+  ['was upgraded', { 'kv/': kv('own', '2') }, undefined],
+  ['was upgraded and moved', { 'new/': kv('own', '2') }, undefined],
+  ['was moved for another', { 'new/': kv('own', '1'), 'kv/': kv('other', '1') }, undefined],
+])('RECOVER-2: a move is advised only if it helps: the engine %s', async (_what, mounts, command) => {
+  const responses: Record<string, unknown> = {
+    'sys/internal/ui/mounts': { data: { secret: mounts } },
+    'sys/internal/ui/mounts/kv/app': 'kv/' in mounts && { data: { ...mounts['kv/'], path: 'kv/' } },
+  };
+  const node = { request: (_method: string, path: string) => Promise.resolve(responses[path]) };
+  const hint = await planEngine({ node } as LiveServer, {} as Permissions, FOLDER).catch(
+    (error: unknown) => (error as { hint: string }).hint,
+  );
+  expect(/bao secrets move \S+ [^\s.]+/.exec(hint)?.[0]).toBe(command);
+  expect(hint).toContain('--file=NEW-FILE');
+});
