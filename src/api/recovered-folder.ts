@@ -52,6 +52,10 @@ const folderSchema = locationSchema.extend({
   unchecked: namesSchema,
   /** Keys of newer backups that have the engine at another path. */
   moved: namesSchema.optional(),
+  /** Key of an older backup whose restore has discarded the data of this one. */
+  rolledBackTo: z.string().optional(),
+  /** With `rolledBackTo`: the secrets that may have been written after that backup. */
+  discarded: namesSchema.optional(),
   /** Key of a pre-restore backup that may have the engine. It was not read. */
   replaced: z.string().optional(),
   /** Secrets that were written after the backup, and that newer backups have as deleted. Absent from older executors. */

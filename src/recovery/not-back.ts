@@ -35,6 +35,27 @@ export function notBackFailure(
 }
 
 /**
+ * Whether values came back that a restore has discarded. Only the user knows whether they were its cause, or were lost by it.
+ * @param names the secrets that now have the values of the backup
+ */
+export function discardedNotice(
+  { path, rolledBackTo, discarded }: Pick<RecoveredFolder, 'path' | 'rolledBackTo' | 'discarded'>,
+  names: readonly string[],
+  maySee: MaySee,
+): Notice | undefined {
+  const all = new Set(discarded);
+  const back = names.filter((name) => all.has(name));
+  if (rolledBackTo === undefined || back.length === 0) return undefined;
+  return new Notice(
+    'object-missing',
+    `${path}: ${countOf(back.length)} may have values that a restore had discarded${listNames(back, maySee)}`,
+    {
+      hint: `If you want these values, nothing is left to do. Otherwise recover each of them without --recursive, with --backup=${shellWord(rolledBackTo)}`,
+    },
+  );
+}
+
+/**
  * For a run with nothing to write: whether an older or a pre-restore backup has, or may have, a missing secret. Either the loss is not in
  * the chosen backup, or an earlier run has recovered it. Only the user knows which, so the text must fit both.
  */

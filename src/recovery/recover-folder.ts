@@ -19,7 +19,7 @@ import { writeFolder, type FolderWrites } from './live/folder-write.ts';
 import { describeServer } from './live/identity.ts';
 import type { Permissions } from './live/permissions.ts';
 import type { LiveServer } from './live/server.ts';
-import { elsewhereNotice, notBackFailure } from './not-back.ts';
+import { discardedNotice, elsewhereNotice, notBackFailure } from './not-back.ts';
 import { allWarnings, outdatedFailure } from './outdated.ts';
 import { checkReplaced, type SearchIn } from './replaced.ts';
 import { SAME_VALUES } from './versions.ts';
@@ -43,7 +43,7 @@ export interface FolderTerminal {
 /** The JSON output of `recover --recursive`. It has no values, and only names that the token may list. */
 export interface FolderReport extends Pick<
   RecoveredFolder,
-  'path' | 'backup' | 'made' | 'damaged' | 'moved' | 'unchecked' | 'replaced'
+  'path' | 'backup' | 'made' | 'damaged' | 'moved' | 'unchecked' | 'replaced' | 'rolledBackTo'
 > {
   /** Absent with `--file`, as is `plan`. */
   readonly engineAction?: EngineAction;
@@ -140,14 +140,15 @@ function namesFromBackup({ secrets }: FolderPlan): string[] {
     .map(({ secret }) => secret.name);
 }
 
-/** Why secrets may be missing although all that was planned is written. */
+/** Why secrets may be missing or wrong although all that was planned is written. */
 function planFailure(folder: RecoveredFolder, plan: FolderPlan, maySee: MaySee): Failure | undefined {
   const forbidden = plan.secrets.filter(({ state }) => state === 'forbidden').length;
   return (
     incomplete(folder, forbidden) ??
     stillDeleted(folder, plan, maySee) ??
     outdatedFailure(folder, namesFromBackup(plan)) ??
-    notBackFailure(folder, plan.onlyDeleted, maySee)
+    notBackFailure(folder, plan.onlyDeleted, maySee) ??
+    discardedNotice(folder, namesFromBackup(plan), maySee)
   );
 }
 
@@ -174,7 +175,8 @@ export function saveFolder(
     failure:
       incomplete(folder, folder.secrets.length - secrets.length) ??
       outdatedFailure(folder, names) ??
-      notBackFailure(folder, gaps.onlyDeleted, maySee),
+      notBackFailure(folder, gaps.onlyDeleted, maySee) ??
+      discardedNotice(folder, names, maySee),
   };
 }
 
@@ -185,11 +187,11 @@ function describeResult({ secrets }: FolderPlan, wanted: number, written: number
 }
 
 function reportOf(
-  { path, backup, made, damaged, moved, unchecked, replaced }: RecoveredFolder,
+  { path, backup, made, damaged, moved, unchecked, replaced, rolledBackTo }: RecoveredFolder,
   older: readonly OlderBackup[],
 ): Omit<FolderReport, 'written' | 'left'> {
   const counts = older.map((each) => ({ backup: each.backup, count: each.names.length }));
-  return { path, backup, made, damaged, moved, unchecked, replaced, older: counts };
+  return { path, backup, made, damaged, moved, unchecked, replaced, rolledBackTo, older: counts };
 }
 
 function planReport(

@@ -1,5 +1,6 @@
 import type { RecoveredSecret, RecoveredVersion } from '../api/recovered.ts';
 import { Failure } from '../base/failure.ts';
+import { shellWord } from '../base/shell.ts';
 
 /** A backup that was made after a mistake has the wrong values too. */
 export const SAME_VALUES =
@@ -37,17 +38,23 @@ export function describeSecret(secret: RecoveredSecret): string {
   ].join('\n');
 }
 
-/** Why the newest version that was found may not be the last one that was written. */
+/** Why the newest version that was found may not be the last one that the server had. */
 export function warningsAbout({
   damaged,
   destroyedVersion,
   moved = [],
-}: Pick<RecoveredSecret, 'damaged' | 'destroyedVersion' | 'moved'>): string[] {
+  rolledBackTo,
+}: Pick<RecoveredSecret, 'damaged' | 'destroyedVersion' | 'moved' | 'rolledBackTo'>): string[] {
   return [
     ...(destroyedVersion === undefined
       ? []
       : [
           `its latest version, ${destroyedVersion}, was destroyed: only an older backup can have it (--before)`,
+        ]),
+    ...(rolledBackTo === undefined
+      ? []
+      : [
+          `a restore of an older backup has discarded the data of this one. For the restored values, use --backup=${shellWord(rolledBackTo)}`,
         ]),
     ...moved
       .slice(0, 1)

@@ -2,12 +2,13 @@ import { expect, test } from '@jest/globals';
 import { Failure } from '../../base/failure.ts';
 import { Random } from '../../base/testing/oracle.ts';
 import { requireFolderFlags } from '../../recovery/recover-folder.ts';
+import { discardedNotice } from '../../recovery/not-back.ts';
 import { outdatedFailure } from '../../recovery/outdated.ts';
 import { warningsAbout } from '../../recovery/versions.ts';
 import type { UnsealedSandbox } from '../inspect/kv-reader.ts';
 import { readFolder } from '../inspect/read-folder.ts';
 import { LATEST } from '../repository/select.ts';
-import { ago, backup, repositoryIn, storeWith } from '../testing/backups.ts';
+import { ago, backup, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
 import { findPreRestore } from './recover-backups.ts';
 import { PathHistory } from './recover-history.ts';
 import type { SearchInput } from './recover-search.ts';
@@ -348,6 +349,25 @@ test('RECOVER-5: one secret comes with a warning if a newer backup has its engin
     expect.stringContaining(`${history.keys[1]} is newer, and has this engine at another path`),
   ]);
   expect(await warnings(historyOf([{}, { id: 'old' }, FULL]))).toEqual([]);
+});
+
+test('RECOVER-5: values that a restore has discarded come with a warning, and for a folder with exit code 25', async () => {
+  const restored = backup(NOW.getTime() - Date.parse('2020-01-01T12:00:00Z')).key;
+  const history = {
+    ...historyOf([{ ...FULL, rewritten: ['app/b'] }]),
+    findRolledBack: () => Promise.resolve(restored),
+  };
+  const warning = [expect.stringContaining(`--backup=${restored}`)];
+  const one = await searchSecret(history, 'secret/app/b');
+  expect('secret' in one && warningsAbout(one.secret)).toEqual(warning);
+  const found = await searchFolder(history, 'secret/app');
+  if (!('folder' in found)) throw new Error('no folder');
+  expect(warningsAbout(found.folder)).toEqual(warning);
+  expect(discardedNotice(found.folder, ['a', 'c'], () => true)).toBeUndefined();
+  expect(discardedNotice(found.folder, ['a', 'b'], () => true)).toMatchObject({
+    exitCode: 25,
+    message: 'secret/app/: 1 secret may have values that a restore had discarded: b',
+  });
 });
 
 test('older backups that may have more and were not read are named, and do not stop the recovery', async () => {

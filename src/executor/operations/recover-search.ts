@@ -14,6 +14,8 @@ export interface SearchInput {
   readonly withSandbox: WithSandbox;
   /** Finds the key of a pre-restore backup that may have the path. */
   readonly findReplaced?: (mayHave?: (backup: BackupFacts) => boolean) => Promise<string | undefined>;
+  /** Finds the key of an older backup whose restore has discarded the data of this one. */
+  readonly findRolledBack?: (backup: BackupFacts) => Promise<string | undefined>;
   readonly log: (line: string) => void;
 }
 

@@ -2,6 +2,7 @@ import type { FolderSecret, Found, RecoveredFolder } from '../../api/recovered-f
 import type { Miss, SearchResult } from '../../api/recovered.ts';
 import { Failure } from '../../base/failure.ts';
 import { manifestIn, type BackupFacts } from '../../snapshot/facts.ts';
+import { parseObjectKey } from '../../snapshot/keys.ts';
 import { findSecret, type SecretInBackup } from '../inspect/find-secret.ts';
 import type { DeletedVersions } from '../inspect/locate.ts';
 import { readFolder, type FolderInBackup, type FolderPast } from '../inspect/read-folder.ts';
@@ -22,7 +23,9 @@ export async function searchSecret(input: SearchInput, path: string): Promise<Se
   const { found, manifest } = hit;
   if ('closed' in found) return { miss: closedIn(manifest, found.closed) };
   const moved = movedSince(search, manifest, found.secret.mountId);
-  return { secret: { ...found.secret, ...originOf(search, manifest), ...(moved.length > 0 && { moved }) } };
+  const rolledBackTo = await input.findRolledBack?.(manifest);
+  const doubts = { ...(moved.length > 0 && { moved }), ...(rolledBackTo !== undefined && { rolledBackTo }) };
+  return { secret: { ...found.secret, ...originOf(search, manifest), ...doubts } };
 }
 
 /**
@@ -63,7 +66,19 @@ export async function searchFolder(input: SearchInput, path: string): Promise<Fo
     (each) => each.key !== manifest.key && search.history.mayHaveEngine(each),
   );
   const others = { ...more, moved, replaced, outdated, deletedLater, shortLived };
-  return { folder: { ...found.folder, ...origin, ...others } };
+  const rollback = discardedBy(await input.findRolledBack?.(manifest), found.folder.secrets);
+  return { folder: { ...found.folder, ...origin, ...others, ...rollback } };
+}
+
+/** KV version 1 has no times, so all its secrets count. */
+function discardedBy(
+  rolledBackTo: string | undefined,
+  secrets: readonly FolderSecret[],
+): Pick<RecoveredFolder, 'rolledBackTo' | 'discarded'> {
+  if (rolledBackTo === undefined) return {};
+  const since = parseObjectKey(rolledBackTo)?.time.getTime() ?? -Infinity;
+  const later = secrets.filter(({ time }) => time === undefined || Date.parse(time) >= since);
+  return { rolledBackTo, discarded: later.map(({ name }) => name) };
 }
 
 /** Keys of the newer backups that were opened and have an engine at another path, the newest first. */

@@ -188,7 +188,7 @@ export async function recoverInto(
   terminal.log(`\n${describeSecret(secret)}`);
   const version = chooseVersion(secret, options.secretVersion);
   const written = await writeVersion({ live, permissions }, secret, version, { ...options, ...terminal });
-  const { namespace, mount, engine, backup, made, damaged, moved, destroyedVersion } = secret;
+  const { namespace, mount, engine, backup, made, damaged, moved, rolledBackTo, destroyedVersion } = secret;
   const versions = secret.versions.map(({ data, ...one }) => ({ ...one, keys: Object.keys(data) }));
   return {
     path,
@@ -199,6 +199,7 @@ export async function recoverInto(
     made,
     damaged,
     moved,
+    rolledBackTo,
     destroyedVersion,
     versions,
     written,
