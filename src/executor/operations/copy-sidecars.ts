@@ -1,16 +1,17 @@
 import { isDeepStrictEqual } from 'node:util';
 import { asFailure } from '../../base/failure.ts';
-import { supersedes } from '../../snapshot/restores.ts';
+import { markedSince, supersedes } from '../../snapshot/restores.ts';
 import type { Catalogue, ListedBackup } from '../repository/catalogue.ts';
+import { latestBackup } from '../repository/latest.ts';
 import { isDamage } from '../repository/object-faults.ts';
 import type { Repository } from '../repository/repository.ts';
 import { RECORDS, sidecarKey } from '../repository/sidecars.ts';
 import { ignoreRefusal } from '../repository/small-objects.ts';
-import { keyBelow } from './copy-plan.ts';
+import { keyBelow, type CopyPlanning } from './copy-plan.ts';
 import { markRestored } from './mark-restored.ts';
 
 /** Both ends of a copy, and what they had when the run began. */
-export interface Ends {
+export interface Ends extends Pick<CopyPlanning, 'now' | 'origin'> {
   readonly source: Repository;
   readonly destination: Repository;
   readonly from: Catalogue;
@@ -43,14 +44,19 @@ export async function copySidecars(ends: Ends, backup: ListedBackup): Promise<st
   return isRevised ? reviseRecord(ends, backup, key) : [];
 }
 
-/** The mark of a restore gets a new time in the copy, so it is only copied until the next backup. */
-function lacksMark({ destination, from, to }: Ends, { key }: ListedBackup): boolean {
+/**
+ * The mark of a restore gets a new time in the copy, so it is only copied until either store has the cluster's next backup. The source
+ * may be a copy that is behind, or a view of the past.
+ */
+function lacksMark({ destination, from, to, now, origin }: Ends, { key }: ListedBackup): boolean {
+  const { prefix } = destination;
   const marked = from.restored.get(key);
-  const own = to.restored.get(keyBelow(destination.prefix, key));
+  const own = to.restored.get(keyBelow(prefix, key));
   if (marked === undefined || (own !== undefined && own >= marked)) return false;
-  return from.backups.every(
-    ({ kind, finished, stored = finished }) => kind === 'pre-restore' || stored < marked,
-  );
+  const inSource = new Set(from.backups.map((each) => keyBelow(prefix, each.key)));
+  const others = to.backups.filter((each) => !inSource.has(each.key));
+  const latest = latestBackup([...from.backups, ...others], now, { origin });
+  return latest === undefined || markedSince(from.restored, latest).includes(key);
 }
 
 /** A sidecar may have been removed or archived since the listing. */

@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { manifestKey } from '../../snapshot/keys.ts';
+import { markedSince } from '../../snapshot/restores.ts';
 import { applyPlan } from '../maintenance/apply-plan.ts';
 import { planFor } from '../maintenance/plan.ts';
 import { selectBackup } from '../repository/select.ts';
@@ -110,6 +111,28 @@ test('a mark that a backup has followed is not copied', async () => {
   await copy();
   expect(await warningsIn(to)).toEqual([]);
   expect(await leftByPrune(to)).toEqual([keys[2]]);
+});
+
+test('a mark is not copied into a store that has the next backup, from one that is behind', async () => {
+  const { from, to, keys, copy } = await stores(3);
+  await copy();
+  mark(from, keys[0], 4 * HOUR);
+  const next = await to.addBackup(3 * HOUR, 200);
+  await copy();
+  expect(await warningsIn(to)).toEqual([]);
+  expect(await leftByPrune(to)).toEqual([next]);
+});
+
+test('a mark is copied although another origin has made a backup since', async () => {
+  const { from, to, keys, copy } = await stores(3);
+  const own = await from.addBackup(5 * HOUR, 150, { origin: 'production' });
+  mark(from, keys[0], 4 * HOUR);
+  await from.addBackup(3 * HOUR, 200, { origin: 'staging' });
+  await copy({}, { origin: 'production' });
+  const { restored, backups } = await repositoryIn(to).list(signal);
+  expect(backups.filter(({ key }) => key === own).flatMap((each) => markedSince(restored, each))).toEqual([
+    keys[0],
+  ]);
 });
 
 test('a copy reports a restored backup that has no manifest', async () => {
