@@ -10,7 +10,7 @@ import type { Plan } from '../plan.ts';
 import { prepareMembers } from './for-restore.ts';
 import { deleteRequest, handOver, readRequest, whyNotHandedOver } from './hand-over.ts';
 import type { Step } from './runs.ts';
-import type { Situation } from './situation.ts';
+import { isUpgrading, type Situation } from './situation.ts';
 import { writeRotation } from './state.ts';
 import { takeStep, whyNotPermitted } from './steps.ts';
 
@@ -52,7 +52,7 @@ export async function rotateSealKey(
   const situation = {
     members,
     secrets,
-    isUpgradeDue: upgrade !== undefined && upgrade.wanted !== upgrade.image,
+    isUpgradeDue: upgrade !== undefined && isUpgrading(ctx, members, upgrade.wanted),
   };
   return (observed.mode.name === 'restoring' ? serveRestore : advance)(ctx, situation, secret);
 }

@@ -1,6 +1,7 @@
 import { StatefulSet } from '../../../kube/kinds.ts';
+import { versionOf } from '../../../model/image-version.ts';
 import type { Member } from '../../../model/members.ts';
-import { RESTART_ON, restartOnIn } from '../../../model/server-pod.ts';
+import { imageIn, RESTART_ON, restartOnIn } from '../../../model/server-pod.ts';
 import type { ReadContext } from '../../model/context.ts';
 import type { ClusterSecrets } from '../../model/secrets.ts';
 import { whatIsMissing } from '../choose-member.ts';
@@ -10,8 +11,17 @@ export interface Situation {
   readonly members: readonly Member[];
   /** Those with which the members' objects were just applied. */
   readonly secrets: ClusterSecrets;
-  /** Whether the spec asks for another image than members get. */
+  /** Whether the spec asks for another image than members have. */
   readonly isUpgradeDue: boolean;
+}
+
+/**
+ * Whether members have yet to get an image. They count as current until the status of their StatefulSet has noticed it. Only versions are
+ * compared for pods, since a webhook may rewrite their image.
+ */
+export function isUpgrading({ sets }: ReadContext, members: readonly Member[], wanted: string): boolean {
+  const next = versionOf(wanted);
+  return imageIn(sets.active) !== wanted || members.some(({ image }) => (versionOf(image) ?? next) !== next);
 }
 
 /** Why not all members serve with the configuration that was just applied. */

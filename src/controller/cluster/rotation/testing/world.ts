@@ -3,9 +3,11 @@ import type { RotationStatus } from '../../../../api/cluster/unseal-rotation.ts'
 import { ConfigMap, CronJob, Job, Pod, Secret, StatefulSet } from '../../../../kube/kinds.ts';
 import type { Stored } from '../../../../kube/object.ts';
 import { OpenBaoClusters } from '../../../../model/clusters.ts';
+import { versionOf } from '../../../../model/image-version.ts';
 import { memberNames } from '../../../../model/names.ts';
 import { REQUESTED } from '../../../../model/seal-key-rotation.ts';
 import { digestOf } from '../../../../model/seal-keys.ts';
+import { imageIn } from '../../../../model/server-pod.ts';
 import { endJob } from '../../../testing/end-job.ts';
 import { MemoryKube } from '../../../testing/memory-kube.ts';
 import type { MemoryRequest } from '../../../testing/memory-openbao.ts';
@@ -196,12 +198,12 @@ export class World {
     this.kube.put(StatefulSet, { ...set, status: { replicas: 0, updateRevision: revision } });
     const missing = this.#members.filter((member) => this.kube.get(Pod, member) === undefined);
     for (const member of missing) this.#mounts.delete(member);
-    for (const member of missing) this.#start(member, keySecretOf(set), revision);
+    for (const member of missing) this.#start(member, set, revision);
   }
 
-  #start(member: string, secretName: string, revision: string): void {
+  #start(member: string, set: Stored<StatefulSet>, revision: string): void {
     const { kube } = this;
-    const keys = this.#loadKeys(this.#mount(member, secretName));
+    const keys = this.#loadKeys(this.#mount(member, keySecretOf(set)));
     if (!keys.includes(this.root)) this.sealed.push(member);
     const ready = keys.includes(this.root) && !this.down.has(member);
     const isLeader = kube.openbao.peers.some(({ node_id: id, leader }) => leader && id === member);
@@ -209,9 +211,11 @@ export class World {
       'openbao-initialized': 'true',
       'openbao-sealed': String(!ready),
       'openbao-active': String(isLeader),
+      'openbao-version': versionOf(imageIn(set) ?? '') ?? '',
     };
     this.loaded.set(member, keys);
     kube.putMember('bao', member, { ready, labels: { ...labels, 'controller-revision-hash': revision } });
+    kube.put(Pod, { ...kube.get(Pod, member), spec: set.spec?.template.spec } as Stored<Pod>);
     kube.startServer(member);
     if (!isLeader) return;
     this.#elected = this.#time;
