@@ -112,7 +112,16 @@ function rotationObstacle(
 ): Phase | undefined {
   const rotation = cluster.status?.sealKeyRotation;
   const isRotating = rotation !== undefined && delaysUpgrades(rotation, operator.now());
-  return isRotating && wanted !== given && sets.other === undefined ? phase('rotation') : undefined;
+  // Members that are down may need another registry, or their earlier version back. The rotation would wait for them.
+  const isUpgrade = !isSameRelease(given, wanted) && !isWayBack(cluster.status?.version, { wanted, given });
+  return isRotating && isUpgrade && sets.other === undefined ? phase('rotation') : undefined;
+}
+
+function isWayBack(
+  last: string | undefined,
+  { wanted, given }: Pick<PlanInput, 'wanted' | 'given'>,
+): boolean {
+  return last !== undefined && versionOf(wanted) === last && versionOf(given) !== last;
 }
 
 /**
