@@ -81,6 +81,13 @@ describe('backups are healthy', () => {
     expect(finding.message).toContain('made no backup yet. Those in the bucket (4) are from an earlier');
   });
 
+  test('advises no second restore after a start from a backup', () => {
+    expect(healthFinding(backup, { count: 4 }, { ...seen, startedWith: 'a.snap' })).toMatchObject({
+      reason: 'NoBackupYet',
+      message: 'no backup has been made since the cluster started with a.snap',
+    });
+  });
+
   test.each([
     ['True', { sealKeyId: 'k0' }, sealKeys],
     ['True', { sealKeyId: 'k1', rootSealKeyId: 'k0' }, sealKeys],

@@ -83,6 +83,8 @@ export interface Health extends Pick<Readiness, 'storageHint'> {
   readonly sealKeys: SealKeys;
   /** Name of the CronJob that makes backups. */
   readonly cronJob: string;
+  /** Key of the backup that `spec.initFrom` has restored. */
+  readonly startedWith?: string | undefined;
   readonly now: Date;
 }
 
@@ -101,14 +103,19 @@ export function healthFinding(backup: BackupSpec, status: BackupStatus, seen: He
   ].find((found) => found !== undefined);
   if (problem !== undefined) return { type, status: 'False', ...problem };
   if (lastSuccess === undefined) {
-    const message =
-      count === 0
-        ? 'no backup has been made yet'
-        : `this cluster has made no backup yet. Those in the bucket (${count}) are from an earlier cluster with its name. If this one should have their data, restore it before the first backup`;
+    const message = noBackupMessage(count, seen);
     return { type, status: 'Unknown', reason: 'NoBackupYet', message };
   }
   const message = `latest verified backup: ${lastSuccess.key} (${formatBytes(lastSuccess.bytes)})`;
   return { type, status: 'True', reason: 'Proven', message };
+}
+
+function noBackupMessage(count: number, { startedWith }: Health): string {
+  if (startedWith !== undefined)
+    return `no backup has been made since the cluster started with ${startedWith}`;
+  return count === 0
+    ? 'no backup has been made yet'
+    : `this cluster has made no backup yet. Those in the bucket (${count}) are from an earlier cluster with its name. If this one should have their data, restore it before the first backup`;
 }
 
 function failureMessage(status: BackupStatus, storageHint: string | undefined): string | undefined {

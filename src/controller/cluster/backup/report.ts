@@ -88,6 +88,7 @@ export function backupReport(
     stuck: stuck.backup,
     storageHint: hint,
     cronJob: names.backup,
+    startedWith: cluster.status?.initFrom?.backup,
     sealKeys,
     now: operator.now(),
   };
