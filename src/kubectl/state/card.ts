@@ -12,13 +12,7 @@ import { parseJson } from '../../base/json.ts';
 import { pluginSettings } from '../../model/seal-plugin.ts';
 import { backupName } from '../../snapshot/acceptance.ts';
 import { findCopy, usingCopy } from '../../model/backup/copies.ts';
-import {
-  ACCEPTED,
-  isOfCluster,
-  wasReplaced,
-  type BackupMade,
-  type BackupStatus,
-} from '../../model/backup/history.ts';
+import { ACCEPTED, type BackupMade, type BackupStatus } from '../../model/backup/history.ts';
 import { targetUrl } from '../../model/backup/target.ts';
 import { EXECUTOR } from '../../model/backup/job-failure.ts';
 import { namesOf } from '../../model/names.ts';
@@ -30,9 +24,10 @@ import type { Stored } from '../../kube/object.ts';
 import { kubectlCommand, type Access, type Reader } from '../connection/access.ts';
 import { Redactor, redactSealOptions } from '../redaction/redact.ts';
 import { MEMBER_PODS } from './cluster-state.ts';
+import { backupForCard } from './card-backup.ts';
 import { findBackupCronJob } from './cron-jobs.ts';
 import { listIfAllowed, readSecretIfAllowed } from './if-allowed.ts';
-import { mayBeOfEmptyCluster } from './may-be-empty.ts';
+import { mayBeOfEmptyCluster, wasPassedOver } from './may-be-empty.ts';
 
 /** What a restore without Kubernetes needs. It has no secrets. */
 export interface Card {
@@ -113,7 +108,7 @@ export async function readCard(
     settings: { ...settingsFor(target), namespace, cluster: name, ...acceptedIn(cluster) },
     credentials: await credentialsOf(access, namespace, target),
     backup: { key, time, bytes, sha256 },
-    mayBeEmpty: mayBeOfEmptyCluster(history, key),
+    mayBeEmpty: [mayBeOfEmptyCluster(history, key), wasPassedOver(cluster.status, key)].includes(true),
     seal: await sealOf(access, { cluster, spec, openbao, backup }),
     ...(sealKeys && { needed: { sealKeys, moreSealKeys } }),
     images: { openbao, executor },
@@ -125,15 +120,6 @@ export async function readCard(
 function acceptedIn({ metadata }: Stored<OpenBaoCluster>): Record<string, string> {
   const accepted = metadata.annotations?.[ACCEPTED];
   return accepted === undefined ? {} : { [SETTINGS.acceptedBackup.flag]: accepted };
-}
-
-/** The latest backup. Those with data that a restore has replaced do not count. */
-export function backupForCard({ backup = {}, clusterId }: ClusterStatus): BackupMade | undefined {
-  const { lastSuccess, recent = [] } = backup;
-  return [lastSuccess, ...recent]
-    .filter((made) => made !== undefined)
-    .filter(({ key }) => !wasReplaced(backup, clusterId) || isOfCluster(key, clusterId))
-    .find(({ kind }) => kind !== 'pre-restore');
 }
 
 function latestIn(

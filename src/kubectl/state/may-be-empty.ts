@@ -1,3 +1,4 @@
+import type { ClusterStatus } from '../../api/cluster/status.ts';
 import { hasSeveralPredecessors, isOfCluster, type BackupStatus } from '../../model/backup/history.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 
@@ -7,4 +8,16 @@ export function mayBeOfEmptyCluster(status: BackupStatus, key: string): boolean 
   if (predecessor === undefined) return false;
   const { clusterId } = parseObjectKey(predecessor.backup) ?? {};
   return hasSeveralPredecessors(status) || (key !== predecessor.backup && !isOfCluster(key, clusterId));
+}
+
+/** Whether a backup has other data than a cluster that has started from `spec.initFrom`. */
+export function wasPassedOver(status: ClusterStatus | undefined, key: string): boolean {
+  return status?.initFrom?.backup !== undefined && isOfOtherCluster(key, status.clusterId);
+}
+
+/** Whether a key is known to name a backup of another OpenBao. */
+export function isOfOtherCluster(key: string, clusterId: string | undefined): boolean {
+  return (
+    clusterId !== undefined && parseObjectKey(key)?.clusterId !== undefined && !isOfCluster(key, clusterId)
+  );
 }

@@ -1,0 +1,34 @@
+import { expect, test } from '@jest/globals';
+import type { BackupMade } from '../../model/backup/history.ts';
+import { backupForCard } from './card-backup.ts';
+import { wasPassedOver } from './may-be-empty.ts';
+
+const made = (day: number, kind: BackupMade['kind'], id: string): BackupMade =>
+  ({ key: `prod/bao/202612${day}T030000.000Z-${kind}-${id}.snap`, kind }) as BackupMade;
+
+test('after the restore of an earlier cluster, the card has a backup of its data or none', () => {
+  const lastSuccess = made(13, 'pre-restore', 'cccccccc');
+  const [empty, restored] = [made(12, 'manual', 'bbbbbbbb'), made(11, 'manual', 'aaaaaaaa')];
+  const among = (...recent: BackupMade[]): BackupMade | undefined =>
+    backupForCard({ clusterId: 'aaaaaaaa-0000', backup: { lastSuccess, recent } });
+  expect(among(lastSuccess, empty, restored)).toBe(restored);
+  expect(among(lastSuccess, empty)).toBeUndefined();
+});
+
+test('after a start from the backup before an empty cluster, the card has that backup and its seal key', () => {
+  const [empty, restored] = [
+    { ...made(12, 'manual', 'bbbbbbbb'), sealKeyId: 'k2' },
+    made(11, 'manual', 'aaaaaaaa'),
+  ];
+  const initFrom = { backup: restored.key, sealKeyIds: ['k1'] };
+  const status = { clusterId: 'aaaaaaaa-0000', initFrom, backup: { recent: [empty, restored] } };
+  expect(backupForCard(status)).toEqual({ ...restored, sealKeyId: 'k1' });
+  expect([empty, restored].map(({ key }) => wasPassedOver(status, key))).toEqual([true, false]);
+});
+
+test('a cluster that came back empty has the latest backup of its predecessor on the card', () => {
+  const latest = made(12, 'manual', 'aaaaaaaa');
+  const status = { clusterId: 'bbbbbbbb-0000', backup: { recent: [latest, made(11, 'manual', 'aaaaaaaa')] } };
+  expect(backupForCard(status)).toBe(latest);
+  expect(wasPassedOver(status, latest.key)).toBe(false);
+});
