@@ -7,7 +7,14 @@ import { isRefusal } from '../../kube/failure.ts';
 import { LOADED } from '../../model/seal-keys.ts';
 import { kubectlCommand, type Access } from '../connection/access.ts';
 import { keysAfterEmptyReturn, keysAfterLoad } from '../diagnosis/seal-key-load.ts';
-import { idsIn, keysOfMember, keysOfSecret, lacking, type FoundKeys } from '../diagnosis/seal-key-sources.ts';
+import {
+  idsIn,
+  inKnownEncoding,
+  keysOfMember,
+  keysOfSecret,
+  lacking,
+  type FoundKeys,
+} from '../diagnosis/seal-key-sources.ts';
 import { describeLoad, type LoadedKeys } from '../render/seal-key-load.ts';
 import { listClusters } from '../state/find-cluster.ts';
 import { memberKeyReader, type ReadMemberKeys } from '../state/member-keys.ts';
@@ -118,14 +125,16 @@ export async function loadSealKeys(
   if (onlyAdd && typeof from === 'function') throw new Failure('config', '--add: needs a file');
   const hint = 'Name your copy of the key: kubectl openbao seal-key load FILE.';
   const found =
-    typeof from === 'function' ? (keysOfSecret(state) ?? (await keysOfMember(state, from, hint))) : from;
+    typeof from === 'function'
+      ? (keysOfSecret(state) ?? (await keysOfMember(state, from, hint)))
+      : inKnownEncoding(state, from);
   const { keys, isChanged } = await storeFound(client, state, found, onlyAdd);
   if (cluster !== undefined) await notifyOperator({ client }, cluster, LOADED).catch(leaveToResync);
   return {
     ...{ secret: names.unsealKey, source: found.source, changed: isChanged },
     ...{ keyIds: idsIn(keys), verified: needed.length > 0 && lacking(needed, keys).length === 0 },
     replacedKeyId: replacedIn(state, keys),
-    unsavedKeyId: unsavedIn(keys, from),
+    unsavedKeyId: typeof from === 'function' ? undefined : lacking([digestOf(keys.key)], found.keys)[0],
     warnings: managerWarnings(state, isChanged),
   };
 }
@@ -150,10 +159,6 @@ function managerWarnings({ secret, names }: SealKeyState, isChanged: boolean): s
   const manager = secret && isChanged ? managerOf(secret.metadata) : undefined;
   if (manager === undefined) return [];
   return [`Secret ${names.unsealKey} is managed by ${manager}, which may undo this: correct its source too`];
-}
-
-function unsavedIn({ key }: KeyEntries, from: FoundKeys | ReadMemberKeys): string | undefined {
-  return typeof from === 'function' ? undefined : lacking([digestOf(key)], from.keys)[0];
 }
 
 function replacedIn({ secret }: SealKeyState, keys: KeyEntries): string | undefined {

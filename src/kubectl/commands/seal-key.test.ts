@@ -5,6 +5,7 @@ import { afterAll, describe, expect, test } from '@jest/globals';
 import type { ClusterStatus } from '../../api/cluster/status.ts';
 import { dataOfKeys, keysInData, type KeyEntries } from '../../api/seal-key-file.ts';
 import { aSealKey } from '../../api/testing/seal-keys.ts';
+import { digestOf } from '../../base/digest.ts';
 import { KubeFailure } from '../../kube/failure.ts';
 import { PersistentVolumeClaim, Pod, Secret } from '../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
@@ -447,4 +448,25 @@ describe('the cluster of a load', () => {
 
 test('a key that is given in place of the file is not repeated', () => {
   expect(() => readSealKeyFile(right.key.toString('base64'))).toThrow(/^cannot read the file \(ENOENT\)$/);
+});
+
+test.each(['hex', 'base64'] as const)(
+  'load takes a key that the Secret had in %s, and no other',
+  async (encoding) => {
+    const key = Buffer.from(right.key.toString(encoding));
+    const { load, keys } = scene({ needed: [digestOf(key)] });
+    await expect(load({ key: wrong.key })).rejects.toThrow(`has the key ${wrong.id}, but the data needs`);
+    expect(await load({ key: right.key })).toMatchObject({ verified: true, unsavedKeyId: undefined });
+    expect(keys()).toEqual({ key });
+    expect(await load({ key: right.key })).toMatchObject({ changed: false });
+  },
+);
+
+test('load announces no restore for a paused cluster', async () => {
+  const { load } = scene({
+    needed: [],
+    spec: { paused: true },
+    status: { initFrom: { sealKeyIds: [right.id] } },
+  });
+  expect((await load({ key: right.key })).text).toContain('The cluster is paused');
 });

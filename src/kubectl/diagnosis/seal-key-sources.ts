@@ -60,6 +60,19 @@ export async function keysOfMember(
   throw new Failure('config', `${cause}, and no member can provide it (${details})`, { hint });
 }
 
+/** A single key in the encoding that the cluster knows. An ID is the digest of an entry, so it differs for raw bytes, hex and base64. */
+export function inKnownEncoding(state: SealKeyState, found: FoundKeys): FoundKeys {
+  const { key, ...others } = found.keys;
+  if (Object.keys(others).length > 0) return found;
+  const text = key.toString().trim();
+  const raw = key.length === 32 ? key : Buffer.from(text, text.length === 64 ? 'hex' : 'base64');
+  const forms = [key, raw, Buffer.from(raw.toString('hex')), Buffer.from(raw.toString('base64'))];
+  const [known = key] = [state.needed, idsIn(keysInData(state.secret?.data)), keysOfBackups(state)].flatMap(
+    (ids) => forms.filter((form) => ids.includes(digestOf(form))),
+  );
+  return { ...found, keys: { key: known } };
+}
+
 /** The IDs of keys, the current one first. */
 export function idsIn(keys: SomeKeys): string[] {
   return [...keysById(keys).keys()];

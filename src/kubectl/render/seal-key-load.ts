@@ -57,19 +57,14 @@ function saveStep(
 
 function nextStep(
   { verified, keyIds: [current = ''] }: LoadedKeys,
-  { names, cluster, hasData, members, needed }: SealKeyState,
+  { names, cluster, spec, hasData, members, needed }: SealKeyState,
 ): readonly [text: string, command: string] {
   const status = `openbao status ${names.cluster}`;
   if (cluster === undefined) {
     const data = hasData ? 'It takes up its volumes.' : 'It starts from a backup only with spec.initFrom.';
     return [`The OpenBaoCluster ${names.cluster} does not exist yet. ${data} Apply it, then see:`, status];
   }
-  if (!hasData) {
-    const wait = `wait --for=condition=Ready openbaocluster/${names.cluster} --timeout=15m`;
-    return verified
-      ? ['The operator restores the backup now:', wait]
-      : ['The operator continues with it:', status];
-  }
+  if (!hasData) return beforeData(names.cluster, verified, spec?.paused === true);
   // A member that has started with a wrong key is labelled as empty, and a restart does not harm one that is.
   const sealed = members.filter((member) => member.sealed === true).map(({ pod }) => pod);
   if (!verified)
@@ -82,4 +77,18 @@ function nextStep(
   if (sealed.length > 0)
     return ['It opens the data. Sealed members read it when they restart:', `delete pod ${sealed.join(' ')}`];
   return ['It opens the data: members can restart, and backups can be restored.', status];
+}
+
+function beforeData(
+  cluster: string,
+  verified: boolean,
+  isPaused: boolean,
+): readonly [text: string, command: string] {
+  const status = `openbao status ${cluster}`;
+  if (isPaused)
+    return ['The cluster is paused: the operator continues only once you resume it. See:', status];
+  const wait = `wait --for=condition=Ready openbaocluster/${cluster} --timeout=15m`;
+  return verified
+    ? ['The operator restores the backup now:', wait]
+    : ['The operator continues with it:', status];
 }
