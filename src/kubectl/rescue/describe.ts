@@ -36,7 +36,7 @@ export function warningsOnClaims({ members }: Survey): string[] {
 /** What a rescue is going to do, and what is lost. */
 export function describePlan(
   { survivors, lost, newer }: RescuePlan,
-  { restores, cluster, mayListVolumes }: Survey,
+  { restores, cluster, mayListVolumes, members }: Survey,
 ): string {
   const names = survivors.map(({ name }) => name).join(' and ');
   const steps = [
@@ -49,8 +49,11 @@ export function describePlan(
     }),
     `restart ${names} without the other members, which then join again`,
   ];
+  // An interrupted run has detached them already.
+  const earlier = members.flatMap(({ earlierVolumes }) => earlierVolumes);
   const warnings = [
     `Writes that did not reach ${names} are lost.`,
+    earlier.length > 0 && `Earlier disks may have newer writes, and are kept: ${earlier.join(', ')}.`,
     lost.length > 0 && 'Failed nodes must be off: members that still run there could be a second cluster.',
     !mayListVolumes &&
       'You may not list PersistentVolumes: an earlier disk of an empty member may still exist, with newer data.',

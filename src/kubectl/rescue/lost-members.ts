@@ -3,6 +3,10 @@ import type { Survey, SurveyedMember } from './survey.ts';
 
 /** Milliseconds for which a member that is not ready may just be restarting. */
 const START_TIME = 60_000;
+/** Milliseconds for which a running member may just be too slow to run a command. */
+const SLOW_TIME = 5 * START_TIME;
+
+const SILENT = 'runs, but does not respond';
 
 /** Whether a member is unsealed, and so has usable data. */
 export function isSurvivor({ probe }: SurveyedMember): boolean {
@@ -25,12 +29,12 @@ export function describeState(member: SurveyedMember): string {
       ? state
       : `${state}, but its earlier volume ${earlierVolumes.join(', ')} still exists`;
   }
-  if (probe.role === 'unreachable') return `is down (${probe.error ?? ''})`;
+  if (probe.role === 'unreachable')
+    return `${member.runsUnready ? SILENT : 'is down'} (${probe.error ?? ''})`;
   // An invalid file keeps an intact member sealed.
   if (probe.role === 'sealed' && probe.hasPeersFile) return 'is sealed, and has a raft/peers.json';
   return (
-    { leader: 'is the leader', standby: 'has data', sealed: 'is sealed' }[probe.role as string] ??
-    'runs, but does not respond'
+    { leader: 'is the leader', standby: 'has data', sealed: 'is sealed' }[probe.role as string] ?? SILENT
   );
 }
 
@@ -98,12 +102,13 @@ export function requireGone(survey: Survey, lost: readonly string[]): SurveyedMe
   return withData;
 }
 
-function mayBeAlive({ pod, probe, crashes }: SurveyedMember, now: Date): boolean {
+function mayBeAlive({ pod, probe, crashes, runsUnready }: SurveyedMember, now: Date): boolean {
   if (pod === undefined) return false;
   if (pod.ready) return true;
   if (crashes) return false;
   if (probe.role === 'silent') return !pod.down;
-  return pod.problem === undefined && now.getTime() - pod.since.getTime() < START_TIME;
+  const timeout = probe.role === 'unreachable' && runsUnready ? SLOW_TIME : START_TIME;
+  return pod.problem === undefined && now.getTime() - pod.since.getTime() < timeout;
 }
 
 /** The states of some members, in one phrase. */

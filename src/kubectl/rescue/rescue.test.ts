@@ -13,7 +13,7 @@ import { PersistentVolume } from './survey.ts';
 import { Scene, type MemberState } from './testing/scene.ts';
 
 const EMPTY: MemberState = { role: 'empty', unreadyFor: 5 };
-const DEAD: MemberState = { role: 'unreachable', unreadyFor: 600 };
+const DEAD: MemberState = { role: 'unreachable', unreadyFor: 600, container: { ready: true } };
 const BOTH = { lost: ['bao-0', 'bao-2'] };
 const fileAt = (term: number, index: number, voters = [0, 1, 2, 3, 4]): MemberState => ({
   index,
@@ -49,6 +49,22 @@ test('it shows each member, copies the survivor, and restarts it as the only pee
   ]);
 });
 
+test.each([
+  ['on a dead node after one minute', { ...DEAD, unreadyFor: 61 }],
+  ['that runs no command after five minutes', { role: 'unreachable', unreadyFor: 301 }],
+] as const)('it accepts a lost member %s', async (_which, state) => {
+  const { lost } = await new Scene([EMPTY, {}, state]).rescue({ lost: ['bao-2'] });
+  expect(lost.map(({ name }) => name)).toEqual(['bao-2']);
+});
+
+test('its plan names a disk that an interrupted run has detached', async () => {
+  const scene = new Scene([EMPTY, {}, EMPTY]);
+  const claimRef = { namespace: 'team', name: 'data-bao-2', uid: 'earlier' };
+  scene.put(PersistentVolume, 'old', { spec: { claimRef, persistentVolumeReclaimPolicy: 'Retain' } });
+  await scene.rescue({ lost: ['bao-2'] });
+  expect(scene.logged[1]?.replaceAll('\n', ' ')).toContain('may have newer writes, and are kept: old.');
+});
+
 test('it warns of a survivor whose claim is being deleted, also before a refusal', async () => {
   const scene = new Scene([EMPTY, {}, EMPTY]);
   const warnings = () => scene.logged.filter((line) => line.startsWith('warning'));
@@ -74,6 +90,12 @@ describe('RESCUE-1: it changes nothing', () => {
       [EMPTY, {}, { role: 'silent', unreadyFor: 200 }],
       BOTH,
       /bao-2 runs, but does not respond: that may be/,
+    ],
+    [
+      'while a member is too slow to run a command',
+      [EMPTY, {}, { role: 'unreachable', unreadyFor: 299 }],
+      BOTH,
+      /bao-2 runs, but does not respond \(no route\): that may be/,
     ],
     [
       'while a member restarts',

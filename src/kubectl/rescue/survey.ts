@@ -31,6 +31,8 @@ export interface SurveyedMember {
   readonly node: string | undefined;
   /** Whether OpenBao has started and failed since the pod was last ready. */
   readonly crashes: boolean;
+  /** Whether its node reports that OpenBao runs and is not ready. A dead node keeps reporting the last state. */
+  readonly runsUnready: boolean;
   readonly claim: Stored<PersistentVolumeClaim> | undefined;
   /** Names of retained PersistentVolumes that were bound to an earlier claim of this member, since the last rescue. */
   readonly earlierVolumes: readonly string[];
@@ -127,6 +129,7 @@ async function surveyMembers(
         ...member,
         node: pod?.spec?.nodeName,
         crashes: hasFailedSince(server, member.pod?.since),
+        runsUnready: runsUnready(server),
         earlierVolumes: earlierVolumes(candidates, namespace, member),
         probe: server?.state?.running ? await servers.probe(member.name) : unreachable(whyDown(member.pod)),
       };
@@ -136,6 +139,10 @@ async function surveyMembers(
 
 function whyDown(pod: Member | undefined): string {
   return pod === undefined ? 'it has no pod' : (pod.problem ?? 'it does not run');
+}
+
+function runsUnready(server: ReturnType<typeof serverOf>): boolean {
+  return server?.state?.running !== undefined && !server.ready;
 }
 
 function hasFailedSince(server: ReturnType<typeof serverOf>, since: Date | undefined): boolean {
