@@ -121,6 +121,7 @@ async function expectRefusal(name: string, message: string, setUp = ''): Promise
 test.each([
   ['', 'https://node-1:8200'],
   ['others="https://127.0.0.1:1 https://node-2:8200"', 'https://node-2:8200'],
+  ['others=https://127.0.0.1:1,https://node-2:8200', 'https://node-2:8200'],
   ['unset BAO_CACERT', 'https://node-1:8200'],
   ['others=node-1:8200', 'node-1:8200'],
 ])('RESCUE-5: the manual refuses while another server runs, with %j', async (setUp, address) => {
