@@ -215,6 +215,22 @@ describe('the condition', () => {
     },
   );
 
+  test('is not true after a change of the policy, which only the token of an administrator undoes', async () => {
+    const cluster = withLogins({}, { adminPolicy: 'admin' });
+    const policy = `path "*" { capabilities = ["read"] }\npath "auth/token/revoke-self" { capabilities = ["update"] }`;
+    cluster.logins.entries.set(POLICY, { policy });
+    const message = expect.stringContaining('the policy openbao-operator-emergency was changed');
+    const changed = await condition(cluster);
+    expect(changed).toMatchObject({ status: 'Unknown', reason: 'NotPrepared', message });
+    expect(await logIn(cluster)).toMatchObject({ message, hint: expect.stringContaining('bao-admin-token') });
+    expect(cluster.logins.entries.get(POLICY)).toEqual({ policy });
+
+    giveAdminToken(cluster.kube, 's.admin', '2026-12-18T10:00:01Z');
+    const status = { conditions: [{ ...changed, lastTransitionTime: '2026-12-18T10:00:00Z' }] };
+    expect(await condition(cluster, { status })).toMatchObject({ status: 'True' });
+    expect(await logIn(cluster)).toMatch(/^s\./);
+  });
+
   test('is true for data of another cluster once its role is adopted, and not without the policy', async () => {
     const cluster = withLogins({}, { source: 'other/bao' });
     await cluster.openbao.regainAccess();

@@ -13,9 +13,11 @@ import {
   withPrivilege,
   type Logins,
 } from './privileged-sessions.ts';
-import { EMERGENCY, readPolicyState } from './privileges.ts';
+import { EMERGENCY, isPolicyChanged, readPolicyState, type PolicyState } from './privileges.ts';
 
 const type = EMERGENCY_LOGIN;
+
+const CHANGED = `the policy ${EMERGENCY.policy} was changed`;
 
 const tokenSchema = z.object({ auth: z.object({ client_token: z.string() }) });
 
@@ -41,6 +43,11 @@ export async function createEmergencyToken(
       explicit_max_ttl: life,
       display_name: 'emergency',
       meta: { kubernetes_user: user },
+    }).catch(async (error: unknown) => {
+      if (asFailure(error).code !== 'server-forbidden' || !(await isPolicyChanged(send, EMERGENCY)))
+        throw error;
+      const message = `${CHANGED}, and does not allow creating a token`;
+      throw new Failure('config', message, { cause: error, hint: repairHint(logins) });
     });
     return tokenSchema.parse(response).auth.client_token;
   };
@@ -60,8 +67,11 @@ async function explain(logins: Logins, error: unknown): Promise<unknown> {
     .catch((refusal: unknown) => asFailure(refusal).code === 'login-refused');
   if (!isRefused) return error;
   const message = `the emergency login needs the operator's own login, and OpenBao refuses that (auth/${OPERATOR_MOUNT})`;
-  const hint = `If no administrator has a token, see the manual under "Locked out". Otherwise the operator can repair it. ${adminTokenHint(logins.names)}`;
-  return new Failure('login-refused', message, { cause: error, hint });
+  return new Failure('login-refused', message, { cause: error, hint: repairHint(logins) });
+}
+
+function repairHint({ names }: Logins): string {
+  return `If no administrator has a token, see the manual under "Locked out". Otherwise the operator can repair it. ${adminTokenHint(names)}`;
 }
 
 const roleSchema = z.object({
@@ -100,8 +110,33 @@ export async function maintainEmergencyLogin(
   const isRemoved = ['off', 'missing'].includes(policy);
   if (logins.spec.emergencyLogin === false)
     return role === undefined && policy !== 'granted' ? SWITCHED_OFF : switchOff(logins, isRemoved);
-  if (role !== undefined && !isRemoved && (await fit(logins, role))) return AVAILABLE;
-  return prepare(logins, { mayRecover: policy !== 'off', isTokenGiven });
+  if (role === undefined || isRemoved || !(await fit(logins, role)))
+    return prepare(logins, whyMissing(logins, policy), isTokenGiven);
+  return (await isEdited(send, policy)) ? prepare(logins, MAY_FAIL, isTokenGiven) : AVAILABLE;
+}
+
+/** Why the login is not known to work. */
+interface Gap {
+  readonly status: 'Unknown' | 'False';
+  readonly problem: string;
+}
+
+/** The change may be intended, so only the token of an administrator undoes it. */
+const MAY_FAIL: Gap = { status: 'Unknown', problem: `The emergency login may not work: ${CHANGED}` };
+
+async function isEdited(send: Send, policy: PolicyState): Promise<boolean> {
+  return policy === 'granted' && (await isPolicyChanged(send, EMERGENCY));
+}
+
+function whyMissing({ spec }: Logins, policy: PolicyState): Gap {
+  if (policy === 'off' || spec.unseal.type !== 'static')
+    return {
+      status: 'False',
+      problem: 'OpenBao has no emergency login, and the operator has no rights to create it',
+    };
+  const problem =
+    "OpenBao has no emergency login yet. The operator creates it at its first use, if it then finds an administrator's policy";
+  return { status: 'Unknown', problem };
 }
 
 /** @param isRemoved whether the policy gives no rights, so that a role that stays is harmless */
@@ -121,26 +156,19 @@ async function fit(logins: Logins, role: Role): Promise<boolean> {
 
 async function prepare(
   logins: Logins,
-  {
-    mayRecover,
-    isTokenGiven,
-  }: { readonly mayRecover: boolean; readonly isTokenGiven: () => Promise<boolean> },
+  { status, problem }: Gap,
+  isTokenGiven: () => Promise<boolean>,
 ): Promise<Finding> {
-  const mayWork = mayRecover && logins.spec.unseal.type === 'static';
-  const missing = (problem: string): Finding => {
-    const message = `${problem}. ${adminTokenHint(logins.names)}`;
-    return { type, status: mayWork ? 'Unknown' : 'False', reason: 'NotPrepared', message };
+  const missing = (cause: string): Finding => {
+    const message = `${cause}. ${adminTokenHint(logins.names)}`;
+    return { type, status, reason: 'NotPrepared', message };
   };
   try {
     if ((await isTokenGiven()) && (await grantByAdministrator(logins, EMERGENCY))) return AVAILABLE;
   } catch (error) {
     return missing(withoutStop(sentence(asFailure(error))));
   }
-  return missing(
-    mayWork
-      ? "OpenBao has no emergency login yet. The operator creates it at its first use, if it then finds an administrator's policy"
-      : 'OpenBao has no emergency login, and the operator has no rights to create it',
-  );
+  return missing(problem);
 }
 
 /** Since when the condition asks for the token of an administrator; undefined if it does not. */

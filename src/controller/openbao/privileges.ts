@@ -123,3 +123,9 @@ export async function readPolicyState(send: Send, privilege: Privilege): Promise
     throw error;
   }
 }
+
+/** Whether the policy of a privilege has other rules than the operator gave it. */
+export async function isPolicyChanged(send: Send, privilege: Privilege): Promise<boolean> {
+  const rules = policySchema.safeParse(await send('GET', policyRequest(privilege).path)).data?.data.policy;
+  return rules?.trim() !== privilege.rules;
+}
