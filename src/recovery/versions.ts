@@ -54,7 +54,7 @@ export function warningsAbout({
     ...(rolledBackTo === undefined
       ? []
       : [
-          `a restore of an older backup has discarded the data of this one. For the restored values, use --backup=${shellWord(rolledBackTo)}`,
+          `a restore of another backup has discarded the data of this one. For the restored values, use --backup=${shellWord(rolledBackTo)}`,
         ]),
     ...moved
       .slice(0, 1)

@@ -1,10 +1,7 @@
 import { Failure } from '../../base/failure.ts';
-import { backupName } from '../../snapshot/acceptance.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
-import { isFromElsewhere, restoresSince, type RestoreRecord } from '../../snapshot/restores.ts';
-import type { Catalogue, ListedBackup } from '../repository/catalogue.ts';
-import { byFinish } from '../repository/latest.ts';
+import type { Catalogue } from '../repository/catalogue.ts';
 import { backupsWithLostData } from '../repository/lost-data.ts';
 import { withoutKey } from '../repository/object-faults.ts';
 import type { Repository } from '../repository/repository.ts';
@@ -79,32 +76,6 @@ export async function findPreRestore(
   );
   // Of several restores in a row, only the first has replaced data of its own.
   return (saved.findLast(({ replacedBy }) => replacedBy?.repeated !== true) ?? saved.at(-1))?.key;
-}
-
-/**
- * Key of the older backup whose restore has discarded the data of a backup, however many backups have followed. A restore of a newer backup
- * returns to that one's history, so only the restores before it count from there.
- */
-export function rolledBackTo(backups: readonly ListedBackup[], key: string): string | undefined {
-  const ordered = backups.toSorted(byFinish);
-  const backup = ordered.find((each) => each.key === key);
-  if (backup === undefined) return undefined;
-  const since = (name: string): RestoreRecord[] => {
-    // Retention may have deleted the backup with this name.
-    const at = ordered.findIndex((each) => backupName(each.key) >= name);
-    return at === -1 ? [] : restoresSince(ordered, at);
-  };
-  const own = backupName(key);
-  let records = restoresSince(ordered, ordered.indexOf(backup)).filter(
-    ({ addresses }) => !isFromElsewhere(backup, addresses),
-  );
-  for (let last = records.pop(); last !== undefined; last = records.pop()) {
-    const name = backupName(last.key);
-    if (name < own) return ordered.find((each) => backupName(each.key) === name)?.key ?? last.key;
-    const undone = new Set(since(name));
-    records = records.filter((each) => !undone.has(each));
-  }
-  return undefined;
 }
 
 async function readFallback(

@@ -355,7 +355,7 @@ test('RECOVER-5: values that a restore has discarded come with a warning, and fo
   const restored = backup(NOW.getTime() - Date.parse('2020-01-01T12:00:00Z')).key;
   const history = {
     ...historyOf([{ ...FULL, rewritten: ['app/b'] }]),
-    findRolledBack: () => Promise.resolve(restored),
+    findRolledBack: () => Promise.resolve({ key: restored, sharedUntil: new Date('2020-01-01T12:00:00Z') }),
   };
   const warning = [expect.stringContaining(`--backup=${restored}`)];
   const one = await searchSecret(history, 'secret/app/b');
@@ -367,6 +367,27 @@ test('RECOVER-5: values that a restore has discarded come with a warning, and fo
   expect(discardedNotice(found.folder, ['a', 'b'], () => true)).toMatchObject({
     exitCode: 25,
     message: 'secret/app/: 1 secret may have values that a restore had discarded: b',
+  });
+});
+
+test('RECOVER-5: all values count as discarded if the backup does not continue from the restored one', async () => {
+  const history = { ...historyOf([FULL]), findRolledBack: () => Promise.resolve({ key: 'good.snap' }) };
+  expect(await searchFolder(history, 'secret/app')).toMatchObject({
+    folder: { rolledBackTo: 'good.snap', discarded: ['a', 'b', 'c'] },
+  });
+});
+
+test('RECOVER-5: deleted versions that a restore has discarded are not recommended', async () => {
+  const history = historyOf([{ ...FULL, deleted: FULL.names, rewritten: ['app/b'] }, FULL]);
+  const [newer, older = ''] = history.keys;
+  const afterRestoreOf = (key: string) => {
+    const findRolledBack: SearchInput['findRolledBack'] = (each) =>
+      Promise.resolve(each.key === newer ? { key } : undefined);
+    return searchFolder({ ...history, findRolledBack }, 'secret/app');
+  };
+  expect(await afterRestoreOf(older)).toMatchObject({ folder: { backup: older, outdated: [] } });
+  expect(await afterRestoreOf('other.snap')).toMatchObject({
+    folder: { outdated: [{ name: 'b', backup: newer }] },
   });
 });
 

@@ -5,6 +5,7 @@ import type { UnsealedSandbox } from '../inspect/kv-reader.ts';
 import type { Absence, DeletedVersions } from '../inspect/locate.ts';
 import { isDamage, withoutKey } from '../repository/object-faults.ts';
 import { withKey, type SandboxCandidate, type WithSandbox } from './open-backup.ts';
+import type { Rollback } from './recover-discarded.ts';
 import { PathHistory } from './recover-history.ts';
 
 /** What a search in backups works with. */
@@ -14,8 +15,8 @@ export interface SearchInput {
   readonly withSandbox: WithSandbox;
   /** Finds the key of a pre-restore backup that may have the path. */
   readonly findReplaced?: (mayHave?: (backup: BackupFacts) => boolean) => Promise<string | undefined>;
-  /** Finds the key of an older backup whose restore has discarded the data of this one. */
-  readonly findRolledBack?: (backup: BackupFacts) => Promise<string | undefined>;
+  /** Finds the restore that has discarded the data of a backup. */
+  readonly findRolledBack?: (backup: BackupFacts) => Promise<Rollback | undefined>;
   readonly log: (line: string) => void;
 }
 

@@ -2,10 +2,10 @@ import type { FolderSecret, Found, RecoveredFolder } from '../../api/recovered-f
 import type { Miss, SearchResult } from '../../api/recovered.ts';
 import { Failure } from '../../base/failure.ts';
 import { manifestIn, type BackupFacts } from '../../snapshot/facts.ts';
-import { parseObjectKey } from '../../snapshot/keys.ts';
 import { findSecret, type SecretInBackup } from '../inspect/find-secret.ts';
 import type { DeletedVersions } from '../inspect/locate.ts';
 import { readFolder, type FolderInBackup, type FolderPast } from '../inspect/read-folder.ts';
+import type { Rollback } from './recover-discarded.ts';
 import { findMore, hadOtherPath } from './recover-older.ts';
 import { BackupSearch, type SearchInput } from './recover-search.ts';
 
@@ -23,7 +23,7 @@ export async function searchSecret(input: SearchInput, path: string): Promise<Se
   const { found, manifest } = hit;
   if ('closed' in found) return { miss: closedIn(manifest, found.closed) };
   const moved = movedSince(search, manifest, found.secret.mountId);
-  const rolledBackTo = await input.findRolledBack?.(manifest);
+  const rolledBackTo = (await input.findRolledBack?.(manifest))?.key;
   const doubts = { ...(moved.length > 0 && { moved }), ...(rolledBackTo !== undefined && { rolledBackTo }) };
   return { secret: { ...found.secret, ...originOf(search, manifest), ...doubts } };
 }
@@ -41,12 +41,11 @@ export async function searchFolder(input: SearchInput, path: string): Promise<Fo
   search.history.learn(manifest, found.folder.mountId);
   const backups = await search.backups();
   const earlier = backups.slice(backups.indexOf(manifest));
-  const newer = search.newerThan(manifest);
   const { further, pasts, ...more } = await findMore(input, path, found, (changes) =>
     search.history.beforeLosses(earlier, changes),
   );
   const deletions = [
-    ...newer.map((each) => ({ backup: each.key, versions: search.deletedVersions.get(each) })),
+    ...(await deletionsSince(search, input, manifest)),
     { backup: manifest.key, versions: found.deletedVersions },
   ];
   const olderDeletions = earlier.map((each) => ({
@@ -70,15 +69,30 @@ export async function searchFolder(input: SearchInput, path: string): Promise<Fo
   return { folder: { ...found.folder, ...origin, ...others, ...rollback } };
 }
 
+/** What the backups that are newer than `hit` have as deleted, unless a restore of `hit` has discarded it. */
+async function deletionsSince(
+  search: BackupSearch<object>,
+  { findRolledBack }: SearchInput,
+  hit: BackupFacts,
+): Promise<{ readonly backup: string; readonly versions: DeletedVersions }[]> {
+  const deletions = [];
+  for (const each of search.newerThan(hit)) {
+    const versions = search.deletedVersions.get(each);
+    if (versions === undefined || versions.size === 0) continue;
+    if ((await findRolledBack?.(each))?.key !== hit.key) deletions.push({ backup: each.key, versions });
+  }
+  return deletions;
+}
+
 /** KV version 1 has no times, so all its secrets count. */
 function discardedBy(
-  rolledBackTo: string | undefined,
+  rollback: Rollback | undefined,
   secrets: readonly FolderSecret[],
 ): Pick<RecoveredFolder, 'rolledBackTo' | 'discarded'> {
-  if (rolledBackTo === undefined) return {};
-  const since = parseObjectKey(rolledBackTo)?.time.getTime() ?? -Infinity;
+  if (rollback === undefined) return {};
+  const since = rollback.sharedUntil?.getTime() ?? -Infinity;
   const later = secrets.filter(({ time }) => time === undefined || Date.parse(time) >= since);
-  return { rolledBackTo, discarded: later.map(({ name }) => name) };
+  return { rolledBackTo: rollback.key, discarded: later.map(({ name }) => name) };
 }
 
 /** Keys of the newer backups that were opened and have an engine at another path, the newest first. */

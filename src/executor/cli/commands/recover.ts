@@ -8,7 +8,8 @@ import { writePrivateFile } from '../../../base/private-file.ts';
 import { SANDBOX_SETTINGS, sandboxSettings } from '../../config/sandbox.ts';
 import { sandboxOpener } from '../../operations/open-backup.ts';
 import { searchFolder, searchSecret } from '../../operations/recover.ts';
-import { backupsToSearch, findPreRestore, rolledBackTo } from '../../operations/recover-backups.ts';
+import { backupsToSearch, findPreRestore } from '../../operations/recover-backups.ts';
+import { rollbackOf } from '../../operations/recover-discarded.ts';
 import type { SearchInput } from '../../operations/recover-search.ts';
 import { LATEST } from '../../repository/select.ts';
 import { LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
@@ -176,7 +177,7 @@ async function searchSource(input: CommandInput, path: string): Promise<Found> {
     repository && (await findPreRestore(repository, selector, signal, mayHave));
   const findRolledBack: SearchInput['findRolledBack'] = async ({ key }) =>
     repository && selector.wanted === LATEST
-      ? rolledBackTo((await repository.list(signal)).backups, key)
+      ? rollbackOf((await repository.list(signal)).backups, key)
       : undefined;
   const search = options.recursive === true ? searchFolder : searchSecret;
   return await search({ backups, withSandbox, findReplaced, findRolledBack, log }, path);
