@@ -69,6 +69,35 @@ test.each([
   },
 );
 
+const AS_TEST = 'backups have the origin prod and restore was given none, so it counts as a test';
+
+// A backup is its origin and its server, oldest first.
+test.each([
+  ['prod here', undefined, false, [AS_TEST]],
+  ['prod here', undefined, true, [AS_TEST, 'this store is a copy']],
+  ['prod lost', undefined, true, [AS_TEST, 'this store is a copy']],
+  ['none here, prod here, test scratch', undefined, false, [AS_TEST]],
+  ['none here, test scratch', undefined, false, []],
+  ['prod here', 'prod', false, []],
+  ['prod here', 'test', false, []],
+])('after the backups "%s", a restore with the origin %s (in a copy: %s) warns of %j', async (...row) => {
+  const [history, origin, isCopied, expected] = row;
+  const backups = history.split(', ').map((step, at) => {
+    const [name = '', address = ''] = step.split(' ');
+    return {
+      ...backup(20 - at),
+      source: { role: 'leader' as const, address },
+      ...(name !== 'none' && { origin: name }),
+      ...(isCopied && { firstStored: NOW }),
+    };
+  });
+  const store = storeWith(...backups, { ...backup(8), kind: 'pre-restore', ...(origin && { origin }) });
+  const clusterId = backup(8).cluster.id;
+  const record = { key: 'restored', raftIndex: 1, clusterId, addresses: ['here'], proven: true };
+  const recorded = await recordRestore(repositoryIn(store), { origin, clusterId, time: NOW }, record, signal);
+  expect(warningsOf(recorded)).toEqual(expected.map((text) => expect.stringContaining(text)));
+});
+
 test("a restore warns unless the cluster's own store has its record", () => {
   expect(warningsOf({ key: 'backup', isInCopy: false })).toEqual([]);
   expect(warningsOf({})).toEqual([

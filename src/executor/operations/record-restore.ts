@@ -44,7 +44,8 @@ export async function recordRestore(
 ): Promise<Recorded> {
   const backups = backupsOf(repository, replaced, signal);
   const { value: last } = await backups.next();
-  const holder = await holderOf({ repository, replaced, record, signal }, last);
+  const search = { repository, replaced, record, signal };
+  const holder = await holderOf(search, last);
   if (holder === undefined) return { problem: notRecorded(repository, replaced, last) };
   const { key } = holder;
   const { repeated, problem } =
@@ -60,7 +61,14 @@ export async function recordRestore(
     signal,
   );
   const isInCopy = await isCopy(repository, replaced, signal);
-  return { key, isStale, isUnrelated: last === undefined, isInCopy, problem };
+  return {
+    key,
+    isStale,
+    isUnrelated: last === undefined,
+    isInCopy,
+    problem,
+    ...(await withoutOrigin(search)),
+  };
 }
 
 /** What a person has to know about the record of a restore. */
@@ -138,6 +146,34 @@ async function isCopy(
     // The record is written already.
   }
   return false;
+}
+
+/** A restore without an origin is recorded apart from the backups that have one. The file of a copy often names none. */
+async function withoutOrigin(search: Search): Promise<Pick<Recorded, 'problem' | 'isInCopy'>> {
+  if (search.replaced.origin !== undefined) return {};
+  // The record is written already.
+  const last = await lastOfAnyOrigin(search).catch(() => undefined);
+  if (last?.origin === undefined) return {};
+  return {
+    problem: `backups have the origin ${last.origin} and restore was given none, so it counts as a test. Give restore the same --origin as backup`,
+    isInCopy: last.firstStored !== undefined,
+  };
+}
+
+/** The last ordinary backup that has no origin or is from the restored servers, or else the last of all. */
+async function lastOfAnyOrigin(search: Search): Promise<BackupManifest | undefined> {
+  const { repository, replaced, record, signal } = search;
+  const isEarlier = (key: string): boolean => {
+    const parts = parseObjectKey(key);
+    return parts !== undefined && parts.time <= replaced.time;
+  };
+  let newest: BackupManifest | undefined;
+  for await (const backup of repository.newestFirst(isEarlier, replaced.time, signal)) {
+    if (backup.kind === 'pre-restore') continue;
+    if (backup.origin === undefined || !isFromElsewhere(backup, record.addresses)) return backup;
+    newest ??= backup;
+  }
+  return newest;
 }
 
 function unexcused({ kind, cluster }: BackupManifest, { clusterId }: RestoreRecord): Details {
