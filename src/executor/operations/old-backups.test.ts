@@ -164,6 +164,15 @@ describe('the mark of a damaged backup', () => {
     expect(bucket.lines.filter((line) => line.startsWith('warning'))).toEqual([]);
   });
 
+  test('is not attempted for an earlier version that fails', async () => {
+    const bucket = await Bucket.with(1);
+    bucket.put(0, ROTTEN);
+    Object.assign(bucket.store, { live: new CountingStore() });
+    const putNew = jest.spyOn(bucket.store, 'putNew');
+    expect((await bucket.verifyAll())[1]?.code).toBe('snapshot-unproven');
+    expect(putNew).not.toHaveBeenCalled();
+  });
+
   test('that cannot be written is a warning', async () => {
     const bucket = await Bucket.with(1);
     bucket.put(0, ROTTEN);

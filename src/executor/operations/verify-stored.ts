@@ -93,6 +93,8 @@ export async function markDamaged(
 ): Promise<void> {
   const { key } = manifest;
   const { log, signal } = reading;
+  // A view of the past cannot be changed.
+  if (repository.live !== repository) return;
   try {
     const fault = await readWhole(repository, manifest, reading).then(() => undefined, asFailure);
     if (fault === undefined)
