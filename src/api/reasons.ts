@@ -93,7 +93,7 @@ export const CLUSTER_CONDITIONS = {
       Available: 'It has.',
       SwitchedOff: '`spec.emergencyLogin` is `false`, and OpenBao has no such login.',
       NotPrepared:
-        'The data is from an earlier release, or the login was removed. The message has the command that creates it. `Unknown` if ' +
+        'The data is from an earlier release, or the login was removed or changed. The message has the command that creates it. `Unknown` if ' +
         'the operator may be able to create it when it is needed.',
       NotSwitchedOff:
         '`spec.emergencyLogin` is `false`, but the operator could not remove the login: see the message.',
