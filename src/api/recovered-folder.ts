@@ -52,9 +52,9 @@ const folderSchema = locationSchema.extend({
   unchecked: namesSchema,
   /** Keys of newer backups that have the engine at another path. */
   moved: namesSchema.optional(),
-  /** Key of an older backup whose restore has discarded the data of this one. */
+  /** Key or file of the backup whose restore has discarded the data of this one. */
   rolledBackTo: z.string().optional(),
-  /** With `rolledBackTo`: the secrets that may have been written after that backup. */
+  /** With `rolledBackTo`: the secrets that may have other values in that backup. */
   discarded: namesSchema.optional(),
   /** Key of a pre-restore backup that may have the engine. It was not read. */
   replaced: z.string().optional(),

@@ -38,7 +38,7 @@ const secretSchema = locationSchema.extend({
   damaged: z.array(z.string()).readonly(),
   /** Keys of newer backups that have its secrets engine at another path, the newest first. Absent if there is none. */
   moved: z.array(z.string()).readonly().optional(),
-  /** Key of an older backup whose restore has discarded the data of this one. */
+  /** Key or file of the backup whose restore has discarded the data of this one. */
   rolledBackTo: z.string().optional(),
   /** The settings in its metadata that are not defaults, by their names in the API. */
   metadata: valuesSchema,
