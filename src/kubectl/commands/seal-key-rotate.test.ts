@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { dataOfKeys, formatSealKeyFile } from '../../api/seal-key-file.ts';
+import { KubeFailure } from '../../kube/failure.ts';
 import type { Kind, KubeObject, Ref, Stored } from '../../kube/object.ts';
 import { ROTATION } from '../../model/seal-key-rotation.ts';
 import { digestOf } from '../../model/seal-keys.ts';
@@ -33,6 +34,8 @@ class Session {
   readonly writes: string[] = [];
   readonly lines: string[] = [];
   spec = {};
+  /** The request of another command, which is created just before this one's. */
+  rival: ((own: Stub) => Stub) | undefined;
   status: object = { initialized: true };
   /** How the operator ends; `deleted` if a user cancels the request. `gone` and `replaced` happen to the Secret of the key. */
   end: 'Completed' | 'Failed' | 'deleted' | 'gone' | 'replaced' = 'Completed';
@@ -43,8 +46,12 @@ class Session {
       get: ({ kind }: Kind<KubeObject>, { name }: Ref) =>
         Promise.resolve(kind === 'Secret' ? this.secrets.get(name) : this.#reconciled()),
       patch: () => Promise.resolve(this.writes.push('notify')),
-      create: (_kind: unknown, secret: Stub) =>
-        Promise.resolve([this.writes.push('request'), this.secrets.set(NEXT, secret)]),
+      create: (_kind: unknown, secret: Stub) => {
+        this.secrets.set(NEXT, this.rival?.(secret) ?? secret);
+        return this.rival
+          ? Promise.reject(KubeFailure.refused('create Secret', { reason: 'AlreadyExists' }))
+          : Promise.resolve(this.writes.push('request'));
+      },
     } as unknown as Access['client'];
     const progress = {
       log: (line: string) => void this.lines.push(line),
@@ -249,4 +256,27 @@ test.each([
   const session = new Session();
   session.end = end;
   await expect(session.rotate()).rejects.toThrow(message);
+});
+
+test('of two requests at the same moment, the loser learns that its file is useless', async () => {
+  const session = new Session();
+  session.rival = () => ({ metadata: {}, data: dataOfKeys({ key: OTHER }) });
+  await expect(session.rotate()).rejects.toThrow(`the key of ${session.file} is not used`);
+});
+
+test('a request for the same key at the same moment is followed', async () => {
+  const session = new Session();
+  session.rival = (own) => own;
+  const { to } = await session.rotate();
+  expect(to).toBe(digestOf(readSealKeyFile(session.file).keys.key));
+});
+
+test.each([
+  [OLD, [expect.stringContaining('all earlier keys')]],
+  [OTHER, [expect.stringContaining(`warning: backups also need the key ${digestOf(OTHER)}`)]],
+])('the file is called complete only if it opens all backups (%#)', async (key, expected) => {
+  const session = new Session();
+  session.status = { initialized: true, backup: { sealKeys: [{ id: digestOf(key) }] } };
+  await session.rotate();
+  expect(session.lines.filter((line) => /all earlier|warning/.test(line))).toEqual(expected);
 });

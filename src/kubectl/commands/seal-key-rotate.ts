@@ -13,13 +13,14 @@ import { Failure } from '../../base/failure.ts';
 import { helpText } from '../../base/help.ts';
 import { writeNewFile } from '../../base/new-file.ts';
 import { confirm, type Question } from '../../base/prompt.ts';
+import { isRefusal } from '../../kube/failure.ts';
 import { Secret } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { namesOf } from '../../model/names.ts';
 import { manualKeyField, nextKeyName, REQUESTED } from '../../model/seal-key-rotation.ts';
 import { digestOf, keyIdIn, RETIRED_PREFIX } from '../../model/seal-keys.ts';
 import { kubectlCommand, type Access } from '../connection/access.ts';
-import { withRetired } from '../diagnosis/seal-key-sources.ts';
+import { keysOfBackups, lacking, withRetired } from '../diagnosis/seal-key-sources.ts';
 import type { Progress } from '../jobs/wait-for-job.ts';
 import { findCluster } from '../state/find-cluster.ts';
 import { readSealKeyFile } from '../state/seal-key-file.ts';
@@ -174,7 +175,7 @@ async function request(
   const names = namesOf(cluster);
   const { secret } = await readRotationState(access, cluster, signal);
   const { metadata, data } = requireKey(access, cluster, secret);
-  log(`${file}: has the new key ${digestOf(keys.key)} and all earlier keys.`);
+  describeFile(cluster, keys, file).forEach((line) => log(line));
   const manager = managerOf(metadata);
   if (manager !== undefined) {
     throw new Failure(
@@ -191,19 +192,39 @@ async function request(
   );
   await ask({ prompt: 'Type yes when it is saved', expected: 'yes', otherwise: 'the key was not changed' });
   const now = await readRotationState(access, cluster, signal);
-  if (now.underWay !== undefined || (now.secret && keyIdIn(now.secret)) !== (secret && keyIdIn(secret))) {
-    throw new Failure(
-      'config',
-      `the seal key was changed in the meantime, so the key of ${file} is not used`,
-      {
-        hint: `That file will not open new backups. Save the right one: ${kubectlCommand(access, 'openbao seal-key save --file=FILE')}`,
-      },
-    );
-  }
+  if (now.underWay !== undefined || (now.secret && keyIdIn(now.secret)) !== (secret && keyIdIn(secret)))
+    throw overtaken(access, file);
   // First, so that the request is found even if this process ends right after creating it.
   await notifyOperator(access, cluster, REQUESTED, signal);
   // The labels decide whether the Secret is deleted with the cluster.
   const next = { namespace: names.namespace, name: nextKeyName(names), labels: metadata.labels };
-  await access.client.create(Secret, { metadata: next, data: { ...data, ...dataOfKeys(keys) } }, signal);
+  await access.client
+    .create(Secret, { metadata: next, data: { ...data, ...dataOfKeys(keys) } }, signal)
+    .catch(async (error: unknown) => {
+      if (!isRefusal(error, 'AlreadyExists')) throw error;
+      const { underWay } = await readRotationState(access, cluster, signal);
+      if (underWay !== digestOf(keys.key)) throw overtaken(access, file);
+    });
   if (!specOf(cluster).paused) log('The operator continues if you close this terminal.');
+}
+
+/** Users replace their earlier file with one that has all keys. */
+function describeFile(cluster: Cluster, keys: KeyEntries, file: string): string[] {
+  const has = `${file}: has the new key ${digestOf(keys.key)} and`;
+  const missing = lacking(keysOfBackups({ cluster }), keys).join(' and ');
+  if (missing === '') return [`${has} all earlier keys.`];
+  return [
+    `${has} the other keys of the Secret.`,
+    `warning: backups also need the key ${missing}, which the cluster does not have: keep its file too`,
+  ];
+}
+
+function overtaken(access: Connection, file: string): Failure {
+  return new Failure(
+    'config',
+    `the seal key was changed in the meantime, so the key of ${file} is not used`,
+    {
+      hint: `That file will not open new backups. Save the right one: ${kubectlCommand(access, 'openbao seal-key save --file=FILE')}`,
+    },
+  );
 }
