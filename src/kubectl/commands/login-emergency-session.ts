@@ -19,8 +19,12 @@ export function senderTo({ address, ca }: Endpoint, token: string): Send {
 /** Revokes the emergency token, and returns what the user has to know about that. It never rejects. */
 export async function revokeEmergencyToken(endpoint: Endpoint, token: string): Promise<string> {
   try {
-    // It may have expired, or lost its rights.
-    await senderTo(endpoint, token)('POST', 'auth/token/revoke-self').catch(ignoreForbidden);
+    const send = senderTo(endpoint, token);
+    await send('POST', 'auth/token/revoke-self').catch(async (error: unknown) => {
+      ignoreForbidden(error);
+      // It may have expired or lost all rights, or only the right to revoke itself.
+      if ((await send('GET', 'auth/token/lookup-self').catch(ignoreForbidden)) !== undefined) throw error;
+    });
     return 'The emergency token no longer works.';
   } catch (error) {
     return `warning: cannot revoke the emergency token, which expires ${EMERGENCY_MINUTES} minutes after the login: ${messageOf(error)}`;
