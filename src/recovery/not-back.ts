@@ -35,7 +35,7 @@ export function notBackFailure(
 }
 
 /**
- * Whether values came back that a restore has discarded. Only the user knows whether they were its cause, or were lost by it.
+ * Whether values or settings came back that a restore has discarded. Only the user knows whether they were its cause, or were lost by it.
  * @param names the secrets that now have the values of the backup
  */
 export function discardedNotice(
@@ -43,14 +43,24 @@ export function discardedNotice(
   names: readonly string[],
   maySee: MaySee,
 ): Notice | undefined {
+  if (rolledBackTo === undefined || names.length === 0) return undefined;
   const all = new Set(discarded);
   const back = names.filter((name) => all.has(name));
-  if (rolledBackTo === undefined || back.length === 0) return undefined;
+  const flag = `--backup=${shellWord(rolledBackTo)}`;
+  if (back.length === 0) {
+    return new Notice(
+      'object-missing',
+      `${path}: a restore had discarded this backup, so settings and the list of secrets may differ`,
+      {
+        hint: `Check them. For secrets that only the restored backup has, ${AGAIN} ${flag}`,
+      },
+    );
+  }
   return new Notice(
     'object-missing',
     `${path}: ${countOf(back.length)} may have values that a restore had discarded${listNames(back, maySee)}`,
     {
-      hint: `If you want these values, nothing is left to do. Otherwise recover each of them without --recursive, with --backup=${shellWord(rolledBackTo)}`,
+      hint: `If you want these values, nothing is left to do. Otherwise recover each of them without --recursive, with ${flag}`,
     },
   );
 }

@@ -363,7 +363,10 @@ test('RECOVER-5: values that a restore has discarded come with a warning, and fo
   const found = await searchFolder(history, 'secret/app');
   if (!('folder' in found)) throw new Error('no folder');
   expect(warningsAbout(found.folder)).toEqual(warning);
-  expect(discardedNotice(found.folder, ['a', 'c'], () => true)).toBeUndefined();
+  expect(discardedNotice(found.folder, ['a', 'c'], () => true)).toMatchObject({
+    exitCode: 25,
+    message: expect.stringContaining('settings and the list of secrets may differ'),
+  });
   expect(discardedNotice(found.folder, ['a', 'b'], () => true)).toMatchObject({
     exitCode: 25,
     message: 'secret/app/: 1 secret may have values that a restore had discarded: b',
