@@ -4,7 +4,11 @@ import { backupForCard } from './card-backup.ts';
 import { wasPassedOver } from './may-be-empty.ts';
 
 const made = (day: number, kind: BackupMade['kind'], id: string): BackupMade =>
-  ({ key: `prod/bao/202612${day}T030000.000Z-${kind}-${id}.snap`, kind }) as BackupMade;
+  ({
+    key: `prod/bao/202612${day}T030000.000Z-${kind}-${id}.snap`,
+    kind,
+    time: `2026-12-${day}T03:00:00Z`,
+  }) as BackupMade;
 
 test('after the restore of an earlier cluster, the card has a backup of its data or none', () => {
   const lastSuccess = made(13, 'pre-restore', 'cccccccc');
@@ -24,6 +28,16 @@ test('after a start from the backup before an empty cluster, the card has that b
   const status = { clusterId: 'aaaaaaaa-0000', initFrom, backup: { recent: [empty, restored] } };
   expect(backupForCard(status)).toEqual({ ...restored, sealKeyId: 'k1' });
   expect([empty, restored].map(({ key }) => wasPassedOver(status, key))).toEqual([true, false]);
+});
+
+test('after a start from an older backup, the card has that one until the cluster makes its own', () => {
+  const [discarded, restored] = [made(12, 'manual', 'aaaaaaaa'), made(11, 'manual', 'aaaaaaaa')];
+  const status = { clusterId: 'aaaaaaaa-0000', initFrom: { backup: restored.key } };
+  const backup = { lastSuccess: discarded, recent: [discarded, restored] };
+  const created = '2026-12-12T12:00:00Z';
+  expect(backupForCard({ ...status, backup }, created)?.key).toBe(restored.key);
+  const lastSuccess = made(13, 'manual', 'aaaaaaaa');
+  expect(backupForCard({ ...status, backup: { ...backup, lastSuccess } }, created)).toBe(lastSuccess);
 });
 
 test('a cluster that came back empty has the latest backup of its predecessor on the card', () => {

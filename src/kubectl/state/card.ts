@@ -123,10 +123,10 @@ function acceptedIn({ metadata }: Stored<OpenBaoCluster>): Record<string, string
 }
 
 function latestIn(
-  { metadata: { name: cluster }, status = {} }: Stored<OpenBaoCluster>,
+  { metadata: { name: cluster, creationTimestamp }, status = {} }: Stored<OpenBaoCluster>,
   access: Access<Reader>,
 ): BackupMade {
-  const latest = backupForCard(status);
+  const latest = backupForCard(status, creationTimestamp);
   if (latest !== undefined) return latest;
   throw new Failure(
     'config',
