@@ -15,11 +15,26 @@ export function backupForCard(
     .filter((made) => made !== undefined)
     .filter(({ key }) => !wasReplaced(backup, clusterId) || isOfCluster(key, clusterId))
     .filter(({ kind }) => kind !== 'pre-restore');
-  const hasOwn = usable.some(({ time }) => !(Date.parse(time) < Date.parse(created)));
-  const startedWith = hasOwn ? undefined : usable.find(({ key }) => key === initFrom?.backup);
-  const made = startedWith ?? usable.find(({ key }) => !isOfOtherCluster(key, clusterId)) ?? usable[0];
-  if (made === undefined || made.sealKeyId !== undefined || made.key !== initFrom?.backup) return made;
-  // A listing has the seal keys of the latest backup only.
+  const made =
+    startedWith(usable, initFrom?.backup, created) ??
+    usable.find(({ key }) => !isOfOtherCluster(key, clusterId)) ??
+    usable[0];
+  return made && withSealKeys(made, initFrom);
+}
+
+/** A listing has the seal keys of the latest backup only. */
+function withSealKeys(made: BackupMade, initFrom: ClusterStatus['initFrom']): BackupMade {
+  if (made.sealKeyId !== undefined || made.key !== initFrom?.backup) return made;
   const [sealKeyId, rootSealKeyId] = initFrom.sealKeyIds ?? [];
   return { ...made, sealKeyId, rootSealKeyId };
+}
+
+/** The backup that `initFrom` has restored, until the cluster has made one of its own. */
+function startedWith(
+  backups: readonly BackupMade[],
+  restored: string | undefined,
+  created: string,
+): BackupMade | undefined {
+  const areEarlier = backups.every(({ time }) => Date.parse(time) < Date.parse(created));
+  return areEarlier ? backups.find(({ key }) => key === restored) : undefined;
 }
