@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import { expect, test } from '@jest/globals';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { Stored } from '../../kube/object.ts';
@@ -46,8 +47,40 @@ test.each([
     { [USER]: { token_policies: ['admin', 'audit'], token_bound_cidrs: [] } },
     [expect.stringMatching(/loses these policies.*: audit$/)],
   ],
+  [
+    'the MFA that applies to the user',
+    {
+      'identity/lookup/entity': { id: 'e1', disabled: false, group_ids: ['g1'] },
+      'identity/mfa/login-enforcement': {
+        key_info: {
+          mount: { auth_method_accessors: ['a1'] },
+          type: { auth_method_types: ['userpass'] },
+          entity: { identity_entity_ids: ['e1'] },
+          group: { identity_group_ids: ['g1'] },
+          other: { name: 'userpass', auth_method_accessors: ['a2'], identity_group_ids: ['g2'] },
+        },
+      },
+    },
+    [
+      expect.stringContaining('second factor'),
+      ...['mount', 'type', 'entity', 'group'].map(
+        (name) => `  bao delete identity/mfa/login-enforcement/${name}`,
+      ),
+    ],
+  ],
 ])('the advice names %s', async (_what, changes, lines) => {
   expect(await furtherAdvice(changes)).toEqual(lines);
+});
+
+test.each([
+  ['the typed password', 'typed', 'password: typed'],
+  ['no empty password', '', ''],
+])('the pasted commands set %s', async (_what, typed, expected) => {
+  const paths: Record<string, object> = INTACT;
+  const advice = await adviceBy((_method, path) => Promise.resolve({ data: paths[path] }));
+  const bao = 'bao() { [ "$3" != password=- ] || printf "password: %s" "$(cat)"; }';
+  const input = [bao, ...advice.filter((line) => line.startsWith('  ')), typed, ''].join('\n');
+  expect(spawnSync('bash', { input, encoding: 'utf8' }).stdout).toBe(expected);
 });
 
 test('a failed request does not end the session', async () => {

@@ -10,15 +10,33 @@ import { namesOf } from '../../model/names.ts';
 import { kubectlCommand, type Access } from '../connection/access.ts';
 
 /** Sends a request to OpenBao, and resolves with undefined if the path has nothing. */
-export type Send = (method: string, path: string, body?: object) => Promise<unknown>;
+export type Send = (
+  method: string,
+  path: string,
+  body?: object,
+  query?: Record<string, string>,
+) => Promise<unknown>;
 
 const { mount, username, policy } = ADMIN;
 const USER_PATH = `auth/${mount}/users/${username}`;
+const MFA_PATH = 'identity/mfa/login-enforcement';
 const RESET_POLICY = `bao policy read ${EMERGENCY_POLICY} | bao policy write ${policy} -`;
 
 const mountsSchema = z.object({ data: z.record(z.string(), z.object({ accessor: z.string() })) });
 const policySchema = z.object({ data: z.object({ policy: z.string() }) });
-const entitySchema = z.object({ data: z.object({ id: z.string(), disabled: z.literal(true) }) });
+const names = z.array(z.string()).nullish();
+const entitySchema = z.object({
+  data: z.object({ id: z.string(), disabled: z.boolean(), group_ids: names }),
+});
+const enforcementSchema = z.object({
+  auth_method_accessors: names,
+  auth_method_types: names,
+  identity_entity_ids: names,
+  identity_group_ids: names,
+});
+const enforcementsSchema = z.object({
+  data: z.object({ key_info: z.record(z.string(), enforcementSchema) }),
+});
 const userSchema = z.object({
   data: z.object({ token_policies: z.array(z.string()), token_bound_cidrs: z.array(z.string()) }),
 });
@@ -39,7 +57,7 @@ export async function passwordAdvice(
     const rules = await readPolicy(send, policy);
     const isChanged = rules !== undefined && rules !== (await readPolicy(send, EMERGENCY_POLICY));
     return [
-      `To give the user ${username} a new password:`,
+      `To give the user ${username} a new password, which the last command reads without a prompt:`,
       ...passwordCommands(accessor, rules !== undefined).map((command) => `  ${command}`),
       onSecret,
       ...(accessor === undefined ? [] : await adviceOnUser(send, accessor)),
@@ -63,8 +81,9 @@ function passwordCommands(accessor: string | undefined, hasPolicy: boolean): str
   return [
     ...(accessor === undefined ? [`bao auth enable ${mount}`] : []),
     ...(hasPolicy ? [] : [RESET_POLICY]),
-    `read -rs new && printf %s "$new" | bao write ${USER_PATH} password=- token_policies=${policy}`,
     ...(accessor === undefined ? [] : [`bao write -force sys/locked-users/${accessor}/unlock/${username}`]),
+    // Last, or a pasted line becomes the password. With an empty one, OpenBao reports success and keeps the old one.
+    `read -rs new && : "\${new:?is empty}" && printf %s "$new" | bao write ${USER_PATH} password=- token_policies=${policy}`,
   ];
 }
 
@@ -74,7 +93,7 @@ async function adviceOnUser(send: Send, accessor: string): Promise<string[]> {
   const { token_policies: policies = [], token_bound_cidrs: cidrs = [] } = user ?? {};
   const others = policies.filter((name) => name !== policy && name !== 'default');
   const alias = { alias_name: username, alias_mount_accessor: accessor };
-  const disabled = entitySchema.safeParse(await send('POST', 'identity/lookup/entity', alias)).data?.data.id;
+  const entity = entitySchema.safeParse(await send('POST', 'identity/lookup/entity', alias)).data?.data;
   return [
     ...(others.length === 0
       ? []
@@ -87,11 +106,27 @@ async function adviceOnUser(send: Send, accessor: string): Promise<string[]> {
           `The user can log in only from ${printable(cidrs.join(', '))}. To allow all addresses:`,
           `  bao write ${USER_PATH} token_bound_cidrs=`,
         ]),
-    ...(disabled === undefined
+    ...(entity?.disabled !== true
       ? []
       : [
           "The user's entity is disabled. To enable it:",
-          `  bao write ${shellWord(`identity/entity/id/${disabled}`)} disabled=false`,
+          `  bao write ${shellWord(`identity/entity/id/${entity.id}`)} disabled=false`,
         ]),
+    ...(await adviceOnMfa(send, [accessor, mount, entity?.id, ...(entity?.group_ids ?? [])])),
+  ];
+}
+
+/** @param targets what an enforcement can name the user by: accessor and type of the auth method, entity, and groups */
+async function adviceOnMfa(send: Send, targets: readonly (string | undefined)[]): Promise<string[]> {
+  const list = enforcementsSchema.safeParse(await send('GET', MFA_PATH, undefined, { list: 'true' }));
+  const commands = Object.entries(list.data?.data.key_info ?? {})
+    .filter(([, enforcement]) =>
+      Object.values(enforcement).some((ids) => ids?.some((id) => targets.includes(id))),
+    )
+    .map(([name]) => `  bao delete ${printable(shellWord(`${MFA_PATH}/${name}`))}`);
+  if (commands.length === 0) return [];
+  return [
+    'The user needs a second factor. To remove that rule, for all users that it applies to:',
+    ...commands,
   ];
 }

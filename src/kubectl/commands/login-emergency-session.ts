@@ -10,9 +10,11 @@ export const REVOKE_TIMEOUT = 15_000;
 
 /** Sends requests with the emergency token. */
 export function senderTo({ address, ca }: Endpoint, token: string): Send {
-  return (method, path, body) => {
+  return (method, path, body, query) => {
     const node = new OpenBaoNode({ timeout: REVOKE_TIMEOUT, ...(ca !== undefined && { ca }) }, address);
-    return node.request(method, path, { token, ...(body && { body }) }).finally(() => node.close());
+    return node
+      .request(method, path, { token, ...(body && { body }), ...(query && { query }) })
+      .finally(() => node.close());
   };
 }
 

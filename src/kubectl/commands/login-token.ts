@@ -28,6 +28,9 @@ const WITHOUT_TOKEN =
 /** The administrator's password cannot be used. The hint names flags of `login`. */
 export class NoAdminLogin extends Failure {}
 
+/** The password is right, and OpenBao asks for a second factor. */
+export class NeedsMfa extends NoAdminLogin {}
+
 /** A password, and the Secret that it is from. */
 export interface Password {
   readonly secret: string;
@@ -89,7 +92,7 @@ const loginSchema = z.object({ auth: z.object({ client_token: z.string() }) });
 
 /**
  * Logs in as the administrator. Only a new password is tried more than once.
- * @throws {Failure} `login-refused` if the password is not the current one
+ * @throws {Failure} `login-refused` if the password is not the current one, or is not enough
  */
 export async function logIn(
   endpoint: Endpoint,
@@ -101,7 +104,8 @@ export async function logIn(
     try {
       return await logInOnce(endpoint, password, signal);
     } catch (error) {
-      if (!(error instanceof Failure) || error.code !== 'login-refused') throw error;
+      if (!(error instanceof Failure) || error.code !== 'login-refused' || error instanceof NeedsMfa)
+        throw error;
       await sleep(delay, signal);
     }
   }
@@ -117,9 +121,13 @@ async function logInOnce(
   try {
     const path = `auth/${ADMIN.mount}/login/${ADMIN.username}`;
     const response = await node.request('POST', path, { body: { password: password.value }, signal });
-    return loginSchema.parse(response).auth.client_token;
+    const token = loginSchema.parse(response).auth.client_token;
+    // OpenBao responds with 200 and an empty token.
+    if (token === '')
+      throw new NeedsMfa('login-refused', `OpenBao requires MFA of the user ${ADMIN.username}`);
+    return token;
   } catch (error) {
-    if (!(error instanceof Failure) || !isRejected(error)) throw error;
+    if (error instanceof NeedsMfa || !(error instanceof Failure) || !isRejected(error)) throw error;
     throw new NoAdminLogin(
       'login-refused',
       `OpenBao refuses the password in Secret ${password.secret}: ${error.message}`,

@@ -42,3 +42,17 @@ test.each([
   );
   expect([result, requests]).toEqual(expected);
 });
+
+test('a response that asks for MFA is no login', async () => {
+  await using server = createServer((_request, response) => {
+    response.end(JSON.stringify({ auth: { client_token: '', mfa_requirement: { mfa_request_id: 'r1' } } }));
+  }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const endpoint = { address, ca: undefined, close: () => undefined };
+  const password = { secret: 'bao-admin', value: 'password', isNew: true };
+  await expect(logIn(endpoint, password, new AbortController().signal)).rejects.toMatchObject({
+    code: 'login-refused',
+    message: 'OpenBao requires MFA of the user admin',
+  });
+});

@@ -15,7 +15,7 @@ import { passwordAdvice } from './login-emergency-advice.ts';
 import { REVOKE_TIMEOUT, revokeEmergencyToken, senderTo } from './login-emergency-session.ts';
 import { checkEmergencyLogin, requestEmergencyToken } from './login-emergency.ts';
 import { runInSession, type Session } from './login-shell.ts';
-import { logIn, readPassword } from './login-token.ts';
+import { logIn, NeedsMfa, readPassword } from './login-token.ts';
 import { openTunnel } from './login-tunnel.ts';
 
 const HELP = helpText({
@@ -122,7 +122,11 @@ async function login(
   const password = connectOnly ? undefined : await readPassword(access, cluster, secret, { log, signal });
   const tunnel = await connect(access, cluster, context);
   try {
-    const token = password && (await logIn(tunnel, password, signal));
+    const warnOfMfa = (error: unknown): undefined => {
+      if (!(error instanceof NeedsMfa)) throw error;
+      log(`warning: ${error.message}`);
+    };
+    const token = password && (await logIn(tunnel, password, signal).catch(warnOfMfa));
     const state = token === undefined ? 'Not logged in: run bao login' : `Logged in as ${ADMIN.username}`;
     log(`${cluster.metadata.name} is at ${tunnel.address}. ${state}.`);
     if (token === undefined && !connectOnly) for (const line of withoutPassword(access, cluster)) log(line);
