@@ -139,7 +139,7 @@ test('100,000 foreign objects are neither kept in memory nor touched', async () 
     );
   const { deleted, adopted, notes } = await bucket.backUp(2);
   expect([deleted, adopted, notes]).toEqual([[bucket.at(0).key], [], []]);
-  const own = [PREFIX, ...bucket.backups.flatMap(({ key }) => [key, manifestKey(key)])];
+  const own = [PREFIX, ...bucket.backups.flatMap(({ key }) => [key, manifestKey(key), `${key}.restored`])];
   expect(bucket.store.requests.filter((request) => !own.includes(request.split(' ')[1] ?? ''))).toEqual([]);
   expect((await listObjects(bucket.store, PREFIX, signal)).objects.size).toBe(4);
 }, 60_000);
