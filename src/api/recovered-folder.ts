@@ -26,6 +26,8 @@ const olderBackupSchema = z.object({
   made: z.string(),
   /** Its secrets in the folder that the chosen backup lacks, or has as deleted. */
   names: namesSchema,
+  /** Key or file of the backup whose restore has discarded the data of this one. */
+  rolledBackTo: z.string().optional(),
 });
 
 const folderSchema = locationSchema.extend({
@@ -54,7 +56,7 @@ const folderSchema = locationSchema.extend({
   moved: namesSchema.optional(),
   /** Key or file of the backup whose restore has discarded the data of this one. */
   rolledBackTo: z.string().optional(),
-  /** With `rolledBackTo`: the secrets that may have other values in that backup. */
+  /** With `rolledBackTo`: the secrets that may have other values in that backup. Absent if the user has named this one. */
   discarded: namesSchema.optional(),
   /** Key of a pre-restore backup that may have the engine. It was not read. */
   replaced: z.string().optional(),

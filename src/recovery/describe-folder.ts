@@ -1,4 +1,4 @@
-import type { RecoveredFolder } from '../api/recovered-folder.ts';
+import type { OlderBackup, RecoveredFolder } from '../api/recovered-folder.ts';
 import { shellWord } from '../base/shell.ts';
 import type { EngineAction } from './live/engine.ts';
 import type { FolderPlan, Gaps, SecretState } from './live/folder-plan.ts';
@@ -105,9 +105,24 @@ export function describeEnd(
   );
 }
 
+/**
+ * The backups to recover from, in order. The first one that has a secret decides its value, so those that a restore has discarded come last.
+ * @param older the newest first
+ * @param replaced key of a pre-restore backup
+ */
+export function backupFlags(older: readonly OlderBackup[], replaced?: string): string {
+  const flags = (keys: readonly string[]): string =>
+    [...new Set(keys)].map((key) => `--backup=${shellWord(key)}`).join(', then with ');
+  const kept = flags(older.map(({ backup, rolledBackTo }) => rolledBackTo ?? backup));
+  const keys = older.filter(({ rolledBackTo }) => rolledBackTo !== undefined).map(({ backup }) => backup);
+  const discarded = flags([...keys, ...(replaced === undefined ? [] : [replaced])].toSorted().toReversed());
+  if (kept === '' || discarded === '') return kept || discarded;
+  return `${kept}. Only if you want data that a restore has discarded, run it with ${discarded}`;
+}
+
 /** Why other backups may have more, or later values. */
 export function folderWarnings(
-  folder: RecoveredFolder,
+  folder: Pick<RecoveredFolder, 'damaged' | 'moved' | 'rolledBackTo' | 'replaced' | 'unchecked'>,
   { older, olderDeleted }: Gaps,
   maySee: MaySee,
 ): string[] {
@@ -115,9 +130,9 @@ export function folderWarnings(
   return [
     ...warningsAbout(folder),
     ...older.map(
-      ({ backup, made, names }) =>
-        `the older backup of ${made} has ${countOf(names.length)} more${listNames(names, maySee)}. ` +
-        `If you need them, run the command again, without --overwrite, with --backup=${shellWord(backup)}`,
+      (each) =>
+        `the older backup of ${each.made} has ${countOf(each.names.length)} more${listNames(each.names, maySee)}. ` +
+        `If you need them, run the command again, without --overwrite, with ${backupFlags([each])}`,
     ),
     ...(olderDeleted.length === 0
       ? []

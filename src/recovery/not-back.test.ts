@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { labelOf } from '../base/failure.ts';
+import { folderWarnings } from './describe-folder.ts';
 import { elsewhereNotice, notBackFailure } from './not-back.ts';
 
 const COMPLETE = {
@@ -51,4 +52,22 @@ test.each([
 test('RECOVER-5: a recovery of a folder succeeds if no other backup may have more', () => {
   expect(notBackFailure(COMPLETE, [], () => true)).toBeUndefined();
   expect(elsewhereNotice({ ...COMPLETE, replaced: 'saved' }, COMPLETE, 0)).toBeUndefined();
+});
+
+test('RECOVER-5: the restored backup is recommended before the one that its restore has discarded', () => {
+  const older = [
+    { backup: 'bad', made: '3', names: ['b'], rolledBackTo: 'good' },
+    { backup: 'old', made: '1', names: ['c'] },
+  ];
+  const found = { ...COMPLETE, older };
+  expect(elsewhereNotice(found, found, 0)?.hint).toMatch(
+    /with --backup=good, then with --backup=old\. Only if .*discarded, run it with --backup=bad$/,
+  );
+  expect(elsewhereNotice({ ...found, replaced: 'saved' }, found, 1)?.hint).toMatch(
+    /with --backup=good, then with --backup=old\. Only if .*discarded, run it with --backup=saved, then with --backup=bad$/,
+  );
+  expect(folderWarnings(found, found, () => true)).toEqual([
+    expect.stringMatching(/: b\. .*with --backup=good\. Only if .*discarded, run it with --backup=bad$/),
+    expect.stringMatching(/: c\. .*with --backup=old$/),
+  ]);
 });

@@ -1,7 +1,7 @@
 import type { RecoveredFolder } from '../api/recovered-folder.ts';
 import { Failure, Notice } from '../base/failure.ts';
 import { shellWord } from '../base/shell.ts';
-import { countOf, listNames, type MaySee } from './describe-folder.ts';
+import { backupFlags, countOf, listNames, type MaySee } from './describe-folder.ts';
 import type { Gaps } from './live/folder-plan.ts';
 import type { ReplacedSecrets } from './replaced.ts';
 
@@ -43,7 +43,7 @@ export function discardedNotice(
   names: readonly string[],
   maySee: MaySee,
 ): Notice | undefined {
-  if (rolledBackTo === undefined || names.length === 0) return undefined;
+  if (rolledBackTo === undefined || discarded === undefined || names.length === 0) return undefined;
   const all = new Set(discarded);
   const back = names.filter((name) => all.has(name));
   const flag = `--backup=${shellWord(rolledBackTo)}`;
@@ -80,13 +80,11 @@ export function elsewhereNotice(
     });
   if (replaced !== undefined && inReplaced !== 0) {
     const more = inReplaced === 'unknown' ? 'may have more' : `has ${countOf(inReplaced)} more`;
-    return notice(`the backup from before a restore ${more}`, `${AGAIN} --backup=${shellWord(replaced)}`);
+    return notice(`the backup from before a restore ${more}`, `${AGAIN} ${backupFlags(older, replaced)}`);
   }
   if (older.length > 0) {
-    // The newest first: an older backup would fill its gaps with outdated values.
-    const flags = older.map(({ backup }) => `--backup=${shellWord(backup)}`).join(', then with ');
     const count = countOf(older.flatMap(({ names }) => names).length);
-    return notice(`older backups have ${count} more`, `${AGAIN} ${flags}`);
+    return notice(`older backups have ${count} more`, `${AGAIN} ${backupFlags(older)}`);
   }
   if (olderDeleted.length > 0) {
     return notice(

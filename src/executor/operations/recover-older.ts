@@ -26,7 +26,7 @@ export interface More extends Pick<RecoveredFolder, 'older' | 'unchecked'> {
  * @param beforeLosses the backups to open for these changes, the most likely first
  */
 export async function findMore(
-  { withSandbox, log }: SearchInput,
+  { withSandbox, findRolledBack, log }: SearchInput,
   path: string,
   { folder: { secrets, unreadable, mountId }, changes }: FolderInBackup,
   beforeLosses: (changes: FolderChanges) => BackupFacts[],
@@ -51,7 +51,8 @@ export async function findMore(
     if ('folder' in found) folders.set(next, found.folder.secrets);
   }
   const known = new Set([...secrets.map(({ name }) => name), ...unreadable]);
-  return { ...beyond(known, folders), pasts, unchecked: [...failed, ...suspects()].map(({ key }) => key) };
+  const unchecked = [...failed, ...suspects()].map(({ key }) => key);
+  return { ...(await beyond(known, folders, findRolledBack)), pasts, unchecked };
 }
 
 /** The ID of the KV engine that serves the path in a backup. */
@@ -75,15 +76,20 @@ function withChanges(known: FolderChanges, { changes }: FolderPast): FolderChang
 }
 
 /** The secrets of older backups that are not among the known ones. */
-function beyond(
+async function beyond(
   known: ReadonlySet<string>,
   folders: ReadonlyMap<BackupFacts, readonly FolderSecret[]>,
-): Pick<More, 'older' | 'further'> {
+  findRolledBack: SearchInput['findRolledBack'],
+): Promise<Pick<More, 'older' | 'further'>> {
   const isMore = ({ name }: FolderSecret): boolean => !known.has(name);
-  const older = [...folders].flatMap(([{ key, started }, secrets]): OlderBackup[] => {
+  const older: OlderBackup[] = [];
+  for (const [backup, secrets] of folders) {
     const names = secrets.filter(isMore).map(({ name }) => name);
-    return names.length === 0 ? [] : [{ backup: key, made: started.toISOString(), names }];
-  });
+    if (names.length === 0) continue;
+    const rollback = await findRolledBack?.(backup);
+    const made = backup.started.toISOString();
+    older.push({ backup: backup.key, made, names, ...(rollback && { rolledBackTo: rollback.key }) });
+  }
   const byAge = [...folders.values()]
     .flat()
     .filter(isMore)

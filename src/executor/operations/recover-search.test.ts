@@ -373,6 +373,23 @@ test('RECOVER-5: values that a restore has discarded come with a warning, and fo
   });
 });
 
+test('RECOVER-5: a named backup that a restore has discarded comes with a warning, and no exit code', async () => {
+  const findRolledBack = () => Promise.resolve({ key: 'good.snap' });
+  const found = await searchFolder({ ...historyOf([FULL]), findRolledBack, isNamed: true }, 'secret/app');
+  if (!('folder' in found)) throw new Error('no folder');
+  expect(warningsAbout(found.folder)).toEqual([expect.stringContaining('--backup=good.snap')]);
+  expect(discardedNotice(found.folder, ['a'], () => true)).toBeUndefined();
+});
+
+test('RECOVER-5: an older backup with more secrets is marked if a restore has discarded it', async () => {
+  const history = historyOf([{ ...FULL, names: ['app/a'] }, FULL]);
+  const findRolledBack: SearchInput['findRolledBack'] = ({ key }) =>
+    Promise.resolve(key === history.keys[1] ? { key: 'good.snap' } : undefined);
+  expect(await searchFolder({ ...history, findRolledBack }, 'secret/app')).toMatchObject({
+    folder: { older: [{ backup: history.keys[1], names: ['b', 'c'], rolledBackTo: 'good.snap' }] },
+  });
+});
+
 test('RECOVER-5: all values count as discarded if the backup does not continue from the restored one', async () => {
   const history = { ...historyOf([FULL]), findRolledBack: () => Promise.resolve({ key: 'good.snap' }) };
   expect(await searchFolder(history, 'secret/app')).toMatchObject({

@@ -17,6 +17,8 @@ export interface SearchInput {
   readonly findReplaced?: (mayHave?: (backup: BackupFacts) => boolean) => Promise<string | undefined>;
   /** Finds the restore that has discarded the data of a backup. */
   readonly findRolledBack?: (backup: BackupFacts) => Promise<Rollback | undefined>;
+  /** Whether the user has named the only backup. */
+  readonly isNamed?: boolean;
   readonly log: (line: string) => void;
 }
 

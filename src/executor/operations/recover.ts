@@ -5,7 +5,6 @@ import { manifestIn, type BackupFacts } from '../../snapshot/facts.ts';
 import { findSecret, type SecretInBackup } from '../inspect/find-secret.ts';
 import type { DeletedVersions } from '../inspect/locate.ts';
 import { readFolder, type FolderInBackup, type FolderPast } from '../inspect/read-folder.ts';
-import type { Rollback } from './recover-discarded.ts';
 import { findMore, hadOtherPath } from './recover-older.ts';
 import { BackupSearch, type SearchInput } from './recover-search.ts';
 
@@ -65,7 +64,7 @@ export async function searchFolder(input: SearchInput, path: string): Promise<Fo
     (each) => each.key !== manifest.key && search.history.mayHaveEngine(each),
   );
   const others = { ...more, moved, replaced, outdated, deletedLater, shortLived };
-  const rollback = discardedBy(await input.findRolledBack?.(manifest), found.folder.secrets);
+  const rollback = await discardedBy(input, manifest, found.folder.secrets);
   return { folder: { ...found.folder, ...origin, ...others, ...rollback } };
 }
 
@@ -85,11 +84,14 @@ async function deletionsSince(
 }
 
 /** KV version 1 has no times, so all its secrets count. */
-function discardedBy(
-  rollback: Rollback | undefined,
+async function discardedBy(
+  { findRolledBack, isNamed }: SearchInput,
+  backup: BackupFacts,
   secrets: readonly FolderSecret[],
-): Pick<RecoveredFolder, 'rolledBackTo' | 'discarded'> {
+): Promise<Pick<RecoveredFolder, 'rolledBackTo' | 'discarded'>> {
+  const rollback = await findRolledBack?.(backup);
   if (rollback === undefined) return {};
+  if (isNamed === true) return { rolledBackTo: rollback.key };
   const since = rollback.sharedUntil?.getTime() ?? -Infinity;
   const later = secrets.filter(({ time }) => time === undefined || Date.parse(time) >= since);
   return { rolledBackTo: rollback.key, discarded: later.map(({ name }) => name) };

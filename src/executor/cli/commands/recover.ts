@@ -175,10 +175,16 @@ async function searchSource(input: CommandInput, path: string): Promise<Found> {
   const withSandbox = sandboxOpener(reader, sandboxSettingsFor(input), signal);
   const findReplaced: SearchInput['findReplaced'] = async (mayHave) =>
     repository && (await findPreRestore(repository, selector, signal, mayHave));
-  const findRolledBack: SearchInput['findRolledBack'] = async ({ key }) =>
-    repository && selector.wanted === LATEST
-      ? rollbackOf((await repository.list(signal)).backups, key)
-      : undefined;
+  const isNamed = selector.wanted !== LATEST;
+  const findRolledBack: SearchInput['findRolledBack'] = async ({ key }) => {
+    try {
+      return repository && rollbackOf((await repository.list(signal)).backups, key);
+    } catch (error) {
+      // A named backup needs no permission to list the bucket.
+      if (isNamed && !signal.aborted) return undefined;
+      throw error;
+    }
+  };
   const search = options.recursive === true ? searchFolder : searchSecret;
-  return await search({ backups, withSandbox, findReplaced, findRolledBack, log }, path);
+  return await search({ backups, withSandbox, findReplaced, findRolledBack, isNamed, log }, path);
 }
