@@ -3,6 +3,9 @@ import type { ConditionType } from '../condition.ts';
 import { sourceSchema } from '../restore-source.ts';
 import type { CelRule } from '../schema.ts';
 
+/** Annotation of an OpenBaoCluster: key of the backup to start with. Unlike `source.key`, it does not end up in Git. */
+export const CHOSEN_BACKUP = 'openbao.org/init-from';
+
 /** `spec.initFrom` of an OpenBaoCluster. */
 export const initFromSchema = z
   .object({

@@ -1,25 +1,17 @@
 import { describe, expect, test } from '@jest/globals';
 import { dataOfKeys, RETIRED_PREFIX } from '../../../api/seal-key-file.ts';
 import { merge } from '../../../api/testing/examples.ts';
-import { ConfigMap, Job, PersistentVolumeClaim, Pod, Secret, StatefulSet } from '../../../kube/kinds.ts';
+import { ConfigMap, Job, PersistentVolumeClaim, Secret, StatefulSet } from '../../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { OpenBaoRestores } from '../../../model/restores.ts';
 import { digestOf, LOADED } from '../../../model/seal-keys.ts';
 import { SET_UP } from '../../model/volumes.ts';
 import { reconcileRestore } from '../../restore/reconcile.ts';
-import { endJob } from '../../testing/end-job.ts';
 import { afterEachWrite, MemoryKube } from '../../testing/memory-kube.ts';
 import { PLACEHOLDER_MOUNT } from './placeholder.ts';
 import { CHOSEN_BACKUP, PLACEHOLDER } from './state.ts';
+import { BACKUP, change, find, KEY, later, searched, SPEC } from './testing/searches.ts';
 
-const SPEC = { backup: { schedule: '0 3 * * *', target: { bucket: 'backups' } }, initFrom: {} };
-const KEY = 'team/bao/20261218T030000.000Z-scheduled-1a2b3c4d.snap';
-const BACKUP = {
-  key: KEY,
-  sealKeyId: digestOf('key'),
-  started: '2026-12-18T03:00:00Z',
-  openbaoVersion: '2.6.2',
-};
 const failure = (code: string) => ({ failure: { code, exitCode: 1, message: `it is ${code}` } });
 const UNUSED = { ...failure('object-missing'), unused: true };
 const INITIALIZE = { initFrom: { ifNone: 'Initialize' } };
@@ -29,35 +21,6 @@ const condition = (kube: MemoryKube, wanted = 'Initialized') =>
 const reason = (kube: MemoryKube) => condition(kube)?.reason;
 const kinds = (kube: MemoryKube) =>
   kube.all().filter((name) => /^(StatefulSet|CronJob|Service |Secret team\/bao)/.test(name));
-
-/** Changes the OpenBaoCluster as the API server does. */
-function change(kube: MemoryKube, fields: object): void {
-  const cluster = kube.get(OpenBaoClusters, 'bao');
-  const generation = (cluster?.metadata.generation ?? 0) + 1;
-  kube.put(OpenBaoClusters, merge(merge(cluster ?? {}, { metadata: { generation } }), fields) as never);
-}
-
-/** Reconciles until the search for the present state exists, and ends it. */
-async function find(
-  kube: MemoryKube,
-  report: object = { verified: BACKUP },
-  name = 'bao-find',
-): Promise<void> {
-  await kube.reconcile('bao');
-  if (kube.get(Job, name) === undefined) kube.delete(Pod, `${name}-pod`);
-  await kube.reconcile('bao');
-  endJob(kube, name, report);
-  await kube.reconcile('bao');
-}
-
-/** A new cluster whose search has ended. */
-async function searched(report?: object, spec: object = {}, key: string | null = 'key'): Promise<MemoryKube> {
-  const kube = new MemoryKube();
-  kube.putCluster('bao', merge(SPEC, spec));
-  if (key !== null) kube.putSealKey('bao', key);
-  await find(kube, report);
-  return kube;
-}
 
 /** Lets the first member serve. */
 function serve(kube: MemoryKube, data: 'placeholder' | 'real'): void {
@@ -83,11 +46,6 @@ async function restoring(phase: string): Promise<MemoryKube> {
   const status = { phase, message: 'the cause', key: KEY, completionTime: kube.operator.now().toISOString() };
   kube.put(OpenBaoRestores, { ...kube.get(OpenBaoRestores, 'bao-init'), status } as never);
   return kube;
-}
-
-function later(kube: MemoryKube, minutes: number): void {
-  const now = new Date(kube.operator.now().getTime() + minutes * 60_000);
-  Object.assign(kube.operator, { now: () => now });
 }
 
 function expectWaiting(kube: MemoryKube, why: string, message: string): void {
@@ -367,7 +325,46 @@ describe('INIT-4: a backup from after the creation of the cluster', () => {
     change(kube, { metadata: { annotations: { [CHOSEN_BACKUP]: KEY } } });
     await find(kube, FRESH);
     expect(kube.get(Job, 'bao-find')?.spec?.template.spec?.containers[0]?.args).toContain(KEY);
+    await find(kube, FRESH, 'bao-find-1');
     expect(reason(kube)).toBe('Restoring');
+  });
+
+  const LAST = { verified: { ...BACKUP, key: 'last.snap', started: '2026-12-18T09:31:00Z' } };
+  async function confirm(kube: MemoryKube, report: typeof FRESH): Promise<MemoryKube> {
+    change(kube, { metadata: { annotations: { [CHOSEN_BACKUP]: report.verified.key } } });
+    await find(kube, report);
+    return kube;
+  }
+
+  test('does not hide a last backup that the old cluster has made since the message', async () => {
+    const kube = await confirm(await searched(FRESH), FRESH);
+    expect(kube.get(Job, 'bao-find-1')?.spec?.template.spec?.containers[0]?.args).toContain('latest');
+    await find(kube, LAST, 'bao-find-1');
+    expectWaiting(kube, 'SourceInUse', `${CHOSEN_BACKUP}=last.snap`);
+    await confirm(kube, LAST);
+    expect(kube.get(StatefulSet, 'bao')).toBeUndefined();
+    await find(kube, LAST, 'bao-find-1');
+    expect(condition(kube)?.message).toBe('starting the first member for last.snap');
+  });
+
+  test('is restored if the later one is damaged, or if the spec names it too', async () => {
+    const kube = await confirm(await searched(FRESH), FRESH);
+    await find(kube, failure('snapshot-unproven'), 'bao-find-1');
+    const named = await confirm(await searched(FRESH, { initFrom: { source: { key: KEY } } }), FRESH);
+    expect([reason(kube), reason(named)]).toEqual(['Restoring', 'Restoring']);
+  });
+
+  test('is restored although the store marks it as discarded', async () => {
+    const kube = await confirm(await searched(FRESH), FRESH);
+    await find(kube, { verified: { ...FRESH.verified, discarded: { restored: 'old.snap' } } }, 'bao-find-1');
+    expect(reason(kube)).toBe('Restoring');
+  });
+
+  test('names the annotation if that is mistyped', async () => {
+    const kube = await searched(FRESH);
+    change(kube, { metadata: { annotations: { [CHOSEN_BACKUP]: 'typo' } } });
+    await find(kube, failure('object-missing'));
+    expectWaiting(kube, 'SourceUnusable', `the annotation ${CHOSEN_BACKUP} selects the backup`);
   });
 
   test('is restored into an isolated cluster', async () => {

@@ -64,10 +64,27 @@ function besidesUnused(ctx: ReadContext, { source }: NamedSource): RestoreSource
 function besidesUsed(ctx: ReadContext, first: Search): RestoreSource[] {
   const { backup, network } = ctx.spec;
   const { source } = first;
-  const isChosen = Boolean(ctx.cluster.metadata.annotations?.[CHOSEN_BACKUP]);
-  if (isChosen || network.isolated || backup === undefined || foundBy(first) === undefined) return [];
+  if (confirmsShutdown(ctx, first)) return [{ ...source, key: undefined }];
+  if (isChosen(ctx) || network.isolated || backup === undefined || foundBy(first) === undefined) return [];
   const copies = (backup.copies ?? []).map(({ name }) => name);
   return [...new Set([source.copy, undefined, ...copies])].map((copy) => ({ copy }));
+}
+
+/** Whether the annotation names the backup. */
+export function isChosen({ cluster }: ReadContext): boolean {
+  return Boolean(cluster.metadata.annotations?.[CHOSEN_BACKUP]);
+}
+
+/** Whether a backup began after this cluster was created, which shows that the old one was alive then. */
+export function isAfterCreation({ cluster }: ReadContext, backup: FoundBackup | undefined): boolean {
+  return Date.parse(backup?.started ?? '') > Date.parse(cluster.metadata.creationTimestamp);
+}
+
+/** Whether the annotation ends the wait for an old cluster. That may have made a last backup since the message named this one. */
+export function confirmsShutdown(ctx: ReadContext, first: Search): boolean {
+  const { initFrom, network } = ctx.spec;
+  if (!isChosen(ctx) || network.isolated || initFrom?.source.key !== undefined) return false;
+  return isAfterCreation(ctx, foundBy(first));
 }
 
 /** Whether a source may select another backup than the latest. */
@@ -82,7 +99,7 @@ function isPinned({ key, before, asOf }: RestoreSource): boolean {
 export function mayFail(ctx: ReadContext, first: Search, other: Search): boolean {
   const { source } = first;
   if (other === first || foundBy(first) === undefined) return false;
-  if (other.source.copy !== source.copy) return true;
+  if (other.source.copy !== source.copy || confirmsShutdown(ctx, first)) return true;
   if (source.key === undefined && isElsewhere(ctx, source)) return false;
   return source.target !== undefined || failureCode(other) === 'object-missing';
 }
@@ -125,10 +142,9 @@ async function observeSearch(ctx: ReadContext, named: NamedSource, name: string)
     },
   };
   // Search again when a wait ends: there may be a newer backup by then.
-  const job = withDigest(
-    manifest,
-    JSON.stringify([credentials.version, await readSealKeyIds(ctx), spec.version]),
-  );
+  const inputs = [credentials.version, await readSealKeyIds(ctx), spec.version];
+  const chosen = ctx.cluster.metadata.annotations?.[CHOSEN_BACKUP] ?? [];
+  const job = withDigest(manifest, JSON.stringify(inputs.concat(chosen)));
   const previous = runsOf(ctx, 'restore').find((each) => each.job.metadata.name === name);
   const run = hasSameDigest(previous?.job, job) ? previous : undefined;
   const problem = credentials.problem ?? storageBlocked(spec);

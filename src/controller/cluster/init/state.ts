@@ -1,3 +1,4 @@
+import { CHOSEN_BACKUP } from '../../../api/cluster/init-from.ts';
 import type { Condition } from '../../../api/condition.ts';
 import type { RestoreSource } from '../../../api/restore-source.ts';
 import type { PersistentVolumeClaim } from '../../../kube/kinds.ts';
@@ -11,8 +12,7 @@ import { hasData } from '../seal-key.ts';
 /** The condition of `spec.initFrom`. */
 export const INITIALIZED = 'Initialized';
 
-/** Annotation of an OpenBaoCluster: key of the backup to start with. Unlike `source.key`, it does not end up in Git. */
-export const CHOSEN_BACKUP = 'openbao.org/init-from';
+export { CHOSEN_BACKUP };
 
 /** Annotation of a volume that may hold a placeholder: {@link STARTING}, or its cluster ID once a restore may replace it. */
 export const PLACEHOLDER = 'openbao.org/placeholder';

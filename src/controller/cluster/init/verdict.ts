@@ -12,7 +12,17 @@ import { storageHint } from '../../manifests/network-policies.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { wantedImage } from '../../model/settings.ts';
 import { withStorageHint } from '../backup/conditions.ts';
-import { failureCode, foundBy, isUnused, mayFail, type FoundBackup, type Search } from './search.ts';
+import {
+  confirmsShutdown,
+  failureCode,
+  foundBy,
+  isAfterCreation,
+  isChosen,
+  isUnused,
+  mayFail,
+  type FoundBackup,
+  type Search,
+} from './search.ts';
 import { CHOSEN_BACKUP, locationOf } from './state.ts';
 
 /** How far `spec.initFrom` is: a reason of its condition. */
@@ -32,11 +42,14 @@ export function verdictOf(ctx: ReadContext, searches: readonly Search[], keys: S
   const backup = foundBy(first);
   if (backup === undefined) return withKeyNote(ctx, unfinished(ctx, first), keys);
   const relevant = withoutFailedCopies(ctx, first, others);
-  const doubt = [
-    ...relevant.map((own) => ownFolderObstacle(ctx, backup, own, mayFail(ctx, first, own))),
-    discardedObstacle(ctx, backup),
-    ...relevant.map((other) => discardedElsewhere(ctx, first, other)),
-  ].find((each) => each !== undefined);
+  const doubts = confirmsShutdown(ctx, first)
+    ? relevant.map((latest) => lastBackupObstacle(ctx, backup, latest))
+    : [
+        ...relevant.map((own) => ownFolderObstacle(ctx, backup, own, mayFail(ctx, first, own))),
+        discardedObstacle(ctx, backup),
+        ...relevant.map((other) => discardedElsewhere(ctx, first, other)),
+      ];
+  const doubt = doubts.find((each) => each !== undefined);
   if (doubt !== undefined) return doubt;
   const obstacle =
     keyObstacle(ctx, backup, keys) ?? versionObstacle(ctx, backup) ?? useObstacle(ctx, first, backup);
@@ -143,6 +156,25 @@ function ownFolderObstacle(
   return { reason: 'SourceUnusable', message };
 }
 
+/** The wait while the old cluster has, or may have, made a backup after the one that the user has confirmed. */
+function lastBackupObstacle(
+  ctx: ReadContext,
+  { key, started = '' }: FoundBackup,
+  search: Search,
+): Verdict | undefined {
+  const latest = foundBy(search);
+  if (latest === undefined) {
+    const open = unfinished(ctx, search);
+    return open.reason === 'Searching' ? open : undefined;
+  }
+  if (latest.discarded !== undefined || Date.parse(latest.started ?? '') <= Date.parse(started))
+    return undefined;
+  const message =
+    `the old cluster has made ${latest.key} after the chosen ${key}, and may still run. To keep your choice, set it as ` +
+    `spec.initFrom.source.key too. For the later one, once the old cluster is shut down: ${chooseCommand(ctx, latest.key)}`;
+  return { reason: 'SourceInUse', message, backup: latest };
+}
+
 /** A search that runs, or has failed. */
 function unfinished(ctx: ReadContext, search: Search): Verdict {
   const { run, problem = search.stuck } = search;
@@ -166,7 +198,7 @@ function adviceFor(ctx: ReadContext, code: string): string {
   if (ABOUT_ONE_BACKUP.has(code)) return `To start with a particular backup: ${chooseCommand(ctx, 'KEY')}`;
   const { copies = [], executorImage } = ctx.spec.backup ?? {};
   const advice = [
-    'spec.initFrom.source selects the backup',
+    `${isChosen(ctx) ? `the annotation ${CHOSEN_BACKUP}` : 'spec.initFrom.source'} selects the backup`,
     ...(copies.length > 0 ? ['its field copy names another store'] : []),
     ...(code === 'object-missing' && executorImage
       ? ['ifNone needs an executorImage of 0.2.0 or later']
@@ -230,12 +262,11 @@ function versionObstacle({ operator, spec }: ReadContext, backup: FoundBackup): 
   return { reason: 'VersionTooOld', message };
 }
 
-/** A backup that began after this cluster was created shows that the old one was alive then. */
+/** The wait while the old cluster may still run. */
 function useObstacle(ctx: ReadContext, { source }: Search, backup: FoundBackup): Verdict | undefined {
-  const { cluster, spec } = ctx;
-  const { key, started = '' } = backup;
-  const isNewer = Date.parse(started) > Date.parse(cluster.metadata.creationTimestamp);
-  if (!isNewer || source.key !== undefined || spec.network.isolated) return undefined;
+  const { key } = backup;
+  if (!isAfterCreation(ctx, backup) || source.key !== undefined || ctx.spec.network.isolated)
+    return undefined;
   const message =
     `${key} was made after this cluster was created, so the old cluster may still run. Two clusters with the same data revoke and ` +
     `rotate each other's credentials. For a test, set spec.network.isolated. Once the old one is shut down: ${chooseCommand(ctx, key)}`;

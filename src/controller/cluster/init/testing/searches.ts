@@ -1,0 +1,57 @@
+import { merge } from '../../../../api/testing/examples.ts';
+import { Job, Pod } from '../../../../kube/kinds.ts';
+import { OpenBaoClusters } from '../../../../model/clusters.ts';
+import { digestOf } from '../../../../model/seal-keys.ts';
+import { endJob } from '../../../testing/end-job.ts';
+import { MemoryKube } from '../../../testing/memory-kube.ts';
+
+/** A cluster that starts from its own folder. */
+export const SPEC = { backup: { schedule: '0 3 * * *', target: { bucket: 'backups' } }, initFrom: {} };
+/** The key of {@link BACKUP}. */
+export const KEY = 'team/bao/20261218T030000.000Z-scheduled-1a2b3c4d.snap';
+/** What a search finds by default. */
+export const BACKUP = {
+  key: KEY,
+  sealKeyId: digestOf('key'),
+  started: '2026-12-18T03:00:00Z',
+  openbaoVersion: '2.6.2',
+};
+
+/** Changes the OpenBaoCluster as the API server does. */
+export function change(kube: MemoryKube, fields: object): void {
+  const cluster = kube.get(OpenBaoClusters, 'bao');
+  const generation = (cluster?.metadata.generation ?? 0) + 1;
+  kube.put(OpenBaoClusters, merge(merge(cluster ?? {}, { metadata: { generation } }), fields) as never);
+}
+
+/** Reconciles until the search for the present state exists, and ends it. */
+export async function find(
+  kube: MemoryKube,
+  report: object = { verified: BACKUP },
+  name = 'bao-find',
+): Promise<void> {
+  await kube.reconcile('bao');
+  if (kube.get(Job, name) === undefined) kube.delete(Pod, `${name}-pod`);
+  await kube.reconcile('bao');
+  endJob(kube, name, report);
+  await kube.reconcile('bao');
+}
+
+/** A new cluster whose search has ended. */
+export async function searched(
+  report?: object,
+  spec: object = {},
+  key: string | null = 'key',
+): Promise<MemoryKube> {
+  const kube = new MemoryKube();
+  kube.putCluster('bao', merge(SPEC, spec));
+  if (key !== null) kube.putSealKey('bao', key);
+  await find(kube, report);
+  return kube;
+}
+
+/** Moves the operator's clock forward. */
+export function later(kube: MemoryKube, minutes: number): void {
+  const now = new Date(kube.operator.now().getTime() + minutes * 60_000);
+  Object.assign(kube.operator, { now: () => now });
+}
