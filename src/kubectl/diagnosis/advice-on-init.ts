@@ -1,4 +1,4 @@
-import { isInitProgressing } from '../../api/cluster/init-from.ts';
+import { CHOSEN_BACKUP, isInitProgressing } from '../../api/cluster/init-from.ts';
 import type { Condition } from '../../api/condition.ts';
 import { withoutCommands } from '../../model/backup/login.ts';
 import { initRestoreName } from '../../model/restores.ts';
@@ -63,6 +63,14 @@ export function adviceOnEmptyStart({ cluster }: ClusterState, { spec }: Subject)
 export function hintsOnStart(state: ClusterState, subject: Subject): Advice[] {
   const age = state.now.getTime() - Date.parse(initCondition(state.cluster)?.lastTransitionTime ?? '');
   return !hasSource(subject) && age < UNCHECKED_NOTE ? describeUnchecked(state, subject) : [];
+}
+
+/** Advice on a chosen backup. The operator may not change the resource, so the annotation stays, also in an export of it. */
+export function adviceOnChoice({ cluster }: ClusterState, { kubectl, names }: Subject): Advice[] {
+  const chosen = cluster.metadata.annotations?.[CHOSEN_BACKUP];
+  if (!chosen || cluster.status?.initialized !== true) return [];
+  const says = `An annotation has chosen ${chosen} as the first data, whatever later backups there were. A cluster created from an export of this resource would start with it too. If the data is right, remove the annotation:`;
+  return [{ says, commands: [kubectl(`annotate openbaocluster ${names.cluster} ${CHOSEN_BACKUP}-`)] }];
 }
 
 function hasSource({ spec }: Subject): boolean {

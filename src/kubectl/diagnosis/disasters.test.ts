@@ -266,6 +266,16 @@ test('INIT-6: data that may not be the latest needs attention until its source i
   expect(afterInit('Restored', fromCopy, { backup: 'old.snap' })).toMatchObject({ attention: [], hints: [] });
 });
 
+test.each([true, false])('a chosen backup needs attention once the cluster has data (%s)', (initialized) => {
+  const cluster = changedCluster({ conditions: [READY], initialized });
+  const metadata = { ...cluster.metadata, annotations: { 'openbao.org/init-from': 'old.snap' } };
+  const commands = overviewOf(stateOf('prod', { cluster: { ...cluster, metadata } })).attention.flatMap(
+    (advice) => advice.commands,
+  );
+  const removal = expect.stringContaining('annotate openbaocluster prod openbao.org/init-from-');
+  expect(commands).toEqual(initialized ? [removal] : []);
+});
+
 test('INIT-3: an empty start needs attention until ifNone is removed', () => {
   const startedWith = (ifNone: string) => afterInit('StartedEmpty', { ifNone }, { location: 's3://own' });
   expect(startedWith('Initialize').state).not.toBe('healthy');

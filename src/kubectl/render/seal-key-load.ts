@@ -89,6 +89,6 @@ function beforeData(
     return ['The cluster is paused: the operator continues only once you resume it. See:', status];
   const wait = `wait --for=condition=Ready openbaocluster/${cluster} --timeout=15m`;
   return verified
-    ? ['The operator restores the backup now:', wait]
+    ? ['The operator restores the backup now, unless status shows another obstacle:', wait]
     : ['The operator continues with it:', status];
 }
