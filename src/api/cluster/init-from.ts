@@ -3,8 +3,13 @@ import type { ConditionType } from '../condition.ts';
 import { sourceSchema } from '../restore-source.ts';
 import type { CelRule } from '../schema.ts';
 
-/** Annotation of an OpenBaoCluster: key of the backup to start with. Unlike `source.key`, it does not end up in Git. */
-export const CHOSEN_BACKUP = 'openbao.org/init-from';
+/**
+ * Name of the annotation of an OpenBaoCluster that has the key of the backup to start with. Unlike `source.key`, it does not end up in
+ * Git. It ends with the UID, so a cluster that is created from an export of the resource ignores it.
+ */
+export function choiceAnnotation({ uid }: { readonly uid: string }): string {
+  return `openbao.org/init-from-${uid}`;
+}
 
 /** `spec.initFrom` of an OpenBaoCluster. */
 export const initFromSchema = z

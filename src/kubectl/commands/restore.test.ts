@@ -217,7 +217,7 @@ test.each([
   ['True', false],
 ])('with Initialized %s, a warning that the restore waits for initFrom: %s', (initialized, isWarned) => {
   const conditions = [{ type: 'Initialized', status: initialized }];
-  const cluster = { metadata: { name: 'bao', namespace: 'prod' }, status: { conditions } };
+  const cluster = { metadata: { name: 'bao', namespace: 'prod', uid: '1' }, status: { conditions } };
   const text = describeRestore(cluster as never, chooseBackup({}, { backup: 'x' }), new Date());
-  expect(/^Warning .*waits for spec.initFrom[^]*init-from=KEY/m.test(text)).toBe(isWarned);
+  expect(/^Warning .*waits for spec.initFrom[^]*init-from-1=KEY/m.test(text)).toBe(isWarned);
 });

@@ -1,4 +1,4 @@
-import { CHOSEN_BACKUP, isInitProgressing } from '../../api/cluster/init-from.ts';
+import { isInitProgressing } from '../../api/cluster/init-from.ts';
 import type { Condition } from '../../api/condition.ts';
 import { withoutCommands } from '../../model/backup/login.ts';
 import { initRestoreName } from '../../model/restores.ts';
@@ -27,12 +27,14 @@ export function adviceOnInit(init: Condition, subject: Subject): Advice {
 }
 
 function commandFor(init: Condition, subject: Subject): string {
-  const { kubectl, names } = subject;
+  const { kubectl, names, choice } = subject;
   if (isInitProgressing(init))
     return kubectl(`wait --for=condition=Ready openbaocluster/${names.cluster} --timeout=15m`);
   if (awaitsKey(init)) return loadKeyCommand(subject, 'FILE');
   if (init.reason === 'RestoreFailed')
     return kubectl(`describe openbaorestore ${initRestoreName(names.cluster)}`);
+  if (init.message.includes(`${choice}=`))
+    return kubectl(`annotate openbaocluster ${names.cluster} --overwrite ${choice}=KEY`);
   // The other causes are in the store or in the spec, and the message has their fix.
   return kubectl(`describe openbaocluster ${names.cluster}`);
 }
@@ -63,14 +65,6 @@ export function adviceOnEmptyStart({ cluster }: ClusterState, { spec }: Subject)
 export function hintsOnStart(state: ClusterState, subject: Subject): Advice[] {
   const age = state.now.getTime() - Date.parse(initCondition(state.cluster)?.lastTransitionTime ?? '');
   return !hasSource(subject) && age < UNCHECKED_NOTE ? describeUnchecked(state, subject) : [];
-}
-
-/** Advice on a chosen backup. The operator may not change the resource, so the annotation stays, also in an export of it. */
-export function adviceOnChoice({ cluster }: ClusterState, { kubectl, names }: Subject): Advice[] {
-  const chosen = cluster.metadata.annotations?.[CHOSEN_BACKUP];
-  if (!chosen || cluster.status?.initialized !== true) return [];
-  const says = `An annotation has chosen ${chosen} as the first data, whatever later backups there were. A cluster created from an export of this resource would start with it too. If the data is right, remove the annotation:`;
-  return [{ says, commands: [kubectl(`annotate openbaocluster ${names.cluster} ${CHOSEN_BACKUP}-`)] }];
 }
 
 function hasSource({ spec }: Subject): boolean {

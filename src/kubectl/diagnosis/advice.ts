@@ -6,13 +6,7 @@ import type { Member } from '../../model/members.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import { adviceOnCopies } from './advice-on-copies.ts';
 import { adviceOnPredecessor, adviceOnRetention, adviceOnSealKey, stalledByKey } from './advice-on-data.ts';
-import {
-  adviceOnChoice,
-  adviceOnEmptyStart,
-  adviceOnInit,
-  adviceOnUnchecked,
-  pendingInit,
-} from './advice-on-init.ts';
+import { adviceOnEmptyStart, adviceOnInit, adviceOnUnchecked, pendingInit } from './advice-on-init.ts';
 import { adviceOnMembers } from './advice-on-members.ts';
 import { adviceOnListing, adviceOnLoss, withLostStore } from './bucket.ts';
 import { commandsFor, loginCommandsFor, rehearsalCommandsFor } from './commands-by-reason.ts';
@@ -47,7 +41,6 @@ export function adviceFor(state: ClusterState, members: readonly Member[]): Advi
     // Before any advice to back up: the cluster may be empty by mistake.
     ...adviceOnPredecessor(state, conditions.get('PredecessorBackups'), subject),
     ...adviceOnEmptyStart(state, subject),
-    ...adviceOnChoice(state, subject),
     ...adviceOnUnchecked(state, subject),
     ...adviceOnRetention(state, conditions.get('RetentionHeld'), subject),
     ...adviceOnListing(cluster, subject),

@@ -73,6 +73,13 @@ test.each([
   expect([attention.map(({ says }) => says), commandsOf(attention)]).toEqual([[`why ${reason}`], [command]]);
 });
 
+test('a cluster that waits for a choice has the command for it', () => {
+  const annotation = `openbao.org/init-from-${stateOf('prod').cluster.metadata.uid}`;
+  const init = { ...condition('Initialized', 'False', 'SourceInUse'), message: `${annotation}=a.snap` };
+  const { attention } = day({ conditions: [...WAITING, init] }, { pods: [] });
+  expect(commandsOf(attention)).toEqual([`annotate openbaocluster prod --overwrite ${annotation}=KEY`]);
+});
+
 test('a cluster that is being restored needs no attention', () => {
   const { state, hints } = day({ conditions: [...WAITING, condition('Initialized', 'False', 'Restoring')] });
   expect([state, commandsOf(hints)]).toEqual(['not ready yet', [expect.stringMatching(/^wait --for=/)]]);
@@ -264,16 +271,6 @@ test('INIT-6: data that may not be the latest needs attention until its source i
   expect(afterInit('Restored', { source: {} }, found)).toMatchObject({ state: 'healthy', hints: doubt });
   expect(afterInit('Restored', {}, found, 99_999).hints).toEqual([]);
   expect(afterInit('Restored', fromCopy, { backup: 'old.snap' })).toMatchObject({ attention: [], hints: [] });
-});
-
-test.each([true, false])('a chosen backup needs attention once the cluster has data (%s)', (initialized) => {
-  const cluster = changedCluster({ conditions: [READY], initialized });
-  const metadata = { ...cluster.metadata, annotations: { 'openbao.org/init-from': 'old.snap' } };
-  const commands = overviewOf(stateOf('prod', { cluster: { ...cluster, metadata } })).attention.flatMap(
-    (advice) => advice.commands,
-  );
-  const removal = expect.stringContaining('annotate openbaocluster prod openbao.org/init-from-');
-  expect(commands).toEqual(initialized ? [removal] : []);
 });
 
 test('INIT-3: an empty start needs attention until ifNone is removed', () => {

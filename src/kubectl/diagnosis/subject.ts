@@ -1,3 +1,4 @@
+import { choiceAnnotation } from '../../api/cluster/init-from.ts';
 import type { OldVolume, UnusableSecret } from '../../api/cluster/status.ts';
 import { namesOf, type ClusterNames } from '../../model/names.ts';
 import { kubectlCommand } from '../connection/access.ts';
@@ -21,6 +22,8 @@ export const GRACE_PERIOD = 60_000;
 /** The cluster that advice is about, with what its commands need. */
 export interface Subject {
   readonly names: ClusterNames;
+  /** Name of the annotation that chooses the first data. */
+  readonly choice: string;
   readonly spec: ShownSpec;
   readonly unusableSecrets: readonly UnusableSecret[];
   readonly oldVolumes: readonly OldVolume[];
@@ -34,6 +37,7 @@ export interface Subject {
 export function adviceSubject({ cluster, typed }: Pick<ClusterState, 'cluster' | 'typed'>): Subject {
   return {
     names: namesOf(cluster),
+    choice: choiceAnnotation(cluster.metadata),
     spec: shownSpecOf(cluster),
     unusableSecrets: cluster.status?.unusableSecrets ?? [],
     oldVolumes: cluster.status?.oldVolumes ?? [],

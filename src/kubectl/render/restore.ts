@@ -1,3 +1,4 @@
+import { choiceAnnotation } from '../../api/cluster/init-from.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { formatBytes } from '../../base/units.ts';
 import type { Stored } from '../../kube/object.ts';
@@ -52,7 +53,7 @@ function describeWait(cluster: Stored<OpenBaoCluster>): string[] {
   if (pendingInit({ cluster }) === undefined) return [];
   const warning =
     'the cluster waits for spec.initFrom, and this restore does not end that wait: it replaces the data only afterwards, if that is ' +
-    'within an hour. To choose the first data, annotate the OpenBaoCluster with openbao.org/init-from=KEY instead';
+    `within an hour. To choose the first data, annotate the OpenBaoCluster with ${choiceAnnotation(cluster.metadata)}=KEY instead`;
   return [wrap(warning, 10, 'Warning')];
 }
 

@@ -9,18 +9,12 @@ import { SET_UP } from '../../model/volumes.ts';
 import { reconcileRestore } from '../../restore/reconcile.ts';
 import { afterEachWrite, MemoryKube } from '../../testing/memory-kube.ts';
 import { PLACEHOLDER_MOUNT } from './placeholder.ts';
-import { CHOSEN_BACKUP, PLACEHOLDER } from './state.ts';
+import { PLACEHOLDER } from './state.ts';
 import { BACKUP, change, find, KEY, later, searched, SPEC } from './testing/searches.ts';
+import { CHOSEN_BACKUP, condition, expectWaiting, failure, kinds, reason } from './testing/waiting.ts';
 
-const failure = (code: string) => ({ failure: { code, exitCode: 1, message: `it is ${code}` } });
 const UNUSED = { ...failure('object-missing'), unused: true };
 const INITIALIZE = { initFrom: { ifNone: 'Initialize' } };
-
-const condition = (kube: MemoryKube, wanted = 'Initialized') =>
-  kube.get(OpenBaoClusters, 'bao')?.status?.conditions?.find(({ type }) => type === wanted);
-const reason = (kube: MemoryKube) => condition(kube)?.reason;
-const kinds = (kube: MemoryKube) =>
-  kube.all().filter((name) => /^(StatefulSet|CronJob|Service |Secret team\/bao)/.test(name));
 
 /** Lets the first member serve. */
 function serve(kube: MemoryKube, data: 'placeholder' | 'real'): void {
@@ -46,17 +40,6 @@ async function restoring(phase: string): Promise<MemoryKube> {
   const status = { phase, message: 'the cause', key: KEY, completionTime: kube.operator.now().toISOString() };
   kube.put(OpenBaoRestores, { ...kube.get(OpenBaoRestores, 'bao-init'), status } as never);
   return kube;
-}
-
-function expectWaiting(kube: MemoryKube, why: string, message: string): void {
-  expect(condition(kube)).toMatchObject({
-    status: 'False',
-    reason: why,
-    message: expect.stringContaining(message),
-  });
-  expect(condition(kube, 'Ready')).toMatchObject({ status: 'False', reason: 'AwaitingRestore' });
-  expect(condition(kube, 'Stalled')).toMatchObject({ status: 'True', reason: 'InitBlocked' });
-  expect(kinds(kube).filter((name) => name !== 'Secret team/bao-unseal-key')).toEqual([]);
 }
 
 describe('INIT-1: a new cluster waits, and continues by itself', () => {
@@ -314,62 +297,6 @@ describe('a source that has stayed in Git', () => {
       expectWaiting(kube, 'SourceUnusable', 'spec.backup.target has own.snap');
     },
   );
-});
-
-describe('INIT-4: a backup from after the creation of the cluster', () => {
-  const FRESH = { verified: { ...BACKUP, started: '2026-12-18T09:30:00Z' } };
-
-  test('makes it wait until the user names that backup', async () => {
-    const kube = await searched(FRESH);
-    expectWaiting(kube, 'SourceInUse', `${CHOSEN_BACKUP}=${KEY}`);
-    change(kube, { metadata: { annotations: { [CHOSEN_BACKUP]: KEY } } });
-    await find(kube, FRESH);
-    expect(kube.get(Job, 'bao-find')?.spec?.template.spec?.containers[0]?.args).toContain(KEY);
-    await find(kube, FRESH, 'bao-find-1');
-    expect(reason(kube)).toBe('Restoring');
-  });
-
-  const LAST = { verified: { ...BACKUP, key: 'last.snap', started: '2026-12-18T09:31:00Z' } };
-  async function confirm(kube: MemoryKube, report: typeof FRESH): Promise<MemoryKube> {
-    change(kube, { metadata: { annotations: { [CHOSEN_BACKUP]: report.verified.key } } });
-    await find(kube, report);
-    return kube;
-  }
-
-  test('does not hide a last backup that the old cluster has made since the message', async () => {
-    const kube = await confirm(await searched(FRESH), FRESH);
-    expect(kube.get(Job, 'bao-find-1')?.spec?.template.spec?.containers[0]?.args).toContain('latest');
-    await find(kube, LAST, 'bao-find-1');
-    expectWaiting(kube, 'SourceInUse', `${CHOSEN_BACKUP}=last.snap`);
-    await confirm(kube, LAST);
-    expect(kube.get(StatefulSet, 'bao')).toBeUndefined();
-    await find(kube, LAST, 'bao-find-1');
-    expect(condition(kube)?.message).toBe('starting the first member for last.snap');
-  });
-
-  test('is restored if the later one is damaged, or if the spec names it too', async () => {
-    const kube = await confirm(await searched(FRESH), FRESH);
-    await find(kube, failure('snapshot-unproven'), 'bao-find-1');
-    const named = await confirm(await searched(FRESH, { initFrom: { source: { key: KEY } } }), FRESH);
-    expect([reason(kube), reason(named)]).toEqual(['Restoring', 'Restoring']);
-  });
-
-  test('is restored although the store marks it as discarded', async () => {
-    const kube = await confirm(await searched(FRESH), FRESH);
-    await find(kube, { verified: { ...FRESH.verified, discarded: { restored: 'old.snap' } } }, 'bao-find-1');
-    expect(reason(kube)).toBe('Restoring');
-  });
-
-  test('names the annotation if that is mistyped', async () => {
-    const kube = await searched(FRESH);
-    change(kube, { metadata: { annotations: { [CHOSEN_BACKUP]: 'typo' } } });
-    await find(kube, failure('object-missing'));
-    expectWaiting(kube, 'SourceUnusable', `the annotation ${CHOSEN_BACKUP} selects the backup`);
-  });
-
-  test('is restored into an isolated cluster', async () => {
-    expect(reason(await searched(FRESH, { network: { isolated: true } }))).toBe('Restoring');
-  });
 });
 
 describe('the restore', () => {

@@ -12,7 +12,7 @@ import { hasSameDigest, withDigest } from '../../model/job-digest.ts';
 import { readSealKeyIds } from '../../model/secrets.ts';
 import { checkSecret, credentialsProblem } from '../backup/check-secrets.ts';
 import { sourceInput, verifyArguments, type NamedSource } from '../backup/source-job.ts';
-import { CHOSEN_BACKUP, locationOf, sourceOf } from './state.ts';
+import { chosenKey, locationOf, sourceOf } from './state.ts';
 
 /** Seconds for which a finished search stays, and so the longest that its result is used. */
 const SEARCH_TTL = 3_600;
@@ -71,8 +71,8 @@ function besidesUsed(ctx: ReadContext, first: Search): RestoreSource[] {
 }
 
 /** Whether the annotation names the backup. */
-export function isChosen({ cluster }: ReadContext): boolean {
-  return Boolean(cluster.metadata.annotations?.[CHOSEN_BACKUP]);
+export function isChosen(ctx: ReadContext): boolean {
+  return Boolean(chosenKey(ctx));
 }
 
 /** Whether a backup began after this cluster was created, which shows that the old one was alive then. */
@@ -143,7 +143,7 @@ async function observeSearch(ctx: ReadContext, named: NamedSource, name: string)
   };
   // Search again when a wait ends: there may be a newer backup by then.
   const inputs = [credentials.version, await readSealKeyIds(ctx), spec.version];
-  const chosen = ctx.cluster.metadata.annotations?.[CHOSEN_BACKUP] ?? [];
+  const chosen = chosenKey(ctx) ?? [];
   const job = withDigest(manifest, JSON.stringify(inputs.concat(chosen)));
   const previous = runsOf(ctx, 'restore').find((each) => each.job.metadata.name === name);
   const run = hasSameDigest(previous?.job, job) ? previous : undefined;

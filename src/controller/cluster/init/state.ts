@@ -1,4 +1,4 @@
-import { CHOSEN_BACKUP } from '../../../api/cluster/init-from.ts';
+import { choiceAnnotation } from '../../../api/cluster/init-from.ts';
 import type { Condition } from '../../../api/condition.ts';
 import type { RestoreSource } from '../../../api/restore-source.ts';
 import type { PersistentVolumeClaim } from '../../../kube/kinds.ts';
@@ -11,8 +11,6 @@ import { hasData } from '../seal-key.ts';
 
 /** The condition of `spec.initFrom`. */
 export const INITIALIZED = 'Initialized';
-
-export { CHOSEN_BACKUP };
 
 /** Annotation of a volume that may hold a placeholder: {@link STARTING}, or its cluster ID once a restore may replace it. */
 export const PLACEHOLDER = 'openbao.org/placeholder';
@@ -50,10 +48,15 @@ export function markOf(volume: Stored<PersistentVolumeClaim> | undefined): strin
   return volume?.metadata.annotations?.[PLACEHOLDER];
 }
 
-/** `spec.initFrom.source`, with the backup that the annotation {@link CHOSEN_BACKUP} names. */
-export function sourceOf({ cluster, spec }: ReadContext): NamedSource {
-  const source: RestoreSource = spec.initFrom?.source ?? {};
-  const key = cluster.metadata.annotations?.[CHOSEN_BACKUP];
+/** Key of the backup that the {@link choiceAnnotation} names. */
+export function chosenKey({ cluster: { metadata } }: ReadContext): string | undefined {
+  return metadata.annotations?.[choiceAnnotation(metadata)];
+}
+
+/** `spec.initFrom.source`, with the {@link chosenKey}. */
+export function sourceOf(ctx: ReadContext): NamedSource {
+  const source: RestoreSource = ctx.spec.initFrom?.source ?? {};
+  const key = chosenKey(ctx);
   return { source: key ? { ...source, key } : source, field: 'spec.initFrom.source' };
 }
 

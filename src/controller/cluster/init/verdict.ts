@@ -1,4 +1,4 @@
-import type { INIT_CONDITIONS } from '../../../api/cluster/init-from.ts';
+import { choiceAnnotation, type INIT_CONDITIONS } from '../../../api/cluster/init-from.ts';
 import { sentence, withoutStop } from '../../../base/failure.ts';
 import { shellWord } from '../../../base/shell.ts';
 import { isOlder, minorOf } from '../../../base/version.ts';
@@ -23,7 +23,7 @@ import {
   type FoundBackup,
   type Search,
 } from './search.ts';
-import { CHOSEN_BACKUP, locationOf } from './state.ts';
+import { locationOf } from './state.ts';
 
 /** How far `spec.initFrom` is: a reason of its condition. */
 export interface Verdict {
@@ -198,7 +198,7 @@ function adviceFor(ctx: ReadContext, code: string): string {
   if (ABOUT_ONE_BACKUP.has(code)) return `To start with a particular backup: ${chooseCommand(ctx, 'KEY')}`;
   const { copies = [], executorImage } = ctx.spec.backup ?? {};
   const advice = [
-    `${isChosen(ctx) ? `the annotation ${CHOSEN_BACKUP}` : 'spec.initFrom.source'} selects the backup`,
+    `${isChosen(ctx) ? `the annotation ${choiceAnnotation(ctx.cluster.metadata)}` : 'spec.initFrom.source'} selects the backup`,
     ...(copies.length > 0 ? ['its field copy names another store'] : []),
     ...(code === 'object-missing' && executorImage
       ? ['ifNone needs an executorImage of 0.2.0 or later']
@@ -207,8 +207,8 @@ function adviceFor(ctx: ReadContext, code: string): string {
   return advice.join('; ');
 }
 
-function chooseCommand({ names }: ReadContext, key: string): string {
-  const annotation = shellWord(`${CHOSEN_BACKUP}=${key}`);
+function chooseCommand({ cluster, names }: ReadContext, key: string): string {
+  const annotation = shellWord(`${choiceAnnotation(cluster.metadata)}=${key}`);
   return `kubectl annotate openbaocluster ${names.cluster} --namespace=${names.namespace} --overwrite ${annotation}`;
 }
 
