@@ -29,6 +29,9 @@ export async function runInSession(
   { env, signal }: { readonly env: NodeJS.ProcessEnv; readonly signal: AbortSignal },
 ): Promise<number> {
   const folder = await mkdtemp(join(tmpdir(), 'kubectl-openbao-'));
+  // Ctrl-\ reaches the program too. If it ended this process, an emergency token would stay valid.
+  const ignore = (): undefined => undefined;
+  process.on('SIGQUIT', ignore);
   try {
     const caFile = join(folder, 'ca.crt');
     if (ca !== undefined) await writeFile(caFile, ca);
@@ -43,6 +46,7 @@ export async function runInSession(
     signal.throwIfAborted();
     throw new Failure('config', `cannot run ${program}: ${messageOf(error)}`, { cause: error });
   } finally {
+    process.off('SIGQUIT', ignore);
     await rm(folder, { recursive: true, force: true });
   }
 }
