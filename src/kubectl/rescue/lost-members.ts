@@ -1,4 +1,5 @@
 import { Failure } from '../../base/failure.ts';
+import { PATHS } from '../../model/server-pod.ts';
 import type { Survey, SurveyedMember } from './survey.ts';
 
 /** Milliseconds for which a member that is not ready may just be restarting. */
@@ -86,6 +87,7 @@ export function requireGone(survey: Survey, lost: readonly string[]): SurveyedMe
   if (unnamed.length > 0) {
     throw new Failure('config', `${statesOf(unnamed)}: that data may come back, and may be newer`, {
       hint:
+        adviceOnPeersFiles(unnamed) +
         'Bring it back if you can: the cluster then recovers by itself. If it is permanently lost, make sure that failed nodes are ' +
         `off, and add --lost=${doubtful.map(({ name }) => name).join(',')}. The disks are kept.`,
     });
@@ -100,6 +102,14 @@ export function requireGone(survey: Survey, lost: readonly string[]): SurveyedMe
     );
   }
   return withData;
+}
+
+/** Such a member is intact, and needs no rescue. Empty if there is none. */
+function adviceOnPeersFiles(members: readonly SurveyedMember[]): string {
+  const blocked = members.filter(({ probe }) => probe.role === 'sealed' && probe.hasPeersFile);
+  if (blocked.length === 0) return '';
+  const names = blocked.map(({ name }) => name).join(' and ');
+  return `An invalid peers.json keeps a member sealed: first remove ${PATHS.data}/raft/peers.json from ${names}, and see the manual under "When it refuses". `;
 }
 
 function mayBeAlive({ pod, probe, crashes, runsUnready }: SurveyedMember, now: Date): boolean {

@@ -110,6 +110,12 @@ describe('RESCUE-1: it changes nothing', () => {
       /bao-2 is sealed, and has a raft.peers.json: that data may come back/,
     ],
     [
+      'with the remedy for a peers.json, before that of --lost',
+      [DEAD, {}, { role: 'sealed', unreadyFor: 90, hasPeersFile: true }],
+      {},
+      /first remove .openbao.data.raft.peers.json from bao-2, .*--lost=/,
+    ],
+    [
       'after a single crash',
       [EMPTY, {}, { ...DEAD, unreadyFor: 20, container: crashedAt('08:00:00') }],
       BOTH,
