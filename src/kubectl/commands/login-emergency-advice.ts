@@ -92,8 +92,6 @@ async function adviceOnUser(send: Send, accessor: string): Promise<string[]> {
   const user = userSchema.safeParse(await send('GET', USER_PATH)).data?.data;
   const { token_policies: policies = [], token_bound_cidrs: cidrs = [] } = user ?? {};
   const others = policies.filter((name) => name !== policy && name !== 'default');
-  const alias = { alias_name: username, alias_mount_accessor: accessor };
-  const entity = entitySchema.safeParse(await send('POST', 'identity/lookup/entity', alias)).data?.data;
   return [
     ...(others.length === 0
       ? []
@@ -106,6 +104,14 @@ async function adviceOnUser(send: Send, accessor: string): Promise<string[]> {
           `The user can log in only from ${printable(cidrs.join(', '))}. To allow all addresses:`,
           `  bao write ${USER_PATH} token_bound_cidrs=`,
         ]),
+    ...(await adviceOnEntity(send, accessor)),
+  ];
+}
+
+async function adviceOnEntity(send: Send, accessor: string): Promise<string[]> {
+  const alias = { alias_name: username, alias_mount_accessor: accessor };
+  const entity = entitySchema.safeParse(await send('POST', 'identity/lookup/entity', alias)).data?.data;
+  return [
     ...(entity?.disabled !== true
       ? []
       : [
