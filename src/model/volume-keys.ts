@@ -7,14 +7,11 @@ export const SEALED_BY = 'openbao.org/sealed-by';
 /** Annotation of a volume: JSON list of further keys that may encrypt the root key instead. */
 export const OTHER_KEYS = 'openbao.org/other-seal-keys';
 
+const idsSchema = z.array(z.string()).catch([]);
+
 /** IDs of the static seal keys that the data on these volumes may need, the last known one first. */
 export function markedKeys(claims: readonly PersistentVolumeClaim[]): string[] {
   const all = claims.map(({ metadata }) => metadata?.annotations ?? {});
-  const others = all.flatMap((one) =>
-    z
-      .array(z.string())
-      .catch([])
-      .parse(parseJson(one[OTHER_KEYS] ?? '')),
-  );
+  const others = all.flatMap((one) => idsSchema.parse(parseJson(one[OTHER_KEYS] ?? '[]')));
   return [...new Set([...all.flatMap((one) => one[SEALED_BY] ?? []), ...others])];
 }

@@ -74,6 +74,8 @@ export const manifestSchema = z.object({
   provenBy: line,
 });
 
+const versionSchema = z.object({ version: z.int() }).catch({ version: 0 });
+
 /** `provenBy` of a manifest that a later run has written. Its `finished` is only when the store received the snapshot. */
 export const ADOPTED = 'reading the stored object';
 
@@ -87,7 +89,7 @@ export type BackupManifest = z.output<typeof manifestSchema>;
  */
 export function parseManifest(text: string, name = 'manifest'): BackupManifest {
   const value = parseJson(text);
-  const { version } = z.object({ version: z.int() }).catch({ version: 0 }).parse(value);
+  const { version } = versionSchema.parse(value);
   if (version > 1) {
     throw new Failure(
       'not-a-backup',
