@@ -46,6 +46,7 @@ test.each([
   ['a byte-order mark and CRLF', `\uFEFF${CREATED.replaceAll('\n', '\r\n')}`],
   ['PowerShell', Buffer.from(`\uFEFF${CREATED}`, 'utf16le')],
   ['a web page', CREATED.replaceAll('  ', '\u00A0\u00A0')],
+  ['the indentation of a wiki', formatSealKeyFile(NAME, { key }).replaceAll(/^/gm, '    ')],
   ['an entry that is no key', CREATED.replace('data:', 'data:\n  note: YWJj')],
   ['JSON', JSON.stringify(SECRET, undefined, 4)],
   ['a list', JSON.stringify({ apiVersion: 'v1', items: [parse(OTHER), SECRET], kind: 'List' })],

@@ -64,7 +64,9 @@ export function formatSealKeyFile(name: string, keys: KeyEntries): string {
 /** Whether a file is meant as a Kubernetes manifest, even if it is damaged. */
 export function isManifest(bytes: Uint8Array): boolean {
   const text = readText(bytes, 'file', 'any');
-  return /^(apiVersion|kind|data|stringData):|^\{\s*"apiVersion"|"kind"\s*:\s*"Secret"/m.test(text);
+  return /^(apiVersion|kind|data|stringData):|^[ \u00A0]+kind:\sSecret\b|^\{\s*"apiVersion"|"kind"\s*:\s*"Secret"/m.test(
+    text,
+  );
 }
 
 /**
