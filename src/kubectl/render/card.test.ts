@@ -179,6 +179,7 @@ test('after a change of the key, both keys are on the card and in the configurat
 test('warns if the Secret is gone or has another key than the backup needs', async () => {
   for (const { card, text } of [await cardOf(recorded), await cardOf(cluster, {})]) {
     expect(text.replace(/\s+/g, ' ')).toContain('the Secret prod-unseal-key does not have this key');
+    expect(text.replace(/\s+/g, ' ')).toContain('Restart no member');
     expect(card.seal.sha256).toBeUndefined();
   }
 });

@@ -91,7 +91,7 @@ function sealIn({ seal, namespace, cluster }: Card): (string | undefined)[] {
   }
   if (seal.keyMissing === true) {
     return [
-      `static${id}. WARNING: the Secret ${secret ?? ''} does not have this key, and nothing else opens the backup. Find it, and keep a copy elsewhere.`,
+      `static${id}. WARNING: the Secret ${secret ?? ''} does not have this key, and nothing else opens the backup. Restart no member: it may have the only copy. Run kubectl openbao seal-key load, and keep a copy elsewhere.`,
     ];
   }
   return [
