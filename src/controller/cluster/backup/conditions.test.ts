@@ -79,6 +79,8 @@ describe('backups are healthy', () => {
     const finding = healthFinding(backup, { count: 4 }, seen);
     expect(finding).toMatchObject({ status: 'Unknown', reason: 'NoBackupYet' });
     expect(finding.message).toContain('made no backup yet. Those in the bucket (4) are from an earlier');
+    // Until its ID is known, it may also run on its old volumes, which have later writes.
+    expect(finding.message).toContain('Only if this one has come back empty');
   });
 
   test('advises no second restore after a start from a backup', () => {

@@ -115,7 +115,7 @@ function noBackupMessage(count: number, { startedWith }: Health): string {
     return `no backup has been made since the cluster started with ${startedWith}`;
   return count === 0
     ? 'no backup has been made yet'
-    : `this cluster has made no backup yet. Those in the bucket (${count}) are from an earlier cluster with its name. If this one should have their data, restore it before the first backup`;
+    : `this cluster has made no backup yet. Those in the bucket (${count}) are from an earlier cluster with its name. Only if this one has come back empty, and should have their data, restore it before the first backup`;
 }
 
 function failureMessage(status: BackupStatus, storageHint: string | undefined): string | undefined {
