@@ -448,6 +448,8 @@ describe('the cluster of a load', () => {
 
 test('a key that is given in place of the file is not repeated', () => {
   expect(() => readSealKeyFile(right.key.toString('base64'))).toThrow(/^cannot read the file \(ENOENT\)$/);
+  const content = `data:\n  key: ${right.key.toString('base64')}\nkind: Secret`;
+  expect(() => readSealKeyFile(content)).toThrow(/^cannot read the file \(\w+\)$/);
 });
 
 test.each(['hex', 'base64'] as const)(
