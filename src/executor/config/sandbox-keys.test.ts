@@ -1,3 +1,4 @@
+import { execFileSync, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -46,6 +47,21 @@ test.each([
   [{ keyId: 'ours', rootKeyId: 'ours' }, current({ ...third, id: 'ours' })],
 ])('KEYFILE-4: a backup with %j gets only its keys from a key file', (needs, options) => {
   expect(optionsFor(KEY_FILE, needs)).toEqual(options);
+});
+
+test.each([KEY_FILE, SERVER])('a pipe serves more than one sandbox (%#)', (file) => {
+  const pipe = `${file}.pipe`;
+  execFileSync('mkfifo', [pipe]);
+  // The second, empty write ends a repeated read instead of blocking it.
+  const script = 'cat "$0" > "$1"; sleep 1; : > "$1"';
+  const writer = spawn('sh', ['-c', script, file, pipe], { stdio: 'ignore' });
+  const needs = { keyId: third.id, rootKeyId: third.id };
+  try {
+    const expected = optionsFor(file, needs);
+    expect([optionsFor(pipe, needs), optionsFor(pipe, needs)]).toEqual([expected, expected]);
+  } finally {
+    writer.kill();
+  }
 });
 
 test('a backup that does not name the key of its root key also gets the previous key', () => {

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import {
   isManifest,
@@ -9,6 +9,7 @@ import {
 } from '../../api/seal-key-file.ts';
 import { digestOf } from '../../base/digest.ts';
 import { Failure } from '../../base/failure.ts';
+import { readRepeatably } from '../../base/named-file.ts';
 import type { Seal } from '../../sandbox/seal-configuration.ts';
 import type { BackupFacts } from '../../snapshot/facts.ts';
 
@@ -95,7 +96,7 @@ function staticOptions([current, previous]: readonly KeyOption[]): Seal['options
 /** Undefined for a folder or an unreadable file: the reader of configurations handles those. */
 function contentOf(path: string): Buffer | undefined {
   try {
-    return readFileSync(path);
+    return readRepeatably(path);
   } catch {
     return undefined;
   }
