@@ -93,6 +93,17 @@ test('the settings are those that reading the bucket takes, and the key is named
   expect((await cardOf(changed(outside))).text).not.toContain('WARNING');
 });
 
+test.each([
+  ['http://store:8333', true],
+  ['http://store.prod:8333', true],
+  ['https://store.prod.example', false],
+  ['https://example.com', false],
+  ['https://[::1]', false],
+])('a store at %s is inside Kubernetes: %s', async (endpoint, isInside) => {
+  const { text } = await cardOf(changed({ backup: { target: { bucket: 'b', endpoint }, jwtAuthRole: 'b' } }));
+  expect(text.includes('WARNING')).toBe(isInside);
+});
+
 test('without the right to read Secrets the usual keys are named', async () => {
   const { card, text } = await cardOf(cluster, {});
   expect(card.credentials).toEqual({ secret: 's3', keys: ['accessKeyId', 'secretAccessKey'] });

@@ -59,9 +59,12 @@ function copiesOn({ copies = [] }: Card): string[] {
 }
 
 /** Whether the store seems to run in the Kubernetes cluster whose loss the card is for. */
-function isInside({ settings: { endpoint = '' } }: Card): boolean {
+function isInside({ namespace, settings: { endpoint = '' } }: Card): boolean {
   const { hostname = '' } = URL.parse(endpoint) ?? {};
-  return /\.svc$|\.svc\.|\.cluster\.local$/.test(hostname) || (hostname !== '' && !/[.:]/.test(hostname));
+  // SERVICE.NAMESPACE of another namespace cannot be distinguished from a domain.
+  const [service = '', domain = namespace, ...rest] = hostname.split('.');
+  const isService = /^[a-z]/.test(service) && domain === namespace && rest.length === 0;
+  return isService || /\.svc$|\.svc\.|\.cluster\.local$/.test(hostname);
 }
 
 const INSIDE =
