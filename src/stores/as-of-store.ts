@@ -24,7 +24,7 @@ export class AsOfStore implements ObjectStore {
         'config',
         `--as-of: works only with versioned S3 buckets, not with ${live.location}`,
         {
-          hint: 'Undelete the backups with the tools of the provider (see docs/stolen-key.md), and select one with --before.',
+          hint: 'Undelete the backups with the tools of the provider (see docs/stolen-key.md), and select one with --before (source.before in an OpenBaoRestore or spec.initFrom).',
         },
       );
     }
@@ -75,7 +75,7 @@ export class AsOfStore implements ObjectStore {
         'config',
         `--as-of: ${this.live.location} has no versioning, so its past is unknown`,
         {
-          hint: 'To select one of the backups that are there now, use --before.',
+          hint: 'To select one of the backups that are there now, use --before instead (source.before in an OpenBaoRestore or spec.initFrom).',
         },
       );
     }
