@@ -1,5 +1,10 @@
+import { X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
+import tls from 'node:tls';
 import { expect, test } from '@jest/globals';
+import { IMAGES } from '../../../emulators/images.ts';
 import { earlierVersion, missingImage, VERSIONS } from '../../../emulators/versions.ts';
+import { reloadsCertificate } from '../../../src/controller/manifests/configuration.ts';
 import { CronJob, PersistentVolumeClaim, Pod, Secret, StatefulSet } from '../../../src/kube/kinds.ts';
 import { authority } from '../../servers/certificates.ts';
 import { shared } from '../../servers/shared.ts';
@@ -13,6 +18,19 @@ const bao = shared(() => ManagedCluster.start(space(), 'bao', { replicas: 3 }));
 
 async function peers(cluster: ManagedCluster): Promise<string[]> {
   return (await cluster.peers()).map((server) => server.node_id).sort();
+}
+
+async function servesCurrentCertificate(member: string): Promise<boolean> {
+  const { namespace, certificate } = bao().names;
+  const { data = {} } = (await space().client.get(Secret, { namespace, name: certificate })) ?? {};
+  const [current, ca] = [atob(data['tls.crt'] ?? ''), atob(data['ca.crt'] ?? '')];
+  await using forward = await space().forward(member, 8200);
+  const { hostname: host, port } = new URL(`https://${forward.host}`);
+  const socket = tls.connect({ host, port: Number(port), ca });
+  await once(socket, 'secureConnect');
+  const served = socket.getPeerX509Certificate();
+  socket.destroy();
+  return served?.fingerprint256 === new X509Certificate(current).fingerprint256;
 }
 
 test('a short manifest gives three unsealed members that form one cluster', async () => {
@@ -125,12 +143,12 @@ test('a certificate that is gone is made again, and members load it one by one',
   const before = await space().client.get(Pod, { namespace, name: 'bao-1' });
   await space().client.delete(Secret, { namespace, name: certificate });
   await space().kubectl('annotate', 'obc', 'bao', 'test=look-again');
-  await space().until(
-    Pod,
-    'bao-1',
-    'is another one',
-    ({ metadata }) => metadata.uid !== before?.metadata.uid,
-  );
+  const isSamePod = ({ metadata }: Pod): boolean => metadata?.uid === before?.metadata.uid;
+  if (reloadsCertificate(IMAGES.openbao)) {
+    // The kubelet takes up to two minutes to update a mounted Secret.
+    await until('bao-1 serves the new certificate', () => servesCurrentCertificate('bao-1'), 240_000);
+    expect(isSamePod(await space().until(Pod, 'bao-1', 'is there', () => true))).toBe(true);
+  } else await space().until(Pod, 'bao-1', 'is another one', (pod) => !isSamePod(pod));
   await bao().until('has three members again', ({ members }) => members === '3/3');
   expect(await bao().secret('kept')).toBe('through all of this');
 });
