@@ -95,6 +95,7 @@ test('the settings are those that reading the bucket takes, and the key is named
 
 test.each([
   ['http://store:8333', true],
+  ['http://3store:8333', true],
   ['http://store.prod:8333', true],
   ['https://store.prod.example', false],
   ['https://example.com', false],

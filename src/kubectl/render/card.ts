@@ -63,7 +63,7 @@ function isInside({ namespace, settings: { endpoint = '' } }: Card): boolean {
   const { hostname = '' } = URL.parse(endpoint) ?? {};
   // SERVICE.NAMESPACE of another namespace cannot be distinguished from a domain.
   const [service = '', domain = namespace, ...rest] = hostname.split('.');
-  const isService = /^[a-z]/.test(service) && domain === namespace && rest.length === 0;
+  const isService = /^[^:]+$/.test(service) && domain === namespace && rest.length === 0;
   return isService || /\.svc$|\.svc\.|\.cluster\.local$/.test(hostname);
 }
 
