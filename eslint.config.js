@@ -58,6 +58,16 @@ const layerWalls = (room, layers) =>
 const walls = [
   ...Object.keys(ROOMS).map((room) => wall([`src/${room}/**/*.ts`], roomWall(room))),
   ...Object.entries(LAYERS).flatMap(([room, layers]) => layerWalls(room, layers)),
+  {
+    files: ['src/**/*.ts'],
+    ignores: ['src/simulation/**', '**/*.test.ts', '**/testing/*.ts'],
+    rules: {
+      '@typescript-eslint/no-restricted-imports': [
+        'error',
+        { patterns: [{ regex: '/simulation/', message: 'Only tests may import the simulation.' }] },
+      ],
+    },
+  },
 ];
 
 export default tseslint.config(

@@ -39,7 +39,7 @@ export default {
   // With --coverage. V8 adds a third to the tests' processor time; Babel's instrumentation more than doubles it.
   coverageProvider: 'v8',
   // Files that no test loads count too.
-  collectCoverageFrom: ['src/**/*.ts', '!**/*.test.ts', '!**/testing/**'],
+  collectCoverageFrom: ['src/**/*.ts', '!**/*.test.ts', '!**/testing/**', '!src/simulation/**'],
   coverageReporters: ['json-summary', 'lcovonly', ['text', { file: 'coverage.txt' }]],
   projects: [
     { ...base, displayName: 'unit', roots: ['<rootDir>/src', '<rootDir>/scripts', '<rootDir>/emulators'] },

@@ -1,0 +1,122 @@
+import { EventEmitter } from 'node:events';
+import type { SimulatedClock } from './clock.ts';
+import type { Files } from './files.ts';
+
+/** How a process is started, and what happens to it. */
+export interface Launch {
+  /** Who runs it, for the model: `production`, `clone`, `operator`, `person`. */
+  readonly owner: string;
+  /** Its arguments, without the program. */
+  readonly args: readonly string[];
+  readonly env: Readonly<Record<string, string>>;
+  readonly files: Files;
+  /** What a person types at a question. Without it there is no terminal. */
+  readonly types?: string | undefined;
+  /** Milliseconds by which the clock of its machine is ahead. */
+  readonly clockAhead?: number | undefined;
+  /** Milliseconds that each request takes. */
+  readonly latency?: number | undefined;
+  /** It is killed right after this many writes have taken effect, before it learns of the last. */
+  readonly diesAfterWrites?: number | undefined;
+  /** Whether it runs for ever, so that its timers may be late when idle time is skipped. */
+  readonly isDaemon?: boolean;
+}
+
+/** The exit code of a process that was killed. */
+export const KILLED = 137;
+
+const DEFAULT_LATENCY = 4;
+
+/** One process: its timers, requests and output. Once it has ended, nothing that it began continues. */
+export class SimulatedProcess {
+  readonly launch: Launch;
+  /** Gets the signals that the program listens to. */
+  readonly signals = new EventEmitter();
+  readonly started: number;
+  stdout = '';
+  stderr = '';
+  /** Undefined while it runs. */
+  exitCode: number | undefined;
+  readonly #clock: SimulatedClock;
+  readonly #cleanups = new Set<() => void>();
+  #writesLeft: number;
+
+  constructor(clock: SimulatedClock, launch: Launch) {
+    this.#clock = clock;
+    this.launch = launch;
+    this.started = clock.now();
+    this.#writesLeft = launch.diesAfterWrites ?? Infinity;
+  }
+
+  /** Whether it has exited or was killed. */
+  get hasEnded(): boolean {
+    return this.exitCode !== undefined;
+  }
+
+  /** Milliseconds since the epoch, by the clock of its machine. */
+  now(): number {
+    return this.#clock.now() + (this.launch.clockAhead ?? 0);
+  }
+
+  /** Sets a timer, and returns a function that cancels it. */
+  after(milliseconds: number, run: () => void, mayBeLate = this.launch.isDaemon): () => void {
+    if (this.hasEnded) return () => undefined;
+    const fire = (): void => {
+      this.#cleanups.delete(cancel);
+      run();
+    };
+    const cancel = this.#clock.after(milliseconds, fire, mayBeLate);
+    this.#cleanups.add(cancel);
+    return () => {
+      this.#cleanups.delete(cancel);
+      cancel();
+    };
+  }
+
+  /** Runs something after the time that a request takes. */
+  afterLatency(run: () => void): void {
+    this.after(this.launch.latency ?? DEFAULT_LATENCY, run, false);
+  }
+
+  /** Sends a request, which a server handles at once on arrival. It never settles if the process ends first. */
+  request<T>(handle: () => T): Promise<T> {
+    return new Promise((resolve) => {
+      this.afterLatency(() => {
+        const result = Promise.try(handle);
+        if (this.hasEnded) result.catch(() => undefined);
+        else resolve(result);
+      });
+    });
+  }
+
+  /** A server calls this when a write of this process has taken effect. */
+  wrote(): void {
+    this.#writesLeft -= 1;
+    if (this.#writesLeft <= 0) this.end(KILLED);
+  }
+
+  /** Has it killed after this many further writes. */
+  dieAfter(writes: number): void {
+    this.#writesLeft = writes;
+  }
+
+  /** Sends a signal. Without a listener, it ends the process. */
+  signal(name: 'SIGINT' | 'SIGTERM'): void {
+    if (!this.hasEnded && !this.signals.emit(name, name)) this.end(name === 'SIGINT' ? 130 : 143);
+  }
+
+  /** Calls `cleanUp` when it ends, and returns a function that takes that back. */
+  onEnd(cleanUp: () => void): () => void {
+    if (this.hasEnded) cleanUp();
+    else this.#cleanups.add(cleanUp);
+    return () => this.#cleanups.delete(cleanUp);
+  }
+
+  /** Ends it at once. */
+  end(exitCode: number): void {
+    if (this.hasEnded) return;
+    this.exitCode = exitCode;
+    for (const cleanUp of this.#cleanups) cleanUp();
+    this.#cleanups.clear();
+  }
+}
