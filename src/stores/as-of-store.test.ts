@@ -1,28 +1,34 @@
 import { text } from 'node:stream/consumers';
 import { expect, test } from '@jest/globals';
+import { Bucket } from '../simulation/store/bucket.ts';
+import { MemoryStore } from '../simulation/store/memory-store.ts';
 import { AsOfStore } from './as-of-store.ts';
 import type { ObjectStore } from './store.ts';
-import { MemoryStore } from './testing/memory-store.ts';
-import { MemoryVersions } from './testing/memory-versions.ts';
 
 const { signal } = new AbortController();
 
-const versions = new MemoryVersions()
-  .add('a/deleted-before', 1, 'x')
-  .add('a/deleted-before', 2)
-  .add('a/deleted-after', 1, 'good')
-  .add('a/deleted-after', 10)
-  .add('a/overwritten', 1, 'good')
-  .add('a/overwritten', 5, 'forged')
-  .add('a/overwritten', 20, 'forged again')
-  .add('a/replaced', 1, 'outdated')
-  .add('a/replaced', 2)
-  .add('a/replaced', 3, 'good')
-  .add('a/stored-at-that-time', 10, 'forged')
-  .add('a/later', 11, 'forged');
+/** A store whose keys were written and deleted at these times in seconds. */
+function storeWithPast(): MemoryStore {
+  const bucket = new Bucket({ now: () => 30_000 }, { isVersioned: true });
+  const put = (key: string, seconds: number, content: string): void =>
+    bucket.put(key, Buffer.from(content), new Date(seconds * 1_000));
+  const remove = (key: string, seconds: number): void => bucket.delete(key, new Date(seconds * 1_000));
+  put('a/deleted-before', 1, 'x');
+  remove('a/deleted-before', 2);
+  put('a/deleted-after', 1, 'good');
+  remove('a/deleted-after', 10);
+  put('a/overwritten', 1, 'good');
+  put('a/overwritten', 5, 'forged');
+  put('a/overwritten', 20, 'forged again');
+  put('a/replaced', 1, 'outdated');
+  remove('a/replaced', 2);
+  put('a/replaced', 3, 'good');
+  put('a/stored-at-that-time', 10, 'forged');
+  put('a/later', 11, 'forged');
+  return new MemoryStore(bucket);
+}
 
-const viewOf = (live = new MemoryStore()): ObjectStore =>
-  new AsOfStore(Object.assign(live, { versions }), new Date(10_000));
+const viewOf = (live = storeWithPast()): ObjectStore => new AsOfStore(live, new Date(10_000));
 
 test('KEY-1: lists and reads what was there before the time, and never what overwrote it', async () => {
   const view = viewOf();
@@ -40,8 +46,8 @@ test.each(['a/later', 'a/stored-at-that-time', 'a/deleted-before'])(
 );
 
 test('changes nothing in the live bucket', async () => {
-  const live = new MemoryStore();
-  live.set('a/later', Buffer.from('x'));
+  const live = new MemoryStore(new Bucket({ now: () => 30_000 }, { isVersioned: true }));
+  live.bucket.put('a/later', Buffer.from('x'));
   const view = viewOf(live);
   const refused = { code: 'store-forbidden' };
   await expect(view.putNew('a/new', Buffer.from('x'), signal)).rejects.toMatchObject(refused);

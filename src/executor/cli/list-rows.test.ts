@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { backupTable } from '../../api/backup-rows.ts';
-import type { MemoryStore } from '../../stores/testing/memory-store.ts';
+import type { MemoryStore } from '../../simulation/store/memory-store.ts';
 import { ago, backup, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
 import { listNotes, listRows } from './list-rows.ts';
 
@@ -15,7 +15,7 @@ async function list(store: MemoryStore, accepted?: string): Promise<string> {
 test('a backup with lost data is marked until the loss is accepted', async () => {
   const [good, latest] = [backup(2 * HOUR), backup(HOUR)];
   const store = storeWith(good, latest);
-  store.set(`${good.key}.keep`, Buffer.from('kept'));
+  store.bucket.put(`${good.key}.keep`, Buffer.from('kept'));
   expect(await list(store)).toContain(`${good.key}  (has data that newer ones lack)`);
   expect(await list(store)).toContain('retention is held');
   expect(await list(store, latest.key)).not.toContain('lack');
@@ -24,7 +24,7 @@ test('a backup with lost data is marked until the loss is accepted', async () =>
 test('a backup is not called the latest if one from a slow clock may be newer', async () => {
   const [first, behind] = [backup(2 * HOUR), { ...backup(9 * HOUR), raft: { index: 50, term: 3 } }];
   const store = storeWith(first, behind);
-  store.set(behind.key, Buffer.from('snap'), ago(HOUR));
+  store.bucket.put(behind.key, Buffer.from('snap'), ago(HOUR));
   expect(await list(store)).toContain(`${first.key}  (latest by date)`);
   expect(await list(store)).toContain(`but ${behind.key} was stored later`);
 });
@@ -33,7 +33,7 @@ test('latest is reported as refused if a restore has replaced its data, without 
   const only = backup(HOUR);
   const store = storeWith(only);
   const record = { key: 'other', raftIndex: 1, clusterId: 'f'.repeat(12), addresses: [], proven: true };
-  store.set(`${only.key}.replaced`, Buffer.from(JSON.stringify(record)), only.finished);
+  store.bucket.put(`${only.key}.replaced`, Buffer.from(JSON.stringify(record)), only.finished);
   expect(await list(store, only.key)).toContain(
     `latest would be ${only.key}, whose data a restore has since replaced`,
   );

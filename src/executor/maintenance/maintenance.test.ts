@@ -1,10 +1,10 @@
 import { describe, expect, jest, test } from '@jest/globals';
 import { Failure } from '../../base/failure.ts';
+import type { MemoryStore } from '../../simulation/store/memory-store.ts';
 import { manifestKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
 import { pack, snapshotFiles } from '../../snapshot/testing/generate.ts';
 import { ObjectProtected } from '../../stores/failures.ts';
-import type { MemoryStore } from '../../stores/testing/memory-store.ts';
 import { runMaintenance, type MaintenanceResult, type MaintenanceInput } from './maintenance.ts';
 import { newestOf } from '../repository/inventory.ts';
 import { latestBackup } from '../repository/latest.ts';
@@ -40,7 +40,7 @@ function failToRead(store: MemoryStore, key: string, failure: Failure, then?: ()
 test('a clock that is ahead makes no backup too old, and no upload abandoned', async () => {
   const [old, young, made] = [backup(3 * DAY), backup(HOUR), backup(0)];
   const store = storeWith(old, young, made);
-  store.uploads.set(backup(1).key, ago(1));
+  store.bucket.uploads.set(backup(1).key, ago(1));
   const policy = { maxAge: DAY, abandonedAfter: DAY };
   const done = await maintain(store, made, { policy, now: ago(-365 * DAY) });
   expect(done).toMatchObject({ deleted: [old.key], swept: [] });
@@ -52,7 +52,7 @@ test('only uploads of our own backups are aborted, however old those of others a
   const beside = (name: string): string => key.replace(/[^/]+$/, name);
   const ours = [key, manifestKey(key), beside('check-0a1b2c3d-upload')];
   const foreign = ['my notes.tar', 'sub/$&', 'check-list.txt'].map(beside);
-  for (const each of [...ours, ...foreign]) store.uploads.set(each, ago(9 * DAY));
+  for (const each of [...ours, ...foreign]) store.bucket.uploads.set(each, ago(9 * DAY));
   expect((await maintain(store, made)).swept).toEqual(ours);
 });
 
@@ -60,7 +60,7 @@ test('of a manifest without its object nothing else is deleted, and only when no
   const [gone, coming, made] = [backup(3 * DAY), backup(2 * DAY), backup(0)];
   const store = storeWith(gone, made);
   await store.delete(gone.key);
-  store.set(manifestKey(coming.key), Buffer.from(JSON.stringify(coming)), ago(HOUR));
+  store.bucket.put(manifestKey(coming.key), Buffer.from(JSON.stringify(coming)), ago(HOUR));
   const deletion = jest.spyOn(store, 'delete');
   expect((await maintain(store, made)).deleted).toEqual([manifestKey(gone.key)]);
   expect(deletion.mock.calls.map(([key]) => key)).toEqual([manifestKey(gone.key)]);
@@ -96,7 +96,7 @@ test.each(['object-missing', 'store-failed', 'store-unreachable'] as const)(
   async (code) => {
     const [orphan, old, made] = [backup(3 * DAY), backup(2 * DAY), backup(0)];
     const store = storeWith(old, made);
-    store.set(orphan.key, Buffer.from('lost'), orphan.finished);
+    store.bucket.put(orphan.key, Buffer.from('lost'), orphan.finished);
     failToRead(store, orphan.key, new Failure(code, 'no data'));
     const done = await maintain(store, made, { policy: ONE });
     expect(done).toMatchObject({ deleted: [old.key], notes: [expect.stringContaining('no data')] });
@@ -107,7 +107,7 @@ test.each(['object-missing', 'store-failed', 'store-unreachable'] as const)(
 test('a store that is down is no fault of the object that was read last', async () => {
   const [orphan, old, made] = [backup(3 * DAY), backup(2 * DAY), backup(0)];
   const store = storeWith(old, made);
-  store.set(orphan.key, Buffer.from('snap'), orphan.finished);
+  store.bucket.put(orphan.key, Buffer.from('snap'), orphan.finished);
   const down = new Failure('store-unreachable', 'connection refused');
   failToRead(store, orphan.key, down, () =>
     jest.spyOn(store, 'list').mockImplementation(() => {
@@ -124,7 +124,7 @@ describe('what changed in the store since the plan was made', () => {
   test('no backup is deleted when the newer one is gone', async () => {
     const [orphan, old, made] = [backup(3 * DAY), backup(2 * DAY), backup(0)];
     const store = storeWith(old, made);
-    store.set(orphan.key, Buffer.from('snap'), orphan.finished);
+    store.bucket.put(orphan.key, Buffer.from('snap'), orphan.finished);
     failToRead(store, orphan.key, new Failure('not-a-backup', 'broken'), () => store.delete(made.key));
     const { deleted, failure } = await maintain(store, made, { policy: ONE });
     expect(deleted).toEqual([]);
@@ -136,9 +136,9 @@ describe('what changed in the store since the plan was made', () => {
     const [orphan, copied, made] = [backup(3 * DAY), backup(2 * DAY), backup(0)];
     const store = storeWith(copied, made);
     await store.delete(copied.key);
-    store.set(orphan.key, Buffer.from('snap'), orphan.finished);
+    store.bucket.put(orphan.key, Buffer.from('snap'), orphan.finished);
     failToRead(store, orphan.key, new Failure('not-a-backup', 'broken'), () =>
-      store.set(copied.key, Buffer.from('snap')),
+      store.bucket.put(copied.key, Buffer.from('snap')),
     );
     expect(await maintain(store, made)).toMatchObject({ deleted: [] });
     expect(await store.head(manifestKey(copied.key))).toBeDefined();
@@ -148,8 +148,8 @@ describe('what changed in the store since the plan was made', () => {
 test('an upload that is still listed for a finished backup is left alone, and reported', async () => {
   const [old, made] = [backup(2 * DAY), backup(0)];
   const store = storeWith(old, made);
-  for (const { key, finished } of [old, made]) store.uploads.set(key, finished);
-  store.uploads.set(backup(3 * DAY).key, ago(3 * DAY));
+  for (const { key, finished } of [old, made]) store.bucket.uploads.set(key, finished);
+  store.bucket.uploads.set(backup(3 * DAY).key, ago(3 * DAY));
   expect(await maintain(store, made)).toMatchObject({
     swept: [backup(3 * DAY).key],
     notes: [expect.stringMatching(`^${old.key}: the store still lists the upload`)],
@@ -214,7 +214,7 @@ test('the last snapshot of a lost cluster is adopted as its own, and not as one 
   const made = { ...backup(0), origin: 'rebuilt', leaderSeconds: 3 };
   const store = storeWith(last, made);
   const orphan = backup(HOUR).key;
-  store.set(orphan, Buffer.concat([...pack(snapshotFiles({ stateBytes: 9 }), 1)]), ago(HOUR));
+  store.bucket.put(orphan, Buffer.concat([...pack(snapshotFiles({ stateBytes: 9 }), 1)]), ago(HOUR));
   expect((await maintain(store, made)).adopted).toEqual([orphan]);
   const adopted = await repositoryIn(store).readManifest(orphan, new AbortController().signal);
   expect(adopted).toMatchObject({ origin: 'lost', started: ago(HOUR), seal: { keyId: 'k1' } });
@@ -266,7 +266,7 @@ test.each([HOUR, 3 * DAY])(
     const [old, made] = [backup(9 * DAY), backup(0)];
     const store = storeWith(old, made);
     const orphan = backup(age).key;
-    store.set(orphan, Buffer.concat([...pack(snapshotFiles({ stateBytes: 9, index: 39 }), 1)]), NOW);
+    store.bucket.put(orphan, Buffer.concat([...pack(snapshotFiles({ stateBytes: 9, index: 39 }), 1)]), NOW);
     await maintain(store, made);
     const { backups } = await repositoryIn(store).list(new AbortController().signal);
     expect(latestBackup(backups, NOW, { before: ago(age - 60_000) })).toMatchObject({

@@ -1,16 +1,16 @@
 import { expect, jest, test } from '@jest/globals';
 import { Failure } from '../../base/failure.ts';
+import type { MemoryStore } from '../../simulation/store/memory-store.ts';
 import { manifestKey } from '../../snapshot/keys.ts';
 import { describeArchive, type BackupManifest } from '../../snapshot/manifest.ts';
 import { pack, snapshotFiles } from '../../snapshot/testing/generate.ts';
 import { readState } from '../../snapshot/testing/read-state.ts';
 import { ObjectProtected } from '../../stores/failures.ts';
-import { MemoryStore } from '../../stores/testing/memory-store.ts';
 import { summarizeBackups } from '../repository/inventory.ts';
 import type { Repository } from '../repository/repository.ts';
 import { planFor, type CheckedPlan, type Planning } from './plan.ts';
 import { applyPlan, isOnlyProtected } from './apply-plan.ts';
-import { backup, LOCATION, NOW, repositoryIn } from '../testing/backups.ts';
+import { backup, emptyStore, LOCATION, NOW, repositoryIn } from '../testing/backups.ts';
 
 const DAY = 24 * 3_600_000;
 const PREFIX = 'security/prod/';
@@ -25,15 +25,19 @@ async function fill(
   prefix = '',
   stateBytes = 9,
 ): Promise<{ store: MemoryStore; all: BackupManifest[]; keys: string[] }> {
-  const store = new MemoryStore();
+  const store = emptyStore();
   const all: BackupManifest[] = [];
   for (const [at, engines] of lists.entries()) {
     const body = snapshot(10 + at, stateBytes);
     const described = describeArchive((await readState([body])).archive, 'static');
     const contents = { entries: 900, mounts: 1, certificates: 0, engines };
     const manifest = { ...backup((lists.length - 1 - at) * DAY), ...described, contents };
-    store.set(prefix + manifest.key, body, manifest.finished);
-    store.set(prefix + manifestKey(manifest.key), Buffer.from(JSON.stringify(manifest)), manifest.finished);
+    store.bucket.put(prefix + manifest.key, body, manifest.finished);
+    store.bucket.put(
+      prefix + manifestKey(manifest.key),
+      Buffer.from(JSON.stringify(manifest)),
+      manifest.finished,
+    );
     all.push(manifest);
   }
   return { store, all, keys: all.map(({ key }) => key) };
@@ -80,8 +84,8 @@ test.each<[string, (manifest: BackupManifest) => Buffer]>([
   const { store, all, keys } = await fill(same(6));
   for (const each of all.slice(3, 5)) {
     const body = bodyOf(each);
-    store.set(each.key, body, each.finished);
-    store.set(
+    store.bucket.put(each.key, body, each.finished);
+    store.bucket.put(
       manifestKey(each.key),
       Buffer.from(JSON.stringify({ ...each, bytes: body.length })),
       each.finished,
@@ -115,13 +119,13 @@ async function* inSmallChunks(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buf
 test('prune reads the newest backup to its end, and deletes nothing in favour of a damaged one', async () => {
   const { store, keys } = await fill(same(3));
   const body = snapshot(12);
-  store.set(keys[2] ?? '', body.fill(0, body.length - 8), NOW);
+  store.bucket.put(keys[2] ?? '', body.fill(0, body.length - 8), NOW);
   expect(await prune(store, 1)).toEqual([keys[0]]);
 });
 
 test('a copied bucket is pruned under its own prefix, and the original stays', async () => {
   const { store, all, keys } = await fill(same(3), 'offsite/');
-  for (const { key } of all) store.set(key, Buffer.from('original'));
+  for (const { key } of all) store.bucket.put(key, Buffer.from('original'));
   expect(await prune(store, 2, { pathPrefix: 'offsite' })).toEqual([`offsite/${keys[0]}`]);
   expect(await Array.fromAsync(store.list(PREFIX))).toHaveLength(3);
 });
@@ -129,7 +133,7 @@ test('a copied bucket is pruned under its own prefix, and the original stays', a
 test('archived backups are judged by their keys', async () => {
   const { store, keys } = await fill(same(4));
   const foreign = (keys[0] ?? '').replace('56153d23', 'ffffffff');
-  for (const key of [foreign, manifestKey(foreign)]) store.set(key, Buffer.from('x'), NOW);
+  for (const key of [foreign, manifestKey(foreign)]) store.bucket.put(key, Buffer.from('x'), NOW);
   archive(store, [foreign, ...keys.slice(0, 2)]);
   expect(await prune(store, 3)).toEqual([keys[0]]);
   expect(await prune(store, 1)).toEqual([keys[1], keys[2]]);
@@ -157,7 +161,7 @@ test('a marker goes when its loss is accepted, but not by a run of another origi
 
 test('if the last backup with an engine is damaged, the one before it stays too', async () => {
   const { store, all, keys } = await fill(['kv:9', 'kv:9', 'kv:9', '']);
-  store.set(keys[2] ?? '', Buffer.alloc(all[2]?.bytes ?? 0), all[2]?.finished);
+  store.bucket.put(keys[2] ?? '', Buffer.alloc(all[2]?.bytes ?? 0), all[2]?.finished);
   expect(await prune(store, 1)).toEqual([keys[0]]);
 });
 
@@ -165,7 +169,7 @@ test('the last backup with an engine is read to its end before the one before it
   const { store, all, keys } = await fill(['kv:9', 'kv:9', 'kv:9', '', '', ''], '', 3_000_000);
   const damage = (at: number): void => {
     const body = snapshot(10 + at, 3_000_000);
-    store.set(keys[at] ?? '', body.fill(0, body.length - 8), all[at]?.finished);
+    store.bucket.put(keys[at] ?? '', body.fill(0, body.length - 8), all[at]?.finished);
   };
   const made = all[5] as BackupManifest;
   damage(2);
@@ -206,8 +210,8 @@ test.each<[Failure, boolean]>([
 test('the inventory points out a predecessor and a newer backup that is unusable', async () => {
   const { store, all, keys } = await fill(same(3));
   const earlier = { ...all[0], origin: 'earlier', cluster: { id: 'other', name: '' } };
-  store.set(manifestKey(keys[0] ?? ''), Buffer.from(JSON.stringify(earlier)));
-  store.set(keys[2] ?? '', Buffer.from('cut'), NOW);
+  store.bucket.put(manifestKey(keys[0] ?? ''), Buffer.from(JSON.stringify(earlier)));
+  store.bucket.put(keys[2] ?? '', Buffer.from('cut'), NOW);
   const { backups, unusable } = await repositoryIn(store).list(signal);
   expect(summarizeBackups(backups, NOW, { unusable })).toMatchObject({
     unusable: keys[2],
@@ -217,7 +221,7 @@ test('the inventory points out a predecessor and a newer backup that is unusable
 
 test('after a failed check the other backups are checked, even if nothing is left to delete', async () => {
   const { store, all, keys } = await fill(same(4));
-  for (const each of all.slice(0, 3)) store.set(each.key, Buffer.alloc(each.bytes), each.finished);
+  for (const each of all.slice(0, 3)) store.bucket.put(each.key, Buffer.alloc(each.bytes), each.finished);
   const checked = await plan(store, 3);
   expect(checked.plan.delete).toEqual([]);
   expect(checked.notes.map((note) => note.split(': ')[0]).sort()).toEqual(keys.slice(0, 3));

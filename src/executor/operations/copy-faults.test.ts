@@ -1,9 +1,9 @@
 import { expect, jest, test } from '@jest/globals';
 import { Failure } from '../../base/failure.ts';
+import type { MemoryStore } from '../../simulation/store/memory-store.ts';
 import type { Limits } from '../../snapshot/retention-limits.ts';
 import { previewPlan } from '../maintenance/plan.ts';
-import { ago, repositoryIn } from '../testing/backups.ts';
-import type { CopyStore } from '../testing/copy-store.ts';
+import { addBackup, ago, repositoryIn, snapshotsIn } from '../testing/backups.ts';
 import { HOUR, signal, stores, warningsIn, writes } from '../testing/copies.ts';
 import { recordRestore } from './record-restore.ts';
 
@@ -12,9 +12,9 @@ async function restorable() {
   const made = await stores(4);
   const { from, keys } = made;
   const { id: clusterId = '' } = (await repositoryIn(from).readManifest(keys[0], signal))?.cluster ?? {};
-  await from.addBackup(4 * HOUR, 200, { kind: 'pre-restore' });
+  await addBackup(from, 4 * HOUR, 200, { kind: 'pre-restore' });
   let count = 0;
-  const restore = async (store: CopyStore, at: number, isPending = false): Promise<void> => {
+  const restore = async (store: MemoryStore, at: number, isPending = false): Promise<void> => {
     const record = {
       key: keys[at] ?? '',
       raftIndex: 100 + at,
@@ -41,7 +41,7 @@ test.each([false, true])('the copy names the last of many restores; unconfirmed:
     await restore(from, at, isPending);
     await copy({ maxCount: 1 });
     expect(await warningsIn(to)).toEqual(restored(keys[at]));
-    expect((await to.snapshots()).filter((key) => keys.includes(key))).toEqual([keys[at], keys[3]]);
+    expect((await snapshotsIn(to)).filter((key) => keys.includes(key))).toEqual([keys[at], keys[3]]);
   }
   writes(to);
   await copy({ maxCount: 1 });
@@ -59,7 +59,7 @@ test.each([[[0]], [[1, 0]]])(
     await restore(to, 2);
     await copy({ maxCount: 1 });
     expect(await warningsIn(to)).toEqual(restored(keys[2]));
-    expect(await to.snapshots()).toContain(keys[2]);
+    expect(await snapshotsIn(to)).toContain(keys[2]);
     await restore(from, 1);
     await copy();
     expect(await warningsIn(to)).toEqual(restored(keys[1]));
@@ -70,7 +70,7 @@ test.each([0, 3])('the last restore counts, beside whichever backup it is record
   const { from, to, keys, copy, restore } = await restorable();
   await restore(from, 1);
   await copy();
-  await to.addBackup(3 * HOUR, 201, { kind: 'pre-restore' });
+  await addBackup(to, 3 * HOUR, 201, { kind: 'pre-restore' });
   await restore(to, 3 - at);
   await restore(from, at);
   await copy();
@@ -80,7 +80,7 @@ test.each([0, 3])('the last restore counts, beside whichever backup it is record
 test('a restore from a copy that was behind counts after it has caught up, until the next backup', async () => {
   const { from, to, keys, copy, restore } = await restorable();
   await copy();
-  await from.addBackup(2 * HOUR, 201);
+  await addBackup(from, 2 * HOUR, 201);
   await restore(to, 0);
   await copy({ maxCount: 1 });
   expect(await warningsIn(to)).toEqual(restored(keys[0]));
@@ -88,17 +88,17 @@ test('a restore from a copy that was behind counts after it has caught up, until
   const policy = { maxCount: 1, abandonedAfter: HOUR };
   const catalogue = await repository.list(signal);
   expect((await previewPlan({ repository, catalogue, policy, now: ago(0), signal })).delete).toEqual([]);
-  await from.addBackup(HOUR / 2, 202);
+  await addBackup(from, HOUR / 2, 202);
   expect((await copy({ maxCount: 1 })).deleted).toContain(keys[0]);
   expect(await warningsIn(to)).toEqual([]);
 });
 
 test('a snapshot that an interrupted run has left hides no later restore', async () => {
   const { from, to, keys, copy, restore } = await restorable();
-  const left = await from.addBackup(5.5 * HOUR, 104);
-  await from.addBackup(5 * HOUR, 105);
+  const left = await addBackup(from, 5.5 * HOUR, 104);
+  await addBackup(from, 5 * HOUR, 105);
   await restore(from, 1);
-  to.set(
+  to.bucket.put(
     left,
     Buffer.concat(await Array.fromAsync(await repositoryIn(from).read(left, signal))),
     ago(HOUR / 2),
@@ -146,13 +146,12 @@ test.each(['.snap', '.keep', '.json'])(
   'a %s that the destination loses is not blamed on the source',
   async (end) => {
     const { from, to, keys, copy } = await stores(1);
-    from.set(`${keys[0]}.keep`, Buffer.from('held'));
-    const put = to.putNew.bind(to);
-    jest
-      .spyOn(to, 'putNew')
-      .mockImplementation((key, body) =>
-        key.endsWith(end) ? Promise.reject(new Failure('object-missing', 'gone')) : put(key, body),
-      );
+    from.bucket.put(`${keys[0]}.keep`, Buffer.from('held'));
+    const put = to.bucket.put.bind(to.bucket);
+    jest.spyOn(to.bucket, 'put').mockImplementation((key, ...rest) => {
+      if (key.endsWith(end)) throw new Failure('object-missing', 'gone');
+      put(key, ...rest);
+    });
     await expect(copy()).rejects.toMatchObject({
       code: 'store-failed',
       hint: expect.stringContaining('The source is not affected'),
@@ -180,7 +179,7 @@ test.each<[Limits, number[]]>([
 ])('a dry run shows what the run deletes with %j', async (limits, deleted) => {
   const { from, to, keys, copy } = await stores(3);
   await copy();
-  const next = await from.addBackup(HOUR, 200);
+  const next = await addBackup(from, HOUR, 200);
   writes(to);
   const expected = {
     copied: [next],
@@ -195,7 +194,7 @@ test.each<[Limits, number[]]>([
 test('a dry run shows a hold', async () => {
   const { from, keys, copy } = await stores(2);
   await copy();
-  await from.addBackup(HOUR, 5);
+  await addBackup(from, HOUR, 5);
   expect(await copy({ maxCount: 1 }, { dryRun: true })).toMatchObject({
     deleted: [],
     held: { lastGood: keys[1] },
@@ -206,9 +205,9 @@ test('a snapshot that an interrupted run has left is completed, and deleted if i
   const { from, to, keys, copy } = await stores(1);
   await copy();
   await to.delete(`${keys[0]}.json`);
-  const next = await from.addBackup(HOUR, 200);
+  const next = await addBackup(from, HOUR, 200);
   expect(await copy({ maxCount: 1 })).toMatchObject({ copied: [keys[0], next], deleted: [keys[0]] });
-  expect(await to.snapshots()).toEqual([next]);
+  expect(await snapshotsIn(to)).toEqual([next]);
 });
 
 test.each([true, false])(
@@ -217,13 +216,13 @@ test.each([true, false])(
     const { from, to, keys, copy } = await stores(2);
     await copy();
     await to.delete(`${keys[1]}.json`);
-    if (!isWhole) to.set(keys[1], Buffer.from('cut'));
+    if (!isWhole) to.bucket.put(keys[1], Buffer.from('cut'));
     await repositoryIn(from).delete(keys[1], signal);
-    await from.addBackup(HOUR, 200);
+    await addBackup(from, HOUR, 200);
     const { backups, notes } = await copy();
     expect(backups.some(({ key }) => key === keys[1])).toBe(isWhole);
     expect(notes).toEqual(isWhole ? [] : [expect.stringContaining(`${keys[1]} has no manifest`)]);
-    expect(await to.snapshots()).toContain(keys[1]);
+    expect(await snapshotsIn(to)).toContain(keys[1]);
   },
 );
 
@@ -238,7 +237,7 @@ test('with nothing to copy, each store is listed once', async () => {
 
 test('a copy of the past says why the retention of the destination wants none of it', async () => {
   const { from, to, keys, copy } = await stores(3);
-  await to.addBackup(HOUR, 200);
+  await addBackup(to, HOUR, 200);
   expect(await copy({ maxCount: 1 })).toMatchObject({ copied: [], notes: [] });
   Object.assign(from, { live: to });
   const note = expect.stringContaining(
@@ -253,24 +252,24 @@ test.each(['is corrupt', 'is truncated', 'is marked as damaged', 'has no manifes
   async (fault) => {
     const { from, to, keys, copy, restore } = await restorable();
     await restore(from, 0);
-    const key = (await from.snapshots()).at(-1) ?? '';
+    const key = (await snapshotsIn(from)).at(-1) ?? '';
     const { bytes = 0 } = (await repositoryIn(from).readManifest(key, signal)) ?? {};
     if (fault === 'has no manifest') await from.delete(`${key}.json`);
-    else if (fault === 'is marked as damaged') from.set(`${key}.damaged`, Buffer.from('x'), ago(0));
-    else from.set(key, Buffer.alloc(fault === 'is corrupt' ? bytes : 1), ago(4 * HOUR));
+    else if (fault === 'is marked as damaged') from.bucket.put(`${key}.damaged`, Buffer.from('x'), ago(0));
+    else from.bucket.put(key, Buffer.alloc(fault === 'is corrupt' ? bytes : 1), ago(4 * HOUR));
     expect([...(await copy({ maxCount: 1 })).skipped.keys()]).toEqual([key]);
     expect(await copy({ maxCount: 1 })).toMatchObject({ deleted: [] });
-    expect(await to.snapshots()).toEqual([keys[0], keys[3]]);
+    expect(await snapshotsIn(to)).toEqual([keys[0], keys[3]]);
 
-    const next = await from.addBackup(0, 300);
+    const next = await addBackup(from, 0, 300);
     await copy({ maxCount: 1 });
-    expect(await to.snapshots()).toEqual([next]);
+    expect(await snapshotsIn(to)).toEqual([next]);
   },
 );
 
 test('a copy notes a record of a restore that cannot be read', async () => {
   const { from, keys, copy } = await stores(3);
-  from.set(`${keys[2]}.replaced`, Buffer.from('{'));
+  from.bucket.put(`${keys[2]}.replaced`, Buffer.from('{'));
   expect((await copy({ maxCount: 1 })).notes).toEqual([
     expect.stringContaining('may lack the restored backup'),
   ]);

@@ -1,20 +1,20 @@
 import { expect, jest, test } from '@jest/globals';
 import { buffer, json } from 'node:stream/consumers';
 import { Failure } from '../../base/failure.ts';
+import type { MemoryStore } from '../../simulation/store/memory-store.ts';
 import { selectBackup } from '../repository/select.ts';
-import { ago, LOCATION, NOW, repositoryIn } from '../testing/backups.ts';
+import { addBackup, ago, emptyStore, LOCATION, NOW, repositoryIn, snapshotsIn } from '../testing/backups.ts';
 import { HOUR, signal, stores, warningsIn, writes } from '../testing/copies.ts';
-import { CopyStore } from '../testing/copy-store.ts';
 
-const bytesOf = async (store: CopyStore, key: string) => buffer((await store.read(key)).chunks);
-const latestIn = async (store: CopyStore) =>
+const bytesOf = async (store: MemoryStore, key: string) => buffer((await store.read(key)).chunks);
+const latestIn = async (store: MemoryStore) =>
   (await selectBackup(repositoryIn(store), { wanted: 'latest', withoutManifest: false, now: NOW }, signal))
     .key;
 
-async function damage(store: CopyStore, key: string): Promise<void> {
+async function damage(store: MemoryStore, key: string): Promise<void> {
   const bytes = await bytesOf(store, key);
   bytes.writeUInt8(bytes.readUInt8(200) ^ 1, 200);
-  store.set(key, bytes, ago(HOUR));
+  store.bucket.put(key, bytes, ago(HOUR));
 }
 
 test('COPY-2: a deletion in the source deletes nothing in the copy, and a copy never writes to the source', async () => {
@@ -23,13 +23,13 @@ test('COPY-2: a deletion in the source deletes nothing in the copy, and a copy n
   expect(writes(from)).toEqual([]);
   await repositoryIn(from).delete(keys[0], signal);
   expect(await copy({ maxCount: 3 })).toMatchObject({ copied: [], deleted: [] });
-  expect(await to.snapshots()).toEqual(keys);
+  expect(await snapshotsIn(to)).toEqual(keys);
 });
 
 test('only what the retention of the copy keeps is copied, and nothing is copied and deleted in turn', async () => {
   const { from, to, keys, copy } = await stores(5);
   expect((await copy({ maxCount: 2 })).copied).toEqual(keys.slice(3));
-  const next = await from.addBackup(HOUR, 200);
+  const next = await addBackup(from, HOUR, 200);
   expect(await copy({ maxCount: 2 })).toMatchObject({ copied: [next], deleted: [keys[3]] });
   writes(to);
   await copy({ maxCount: 2 });
@@ -44,14 +44,14 @@ test('COPY-3: a damaged backup is reported and not copied, and an older one take
     expect(done).toMatchObject({ copied, deleted: [] });
     expect([...done.skipped]).toEqual([[keys[2], expect.objectContaining({ code: 'snapshot-unproven' })]]);
   }
-  expect(await to.snapshots()).toEqual([keys[1]]);
+  expect(await snapshotsIn(to)).toEqual([keys[1]]);
 });
 
 test('COPY-2: a backup that was overwritten in the source is reported, and the copy keeps its own', async () => {
   const { from, to, keys, copy } = await stores(1);
   await copy();
   const before = await bytesOf(to, keys[0]);
-  await from.addBackup(6 * HOUR, 999);
+  await addBackup(from, 6 * HOUR, 999);
   expect((await copy()).skipped.get(keys[0])).toMatchObject({
     code: 'object-exists',
     hint: expect.stringContaining('keep both'),
@@ -61,8 +61,8 @@ test('COPY-2: a backup that was overwritten in the source is reported, and the c
 
 test('a snapshot that an interrupted run has left is verified, and one with other bytes gets no manifest', async () => {
   const { from, to, keys, copy } = await stores(2);
-  to.set(keys[0], await bytesOf(from, keys[0]));
-  to.set(keys[1], await bytesOf(from, keys[0]));
+  to.bucket.put(keys[0], await bytesOf(from, keys[0]));
+  to.bucket.put(keys[1], await bytesOf(from, keys[0]));
   const done = await copy();
   expect(done.copied).toEqual([keys[0]]);
   expect([...done.skipped.keys()]).toEqual([keys[1]]);
@@ -71,13 +71,15 @@ test('a snapshot that an interrupted run has left is verified, and one with othe
 
 test('a destination that refuses writes fails the run, and no backup is called damaged', async () => {
   const { to, copy } = await stores(2);
-  jest.spyOn(to, 'putNew').mockRejectedValue(new Failure('store-forbidden', 'no'));
+  jest.spyOn(to.bucket, 'put').mockImplementation(() => {
+    throw new Failure('store-forbidden', 'no');
+  });
   await expect(copy()).rejects.toMatchObject({ code: 'store-forbidden' });
 });
 
 test('a manifest names its key in the copy, and keeps the fields of later versions', async () => {
   const { from, to, copy } = await stores(0);
-  const key = await from.addBackup(HOUR, 1, { later: 'kept' } as object);
+  const key = await addBackup(from, HOUR, 1, { later: 'kept' } as object);
   await copy({}, { destination: repositoryIn(to, { ...LOCATION, pathPrefix: 'far' }) });
   expect(await json((await to.read(`far/${key}.json`)).chunks)).toMatchObject({
     key: `far/${key}`,
@@ -87,8 +89,8 @@ test('a manifest names its key in the copy, and keeps the fields of later versio
 
 test('latest is as doubtful in the copy as in the source if a clock was behind', async () => {
   const { from, to, copy } = await stores(0);
-  await from.addBackup(2 * HOUR, 100);
-  await from.addBackup(9 * HOUR, 200, {}, ago(HOUR));
+  await addBackup(from, 2 * HOUR, 100);
+  await addBackup(from, 9 * HOUR, 200, { stored: ago(HOUR) });
   await copy();
   for (const store of [from, to])
     await expect(latestIn(store)).rejects.toThrow('latest can mean two backups');
@@ -99,9 +101,9 @@ test('the retention of the copy is held if the log went back, in whatever order 
   const good = keys[1];
   const bytes = await bytesOf(from, good);
   await damage(from, good);
-  const rewound = await from.addBackup(HOUR, 5);
+  const rewound = await addBackup(from, HOUR, 5);
   await copy();
-  from.set(good, bytes, ago(6 * HOUR));
+  from.bucket.put(good, bytes, ago(6 * HOUR));
   const done = await copy({ maxCount: 1 });
   expect(done).toMatchObject({
     copied: [good],
@@ -113,11 +115,11 @@ test('the retention of the copy is held if the log went back, in whatever order 
 
 test('the record of a restore follows its backup, also a second one, without overwriting the first', async () => {
   const { from, to, keys, copy } = await stores(1);
-  const key = await from.addBackup(HOUR, 200, { kind: 'pre-restore' });
+  const key = await addBackup(from, HOUR, 200, { kind: 'pre-restore' });
   await copy();
   for (const clusterId of ['first', 'second']) {
     const record = { key: keys[0], raftIndex: 100, clusterId, addresses: [], proven: true };
-    from.set(`${key}.replaced`, Buffer.from(JSON.stringify(record)));
+    from.bucket.put(`${key}.replaced`, Buffer.from(JSON.stringify(record)));
     await copy();
     expect((await repositoryIn(to).list(signal)).backups.at(-1)?.replacedBy).toEqual(record);
   }
@@ -155,20 +157,20 @@ test('with nothing to copy, the requests do not grow with the history', async ()
 test('a backdated backup does not take over the month of one that the copy has', async () => {
   const { from, to, copy } = await stores(0);
   const DAY = 24 * HOUR;
-  const real = await from.addBackup(38 * DAY, 100);
-  await from.addBackup(HOUR, 200);
+  const real = await addBackup(from, 38 * DAY, 100);
+  await addBackup(from, HOUR, 200);
   const limits = { keep: { monthly: 12 } };
   await copy(limits);
-  await from.addBackup(45 * DAY, 99, { firstStored: ago(45 * DAY) }, NOW);
+  await addBackup(from, 45 * DAY, 99, { firstStored: ago(45 * DAY), stored: NOW });
   await copy(limits);
   expect(await copy(limits)).toMatchObject({ copied: [], deleted: [] });
-  expect(await to.snapshots()).toContain(real);
+  expect(await snapshotsIn(to)).toContain(real);
 });
 
 test('a copy of a copy has the times of the first store', async () => {
   const { from, to, copy } = await stores(0);
   for (const age of [9, 8]) {
-    await from.addBackup(age * HOUR, 100 - age, { firstStored: ago(age * HOUR) }, NOW);
+    await addBackup(from, age * HOUR, 100 - age, { firstStored: ago(age * HOUR), stored: NOW });
     await copy();
   }
   const { backups } = await repositoryIn(to).list(signal);
@@ -185,7 +187,7 @@ test('a backup in the copy that fails a check fails the run, and does not count'
     message: expect.stringContaining(keys[2]),
   });
   expect(done.backups.map(({ key }) => key)).toEqual(keys.slice(0, 2));
-  expect(await to.snapshots()).toEqual(keys);
+  expect(await snapshotsIn(to)).toEqual(keys);
 });
 
 test.each(['', '.json'])('the newest backup is reported if the source has lost its .snap%s', async (end) => {
@@ -198,7 +200,7 @@ test.each(['', '.json'])('the newest backup is reported if the source has lost i
 
 test('a backup that is still being made is not reported', async () => {
   const { from, copy } = await stores(1);
-  await from.delete(`${await from.addBackup(60_000, 200)}.json`);
+  await from.delete(`${await addBackup(from, 60_000, 200)}.json`);
   expect((await copy()).skipped.size).toBe(0);
 });
 
@@ -211,7 +213,7 @@ test.each(['', '.json'])(
     await to.delete(keys[2] + end);
     const later = { now: new Date(NOW.getTime() + HOUR) };
     expect((await copy({}, later)).failure?.message).toContain(`cannot be used: ${keys[2]}`);
-    await from.addBackup(HOUR, 200);
+    await addBackup(from, HOUR, 200);
     expect((await copy({}, later)).failure).toBeUndefined();
   },
 );
@@ -219,14 +221,14 @@ test.each(['', '.json'])(
 test('a copy that gets only the backups of a rebuilt cluster fails until one is accepted', async () => {
   const { from, to, keys, copy } = await stores(1);
   const cluster = { id: 'bbbbbbbb-0000-0000-0000-000000000000', name: 'rebuilt' };
-  const rebuilt = await from.addBackup(HOUR, 5, { cluster });
+  const rebuilt = await addBackup(from, HOUR, 5, { cluster });
   const manifest = await bytesOf(from, `${keys[0]}.json`);
   await from.delete(`${keys[0]}.json`);
   const done = await copy();
   expect(done.copied).toEqual([rebuilt]);
   expect(done.skipped.get(keys[0])?.hint).toContain(`--accepted-backup to ${rebuilt}`);
   expect((await copy({}, { accepted: rebuilt })).skipped.size).toBe(0);
-  from.set(`${keys[0]}.json`, manifest);
+  from.bucket.put(`${keys[0]}.json`, manifest);
   expect((await copy()).copied).toEqual([keys[0]]);
   await from.delete(`${keys[0]}.json`);
   expect((await copy()).skipped.size).toBe(0);
@@ -237,9 +239,9 @@ test('the warning about discarded data outlasts pre-restore backups, tests and a
   const { from, to, keys, copy } = await stores(2);
   const { id: clusterId } = (await repositoryIn(from).readManifest(keys[0], signal))?.cluster ?? {};
   const restore = async (hours: number, at: number, address: string): Promise<void> => {
-    const key = await from.addBackup(hours * HOUR, 200, { kind: 'pre-restore' });
+    const key = await addBackup(from, hours * HOUR, 200, { kind: 'pre-restore' });
     const record = { key: keys[at], raftIndex: 100 + at, clusterId, addresses: [address], proven: true };
-    from.set(`${key}.replaced`, Buffer.from(JSON.stringify(record)));
+    from.bucket.put(`${key}.replaced`, Buffer.from(JSON.stringify(record)));
   };
   const warnings = async (): Promise<string[]> => {
     await copy();
@@ -250,11 +252,11 @@ test('the warning about discarded data outlasts pre-restore backups, tests and a
     return found.filter((text) => text.startsWith(`${keys[1]} may have data that was discarded`));
   };
   await restore(5, 0, 'http://live');
-  await from.addBackup(4 * HOUR, 201, { kind: 'pre-restore' });
+  await addBackup(from, 4 * HOUR, 201, { kind: 'pre-restore' });
   expect(await warnings()).toHaveLength(2);
   await restore(3, 1, 'http://scratch');
   expect(await warnings()).toHaveLength(2);
-  await from.addBackup(2 * HOUR, 5, {
+  await addBackup(from, 2 * HOUR, 5, {
     cluster: { id: 'bbbbbbbb-0000-0000-0000-000000000000', name: 'rebuilt' },
   });
   expect(await warnings()).toHaveLength(2);
@@ -267,10 +269,10 @@ const REBUILT = { id: 'bbbbbbbb-0000-0000-0000-000000000000', name: 'rebuilt' };
 test('a time between a restore and the next backup selects discarded data with a warning', async () => {
   const { from, to, keys, copy } = await stores(2);
   const { id: clusterId } = (await repositoryIn(from).readManifest(keys[0], signal))?.cluster ?? {};
-  const key = await from.addBackup(4 * HOUR, 200, { kind: 'pre-restore' });
+  const key = await addBackup(from, 4 * HOUR, 200, { kind: 'pre-restore' });
   const record = { key: keys[0], raftIndex: 100, clusterId, addresses: ['http://live'], proven: true };
-  from.set(`${key}.replaced`, Buffer.from(JSON.stringify(record)));
-  await from.addBackup(2 * HOUR, 201);
+  from.bucket.put(`${key}.replaced`, Buffer.from(JSON.stringify(record)));
+  await addBackup(from, 2 * HOUR, 201);
   await copy();
   for (const store of [from, to]) {
     expect(await warningsIn(store, ago(3 * HOUR))).toEqual([
@@ -283,7 +285,7 @@ test('a time between a restore and the next backup selects discarded data with a
 
 test('the only backup of an earlier cluster is to be kept even if it is damaged', async () => {
   const { from, keys, copy } = await stores(1);
-  const accepted = await from.addBackup(HOUR / 2, 5, { cluster: REBUILT });
+  const accepted = await addBackup(from, HOUR / 2, 5, { cluster: REBUILT });
   await damage(from, keys[0]);
   expect((await copy()).skipped.get(keys[0])).toMatchObject({
     code: 'config',
@@ -294,7 +296,7 @@ test('the only backup of an earlier cluster is to be kept even if it is damaged'
 
 test('an unusable last backup of an earlier cluster is pointed out', async () => {
   const { from, keys } = await stores(2);
-  await from.addBackup(HOUR, 5, { cluster: REBUILT });
+  await addBackup(from, HOUR, 5, { cluster: REBUILT });
   await from.delete(`${keys[1]}.json`);
   expect(await warningsIn(from)).toContainEqual(
     expect.stringContaining(`newer backup than ${keys[0]}, which cannot be used: ${keys[1]}`),
@@ -306,10 +308,10 @@ async function rolledBack() {
   const made = await stores(2);
   const { from, keys } = made;
   const { id: clusterId } = (await repositoryIn(from).readManifest(keys[0], signal))?.cluster ?? {};
-  const key = await from.addBackup(4 * HOUR, 200, { kind: 'pre-restore' });
+  const key = await addBackup(from, 4 * HOUR, 200, { kind: 'pre-restore' });
   // The key that the backup has in another store.
   const record = { key: `first/${keys[0]}`, raftIndex: 100, clusterId, addresses: [], proven: true };
-  from.set(`${key}.replaced`, Buffer.from(JSON.stringify(record)));
+  from.bucket.put(`${key}.replaced`, Buffer.from(JSON.stringify(record)));
   return { ...made, key };
 }
 
@@ -318,7 +320,7 @@ test('a copy has the restored backup until the next one, and its warning names t
   expect((await copy({ maxCount: 1 })).copied).toContain(keys[0]);
   expect(await copy({ maxCount: 1 })).toMatchObject({ copied: [], deleted: [] });
   expect(await warningsIn(to)).toEqual([expect.stringContaining(`the older ${keys[0]} has`)]);
-  await from.addBackup(HOUR, 201);
+  await addBackup(from, HOUR, 201);
   expect((await copy({ maxCount: 1 })).deleted).toContain(keys[0]);
 });
 
@@ -327,13 +329,13 @@ test('a copy keeps the restored backup until the next one, even if the source ha
   await copy({ maxCount: 1 });
   await repositoryIn(from).delete(keys[0], signal);
   expect((await copy({ maxCount: 1 })).deleted).toEqual([]);
-  await from.addBackup(HOUR, 201);
+  await addBackup(from, HOUR, 201);
   expect((await copy({ maxCount: 1 })).deleted).toContain(keys[0]);
 });
 
 test('a damaged manifest that is left in the copy is not blamed on the source', async () => {
   const { to, keys, copy } = await stores(2);
-  to.set(`${keys[0]}.json`, Buffer.from('{'));
+  to.bucket.put(`${keys[0]}.json`, Buffer.from('{'));
   const done = await copy();
   expect(done.copied).toEqual([keys[1]]);
   expect([...done.skipped]).toEqual([[keys[0], expect.objectContaining({ code: 'object-exists' })]]);
@@ -346,38 +348,38 @@ test('a restore whose pre-restore backup is incomplete is pointed out until the 
     `${keys[1]} may have data that was discarded: a restore followed the unusable ${key}`,
   ]);
   expect((await copy()).skipped.get(key)?.code).toBe('object-missing');
-  await from.addBackup(HOUR, 201);
+  await addBackup(from, HOUR, 201);
   expect(await warningsIn(from)).toEqual([]);
   expect((await copy()).skipped.size).toBe(0);
 });
 
 test('a restore whose record cannot be read is pointed out in both stores until the next backup', async () => {
   const { from, to, keys, key, copy } = await rolledBack();
-  from.set(`${key}.replaced`, Buffer.alloc(0));
+  from.bucket.put(`${key}.replaced`, Buffer.alloc(0));
   await copy();
   for (const store of [from, to]) {
     expect(await warningsIn(store)).toEqual([
       `${keys[1]} may have data that was discarded: a restore followed, and its record ${key}.replaced cannot be read`,
     ]);
   }
-  await from.addBackup(HOUR, 201);
+  await addBackup(from, HOUR, 201);
   expect(await warningsIn(from)).toEqual([]);
 });
 
 test('a recent pre-restore backup without a manifest fails the run once its restore is recorded', async () => {
   const { from, copy } = await stores(1);
-  const key = await from.addBackup(60_000, 200, { kind: 'pre-restore' });
+  const key = await addBackup(from, 60_000, 200, { kind: 'pre-restore' });
   await from.delete(`${key}.json`);
   expect((await copy()).skipped.size).toBe(0);
-  from.set(`${key}.replaced`, Buffer.from('{}'));
+  from.bucket.put(`${key}.replaced`, Buffer.from('{}'));
   expect([...(await copy()).skipped.keys()]).toEqual([key]);
 });
 
 test('the last backup of an earlier cluster is to be kept if all of them are damaged', async () => {
   const { from, keys, copy } = await stores(2);
-  await from.addBackup(HOUR / 2, 5, { cluster: REBUILT });
+  await addBackup(from, HOUR / 2, 5, { cluster: REBUILT });
   await damage(from, keys[1]);
-  expect((await copy({}, { destination: repositoryIn(new CopyStore()) })).skipped.get(keys[1])?.code).toBe(
+  expect((await copy({}, { destination: repositoryIn(emptyStore()) })).skipped.get(keys[1])?.code).toBe(
     'snapshot-unproven',
   );
   await damage(from, keys[0]);
@@ -391,7 +393,7 @@ test.each(['', '.json'])(
   'the last backup of an earlier cluster without its .snap%s fails the run',
   async (end) => {
     const { from, keys, copy } = await stores(2);
-    const accepted = await from.addBackup(HOUR, 5, { cluster: REBUILT });
+    const accepted = await addBackup(from, HOUR, 5, { cluster: REBUILT });
     await from.delete(keys[1] + end);
     expect((await copy()).skipped.get(keys[1])?.hint).toContain('Keep it');
     expect((await copy({}, { accepted })).skipped.size).toBe(0);
@@ -402,17 +404,17 @@ test.each([true, false])('a copy without limits ends a hold only if the data is 
   const { from, to, keys, copy } = await stores(1);
   const { id: clusterId } = (await repositoryIn(from).readManifest(keys[0], signal))?.cluster ?? {};
   const lost = { contents: { entries: 10, mounts: 0, engines: '' } };
-  await from.addBackup(5 * HOUR, 101, lost);
-  from.set(`${keys[0]}.keep`, Buffer.from('held'));
+  await addBackup(from, 5 * HOUR, 101, lost);
+  from.bucket.put(`${keys[0]}.keep`, Buffer.from('held'));
   await copy();
   if (isBack) {
-    const key = await from.addBackup(4 * HOUR, 102, { ...lost, kind: 'pre-restore' });
+    const key = await addBackup(from, 4 * HOUR, 102, { ...lost, kind: 'pre-restore' });
     const addresses = ['http://live'];
     const record = { key: keys[0], raftIndex: 100, clusterId, addresses, proven: true };
-    from.set(`${key}.replaced`, Buffer.from(JSON.stringify(record)));
+    from.bucket.put(`${key}.replaced`, Buffer.from(JSON.stringify(record)));
   }
   await from.delete(`${keys[0]}.keep`);
-  await from.addBackup(HOUR, 200, isBack ? {} : lost);
+  await addBackup(from, HOUR, 200, isBack ? {} : lost);
   expect((await copy()).deleted).toEqual([]);
   expect(await warningsIn(to)).toEqual(isBack ? [] : [expect.stringContaining('retention is held')]);
 });

@@ -10,8 +10,7 @@ import { formatIndex, parseIndex } from '../repository/index-format.ts';
 import { listObjects } from '../repository/listing.ts';
 import { LATEST, selectBackup, type BackupSelector } from '../repository/select.ts';
 import { readSmall } from '../repository/small-objects.ts';
-import { ago, backup, LOCATION, NOW, repositoryIn } from '../testing/backups.ts';
-import { CountingStore } from '../testing/counting-store.ts';
+import { ago, backup, emptyStore, LOCATION, NOW, repositoryIn } from '../testing/backups.ts';
 import { prune, type PruneResult } from './prune.ts';
 import { recordRestore } from './record-restore.ts';
 
@@ -22,7 +21,7 @@ const SNAPSHOT = Buffer.concat([...pack(snapshotFiles({ stateBytes: 9, index: 10
 
 /** The bucket of an idle cluster that makes a backup every hour. */
 class Bucket {
-  readonly store = new CountingStore();
+  readonly store = emptyStore();
   readonly backups: BackupManifest[] = [];
 
   /** One with backups that no run has seen yet. */
@@ -39,8 +38,12 @@ class Bucket {
   ): BackupManifest {
     const contents = { entries: 900, mounts: 1, certificates: 0, engines };
     const manifest = { ...backup((9_000 - this.backups.length) * HOUR), bytes, sha256, raft, contents };
-    this.store.set(manifest.key, SNAPSHOT, manifest.finished);
-    this.store.set(manifestKey(manifest.key), Buffer.from(JSON.stringify(manifest)), manifest.finished);
+    this.store.bucket.put(manifest.key, SNAPSHOT, manifest.finished);
+    this.store.bucket.put(
+      manifestKey(manifest.key),
+      Buffer.from(JSON.stringify(manifest)),
+      manifest.finished,
+    );
     this.backups.push(manifest);
     return manifest;
   }
@@ -132,7 +135,7 @@ test('100,000 foreign objects are neither kept in memory nor touched', async () 
   const name = bucket.at(0).key.slice(PREFIX.length);
   const forms = ['logs/#.json', '#.snap', '#.snap.keep', `#/${name}`, `#/${name}.json`];
   for (let at = 0; at < 100_000; at += 1)
-    bucket.store.set(
+    bucket.store.bucket.put(
       PREFIX + (forms[at % forms.length] ?? '').replace('#', String(at)),
       SNAPSHOT,
       ago(9_999 * HOUR),
@@ -150,8 +153,8 @@ test('a backup in a subfolder is not adopted, not deleted, and not newer than th
     string,
     string,
   ];
-  for (const key of [orphan, whole]) bucket.store.set(key, SNAPSHOT, ago(HOUR));
-  bucket.store.set(manifestKey(whole), Buffer.from(JSON.stringify(bucket.at(1))), ago(HOUR));
+  for (const key of [orphan, whole]) bucket.store.bucket.put(key, SNAPSHOT, ago(HOUR));
+  bucket.store.bucket.put(manifestKey(whole), Buffer.from(JSON.stringify(bucket.at(1))), ago(HOUR));
   expect(await bucket.backUp(1)).toMatchObject({
     adopted: [],
     deleted: [bucket.at(0).key, bucket.at(1).key],
@@ -192,7 +195,7 @@ describe('the index', () => {
 
   test('is replaced if it is damaged', async () => {
     const bucket = await indexed();
-    bucket.store.set(indexKey(PREFIX, 1), Buffer.from('junk'));
+    bucket.store.bucket.put(indexKey(PREFIX, 1), Buffer.from('junk'));
     expect(await bucket.backUp(10)).toMatchObject({ deleted: [bucket.at(0).key], notes: [] });
     expect(await bucket.indexes()).toEqual([indexKey(PREFIX, 2)]);
   });
@@ -215,8 +218,8 @@ describe('the index', () => {
 
   test('hides no manifest and no snapshot that was overwritten', async () => {
     const bucket = await indexed();
-    bucket.store.set(manifestKey(bucket.at(5).key), Buffer.from('junk'), bucket.at(5).finished);
-    bucket.store.set(bucket.at(6).key, Buffer.alloc(SNAPSHOT.length), ago(HOUR));
+    bucket.store.bucket.put(manifestKey(bucket.at(5).key), Buffer.from('junk'), bucket.at(5).finished);
+    bucket.store.bucket.put(bucket.at(6).key, Buffer.alloc(SNAPSHOT.length), ago(HOUR));
     const { deleted, notes } = await bucket.backUp(8);
     expect([deleted, notes.length]).toEqual([[bucket.at(0).key], 2]);
   });
@@ -224,7 +227,7 @@ describe('the index', () => {
   test('hides no snapshots that can no longer be read, and forgets that they passed', async () => {
     const bucket = await indexed();
     for (const { key, finished } of bucket.backups.slice(1, 7))
-      bucket.store.set(key, Buffer.alloc(SNAPSHOT.length), finished);
+      bucket.store.bucket.put(key, Buffer.alloc(SNAPSHOT.length), finished);
     const { delete: deleted, notes } = await bucket.prune(4);
     expect([deleted, notes.length]).toEqual([[], 6]);
     const entries = parseIndex(await readSmall(bucket.store, indexKey(PREFIX, 2), Infinity, signal));
@@ -234,7 +237,7 @@ describe('the index', () => {
   test.each([1, 5, 9])('lets unreadable snapshot %i displace no backup for good', async (at) => {
     const bucket = await indexed();
     const { key, finished } = bucket.at(at);
-    bucket.store.set(key, Buffer.alloc(SNAPSHOT.length), finished);
+    bucket.store.bucket.put(key, Buffer.alloc(SNAPSHOT.length), finished);
     for (let run = 0; run < at; run += 1) await bucket.backUp(10);
     expect(await bucket.store.head(bucket.at(at - 1).key)).toBeDefined();
   });
@@ -253,7 +256,7 @@ describe('the index', () => {
     const bucket = await indexed();
     const entries = parseIndex(await readSmall(bucket.store, indexKey(PREFIX, 1), Infinity, signal));
     const wrong = entries.map((entry) => ({ ...entry, text: entry.text.replace('kv:9', '') }));
-    bucket.store.set(indexKey(PREFIX, 1), formatIndex(wrong));
+    bucket.store.bucket.put(indexKey(PREFIX, 1), formatIndex(wrong));
     const good = bucket.at(-1).key;
     const { held, deleted } = await bucket.backUp(1, '');
     expect([held?.lastGood, deleted.length]).toEqual([good, 9]);

@@ -1,24 +1,24 @@
 import { expect, test } from '@jest/globals';
+import type { MemoryStore } from '../../simulation/store/memory-store.ts';
 import { manifestKey } from '../../snapshot/keys.ts';
 import { markedSince } from '../../snapshot/restores.ts';
 import { applyPlan } from '../maintenance/apply-plan.ts';
 import { planFor } from '../maintenance/plan.ts';
 import { selectBackup } from '../repository/select.ts';
-import { ago, NOW, repositoryIn } from '../testing/backups.ts';
+import { addBackup, ago, NOW, repositoryIn, snapshotsIn } from '../testing/backups.ts';
 import { HOUR, signal, stores, warningsIn, writes } from '../testing/copies.ts';
-import type { CopyStore } from '../testing/copy-store.ts';
 import { markRestored } from './mark-restored.ts';
 import { prune } from './prune.ts';
 
 const policy = { maxCount: 1, abandonedAfter: 24 * HOUR };
 
-function mark(store: CopyStore, key: string, age: number): void {
-  store.set(`${key}.restored`, Buffer.from(''), ago(age));
+function mark(store: MemoryStore, key: string, age: number): void {
+  store.bucket.put(`${key}.restored`, Buffer.from(''), ago(age));
 }
 
-async function leftByPrune(store: CopyStore): Promise<string[]> {
+async function leftByPrune(store: MemoryStore): Promise<string[]> {
   await prune({ repository: repositoryIn(store), policy, now: NOW, dryRun: false, signal });
-  return store.snapshots();
+  return snapshotsIn(store);
 }
 
 test('a backup is marked by its name, and only if the store has it', async () => {
@@ -34,11 +34,11 @@ test('without any record, a marked backup stays until the next good one, and its
   mark(from, keys[0], 4 * HOUR);
   expect(await leftByPrune(from)).toEqual([keys[0], keys[2]]);
 
-  const damaged = await from.addBackup(3 * HOUR, 200);
-  from.set(damaged, Buffer.from('truncated'), ago(3 * HOUR));
+  const damaged = await addBackup(from, 3 * HOUR, 200);
+  from.bucket.put(damaged, Buffer.from('truncated'), ago(3 * HOUR));
   expect(await leftByPrune(from)).toContain(keys[0]);
 
-  await from.addBackup(2 * HOUR, 201);
+  await addBackup(from, 2 * HOUR, 201);
   expect(await leftByPrune(from)).not.toContain(keys[0]);
   expect(await from.head(`${keys[0]}.restored`)).toBeUndefined();
 });
@@ -55,7 +55,7 @@ test.each([
   expect(checked.plan.delete.map(({ key }) => key)).toEqual([keys[0], keys[1]]);
   mark(from, keys[0], 0);
   await applyPlan(repository, checked, { deleted: () => undefined, signal });
-  expect(await from.snapshots()).toEqual([keys[0], keys[2]]);
+  expect(await snapshotsIn(from)).toEqual([keys[0], keys[2]]);
 });
 
 test('latest warns of a marked backup, unless it is the latest itself or a backup has followed', async () => {
@@ -69,7 +69,7 @@ test('latest warns of a marked backup, unless it is the latest itself or a backu
   const { discarded } = await selectBackup(repositoryIn(from), selector, signal);
   expect(discarded).toEqual({ restored: keys[0] });
 
-  await from.addBackup(3 * HOUR, 200);
+  await addBackup(from, 3 * HOUR, 200);
   expect(await warningsIn(from)).toEqual([]);
 });
 
@@ -82,11 +82,11 @@ test.each<[string, object, number, boolean]>([
   ['a later test', { addresses: ['http://scratch'] }, 3 * HOUR, true],
 ])('the warning of a marked restore beside the record of %s', async (_, more, age, warns) => {
   const { from, keys } = await stores(2);
-  keys[2] = await from.addBackup(5.5 * HOUR, 102, { source: { role: 'leader', address: 'http://live' } });
+  keys[2] = await addBackup(from, 5.5 * HOUR, 102, { source: { role: 'leader', address: 'http://live' } });
   const { raft, cluster } = (await repositoryIn(from).readManifest(keys[2], signal)) ?? {};
   const restored = { key: keys[2], raftIndex: raft?.index, clusterId: cluster?.id };
   const record = { ...restored, addresses: ['http://live'], proven: true, time: ago(3 * HOUR), ...more };
-  from.set(`${keys[2]}.replaced`, Buffer.from(JSON.stringify(record)), ago(age));
+  from.bucket.put(`${keys[2]}.replaced`, Buffer.from(JSON.stringify(record)), ago(age));
   mark(from, keys[2], age);
   mark(from, keys[0], 4 * HOUR);
   const warning = expect.stringContaining(`${keys[0]} has since been restored`);
@@ -117,7 +117,7 @@ test('a mark is not copied into a store that has the next backup, from one that 
   const { from, to, keys, copy } = await stores(3);
   await copy();
   mark(from, keys[0], 4 * HOUR);
-  const next = await to.addBackup(3 * HOUR, 200);
+  const next = await addBackup(to, 3 * HOUR, 200);
   await copy();
   expect(await warningsIn(to)).toEqual([]);
   expect(await leftByPrune(to)).toEqual([next]);
@@ -125,9 +125,9 @@ test('a mark is not copied into a store that has the next backup, from one that 
 
 test('a mark is copied although another origin has made a backup since', async () => {
   const { from, to, keys, copy } = await stores(3);
-  const own = await from.addBackup(5 * HOUR, 150, { origin: 'production' });
+  const own = await addBackup(from, 5 * HOUR, 150, { origin: 'production' });
   mark(from, keys[0], 4 * HOUR);
-  await from.addBackup(3 * HOUR, 200, { origin: 'staging' });
+  await addBackup(from, 3 * HOUR, 200, { origin: 'staging' });
   await copy({}, { origin: 'production' });
   const { restored, backups } = await repositoryIn(to).list(signal);
   expect(backups.filter(({ key }) => key === own).flatMap((each) => markedSince(restored, each))).toEqual([

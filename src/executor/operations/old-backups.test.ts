@@ -8,8 +8,7 @@ import { readState } from '../../snapshot/testing/read-state.ts';
 import { runMaintenance, type MaintenanceResult } from '../maintenance/maintenance.ts';
 import { summarizeBackups } from '../repository/inventory.ts';
 import { LATEST, selectBackup } from '../repository/select.ts';
-import { backup, NOW, repositoryIn } from '../testing/backups.ts';
-import { CountingStore } from '../testing/counting-store.ts';
+import { backup, emptyStore, NOW, repositoryIn } from '../testing/backups.ts';
 import { verifyAll } from './verify-all.ts';
 import { nextInTurn, verifyOlder } from './verify-older.ts';
 import { verdictByKey } from './verify-stored.ts';
@@ -22,7 +21,7 @@ const ROTTEN = Buffer.from(SNAPSHOT).fill(7, SNAPSHOT.length - 8, SNAPSHOT.lengt
 
 /** A bucket with a backup of every hour, the first at 03:00. */
 class Bucket {
-  readonly store = new CountingStore();
+  readonly store = emptyStore();
   readonly backups: BackupManifest[] = [];
   readonly lines: string[] = [];
   readonly reading = { log: (line: string) => void this.lines.push(line), signal };
@@ -38,8 +37,12 @@ class Bucket {
     const { bytes, sha256, raft } = described;
     const contents = { entries: 900, mounts: 1, engines: 'kv:9' };
     const manifest = { ...backup((9_000 - this.backups.length) * HOUR), bytes, sha256, raft, contents };
-    this.store.set(manifest.key, SNAPSHOT, manifest.finished);
-    this.store.set(manifestKey(manifest.key), Buffer.from(JSON.stringify(manifest)), manifest.finished);
+    this.store.bucket.put(manifest.key, SNAPSHOT, manifest.finished);
+    this.store.bucket.put(
+      manifestKey(manifest.key),
+      Buffer.from(JSON.stringify(manifest)),
+      manifest.finished,
+    );
     this.backups.push(manifest);
     return manifest;
   }
@@ -50,7 +53,7 @@ class Bucket {
 
   /** Changes a snapshot without a change in the listing. */
   put(at: number, body: Buffer): void {
-    this.store.set(this.key(at), body, this.backups.at(at)?.finished);
+    this.store.bucket.put(this.key(at), body, this.backups.at(at)?.finished);
   }
 
   /** What `backup` does after its upload. */
@@ -125,7 +128,7 @@ describe('verify --all', () => {
   test('warns of a snapshot whose run may still write the manifest', async () => {
     const bucket = await Bucket.with(1);
     const { key } = backup(60_000);
-    bucket.store.set(key, SNAPSHOT, NOW);
+    bucket.store.bucket.put(key, SNAPSHOT, NOW);
     expect(await bucket.verifyAll()).toEqual([['verified'], undefined]);
     expect(bucket.lines).toContain(`warning: ${key} has no manifest yet, and is not verified`);
   });
@@ -157,8 +160,8 @@ describe('the mark of a damaged backup', () => {
 
   test('is not questioned because an earlier version passes', async () => {
     const bucket = await Bucket.with(1);
-    bucket.store.set(`${bucket.key(0)}.damaged`, Buffer.from('x'), NOW);
-    Object.assign(bucket.store, { live: new CountingStore() });
+    bucket.store.bucket.put(`${bucket.key(0)}.damaged`, Buffer.from('x'), NOW);
+    Object.assign(bucket.store, { live: emptyStore() });
     jest.spyOn(bucket.store, 'delete').mockRejectedValue(new Failure('config', 'read-only'));
     expect(await bucket.verifyAll()).toEqual([['verified'], undefined]);
     expect(bucket.lines.filter((line) => line.startsWith('warning'))).toEqual([]);
@@ -167,7 +170,7 @@ describe('the mark of a damaged backup', () => {
   test('is not attempted for an earlier version that fails', async () => {
     const bucket = await Bucket.with(1);
     bucket.put(0, ROTTEN);
-    Object.assign(bucket.store, { live: new CountingStore() });
+    Object.assign(bucket.store, { live: emptyStore() });
     const putNew = jest.spyOn(bucket.store, 'putNew');
     expect((await bucket.verifyAll())[1]?.code).toBe('snapshot-unproven');
     expect(putNew).not.toHaveBeenCalled();
@@ -183,9 +186,9 @@ describe('the mark of a damaged backup', () => {
 
   test('does not count for a snapshot that was stored again', async () => {
     const bucket = await Bucket.with(1);
-    bucket.store.set(`${bucket.key(0)}.damaged`, Buffer.from('rotten'), NOW);
+    bucket.store.bucket.put(`${bucket.key(0)}.damaged`, Buffer.from('rotten'), NOW);
     expect(await bucket.usable()).toEqual([]);
-    bucket.store.set(bucket.key(0), SNAPSHOT, new Date(NOW.getTime() + 1));
+    bucket.store.bucket.put(bucket.key(0), SNAPSHOT, new Date(NOW.getTime() + 1));
     expect(await bucket.usable()).toHaveLength(1);
   });
 

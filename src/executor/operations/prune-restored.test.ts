@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
+import type { MemoryStore } from '../../simulation/store/memory-store.ts';
 import { manifestKey, objectKey } from '../../snapshot/keys.ts';
 import { planRetention } from '../../snapshot/retention.ts';
-import type { MemoryStore } from '../../stores/testing/memory-store.ts';
 import { previewPlan } from '../maintenance/plan.ts';
 import { findRollback, unusableRestore } from '../repository/rollback.ts';
 import { ago, backup, LOCATION, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
@@ -33,15 +33,15 @@ test.each([
     const key = objectKey({ ...LOCATION, time: made.started, kind, clusterId });
     const store = storeWith(restored, other, latest);
     const record = recordOf(restored);
-    store.set(`${key}.replaced`, Buffer.from(JSON.stringify(record)), made.finished);
-    if (fault !== 'has no snapshot') store.set(key, Buffer.from('s'), made.finished);
+    store.bucket.put(`${key}.replaced`, Buffer.from(JSON.stringify(record)), made.finished);
+    if (fault !== 'has no snapshot') store.bucket.put(key, Buffer.from('s'), made.finished);
     if (fault !== 'has no manifest')
-      store.set(manifestKey(key), Buffer.from(JSON.stringify({ ...made, key, kind })), made.started);
+      store.bucket.put(manifestKey(key), Buffer.from(JSON.stringify({ ...made, key, kind })), made.started);
     expect(await deletedIn(store)).toEqual([other.key]);
     expect(unusableRestore(await repositoryIn(store).list(signal), latest)?.key).toBe(key);
 
-    store.set(next.key, Buffer.from('snap'), next.finished);
-    store.set(manifestKey(next.key), Buffer.from(JSON.stringify(next)), next.finished);
+    store.bucket.put(next.key, Buffer.from('snap'), next.finished);
+    store.bucket.put(manifestKey(next.key), Buffer.from(JSON.stringify(next)), next.finished);
     expect(await deletedIn(store)).toContain(restored.key);
   },
 );
@@ -76,12 +76,12 @@ test.each([
 ])('all backups stay until the next one if .%s is unreadable beside "%s"', async (kind, snapshot) => {
   const [first, second, last, next] = [backup(9), backup(8), backup(7), backup(5)];
   const store = storeWith(first, second, last);
-  store.set(last.key, Buffer.from(snapshot), last.finished);
-  store.set(`${last.key}.${kind}`, Buffer.from('{"key":'), last.finished);
+  store.bucket.put(last.key, Buffer.from(snapshot), last.finished);
+  store.bucket.put(`${last.key}.${kind}`, Buffer.from('{"key":'), last.finished);
   expect(await deletedIn(store)).toEqual([]);
 
-  store.set(next.key, Buffer.from('snap'), next.finished);
-  store.set(manifestKey(next.key), Buffer.from(JSON.stringify(next)), next.finished);
+  store.bucket.put(next.key, Buffer.from('snap'), next.finished);
+  store.bucket.put(manifestKey(next.key), Buffer.from(JSON.stringify(next)), next.finished);
   expect(await deletedIn(store)).toEqual(expect.arrayContaining([first.key, second.key]));
 });
 
@@ -131,9 +131,9 @@ test.each([
     };
     const store = storeWith(restored, latest);
     const stored = ago(received * MINUTE);
-    store.set(key, Buffer.from('snap'), stored);
-    store.set(manifestKey(key), Buffer.from(JSON.stringify({ ...made, key, kind, raft })), stored);
-    store.set(`${key}.replaced`, Buffer.from(JSON.stringify(record)), stored);
+    store.bucket.put(key, Buffer.from('snap'), stored);
+    store.bucket.put(manifestKey(key), Buffer.from(JSON.stringify({ ...made, key, kind, raft })), stored);
+    store.bucket.put(`${key}.replaced`, Buffer.from(JSON.stringify(record)), stored);
 
     const { backups } = await repositoryIn(store).list(signal);
     expect(findRollback(backups, latest)?.key).toBe(isAfter ? restored.key : undefined);

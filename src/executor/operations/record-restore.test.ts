@@ -11,8 +11,8 @@ test('a restore is repeated if the same servers were restored since the last ord
   const steps = ['backup', 'scratch', 'here', 'failed', 'here', 'backup', 'here'];
   for (const [at, step] of steps.entries()) {
     const made = { ...backup(99 - at), kind: step === 'backup' ? 'manual' : 'pre-restore' };
-    store.set(made.key, Buffer.from('snap'));
-    store.set(manifestKey(made.key), Buffer.from(JSON.stringify(made)));
+    store.bucket.put(made.key, Buffer.from('snap'));
+    store.bucket.put(manifestKey(made.key), Buffer.from(JSON.stringify(made)));
     if (step === 'backup' || step === 'failed') continue;
     const clusterId = made.cluster.id;
     const record = { key: 'restored', raftIndex: 1, clusterId, addresses: [step], proven: true };
@@ -134,9 +134,9 @@ test.each([
     const cluster = { id: how === 'empty' ? '22222222' : id, name: '' };
     const key = objectKey({ ...LOCATION, time: made.started, kind: 'pre-restore', clusterId: cluster.id });
     if (how !== 'skip') {
-      store.set(key, Buffer.from('snap'), made.finished);
+      store.bucket.put(key, Buffer.from('snap'), made.finished);
       const manifest = { ...made, key, kind: 'pre-restore', cluster };
-      store.set(manifestKey(key), Buffer.from(JSON.stringify(manifest)), made.finished);
+      store.bucket.put(manifestKey(key), Buffer.from(JSON.stringify(manifest)), made.finished);
     }
     const restored = ordinary[name as keyof typeof ordinary];
     await recordRestore(

@@ -192,7 +192,9 @@ function recoverFrom(contents: (Responses | 'cut')[], path: string, fallback?: n
   const manifests = contents.map((_sandbox, index) => backup(index + 1));
   const keys = manifests.map(({ key }) => key);
   const store = storeWith(...manifests);
-  keys.filter((_key, index) => contents[index] === 'cut').forEach((key) => store.set(key, Buffer.from('s')));
+  keys
+    .filter((_key, index) => contents[index] === 'cut')
+    .forEach((key) => store.bucket.put(key, Buffer.from('s')));
   const selector = { wanted: LATEST, now: NOW, withoutManifest: false };
   const fallbackKey = fallback === undefined ? undefined : keys[fallback];
   const log: string[] = [];
@@ -248,7 +250,7 @@ test('the backup that retention keeps for its data is searched last, and a pre-r
   const [saved, good] = [{ ...backup(0), kind: 'pre-restore' } as const, backup(9)];
   const latest = [1, 2, 3, 4].map(backup);
   const store = storeWith(saved, good, ...latest);
-  store.set(`${good.key}.keep`, Buffer.from('kept'));
+  store.bucket.put(`${good.key}.keep`, Buffer.from('kept'));
   const { signal } = new AbortController();
   const [repository, selector] = [repositoryIn(store), { wanted: LATEST, now: NOW, withoutManifest: false }];
   const search = (path: string) =>
@@ -270,7 +272,7 @@ test('the backup that retention keeps for its data is searched last, and a pre-r
 test('an unusable backup is named that is older than all usable ones', async () => {
   const [good, cut] = [backup(1), backup(9)];
   const store = storeWith(good, cut);
-  store.set(cut.key, Buffer.from('s'), cut.finished);
+  store.bucket.put(cut.key, Buffer.from('s'), cut.finished);
   const warningsFor = async (wanted: string): Promise<string[]> => {
     const warnings: string[] = [];
     const selector = {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
+import { Bucket } from '../../simulation/store/bucket.ts';
+import type { MemoryStore } from '../../simulation/store/memory-store.ts';
 import { manifestKey } from '../../snapshot/keys.ts';
-import type { MemoryStore } from '../../stores/testing/memory-store.ts';
-import { MemoryVersions } from '../../stores/testing/memory-versions.ts';
 import { ago, backup, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
 import type { Changes } from './changes.ts';
 import { describeChanges, fatesIn, lastIntact } from './lost-backups.ts';
@@ -37,7 +37,7 @@ test('prune leaves the newest index, a recent probe, and whatever is not ours', 
   const store = storeWith();
   const kept = ['check-0000000b', 'check-notes', 'manifest-index-0000000002.gz', 'sub/check-0000000c'];
   for (const name of [...kept, 'check-0000000a', 'manifest-index-0000000001.gz'])
-    store.set(`security/prod/${name}`, Buffer.from('x'), ago(name.endsWith('b') ? 0 : 2 * HOUR));
+    store.bucket.put(`security/prod/${name}`, Buffer.from('x'), ago(name.endsWith('b') ? 0 : 2 * HOUR));
   await (await listed(store)).deleteLeftovers(ago(HOUR), signal);
   expect(await Array.fromAsync(store.list(''), ({ key }) => key)).toEqual(
     kept.map((name) => `security/prod/${name}`),
@@ -46,9 +46,9 @@ test('prune leaves the newest index, a recent probe, and whatever is not ours', 
 
 test('without versions, a snapshot that is newer than its manifest is overwritten, unless both were copied', async () => {
   const store = storeWith(first, second);
-  store.set(first.key, Buffer.from('evil'), ago(HOUR));
-  store.set(manifestKey(second.key), Buffer.from(JSON.stringify(second)), ago(2 * HOUR));
-  store.set(second.key, Buffer.from('snap'), ago(HOUR));
+  store.bucket.put(first.key, Buffer.from('evil'), ago(HOUR));
+  store.bucket.put(manifestKey(second.key), Buffer.from(JSON.stringify(second)), ago(2 * HOUR));
+  store.bucket.put(second.key, Buffer.from('snap'), ago(HOUR));
   const time = ago(HOUR).toISOString();
   expect((await changesIn(store)).overwritten).toEqual({ count: 1, first: time, last: time });
 });
@@ -56,10 +56,19 @@ test('without versions, a snapshot that is newer than its manifest is overwritte
 describe('the time to suggest', () => {
   type Step = readonly [key: string, seconds: number, content?: string];
   const intactAfter = (...steps: Step[]) => {
-    const versions = new MemoryVersions();
-    for (const [key, ...rest] of [[first.key, 10, 'a'], [second.key, 20, 'b'], ...steps] as Step[])
-      versions.add(key, ...rest).add(manifestKey(key), ...rest);
-    const intact = lastIntact(fatesIn(versions.histories, 'security/prod/'));
+    const bucket = new Bucket({ now: () => NOW.getTime() }, { isVersioned: true });
+    const made: Step[] = [
+      [first.key, 10, 'a'],
+      [second.key, 20, 'b'],
+    ];
+    for (const [snapshot, seconds, content] of [...made, ...steps]) {
+      const time = new Date(seconds * 1_000);
+      for (const key of [snapshot, manifestKey(snapshot)]) {
+        if (content === undefined) bucket.delete(key, time);
+        else bucket.put(key, Buffer.from(content), time);
+      }
+    }
+    const intact = lastIntact(fatesIn(bucket.histories(''), 'security/prod/'));
     return intact && [intact.key, intact.time.getTime() / 1_000];
   };
 

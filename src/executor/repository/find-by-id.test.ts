@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
+import type { MemoryStore } from '../../simulation/store/memory-store.ts';
 import { shortId } from '../../snapshot/short-id.ts';
-import type { MemoryStore } from '../../stores/testing/memory-store.ts';
 import { backup, LOCATION, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
 import { describeOtherClusters } from './other-clusters.ts';
 import { backupsToTry, selectBackup, type SelectedBackup } from './select.ts';
@@ -26,7 +26,7 @@ test('an ID that fits two backups is refused with both, even if one is unusable'
   const refusal = { code: 'config', message: `the ID ${ID} matches 2 backups: ${older.key}, ${newer.key}` };
   await expect(select(storeWith(older, newer))).rejects.toMatchObject(refusal);
   const store = storeWith(older);
-  store.set(newer.key, Buffer.from('snap'));
+  store.bucket.put(newer.key, Buffer.from('snap'));
   await expect(select(store)).rejects.toMatchObject(refusal);
 });
 

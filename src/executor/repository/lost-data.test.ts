@@ -12,7 +12,7 @@ test.each([
   ['has an invalid manifest', manifestKey(kept.key)],
 ])('latest warns of lost data until it is accepted if the backup with it %s', async (_, damaged) => {
   const store = storeWith(kept, latest);
-  store.set(damaged, Buffer.from('x'), kept.finished);
+  store.bucket.put(damaged, Buffer.from('x'), kept.finished);
   const warnings = async (accepted?: string): Promise<string[]> => {
     const found: string[] = [];
     const selector = { wanted: LATEST, withoutManifest: false, now: NOW, accepted };
@@ -21,7 +21,7 @@ test.each([
   };
   expect(await warnings()).toEqual([]);
 
-  store.set(`${kept.key}.keep`, Buffer.from('x'), latest.finished);
+  store.bucket.put(`${kept.key}.keep`, Buffer.from('x'), latest.finished);
   expect(await warnings()).toEqual([expect.stringContaining(`the older ${kept.key}, which cannot be used`)]);
   expect(await warnings(latest.key)).toEqual([]);
 });

@@ -1,8 +1,8 @@
 import { describe, expect, jest, test } from '@jest/globals';
 import { asFailure, Failure, sentence, type FailureCode } from '../../base/failure.ts';
+import type { MemoryStore } from '../../simulation/store/memory-store.ts';
 import { manifestKey, objectKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
-import type { MemoryStore } from '../../stores/testing/memory-store.ts';
 import { backupsToTry, selectBackup, LATEST, type BackupSelector } from './select.ts';
 import { findPredecessor } from './predecessor.ts';
 import { recordRestore } from '../operations/record-restore.ts';
@@ -68,16 +68,17 @@ function archive(store: MemoryStore, key: string): void {
 }
 
 const DAMAGES: [string, FailureCode, (store: MemoryStore, manifest: BackupManifest) => unknown][] = [
-  ['is cut', 'not-a-backup', (store, { key }) => store.set(key, Buffer.from('sn'))],
+  ['is cut', 'not-a-backup', (store, { key }) => store.bucket.put(key, Buffer.from('sn'))],
   [
     'has junk as its manifest',
     'not-a-backup',
-    (store, { key }) => store.set(manifestKey(key), Buffer.from('{')),
+    (store, { key }) => store.bucket.put(manifestKey(key), Buffer.from('{')),
   ],
   [
     'is of a newer format',
     'not-a-backup',
-    (store, each) => store.set(manifestKey(each.key), Buffer.from(JSON.stringify({ ...each, version: 2 }))),
+    (store, each) =>
+      store.bucket.put(manifestKey(each.key), Buffer.from(JSON.stringify({ ...each, version: 2 }))),
   ],
   ['has lost its manifest', 'not-a-backup', (store, { key }) => store.delete(manifestKey(key))],
   ['has lost its snapshot', 'object-missing', (store, { key }) => store.delete(key)],
@@ -121,20 +122,20 @@ describe.each(DAMAGES)('a backup that %s', (_what, code, damage) => {
 test('a young snapshot without a manifest is a warning, unless it is the copy of an old one', async () => {
   const [old, copied, young] = [backup(48 * HOUR), backup(24 * HOUR), backup(60_000)];
   const store = storeWith(old);
-  store.set(young.key, Buffer.from('snap'), ago(1_000));
+  store.bucket.put(young.key, Buffer.from('snap'), ago(1_000));
   const warn = jest.fn();
   expect(await outcome(store, { warn })).toBe(old.key);
   expect(warn.mock.calls).toEqual([
     [expect.stringContaining(`${young.key} is newer and has no manifest yet`)],
   ]);
-  store.set(copied.key, Buffer.from('snap'), ago(1_000));
+  store.bucket.put(copied.key, Buffer.from('snap'), ago(1_000));
   expect(await outcome(store)).toContain(`${copied.key} is newer than ${old.key}`);
 });
 
 test('latest warns if retention keeps an older backup for its data', async () => {
   const [good, latest] = [backup(2 * HOUR), backup(HOUR)];
   const store = storeWith(good, latest);
-  store.set(`${good.key}.keep`, Buffer.from('kept'));
+  store.bucket.put(`${good.key}.keep`, Buffer.from('kept'));
   const warn = jest.fn();
   expect(await outcome(store, { warn })).toBe(latest.key);
   await outcome(store, { warn, accepted: latest.key });
@@ -156,7 +157,7 @@ describe('a backup from the future', () => {
   const real = backup(HOUR);
   const storedAt = (time: Date): MemoryStore => {
     const store = storeWith(real, future);
-    store.set(future.key, Buffer.from('snap'), time);
+    store.bucket.put(future.key, Buffer.from('snap'), time);
     return store;
   };
 
@@ -175,7 +176,7 @@ test('a backup that was stored last and has the highest index is not skipped bec
   const [first, behind] = [backup(2 * HOUR), { ...backup(9 * HOUR), raft: { index: 50, term: 3 } }];
   const store = storeWith(first, behind);
   expect(await outcome(store)).toBe(first.key);
-  store.set(behind.key, Buffer.from('snap'), ago(HOUR));
+  store.bucket.put(behind.key, Buffer.from('snap'), ago(HOUR));
   expect(await outcome(store)).toMatch(new RegExp(`two backups: ${first.key} .* ${behind.key}`));
 });
 
@@ -187,7 +188,8 @@ test('latest warns after a restore of an older backup, until that is undone or b
     const store = storeWith(good, bad, last);
     const { key, raft, cluster } = restored ?? last;
     const record = { key, raftIndex: raft.index, clusterId: cluster.id, addresses: ['a'], proven: true };
-    if (restored) store.set(`${last.key}.replaced`, Buffer.from(JSON.stringify(record)), last.finished);
+    if (restored)
+      store.bucket.put(`${last.key}.replaced`, Buffer.from(JSON.stringify(record)), last.finished);
     const warn = jest.fn();
     await outcome(store, { warn });
     return warn.mock.calls.flat();
@@ -214,7 +216,7 @@ test.each(['the same', 'a later'])(
       const store = storeWith(good, latest, newer, last);
       const addresses = [latest.source?.address ?? 'a'];
       const record = { key, raftIndex: raft.index, clusterId: cluster.id, addresses, proven: true };
-      store.set(`${last.key}.replaced`, Buffer.from(JSON.stringify(record)), last.finished);
+      store.bucket.put(`${last.key}.replaced`, Buffer.from(JSON.stringify(record)), last.finished);
       return (await selectBackup(repositoryIn(store), { ...selector, before }, signal)).discarded;
     };
     expect(await discarded(good)).toEqual({ restored: good.key });
@@ -405,7 +407,7 @@ describe('a cluster that was created again', () => {
       on('https://scratch', made(hours, 'old', id, 'pre-restore'));
     const [first, rebuilt, next] = [live(8, 'a'), live(7, 'b'), live(1, 'b')];
     const record = (store: MemoryStore, from: BackupManifest, { key, cluster }: BackupManifest): unknown =>
-      store.set(
+      store.bucket.put(
         `${from.key}.replaced`,
         Buffer.from(
           JSON.stringify({

@@ -1,7 +1,11 @@
+import { Readable } from 'node:stream';
+import { Bucket } from '../../simulation/store/bucket.ts';
+import { MemoryStore } from '../../simulation/store/memory-store.ts';
 import { manifestKey, objectKey } from '../../snapshot/keys.ts';
-import type { BackupManifest } from '../../snapshot/manifest.ts';
+import { describeArchive, type BackupManifest } from '../../snapshot/manifest.ts';
+import { pack, snapshotFiles } from '../../snapshot/testing/generate.ts';
 import { aManifest } from '../../snapshot/testing/manifest.ts';
-import { MemoryStore } from '../../stores/testing/memory-store.ts';
+import { verifyStream } from '../../snapshot/verify-stream.ts';
 import { Repository } from '../repository/repository.ts';
 
 /** The current time in tests. */
@@ -20,14 +24,51 @@ export function backup(age: number): BackupManifest {
   return aManifest({ key, bytes: 4, started, finished });
 }
 
+/**
+ * The store of a new bucket without versions.
+ * @param now its clock. The default advances from {@link NOW}: the index tells a replaced object by its time.
+ */
+export function emptyStore(now?: () => Date): MemoryStore {
+  let time = NOW.getTime();
+  return new MemoryStore(new Bucket({ now: () => now?.().getTime() ?? (time += 1) }));
+}
+
 /** A store that received these backups when they were made. */
 export function storeWith(...backups: BackupManifest[]): MemoryStore {
-  const store = new MemoryStore();
+  const store = emptyStore();
   for (const each of backups) {
-    store.set(each.key, Buffer.from('snap'), each.finished);
-    store.set(manifestKey(each.key), Buffer.from(JSON.stringify(each)), each.finished);
+    store.bucket.put(each.key, Buffer.from('snap'), each.finished);
+    store.bucket.put(manifestKey(each.key), Buffer.from(JSON.stringify(each)), each.finished);
   }
   return store;
+}
+
+/**
+ * Adds a backup with a valid snapshot that was made `age` milliseconds ago, at a position of the Raft log.
+ * @param changes of the manifest; `stored` is when the store received the backup, by default when it was finished
+ * @returns its key
+ */
+export async function addBackup(
+  { bucket }: MemoryStore,
+  age: number,
+  index: number,
+  { stored, ...changes }: Partial<BackupManifest> & { readonly stored?: Date } = {},
+): Promise<string> {
+  const snapshot = Buffer.concat([...pack(snapshotFiles({ stateBytes: 64, index }), 1)]);
+  const archive = describeArchive(await verifyStream(Readable.from([snapshot])), 'static');
+  const contents = { entries: 100, mounts: 0, engines: '' };
+  const manifest = { ...backup(age), ...archive, contents, ...changes };
+  const key = manifest.key.replace(/scheduled-\w+/, `${manifest.kind}-${manifest.cluster.id.slice(0, 8)}`);
+  const time = stored ?? manifest.finished;
+  bucket.put(key, snapshot, time);
+  bucket.put(manifestKey(key), Buffer.from(JSON.stringify({ ...manifest, key })), time);
+  return key;
+}
+
+/** The keys of the snapshots that a store lists. */
+export async function snapshotsIn(store: MemoryStore): Promise<string[]> {
+  const keys = await Array.fromAsync(store.list(''), ({ key }) => key);
+  return keys.filter((key) => key.endsWith('.snap'));
 }
 
 /** The repository in a store, as a new run opens it. */

@@ -4,14 +4,12 @@ import { posix } from 'node:path';
 import type { Random } from '../../base/testing/oracle.ts';
 import type { BackupKind } from '../../snapshot/keys.ts';
 import type { RetentionPolicy } from '../../snapshot/retention.ts';
-import type { ObjectBody } from '../../stores/store.ts';
 import { runMaintenance } from '../maintenance/maintenance.ts';
 import { copyBackups } from '../operations/copy.ts';
 import { prune } from '../operations/prune.ts';
 import { recordRestore, type Recorded } from '../operations/record-restore.ts';
-import { ago, NOW, repositoryIn } from './backups.ts';
+import { addBackup, ago, emptyStore, NOW, repositoryIn, snapshotsIn } from './backups.ts';
 import { HOUR, signal } from './copies.ts';
-import { CopyStore } from './copy-store.ts';
 
 const ADDRESS = 'https://bao:8200';
 const POLICIES = [{}, { maxCount: 1 }, { maxCount: 2 }, { maxAge: 3 * HOUR }, { keep: { daily: 2 } }];
@@ -30,29 +28,9 @@ export interface Truth {
   readonly writes: string;
 }
 
-async function* chunksOf(body: Buffer): AsyncGenerator<Buffer> {
-  yield await Promise.resolve(body);
-}
-
-class ClockedStore extends CopyStore {
-  now = NOW;
-  readonly #bodies = new Map<string, Buffer>();
-
-  override set(key: string, body: Buffer, modified = this.now): void {
-    super.set(key, body, modified);
-    this.#bodies.set(key, body);
-  }
-
-  /** Without a web stream, which would take half of the test's time. */
-  override async read(key: string): Promise<ObjectBody> {
-    const body = (await this.head(key)) && this.#bodies.get(key);
-    return body === undefined ? super.read(key) : { bytes: body.length, chunks: chunksOf(body) };
-  }
-}
-
 /** Its steps run the real code, an hour apart. */
 export class ClusterLife {
-  readonly stores = { source: new ClockedStore(), copy: new ClockedStore() };
+  readonly stores = { source: emptyStore(() => this.now), copy: emptyStore(() => this.now) };
   readonly backups = new Map<string, Truth>();
   readonly steps: string[] = [];
   /** The backup that was last made or restored. Undefined in a rebuilt cluster without either. */
@@ -78,7 +56,7 @@ export class ClusterLife {
 
   /** The backups in a store, oldest first. */
   async backupsIn(side: Side): Promise<Truth[]> {
-    return (await this.stores[side].snapshots()).flatMap(
+    return (await snapshotsIn(this.stores[side])).flatMap(
       (key) => this.backups.get(posix.basename(key)) ?? [],
     );
   }
@@ -155,7 +133,7 @@ export class ClusterLife {
 
   #tick(step: string): void {
     this.steps.push(step);
-    this.now = this.stores.source.now = this.stores.copy.now = new Date(this.now.getTime() + HOUR);
+    this.now = new Date(this.now.getTime() + HOUR);
   }
 
   async #store(side: Side, kind: BackupKind): Promise<string> {
@@ -163,7 +141,7 @@ export class ClusterLife {
     const { clusterId, index, writes } = this.#cluster;
     const sha256 = hash('sha256', writes);
     this.#tick(`${kind} ${label} (${index})`);
-    const key = await this.stores[side].addBackup(NOW.getTime() - this.now.getTime(), index, {
+    const key = await addBackup(this.stores[side], NOW.getTime() - this.now.getTime(), index, {
       kind,
       entries: [{ name: 'state.bin', bytes: 64, sha256 }],
       cluster: { id: clusterId, name: '' },

@@ -1,13 +1,13 @@
+import type { MemoryStore } from '../../simulation/store/memory-store.ts';
 import type { Limits } from '../../snapshot/retention-limits.ts';
 import { copyBackups, type CopyInput, type CopyResult } from '../operations/copy.ts';
 import { selectBackup } from '../repository/select.ts';
-import { NOW, repositoryIn } from './backups.ts';
-import { CopyStore } from './copy-store.ts';
+import { addBackup, emptyStore, NOW, repositoryIn } from './backups.ts';
 
 /** Both ends of a copy, the keys of the source's backups, and a function that runs the copy. */
 interface Stores {
-  readonly from: CopyStore;
-  readonly to: CopyStore;
+  readonly from: MemoryStore;
+  readonly to: MemoryStore;
   readonly keys: [string, string, string, ...string[]];
   readonly copy: (limits?: Limits, more?: Partial<CopyInput>) => Promise<CopyResult>;
 }
@@ -19,9 +19,9 @@ export const { signal } = new AbortController();
 
 /** A source with hourly backups, oldest first, and an empty destination. */
 export async function stores(count: number): Promise<Stores> {
-  const [from, to] = [new CopyStore(), new CopyStore()];
+  const [from, to] = [emptyStore(), emptyStore()];
   const keys: string[] = [];
-  for (let at = 0; at < count; at += 1) keys.push(await from.addBackup((count + 5 - at) * HOUR, 100 + at));
+  for (let at = 0; at < count; at += 1) keys.push(await addBackup(from, (count + 5 - at) * HOUR, 100 + at));
   const copy = (limits: Limits = {}, more: Partial<CopyInput> = {}): Promise<CopyResult> =>
     copyBackups({
       source: repositoryIn(from),
@@ -38,11 +38,11 @@ export async function stores(count: number): Promise<Stores> {
 }
 
 /** The requests that changed a store since the last call. */
-export const writes = ({ requests }: CopyStore): string[] =>
+export const writes = ({ requests }: MemoryStore): string[] =>
   requests.splice(0).filter((each) => /^(put|delete|begin)/.test(each));
 
 /** What `latest` warns of. */
-export async function warningsIn(store: CopyStore, before?: Date): Promise<string[]> {
+export async function warningsIn(store: MemoryStore, before?: Date): Promise<string[]> {
   const found: string[] = [];
   const selector = { wanted: 'latest', withoutManifest: false, now: NOW, ignorePredecessor: true, before };
   await selectBackup(repositoryIn(store), { ...selector, warn: (text) => found.push(text) }, signal);
