@@ -1,3 +1,5 @@
+import assert from 'node:assert/strict';
+import { buffer } from 'node:stream/consumers';
 import type { TargetInput } from '../../src/api/target.ts';
 import { parseTarget } from '../../src/api/parse-target.ts';
 import { openStore } from '../../src/stores/open.ts';
@@ -39,6 +41,19 @@ export async function upload(store: ObjectStore, key: string, content: Buffer): 
     await upload.abort();
     throw error;
   }
+}
+
+/** The keys that a store lists. */
+export function keys(store: ObjectStore, prefix = ''): Promise<string[]> {
+  return Array.fromAsync(store.list(prefix, neverAborted), ({ key }) => key);
+}
+
+/** Reads a whole object, and expects the size that the store has announced. */
+export async function content(store: ObjectStore, key: string): Promise<Buffer> {
+  const { bytes, chunks } = await store.read(key, neverAborted);
+  const read = await buffer(chunks);
+  assert.equal(read.length, bytes);
+  return read;
 }
 
 /** A copy of an object without one of its properties. */

@@ -147,10 +147,10 @@ test.each(['.snap', '.keep', '.json'])(
   async (end) => {
     const { from, to, keys, copy } = await stores(1);
     from.bucket.put(`${keys[0]}.keep`, Buffer.from('held'));
-    const put = to.bucket.put.bind(to.bucket);
-    jest.spyOn(to.bucket, 'put').mockImplementation((key, ...rest) => {
-      if (key.endsWith(end)) throw new Failure('object-missing', 'gone');
-      put(key, ...rest);
+    to.bucket.onChange(({ key, now }) => {
+      if (now === undefined || !key.endsWith(end)) return;
+      to.bucket.delete(key);
+      throw new Failure('object-missing', 'gone');
     });
     await expect(copy()).rejects.toMatchObject({
       code: 'store-failed',

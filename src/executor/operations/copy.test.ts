@@ -1,7 +1,6 @@
-import { expect, jest, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 import { buffer, json } from 'node:stream/consumers';
-import { Failure } from '../../base/failure.ts';
-import type { MemoryStore } from '../../simulation/store/memory-store.ts';
+import { MemoryStore } from '../../simulation/store/memory-store.ts';
 import { selectBackup } from '../repository/select.ts';
 import { addBackup, ago, emptyStore, LOCATION, NOW, repositoryIn, snapshotsIn } from '../testing/backups.ts';
 import { HOUR, signal, stores, warningsIn, writes } from '../testing/copies.ts';
@@ -71,10 +70,8 @@ test('a snapshot that an interrupted run has left is verified, and one with othe
 
 test('a destination that refuses writes fails the run, and no backup is called damaged', async () => {
   const { to, copy } = await stores(2);
-  jest.spyOn(to.bucket, 'put').mockImplementation(() => {
-    throw new Failure('store-forbidden', 'no');
-  });
-  await expect(copy()).rejects.toMatchObject({ code: 'store-forbidden' });
+  const destination = repositoryIn(new MemoryStore(to.bucket, { rights: ['list', 'read', 'delete'] }));
+  await expect(copy({}, { destination })).rejects.toMatchObject({ code: 'store-forbidden' });
 });
 
 test('a manifest names its key in the copy, and keeps the fields of later versions', async () => {
