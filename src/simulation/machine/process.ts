@@ -10,8 +10,8 @@ export interface Launch {
   readonly args: readonly string[];
   readonly env: Readonly<Record<string, string>>;
   readonly files: Files;
-  /** What a person types at a question. Without it there is no terminal. */
-  readonly types?: string | undefined;
+  /** What a person types at each question. Without it there is no terminal. */
+  readonly answers?: readonly string[] | undefined;
   /** Milliseconds by which the clock of its machine is ahead. */
   readonly clockAhead?: number | undefined;
   /** Milliseconds that each request takes. */
@@ -40,6 +40,7 @@ export class SimulatedProcess {
   readonly #clock: SimulatedClock;
   readonly #cleanups = new Set<() => void>();
   #writesLeft: number;
+  #questions = 0;
 
   constructor(clock: SimulatedClock, launch: Launch) {
     this.#clock = clock;
@@ -93,6 +94,12 @@ export class SimulatedProcess {
   wrote(): void {
     this.#writesLeft -= 1;
     if (this.#writesLeft <= 0) this.end(KILLED);
+  }
+
+  /** What its user types at the next question. */
+  nextAnswer(): string {
+    this.#questions += 1;
+    return this.launch.answers?.[this.#questions - 1] ?? '';
   }
 
   /** Has it killed after this many further writes. */

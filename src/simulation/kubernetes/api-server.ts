@@ -1,0 +1,278 @@
+import type { Random } from '../../base/testing/oracle.ts';
+import type { DeleteOptions, Selection } from '../../kube/client.ts';
+import type { Clock } from '../../kube/clock.ts';
+import { Namespace, type Pod } from '../../kube/kinds.ts';
+import { keyOf, type Kind, type KubeObject, type Ref, type Stored } from '../../kube/object.ts';
+import { uuid } from '../machine/identifiers.ts';
+import { admitted } from './admission.ts';
+import { applied, type Ownership, ownersAfter, type Writer } from './field-managers.ts';
+import { isSame, type Json, merged } from './json.ts';
+import { type AnyObject, isTerminating, Refusal, timestamp } from './objects.ts';
+import { isSelected } from './selectors.ts';
+
+/** One write, as watches report it. `now` is undefined for a deletion, `before` for a creation. */
+export interface Change {
+  readonly kind: string;
+  readonly version: number;
+  readonly before: AnyObject | undefined;
+  readonly now: AnyObject | undefined;
+  /** The field manager; undefined for a deletion. */
+  readonly manager: string | undefined;
+}
+
+/** An object, or some of its fields, with its name. */
+export type Given =
+  { readonly metadata: Ref } | { readonly metadata: Ref & Json; readonly [field: string]: unknown };
+
+/** Who writes, and whether to the status. */
+export type WriteOptions = Partial<Omit<Writer, 'operation'>>;
+
+type AnyKind = Kind<KubeObject>;
+
+/** Kinds whose objects have neither a status of their own nor a generation. */
+const PLAIN = new Set(['Secret', 'ConfigMap', 'ServiceAccount', 'Role', 'RoleBinding', 'Event', 'Lease']);
+const DEFAULT_GRACE_SECONDS = 30;
+
+/** The objects of a Kubernetes cluster, and the rules of the API server for them. Stored objects are never changed in place. */
+export class ApiServer {
+  /** The resource version of the last write. */
+  version = 1;
+  readonly #clock: Pick<Clock, 'now'>;
+  readonly #random: Random;
+  readonly #objects = new Map<string, Map<string, AnyObject>>();
+  /** By UID. */
+  readonly #owners = new Map<string, readonly Ownership[]>();
+  readonly #listeners = new Set<(change: Change) => void>();
+
+  /** @param clock in milliseconds since the epoch */
+  constructor(clock: Pick<Clock, 'now'>, random: Random) {
+    this.#clock = clock;
+    this.#random = random;
+  }
+
+  /** The present time, as a field has it. */
+  now(): string {
+    return timestamp(this.#clock.now());
+  }
+
+  /** Calls `listener` after each write, until the returned function is called. */
+  onChange(listener: (change: Change) => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  /** Undefined if the object does not exist. */
+  get<T extends KubeObject>(kind: Kind<T>, ref: Ref): Stored<T> | undefined {
+    return this.#ofKind(kind.kind).get(keyOf(ref)) as Stored<T> | undefined;
+  }
+
+  /** The objects of a selection, in order of their names. */
+  list<T extends KubeObject>(kind: Kind<T>, selection: Selection = {}): Stored<T>[] {
+    const found = [...this.#ofKind(kind.kind)].filter(([, object]) => isSelected(object, selection));
+    return found.sort(([a], [b]) => (a < b ? -1 : 1)).map(([, object]) => object as Stored<T>);
+  }
+
+  /** The objects of all kinds. */
+  all(): AnyObject[] {
+    return [...this.#objects.values()].flatMap((objects) => [...objects.values()]);
+  }
+
+  /** Who owns which fields of an object. */
+  ownersOf({ metadata }: Stored<KubeObject>): readonly Ownership[] {
+    return this.#owners.get(metadata.uid) ?? [];
+  }
+
+  /** @throws {Refusal} if the object exists, or its namespace does not */
+  create<T extends KubeObject>(kind: Kind<T>, object: Given, options: WriteOptions = {}): Stored<T> {
+    const { name } = object.metadata;
+    if (this.get(kind, object.metadata))
+      throw new Refusal(409, 'AlreadyExists', `${kind.plural} "${name}" already exists`);
+    return this.#write(kind, undefined, merged({}, object), { ...options, operation: 'Update' });
+  }
+
+  /** @throws {Refusal} if the object is missing, or has changed since its `resourceVersion` */
+  replace<T extends KubeObject>(kind: Kind<T>, object: Given, options: WriteOptions = {}): Stored<T> {
+    return this.#write(kind, this.#require(kind, object.metadata), merged({}, object), {
+      ...options,
+      operation: 'Update',
+    });
+  }
+
+  /** A merge patch. @throws {Refusal} as {@link replace} does */
+  patch<T extends KubeObject>(kind: Kind<T>, ref: Ref, patch: object, options: WriteOptions = {}): Stored<T> {
+    const before = this.#require(kind, ref);
+    return this.#write(kind, before, merged(before, patch), { ...options, operation: 'Update' });
+  }
+
+  /** A merge patch of the status. */
+  patchStatus<T extends KubeObject>(kind: Kind<T>, ref: Ref, status: object): Stored<T> {
+    return this.patch(kind, ref, { status }, { subresource: 'status' });
+  }
+
+  /** A forced server-side apply. @throws {Refusal} for the status of a missing object, and for another UID */
+  apply<T extends KubeObject>(kind: Kind<T>, object: Given, options: WriteOptions = {}): Stored<T> {
+    const writer = { manager: 'kubectl', ...options, operation: 'Apply' } as const;
+    const before = options.subresource
+      ? this.#require(kind, object.metadata)
+      : this.#ofKind(kind.kind).get(keyOf(object.metadata));
+    const patch = merged({}, object);
+    const now = applied(before ?? {}, patch, before ? this.ownersOf(before) : [], writer);
+    return this.#write(kind, before, now, { ...writer, patch });
+  }
+
+  /** Deletes an object, or begins to if it has finalizers or is a running pod. @throws {Refusal} if it is missing, or has another UID */
+  delete(kind: AnyKind, ref: Ref, { uid, dependents, gracePeriodSeconds }: DeleteOptions = {}): AnyObject {
+    const before = this.#require(kind, ref);
+    if (uid !== undefined && uid !== before.metadata.uid)
+      throw conflict(kind, ref, 'Precondition failed: UID');
+    const grace = Math.min(
+      gracePeriodOf(before, gracePeriodSeconds),
+      before.metadata.deletionGracePeriodSeconds ?? Infinity,
+    );
+    const finalizers = finalizersAtDeletion(before, dependents);
+    const metadata = {
+      deletionTimestamp: before.metadata.deletionTimestamp ?? timestamp(this.#clock.now() + grace * 1_000),
+      deletionGracePeriodSeconds: grace,
+      finalizers: finalizers.length > 0 ? finalizers : null,
+    };
+    return this.#store(before, merged(before, { metadata }) as AnyObject, undefined);
+  }
+
+  #write<T extends KubeObject>(
+    kind: Kind<T>,
+    before: AnyObject | undefined,
+    given: Json,
+    { patch, manager = 'kubernetes', ...how }: WriteOptions & Pick<Writer, 'operation'> & { patch?: Json },
+  ): Stored<T> {
+    const { metadata } = given as AnyObject;
+    requireSameObject(kind, metadata, before);
+    if (before === undefined) this.#requireNamespace(kind, metadata);
+    const own = before?.metadata ?? { uid: uuid(this.#random), creationTimestamp: this.now() };
+    const object = {
+      ...given,
+      apiVersion: kind.apiVersion,
+      kind: kind.kind,
+      metadata: withSystemFields(metadata, own),
+    };
+    const now = withGeneration(admitted(withinResource(before, object, how.subresource), before), before);
+    const writer = { manager, ...how, time: this.now() };
+    this.#owners.set(
+      now.metadata.uid,
+      ownersAfter(this.ownersOf(now), { before: before ?? {}, now, patch }, writer),
+    );
+    return this.#store(before, now, manager) as Stored<T>;
+  }
+
+  #store(before: AnyObject | undefined, object: AnyObject, manager: string | undefined): AnyObject {
+    if (before !== undefined && isSame(before, object)) return before;
+    this.version += 1;
+    const stored = { ...object, metadata: { ...object.metadata, resourceVersion: String(this.version) } };
+    const { finalizers = [], deletionGracePeriodSeconds: grace, uid } = stored.metadata;
+    const isGone = grace === 0 && finalizers.length === 0;
+    const objects = this.#ofKind(stored.kind).set(keyOf(stored.metadata), stored);
+    if (isGone) {
+      objects.delete(keyOf(stored.metadata));
+      this.#owners.delete(uid);
+    }
+    const change = {
+      kind: stored.kind,
+      version: this.version,
+      before,
+      now: isGone ? undefined : stored,
+      manager,
+    };
+    for (const listener of this.#listeners) listener(change);
+    return stored;
+  }
+
+  #require(kind: AnyKind, ref: Ref): AnyObject {
+    const object = this.#ofKind(kind.kind).get(keyOf(ref));
+    if (object === undefined) throw new Refusal(404, 'NotFound', `${kind.plural} "${ref.name}" not found`);
+    return object;
+  }
+
+  #requireNamespace(kind: AnyKind, { namespace: name = '' }: Ref): void {
+    if (kind.namespaced && isTerminating(this.#require(Namespace, { name })))
+      throw new Refusal(
+        403,
+        'Forbidden',
+        `unable to create new content in namespace ${name} because it is being terminated`,
+      );
+  }
+
+  #ofKind(kind: string): Map<string, AnyObject> {
+    const objects = this.#objects.get(kind) ?? new Map<string, AnyObject>();
+    this.#objects.set(kind, objects);
+    return objects;
+  }
+}
+
+type Metadata = AnyObject['metadata'];
+
+function conflict(kind: AnyKind, { name }: Ref, cause: string): Refusal {
+  return new Refusal(409, 'Conflict', `Operation cannot be fulfilled on ${kind.plural} "${name}": ${cause}`);
+}
+
+function requireSameObject(
+  kind: AnyKind,
+  given: Ref & Partial<Metadata>,
+  before: AnyObject | undefined,
+): void {
+  const { uid = before?.metadata.uid, resourceVersion = before?.metadata.resourceVersion } = given;
+  if (uid !== before?.metadata.uid) throw conflict(kind, given, 'uid mismatch');
+  if (resourceVersion !== before?.metadata.resourceVersion)
+    throw conflict(kind, given, 'the object has been modified');
+}
+
+function withSystemFields(given: Metadata, own: Partial<Metadata>): Metadata {
+  const {
+    uid,
+    resourceVersion,
+    generation,
+    creationTimestamp,
+    deletionTimestamp,
+    deletionGracePeriodSeconds,
+  } = own;
+  const fields = {
+    uid,
+    resourceVersion,
+    generation,
+    creationTimestamp,
+    deletionTimestamp,
+    deletionGracePeriodSeconds,
+  };
+  return merged({}, { ...given, ...fields, managedFields: undefined }) as Metadata;
+}
+
+/** A write to the status changes nothing else, and any other leaves the status. */
+function withinResource(before: AnyObject | undefined, object: AnyObject, subresource?: 'status'): AnyObject {
+  if (PLAIN.has(object.kind)) return object;
+  if (subresource === undefined) return { ...object, status: before?.status };
+  return { ...(before ?? object), status: object.status };
+}
+
+function withGeneration(object: AnyObject, before: AnyObject | undefined): AnyObject {
+  if (PLAIN.has(object.kind) || (before !== undefined && isSame(before.spec, object.spec))) return object;
+  return { ...object, metadata: { ...object.metadata, generation: (before?.metadata.generation ?? 0) + 1 } };
+}
+
+function finalizersAtDeletion(
+  { kind, metadata }: AnyObject,
+  dependents: DeleteOptions['dependents'],
+): string[] {
+  const byPolicy = { Orphan: ['orphan'], Foreground: ['foregroundDeletion'], Background: [] };
+  const added = kind === Namespace.kind ? ['kubernetes'] : byPolicy[dependents ?? 'Background'];
+  return [...new Set([...(metadata.finalizers ?? []), ...added])];
+}
+
+/** Only a pod on a node has to be stopped first. */
+function gracePeriodOf(object: AnyObject, requested: number | undefined): number {
+  const { spec, status } = object as Pod;
+  if (
+    object.kind !== 'Pod' ||
+    spec?.nodeName === undefined ||
+    ['Succeeded', 'Failed'].includes(status?.phase ?? '')
+  )
+    return 0;
+  return requested ?? spec.terminationGracePeriodSeconds ?? DEFAULT_GRACE_SECONDS;
+}

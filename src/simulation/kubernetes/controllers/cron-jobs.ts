@@ -1,0 +1,60 @@
+import { Cron } from 'croner';
+import { controllerReference } from '../../../kube/apply.ts';
+import { CronJob, Job } from '../../../kube/kinds.ts';
+import type { Stored } from '../../../kube/object.ts';
+import type { ApiServer } from '../api-server.ts';
+import { isOwnedBy, isTerminating, timestamp } from '../objects.ts';
+import type { ControllerContext } from './context.ts';
+import { endOf } from './jobs.ts';
+
+/** The next run after a time, by schedule, time zone and that time. Controllers ask again after every change. */
+const NEXT_RUNS = new Map<string, number>();
+
+/** Creates the Jobs of CronJobs when they are due, and deletes old ones. */
+export function syncCronJobs(context: ControllerContext): void {
+  const { api } = context;
+  for (const cronJob of api.list(CronJob).filter((one) => !isTerminating(one))) {
+    const { metadata, spec } = cronJob;
+    const jobs = api.list(Job, { namespace: metadata.namespace }).filter((job) => isOwnedBy(job, cronJob));
+    keepLast(api, jobs, 'Complete', spec.successfulJobsHistoryLimit ?? 3);
+    keepLast(api, jobs, 'Failed', spec.failedJobsHistoryLimit ?? 1);
+    // Jobs that a person has created from it do not count.
+    const isBlocked =
+      spec.concurrencyPolicy === 'Forbid' && jobs.some((job) => isScheduled(job) && endOf(job) === undefined);
+    if (spec.suspend !== true && !isBlocked) schedule(context, cronJob);
+  }
+}
+
+const SCHEDULED = 'batch.kubernetes.io/cronjob-scheduled-timestamp';
+const isScheduled = ({ metadata }: Stored<Job>): boolean => metadata.annotations?.[SCHEDULED] !== undefined;
+
+function keepLast(api: ApiServer, jobs: readonly Stored<Job>[], type: string, limit: number): void {
+  const startOf = ({ status }: Stored<Job>): number => Date.parse(status?.startTime ?? '');
+  const ended = jobs.filter((job) => endOf(job)?.type === type).sort((a, b) => startOf(b) - startOf(a));
+  for (const { metadata } of ended.slice(limit)) api.delete(Job, metadata);
+}
+
+function schedule({ api, now, wakeAt }: ControllerContext, cronJob: Stored<CronJob>): void {
+  const { metadata, spec, status } = cronJob;
+  let [due, next] = [0, nextRun(cronJob, Date.parse(status?.lastScheduleTime ?? metadata.creationTimestamp))];
+  while (next <= now) [due, next] = [next, nextRun(cronJob, next)];
+  wakeAt(next);
+  if (due === 0 || now - due > (spec.startingDeadlineSeconds ?? Infinity) * 1_000) return;
+  const { metadata: template, spec: jobSpec } = spec.jobTemplate;
+  const own = {
+    namespace: metadata.namespace,
+    name: `${metadata.name}-${due / 60_000}`,
+    annotations: { ...template?.annotations, [SCHEDULED]: timestamp(due) },
+    ownerReferences: [controllerReference(cronJob)],
+  };
+  if (api.get(Job, own) === undefined) api.create(Job, { metadata: { ...template, ...own }, spec: jobSpec });
+  api.patchStatus(CronJob, metadata, { lastScheduleTime: timestamp(due) });
+}
+
+function nextRun({ spec: { schedule: pattern, timeZone } }: Stored<CronJob>, after: number): number {
+  const key = `${pattern} ${timeZone ?? ''} ${after}`;
+  const zone = timeZone === undefined ? { utcOffset: 0 } : { timezone: timeZone };
+  const next = NEXT_RUNS.get(key) ?? new Cron(pattern, zone).nextRun(new Date(after))?.getTime() ?? Infinity;
+  NEXT_RUNS.set(key, next);
+  return next;
+}

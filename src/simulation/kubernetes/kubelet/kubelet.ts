@@ -1,0 +1,70 @@
+import { PersistentVolumeClaim, Pod, Secret, ServiceAccount } from '../../../kube/kinds.ts';
+import { keyOf, type Ref, type Stored } from '../../../kube/object.ts';
+import { claimsOf } from '../controllers/volumes.ts';
+import { isTerminating } from '../objects.ts';
+import { type NodeContext, PodWorker } from './pod-worker.ts';
+import type { Container } from './runtime.ts';
+
+/** The one node of a cluster, with its scheduler. */
+export class Kubelet {
+  readonly #context: Omit<NodeContext, 'secret'>;
+  /** By the UID of their pods. */
+  readonly #workers = new Map<string, PodWorker>();
+  /** A kubelet does not read an immutable Secret again while any of its pods mounts that name. */
+  readonly #immutable = new Map<string, Stored<Secret>>();
+
+  constructor(context: Omit<NodeContext, 'secret'>) {
+    this.#context = context;
+  }
+
+  /** The container of a pod, also one that has ended. */
+  containerOf(ref: Ref): Container | undefined {
+    return this.#workers.get(this.#context.api.get(Pod, ref)?.metadata.uid ?? '')?.container;
+  }
+
+  /** Starts and stops containers, as the pods ask. */
+  sync(): void {
+    const pods = this.#context.api.list(Pod);
+    for (const [uid, worker] of this.#workers) {
+      if (pods.some(({ metadata }) => metadata.uid === uid)) continue;
+      worker.end();
+      this.#workers.delete(uid);
+    }
+    for (const key of this.#immutable.keys()) {
+      if (!pods.some((pod) => this.#mountsSecret(pod, key))) this.#immutable.delete(key);
+    }
+    for (const pod of pods) {
+      const worker = this.#workers.get(pod.metadata.uid);
+      // The container starts in the next round.
+      if (worker === undefined) this.#schedule(pod);
+      else worker.sync(pod);
+    }
+  }
+
+  #mountsSecret({ metadata: { namespace, uid }, spec, status }: Stored<Pod>, key: string): boolean {
+    if (!this.#workers.has(uid) || ['Succeeded', 'Failed'].includes(status?.phase ?? '')) return false;
+    return (spec?.volumes ?? []).some(
+      ({ secret }) => keyOf({ namespace, name: secret?.secretName ?? '' }) === key,
+    );
+  }
+
+  #schedule(pod: Stored<Pod>): void {
+    const { api } = this.#context;
+    const { namespace, uid } = pod.metadata;
+    const claims = claimsOf(pod).map((name) => api.get(PersistentVolumeClaim, { namespace, name }));
+    const volumes = claims.map((claim) =>
+      claim && !isTerminating(claim) ? claim.spec?.volumeName : undefined,
+    );
+    const account = api.get(ServiceAccount, { namespace, name: pod.spec?.serviceAccountName ?? '' });
+    if (isTerminating(pod) || volumes.includes(undefined) || account === undefined) return;
+    const scheduled = api.patch(Pod, pod.metadata, { spec: { nodeName: 'node' } });
+    const secret = (name: string): Stored<Secret> | undefined => this.#readSecret({ namespace, name });
+    this.#workers.set(uid, new PodWorker({ ...this.#context, secret }, scheduled, volumes[0]));
+  }
+
+  #readSecret(ref: Ref): Stored<Secret> | undefined {
+    const secret = this.#immutable.get(keyOf(ref)) ?? this.#context.api.get(Secret, ref);
+    if (secret?.immutable === true) this.#immutable.set(keyOf(ref), secret);
+    return secret;
+  }
+}

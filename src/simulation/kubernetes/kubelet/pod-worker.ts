@@ -1,0 +1,164 @@
+import type { Clock } from '../../../kube/clock.ts';
+import { Pod } from '../../../kube/kinds.ts';
+import type { Stored } from '../../../kube/object.ts';
+import { contentOf, filesWith } from '../../machine/files.ts';
+import { isTerminating } from '../objects.ts';
+import {
+  type ContainerSpec,
+  filesOf,
+  type InputSources,
+  MissingInput,
+  variablesOf,
+} from './container-input.ts';
+import type { Container, Runtime } from './runtime.ts';
+
+/** What the workers of a node share. */
+export interface NodeContext extends InputSources {
+  readonly clock: Clock;
+  readonly runtime: Runtime;
+}
+
+/** Milliseconds until a readiness probe notices a change. */
+const PROBE_PERIOD = 2_000;
+const RESTART_BACKOFF = { first: 10_000, longest: 300_000 };
+/** The kubelet keeps the end of a longer termination message. */
+const MESSAGE_BYTES = 4_096;
+const LOG_MESSAGE_BYTES = 2_048;
+
+/** Runs the first container of one pod, and writes its status. Other containers are not simulated. */
+export class PodWorker {
+  container: Container | undefined;
+  readonly #context: NodeContext;
+  readonly #pod: Stored<Pod>;
+  readonly #spec: ContainerSpec;
+  readonly #volume: string | undefined;
+  #state: 'waiting' | 'running' | 'stopping' | 'backoff' | 'ended' = 'waiting';
+  #restarts = 0;
+  #cancelTimer = (): void => undefined;
+
+  constructor(context: NodeContext, pod: Stored<Pod>, volume: string | undefined) {
+    const [spec] = pod.spec?.containers ?? [];
+    if (spec === undefined) throw new Error(`the pod ${pod.metadata.name} has no container`);
+    this.#context = context;
+    this.#pod = pod;
+    this.#spec = spec;
+    this.#volume = volume;
+    this.#report(
+      { phase: 'Pending', startTime: context.api.now() },
+      { state: { waiting: { reason: 'ContainerCreating' } } },
+    );
+  }
+
+  /** Whether its container runs. */
+  get isRunning(): boolean {
+    return this.#state === 'running' || this.#state === 'stopping';
+  }
+
+  /** Starts or stops the container, as the pod asks. */
+  sync(pod: Stored<Pod>): void {
+    if (!isTerminating(pod)) {
+      if (this.#state === 'waiting') this.#start(pod);
+    } else if (this.#state === 'running') this.#stop(pod.metadata.deletionGracePeriodSeconds ?? 0);
+    else if (!this.isRunning) this.#context.api.delete(Pod, pod.metadata, { gracePeriodSeconds: 0 });
+  }
+
+  /** Ends all, since the pod is gone. */
+  end(): void {
+    this.#cancelTimer();
+    this.#state = 'ended';
+    this.container?.kill();
+  }
+
+  #start(pod: Stored<Pod>): void {
+    const { api, clock, runtime } = this.#context;
+    const spec = this.#spec;
+    const input = inputOf(this.#context, pod, spec);
+    if (input === undefined) return;
+    const startedAt = api.now();
+    this.#state = 'running';
+    this.#report({ phase: 'Running' }, { state: { running: { startedAt } } });
+    const { activeDeadlineSeconds: deadline } = pod.spec ?? {};
+    if (deadline !== undefined) this.#cancelTimer = clock.after(deadline * 1_000, () => this.#stop(30));
+    const restarts = this.#restarts;
+    const probed = (isReady: boolean): void => {
+      if (this.#state === 'running' && restarts === this.#restarts) this.#report({}, { ready: isReady });
+    };
+    this.container = runtime({
+      ...{ pod, spec, volume: this.#volume, ...input },
+      setReady: (isReady) => clock.after(PROBE_PERIOD, () => probed(isReady)),
+      exited: (code) => clock.after(0, () => this.#exited(code, startedAt)),
+    });
+  }
+
+  #stop(graceSeconds: number): void {
+    this.#cancelTimer();
+    this.#state = 'stopping';
+    this.#cancelTimer = this.#context.clock.after(graceSeconds * 1_000, () => this.container?.kill());
+    this.container?.terminate();
+  }
+
+  #exited(exitCode: number, startedAt: string): void {
+    if (!this.isRunning) return;
+    const { api, clock } = this.#context;
+    this.#cancelTimer();
+    const reason = exitCode === 0 ? 'Completed' : 'Error';
+    const terminated = {
+      exitCode,
+      reason,
+      startedAt,
+      finishedAt: api.now(),
+      message: this.#message(exitCode),
+    };
+    if (this.#state === 'stopping' || this.#pod.spec?.restartPolicy === 'Never') {
+      this.#state = 'ended';
+      this.#report(
+        { phase: exitCode === 0 ? 'Succeeded' : 'Failed' },
+        { ready: false, state: { terminated } },
+      );
+      return;
+    }
+    this.#state = 'backoff';
+    const pause = Math.min(RESTART_BACKOFF.first * 2 ** this.#restarts, RESTART_BACKOFF.longest);
+    this.#restarts += 1;
+    const state = { waiting: { reason: 'CrashLoopBackOff' } };
+    this.#report({}, { ready: false, state, lastState: { terminated }, restartCount: this.#restarts });
+    this.#cancelTimer = clock.after(pause, () => {
+      this.#state = 'waiting';
+      this.sync(api.get(Pod, this.#pod.metadata) ?? this.#pod);
+    });
+  }
+
+  #message(exitCode: number): string | undefined {
+    const written = this.container && contentOf(this.container.start.files, '/dev/termination-log');
+    if (written !== undefined) return written.subarray(-MESSAGE_BYTES).toString();
+    const usesLog = exitCode !== 0 && this.#spec.terminationMessagePolicy === 'FallbackToLogsOnError';
+    return usesLog ? this.container?.log().slice(-LOG_MESSAGE_BYTES) : undefined;
+  }
+
+  #report(fields: object, container: { readonly ready?: boolean; readonly [field: string]: unknown }): void {
+    const { api } = this.#context;
+    const pod = api.get(Pod, this.#pod.metadata);
+    if (pod?.metadata.uid !== this.#pod.metadata.uid) return;
+    const { containerStatuses: [before] = [], conditions: [readiness] = [] } = pod.status ?? {};
+    const { name, image } = this.#spec;
+    const now = { name, image, ready: false, restartCount: 0, ...before, ...container };
+    const status = now.ready ? 'True' : 'False';
+    const ready =
+      readiness?.status === status ? readiness : { type: 'Ready', status, lastTransitionTime: api.now() };
+    api.patchStatus(Pod, pod.metadata, { ...fields, conditions: [ready], containerStatuses: [now] });
+  }
+}
+
+/** Undefined while something is missing. */
+function inputOf(
+  sources: InputSources,
+  pod: Stored<Pod>,
+  spec: ContainerSpec,
+): Pick<Container['start'], 'env' | 'files'> | undefined {
+  try {
+    return { env: variablesOf(sources, pod, spec), files: filesWith(filesOf(sources, pod, spec)) };
+  } catch (error) {
+    if (error instanceof MissingInput) return undefined;
+    throw error;
+  }
+}

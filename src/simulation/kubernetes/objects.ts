@@ -1,0 +1,52 @@
+import type { V1PersistentVolume } from '@kubernetes/client-node';
+import * as builtIn from '../../kube/kinds.ts';
+import type { Kind, KubeObject, Stored, Wire } from '../../kube/object.ts';
+import { OpenBaoClusters } from '../../model/clusters.ts';
+import { OpenBaoRestores } from '../../model/restores.ts';
+
+/** An object of any kind, as the API server has stored it. */
+export type AnyObject = Stored<KubeObject> & Readonly<Record<string, unknown>>;
+
+export type PersistentVolume = Wire<V1PersistentVolume>;
+/** No program of ours reads these, but people do. */
+export const PersistentVolume: Kind<PersistentVolume> = {
+  apiVersion: 'v1',
+  kind: 'PersistentVolume',
+  plural: 'persistentvolumes',
+  namespaced: false,
+};
+
+/** The kinds that the API server knows. */
+export const ALL_KINDS: readonly Kind<KubeObject>[] = [
+  ...Object.values(builtIn),
+  PersistentVolume,
+  OpenBaoClusters,
+  OpenBaoRestores,
+];
+
+/** A request that the API server refuses. */
+export class Refusal extends Error {
+  readonly code: number;
+  readonly reason: string;
+
+  constructor(code: number, reason: string, message: string) {
+    super(message);
+    this.code = code;
+    this.reason = reason;
+  }
+}
+
+/** A time as Kubernetes writes it: in whole seconds. */
+export function timestamp(milliseconds: number): string {
+  return new Date(milliseconds).toISOString().replace(/\.\d+/, '');
+}
+
+/** Whether an object is owned by another. */
+export function isOwnedBy({ metadata }: Stored<KubeObject>, owner: Stored<KubeObject>): boolean {
+  return metadata.ownerReferences?.some(({ uid }) => uid === owner.metadata.uid) === true;
+}
+
+/** Whether the deletion of an object has begun. */
+export function isTerminating({ metadata }: Stored<KubeObject>): boolean {
+  return metadata.deletionTimestamp !== undefined;
+}

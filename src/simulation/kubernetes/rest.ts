@@ -1,0 +1,133 @@
+import { addAbortSignal, Readable } from 'node:stream';
+import type { DeleteOptions } from '../../kube/client.ts';
+import type { HttpRequest, HttpResponse } from '../../kube/http.ts';
+import type { Kind, KubeObject, Ref } from '../../kube/object.ts';
+import type { ApiServer, Given } from './api-server.ts';
+import { managedFieldsOf } from './field-managers.ts';
+import { type Json, merged } from './json.ts';
+import { ALL_KINDS, Refusal } from './objects.ts';
+import { ISSUER, type TokenSigner } from './tokens.ts';
+import type { Client, Watches } from './watches.ts';
+
+/** The parts of a cluster that requests reach. */
+export interface ControlPlane {
+  readonly api: ApiServer;
+  readonly watches: Watches;
+  readonly tokens: TokenSigner;
+  /** What the containers of a pod have printed. */
+  readonly logOf: (pod: Ref) => string;
+}
+
+/** A request about the objects of one kind. */
+interface Call {
+  readonly kind: Kind<KubeObject>;
+  readonly ref: Ref;
+  readonly subresource: string | undefined;
+  readonly query: Readonly<Record<string, string | undefined>>;
+  readonly body: Json;
+}
+
+const PATH =
+  /^\/apis?\/(?:[^/]+\/)?v\d\w*\/(?:namespaces\/([^/]+)\/(?=.))?([^/]+)(?:\/([^/]+))?(?:\/([^/]+))?$/;
+const EVERYTHING = [{ verbs: ['*'], apiGroups: ['*'], resources: ['*'] }];
+
+/** The response of the API server to a request. Everybody may do everything: permissions are not simulated. */
+export function respond(plane: ControlPlane, request: HttpRequest, client: Client): HttpResponse {
+  try {
+    const result = handle(plane, request, client);
+    if (!(result instanceof Readable)) return responseWith(200, result);
+    return {
+      status: 200,
+      headers: {},
+      body: request.signal ? addAbortSignal(request.signal, result) : result,
+    };
+  } catch (error) {
+    if (!(error instanceof Refusal)) throw error;
+    const { code, reason, message } = error;
+    return responseWith(code, { kind: 'Status', code, reason, message });
+  }
+}
+
+/** Whether a request changes objects. */
+export function isWrite({ method, url }: Pick<HttpRequest, 'method' | 'url'>): boolean {
+  return method !== 'GET' && !/\/(token|selfsubject\w+reviews)$/.test(url.pathname);
+}
+
+function responseWith(status: number, body: unknown): HttpResponse {
+  const stream = new Readable({ encoding: 'utf8' });
+  stream.push(typeof body === 'string' ? body : JSON.stringify(body));
+  stream.push(null);
+  return { status, headers: {}, body: stream };
+}
+
+function handle(plane: ControlPlane, request: HttpRequest, client: Client): unknown {
+  const { pathname, searchParams } = request.url;
+  const [, namespace, plural, name = '', subresource] = PATH.exec(decodeURIComponent(pathname)) ?? [];
+  const kind = ALL_KINDS.find((one) => one.plural === plural);
+  if (kind === undefined) return readOther(plane, pathname);
+  const body = JSON.parse(request.body?.toString() ?? '{}') as Json;
+  const call = { kind, ref: { namespace, name }, subresource, query: Object.fromEntries(searchParams), body };
+  if (request.method !== 'GET') return write(plane, call, request);
+  return name === '' ? readAll(plane, call, client) : readOne(plane, call);
+}
+
+function readOther({ tokens }: ControlPlane, path: string): unknown {
+  const responses: Json = {
+    '/version': { major: '1', minor: '34', gitVersion: 'v1.34.3' },
+    '/.well-known/openid-configuration': { issuer: ISSUER },
+    '/openid/v1/jwks': tokens.jwks,
+    '/apis/authorization.k8s.io/v1/selfsubjectrulesreviews': { status: { resourceRules: EVERYTHING } },
+    '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews': { status: { allowed: true } },
+  };
+  if (path in responses) return responses[path];
+  throw new Refusal(404, 'NotFound', 'the server could not find the requested resource');
+}
+
+function readAll({ api, watches }: ControlPlane, { kind, ref, query }: Call, client: Client): unknown {
+  const selection = { namespace: ref.namespace, labels: query.labelSelector, fields: query.fieldSelector };
+  if (query.watch === 'true')
+    return watches.open(kind.kind, selection, Number(query.resourceVersion), client);
+  return { metadata: { resourceVersion: String(api.version) }, items: api.list(kind, selection) };
+}
+
+function readOne({ api, logOf }: ControlPlane, { kind, ref, subresource }: Call): unknown {
+  const object = api.get(kind, ref);
+  if (object === undefined) throw new Refusal(404, 'NotFound', `${kind.plural} "${ref.name}" not found`);
+  if (subresource === 'log') return logOf(ref);
+  return {
+    ...object,
+    metadata: { ...object.metadata, managedFields: managedFieldsOf(api.ownersOf(object)) },
+  };
+}
+
+function write(plane: ControlPlane, call: Call, { method, headers }: HttpRequest): unknown {
+  const { api } = plane;
+  const { kind, ref, subresource, query, body } = call;
+  if (subresource === 'token') return createToken(plane, call);
+  const options = {
+    manager: query.fieldManager ?? 'unknown',
+    subresource: subresource === 'status' ? subresource : undefined,
+  } as const;
+  const object = merged(body, { metadata: { namespace: ref.namespace } }) as Given;
+  if (method === 'POST') return api.create(kind, object, options);
+  if (method === 'PUT') return api.replace(kind, object, options);
+  if (method === 'DELETE') return api.delete(kind, ref, deleteOptionsIn(body));
+  const isApply = String(headers['content-type']).includes('apply-patch');
+  return isApply ? api.apply(kind, object, options) : api.patch(kind, ref, body, options);
+}
+
+function deleteOptionsIn({ preconditions, propagationPolicy, gracePeriodSeconds }: Json): DeleteOptions {
+  return merged(preconditions ?? {}, { dependents: propagationPolicy, gracePeriodSeconds });
+}
+
+function createToken(plane: ControlPlane, call: Call): unknown {
+  readOne(plane, call);
+  const { audiences = [ISSUER], expirationSeconds } = call.body.spec as {
+    audiences?: string[];
+    expirationSeconds: number;
+  };
+  return {
+    spec: { audiences },
+    status: { token: plane.tokens.sign(call.ref, audiences, expirationSeconds) },
+  };
+}

@@ -1,0 +1,38 @@
+import { generateKeyPairSync } from 'node:crypto';
+import type { Clock } from '../../kube/clock.ts';
+import type { Ref } from '../../kube/object.ts';
+import { claimsSignedBy, signedToken } from '../machine/jwt.ts';
+import type { Json } from './json.ts';
+
+/** The issuer of tokens, and the audience of the API server. */
+export const ISSUER = 'https://kubernetes.default.svc.cluster.local';
+
+/** Signs and reviews the tokens of ServiceAccounts. */
+export class TokenSigner {
+  readonly #clock: Pick<Clock, 'now'>;
+  readonly #keys = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  readonly #pem = this.#keys.publicKey.export({ type: 'spki', format: 'pem' }).toString();
+
+  /** @param clock in milliseconds since the epoch */
+  constructor(clock: Pick<Clock, 'now'>) {
+    this.#clock = clock;
+  }
+
+  /** The public key, as `/openid/v1/jwks` has it. */
+  get jwks(): Json {
+    return { keys: [this.#keys.publicKey.export({ format: 'jwk' })] };
+  }
+
+  /** A token of a ServiceAccount. */
+  sign({ namespace = '', name }: Ref, audiences: readonly string[], seconds: number): string {
+    const exp = Math.floor(this.#clock.now() / 1_000) + seconds;
+    const claims = { iss: ISSUER, sub: `system:serviceaccount:${namespace}:${name}`, aud: audiences, exp };
+    return signedToken(claims, this.#keys.privateKey);
+  }
+
+  /** The claims of a token; undefined if it is foreign or has expired. */
+  review(token: string): Json | undefined {
+    const claims = claimsSignedBy(token, [this.#pem]);
+    return Number(claims?.exp) * 1_000 > this.#clock.now() ? claims : undefined;
+  }
+}

@@ -1,0 +1,27 @@
+import type { Entries } from './storage.ts';
+
+/** A member in the configuration of Raft. */
+export interface Peer {
+  readonly id: string;
+  readonly host: string;
+  readonly isVoter: boolean;
+}
+
+/** The data of a cluster at one position of its Raft log. It is never changed in place. */
+export interface Replica {
+  readonly entries: Entries;
+  readonly index: number;
+  readonly term: number;
+  readonly peers: readonly Peer[];
+}
+
+/** The data volume of a server. It outlives the server, and may be given to another. */
+export interface Disk {
+  /** Undefined while it is empty. */
+  replica?: Replica | undefined;
+}
+
+/** Whether a log is at least as recent as another, as Raft compares them in an election. */
+export function isAsRecent(one: Replica, other: Replica): boolean {
+  return one.term === other.term ? one.index >= other.index : one.term > other.term;
+}

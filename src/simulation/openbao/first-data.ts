@@ -1,0 +1,46 @@
+import type { Random } from '../../base/testing/oracle.ts';
+import { uuid } from '../machine/identifiers.ts';
+import { addMount, folderOf } from './mounts.ts';
+import { DEFAULT_POLICY, policyKey } from './policies.ts';
+import { KEYRING, rotateRootKey, type SealKeys } from './seal.ts';
+import { type Entries, Transaction } from './storage.ts';
+
+const CLUSTER = 'core/cluster/local/info';
+/** The certificate of Raft: only members with the same one can reach each other. It is part of a snapshot. */
+export const RAFT_TLS = 'core/raft/tls';
+
+/** Entries that only count. */
+const OTHERS = [
+  'core/audit',
+  'core/local-audit',
+  'core/lock',
+  'core/root-key',
+  'core/seal-config',
+  'core/versions/first',
+  'core/wrapping/jwtkey',
+  'sys/policy/response-wrapping',
+  'sys/token/salt',
+];
+
+/** The ID of the cluster that data belongs to. A restore brings that of the snapshot. */
+export function clusterIdIn(entries: Entries): string {
+  return (entries.get(CLUSTER) as { id: string }).id;
+}
+
+/** What a new cluster has stored. */
+export function firstData(keys: SealKeys, random: Random): Entries {
+  const storage = new Transaction(new Map(OTHERS.map((key) => [key, {}])));
+  const context = { storage, random };
+  storage.put(CLUSTER, { id: uuid(random) });
+  storage.put(RAFT_TLS, uuid(random));
+  storage.put(KEYRING, { term: 1 });
+  rotateRootKey(storage, keys);
+  storage.put(policyKey('default'), { name: 'default', policy: DEFAULT_POLICY });
+  addMount(context, 'local-mounts', 'cubbyhole', { type: 'cubbyhole' });
+  addMount(context, 'mounts', 'sys', { type: 'system' });
+  addMount(context, 'auth', 'token', { type: 'token' });
+  const identity = folderOf('mounts', addMount(context, 'mounts', 'identity', { type: 'identity' }));
+  storage.put(`${identity}oidc_provider/assignment/allow_all`, {});
+  storage.put(`${identity}oidc_provider/provider/default`, {});
+  return storage.entries;
+}

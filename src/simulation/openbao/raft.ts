@@ -1,0 +1,185 @@
+import type { Clock } from '../../kube/clock.ts';
+import { isAsRecent, type Peer, type Replica } from './disk.ts';
+import { RAFT_TLS } from './first-data.ts';
+import { KEY_UPGRADES, opens, rootKeyIn } from './seal.ts';
+import type { Server } from './server.ts';
+import { Transaction } from './storage.ts';
+
+/** Milliseconds from a change until an election or a join. */
+const ELECTION = 2_000;
+/** Milliseconds until autopilot gives a new member its vote. */
+const STABILIZATION = 10_000;
+/** Milliseconds for which a leader keeps the link from an old encryption key to the new one. */
+const KEY_UPGRADE_PERIOD = 120_000;
+
+/**
+ * Raft among all running servers: who leads, who follows, and who may join. A write reaches every follower at once, so there is
+ * no partition and no lag.
+ */
+export class Raft {
+  readonly #clock: Clock;
+  readonly #servers = new Map<string, Server>();
+  #isElectionDue = false;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** All running servers. */
+  get servers(): Server[] {
+    return [...this.#servers.values()];
+  }
+
+  /** The server that runs at a host. */
+  at(host: string): Server | undefined {
+    return this.#servers.get(host);
+  }
+
+  /** Adds a server that has started. */
+  add(server: Server): void {
+    this.#servers.set(server.settings.host, server);
+    this.changed();
+  }
+
+  /** Stops a server. */
+  remove(server: Server): void {
+    server.isStopped = true;
+    if (this.at(server.settings.host) === server) this.#servers.delete(server.settings.host);
+    this.changed();
+  }
+
+  /** Stores changes on the disks of a leader and its followers. The index advances by one unless it is given. */
+  commit(leader: Server, changes: Partial<Replica>): void {
+    const before = leader.disk.replica;
+    if (before === undefined) return;
+    const replica = { ...before, index: before.index + 1, ...changes };
+    for (const server of this.servers) if (server.leader === leader) server.disk.replica = replica;
+    if (changes.peers !== undefined) this.changed();
+  }
+
+  /** Changes the peers of a leader. */
+  changePeers(leader: Server, change: (peers: readonly Peer[]) => readonly Peer[]): void {
+    this.commit(leader, { peers: change(leader.disk.replica?.peers ?? []) });
+  }
+
+  /** Gives or takes a vote. */
+  setVote(leader: Server, id: string, isVoter: boolean): void {
+    this.changePeers(leader, (peers) => peers.map((peer) => (peer.id === id ? { ...peer, isVoter } : peer)));
+  }
+
+  /** Hands the lead to the first other voter that follows, if there is one. */
+  stepDown(leader: Server): void {
+    const others = this.#reachableFrom(leader).filter((server) => server !== leader);
+    const next = others.find((server) => isVoter(server, leader));
+    if (next === undefined) return;
+    for (const server of [leader, ...others]) server.leader = undefined;
+    this.elect(next);
+    this.changed();
+  }
+
+  /** Makes a server the leader of a new term. */
+  elect(server: Server): void {
+    const terms = this.#reachableFrom(server).map(({ replica }) => replica?.term ?? 0);
+    server.leader = server;
+    server.elected = this.#clock.now();
+    this.#gather(server);
+    this.commit(server, { term: Math.max(0, ...terms) + 1 });
+    this.expireKeyUpgrades(server);
+  }
+
+  /** Has a leader delete the links to new encryption keys after their period. A new leader starts it again. */
+  expireKeyUpgrades(leader: Server): void {
+    const { elected, replica } = leader;
+    const keys = [...(replica?.entries.keys() ?? [])].filter((key) => key.startsWith(KEY_UPGRADES));
+    if (keys.length === 0) return;
+    this.#clock.after(KEY_UPGRADE_PERIOD, () => {
+      if (!leader.isLeader || leader.elected !== elected || leader.replica === undefined) return;
+      const storage = new Transaction(leader.replica.entries);
+      for (const key of keys) storage.delete(key);
+      this.commit(leader, { entries: storage.entries });
+    });
+  }
+
+  /** Deposes leaders without a majority at once, and holds elections and joins a little later. */
+  changed(): void {
+    this.#depose();
+    if (this.#isElectionDue) return;
+    this.#isElectionDue = true;
+    this.#clock.after(ELECTION, () => {
+      this.#isElectionDue = false;
+      this.settle();
+    });
+  }
+
+  /** Holds elections and joins now. */
+  settle(): void {
+    for (const server of this.servers) if (server.isLeader) this.#gather(server);
+    for (const server of this.servers) if (this.#wouldWin(server)) this.elect(server);
+    for (const server of this.servers) if (server.disk.replica === undefined) this.#join(server);
+    this.#depose();
+  }
+
+  #depose(): void {
+    for (const server of this.servers) {
+      if (server.isLeader && !hasMajority(server, this.#reachableFrom(server))) server.leader = undefined;
+    }
+    for (const server of this.servers) {
+      const { leader } = server;
+      if (leader && !(leader.isLeader && this.#reachableFrom(leader).includes(server)))
+        server.leader = undefined;
+    }
+    for (const server of this.servers) server.onChange();
+  }
+
+  /** The unsealed peers that a server can talk to, itself included, unless they follow another leader. */
+  #reachableFrom(server: Server): Server[] {
+    const { peers = [], entries } = server.replica ?? {};
+    return peers
+      .flatMap(({ host }) => this.at(host) ?? [])
+      .filter(({ replica }) => replica?.entries.get(RAFT_TLS) === entries?.get(RAFT_TLS))
+      .filter(({ leader }) => leader === undefined || leader === server);
+  }
+
+  #gather(leader: Server): void {
+    for (const server of this.#reachableFrom(leader)) {
+      server.leader = leader;
+      server.disk.replica = leader.disk.replica;
+    }
+  }
+
+  #wouldWin(candidate: Server): boolean {
+    const { replica, leader } = candidate;
+    if (replica === undefined || leader !== undefined || !isVoter(candidate, candidate)) return false;
+    const votes = this.#reachableFrom(candidate).filter((other) =>
+      isAsRecent(replica, other.replica ?? replica),
+    );
+    return hasMajority(candidate, votes);
+  }
+
+  #join(server: Server): void {
+    const { id, host, keys, joins = [], joinsAsNonVoter = false } = server.settings;
+    const leader = joins.map((other) => this.at(other)?.leader).find((one) => one !== undefined);
+    const replica = leader?.replica;
+    if (leader === undefined || replica === undefined) return;
+    // The leader's challenge is encrypted with its current key.
+    if (!opens(keys, leader.settings.keys[0]) || !opens(keys, rootKeyIn(replica.entries))) return;
+    server.disk.replica = replica;
+    server.leader = leader;
+    if (replica.peers.some((peer) => peer.id === id)) return;
+    this.changePeers(leader, (peers) => [...peers, { id, host, isVoter: false }]);
+    if (joinsAsNonVoter) return;
+    this.#clock.after(STABILIZATION, () => {
+      if (server.leader !== undefined && !server.isStopped) this.setVote(server.leader, id, true);
+    });
+  }
+}
+
+/** Whether a server has a vote in the configuration of another. */
+function isVoter({ settings }: Server, { replica }: Server): boolean {
+  return replica?.peers.some((peer) => peer.isVoter && peer.host === settings.host) === true;
+}
+
+function hasMajority(server: Server, supporters: readonly Server[]): boolean {
+  const voters = server.replica?.peers.filter((peer) => peer.isVoter).length ?? 0;
+  return supporters.filter((other) => isVoter(other, server)).length * 2 > voters;
+}

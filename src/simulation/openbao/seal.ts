@@ -1,0 +1,58 @@
+import { digestOf } from '../../base/digest.ts';
+import type { Entries, Transaction } from './storage.ts';
+
+/** A key of the static seal. */
+export interface SealKey {
+  readonly id: string;
+  /** Stands for its bytes. */
+  readonly digest: string;
+}
+
+/** The keys of a server: the current one, then the previous one if there is any. */
+export type SealKeys = readonly [SealKey, ...SealKey[]];
+
+/** The root key, as the seal has encrypted it. */
+export interface SealedRootKey extends SealKey {
+  /** Counts the rotations of the root key. */
+  readonly generation: number;
+}
+
+/** Where the root key is stored. */
+export const ROOT_KEY = 'core/hsm/barrier-unseal-keys';
+/** Has the `term` of the encryption key. */
+export const KEYRING = 'core/keyring';
+/** For two minutes after a rotation, the new encryption key is stored here under the old one. */
+export const KEY_UPGRADES = 'core/upgrade/';
+
+/** A key as a server loads it. */
+export function sealKeyOf(id: string, bytes: Buffer): SealKey {
+  return { id, digest: digestOf(bytes) };
+}
+
+/** The seal key that data needs. */
+export function rootKeyIn(entries: Entries): SealedRootKey {
+  return entries.get(ROOT_KEY) as SealedRootKey;
+}
+
+/** Whether one of a server's keys decrypts what `needed` has encrypted. */
+export function opens(keys: readonly SealKey[], needed: SealKey): boolean {
+  return keys.some(({ id, digest }) => id === needed.id && digest === needed.digest);
+}
+
+/** Stores a new root key under the current seal key. Nothing else re-encrypts it, not even a restart with a new key. */
+export function rotateRootKey(storage: Transaction, [current]: SealKeys): void {
+  const { generation = 0 } = (storage.get(ROOT_KEY) ?? {}) as Partial<SealedRootKey>;
+  storage.put(ROOT_KEY, { ...current, generation: generation + 1 });
+}
+
+/** The number of the encryption key. */
+export function keyringTerm(entries: Entries): number {
+  return (entries.get(KEYRING) as { term: number }).term;
+}
+
+/** Adds a new encryption key. */
+export function rotateKeyring(storage: Transaction): void {
+  const term = keyringTerm(storage.entries);
+  storage.put(KEYRING, { term: term + 1 });
+  storage.put(`${KEY_UPGRADES}${term}`, {});
+}

@@ -1,0 +1,11 @@
+/** Takes the place of `kubectl proxy`, through which the plugin reaches the API server. */
+export class ProxyProcess {
+  readonly listening = Promise.resolve();
+  readonly socket = '/tmp/proxy.sock';
+  readonly hasEnded = false;
+
+  /** There is no process to stop. */
+  stop(): void {
+    // Requests go to the fake without it.
+  }
+}

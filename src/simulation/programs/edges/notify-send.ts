@@ -1,0 +1,10 @@
+import { host } from './host.ts';
+
+/** There are no retries to time. */
+export const TIMING = {};
+
+/** Takes the place of the request to a URL for success or failure. */
+export function send({ url }: { readonly url: URL }): Promise<void> {
+  const { process, outside } = host();
+  return process.request(() => outside.notify(process, url));
+}

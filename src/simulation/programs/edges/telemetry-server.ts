@@ -1,0 +1,9 @@
+/** Takes the place of the server for metrics and probes, which needs a real port. */
+export function serveTelemetry(): Promise<{ close: () => void }> {
+  return Promise.resolve({ close: () => undefined });
+}
+
+/** There is no port. */
+export function telemetryPort(): number {
+  return 0;
+}

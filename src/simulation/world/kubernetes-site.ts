@@ -1,0 +1,185 @@
+import { Deployment, Namespace, Secret, ServiceAccount } from '../../kube/kinds.ts';
+import { OpenBaoClusters } from '../../model/clusters.ts';
+import type { Container, ContainerStart } from '../kubernetes/kubelet/runtime.ts';
+import { Kubernetes } from '../kubernetes/kubernetes.ts';
+import { PersistentVolume } from '../kubernetes/objects.ts';
+import { filesWith } from '../machine/files.ts';
+import { KILLED, type Launch, type SimulatedProcess } from '../machine/process.ts';
+import type { Disk } from '../openbao/disk.ts';
+import type { Server } from '../openbao/server.ts';
+import { startJob, startMember } from './containers.ts';
+import { Access } from './kubernetes-access.ts';
+import { clusterManifest, type ClusterSettings, executorImage, SECRETS } from './manifest.ts';
+import type { Run } from './observations.ts';
+import { type BackupSettings, CLUSTER, NAMESPACE, type Site, storeVariables, type Trouble } from './site.ts';
+import { MINUTE, type World } from './world.ts';
+
+/** The host name of the Service for clients. */
+export const SERVICE = `${CLUSTER}.${NAMESPACE}.svc`;
+/** The OpenBaoCluster of production. */
+export const PRODUCTION = { namespace: NAMESPACE, name: CLUSTER };
+
+const OPERATOR = { namespace: 'openbao-system', name: 'openbao-operator' };
+const OPERATOR_ENV = {
+  KUBERNETES_SERVICE_HOST: 'kubernetes.invalid',
+  LOG_LEVEL: 'warn',
+  OPERATOR_EXECUTOR_IMAGE: executorImage(),
+  OPERATOR_LOGIN_ACCOUNT: 'operator-login',
+  POD_NAMESPACE: OPERATOR.namespace,
+};
+const ACCOUNT_FOLDER = '/var/run/secrets/kubernetes.io/serviceaccount';
+/** Milliseconds until Kubernetes starts an operator again that has died. */
+const RESTART = 10_000;
+/** Milliseconds without a write after which the programs count as finished. */
+const QUIET = 20_000;
+
+/** Production in Kubernetes, run by the operator. */
+export class KubernetesSite implements Site {
+  settings: BackupSettings;
+  cluster: ClusterSettings;
+  nextTrouble: Trouble | undefined;
+  readonly kubernetes: Kubernetes;
+  readonly access: Access;
+  /** The administrator's machine. */
+  readonly workstation = filesWith();
+  /** Undefined while it is switched off. */
+  operator: SimulatedProcess | undefined;
+  readonly #world: World;
+  /** By the names of their PersistentVolumes. */
+  readonly #disks = new Map<string, Disk>();
+
+  constructor(world: World, settings: BackupSettings, cluster: ClusterSettings) {
+    this.#world = world;
+    this.settings = settings;
+    this.cluster = cluster;
+    this.kubernetes = new Kubernetes(world.clock, world.random, (start) => this.#startContainer(start));
+    world.kubernetesAccess = this.access = new Access(world, this.kubernetes);
+    world.openbao.reviewToken = (token) => this.kubernetes.tokens.review(token);
+    const { api } = this.kubernetes;
+    api.create(Namespace, { metadata: { name: OPERATOR.namespace } });
+    api.create(ServiceAccount, { metadata: { ...OPERATOR, name: OPERATOR_ENV.OPERATOR_LOGIN_ACCOUNT } });
+    const env = Object.entries(OPERATOR_ENV).map(([name, value]) => ({ name, value }));
+    const labels = { 'app.kubernetes.io/component': 'controller' };
+    api.create(Deployment, {
+      metadata: { ...OPERATOR, labels },
+      spec: { template: { spec: { containers: [{ env }] } } },
+    });
+    this.startOperator();
+  }
+
+  /** Starts the operator. If it dies, Kubernetes starts it again. */
+  startOperator(): void {
+    const files = filesWith({ [`${ACCOUNT_FOLDER}/token`]: 'token', [`${ACCOUNT_FOLDER}/ca.crt`]: 'ca' });
+    const launch = { owner: 'operator', args: ['controller'], env: OPERATOR_ENV, files, isDaemon: true };
+    const operator = this.#world.start('operator', launch);
+    this.operator = operator;
+    this.kubernetes.api.patchStatus(Deployment, OPERATOR, { availableReplicas: 1 });
+    operator.onEnd(() => {
+      this.#world.clock.after(RESTART, () => {
+        if (this.operator === operator) this.startOperator();
+      });
+    });
+  }
+
+  /** Stops the operator until {@link startOperator}: by SIGTERM, or as a lost node does. */
+  async stopOperator(isOrderly: boolean): Promise<void> {
+    const { operator } = this;
+    this.operator = undefined;
+    this.kubernetes.api.patchStatus(Deployment, OPERATOR, { availableReplicas: 0 });
+    if (isOrderly) operator?.signal('SIGTERM');
+    await this.#world.clock.run(isOrderly ? 30_000 : 0, () => operator?.hasEnded !== false);
+    operator?.end(KILLED);
+  }
+
+  /** Applies the namespace, the Secrets and the OpenBaoCluster. */
+  apply(): void {
+    const { api } = this.kubernetes;
+    api.apply(Namespace, { metadata: { name: NAMESPACE } });
+    for (const secret of SECRETS) api.apply(Secret, secret);
+    api.apply(OpenBaoClusters, clusterManifest(this.cluster, this.settings));
+  }
+
+  /** The disk of a PersistentVolume. */
+  diskOf(volume: string): Disk {
+    const disk = this.#disks.get(volume) ?? {};
+    this.#disks.set(volume, disk);
+    return disk;
+  }
+
+  /** Runs `kubectl openbao`. Its user confirms every question, and presses Ctrl-C after `patience` milliseconds. */
+  plugin(args: readonly string[], launch: Partial<Launch> = {}, patience = 15 * MINUTE): Promise<Run> {
+    const given = {
+      owner: 'person',
+      args,
+      env: this.#serverVariables(),
+      files: this.workstation,
+      answers: [CLUSTER],
+    };
+    return this.#world.finish(this.#world.start('plugin', { ...given, ...launch }), patience);
+  }
+
+  isProduction({ settings }: Server): boolean {
+    return settings.host.endsWith(`.${NAMESPACE}.svc`);
+  }
+
+  leader(): Server | undefined {
+    return this.access.serverAt(SERVICE)?.leader;
+  }
+
+  disks(): Disk[] {
+    return this.kubernetes.api.list(PersistentVolume).map(({ metadata }) => this.diskOf(metadata.name));
+  }
+
+  configure(changes: Partial<BackupSettings>): void {
+    this.settings = { ...this.settings, ...changes };
+    this.apply();
+  }
+
+  backUp(): Promise<Run> {
+    return this.plugin(['backup', '--wait']);
+  }
+
+  startExecutor(args: readonly string[], { env, ...launch }: Partial<Launch> = {}): SimulatedProcess {
+    const variables = {
+      ...storeVariables(this.settings, 'administrator'),
+      ...this.#serverVariables(),
+      ...env,
+    };
+    return this.#world.start('executor', {
+      owner: 'person',
+      args,
+      env: variables,
+      files: this.workstation,
+      ...launch,
+    });
+  }
+
+  async settle(): Promise<void> {
+    const { clock } = this.#world;
+    const end = clock.now() + 10 * MINUTE;
+    for (let version = 0; version !== this.kubernetes.api.version && clock.now() < end;) {
+      version = this.kubernetes.api.version;
+      await clock.run(QUIET);
+    }
+  }
+
+  /** What `kubectl openbao login` would set. */
+  #serverVariables(): Record<string, string> {
+    const leader = this.leader();
+    if (leader === undefined) return {};
+    this.workstation.writeFileSync('/ca.crt', leader.settings.ca ?? '');
+    return {
+      BAO_ADDR: `https://${SERVICE}:8200`,
+      BAO_CACERT: '/ca.crt',
+      BAO_TOKEN: this.#world.openbao.rootToken(leader),
+    };
+  }
+
+  #startContainer(start: ContainerStart): Container {
+    if (start.volume !== undefined)
+      return startMember(this.#world, this.kubernetes.api, start, this.diskOf(start.volume));
+    const trouble = start.spec.args?.[0] === 'backup' ? this.nextTrouble : undefined;
+    if (trouble !== undefined) this.nextTrouble = undefined;
+    return startJob(this.#world, start, trouble ?? {});
+  }
+}

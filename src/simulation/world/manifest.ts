@@ -1,0 +1,51 @@
+import type { Given } from '../kubernetes/api-server.ts';
+import { type BackupSettings, CLUSTER, COPY_BUCKET, COPY_RETENTION, MONITORING, NAMESPACE } from './site.ts';
+
+/** What the manifest of production says besides its backups. */
+export interface ClusterSettings {
+  readonly replicas: number;
+  readonly version: string;
+  readonly strategy: 'RollingUpdate' | 'BlueGreen';
+  readonly hasInitFrom: boolean;
+}
+
+/** The image of the executor. Its tag is the commit of an earlier release, or anything else for this checkout. */
+export const executorImage = (tag = 'checkout'): string => `localhost/backup-executor:${tag}`;
+
+/** The Secrets that a user applies with the cluster. */
+export const SECRETS: readonly Given[] = Object.entries({
+  s3: { accessKeyId: 'backups', secretAccessKey: 'secret' },
+  offsite: { accessKeyId: 'administrator', secretAccessKey: 'secret' },
+  notify: { successUrl: MONITORING.BACKUP_SUCCESS_URL, failureUrl: MONITORING.BACKUP_FAILURE_URL },
+}).map(([name, stringData]) => ({ metadata: { namespace: NAMESPACE, name }, stringData }));
+
+/** The OpenBaoCluster of production. */
+export function clusterManifest(cluster: ClusterSettings, backup: BackupSettings): Given {
+  const { replicas, version, strategy, hasInitFrom } = cluster;
+  const spec = {
+    ...{ replicas, version, upgrade: { strategy, preUpgradeSnapshot: true }, backup: backupSpec(backup) },
+    ...(hasInitFrom && { initFrom: {} }),
+  };
+  return { metadata: { namespace: NAMESPACE, name: CLUSTER }, spec };
+}
+
+function backupSpec({ bucket, prefix, retention, hasCopy, release }: BackupSettings): object {
+  const { maxCount, maxAgeDays, monthly } = retention;
+  const targetOf = (name: string, secret: string): object => ({
+    bucket: name,
+    pathPrefix: prefix,
+    credentialsSecretRef: { name: secret },
+  });
+  const limits = { maxCount, maxAge: maxAgeDays && `${maxAgeDays * 24}h`, keep: monthly && { monthly } };
+  return {
+    schedule: '0 3 * * *',
+    target: targetOf(bucket, 's3'),
+    notifySecretRef: { name: 'notify' },
+    env: [{ name: 'BACKUP_METRICS_FILE', value: MONITORING.BACKUP_METRICS_FILE }],
+    ...(Object.keys(retention).length > 0 && { retention: limits }),
+    ...(hasCopy && {
+      copies: [{ name: COPY_BUCKET, target: targetOf(COPY_BUCKET, 'offsite'), retention: COPY_RETENTION }],
+    }),
+    ...(release !== undefined && { executorImage: executorImage(release) }),
+  };
+}
