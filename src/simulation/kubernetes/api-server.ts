@@ -1,14 +1,17 @@
 import type { Random } from '../../base/testing/oracle.ts';
 import type { DeleteOptions, Selection } from '../../kube/client.ts';
 import type { Clock } from '../../kube/clock.ts';
-import { Namespace, type Pod } from '../../kube/kinds.ts';
+import { Namespace, Pod, ServiceAccount } from '../../kube/kinds.ts';
 import { keyOf, type Kind, type KubeObject, type Ref, type Stored } from '../../kube/object.ts';
 import { uuid } from '../machine/identifiers.ts';
-import { admitted } from './admission.ts';
-import { applied, type Ownership, ownersAfter, type Writer } from './field-managers.ts';
+import { admitted, invalid, requireTypedPatch } from './admission/admission.ts';
+import { normalized } from './admission/defaults.ts';
+import { schemaOf } from './admission/schemas.ts';
+import { applied, type Ownership, ownersAfter, ownersIn, type Writer } from './field-managers.ts';
 import { isSame, type Json, merged } from './json.ts';
 import { type AnyObject, isTerminating, Refusal, timestamp } from './objects.ts';
 import { isSelected } from './selectors.ts';
+import { markedForDeletion, withGeneration, withinResource, withSystemFields } from './system-fields.ts';
 
 /** One write, as watches report it. `now` is undefined for a deletion, `before` for a creation. */
 export interface Change {
@@ -28,10 +31,6 @@ export type Given =
 export type WriteOptions = Partial<Omit<Writer, 'operation'>>;
 
 type AnyKind = Kind<KubeObject>;
-
-/** Kinds whose objects have neither a status of their own nor a generation. */
-const PLAIN = new Set(['Secret', 'ConfigMap', 'ServiceAccount', 'Role', 'RoleBinding', 'Event', 'Lease']);
-const DEFAULT_GRACE_SECONDS = 30;
 
 /** The objects of a Kubernetes cluster, and the rules of the API server for them. Stored objects are never changed in place. */
 export class ApiServer {
@@ -82,20 +81,24 @@ export class ApiServer {
     return this.#owners.get(metadata.uid) ?? [];
   }
 
-  /** @throws {Refusal} if the object exists, or its namespace does not */
+  /** @throws {Refusal} if the object exists or is invalid, or its namespace or a pod's ServiceAccount does not exist */
   create<T extends KubeObject>(kind: Kind<T>, object: Given, options: WriteOptions = {}): Stored<T> {
-    const { name } = object.metadata;
+    const { name, resourceVersion } = object.metadata as Metadata;
+    if (resourceVersion)
+      throw new Refusal(500, '', 'resourceVersion should not be set on objects to be created');
     if (this.get(kind, object.metadata))
       throw new Refusal(409, 'AlreadyExists', `${kind.plural} "${name}" already exists`);
     return this.#write(kind, undefined, merged({}, object), { ...options, operation: 'Update' });
   }
 
-  /** @throws {Refusal} if the object is missing, or has changed since its `resourceVersion` */
+  /** @throws {Refusal} if the object is missing or invalid, or has changed since its `resourceVersion` */
   replace<T extends KubeObject>(kind: Kind<T>, object: Given, options: WriteOptions = {}): Stored<T> {
-    return this.#write(kind, this.#require(kind, object.metadata), merged({}, object), {
-      ...options,
-      operation: 'Update',
-    });
+    const before = this.#require(kind, object.metadata);
+    const { name, uid, resourceVersion } = object.metadata as Metadata;
+    requireUid(kind, before, uid);
+    if (!resourceVersion && schemaOf(kind.kind))
+      throw invalid(kind.kind, name, 'metadata.resourceVersion: must be specified for an update');
+    return this.#write(kind, before, merged({}, object), { ...options, operation: 'Update' });
   }
 
   /** A merge patch. @throws {Refusal} as {@link replace} does */
@@ -116,26 +119,49 @@ export class ApiServer {
       ? this.#require(kind, object.metadata)
       : this.#ofKind(kind.kind).get(keyOf(object.metadata));
     const patch = merged({}, object);
+    requireTypedPatch(kind.kind, patch, before);
+    if (before === undefined && 'uid' in (patch.metadata as Json))
+      throw conflict(kind, object.metadata, 'uid mismatch');
     const now = applied(before ?? {}, patch, before ? this.ownersOf(before) : [], writer);
     return this.#write(kind, before, now, { ...writer, patch });
   }
 
   /** Deletes an object, or begins to if it has finalizers or is a running pod. @throws {Refusal} if it is missing, or has another UID */
-  delete(kind: AnyKind, ref: Ref, { uid, dependents, gracePeriodSeconds }: DeleteOptions = {}): AnyObject {
+  delete(kind: AnyKind, ref: Ref, options: DeleteOptions = {}): AnyObject {
     const before = this.#require(kind, ref);
-    if (uid !== undefined && uid !== before.metadata.uid)
-      throw conflict(kind, ref, 'Precondition failed: UID');
-    const grace = Math.min(
-      gracePeriodOf(before, gracePeriodSeconds),
-      before.metadata.deletionGracePeriodSeconds ?? Infinity,
+    requireUid(kind, before, options.uid);
+    return this.#store(before, markedForDeletion(before, options, this.#clock.now()), undefined);
+  }
+
+  /**
+   * Sets a scene: stores an object with the given UID, times, generation, `managedFields` and status, in place of any other of its
+   * name. It is not validated, and may be incomplete. Later writes are checked for what they change.
+   * @param statusManager counts as having applied the status
+   */
+  seed<T extends KubeObject>(kind: Kind<T>, object: Given, statusManager?: string): Stored<T> {
+    const before = this.#ofKind(kind.kind).get(keyOf(object.metadata));
+    const own = { uid: uuid(this.#random), creationTimestamp: this.now() };
+    const given = merged(
+      { metadata: own },
+      { ...object, apiVersion: kind.apiVersion, kind: kind.kind },
+    ) as AnyObject;
+    const { managedFields, ...metadata } = given.metadata;
+    const now = normalized({ ...given, metadata });
+    const owners = managedFields ? ownersIn(managedFields) : this.ownersOf(now);
+    const change = { before: now, now, patch: { status: now.status } };
+    const writer = { operation: 'Apply', subresource: 'status', time: this.now() } as const;
+    this.#owners.set(
+      metadata.uid,
+      statusManager ? ownersAfter(owners, change, { ...writer, manager: statusManager }) : owners,
     );
-    const finalizers = finalizersAtDeletion(before, dependents);
-    const metadata = {
-      deletionTimestamp: before.metadata.deletionTimestamp ?? timestamp(this.#clock.now() + grace * 1_000),
-      deletionGracePeriodSeconds: grace,
-      finalizers: finalizers.length > 0 ? finalizers : null,
-    };
-    return this.#store(before, merged(before, { metadata }) as AnyObject, undefined);
+    return this.#store(before, now, 'kubernetes') as Stored<T>;
+  }
+
+  /** Sets a scene: removes an object at once if it exists, whatever its finalizers and grace period. */
+  remove(kind: AnyKind, ref: Ref): void {
+    const before = this.#ofKind(kind.kind).get(keyOf(ref));
+    const metadata = { finalizers: null, deletionGracePeriodSeconds: 0 };
+    if (before !== undefined) this.#store(before, merged(before, { metadata }) as AnyObject, undefined);
   }
 
   #write<T extends KubeObject>(
@@ -145,8 +171,8 @@ export class ApiServer {
     { patch, manager = 'kubernetes', ...how }: WriteOptions & Pick<Writer, 'operation'> & { patch?: Json },
   ): Stored<T> {
     const { metadata } = given as AnyObject;
-    requireSameObject(kind, metadata, before);
     if (before === undefined) this.#requireNamespace(kind, metadata);
+    else requireSameObject(kind, metadata, before);
     const own = before?.metadata ?? { uid: uuid(this.#random), creationTimestamp: this.now() };
     const object = {
       ...given,
@@ -155,6 +181,7 @@ export class ApiServer {
       metadata: withSystemFields(metadata, own),
     };
     const now = withGeneration(admitted(withinResource(before, object, how.subresource), before), before);
+    if (before === undefined && kind.kind === Pod.kind) this.#requireAccount(now);
     const writer = { manager, ...how, time: this.now() };
     this.#owners.set(
       now.metadata.uid,
@@ -200,6 +227,14 @@ export class ApiServer {
       );
   }
 
+  #requireAccount(pod: AnyObject): void {
+    const { namespace = '', name } = pod.metadata;
+    const account = (pod as Pod).spec?.serviceAccountName ?? '';
+    if (this.get(ServiceAccount, { namespace, name: account })) return;
+    const cause = `error looking up service account ${namespace}/${account}: serviceaccount "${account}" not found`;
+    throw new Refusal(403, 'Forbidden', `pods "${name}" is forbidden: ${cause}`);
+  }
+
   #ofKind(kind: string): Map<string, AnyObject> {
     const objects = this.#objects.get(kind) ?? new Map<string, AnyObject>();
     this.#objects.set(kind, objects);
@@ -213,66 +248,13 @@ function conflict(kind: AnyKind, { name }: Ref, cause: string): Refusal {
   return new Refusal(409, 'Conflict', `Operation cannot be fulfilled on ${kind.plural} "${name}": ${cause}`);
 }
 
-function requireSameObject(
-  kind: AnyKind,
-  given: Ref & Partial<Metadata>,
-  before: AnyObject | undefined,
-): void {
-  const { uid = before?.metadata.uid, resourceVersion = before?.metadata.resourceVersion } = given;
-  if (uid !== before?.metadata.uid) throw conflict(kind, given, 'uid mismatch');
-  if (resourceVersion !== before?.metadata.resourceVersion)
+function requireUid(kind: AnyKind, { metadata }: AnyObject, uid: string | undefined): void {
+  if (uid !== undefined && uid !== metadata.uid) throw conflict(kind, metadata, 'Precondition failed: UID');
+}
+
+function requireSameObject(kind: AnyKind, given: Ref & Partial<Metadata>, { metadata }: AnyObject): void {
+  const { uid = metadata.uid, resourceVersion = metadata.resourceVersion } = given;
+  if (resourceVersion !== metadata.resourceVersion)
     throw conflict(kind, given, 'the object has been modified');
-}
-
-function withSystemFields(given: Metadata, own: Partial<Metadata>): Metadata {
-  const {
-    uid,
-    resourceVersion,
-    generation,
-    creationTimestamp,
-    deletionTimestamp,
-    deletionGracePeriodSeconds,
-  } = own;
-  const fields = {
-    uid,
-    resourceVersion,
-    generation,
-    creationTimestamp,
-    deletionTimestamp,
-    deletionGracePeriodSeconds,
-  };
-  return merged({}, { ...given, ...fields, managedFields: undefined }) as Metadata;
-}
-
-/** A write to the status changes nothing else, and any other leaves the status. */
-function withinResource(before: AnyObject | undefined, object: AnyObject, subresource?: 'status'): AnyObject {
-  if (PLAIN.has(object.kind)) return object;
-  if (subresource === undefined) return { ...object, status: before?.status };
-  return { ...(before ?? object), status: object.status };
-}
-
-function withGeneration(object: AnyObject, before: AnyObject | undefined): AnyObject {
-  if (PLAIN.has(object.kind) || (before !== undefined && isSame(before.spec, object.spec))) return object;
-  return { ...object, metadata: { ...object.metadata, generation: (before?.metadata.generation ?? 0) + 1 } };
-}
-
-function finalizersAtDeletion(
-  { kind, metadata }: AnyObject,
-  dependents: DeleteOptions['dependents'],
-): string[] {
-  const byPolicy = { Orphan: ['orphan'], Foreground: ['foregroundDeletion'], Background: [] };
-  const added = kind === Namespace.kind ? ['kubernetes'] : byPolicy[dependents ?? 'Background'];
-  return [...new Set([...(metadata.finalizers ?? []), ...added])];
-}
-
-/** Only a pod on a node has to be stopped first. */
-function gracePeriodOf(object: AnyObject, requested: number | undefined): number {
-  const { spec, status } = object as Pod;
-  if (
-    object.kind !== 'Pod' ||
-    spec?.nodeName === undefined ||
-    ['Succeeded', 'Failed'].includes(status?.phase ?? '')
-  )
-    return 0;
-  return requested ?? spec.terminationGracePeriodSeconds ?? DEFAULT_GRACE_SECONDS;
+  if (uid !== metadata.uid) throw invalid(kind.kind, given.name, 'metadata.uid: field is immutable');
 }

@@ -1,3 +1,4 @@
+import type { KubeObject } from '../../kube/object.ts';
 import { isJson, isSame, type Json, merged, valueAt } from './json.ts';
 
 /** Who writes, and how. */
@@ -35,13 +36,16 @@ export function fieldsOf(object: Json, prefix = ''): string[] {
 /** An object after a server-side apply: a field that the writer had applied, and now leaves out, goes unless another owns it. */
 export function applied(before: Json, patch: Json, owners: readonly Ownership[], writer: Writer): Json {
   const wanted = new Set(fieldsOf(patch));
-  const others = owners.filter((owner) => !isWriter(owner, writer));
-  const dropped = [...(owners.find((owner) => isWriter(owner, writer))?.fields ?? [])].filter(
-    (field) => !wanted.has(field) && !others.some(({ fields }) => fields.has(field)),
-  );
+  const own = owners.find((owner) => isWriter(owner, writer));
+  const left = [...(own?.fields.difference(wanted) ?? [])];
+  const kept =
+    left.length === 0
+      ? []
+      : [...wanted, ...owners.flatMap((owner) => (owner === own ? [] : [...owner.fields]))];
+  const dropped = left.filter((field) => !kept.includes(field));
   const finalizers = new Set([...finalizersOf(before), ...finalizersOf(patch)]);
   for (const field of dropped) finalizers.delete(field.slice(FINALIZERS.length + 1));
-  const rest = dropped.reduce((object, field) => without(object, field.split(SEPARATOR)), before);
+  const rest = dropped.reduce((object, field) => without(object, unownedPart(field, kept)), before);
   return merged(merged(rest, patch), {
     metadata: { finalizers: finalizers.size > 0 ? [...finalizers] : null },
   });
@@ -51,12 +55,21 @@ function finalizersOf(object: Json): readonly string[] {
   return (valueAt(object, ['metadata', 'finalizers']) ?? []) as string[];
 }
 
-/** Also removes the objects that become empty. */
-function without(object: Json, [name = '', ...rest]: readonly string[]): Json {
+/** The path of the outermost object around a dropped field in which nobody owns anything. It goes with its defaults. */
+function unownedPart(field: string, kept: readonly string[]): string[] {
+  const names = field.split(SEPARATOR);
+  const last = names.findIndex((_, index) => {
+    const path = names.slice(0, index + 1).join(SEPARATOR);
+    return path !== 'metadata' && !kept.some((other) => other === path || other.startsWith(path + SEPARATOR));
+  });
+  return names.slice(0, last + 1);
+}
+
+function without(object: Json, [name, ...rest]: readonly string[]): Json {
+  if (name === undefined) return object;
   const { [name]: value, ...others } = object;
-  if (rest.length > 0 && !isJson(value)) return object;
-  const inner = rest.length > 0 ? without(value as Json, rest) : {};
-  return Object.keys(inner).length > 0 ? { ...object, [name]: inner } : others;
+  if (rest.length === 0) return others;
+  return isJson(value) ? { ...object, [name]: without(value, rest) } : object;
 }
 
 /**
@@ -69,11 +82,14 @@ export function ownersAfter(
   writer: Writer & { readonly time: string },
 ): Ownership[] {
   const changed = new Set(changedFields(before, now));
+  const removed = new Set(removedFields(before, now));
   const own = owners.find((owner) => isWriter(owner, writer));
-  const fields = new Set(patch === undefined ? [...(own?.fields ?? []), ...changed] : fieldsOf(patch));
+  const fields = new Set(
+    patch === undefined ? [...(own?.fields.difference(removed) ?? []), ...changed] : fieldsOf(patch),
+  );
   const others = owners
     .filter((owner) => owner !== own)
-    .map((owner) => ({ ...owner, fields: owner.fields.difference(changed) }));
+    .map((owner) => ({ ...owner, fields: owner.fields.difference(changed).difference(removed) }));
   const time = changed.size === 0 && own !== undefined ? own.time : writer.time;
   return [...others, { ...writer, time, fields }].filter((owner) => owner.fields.size > 0);
 }
@@ -86,6 +102,29 @@ function changedFields(before: Json, now: Json, prefix = ''): string[] {
     const known = new Set(prefix + name === FINALIZERS ? fieldsOf({ [name]: old }, prefix) : []);
     return fieldsOf({ [name]: value }, prefix).filter((field) => !known.has(field));
   });
+}
+
+function removedFields(before: Json, now: Json, prefix = ''): string[] {
+  return Object.entries(before).flatMap(([name, old]) => {
+    const value = now[name];
+    if (old === value) return [];
+    if (isJson(old) && isJson(value)) return removedFields(old, value, prefix + name + SEPARATOR);
+    if (value !== undefined && prefix + name !== FINALIZERS) return [];
+    const left = fieldsOf({ [name]: value }, prefix);
+    return fieldsOf({ [name]: old }, prefix).filter((field) => !left.includes(field));
+  });
+}
+
+/** The opposite of {@link managedFieldsOf}. */
+export function ownersIn(
+  entries: NonNullable<NonNullable<KubeObject['metadata']>['managedFields']>,
+): Ownership[] {
+  return entries.map(({ manager = '', operation, time = '', fieldsV1 = {} }) => ({
+    manager,
+    operation: operation === 'Apply' ? operation : 'Update',
+    time,
+    fields: new Set(Object.keys(fieldsV1 as Json).map((name) => name.replace('f:', ''))),
+  }));
 }
 
 /** `metadata.managedFields`, with only the first level of fields. */

@@ -19,7 +19,14 @@ const CONTROLLERS = [syncNamespaces, collectGarbage, syncCronJobs, syncJobs, syn
 /** Milliseconds from a change until the controllers and the kubelet react. */
 const REACTION = 200;
 
-/** A Kubernetes cluster with one node: its API server, the controllers that we depend on, and a kubelet. */
+/**
+ * A Kubernetes cluster with one node: its API server, the controllers that we depend on, and a kubelet. The tests in `contract/` hold
+ * it to a real one. It does not simulate:
+ * - permissions, admission policies, Pod Security, quotas, and the CEL rules of CRDs except that a restore is immutable
+ * - most defaults and checks of built-in kinds, their unknown fields, and pages of lists
+ * - server-side apply within lists: each has one owner, except finalizers
+ * - evictions, retries of Jobs, further containers, updates of mounted files, and the growth or protection of volumes
+ */
 export class Kubernetes implements ControlPlane {
   readonly api: ApiServer;
   readonly watches: Watches;

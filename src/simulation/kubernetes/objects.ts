@@ -3,6 +3,7 @@ import * as builtIn from '../../kube/kinds.ts';
 import type { Kind, KubeObject, Stored, Wire } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { OpenBaoRestores } from '../../model/restores.ts';
+import { OpenBaoTenants } from '../../provisioner/tenant.ts';
 
 /** An object of any kind, as the API server has stored it. */
 export type AnyObject = Stored<KubeObject> & Readonly<Record<string, unknown>>;
@@ -22,11 +23,13 @@ export const ALL_KINDS: readonly Kind<KubeObject>[] = [
   PersistentVolume,
   OpenBaoClusters,
   OpenBaoRestores,
+  OpenBaoTenants,
 ];
 
 /** A request that the API server refuses. */
 export class Refusal extends Error {
   readonly code: number;
+  /** Empty for an internal error. */
   readonly reason: string;
 
   constructor(code: number, reason: string, message: string) {
@@ -49,4 +52,9 @@ export function isOwnedBy({ metadata }: Stored<KubeObject>, owner: Stored<KubeOb
 /** Whether the deletion of an object has begun. */
 export function isTerminating({ metadata }: Stored<KubeObject>): boolean {
   return metadata.deletionTimestamp !== undefined;
+}
+
+/** Whether a pod has succeeded or failed. */
+export function hasStopped({ status }: builtIn.Pod): boolean {
+  return status?.phase === 'Succeeded' || status?.phase === 'Failed';
 }

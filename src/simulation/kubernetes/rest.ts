@@ -1,11 +1,14 @@
 import { addAbortSignal, Readable } from 'node:stream';
 import type { DeleteOptions } from '../../kube/client.ts';
 import type { HttpRequest, HttpResponse } from '../../kube/http.ts';
+import { KubeEvent } from '../../kube/kinds.ts';
 import type { Kind, KubeObject, Ref } from '../../kube/object.ts';
+import { invalid, requireKnownFields } from './admission/admission.ts';
 import type { ApiServer, Given } from './api-server.ts';
 import { managedFieldsOf } from './field-managers.ts';
 import { type Json, merged } from './json.ts';
 import { ALL_KINDS, Refusal } from './objects.ts';
+import { requireSelectable } from './selectors.ts';
 import { ISSUER, type TokenSigner } from './tokens.ts';
 import type { Client, Watches } from './watches.ts';
 
@@ -29,6 +32,7 @@ interface Call {
 
 const PATH =
   /^\/apis?\/(?:[^/]+\/)?v\d\w*\/(?:namespaces\/([^/]+)\/(?=.))?([^/]+)(?:\/([^/]+))?(?:\/([^/]+))?$/;
+const MIN_TOKEN_SECONDS = 600;
 const EVERYTHING = [{ verbs: ['*'], apiGroups: ['*'], resources: ['*'] }];
 
 /** The response of the API server to a request. Everybody may do everything: permissions are not simulated. */
@@ -44,13 +48,13 @@ export function respond(plane: ControlPlane, request: HttpRequest, client: Clien
   } catch (error) {
     if (!(error instanceof Refusal)) throw error;
     const { code, reason, message } = error;
-    return responseWith(code, { kind: 'Status', code, reason, message });
+    return responseWith(code, { kind: 'Status', code, reason: reason || undefined, message });
   }
 }
 
 /** Whether a request changes objects. */
 export function isWrite({ method, url }: Pick<HttpRequest, 'method' | 'url'>): boolean {
-  return method !== 'GET' && !/\/(token|selfsubject\w+reviews)$/.test(url.pathname);
+  return method !== 'GET' && !/\/(token|selfsubject\w*reviews)$/.test(url.pathname);
 }
 
 function responseWith(status: number, body: unknown): HttpResponse {
@@ -68,7 +72,8 @@ function handle(plane: ControlPlane, request: HttpRequest, client: Client): unkn
   const body = JSON.parse(request.body?.toString() ?? '{}') as Json;
   const call = { kind, ref: { namespace, name }, subresource, query: Object.fromEntries(searchParams), body };
   if (request.method !== 'GET') return write(plane, call, request);
-  return name === '' ? readAll(plane, call, client) : readOne(plane, call);
+  if (name !== '') return readOne(plane, call);
+  return /^\/api\/.*\/events$/.test(pathname) ? readCoreEvents(plane, call) : readAll(plane, call, client);
 }
 
 function readOther({ tokens }: ControlPlane, path: string): unknown {
@@ -78,6 +83,7 @@ function readOther({ tokens }: ControlPlane, path: string): unknown {
     '/openid/v1/jwks': tokens.jwks,
     '/apis/authorization.k8s.io/v1/selfsubjectrulesreviews': { status: { resourceRules: EVERYTHING } },
     '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews': { status: { allowed: true } },
+    '/apis/authentication.k8s.io/v1/selfsubjectreviews': { status: { userInfo: { username: 'admin' } } },
   };
   if (path in responses) return responses[path];
   throw new Refusal(404, 'NotFound', 'the server could not find the requested resource');
@@ -85,9 +91,24 @@ function readOther({ tokens }: ControlPlane, path: string): unknown {
 
 function readAll({ api, watches }: ControlPlane, { kind, ref, query }: Call, client: Client): unknown {
   const selection = { namespace: ref.namespace, labels: query.labelSelector, fields: query.fieldSelector };
+  requireSelectable(kind.kind, selection.fields);
   if (query.watch === 'true')
     return watches.open(kind.kind, selection, Number(query.resourceVersion), client);
   return { metadata: { resourceVersion: String(api.version) }, items: api.list(kind, selection) };
+}
+
+/** The older API of events has other names for their fields. */
+function readCoreEvents({ api }: ControlPlane, { ref: { namespace }, query }: Call): unknown {
+  const items = api.list(KubeEvent, { namespace, labels: query.labelSelector }).map((event) => {
+    const {
+      regarding: involvedObject,
+      note: message,
+      deprecatedLastTimestamp: lastTimestamp,
+      ...same
+    } = event;
+    return { ...same, involvedObject, message, lastTimestamp };
+  });
+  return { metadata: { resourceVersion: String(api.version) }, items };
 }
 
 function readOne({ api, logOf }: ControlPlane, { kind, ref, subresource }: Call): unknown {
@@ -104,6 +125,7 @@ function write(plane: ControlPlane, call: Call, { method, headers }: HttpRequest
   const { api } = plane;
   const { kind, ref, subresource, query, body } = call;
   if (subresource === 'token') return createToken(plane, call);
+  if (query.fieldValidation === 'Strict') requireKnownFields(kind.kind, body);
   const options = {
     manager: query.fieldManager ?? 'unknown',
     subresource: subresource === 'status' ? subresource : undefined,
@@ -126,6 +148,12 @@ function createToken(plane: ControlPlane, call: Call): unknown {
     audiences?: string[];
     expirationSeconds: number;
   };
+  if (expirationSeconds < MIN_TOKEN_SECONDS)
+    throw invalid(
+      'TokenRequest',
+      call.ref.name,
+      'spec.expirationSeconds: may not specify a duration less than 10 minutes',
+    );
   return {
     spec: { audiences },
     status: { token: plane.tokens.sign(call.ref, audiences, expirationSeconds) },

@@ -2,11 +2,14 @@ import { Readable } from 'node:stream';
 import type { Selection } from '../../kube/client.ts';
 import type { Clock } from '../../kube/clock.ts';
 import type { ApiServer, Change } from './api-server.ts';
-import { Refusal } from './objects.ts';
 import { isSelected } from './selectors.ts';
 
 /** A watch can begin at most this many writes ago. */
 const HISTORY = 500;
+const EXPIRED = {
+  type: 'ERROR',
+  object: { code: 410, reason: 'Expired', message: 'too old resource version' },
+};
 
 /** The clock of a client, and how to learn that it has gone without closing its connections. */
 export type Client = Clock & { readonly onEnd?: (cleanUp: () => void) => void };
@@ -17,21 +20,25 @@ export class Watches {
   readonly lag = new Map<string, number>();
   readonly #api: ApiServer;
   readonly #history: Change[] = [];
+  /** The oldest version at which a watch can begin. */
+  #oldest = 0;
 
   constructor(api: ApiServer) {
     this.#api = api;
     api.onChange((change) => {
-      if (this.#history.push(change) > HISTORY) this.#history.shift();
+      if (this.#history.push(change) > HISTORY) this.#oldest = this.#history.shift()?.version ?? 0;
     });
   }
 
-  /**
-   * The events after a version, one to a line, until the stream is destroyed.
-   * @throws {Refusal} if the version is too old
-   */
+  /** Forgets all changes so far, as an API server does that restarts. Open watches continue. */
+  compact(): void {
+    this.#history.length = 0;
+    this.#oldest = this.#api.version;
+  }
+
+  /** The events after a version, one to a line, until the stream is destroyed. If the version is too old, there is only an error. */
   open(kind: string, selection: Selection, since: number, client: Client): Readable {
-    if (since < (this.#history[0]?.version ?? 0) - 1)
-      throw new Refusal(410, 'Expired', 'too old resource version');
+    if (since < this.#oldest) return Readable.from([`${JSON.stringify(EXPIRED)}\n`]);
     const stream = new Readable({ encoding: 'utf8', read: () => undefined });
     let lastDue = 0;
     const send = (change: Change): void => {

@@ -19,14 +19,36 @@ export function syncCronJobs(context: ControllerContext): void {
     keepLast(api, jobs, 'Complete', spec.successfulJobsHistoryLimit ?? 3);
     keepLast(api, jobs, 'Failed', spec.failedJobsHistoryLimit ?? 1);
     // Jobs that a person has created from it do not count.
-    const isBlocked =
-      spec.concurrencyPolicy === 'Forbid' && jobs.some((job) => isScheduled(job) && endOf(job) === undefined);
+    const active = jobs.filter((job) => isScheduled(job) && endOf(job) === undefined);
+    report(api, cronJob, active, jobs);
+    const isBlocked = spec.concurrencyPolicy === 'Forbid' && active.length > 0;
     if (spec.suspend !== true && !isBlocked) schedule(context, cronJob);
   }
 }
 
 const SCHEDULED = 'batch.kubernetes.io/cronjob-scheduled-timestamp';
 const isScheduled = ({ metadata }: Stored<Job>): boolean => metadata.annotations?.[SCHEDULED] !== undefined;
+
+function report(
+  api: ApiServer,
+  { metadata, status }: Stored<CronJob>,
+  running: readonly Stored<Job>[],
+  jobs: readonly Stored<Job>[],
+): void {
+  const times = [status?.lastSuccessfulTime, ...jobs.map((job) => job.status?.completionTime)];
+  const lastSuccessfulTime = times
+    .filter((time) => time !== undefined)
+    .sort()
+    .at(-1);
+  if (running.length === (status?.active?.length ?? 0) && lastSuccessfulTime === status?.lastSuccessfulTime)
+    return;
+  const active = running.length > 0 ? running.map(referenceTo) : null;
+  api.patchStatus(CronJob, metadata, { active, lastSuccessfulTime });
+}
+
+function referenceTo({ apiVersion, kind, metadata: { namespace, name, uid } }: Stored<Job>): object {
+  return { apiVersion, kind, namespace, name, uid };
+}
 
 function keepLast(api: ApiServer, jobs: readonly Stored<Job>[], type: string, limit: number): void {
   const startOf = ({ status }: Stored<Job>): number => Date.parse(status?.startTime ?? '');
@@ -39,7 +61,12 @@ function schedule({ api, now, wakeAt }: ControllerContext, cronJob: Stored<CronJ
   let [due, next] = [0, nextRun(cronJob, Date.parse(status?.lastScheduleTime ?? metadata.creationTimestamp))];
   while (next <= now) [due, next] = [next, nextRun(cronJob, next)];
   wakeAt(next);
-  if (due === 0 || now - due > (spec.startingDeadlineSeconds ?? Infinity) * 1_000) return;
+  if (due !== 0 && now - due <= (spec.startingDeadlineSeconds ?? Infinity) * 1_000)
+    startRun(api, cronJob, due);
+}
+
+function startRun(api: ApiServer, cronJob: Stored<CronJob>, due: number): void {
+  const { metadata, spec } = cronJob;
   const { metadata: template, spec: jobSpec } = spec.jobTemplate;
   const own = {
     namespace: metadata.namespace,
@@ -47,8 +74,9 @@ function schedule({ api, now, wakeAt }: ControllerContext, cronJob: Stored<CronJ
     annotations: { ...template?.annotations, [SCHEDULED]: timestamp(due) },
     ownerReferences: [controllerReference(cronJob)],
   };
-  if (api.get(Job, own) === undefined) api.create(Job, { metadata: { ...template, ...own }, spec: jobSpec });
-  api.patchStatus(CronJob, metadata, { lastScheduleTime: timestamp(due) });
+  const job = api.get(Job, own) ?? api.create(Job, { metadata: { ...template, ...own }, spec: jobSpec });
+  const active = [...(api.get(CronJob, metadata)?.status?.active ?? []), referenceTo(job)];
+  api.patchStatus(CronJob, metadata, { lastScheduleTime: timestamp(due), active });
 }
 
 function nextRun({ spec: { schedule: pattern, timeZone } }: Stored<CronJob>, after: number): number {

@@ -1,4 +1,4 @@
-import { ConfigMap, Namespace } from '../../../kube/kinds.ts';
+import { ConfigMap, Namespace, ServiceAccount } from '../../../kube/kinds.ts';
 import type { Kind, KubeObject, Stored } from '../../../kube/object.ts';
 import type { ApiServer } from '../api-server.ts';
 import { ALL_KINDS, isOwnedBy, isTerminating } from '../objects.ts';
@@ -18,47 +18,65 @@ export function removeFinalizer(api: ApiServer, object: Stored<KubeObject>, name
   api.patch(kindOf(object), object.metadata, { metadata: { finalizers } });
 }
 
+const isWaiting = ({ metadata }: Stored<KubeObject>): boolean =>
+  metadata.finalizers?.includes('foregroundDeletion') === true;
+
 /** Deletes objects whose owners are gone, and finishes deletions that wait for dependents. */
 export function collectGarbage({ api }: ControllerContext): void {
   const objects = api.all();
-  const isWaiting = ({ metadata }: Stored<KubeObject>): boolean =>
-    metadata.finalizers?.includes('foregroundDeletion') === true;
-  const owners = new Set(objects.filter((object) => !isWaiting(object)).map(({ metadata }) => metadata.uid));
+  const byUid = new Map(objects.map((object) => [object.metadata.uid, object]));
   for (const object of objects) {
-    const { ownerReferences = [], finalizers = [] } = object.metadata;
-    if (finalizers.includes('orphan')) orphanDependents(api, object);
+    if (object.metadata.finalizers?.includes('orphan')) orphanDependents(api, object);
     else if (isWaiting(object)) finishIfAlone(api, object);
-    else if (
-      !isTerminating(object) &&
-      ownerReferences.length > 0 &&
-      !ownerReferences.some(({ uid }) => owners.has(uid))
-    )
-      api.delete(kindOf(object), object.metadata);
+    else if (!isTerminating(object)) followOwners(api, object, byUid);
   }
 }
 
-function orphanDependents(api: ApiServer, owner: Stored<KubeObject>): void {
-  for (const object of api.all().filter((one) => isOwnedBy(one, owner))) {
-    const others = object.metadata.ownerReferences?.filter(({ uid }) => uid !== owner.metadata.uid) ?? [];
-    api.patch(kindOf(object), object.metadata, {
-      metadata: { ownerReferences: others.length > 0 ? others : null },
+function followOwners(
+  api: ApiServer,
+  object: Stored<KubeObject>,
+  byUid: ReadonlyMap<string, Stored<KubeObject>>,
+): void {
+  const uids = object.metadata.ownerReferences?.map(({ uid }) => uid) ?? [];
+  const owners = uids.flatMap((uid) => byUid.get(uid) ?? []);
+  const staying = owners.filter((owner) => !isWaiting(owner)).map(({ metadata }) => metadata.uid);
+  if (staying.length === uids.length) return;
+  if (staying.length > 0) keepOwners(api, object, (uid) => staying.includes(uid));
+  else
+    api.delete(kindOf(object), object.metadata, {
+      dependents: owners.length > 0 ? 'Foreground' : 'Background',
     });
-  }
+}
+
+function keepOwners(api: ApiServer, object: Stored<KubeObject>, isKept: (uid: string) => boolean): void {
+  const ownerReferences = object.metadata.ownerReferences?.filter(({ uid }) => isKept(uid));
+  api.patch(kindOf(object), object.metadata, { metadata: { ownerReferences } });
+}
+
+function orphanDependents(api: ApiServer, owner: Stored<KubeObject>): void {
+  for (const object of api.all().filter((one) => isOwnedBy(one, owner)))
+    keepOwners(api, object, (uid) => uid !== owner.metadata.uid);
   removeFinalizer(api, owner, 'orphan');
 }
 
 function finishIfAlone(api: ApiServer, owner: Stored<KubeObject>): void {
-  if (!api.all().some((object) => isOwnedBy(object, owner)))
-    removeFinalizer(api, owner, 'foregroundDeletion');
+  const blocks = (object: Stored<KubeObject>): boolean =>
+    object.metadata.ownerReferences?.some(
+      ({ uid, blockOwnerDeletion }) =>
+        uid === owner.metadata.uid && (blockOwnerDeletion === true || !isTerminating(object)),
+    ) === true;
+  if (!api.all().some(blocks)) removeFinalizer(api, owner, 'foregroundDeletion');
 }
 
-/** Gives each namespace the CA of the API server, and empties those that are being deleted. */
+/** Gives each namespace the CA of the API server and a default account, and empties those that are being deleted. */
 export function syncNamespaces({ api }: ControllerContext): void {
   for (const namespace of api.list(Namespace)) {
     const metadata = { namespace: namespace.metadata.name, name: ROOT_CA };
     if (!isTerminating(namespace)) {
       if (!api.get(ConfigMap, metadata))
         api.create(ConfigMap, { metadata, data: { 'ca.crt': 'CA of Kubernetes' } });
+      const account = { ...metadata, name: 'default' };
+      if (!api.get(ServiceAccount, account)) api.create(ServiceAccount, { metadata: account });
       continue;
     }
     const contents = api.all().filter((object) => object.metadata.namespace === metadata.namespace);

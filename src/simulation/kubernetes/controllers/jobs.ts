@@ -2,8 +2,12 @@ import { controllerReference } from '../../../kube/apply.ts';
 import { isTrue } from '../../../kube/conditions.ts';
 import { Job, Pod } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
-import { isOwnedBy, isTerminating } from '../objects.ts';
+import type { Json } from '../json.ts';
+import { hasStopped, isOwnedBy, isTerminating } from '../objects.ts';
 import type { ControllerContext } from './context.ts';
+import { tryToCreatePod } from './pods.ts';
+
+type Pods = readonly Stored<Pod>[];
 
 /** How a Job has ended, and when; undefined while it runs. */
 export function endOf({ status }: Stored<Job>): { readonly type: string; readonly time: number } | undefined {
@@ -18,7 +22,7 @@ export function syncJobs(context: ControllerContext): void {
     if (isTerminating(job)) continue;
     if (end === undefined) syncUnfinished(context, job);
     else if (isDue(context, end.time, job.spec?.ttlSecondsAfterFinished))
-      context.api.delete(Job, job.metadata);
+      context.api.delete(Job, job.metadata, { dependents: 'Foreground' });
   }
 }
 
@@ -29,67 +33,89 @@ function isDue({ now, wakeAt }: ControllerContext, since: number, seconds: numbe
 }
 
 function syncUnfinished(context: ControllerContext, job: Stored<Job>): void {
-  const pods = context.api.list(Pod, { namespace: job.metadata.namespace });
-  const pod = pods.find((one) => isOwnedBy(one, job) && !isTerminating(one));
-  const startTime = job.status?.startTime;
-  if (job.spec?.suspend === true) suspend(context, job, pod);
-  else if (startTime === undefined) start(context, job);
-  else followPod(context, job, pod, Date.parse(startTime));
+  const pods = context.api
+    .list(Pod, { namespace: job.metadata.namespace })
+    .filter((pod) => isOwnedBy(pod, job));
+  const phase = phaseOf(job, pods);
+  const failure = failureOf(context, job, phase);
+  if (failure !== undefined) fail(context, job, pods, failure);
+  else if (phase === 'Succeeded') {
+    const fields = { active: null, succeeded: 1, completionTime: context.api.now() };
+    report(context, job, ['SuccessCriteriaMet', 'Complete'], { reason: 'CompletionsReached', ...fields });
+  } else if (job.spec?.suspend === true) suspend(context, job, pods);
+  else if (phase === undefined) start(context, job, pods);
 }
 
-function followPod(
+/** The phase of the pod that counts, which is not one that a suspension has deleted; undefined if none has been started. */
+function phaseOf({ spec, status }: Stored<Job>, pods: Pods): string | undefined {
+  if (status?.active !== 1) return undefined;
+  // Without a pod failure policy, a pod has failed as soon as it is deleted.
+  const pod = pods.find((one) => !isTerminating(one)) ?? (spec?.podFailurePolicy && pods[0]);
+  return pod?.status?.phase ?? 'Failed';
+}
+
+/** The reason for which a Job fails. */
+function failureOf(
   context: ControllerContext,
-  job: Stored<Job>,
-  pod: Stored<Pod> | undefined,
-  started: number,
-): void {
-  if (pod === undefined || pod.status?.phase === 'Failed')
-    finish(context, job, 'Failed', 'BackoffLimitExceeded');
-  else if (pod.status?.phase === 'Succeeded') finish(context, job, 'Complete', 'CompletionsReached');
-  else if (isDue(context, started, job.spec?.activeDeadlineSeconds)) {
-    context.api.delete(Pod, pod.metadata);
-    finish(context, job, 'Failed', 'DeadlineExceeded');
-  }
+  { spec = { template: {} }, status = {} }: Stored<Job>,
+  phase: string | undefined,
+): string | undefined {
+  const target = status.conditions?.find(({ type }) => type === 'FailureTarget');
+  if (target !== undefined) return target.reason;
+  if (phase === 'Failed') return 'BackoffLimitExceeded';
+  const started =
+    spec.suspend === true || isTrue(status.conditions, 'Suspended') ? undefined : status.startTime;
+  return started && isDue(context, Date.parse(started), spec.activeDeadlineSeconds)
+    ? 'DeadlineExceeded'
+    : undefined;
 }
 
-function suspend(
-  { api }: ControllerContext,
-  { metadata, status }: Stored<Job>,
-  pod: Stored<Pod> | undefined,
-): void {
-  if (pod !== undefined) api.delete(Pod, pod.metadata);
-  if (isTrue(status?.conditions, 'Suspended')) return;
-  const conditions = [
-    { type: 'Suspended', status: 'True', reason: 'JobSuspended', lastTransitionTime: api.now() },
-  ];
-  api.patchStatus(Job, metadata, { conditions, active: null, startTime: null });
+/** A Job has failed only when all its pods have stopped. */
+function fail(context: ControllerContext, job: Stored<Job>, pods: Pods, reason: string): void {
+  const running = pods.filter((pod) => !hasStopped(pod));
+  for (const { metadata } of running) context.api.delete(Pod, metadata);
+  const types = running.length > 0 ? ['FailureTarget'] : ['FailureTarget', 'Failed'];
+  report(context, job, types, { reason, active: null, failed: job.status?.active });
 }
 
-function start({ api, suffix }: ControllerContext, job: Stored<Job>): void {
+function suspend(context: ControllerContext, job: Stored<Job>, pods: Pods): void {
+  for (const { metadata } of pods) context.api.delete(Pod, metadata);
+  report(context, job, ['Suspended'], { reason: 'JobSuspended', active: null });
+}
+
+function start(context: ControllerContext, job: Stored<Job>, pods: Pods): void {
+  const { api, suffix } = context;
   const { namespace, name } = job.metadata;
-  const { metadata, spec } = job.spec?.template ?? {};
-  const own = { namespace, name: `${name}-${suffix()}`, ownerReferences: [controllerReference(job)] };
-  api.create(Pod, { metadata: { ...metadata, ...own }, spec });
-  const conditions = job.status?.conditions?.map((condition) => ({
-    ...condition,
-    status: 'False',
-    reason: 'JobResumed',
-    lastTransitionTime: api.now(),
-  }));
-  api.patchStatus(Job, job.metadata, { active: 1, startTime: api.now(), conditions });
+  const { template: { metadata, spec } = {}, podFailurePolicy } = job.spec ?? {};
+  const own = {
+    namespace,
+    name: `${name.slice(0, 57)}-${suffix()}`,
+    ownerReferences: [controllerReference(job)],
+  };
+  const isStarted =
+    (podFailurePolicy === undefined || pods.every(hasStopped)) &&
+    tryToCreatePod(context, job, { metadata: { ...metadata, ...own }, spec }, 'Error creating');
+  const time = api.now();
+  const { conditions, startTime = time } = job.status ?? {};
+  const resumed = { type: 'Suspended', status: 'False', reason: 'JobResumed', lastTransitionTime: time };
+  api.patchStatus(Job, job.metadata, {
+    ...(isTrue(conditions, 'Suspended') ? { conditions: [resumed], startTime: time } : { startTime }),
+    ...(isStarted && { active: 1 }),
+  });
 }
 
-function finish(
+/** Makes conditions true for a reason, and writes further fields of the status. */
+function report(
   { api }: ControllerContext,
   { metadata, status }: Stored<Job>,
-  type: string,
-  reason: string,
+  types: readonly string[],
+  { reason, ...fields }: Json,
 ): void {
-  const time = api.now();
+  const added = types.filter((type) => !isTrue(status?.conditions, type));
+  if (added.length === 0) return;
   const conditions = [
-    ...(status?.conditions ?? []),
-    { type, status: 'True', reason, lastTransitionTime: time },
+    ...(status?.conditions ?? []).filter(({ type }) => !added.includes(type)),
+    ...added.map((type) => ({ type, status: 'True', reason, lastTransitionTime: api.now() })),
   ];
-  const counts = type === 'Complete' ? { succeeded: 1, completionTime: time } : { failed: 1 };
-  api.patchStatus(Job, metadata, { conditions, active: null, ...counts });
+  api.patchStatus(Job, metadata, { conditions, ...fields });
 }

@@ -1,21 +1,25 @@
 import { digestOf } from '../../../base/digest.ts';
 import { controllerReference } from '../../../kube/apply.ts';
+import { isTrue } from '../../../kube/conditions.ts';
 import { PersistentVolumeClaim, Pod, StatefulSet } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
-import type { ApiServer } from '../api-server.ts';
-import { isOwnedBy, isTerminating } from '../objects.ts';
+import type { ApiServer, Given } from '../api-server.ts';
+import { hasStopped, isOwnedBy, isTerminating } from '../objects.ts';
 import type { ControllerContext } from './context.ts';
+import { tryToCreatePod } from './pods.ts';
 
 type Spec = NonNullable<StatefulSet['spec']>;
 
 const REVISIONS = new WeakMap<object, string>();
 
-/** Keeps the pods and claims of StatefulSets. All are treated as `Parallel` and `OnDelete`, as ours are. */
-export function syncStatefulSets({ api }: ControllerContext): void {
-  for (const set of api.list(StatefulSet)) if (set.spec && !isTerminating(set)) sync(api, set, set.spec);
+/** Keeps the pods and claims of StatefulSets. All are treated as `Parallel`, `OnDelete` and `whenScaled: Retain`, as ours are. */
+export function syncStatefulSets(context: ControllerContext): void {
+  for (const set of context.api.list(StatefulSet))
+    if (set.spec && !isTerminating(set)) sync(context, set, set.spec);
 }
 
-function sync(api: ApiServer, set: Stored<StatefulSet>, spec: Spec): void {
+function sync(context: ControllerContext, set: Stored<StatefulSet>, spec: Spec): void {
+  const { api } = context;
   const { namespace, name, generation } = set.metadata;
   const wanted = Array.from({ length: spec.replicas ?? 1 }, (_, ordinal) => `${name}-${ordinal}`);
   const pods = api
@@ -24,57 +28,92 @@ function sync(api: ApiServer, set: Stored<StatefulSet>, spec: Spec): void {
   for (const pod of pods) {
     if (pod.metadata.ownerReferences === undefined)
       api.patch(Pod, pod.metadata, { metadata: { ownerReferences: [controllerReference(set)] } });
-    else if (isOwnedBy(pod, set) && !wanted.includes(pod.metadata.name)) api.delete(Pod, pod.metadata);
+    else if (
+      isOwnedBy(pod, set) &&
+      (!wanted.includes(pod.metadata.name) || hasStopped(pod)) &&
+      !isTerminating(pod)
+    )
+      api.delete(Pod, pod.metadata);
   }
-  for (const member of wanted) syncMember(api, set, spec, member);
-  const replicas = pods.filter((pod) => isOwnedBy(pod, set)).length;
+  for (const member of wanted) syncMember(context, set, spec, member);
+  const own = pods.filter((pod) => isOwnedBy(pod, set));
   api.patchStatus(StatefulSet, set.metadata, {
     observedGeneration: generation,
-    updateRevision: revisionOf(spec),
-    replicas,
+    updateRevision: `${name}-${revisionOf(spec)}`,
+    replicas: own.length,
+    readyReplicas: own.filter(({ status }) => isTrue(status?.conditions, 'Ready')).length || null,
   });
 }
 
-function syncMember(api: ApiServer, set: Stored<StatefulSet>, spec: Spec, name: string): void {
+function syncMember(context: ControllerContext, set: Stored<StatefulSet>, spec: Spec, name: string): void {
+  const { api } = context;
   const { namespace } = set.metadata;
   const pod = api.get(Pod, { namespace, name });
-  const ownerReferences =
-    spec.persistentVolumeClaimRetentionPolicy?.whenDeleted === 'Delete' ? [controllerReference(set)] : null;
-  const volumes = (spec.volumeClaimTemplates ?? []).map((template) => {
-    const metadata = {
-      ...template.metadata,
-      namespace,
-      name: `${template.metadata?.name ?? ''}-${name}`,
-      ownerReferences,
-    };
-    if (api.get(PersistentVolumeClaim, metadata))
-      api.patch(PersistentVolumeClaim, metadata, { metadata: { ownerReferences } });
-    else if (pod?.spec?.nodeName === undefined) api.create(PersistentVolumeClaim, { ...template, metadata });
-    return { name: template.metadata?.name, persistentVolumeClaim: { claimName: metadata.name } };
-  });
-  if (pod === undefined)
-    createPod(api, set, {
-      ...spec.template.spec,
-      hostname: name,
-      subdomain: spec.serviceName,
-      volumes: [...volumes, ...(spec.template.spec?.volumes ?? [])],
-    });
+  const templates = spec.volumeClaimTemplates ?? [];
+  const claims = templates
+    .map((template) => {
+      const labels = { ...template.metadata?.labels, ...spec.selector.matchLabels };
+      const metadata = {
+        ...template.metadata,
+        namespace,
+        name: `${template.metadata?.name ?? ''}-${name}`,
+        labels,
+      };
+      const claim = api.get(PersistentVolumeClaim, metadata);
+      const isDue = claim === undefined && pod?.spec?.nodeName === undefined;
+      return isDue ? api.create(PersistentVolumeClaim, { ...template, metadata }) : claim;
+    })
+    .filter((claim) => claim !== undefined);
+  for (const claim of claims) applyRetention(api, set, claim);
+  if (pod !== undefined || claims.some(isTerminating)) return;
+  const volumes = claims.map(({ metadata }, index) => ({
+    name: templates[index]?.metadata?.name,
+    persistentVolumeClaim: { claimName: metadata.name },
+  }));
+  tryToCreatePod(
+    context,
+    set,
+    podOf(set, spec, name, volumes),
+    `create Pod ${name} in StatefulSet ${set.metadata.name} failed error`,
+  );
 }
 
-function createPod(
+/** A claim is deleted with its StatefulSet by being owned by it. */
+function applyRetention(
   api: ApiServer,
   set: Stored<StatefulSet>,
-  spec: { readonly hostname: string; readonly [field: string]: unknown },
+  claim: Stored<PersistentVolumeClaim>,
 ): void {
-  const { labels, annotations } = set.spec?.template.metadata ?? {};
-  const metadata = {
-    namespace: set.metadata.namespace,
-    name: spec.hostname,
-    labels: { ...labels, 'controller-revision-hash': set.spec && revisionOf(set.spec) },
-    annotations,
-    ownerReferences: [controllerReference(set)],
+  const isToBeOwned = set.spec?.persistentVolumeClaimRetentionPolicy?.whenDeleted === 'Delete';
+  if (isToBeOwned === isOwnedBy(claim, set)) return;
+  const others = claim.metadata.ownerReferences?.filter(({ kind }) => kind !== StatefulSet.kind) ?? [];
+  const ownerReferences = isToBeOwned ? [...others, controllerReference(set)] : others;
+  api.patch(PersistentVolumeClaim, claim.metadata, { metadata: { ownerReferences } });
+}
+
+function podOf(set: Stored<StatefulSet>, spec: Spec, name: string, claims: readonly object[]): Given {
+  const { metadata: { labels, annotations } = {}, spec: podSpec } = spec.template;
+  const own = {
+    'controller-revision-hash': `${set.metadata.name}-${revisionOf(spec)}`,
+    'statefulset.kubernetes.io/pod-name': name,
+    'apps.kubernetes.io/pod-index': name.split('-').at(-1),
   };
-  api.create(Pod, { metadata, spec });
+  const { namespace } = set.metadata;
+  return {
+    metadata: {
+      namespace,
+      name,
+      labels: { ...labels, ...own },
+      annotations,
+      ownerReferences: [controllerReference(set)],
+    },
+    spec: {
+      ...podSpec,
+      hostname: name,
+      subdomain: spec.serviceName,
+      volumes: [...claims, ...(podSpec?.volumes ?? [])],
+    },
+  };
 }
 
 function revisionOf({ template }: Spec): string {

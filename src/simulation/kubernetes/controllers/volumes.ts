@@ -1,6 +1,6 @@
 import { PersistentVolumeClaim, Pod } from '../../../kube/kinds.ts';
-import type { Stored } from '../../../kube/object.ts';
-import { CLAIM_PROTECTION } from '../admission.ts';
+import type { Ref, Stored } from '../../../kube/object.ts';
+import { CLAIM_PROTECTION } from '../admission/defaults.ts';
 import type { ApiServer } from '../api-server.ts';
 import { isTerminating, PersistentVolume } from '../objects.ts';
 import type { ControllerContext } from './context.ts';
@@ -24,8 +24,9 @@ export function syncVolumes({ api }: ControllerContext): void {
 
 function reclaim(api: ApiServer, { metadata, spec = {} }: Stored<PersistentVolume>): void {
   const { namespace, name = '', uid } = spec.claimRef ?? {};
-  if (uid === undefined || uid === api.get(PersistentVolumeClaim, { namespace, name })?.metadata.uid) return;
-  if (spec.persistentVolumeReclaimPolicy === 'Retain')
+  if (uid === undefined) api.patchStatus(PersistentVolume, metadata, { phase: 'Available' });
+  else if (uid === api.get(PersistentVolumeClaim, { namespace, name })?.metadata.uid) return;
+  else if (spec.persistentVolumeReclaimPolicy === 'Retain')
     api.patchStatus(PersistentVolume, metadata, { phase: 'Released' });
   else api.delete(PersistentVolume, metadata);
 }
@@ -36,13 +37,15 @@ function isInUse(api: ApiServer, { metadata: { namespace, name } }: Claim): bool
     .some((pod) => pod.spec?.nodeName !== undefined && claimsOf(pod).includes(name));
 }
 
-/** A claim gets the volume that is reserved for its name, or else a new one. */
-function bind(api: ApiServer, { metadata, spec }: Claim): void {
-  if (spec?.volumeName !== undefined) return;
+/** A claim gets the free volume that it names or that is reserved for its name, or else a new one as soon as a pod mounts it. */
+function bind(api: ApiServer, { metadata, spec, status }: Claim): void {
+  if (status?.phase === 'Bound') return;
   const { namespace, name, uid } = metadata;
-  const reserved = api.list(PersistentVolume).find(({ spec: { claimRef = {} } = {} }) => {
-    return claimRef.uid === undefined && claimRef.namespace === namespace && claimRef.name === name;
-  });
+  const reserved = api.list(PersistentVolume).find((volume) => isFreeFor(volume, metadata, spec?.volumeName));
+  const isWanted =
+    spec?.volumeName === undefined &&
+    api.list(Pod, { namespace }).some((pod) => claimsOf(pod).includes(name));
+  if (reserved === undefined && !isWanted) return;
   const volume =
     reserved ??
     api.create(PersistentVolume, {
@@ -53,4 +56,17 @@ function bind(api: ApiServer, { metadata, spec }: Claim): void {
   api.patchStatus(PersistentVolume, volume.metadata, { phase: 'Bound' });
   api.patch(PersistentVolumeClaim, metadata, { spec: { volumeName: volume.metadata.name } });
   api.patchStatus(PersistentVolumeClaim, metadata, { phase: 'Bound', capacity: spec?.resources?.requests });
+}
+
+/** @param wanted the name of the volume that the claim asks for */
+function isFreeFor(
+  { metadata, spec }: Stored<PersistentVolume>,
+  claim: Ref,
+  wanted: string | undefined,
+): boolean {
+  const { claimRef } = spec ?? {};
+  if (claimRef === undefined) return wanted === metadata.name;
+  const isReserved =
+    claimRef.uid === undefined && claimRef.namespace === claim.namespace && claimRef.name === claim.name;
+  return isReserved && (wanted ?? metadata.name) === metadata.name;
 }

@@ -1,4 +1,4 @@
-import { ConfigMap, type Pod, Secret } from '../../../kube/kinds.ts';
+import { ConfigMap, type Pod, Secret, ServiceAccount } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
 import type { ApiServer } from '../api-server.ts';
 import { valueAt } from '../json.ts';
@@ -19,7 +19,7 @@ export interface InputSources {
   readonly secret: (name: string) => Stored<Secret> | undefined;
 }
 
-/** A Secret or ConfigMap that a pod needs, and that does not exist. */
+/** A Secret, ConfigMap or ServiceAccount that a pod needs, and that does not exist. */
 export class MissingInput extends Error {}
 
 /**
@@ -43,13 +43,10 @@ export function filesOf(
   return Object.fromEntries(files);
 }
 
-function contentsOf(
-  { api, tokens, secret }: InputSources,
-  pod: Stored<Pod>,
-  source: Source,
-): [string, Buffer][] {
+function contentsOf(sources: InputSources, pod: Stored<Pod>, source: Source): [string, Buffer][] {
+  const { api, secret } = sources;
   const { namespace } = pod.metadata;
-  if (source.serviceAccountToken) return [tokenFile(tokens, pod, source.serviceAccountToken)];
+  if (source.serviceAccountToken) return [tokenFile(sources, pod, source.serviceAccountToken)];
   const fields = source.downwardAPI?.items;
   if (fields)
     return fields.map(({ path, fieldRef }) => [path, Buffer.from(fieldOf(pod, fieldRef?.fieldPath ?? ''))]);
@@ -60,12 +57,13 @@ function contentsOf(
 }
 
 function tokenFile(
-  tokens: TokenSigner,
+  { api, tokens }: InputSources,
   { metadata, spec }: Stored<Pod>,
   wanted: NonNullable<Source['serviceAccountToken']>,
 ): [string, Buffer] {
   const { path, audience = '', expirationSeconds = 3_600 } = wanted;
   const account = { namespace: metadata.namespace, name: spec?.serviceAccountName ?? 'default' };
+  if (!api.get(ServiceAccount, account)) throw new MissingInput(`"${account.name}" not found`);
   return [path, Buffer.from(tokens.sign(account, [audience], expirationSeconds))];
 }
 

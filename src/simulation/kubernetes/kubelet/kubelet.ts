@@ -1,7 +1,7 @@
-import { PersistentVolumeClaim, Pod, Secret, ServiceAccount } from '../../../kube/kinds.ts';
+import { PersistentVolumeClaim, Pod, Secret } from '../../../kube/kinds.ts';
 import { keyOf, type Ref, type Stored } from '../../../kube/object.ts';
 import { claimsOf } from '../controllers/volumes.ts';
-import { isTerminating } from '../objects.ts';
+import { hasStopped, isTerminating } from '../objects.ts';
 import { type NodeContext, PodWorker } from './pod-worker.ts';
 import type { Container } from './runtime.ts';
 
@@ -41,9 +41,10 @@ export class Kubelet {
     }
   }
 
-  #mountsSecret({ metadata: { namespace, uid }, spec, status }: Stored<Pod>, key: string): boolean {
-    if (!this.#workers.has(uid) || ['Succeeded', 'Failed'].includes(status?.phase ?? '')) return false;
-    return (spec?.volumes ?? []).some(
+  #mountsSecret(pod: Stored<Pod>, key: string): boolean {
+    const { namespace, uid } = pod.metadata;
+    if (!this.#workers.has(uid) || hasStopped(pod)) return false;
+    return (pod.spec?.volumes ?? []).some(
       ({ secret }) => keyOf({ namespace, name: secret?.secretName ?? '' }) === key,
     );
   }
@@ -51,15 +52,23 @@ export class Kubelet {
   #schedule(pod: Stored<Pod>): void {
     const { api } = this.#context;
     const { namespace, uid } = pod.metadata;
-    const claims = claimsOf(pod).map((name) => api.get(PersistentVolumeClaim, { namespace, name }));
-    const volumes = claims.map((claim) =>
-      claim && !isTerminating(claim) ? claim.spec?.volumeName : undefined,
-    );
-    const account = api.get(ServiceAccount, { namespace, name: pod.spec?.serviceAccountName ?? '' });
-    if (isTerminating(pod) || volumes.includes(undefined) || account === undefined) return;
+    if (isTerminating(pod)) return;
+    const names = claimsOf(pod);
+    const claims = names.map((name) => api.get(PersistentVolumeClaim, { namespace, name }));
+    const unusable = claims.findIndex((claim) => claim === undefined || isTerminating(claim));
+    if (unusable >= 0) {
+      const cause = claims[unusable] === undefined ? 'not found' : 'is being deleted';
+      const message = `0/1 nodes are available: persistentvolumeclaim "${names[unusable] ?? ''}" ${cause}.`;
+      const conditions = [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message }];
+      api.patchStatus(Pod, pod.metadata, { conditions });
+    }
+    if (unusable >= 0 || claims.some((claim) => claim?.status?.phase !== 'Bound')) return;
     const scheduled = api.patch(Pod, pod.metadata, { spec: { nodeName: 'node' } });
     const secret = (name: string): Stored<Secret> | undefined => this.#readSecret({ namespace, name });
-    this.#workers.set(uid, new PodWorker({ ...this.#context, secret }, scheduled, volumes[0]));
+    this.#workers.set(
+      uid,
+      new PodWorker({ ...this.#context, secret }, scheduled, claims[0]?.spec?.volumeName),
+    );
   }
 
   #readSecret(ref: Ref): Stored<Secret> | undefined {

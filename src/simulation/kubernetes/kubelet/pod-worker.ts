@@ -2,6 +2,7 @@ import type { Clock } from '../../../kube/clock.ts';
 import { Pod } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
 import { contentOf, filesWith } from '../../machine/files.ts';
+import type { Json } from '../json.ts';
 import { isTerminating } from '../objects.ts';
 import {
   type ContainerSpec,
@@ -24,6 +25,11 @@ const RESTART_BACKOFF = { first: 10_000, longest: 300_000 };
 /** The kubelet keeps the end of a longer termination message. */
 const MESSAGE_BYTES = 4_096;
 const LOG_MESSAGE_BYTES = 2_048;
+const LATE = {
+  phase: 'Failed',
+  reason: 'DeadlineExceeded',
+  message: 'Pod was active on the node longer than the specified deadline',
+};
 
 /** Runs the first container of one pod, and writes its status. Other containers are not simulated. */
 export class PodWorker {
@@ -35,6 +41,9 @@ export class PodWorker {
   #state: 'waiting' | 'running' | 'stopping' | 'backoff' | 'ended' = 'waiting';
   #restarts = 0;
   #cancelTimer = (): void => undefined;
+  #cancelDeadline = (): void => undefined;
+  /** Whether it was stopped at the pod's `activeDeadlineSeconds`. */
+  #isLate = false;
 
   constructor(context: NodeContext, pod: Stored<Pod>, volume: string | undefined) {
     const [spec] = pod.spec?.containers ?? [];
@@ -47,6 +56,9 @@ export class PodWorker {
       { phase: 'Pending', startTime: context.api.now() },
       { state: { waiting: { reason: 'ContainerCreating' } } },
     );
+    const deadline = pod.spec?.activeDeadlineSeconds;
+    if (deadline !== undefined)
+      this.#cancelDeadline = context.clock.after(deadline * 1_000, () => this.#expire());
   }
 
   /** Whether its container runs. */
@@ -65,6 +77,7 @@ export class PodWorker {
   /** Ends all, since the pod is gone. */
   end(): void {
     this.#cancelTimer();
+    this.#cancelDeadline();
     this.#state = 'ended';
     this.container?.kill();
   }
@@ -73,12 +86,13 @@ export class PodWorker {
     const { api, clock, runtime } = this.#context;
     const spec = this.#spec;
     const input = inputOf(this.#context, pod, spec);
-    if (input === undefined) return;
+    if ('waiting' in input) {
+      this.#report({}, { state: input });
+      return;
+    }
     const startedAt = api.now();
     this.#state = 'running';
     this.#report({ phase: 'Running' }, { state: { running: { startedAt } } });
-    const { activeDeadlineSeconds: deadline } = pod.spec ?? {};
-    if (deadline !== undefined) this.#cancelTimer = clock.after(deadline * 1_000, () => this.#stop(30));
     const restarts = this.#restarts;
     const probed = (isReady: boolean): void => {
       if (this.#state === 'running' && restarts === this.#restarts) this.#report({}, { ready: isReady });
@@ -88,6 +102,19 @@ export class PodWorker {
       setReady: (isReady) => clock.after(PROBE_PERIOD, () => probed(isReady)),
       exited: (code) => clock.after(0, () => this.#exited(code, startedAt)),
     });
+  }
+
+  #expire(): void {
+    this.#isLate = true;
+    if (this.#state === 'running') this.#stop(this.#pod.spec?.terminationGracePeriodSeconds ?? 30);
+    else if (!this.isRunning) this.#finish('Failed', {});
+  }
+
+  #finish(phase: string, container: Json): void {
+    this.#cancelTimer();
+    this.#cancelDeadline();
+    this.#state = 'ended';
+    this.#report(this.#isLate ? LATE : { phase }, { ready: false, ...container });
   }
 
   #stop(graceSeconds: number): void {
@@ -110,11 +137,7 @@ export class PodWorker {
       message: this.#message(exitCode),
     };
     if (this.#state === 'stopping' || this.#pod.spec?.restartPolicy === 'Never') {
-      this.#state = 'ended';
-      this.#report(
-        { phase: exitCode === 0 ? 'Succeeded' : 'Failed' },
-        { ready: false, state: { terminated } },
-      );
+      this.#finish(exitCode === 0 ? 'Succeeded' : 'Failed', { state: { terminated } });
       return;
     }
     this.#state = 'backoff';
@@ -144,21 +167,27 @@ export class PodWorker {
     const now = { name, image, ready: false, restartCount: 0, ...before, ...container };
     const status = now.ready ? 'True' : 'False';
     const ready =
-      readiness?.status === status ? readiness : { type: 'Ready', status, lastTransitionTime: api.now() };
+      readiness?.type === 'Ready' && readiness.status === status
+        ? readiness
+        : { type: 'Ready', status, lastTransitionTime: api.now() };
     api.patchStatus(Pod, pod.metadata, { ...fields, conditions: [ready], containerStatuses: [now] });
   }
 }
 
-/** Undefined while something is missing. */
+/** What a container starts with, or its state while something is missing. */
 function inputOf(
   sources: InputSources,
   pod: Stored<Pod>,
   spec: ContainerSpec,
-): Pick<Container['start'], 'env' | 'files'> | undefined {
+): Pick<Container['start'], 'env' | 'files'> | { readonly waiting: Json } {
+  let files: Record<string, Buffer> | undefined;
   try {
-    return { env: variablesOf(sources, pod, spec), files: filesWith(filesOf(sources, pod, spec)) };
+    files = filesOf(sources, pod, spec);
+    return { env: variablesOf(sources, pod, spec), files: filesWith(files) };
   } catch (error) {
-    if (error instanceof MissingInput) return undefined;
-    throw error;
+    if (!(error instanceof MissingInput)) throw error;
+    // Only an event names a volume that cannot be mounted.
+    if (files === undefined) return { waiting: { reason: 'ContainerCreating' } };
+    return { waiting: { reason: 'CreateContainerConfigError', message: `secret ${error.message}` } };
   }
 }

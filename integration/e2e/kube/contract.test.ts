@@ -1,0 +1,18 @@
+import { ensureCluster } from '../../../scripts/kind.ts';
+import { sleep } from '../../../src/base/time.ts';
+import { connect } from '../../../src/kube/connection.ts';
+import { ServiceAccount } from '../../../src/kube/kinds.ts';
+import { testKubernetesContract } from '../../../src/simulation/kubernetes/contract/contract.ts';
+import { IMAGE } from '../../../src/simulation/kubernetes/contract/workloads.ts';
+import { shared } from '../../servers/shared.ts';
+import { TestNamespace } from '../harness/namespace.ts';
+
+const connection = await connect(process.env);
+const space = shared(async () => {
+  await (await ensureCluster()).loadImage(IMAGE);
+  const namespace = await TestNamespace.create('kube-contract', { restricted: false });
+  await namespace.until(ServiceAccount, 'default', 'exists', () => true);
+  return namespace;
+});
+
+testKubernetesContract(() => ({ connection, namespace: space().name, pause: sleep }));
