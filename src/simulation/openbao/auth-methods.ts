@@ -24,6 +24,7 @@ interface Role {
   readonly bound_service_account_namespaces?: readonly string[];
   readonly bound_audiences?: readonly string[];
   readonly bound_subject?: string;
+  readonly bound_claims?: Fields;
   readonly password?: string;
 }
 
@@ -53,22 +54,24 @@ const LOGINS: Readonly<Record<string, (login: Login) => Response>> = {
       return refusal(403, 'namespace not authorized');
     if (!role.bound_service_account_names?.includes(name))
       return refusal(403, 'service account name not authorized');
-    return issue(login, role);
+    return issue(login, role, claims.sub);
   },
   jwt(login) {
+    const config = login.storage.get(`${login.folder}config`) as Fields | undefined;
+    if (config === undefined) return refusal(400, 'could not load configuration');
     const role = roleOf(login);
     if (role === undefined) return refusal(400, `role "${String(login.body.role)}" could not be found`);
-    const problem = jwtProblem(login, role);
-    return problem === undefined ? issue(login, role) : refusal(400, `error validating token: ${problem}`);
+    const claims = claimsSignedBy(String(login.body.jwt), (config.jwt_validation_pubkeys ?? []) as string[]);
+    if (claims === undefined) return refusal(400, `error validating token: ${UNKNOWN_SIGNER}`);
+    const problem = tokenProblem(claims, role, config.bound_issuer, login.now) ?? claimsProblem(claims, role);
+    return problem === undefined ? issue(login, role, claims.sub) : refusal(400, problem);
   },
   userpass(login) {
     const name = login.path.split('/').at(-1) ?? '';
     const user = login.storage.get(`${login.folder}user/${name}`) as Role | undefined;
     if (user === undefined || user.password !== login.body.password)
       return refusal(400, 'invalid username or password');
-    const alias = aliasKey(login, login.mount.accessor, name);
-    if (login.storage.get(alias) === undefined) login.storage.put(alias, { name });
-    return issue(login, user);
+    return issue(login, user, name);
   },
 };
 
@@ -76,23 +79,38 @@ function roleOf({ storage, folder, body }: Login): Role | undefined {
   return storage.get(`${folder}role/${String(body.role)}`) as Role | undefined;
 }
 
-function jwtProblem({ storage, folder, body, now }: Login, role: Role): string | undefined {
-  const config = storage.get(`${folder}config`) as Fields | undefined;
-  const claims = claimsSignedBy(String(body.jwt), (config?.jwt_validation_pubkeys ?? []) as string[]);
-  if (claims === undefined) return 'no known key successfully validated the token signature';
+function tokenProblem(claims: Fields, role: Role, issuer: unknown, now: number): string | undefined {
   const audiences = [claims.aud].flat();
   const problems = {
-    'invalid issuer (iss) claim': ![undefined, claims.iss].includes(config?.bound_issuer),
+    'invalid issuer (iss) claim': ![undefined, claims.iss].includes(issuer),
     'invalid subject (sub) claim': ![undefined, claims.sub].includes(role.bound_subject),
-    'invalid audience (aud) claim': role.bound_audiences?.some((one) => audiences.includes(one)) !== true,
-    'token is expired': Number(claims.exp) * 1_000 + JWT_LEEWAY < now,
+    'invalid audience (aud) claim: audience claim does not match any expected audience':
+      role.bound_audiences?.some((one) => audiences.includes(one)) !== true,
+    'invalid expiration time (exp) claim: token is expired': Number(claims.exp) * 1_000 + JWT_LEEWAY < now,
   };
-  return Object.entries(problems).find(([, isFound]) => isFound)?.[0];
+  const [problem] = Object.entries(problems).find(([, isFound]) => isFound) ?? [];
+  return problem && `error validating token: ${problem}`;
 }
 
+/** The name of a bound claim is a JSON pointer if it begins with a slash. */
+function claimsProblem(claims: Fields, role: Role): string | undefined {
+  for (const [name, allowed] of Object.entries(role.bound_claims ?? {})) {
+    const parts = name.startsWith('/') ? name.split('/').slice(1) : [name];
+    const value = parts.reduce<unknown>((parent, part) => (parent as Fields | undefined)?.[part], claims);
+    if ([allowed].flat().includes(value)) continue;
+    const problem = value === undefined ? 'is missing' : 'does not match any associated bound claim values';
+    return `error validating claims: claim "${name}" ${problem}`;
+  }
+  return undefined;
+}
+
+const UNKNOWN_SIGNER =
+  'error verifying token signature: no known key successfully validated the token signature';
 const JWT_LEEWAY = 210_000;
 
-function issue(login: Login, role: Role): Response {
+function issue(login: Login, role: Role, name: unknown): Response {
+  const alias = aliasKey(login, login.mount.accessor, name);
+  if (login.storage.get(alias) === undefined) login.storage.put(alias, { name });
   const policies = [role.token_policies ?? [], role.token_no_default_policy === true ? [] : 'default'].flat();
   const expires = login.now + (millisecondsOf(role.token_ttl) ?? DEFAULT_TTL);
   return loggedIn(login, { path: `auth/${login.mount.path}login`, policies, expires, period: 0 });

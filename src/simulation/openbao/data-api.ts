@@ -4,6 +4,7 @@ import {
   type Call,
   DENIED,
   DONE,
+  FORBIDDEN,
   found,
   NOT_FOUND,
   readOrWrite,
@@ -62,7 +63,8 @@ export function handleCall(call: Call, serverRoutes: readonly Route[] = []): Res
     return mount === undefined ? DENIED : logIn(call, mount);
   }
   const token = tokenOf(call);
-  if (token === undefined || !isAllowed(call, token)) return DENIED;
+  if (token === undefined) return DENIED;
+  if (!isAllowed(call, token)) return FORBIDDEN;
   for (const [pattern, handle] of [...serverRoutes, ...ROUTES]) {
     const match = pattern.exec(call.path);
     if (match) return handle(call, match[1] ?? '', token);

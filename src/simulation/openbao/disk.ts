@@ -5,6 +5,14 @@ export interface Peer {
   readonly id: string;
   readonly host: string;
   readonly isVoter: boolean;
+  /** Whether autopilot gives it a vote once it follows. */
+  readonly awaitsVote?: boolean;
+}
+
+/** Where an active server tells standbys to forward requests. Each election makes a new one. */
+export interface Advertisement {
+  readonly host: string;
+  readonly address: string;
 }
 
 /** The data of a cluster at one position of its Raft log. It is never changed in place. */
@@ -13,6 +21,12 @@ export interface Replica {
   readonly index: number;
   readonly term: number;
   readonly peers: readonly Peer[];
+  /** Names the initialization that began this log. Unlike the cluster ID, a restore keeps it. */
+  readonly log?: string;
+  /** Counts the snapshots that were restored in this log. */
+  readonly restores?: number;
+  /** Of the last active server, which may be gone. */
+  readonly advertised?: Advertisement | undefined;
 }
 
 /** The data volume of a server. It outlives the server, and may be given to another. */

@@ -2,18 +2,22 @@ import type { Random } from '../../base/testing/oracle.ts';
 import { uuid } from '../machine/identifiers.ts';
 import { addMount, folderOf } from './mounts.ts';
 import { DEFAULT_POLICY, policyKey } from './policies.ts';
-import { KEYRING, rotateRootKey, type SealKeys } from './seal.ts';
+import { rotateKeyring, rotateRootKey, type SealKeys } from './seal.ts';
 import { type Entries, Transaction } from './storage.ts';
 
 const CLUSTER = 'core/cluster/local/info';
-/** The certificate of Raft: only members with the same one can reach each other. It is part of a snapshot. */
+/** The TLS key of Raft. It is part of a snapshot. */
 export const RAFT_TLS = 'core/raft/tls';
 
-/** Entries that only count. */
+/** Entries that only count, as a self-initialized server has them. */
 const OTHERS = [
   'core/audit',
+  'core/index-header-hmac-key',
+  'core/initialize-lock',
+  'core/leader/active',
   'core/local-audit',
   'core/lock',
+  'core/recovery-config',
   'core/root-key',
   'core/seal-config',
   'core/versions/first',
@@ -33,7 +37,7 @@ export function firstData(keys: SealKeys, random: Random): Entries {
   const context = { storage, random };
   storage.put(CLUSTER, { id: uuid(random) });
   storage.put(RAFT_TLS, uuid(random));
-  storage.put(KEYRING, { term: 1 });
+  rotateKeyring(storage, random);
   rotateRootKey(storage, keys);
   storage.put(policyKey('default'), { name: 'default', policy: DEFAULT_POLICY });
   addMount(context, 'local-mounts', 'cubbyhole', { type: 'cubbyhole' });
@@ -42,5 +46,6 @@ export function firstData(keys: SealKeys, random: Random): Entries {
   const identity = folderOf('mounts', addMount(context, 'mounts', 'identity', { type: 'identity' }));
   storage.put(`${identity}oidc_provider/assignment/allow_all`, {});
   storage.put(`${identity}oidc_provider/provider/default`, {});
+  storage.put(`${identity}oidc_tokens/named_keys/default`, {});
   return storage.entries;
 }

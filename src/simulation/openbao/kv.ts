@@ -33,6 +33,8 @@ interface SecretCall extends Call {
 }
 
 const SETTINGS = { cas_required: false, delete_version_after: '0s', max_versions: 0 };
+/** How many versions of a secret an engine keeps by default. */
+const MAX_VERSIONS = 10;
 
 const isVersioned = ({ options }: Mount): boolean => options?.version === '2';
 
@@ -109,7 +111,11 @@ function writeVersion(call: SecretCall): Response {
   const state = { created_time: time, deletion_time: '', destroyed: false };
   storage.put(`${call.folder}salt`, {});
   storage.put(versionKey(call, version), data);
-  const versions = { ...metadata.versions, [version]: state };
+  const kept = Object.entries(metadata.versions).filter(
+    ([number]) => Number(number) > version - MAX_VERSIONS,
+  );
+  storage.delete(versionKey(call, version - MAX_VERSIONS));
+  const versions = { ...Object.fromEntries(kept), [version]: state };
   storage.put(`${call.folder}metadata/${call.name}`, { ...metadata, current_version: version, versions });
   return found({ ...state, version });
 }

@@ -52,13 +52,14 @@ function decode(head: string, content: Buffer): Request {
   return { ...request, body: content.length === 0 ? {} : (JSON.parse(content.toString()) as Fields) };
 }
 
-function encode({ status, body }: Response): Buffer {
+function encode({ status, body, location }: Response): Buffer {
   const isArchive = Buffer.isBuffer(body);
   const content = isArchive ? body : Buffer.from(body === undefined ? '' : JSON.stringify(body));
   const headers = [
     `HTTP/1.1 ${status} -`,
     `content-type: application/${isArchive ? 'gzip' : 'json'}`,
     `content-length: ${content.length}`,
+    ...(location === undefined ? [] : [`location: ${location}`]),
   ];
   return Buffer.concat([Buffer.from(`${headers.join('\r\n')}\r\n\r\n`), content]);
 }

@@ -21,9 +21,11 @@ export interface Request {
 export interface Response {
   readonly status: number;
   readonly body?: unknown;
+  /** Where a redirect leads. */
+  readonly location?: string;
 }
 
-/** What a request works with at the active server. */
+/** What a request works with at the server that handles it. */
 export interface Call extends Request {
   readonly body: Fields;
   readonly storage: Transaction;
@@ -38,14 +40,21 @@ export interface Call extends Request {
 export const DONE: Response = { status: 204 };
 /** The response to a read of something that does not exist. */
 export const NOT_FOUND: Response = { status: 404, body: { errors: [] } };
-/** The response to a token that is unknown, or lacks a right. */
+/** The response to a token that is unknown. */
 export const DENIED: Response = refusal(403, 'permission denied');
+/** The response to a token that lacks a right. */
+export const FORBIDDEN: Response = failure(403, 'permission denied');
 /** The response to a path that the mount does not have. */
-export const UNSUPPORTED: Response = refusal(404, '1 error occurred:\n\t* unsupported path\n\n');
+export const UNSUPPORTED: Response = failure(404, 'unsupported path');
 
 /** A response with an error. */
 export function refusal(status: number, error: string): Response {
   return { status, body: { errors: [error] } };
+}
+
+/** A response with an error that OpenBao has wrapped in a list. */
+export function failure(status: number, error: string): Response {
+  return refusal(status, `1 error occurred:\n\t* ${error}\n\n`);
 }
 
 /** The response to a read. */

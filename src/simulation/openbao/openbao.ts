@@ -4,12 +4,13 @@ import type { Clock } from '../../kube/clock.ts';
 import { readArchive, type SnapshotContents, writeArchive } from './archive.ts';
 import { handleCall, type Route } from './data-api.ts';
 import type { Disk, Replica } from './disk.ts';
-import { firstData } from './first-data.ts';
-import { type Call, DONE, found, refusal, type Request, type Response } from './messages.ts';
+import { clusterIdIn, firstData } from './first-data.ts';
+import { type Call, DENIED, DONE, failure, found, refusal, type Request, type Response } from './messages.ts';
 import { raftRoutes } from './raft-api.ts';
 import { Raft } from './raft.ts';
 import { opens, rotateKeyring, rotateRootKey } from './seal.ts';
 import { type InitRequest, Server, type ServerSettings } from './server.ts';
+import { entriesSeenBy, isTriedAtStandby, SNAPSHOT_PATH } from './standby.ts';
 import { readStatus, SEALED } from './status-api.ts';
 import { below, type Entries, Transaction } from './storage.ts';
 import { createToken, ROOT_TOKEN, TOKENS } from './tokens.ts';
@@ -24,7 +25,9 @@ export interface AppliedRestore {
 /** Milliseconds for which a server is silent while it applies a snapshot. */
 const RESTORE_TIME = 6_000;
 /** The Raft index of a cluster that has just been initialized. */
-const FIRST_INDEX = 25;
+const FIRST_INDEX = 30;
+const NO_LEADER = refusal(500, 'local node not active but active cluster node not found');
+const DAMAGED = 'failed to read snapshot file: failed to read or write snapshot data: unexpected EOF';
 const OTHER_SEAL =
   'could not verify hash file, possibly the snapshot is using a different autoseal key; use the snapshot-force API to bypass this check';
 
@@ -63,23 +66,12 @@ export class OpenBao {
     this.raft.remove(server);
   }
 
-  /** The response of a running server. A standby forwards the request to its leader, unless it is for a snapshot. */
+  /** The response of a running server. A standby serves reads from its own data, and forwards the rest. */
   respond(server: Server, request: Request): Response {
-    const status = readStatus(server, request);
+    const status = readStatus(server, request, this.#clock.now());
     if (status !== undefined) return status;
-    const { leader } = server;
     if (server.replica === undefined) return SEALED;
-    if (leader?.replica === undefined)
-      return refusal(500, 'local node not active but active cluster node not found');
-    const { replica } = leader;
-    const storage = new Transaction(replica.entries);
-    const call = { ...request, body: request.body ?? {}, storage, now: this.#clock.now() };
-    const routes = request.path.startsWith('sys/') ? this.#serverRoutes(server, leader, replica) : [];
-    const response = handleCall({ ...call, random: this.#random, reviewToken: this.reviewToken }, routes);
-    if (storage.writes > 0)
-      this.raft.commit(leader, { entries: storage.entries, index: replica.index + storage.writes });
-    if (request.path === 'sys/rotate/keyring') this.raft.expireKeyUpgrades(leader);
-    return response;
+    return this.#handle(server, server.replica, request) ?? this.#forward(server, request);
   }
 
   /** A root token of the data that a leader serves. If there is none, it is created, as `generate-root` would. */
@@ -93,10 +85,36 @@ export class OpenBao {
     return token;
   }
 
+  /** Undefined if a standby leaves the request to the active server, because it writes or has an unknown token. */
+  #handle(server: Server, replica: Replica, request: Request): Response | undefined {
+    const { isLeader, missedRestore } = server;
+    if (!isLeader && !isTriedAtStandby(missedRestore, request)) return undefined;
+    const storage = new Transaction(entriesSeenBy(missedRestore, replica.entries));
+    const call = { ...request, body: request.body ?? {}, storage, now: this.#clock.now() };
+    const routes = request.path.startsWith('sys/') ? this.#serverRoutes(server, replica) : [];
+    const response = handleCall({ ...call, random: this.#random, reviewToken: this.reviewToken }, routes);
+    if (!isLeader) return storage.writes > 0 || response === DENIED ? undefined : response;
+    if (storage.writes > 0)
+      this.raft.commit(server, { entries: storage.entries, index: replica.index + storage.writes });
+    if (request.path === 'sys/rotate/keyring') this.raft.expireKeyUpgrades(server);
+    return response;
+  }
+
+  /** Forwarding has a connection of its own, so it also works for a standby that Raft has lost. */
+  #forward({ advertised }: Server, request: Request): Response {
+    if (advertised === undefined) return NO_LEADER;
+    const active = this.raft.at(advertised.host);
+    const redirect = { status: 307, location: `${advertised.address}/v1/${request.path}` };
+    if (active?.isLeader !== true || active.advertised !== advertised || SNAPSHOT_PATH.test(request.path))
+      return redirect;
+    return this.respond(active, request);
+  }
+
   #initialize(server: Server, requests: readonly InitRequest[]): void {
     const { id, host, keys } = server.settings;
     const entries = firstData(keys, this.#random);
-    server.disk.replica = { entries, index: FIRST_INDEX, term: 2, peers: [{ id, host, isVoter: true }] };
+    const peers = [{ id, host, isVoter: true }];
+    server.receive({ entries, index: FIRST_INDEX, term: 2, peers, log: clusterIdIn(entries) });
     this.raft.elect(server);
     const token = this.rootToken(server);
     for (const { path, data = {} } of requests) {
@@ -105,37 +123,45 @@ export class OpenBao {
     }
   }
 
-  #serverRoutes(asked: Server, leader: Server, replica: Replica): Route[] {
-    const snapshot = (call: Call, force: string): Response =>
-      call.method === 'GET'
-        ? { status: 200, body: writeArchive(replica, asked.settings.keys[0]) }
-        : this.#restore(leader, call.upload ?? Buffer.alloc(0), force !== '');
-    const rotate = ({ storage }: Call, key: string): Response => {
-      if (key === 'root') rotateRootKey(storage, leader.settings.keys);
-      else rotateKeyring(storage);
+  #serverRoutes(server: Server, replica: Replica): Route[] {
+    const snapshot = (call: Call, force: string): Response => {
+      if (call.method !== 'GET') return this.#restore(server, call.upload ?? Buffer.alloc(0), force !== '');
+      // Raft takes no snapshot until the process has applied an entry.
+      if (replica.index === server.firstIndex)
+        return failure(500, 'raft error when taking snapshot: nothing new to snapshot');
+      return { status: 200, body: writeArchive(replica, server.settings.keys[0]) };
+    };
+    const rotate = ({ storage, random }: Call, key: string): Response => {
+      if (key === 'root') rotateRootKey(storage, server.settings.keys);
+      else rotateKeyring(storage, random);
       return DONE;
     };
     return [
-      [/^sys\/storage\/raft\/snapshot(-force)?$/, snapshot],
+      [SNAPSHOT_PATH, snapshot],
       [/^sys\/rotate\/(root|keyring)$/, rotate],
       [
         /^sys\/config\/state\/sanitized$/,
         () => found({ listeners: [{ config: { http_read_timeout: '60m' } }] }),
       ],
-      ...raftRoutes(this.raft, leader),
+      ...raftRoutes(this.raft, server),
     ];
   }
 
-  /** A server responds before it applies a snapshot, so one that stops in between keeps its data. */
-  #restore(leader: Server, upload: Buffer, isForced: boolean): Response {
+  /** A server responds before it applies a snapshot, so one that stops in between keeps its data. A standby fails, and seals itself. */
+  #restore(server: Server, upload: Buffer, isForced: boolean): Response {
     const snapshot = readArchive(upload);
-    if (snapshot === undefined) return refusal(500, 'failed to read snapshot file: unexpected EOF');
-    if (!isForced && !opens(leader.settings.keys, snapshot.signedBy)) return refusal(400, OTHER_SEAL);
-    leader.isRestoring = true;
+    if (snapshot === undefined) return failure(500, DAMAGED);
+    if (!isForced && !opens(server.settings.keys, snapshot.signedBy)) return refusal(400, OTHER_SEAL);
+    if (!server.isLeader) {
+      server.seal();
+      this.raft.changed();
+      return DONE;
+    }
+    server.isRestoring = true;
     this.#clock.after(RESTORE_TIME, () => {
-      leader.isRestoring = false;
-      this.#apply(leader, snapshot);
-      leader.onChange();
+      server.isRestoring = false;
+      this.#apply(server, snapshot);
+      server.onChange();
     });
     return DONE;
   }
@@ -144,7 +170,9 @@ export class OpenBao {
   #apply(leader: Server, { entries, index }: SnapshotContents): void {
     const { replica } = leader;
     if (replica === undefined || !leader.isLeader) return;
-    this.raft.commit(leader, { entries, index: Math.max(replica.index, index) + 2 });
+    const restores = (replica.restores ?? 0) + 1;
+    this.raft.commit(leader, { entries, index: Math.max(replica.index, index) + 2, restores });
+    this.raft.expireKeyUpgrades(leader);
     this.raft.changed();
     this.onRestore({ leader, before: replica.entries, now: entries });
   }

@@ -1,7 +1,7 @@
 import type { Clock } from '../../kube/clock.ts';
 import { isAsRecent, type Peer, type Replica } from './disk.ts';
 import { RAFT_TLS } from './first-data.ts';
-import { KEY_UPGRADES, opens, rootKeyIn } from './seal.ts';
+import { KEY_UPGRADES, opens } from './seal.ts';
 import type { Server } from './server.ts';
 import { Transaction } from './storage.ts';
 
@@ -9,6 +9,8 @@ import { Transaction } from './storage.ts';
 const ELECTION = 2_000;
 /** Milliseconds until autopilot gives a new member its vote. */
 const STABILIZATION = 10_000;
+/** Milliseconds until a server that was asked to step down becomes active again. */
+const REST = 10_000;
 /** Milliseconds for which a leader keeps the link from an old encryption key to the new one. */
 const KEY_UPGRADE_PERIOD = 120_000;
 
@@ -17,6 +19,8 @@ const KEY_UPGRADE_PERIOD = 120_000;
  * no partition and no lag.
  */
 export class Raft {
+  /** The host that wins each election that it can win. Otherwise the server that was started first does. */
+  favorite: string | undefined;
   readonly #clock: Clock;
   readonly #servers = new Map<string, Server>();
   #isElectionDue = false;
@@ -53,7 +57,7 @@ export class Raft {
     const before = leader.disk.replica;
     if (before === undefined) return;
     const replica = { ...before, index: before.index + 1, ...changes };
-    for (const server of this.servers) if (server.leader === leader) server.disk.replica = replica;
+    for (const server of this.servers) if (server.leader === leader) server.receive(replica);
     if (changes.peers !== undefined) this.changed();
   }
 
@@ -64,17 +68,32 @@ export class Raft {
 
   /** Gives or takes a vote. */
   setVote(leader: Server, id: string, isVoter: boolean): void {
-    this.changePeers(leader, (peers) => peers.map((peer) => (peer.id === id ? { ...peer, isVoter } : peer)));
+    this.changePeers(leader, (peers) =>
+      peers.map((peer) => (peer.id === id ? { id, host: peer.host, isVoter } : peer)),
+    );
   }
 
   /** Hands the lead to the first other voter that follows, if there is one. */
   stepDown(leader: Server): void {
     const others = this.#reachableFrom(leader).filter((server) => server !== leader);
-    const next = others.find((server) => isVoter(server, leader));
+    const next = this.#favoriteFirst(others).find((server) => server.replica && isVoter(server, leader));
     if (next === undefined) return;
     for (const server of [leader, ...others]) server.leader = undefined;
     this.elect(next);
     this.changed();
+  }
+
+  /** Steps down on request. Without a successor, or if it is the favorite, the cluster has no active server for a while. */
+  resign(leader: Server): void {
+    if (leader.settings.host !== this.favorite) this.stepDown(leader);
+    if (!leader.isLeader) return;
+    this.commit(leader, { advertised: undefined });
+    for (const server of this.#reachableFrom(leader)) {
+      server.leader = undefined;
+      server.restsUntil = this.#clock.now() + REST;
+    }
+    this.#depose();
+    this.#clock.after(REST, () => this.settle());
   }
 
   /** Makes a server the leader of a new term. */
@@ -82,8 +101,10 @@ export class Raft {
     const terms = this.#reachableFrom(server).map(({ replica }) => replica?.term ?? 0);
     server.leader = server;
     server.elected = this.#clock.now();
+    server.missedRestore = undefined;
     this.#gather(server);
-    this.commit(server, { term: Math.max(0, ...terms) + 1 });
+    const advertised = { host: server.settings.host, address: server.address };
+    this.commit(server, { term: Math.max(0, ...terms) + 1, advertised });
     this.expireKeyUpgrades(server);
   }
 
@@ -114,14 +135,15 @@ export class Raft {
   /** Holds elections and joins now. */
   settle(): void {
     for (const server of this.servers) if (server.isLeader) this.#gather(server);
-    for (const server of this.servers) if (this.#wouldWin(server)) this.elect(server);
-    for (const server of this.servers) if (server.disk.replica === undefined) this.#join(server);
+    for (const server of this.#favoriteFirst(this.servers)) if (this.#wouldWin(server)) this.elect(server);
+    for (const server of this.servers) if (!server.disk.replica && !server.raftKey) this.#join(server);
     this.#depose();
   }
 
   #depose(): void {
     for (const server of this.servers) {
-      if (server.isLeader && !hasMajority(server, this.#reachableFrom(server))) server.leader = undefined;
+      if (server.isLeader && (!hasMajority(server, this.#reachableFrom(server)) || this.#isContested(server)))
+        server.leader = undefined;
     }
     for (const server of this.servers) {
       const { leader } = server;
@@ -131,47 +153,80 @@ export class Raft {
     for (const server of this.servers) server.onChange();
   }
 
-  /** The unsealed peers that a server can talk to, itself included, unless they follow another leader. */
+  #favoriteFirst(servers: readonly Server[]): Server[] {
+    const rank = ({ settings }: Server): number => Number(settings.host !== this.favorite);
+    return servers.toSorted((one, other) => rank(one) - rank(other));
+  }
+
+  /** The peers that a server can connect to, itself included. */
+  #connectedTo({ replica, raftKey }: Server): Server[] {
+    const peers = replica?.peers.flatMap(({ host }) => this.at(host) ?? []) ?? [];
+    return peers.filter((peer) => peer.raftKey === raftKey);
+  }
+
+  /** The peers that can take the log of a server, itself included, unless they follow another leader. */
   #reachableFrom(server: Server): Server[] {
-    const { peers = [], entries } = server.replica ?? {};
-    return peers
-      .flatMap(({ host }) => this.at(host) ?? [])
-      .filter(({ replica }) => replica?.entries.get(RAFT_TLS) === entries?.get(RAFT_TLS))
+    return this.#connectedTo(server)
+      .filter((peer) => !hasOtherLog(peer, server))
       .filter(({ leader }) => leader === undefined || leader === server);
   }
 
+  /** Whether the leader of another log sends it heartbeats. They keep it from leading, and it rejects the entries. */
+  #isContested(server: Server): boolean {
+    return this.servers.some(
+      (other) => other.isLeader && hasOtherLog(server, other) && this.#connectedTo(other).includes(server),
+    );
+  }
+
   #gather(leader: Server): void {
+    const { replica } = leader;
+    if (replica === undefined) return;
     for (const server of this.#reachableFrom(leader)) {
       server.leader = leader;
-      server.disk.replica = leader.disk.replica;
+      server.receive(replica);
+      if (awaitsVote(server)) this.#clock.after(STABILIZATION, () => this.#promote(server));
     }
   }
 
+  #promote(server: Server): void {
+    if (server.leader !== undefined && awaitsVote(server))
+      this.setVote(server.leader, server.settings.id, true);
+  }
+
   #wouldWin(candidate: Server): boolean {
-    const { replica, leader } = candidate;
+    const { replica, leader, restsUntil } = candidate;
     if (replica === undefined || leader !== undefined || !isVoter(candidate, candidate)) return false;
+    if (restsUntil > this.#clock.now() || this.#isContested(candidate)) return false;
     const votes = this.#reachableFrom(candidate).filter((other) =>
-      isAsRecent(replica, other.replica ?? replica),
+      isAsRecent(replica, other.disk.replica ?? replica),
     );
     return hasMajority(candidate, votes);
   }
 
+  /** A join succeeds even if the server then cannot unseal, or gets another TLS key than the leader uses. */
   #join(server: Server): void {
     const { id, host, keys, joins = [], joinsAsNonVoter = false } = server.settings;
     const leader = joins.map((other) => this.at(other)?.leader).find((one) => one !== undefined);
     const replica = leader?.replica;
     if (leader === undefined || replica === undefined) return;
     // The leader's challenge is encrypted with its current key.
-    if (!opens(keys, leader.settings.keys[0]) || !opens(keys, rootKeyIn(replica.entries))) return;
-    server.disk.replica = replica;
-    server.leader = leader;
-    if (replica.peers.some((peer) => peer.id === id)) return;
-    this.changePeers(leader, (peers) => [...peers, { id, host, isVoter: false }]);
-    if (joinsAsNonVoter) return;
-    this.#clock.after(STABILIZATION, () => {
-      if (server.leader !== undefined && !server.isStopped) this.setVote(server.leader, id, true);
-    });
+    if (!opens(keys, leader.settings.keys[0])) return;
+    server.raftKey = replica.entries.get(RAFT_TLS);
+    if (!replica.peers.some((peer) => peer.id === id))
+      this.changePeers(leader, (peers) => [
+        ...peers,
+        { id, host, isVoter: false, awaitsVote: !joinsAsNonVoter },
+      ]);
+    this.#gather(leader);
   }
+}
+
+function hasOtherLog({ disk: { replica } }: Server, other: Server): boolean {
+  return replica !== undefined && replica.log !== other.disk.replica?.log;
+}
+
+function awaitsVote({ replica, settings }: Server): boolean {
+  return replica?.peers.some((peer) => peer.id === settings.id && peer.awaitsVote === true) === true;
 }
 
 /** Whether a server has a vote in the configuration of another. */

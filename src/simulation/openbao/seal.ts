@@ -1,4 +1,6 @@
 import { digestOf } from '../../base/digest.ts';
+import type { Random } from '../../base/testing/oracle.ts';
+import { uuid } from '../machine/identifiers.ts';
 import type { Entries, Transaction } from './storage.ts';
 
 /** A key of the static seal. */
@@ -19,8 +21,8 @@ export interface SealedRootKey extends SealKey {
 
 /** Where the root key is stored. */
 export const ROOT_KEY = 'core/hsm/barrier-unseal-keys';
-/** Has the `term` of the encryption key. */
-export const KEYRING = 'core/keyring';
+/** Has all encryption keys, the newest last. */
+const KEYRING = 'core/keyring';
 /** For two minutes after a rotation, the new encryption key is stored here under the old one. */
 export const KEY_UPGRADES = 'core/upgrade/';
 
@@ -45,14 +47,26 @@ export function rotateRootKey(storage: Transaction, [current]: SealKeys): void {
   storage.put(ROOT_KEY, { ...current, generation: generation + 1 });
 }
 
+function keyringIn(entries: Entries): readonly string[] {
+  return (entries.get(KEYRING) ?? []) as string[];
+}
+
 /** The number of the encryption key. */
 export function keyringTerm(entries: Entries): number {
-  return (entries.get(KEYRING) as { term: number }).term;
+  return keyringIn(entries).length;
 }
 
 /** Adds a new encryption key. */
-export function rotateKeyring(storage: Transaction): void {
-  const term = keyringTerm(storage.entries);
-  storage.put(KEYRING, { term: term + 1 });
-  storage.put(`${KEY_UPGRADES}${term}`, {});
+export function rotateKeyring(storage: Transaction, random: Random): void {
+  const keys = keyringIn(storage.entries);
+  storage.put(KEYRING, [...keys, uuid(random)]);
+  if (keys.length > 0) storage.put(`${KEY_UPGRADES}${keys.length}`, {});
+}
+
+/** Whether the encryption keys that a server has in memory open restored data, so that it needs no seal key. */
+export function keyringOpens(inMemory: Entries, restored: Entries): boolean {
+  const [known, needed] = [keyringIn(inMemory), keyringIn(restored)];
+  let term = needed.length;
+  while (term > known.length && restored.has(`${KEY_UPGRADES}${term - 1}`)) term -= 1;
+  return known[term - 1] === needed[term - 1];
 }

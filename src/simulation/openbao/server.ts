@@ -1,6 +1,9 @@
-import type { Disk, Replica } from './disk.ts';
+import type { Advertisement, Disk, Replica } from './disk.ts';
+import { RAFT_TLS } from './first-data.ts';
 import type { Fields } from './messages.ts';
-import { opens, rootKeyIn, type SealKeys } from './seal.ts';
+import { keyringOpens, opens, rootKeyIn, type SealKeys } from './seal.ts';
+import { entriesSeenBy, type MissedRestore } from './standby.ts';
+import type { Entries } from './storage.ts';
 
 /** The version that the fake was compared with. */
 export const VERSION = '2.6.2';
@@ -39,19 +42,31 @@ export class Server {
   leader: Server | undefined;
   /** When it was last elected, in milliseconds since the epoch. */
   elected = 0;
+  /** Until when no election makes it active, in milliseconds since the epoch. */
+  restsUntil = 0;
+  /**
+   * The TLS key of its Raft connections; undefined while its Raft does not run. Only servers with the same one reach each other. It is
+   * loaded at the start or at a join, and a restore does not replace it.
+   */
+  raftKey: unknown;
+  /** A restore that it got as a standby. It keeps the earlier mounts and policies until it restarts or leads. */
+  missedRestore: MissedRestore | undefined;
+  /** The Raft index that its disk had at the start. */
+  readonly firstIndex: number;
   /** Called when its role or state may have changed. */
   onChange: () => void = () => undefined;
+  #isUnsealed = false;
 
   constructor(settings: ServerSettings, disk: Disk) {
     this.settings = settings;
     this.disk = disk;
+    this.firstIndex = disk.replica?.index ?? 0;
+    this.unseal();
   }
 
   /** Its data; undefined if it is stopped, sealed or not initialized. */
   get replica(): Replica | undefined {
-    const { replica } = this.disk;
-    const isOpen = replica !== undefined && opens(this.settings.keys, rootKeyIn(replica.entries));
-    return isOpen && !this.isStopped ? replica : undefined;
+    return this.#isUnsealed && !this.isStopped ? this.disk.replica : undefined;
   }
 
   /** Whether it is the active server. */
@@ -59,8 +74,41 @@ export class Server {
     return this.leader === this;
   }
 
+  /** The active server according to its own data, which may be outdated. */
+  get advertised(): Advertisement | undefined {
+    const { advertised } = this.replica ?? {};
+    return this.isLeader || advertised?.host !== this.settings.host ? advertised : undefined;
+  }
+
   /** Where its API is. */
   get address(): string {
     return `${this.settings.ca === undefined ? 'http' : 'https'}://${this.settings.host}:8200`;
+  }
+
+  /** Opens its disk and starts its Raft, if it has the seal key. It needs that key again only for a restore. */
+  unseal(): void {
+    const { entries } = this.disk.replica ?? {};
+    if (entries === undefined || !opens(this.settings.keys, rootKeyIn(entries))) return;
+    this.#isUnsealed = true;
+    this.raftKey ??= entries.get(RAFT_TLS);
+  }
+
+  /** Seals it and ends its Raft, until it restarts. */
+  seal(): void {
+    this.#isUnsealed = false;
+    this.raftKey = undefined;
+  }
+
+  /** Stores what its leader has committed. */
+  receive(replica: Replica): void {
+    const before = this.replica;
+    this.disk.replica = replica;
+    if (before === undefined) this.unseal();
+    else if (before.restores !== replica.restores) this.#reload(before.entries, replica.entries);
+  }
+
+  #reload(before: Entries, now: Entries): void {
+    if (!keyringOpens(before, now) && !opens(this.settings.keys, rootKeyIn(now))) this.seal();
+    else if (!this.isLeader) this.missedRestore = { before: entriesSeenBy(this.missedRestore, before), now };
   }
 }
