@@ -8,7 +8,7 @@ import { clusterIdIn, firstData } from './first-data.ts';
 import { type Call, DENIED, DONE, failure, found, refusal, type Request, type Response } from './messages.ts';
 import { raftRoutes } from './raft-api.ts';
 import { Raft } from './raft.ts';
-import { opens, rotateKeyring, rotateRootKey } from './seal.ts';
+import { keyringTerm, opens, rotateKeyring, rotateRootKey } from './seal.ts';
 import { type InitRequest, Server, type ServerSettings } from './server.ts';
 import { entriesSeenBy, isTriedAtStandby, SNAPSHOT_PATH } from './standby.ts';
 import { readStatus, SEALED } from './status-api.ts';
@@ -71,6 +71,11 @@ export class OpenBao {
     const status = readStatus(server, request, this.#clock.now());
     if (status !== undefined) return status;
     if (server.replica === undefined) return SEALED;
+    if (server.lacksEncryptionKey && request.method === 'GET' && !request.path.startsWith('sys/'))
+      return failure(
+        500,
+        `read failed: no decryption key available for term ${keyringTerm(server.replica.entries)}`,
+      );
     return this.#handle(server, server.replica, request) ?? this.#forward(server, request);
   }
 

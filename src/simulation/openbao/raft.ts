@@ -76,7 +76,7 @@ export class Raft {
   /** Hands the lead to the first other voter that follows, if there is one. */
   stepDown(leader: Server): void {
     const others = this.#reachableFrom(leader).filter((server) => server !== leader);
-    const next = this.#favoriteFirst(others).find((server) => server.replica && isVoter(server, leader));
+    const next = this.#favoriteFirst(others).find((server) => canLead(server) && isVoter(server, leader));
     if (next === undefined) return;
     for (const server of [leader, ...others]) server.leader = undefined;
     this.elect(next);
@@ -183,7 +183,7 @@ export class Raft {
     if (replica === undefined) return;
     for (const server of this.#reachableFrom(leader)) {
       server.leader = leader;
-      server.receive(replica);
+      server.catchUp(replica);
       if (awaitsVote(server)) this.#clock.after(STABILIZATION, () => this.#promote(server));
     }
   }
@@ -196,7 +196,7 @@ export class Raft {
   #wouldWin(candidate: Server): boolean {
     const { replica, leader, restsUntil } = candidate;
     if (replica === undefined || leader !== undefined || !isVoter(candidate, candidate)) return false;
-    if (restsUntil > this.#clock.now() || this.#isContested(candidate)) return false;
+    if (!canLead(candidate) || restsUntil > this.#clock.now() || this.#isContested(candidate)) return false;
     const votes = this.#reachableFrom(candidate).filter((other) =>
       isAsRecent(replica, other.disk.replica ?? replica),
     );
@@ -219,6 +219,10 @@ export class Raft {
       ]);
     this.#gather(leader);
   }
+}
+
+function canLead({ replica, lacksEncryptionKey }: Server): boolean {
+  return replica !== undefined && !lacksEncryptionKey;
 }
 
 function hasOtherLog({ disk: { replica } }: Server, other: Server): boolean {

@@ -63,10 +63,15 @@ export function rotateKeyring(storage: Transaction, random: Random): void {
   if (keys.length > 0) storage.put(`${KEY_UPGRADES}${keys.length}`, {});
 }
 
-/** Whether the encryption keys that a server has in memory open restored data, so that it needs no seal key. */
-export function keyringOpens(inMemory: Entries, restored: Entries): boolean {
-  const [known, needed] = [keyringIn(inMemory), keyringIn(restored)];
+/** Whether a server has the newest encryption key of other data in memory. */
+export function hasNewestKey(inMemory: Entries, other: Entries): boolean {
+  return keyringIn(inMemory).includes(keyringIn(other).at(-1) ?? '');
+}
+
+/** Whether it has that key, or links lead there from its own. It then needs no seal key to open the data. */
+export function keyringOpens(inMemory: Entries, other: Entries): boolean {
+  const [known, needed] = [keyringIn(inMemory), keyringIn(other)];
   let term = needed.length;
-  while (term > known.length && restored.has(`${KEY_UPGRADES}${term - 1}`)) term -= 1;
+  while (term > known.length && other.has(`${KEY_UPGRADES}${term - 1}`)) term -= 1;
   return known[term - 1] === needed[term - 1];
 }

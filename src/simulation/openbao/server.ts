@@ -1,7 +1,7 @@
 import type { Advertisement, Disk, Replica } from './disk.ts';
 import { RAFT_TLS } from './first-data.ts';
 import type { Fields } from './messages.ts';
-import { keyringOpens, opens, rootKeyIn, type SealKeys } from './seal.ts';
+import { hasNewestKey, keyringOpens, opens, rootKeyIn, type SealKeys } from './seal.ts';
 import { entriesSeenBy, type MissedRestore } from './standby.ts';
 import type { Entries } from './storage.ts';
 
@@ -51,6 +51,8 @@ export class Server {
   raftKey: unknown;
   /** A restore that it got as a standby. It keeps the earlier mounts and policies until it restarts or leads. */
   missedRestore: MissedRestore | undefined;
+  /** Whether it has missed a rotation of the keyring. Until it restarts, it can neither read secrets nor lead. */
+  lacksEncryptionKey = false;
   /** The Raft index that its disk had at the start. */
   readonly firstIndex: number;
   /** Called when its role or state may have changed. */
@@ -107,8 +109,26 @@ export class Server {
     else if (before.restores !== replica.restores) this.#reload(before.entries, replica.entries);
   }
 
+  /** Takes the data of a leader that it has not followed so far. It reloads nothing, even if there was a restore meanwhile. */
+  catchUp(replica: Replica): void {
+    const before = this.replica;
+    this.disk.replica = replica;
+    if (before === undefined) this.unseal();
+    else if (before.restores === replica.restores) {
+      this.lacksEncryptionKey ||= !keyringOpens(before.entries, replica.entries);
+    } else {
+      // It gets a snapshot instead of the log, and so never sees a link to a new key.
+      this.lacksEncryptionKey ||= !hasNewestKey(before.entries, replica.entries);
+      this.#miss(before.entries, replica.entries);
+    }
+  }
+
   #reload(before: Entries, now: Entries): void {
     if (!keyringOpens(before, now) && !opens(this.settings.keys, rootKeyIn(now))) this.seal();
-    else if (!this.isLeader) this.missedRestore = { before: entriesSeenBy(this.missedRestore, before), now };
+    else if (!this.isLeader) this.#miss(before, now);
+  }
+
+  #miss(before: Entries, now: Entries): void {
+    this.missedRestore = { before: entriesSeenBy(this.missedRestore, before), now };
   }
 }
