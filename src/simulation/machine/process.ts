@@ -96,6 +96,11 @@ export class SimulatedProcess {
     if (this.#writesLeft <= 0) this.end(KILLED);
   }
 
+  /** Whether it has asked its user a question. */
+  get hasAsked(): boolean {
+    return this.#questions > 0;
+  }
+
   /** What its user types at the next question. */
   nextAnswer(): string {
     this.#questions += 1;

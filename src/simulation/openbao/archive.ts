@@ -18,8 +18,13 @@ const BLOCK = 512;
 /**
  * A snapshot in the format of OpenBao 2.6, which the executor verifies like a real one. Its values are JSON instead of
  * ciphertext, so that {@link readArchive} can read them.
+ * @param nonce of the seal, so that no two snapshots have the same bytes
  */
-export function writeArchive({ entries, index, term, peers }: Replica, signedBy: SealKey): Buffer {
+export function writeArchive(
+  { entries, index, term, peers }: Replica,
+  signedBy: SealKey,
+  nonce: Buffer,
+): Buffer {
   const valueOf = (key: string): Buffer | string =>
     key === ROOT_KEY ? sealed(rootKeyIn(entries)) : JSON.stringify(entries.get(key));
   const content = Buffer.concat([...entries.keys()].sort().map((key) => stateEntry(key, valueOf(key))));
@@ -40,7 +45,14 @@ export function writeArchive({ entries, index, term, peers }: Replica, signedBy:
     { name: 'state.bin', content },
   ];
   return Buffer.concat([
-    ...pack([...files, sumsOf(files), { name: 'SHA256SUMS.sealed', content: sealed(signedBy) }], 0),
+    ...pack(
+      [
+        ...files,
+        sumsOf(files),
+        { name: 'SHA256SUMS.sealed', content: Buffer.concat([sealed(signedBy), field(2, nonce)]) },
+      ],
+      0,
+    ),
   ]);
 }
 

@@ -134,7 +134,7 @@ export class OpenBao {
       // Raft takes no snapshot until the process has applied an entry.
       if (replica.index === server.firstIndex)
         return failure(500, 'raft error when taking snapshot: nothing new to snapshot');
-      return { status: 200, body: writeArchive(replica, server.settings.keys[0]) };
+      return { status: 200, body: writeArchive(replica, server.settings.keys[0], this.#random.bytes(12)) };
     };
     const rotate = ({ storage, random }: Call, key: string): Response => {
       if (key === 'root') rotateRootKey(storage, server.settings.keys);

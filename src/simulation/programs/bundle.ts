@@ -13,6 +13,7 @@ const SIMULATION = join(SOURCE, 'simulation');
 /** The only files of the product that do not run, and the files in `edges/` that take their places. */
 const EDGES: Readonly<Record<string, string>> = {
   'stores/s3/store.ts': 's3-store.ts',
+  'stores/s3/open.ts': 's3-store.ts',
   'kube/http.ts': 'kube-http.ts',
   'kube/leader-election.ts': 'leader-election.ts',
   'kubectl/connection/proxy-process.ts': 'kubectl-proxy.ts',

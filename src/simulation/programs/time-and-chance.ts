@@ -70,6 +70,8 @@ export function timeGlobals(sources: Sources): Record<string, unknown> {
     }),
     Math: Object.assign(Object.create(Math) as object, { random: () => sources().random.float() }),
     crypto: orderedWebCrypto(sources),
+    // Without it, the library for certificates takes Web Crypto from the real global object.
+    self: {},
   };
 }
 

@@ -1,4 +1,7 @@
+import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import type { Condition } from '../../api/condition.ts';
 import { Deployment, Namespace, Secret, ServiceAccount } from '../../kube/kinds.ts';
+import type { Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import type { Container, ContainerStart } from '../kubernetes/kubelet/runtime.ts';
 import { Kubernetes } from '../kubernetes/kubernetes.ts';
@@ -10,7 +13,9 @@ import type { Server } from '../openbao/server.ts';
 import { startJob, startMember } from './containers.ts';
 import { Access } from './kubernetes-access.ts';
 import { clusterManifest, type ClusterSettings, executorImage, SECRETS } from './manifest.ts';
+import type { Bucket } from '../store/bucket.ts';
 import type { Run } from './observations.ts';
+import { SealKeys } from './seal-keys.ts';
 import { type BackupSettings, CLUSTER, NAMESPACE, type Site, storeVariables, type Trouble } from './site.ts';
 import { MINUTE, type World } from './world.ts';
 
@@ -33,6 +38,9 @@ const RESTART = 10_000;
 /** Milliseconds without a write after which the programs count as finished. */
 const QUIET = 20_000;
 
+/** Milliseconds within which the manual promises that the operator notices what others have done to the bucket. */
+const LISTING_DELAY = 70 * MINUTE;
+
 /** Production in Kubernetes, run by the operator. */
 export class KubernetesSite implements Site {
   settings: BackupSettings;
@@ -42,6 +50,7 @@ export class KubernetesSite implements Site {
   readonly access: Access;
   /** The administrator's machine. */
   readonly workstation = filesWith();
+  readonly keys: SealKeys;
   /** Undefined while it is switched off. */
   operator: SimulatedProcess | undefined;
   readonly #world: World;
@@ -56,6 +65,7 @@ export class KubernetesSite implements Site {
     world.kubernetesAccess = this.access = new Access(world, this.kubernetes);
     world.openbao.reviewToken = (token) => this.kubernetes.tokens.review(token);
     const { api } = this.kubernetes;
+    this.keys = new SealKeys(api, this.workstation);
     api.create(Namespace, { metadata: { name: OPERATOR.namespace } });
     api.create(ServiceAccount, { metadata: { ...OPERATOR, name: OPERATOR_ENV.OPERATOR_LOGIN_ACCOUNT } });
     const env = Object.entries(OPERATOR_ENV).map(([name, value]) => ({ name, value }));
@@ -65,6 +75,29 @@ export class KubernetesSite implements Site {
       spec: { template: { spec: { containers: [{ env }] } } },
     });
     this.startOperator();
+  }
+
+  /** The OpenBaoCluster as it is stored. */
+  get resource(): Stored<OpenBaoCluster> | undefined {
+    return this.kubernetes.api.get(OpenBaoClusters, PRODUCTION);
+  }
+
+  /** Whether a rotation of the seal key is under way. */
+  get isRotating(): boolean {
+    return (this.resource?.status?.sealKeyRotation?.phase ?? 'Completed') !== 'Completed';
+  }
+
+  /** A condition of the OpenBaoCluster. */
+  condition(type: string): Condition | undefined {
+    return this.resource?.status?.conditions?.find((condition) => condition.type === type);
+  }
+
+  /** Whether the operator has had the time that it may take to notice what others did to the bucket at `time`. */
+  hasListedSince(time: number): boolean {
+    const isLate = this.#world.clock.now() - time > LISTING_DELAY;
+    return (
+      isLate && this.operator !== undefined && !this.bucket.isDown && this.#world.mayBackups('list', 'read')
+    );
   }
 
   /** Starts the operator. If it dies, Kubernetes starts it again. */
@@ -99,6 +132,15 @@ export class KubernetesSite implements Site {
     api.apply(OpenBaoClusters, clusterManifest(this.cluster, this.settings));
   }
 
+  /** Logs in as the first administrator. Until then the operator looks for that every minute. */
+  logIn(): void {
+    const secret = this.kubernetes.api.get(Secret, { namespace: NAMESPACE, name: `${CLUSTER}-admin` });
+    const body = { password: Buffer.from(secret?.data?.password ?? '', 'base64').toString() };
+    const leader = this.leader();
+    if (leader)
+      this.#world.openbao.respond(leader, { method: 'POST', path: 'auth/userpass/login/admin', body });
+  }
+
   /** The disk of a PersistentVolume. */
   diskOf(volume: string): Disk {
     const disk = this.#disks.get(volume) ?? {};
@@ -107,7 +149,7 @@ export class KubernetesSite implements Site {
   }
 
   /** Runs `kubectl openbao`. Its user confirms every question, and presses Ctrl-C after `patience` milliseconds. */
-  plugin(args: readonly string[], launch: Partial<Launch> = {}, patience = 15 * MINUTE): Promise<Run> {
+  plugin(args: readonly string[], launch: Partial<Launch> = {}, patience = MINUTE): Promise<Run> {
     const given = {
       owner: 'person',
       args,
@@ -116,6 +158,10 @@ export class KubernetesSite implements Site {
       answers: [CLUSTER],
     };
     return this.#world.finish(this.#world.start('plugin', { ...given, ...launch }), patience);
+  }
+
+  get bucket(): Bucket {
+    return this.#world.bucketNamed(this.settings.bucket);
   }
 
   isProduction({ settings }: Server): boolean {

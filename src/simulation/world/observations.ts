@@ -26,6 +26,9 @@ export interface Run {
   readonly files: Files;
 }
 
+/** One type of {@link Observation}. */
+export type Observed<Type extends Observation['type']> = Observation & { readonly type: Type };
+
 /** What happens in a world, at the moment at which it happens. */
 export type Observation =
   | { readonly type: 'run'; readonly run: Run }

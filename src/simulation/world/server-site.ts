@@ -3,6 +3,7 @@ import type { Launch, SimulatedProcess } from '../machine/process.ts';
 import type { Disk } from '../openbao/disk.ts';
 import { sealKeyOf } from '../openbao/seal.ts';
 import { type Server, VERSION } from '../openbao/server.ts';
+import type { Bucket } from '../store/bucket.ts';
 import type { Run } from './observations.ts';
 import {
   type BackupSettings,
@@ -43,8 +44,7 @@ export class ServerSite implements Site {
   accepted: string | undefined;
   /** Whether the timer runs. */
   isTimerOn = true;
-  /** The last backup of production. */
-  lastBackup: Run | undefined;
+  #lastBackup: Run | undefined;
   readonly #world: World;
   readonly #key: Buffer;
   #hosts = 0;
@@ -61,9 +61,18 @@ export class ServerSite implements Site {
     this.originOnWorkstation = origin;
     world.observe((observation) => {
       const run = observation.type === 'run' ? observation.run : undefined;
-      if (run?.args[0] === 'backup' && run.process.launch.owner === 'production') this.lastBackup = run;
+      if (run?.args[0] === 'backup' && run.process.launch.owner === 'production') this.#lastBackup = run;
     });
     this.#setTimer();
+  }
+
+  /** The backup that a person would accept to end the alarm of the last one; undefined if that cannot help. */
+  get keyToAccept(): string | undefined {
+    const { report = {}, notified } = this.#lastBackup ?? {};
+    const key = (report.held ?? report.backup)?.key;
+    return notified?.includes('failure') && report.failure === undefined && key !== this.accepted
+      ? key
+      : undefined;
   }
 
   /** Starts a new, empty cluster, at new hosts unless they are given. */
@@ -92,6 +101,10 @@ export class ServerSite implements Site {
     const leader = this.leader();
     if (leader) openbao.raft.changePeers(leader, (peers) => peers.filter(({ id }) => id !== old.settings.id));
     openbao.stop(old);
+  }
+
+  get bucket(): Bucket {
+    return this.#world.bucketNamed(this.settings.bucket);
   }
 
   isProduction({ settings }: Server): boolean {

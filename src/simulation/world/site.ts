@@ -1,6 +1,7 @@
 import type { Launch, SimulatedProcess } from '../machine/process.ts';
 import type { Disk } from '../openbao/disk.ts';
 import type { Server } from '../openbao/server.ts';
+import type { Bucket } from '../store/bucket.ts';
 import type { Run } from './observations.ts';
 
 /** The limits that a user has set. Without any, nothing may be deleted. */
@@ -42,6 +43,11 @@ export function folderOf({ prefix }: Pick<BackupSettings, 'prefix'>): string {
   return `${prefix}/${NAMESPACE}/${CLUSTER}/`;
 }
 
+/** Whether a listing of a bucket is complete and current. */
+export function listsAll({ isDown, listingLag, listingEndsAfter }: Bucket): boolean {
+  return !isDown && listingLag === 0 && listingEndsAfter === Infinity;
+}
+
 /** The variables by which the executor finds production's backups. */
 export function storeVariables(
   { bucket, prefix }: BackupSettings,
@@ -60,6 +66,8 @@ export function storeVariables(
 /** Where production runs: on servers of its own, or in Kubernetes. */
 export interface Site {
   readonly settings: BackupSettings;
+  /** The bucket that the settings name. */
+  readonly bucket: Bucket;
   /** Applies to the next backup that production makes. */
   nextTrouble: Trouble | undefined;
   /** Whether a server is one of production. */

@@ -84,6 +84,18 @@ export class World implements Outside {
     return bucket;
   }
 
+  /** @throws if there is no such bucket */
+  bucketNamed(name: string): Bucket {
+    const bucket = this.buckets.get(name);
+    if (bucket === undefined) throw new Error(`there is no bucket ${name}`);
+    return bucket;
+  }
+
+  /** Whether the credentials of backups have all these rights. */
+  mayBackups(...rights: readonly Right[]): boolean {
+    return rights.every((right) => this.rights.get('backups')?.includes(right));
+  }
+
   /**
    * Starts a program.
    * @param release the commit of an earlier executor

@@ -21,3 +21,6 @@ export class S3Store extends MemoryStore {
     });
   }
 }
+
+/** How the first release opens it. */
+export const openS3 = (target: Target, access: StoreAccess): S3Store => new S3Store(target, access);

@@ -1,0 +1,22 @@
+import { backupsResume } from './backups-resume.ts';
+import type { Checker } from './checker.ts';
+import { comesToRest } from './comes-to-rest.ts';
+import { greenBackup } from './green-backup.ts';
+import { greenStatus } from './green-status.ts';
+import { lastCopy } from './last-copy.ts';
+import { lastKey } from './last-key.ts';
+import { latest } from './latest.ts';
+import { noAlarm } from './no-alarm.ts';
+import { noCrash } from './no-crash.ts';
+import { oldBackupsNamed } from './old-backups-named.ts';
+import { oneCluster } from './one-cluster.ts';
+import { reachesHealth } from './reaches-health.ts';
+import { retention } from './retention.ts';
+import { sameVerdict } from './same-verdict.ts';
+
+/** Every invariant. */
+export const CHECKERS: readonly Checker[] = [
+  ...[noCrash, oneCluster, lastCopy, lastKey, retention],
+  ...[latest, greenBackup, greenStatus, sameVerdict, oldBackupsNamed],
+  ...[noAlarm, backupsResume, reachesHealth, comesToRest],
+];

@@ -1,0 +1,93 @@
+import type { Scene } from '../model/scene.ts';
+import type { Observed, Run } from '../world/observations.ts';
+import { folderOf, listsAll } from '../world/site.ts';
+import { type Checker, some, type Violated } from './checker.ts';
+
+/** A backup that reports success can be found and restored, and nothing is wrong that it could have seen. */
+export const greenBackup: Checker = {
+  name: 'green-backup',
+  start(scene, violated) {
+    const { model } = scene;
+    /** Snapshots that something else than our programs has deleted, with the time. */
+    const vanished = new Map<string, number>();
+    return {
+      observe(observation) {
+        if (observation.type === 'object' && observation.by === undefined)
+          noteLoss(scene, observation, vanished);
+        if (observation.type !== 'run' || !isGreen(observation.run)) return;
+        const { run } = observation;
+        checkOwnBackup(scene, run, violated);
+        checkEngines(scene, run, violated);
+        const unaccepted = [...vanished].filter(
+          ([, time]) => time > model.acceptedAt && time < run.process.started,
+        );
+        checkVanished(
+          scene,
+          unaccepted.map(([key]) => key),
+          violated,
+        );
+      },
+    };
+  },
+};
+
+function noteLoss(scene: Scene, { bucket, change }: Observed<'object'>, vanished: Map<string, number>): void {
+  const { model, world, site } = scene;
+  if (bucket !== site.settings.bucket) return;
+  if (change.now === undefined && model.snapshots.in(change.before?.body))
+    vanished.set(change.key, world.clock.now());
+  // A loss counts only as long as a manifest from that time or later is left as evidence.
+  const objects = site.bucket.objects(folderOf(site.settings));
+  const newest = objects.findLast(({ key }) => key.endsWith('.snap.json'))?.key ?? '';
+  for (const key of vanished.keys()) if (key > newest) vanished.delete(key);
+}
+
+/** Without a URL there is no success for anybody to see, as after a backup by hand in Kubernetes. */
+function isGreen({ args, exitCode, notified, process }: Run): boolean {
+  return (
+    args[0] === 'backup' &&
+    exitCode === 0 &&
+    notified.includes('success') &&
+    process.launch.owner === 'production'
+  );
+}
+
+function checkOwnBackup({ world, model }: Scene, { report, process }: Run, violated: Violated): void {
+  const key = report?.backup?.key ?? '';
+  const bucket = world.buckets.get(process.launch.env.BACKUP_BUCKET ?? '');
+  // Another run may have replaced it already.
+  const isStored = (one: { key: string }): boolean => one.key >= key;
+  if (!model.snapshots.backupsIn(bucket).some(isStored))
+    violated('not-stored', `${key} is reported, but is not in the bucket`);
+  else if (
+    bucket?.listingLag === 0 &&
+    !bucket.listing(key.replace(/[^/]+$/, '')).some((one) => one.key.endsWith('.snap.json') && isStored(one))
+  )
+    violated('unlisted', `${key} is reported as a success, but no listing shows it`);
+}
+
+function checkEngines(scene: Scene, { report }: Run, violated: Violated): void {
+  const { model, site } = scene;
+  const backups = model.backups();
+  const own = backups.find(({ key }) => key === report?.backup?.key)?.snapshot.secrets;
+  const missed = [...model.lost].filter(
+    (secret) => own?.has(secret) === false && backups.some(({ snapshot }) => snapshot.secrets.has(secret)),
+  );
+  if (missed.length === 0 || !couldCompare(scene)) return;
+  const kind =
+    Object.keys(site.settings.retention).length === 0 ? 'lost-engine-without-retention' : 'lost-engine';
+  violated(kind, `a backup reports success, although it lacks the engine of ${some(missed)}`);
+}
+
+/** Only the present executor is judged, and only if it can read and list the whole bucket. */
+function couldCompare({ world, site }: Scene): boolean {
+  return site.settings.release === undefined && listsAll(site.bucket) && world.mayBackups('list', 'read');
+}
+
+/** Without any limit every backup is to be kept. */
+function checkVanished(scene: Scene, keys: readonly string[], violated: Violated): void {
+  const { settings } = scene.site;
+  const own = keys.filter((key) => key.startsWith(folderOf(settings)));
+  if (own.length === 0 || Object.keys(settings.retention).length > 0 || !couldCompare(scene)) return;
+  violated('vanished-backups', `a backup reports success, although ${some(own)} vanished`);
+}

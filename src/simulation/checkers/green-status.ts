@@ -1,0 +1,74 @@
+import type { Scene } from '../model/scene.ts';
+import { rootKeyIn } from '../openbao/seal.ts';
+import { KubernetesSite } from '../world/kubernetes-site.ts';
+import { MINUTE } from '../world/world.ts';
+import { type Checker, some, type Violated } from './checker.ts';
+
+/** An operator that has just started knows nothing, so it has to look at once. */
+const START_DELAY = 5 * MINUTE;
+
+/** While `status` is healthy, somebody could restore: a backup exists, its key is there, and no loss is hidden. */
+export const greenStatus: Checker = {
+  name: 'green-status',
+  start(scene, violated) {
+    const { site, ask } = scene;
+    if (!(site instanceof KubernetesSite)) return {};
+    return {
+      async afterStep() {
+        const { state } = (await ask.status()) ?? {};
+        if (state === 'needs attention') scene.reached('status needs attention');
+        if (state !== 'healthy') return;
+        for (const check of [checkBackups, checkData, checkKey, checkLeak])
+          check({ ...scene, site }, violated);
+      },
+    };
+  },
+};
+
+function checkBackups({ world, site, model }: Scene<KubernetesSite>, violated: Violated): void {
+  if (model.backups().length > 0 || model.unnoticedDamage > 0 || site.operator === undefined) return;
+  const [now, emptied, started] = [world.clock.now(), model.changedOutsideAt, site.operator.started];
+  if (site.hasListedSince(emptied)) violated('no-backup', 'status is healthy, but the bucket has no backup');
+  else if (started > emptied && now - started > START_DELAY)
+    violated(
+      'no-backup-after-start',
+      'status is healthy minutes after the operator has started, but the bucket has no backup',
+    );
+}
+
+function checkData({ site, model }: Scene<KubernetesSite>, violated: Violated): void {
+  const backups = model.backups().map(({ snapshot }) => snapshot);
+  const isBackedUp = (secret: string): boolean => backups.some(({ secrets }) => secrets.has(secret));
+  if (model.isDataGone && model.live.keys().some(isBackedUp))
+    violated('empty-cluster', 'status is healthy, but the cluster is empty, and its data is in the bucket');
+  const missed = [...model.lost].filter(
+    (secret) => isBackedUp(secret) && backups.at(-1)?.secrets.has(secret) === false,
+  );
+  if (missed.length === 0 || site.settings.release !== undefined) return;
+  const isNew =
+    model.lastRestore !== undefined &&
+    model.lastRestore.time > (backups.findLast(({ secrets }) => secrets.has(missed[0] ?? ''))?.taken ?? 0);
+  const cause =
+    Object.keys(site.settings.retention).length === 0 ? '-without-retention' : isNew ? '-in-new-cluster' : '';
+  violated(
+    `lost-engine${cause}`,
+    `status is healthy, but the newest backup lacks the engine of ${some(missed)}`,
+  );
+}
+
+function checkKey({ site, model }: Scene<KubernetesSite>, violated: Violated): void {
+  const needed = model.backups().at(-1)?.snapshot.sealKey;
+  if (needed && !model.isDataGone && !site.keys.inSecrets().includes(needed.digest))
+    violated('no-key', `status is healthy, but no Secret has the seal key ${needed.id} of the newest backup`);
+}
+
+function checkLeak({ site, model: { leakedKeys } }: Scene<KubernetesSite>, violated: Violated): void {
+  const entries = site.leader()?.replica?.entries;
+  if (entries === undefined || site.isRotating) return;
+  const { id } = rootKeyIn(entries);
+  if (leakedKeys.has(id) && site.keys.inSecrets().some((key) => !leakedKeys.has(key)))
+    violated(
+      'leaked-key',
+      `status is healthy, but the data stays under the leaked key ${id}, although its successor is loaded`,
+    );
+}

@@ -1,0 +1,73 @@
+import { contentOf } from '../machine/files.ts';
+import type { Choice } from '../model/probes.ts';
+import type { Scene } from '../model/scene.ts';
+import { KubernetesSite } from '../world/kubernetes-site.ts';
+import type { Run } from '../world/observations.ts';
+import { listsAll, MONITORING } from '../world/site.ts';
+import type { Checker, Violated } from './checker.ts';
+
+const HEALTH_METRIC = /^openbao_cluster_condition\{(?=.*"BackupHealthy").*status="(\w+)".*\} 1$/m;
+
+/** All programs give the same verdict: on which backup is the latest, and on whether backups are healthy. */
+export const sameVerdict: Checker = {
+  name: 'same-verdict',
+  start(scene, violated) {
+    const { site, ask } = scene;
+    let hasChanged = false;
+    let lastRun: Run | undefined;
+    return {
+      observe(observation) {
+        hasChanged ||= observation.type === 'object' || observation.type === 'restore';
+        const run = observation.type === 'run' ? observation.run : undefined;
+        // The Jobs of the CronJob have no further argument.
+        if (run?.program === 'executor' && run.args[0] === 'backup')
+          lastRun = run.args.length === 1 ? run : undefined;
+      },
+      async afterStep() {
+        if (site instanceof KubernetesSite && lastRun !== undefined) compareHealth(site, lastRun, violated);
+        lastRun = undefined;
+        if (!hasChanged || !isComparable(scene)) return;
+        hasChanged = false;
+        if (!(site instanceof KubernetesSite))
+          await compareChoices(scene, 'restore', await ask.restoredByExecutor(), violated);
+        else if ((await ask.status())?.state === 'healthy')
+          await compareChoices(scene, 'plugin', await ask.restoredByPlugin(), violated);
+      },
+    };
+  },
+};
+
+/** Two programs may rightly differ while the store is broken, or while the status is behind what others have done to it. */
+function isComparable({ site, model }: Scene): boolean {
+  const isCurrent = !(site instanceof KubernetesSite) || site.hasListedSince(model.changedOutsideAt);
+  return (
+    isCurrent && listsAll(site.bucket) && model.damaged.size === 0 && site.settings.release === undefined
+  );
+}
+
+async function compareChoices({ ask }: Scene, who: string, other: Choice, violated: Violated): Promise<void> {
+  if (other.key === undefined) return;
+  const [verified, takes] = [await ask.verified(), `${who} takes ${other.key}`];
+  if (verified.key === undefined) violated(`${who}-takes-refused`, `${takes}, but verify latest refuses`);
+  else if (verified.key !== other.key)
+    violated(`${who}-takes-other`, `${takes}, but verify latest takes ${verified.key}`);
+  else if (verified.hasDoubt && !other.hasDoubt)
+    violated(
+      `${who}-without-doubt`,
+      `${takes} without a warning, but verify latest reports that its data was discarded`,
+    );
+}
+
+/** The same run has written a metrics file, and given its report to the operator. */
+function compareHealth(site: KubernetesSite, { files, report }: Run, violated: Violated): void {
+  const [, inFile] = HEALTH_METRIC.exec(String(contentOf(files, MONITORING.BACKUP_METRICS_FILE))) ?? [];
+  const condition = site.condition('BackupHealthy');
+  if (inFile === undefined || condition === undefined || site.operator === undefined) return;
+  // The operator also knows of keys and schedules, which a run does not.
+  const isAboutRun = condition.status === 'True' || report?.failure !== undefined;
+  if (isAboutRun && inFile !== condition.status)
+    violated(
+      'metrics-file',
+      `for one report, BackupHealthy is ${inFile} in the metrics file, and ${condition.status} in the status`,
+    );
+}

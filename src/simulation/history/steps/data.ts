@@ -1,0 +1,56 @@
+import { administer, servingLeader, writeSecrets } from '../../people/secrets.ts';
+import type { Site } from '../../world/site.ts';
+import { counted, oneOf, stepsFor } from '../step.ts';
+
+const step = stepsFor<Site>();
+/** The engines that applications use. */
+export const engine = oneOf('secret', 'apps');
+
+/** What applications and people do to secrets. */
+export const DATA_STEPS = [
+  step('write', {
+    isOrdinary: true,
+    weight: 8,
+    parameters: { engine, count: oneOf(1, 1, 3, 12) },
+    run(scene, { engine: path, count }) {
+      const leader = servingLeader(scene);
+      const written = leader && writeSecrets(scene, leader, path, count);
+      scene.model.acknowledge(written ?? []);
+      return (
+        written &&
+        `An application writes ${counted(written.length, 'secret')}, up to ${written.at(-1) ?? ''}.`
+      );
+    },
+  }),
+  step('deleteSecret', {
+    isOrdinary: true,
+    run(scene) {
+      const { model } = scene;
+      const leader = servingLeader(scene);
+      const [secret] = model.live.keys();
+      const neighbours = [...model.live.keys()].filter(
+        (other) => other.split('/')[0] === secret?.split('/')[0],
+      );
+      // More would be the loss of an engine, which is no ordinary life.
+      if (leader === undefined || secret === undefined || neighbours.length < 3 * (model.deleted.length + 1))
+        return undefined;
+      administer(scene, leader, `DELETE ${secret.replace('/', '/metadata/')}`);
+      model.remove([secret]);
+      model.deleted.push(secret);
+      return `A person deletes ${secret} by mistake.`;
+    },
+  }),
+  step('disableEngine', {
+    parameters: { engine },
+    run(scene, { engine: path }) {
+      const { model } = scene;
+      const leader = servingLeader(scene);
+      const secrets = [...model.live.keys()].filter((secret) => secret.startsWith(`${path}/`));
+      if (leader === undefined || secrets.length === 0) return undefined;
+      administer(scene, leader, `DELETE sys/mounts/${path}`);
+      model.remove(secrets);
+      for (const secret of secrets) model.lost.add(secret);
+      return `A person disables the engine ${path}/ with ${counted(secrets.length, 'secret')} by mistake.`;
+    },
+  }),
+];

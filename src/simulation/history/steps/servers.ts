@@ -1,0 +1,175 @@
+import * as fc from 'fast-check';
+import type { Scene } from '../../model/scene.ts';
+import { CONSENT, keyInRow, restoreByExecutor } from '../../people/restores.ts';
+import { noteRecovered, writeSecrets } from '../../people/secrets.ts';
+import type { Installation, ServerSite } from '../../world/server-site.ts';
+import { COPY_BUCKET } from '../../world/site.ts';
+import { DAY } from '../../world/world.ts';
+import { counted, oneOf, stepsFor } from '../step.ts';
+import { retention } from './backups.ts';
+
+const step = stepsFor<ServerSite>();
+
+/** Restores a backup of production into other servers, and returns whether that worked. */
+async function restoreInto(scene: Scene<ServerSite>, target: Installation, row: number): Promise<boolean> {
+  const { world, site } = scene;
+  const key = keyInRow(scene, row);
+  if (key === undefined) return false;
+  await world.clock.run(15_000);
+  const run = await world.finish(site.startExecutor(['restore', key], { env: site.serverVariables(target) }));
+  return run.exitCode === 0;
+}
+
+/** What happens to servers without Kubernetes. */
+export const SERVER_STEPS = [
+  step('weeks', {
+    isOrdinary: true,
+    parameters: { count: oneOf(2, 5) },
+    async run({ world, site }, { count }) {
+      site.isTimerOn = false;
+      await world.pass((count * 7 - 1) * DAY);
+      site.isTimerOn = true;
+      await world.pass(DAY);
+      return `${count} weeks pass, and a backup is made at their end.`;
+    },
+  }),
+  step('timersTogether', {
+    isOrdinary: true,
+    parameters: {
+      latencies: fc.uniqueArray(fc.integer({ min: 1, max: 40 }), { minLength: 2, maxLength: 4 }),
+    },
+    run({ site }, { latencies }) {
+      for (const latency of latencies) site.startBackup(site.production, { latency });
+      return `The timers of ${latencies.length} machines back up at the same moment.`;
+    },
+  }),
+  step('replaceServer', {
+    isOrdinary: true,
+    weight: 1,
+    async run({ site }) {
+      await site.replaceServer();
+      return 'A server is replaced by one at a new address.';
+    },
+  }),
+  step('prune', {
+    weight: 1,
+    parameters: { diesAfter: oneOf(0, 1, 2, 3), besideBackup: fc.boolean() },
+    run({ site }, { diesAfter, besideBackup }) {
+      if (Object.keys(site.settings.retention).length === 0) return undefined;
+      if (besideBackup) site.startBackup(site.production);
+      site.startOn(site.production, ['prune'], { diesAfterWrites: diesAfter || undefined, latency: 7 });
+      return `prune runs${besideBackup ? ' beside a backup' : ''}${diesAfter ? `, and is killed after ${counted(diesAfter, 'write')}` : ''}.`;
+    },
+  }),
+  step('copy', {
+    parameters: { diesAfter: oneOf(0, 0, 1, 2, 3, 5) },
+    run({ site }, { diesAfter }) {
+      if (!site.settings.hasCopy) return undefined;
+      site.startCopy({ diesAfterWrites: diesAfter || undefined });
+      return `copy runs${diesAfter ? `, and is killed after ${counted(diesAfter, 'write')}` : ''}.`;
+    },
+  }),
+  step('restore', {
+    weight: 5,
+    parameters: {
+      row: oneOf(-1, 0, 1, 2, 4),
+      onTerminal: fc.boolean(),
+      fromCopy: oneOf(false, false, true),
+      diesAfter: oneOf(0, 0, 0, 1, 2, 3, 4, 6),
+    },
+    async run(scene, { row, onTerminal, fromCopy, diesAfter }) {
+      const bucket = fromCopy ? COPY_BUCKET : scene.site.settings.bucket;
+      const backup = row < 0 ? 'latest' : keyInRow(scene, row, bucket);
+      if (backup === undefined || scene.model.backups(bucket).length === 0) return undefined;
+      const launch = { env: { BACKUP_BUCKET: bucket }, answers: onTerminal ? CONSENT : undefined };
+      await restoreByExecutor(scene, backup, { ...launch, diesAfterWrites: diesAfter || undefined });
+      const how = [
+        fromCopy && 'from the copy',
+        onTerminal && 'on a terminal',
+        diesAfter > 0 && `killed after ${counted(diesAfter, 'write')}`,
+      ];
+      return `${['A person restores ' + backup, ...how.filter(Boolean)].join(', ')}.`;
+    },
+  }),
+  step('testRestore', {
+    isOrdinary: true,
+    parameters: { row: oneOf(0, 1) },
+    async run(scene, { row }) {
+      const scratch = scene.site.install('scratch', 1);
+      const isRestored = await restoreInto(scene, scratch, row);
+      scene.site.destroy(scratch);
+      return isRestored ? 'A person tests a restore on a spare server.' : undefined;
+    },
+  }),
+  step('rebuildServers', {
+    parameters: { sameAddresses: fc.boolean() },
+    run({ site, model }, { sameAddresses }) {
+      const hosts = site.production.servers.map(({ settings }) => settings.host);
+      site.destroy(site.production);
+      site.production.servers = site.install('production', hosts.length, sameAddresses ? hosts : []).servers;
+      model.isDataGone = true;
+      return `All servers are lost, and built again empty at ${sameAddresses ? 'the same' : 'new'} addresses.`;
+    },
+  }),
+  step('clone', {
+    parameters: { ownOrigin: fc.boolean(), retention },
+    async run(scene, parameters) {
+      const { site } = scene;
+      const origin = parameters.ownOrigin ? 'staging' : site.production.origin;
+      const clone = { ...site.install('clone', 1), origin, retention: parameters.retention };
+      const isRestored = site.clone === undefined && (await restoreInto(scene, clone, 0));
+      if (isRestored) site.clone = clone;
+      else site.destroy(clone);
+      const changes = `the retention ${JSON.stringify(clone.retention)}${parameters.ownOrigin ? ' and an origin of its own' : ''}`;
+      return isRestored
+        ? `A person restores a clone, and gives it production's configuration with ${changes}.`
+        : undefined;
+    },
+  }),
+  step('cloneBacksUp', {
+    isReaction: true,
+    weight: 4,
+    run(scene) {
+      const { clone } = scene.site;
+      const leader = clone?.servers.find((server) => server.isLeader);
+      if (clone === undefined || leader === undefined) return undefined;
+      writeSecrets(scene, leader, 'secret', 1);
+      scene.site.startBackup(clone);
+      return 'The clone gets a secret of its own, and its timer backs up.';
+    },
+  }),
+  step('changeOrigin', {
+    weight: 1,
+    parameters: { onWorkstation: oneOf('old', 'new', 'none') },
+    run({ site }, { onWorkstation }) {
+      const origin = `${site.production.origin ?? 'production'}-b`;
+      site.production.origin = origin;
+      site.originOnWorkstation = { old: site.originOnWorkstation, new: origin, none: undefined }[
+        onWorkstation
+      ];
+      return `A person changes the origin to ${origin}. The machine that restores has ${onWorkstation === 'none' ? 'none' : `the ${onWorkstation} one`}.`;
+    },
+  }),
+  step('accept', {
+    isReaction: true,
+    run({ site, model }) {
+      const key = site.keyToAccept;
+      if (key === undefined) return undefined;
+      site.accepted = key;
+      model.accept();
+      return `A person accepts ${key}.`;
+    },
+  }),
+  step('recover', {
+    isReaction: true,
+    async run(scene) {
+      const { world, site, model } = scene;
+      const [lost] = model.lost;
+      const args =
+        lost === undefined ? model.deleted.slice(-1) : [lost.replace(/\/.*/, '/'), '--recursive', '--yes'];
+      if (args.length === 0 || model.isDataGone) return undefined;
+      await world.finish(site.startExecutor(['recover', ...args]));
+      return `A person runs recover ${args[0] ?? ''}, and gets ${counted(noteRecovered(scene, [...model.lost, ...model.deleted]), 'secret')} back.`;
+    },
+  }),
+];

@@ -1,0 +1,57 @@
+import { createHash } from 'node:crypto';
+import { readArchive } from '../openbao/archive.ts';
+import { secretsIn } from '../openbao/kv.ts';
+import { rootKeyIn, type SealKey } from '../openbao/seal.ts';
+import type { Bucket } from '../store/bucket.ts';
+
+/** What the model knows of a snapshot that a server has handed out. */
+export interface Snapshot {
+  /** By the true clock. */
+  readonly taken: number;
+  readonly isOfProduction: boolean;
+  readonly secrets: ReadonlySet<string>;
+  /** The seal key that its data needs. */
+  readonly sealKey: SealKey;
+  /** The origin that its backup was made with. */
+  readonly origin: string | undefined;
+}
+
+/** A snapshot in a bucket, with its manifest beside it. */
+export interface Backup {
+  readonly key: string;
+  readonly snapshot: Snapshot;
+}
+
+const digestOf = (archive: Buffer): string => createHash('sha256').update(archive).digest('base64');
+
+/** Knows every snapshot by its bytes, so no name, manifest or mark can mislead it. */
+export class Snapshots {
+  readonly #byDigest = new Map<string, Snapshot>();
+  readonly #digests = new WeakMap<Buffer, string>();
+
+  /** Records a snapshot that a server hands out. */
+  add(archive: Buffer, facts: Pick<Snapshot, 'taken' | 'isOfProduction' | 'origin'>): void {
+    const entries = readArchive(archive)?.entries ?? new Map();
+    this.#byDigest.set(digestOf(archive), {
+      ...facts,
+      secrets: secretsIn(entries),
+      sealKey: rootKeyIn(entries),
+    });
+  }
+
+  /** The snapshot that an object is; undefined for any other object, and for a damaged snapshot. */
+  in(body: Buffer | undefined): Snapshot | undefined {
+    if (body === undefined) return undefined;
+    const digest = this.#digests.get(body) ?? digestOf(body);
+    this.#digests.set(body, digest);
+    return this.#byDigest.get(digest);
+  }
+
+  /** The backups below a prefix that could be restored, in order of their keys. */
+  backupsIn(bucket: Bucket | undefined, prefix = ''): Backup[] {
+    return (bucket?.objects(prefix) ?? []).flatMap(({ key, body }) => {
+      const snapshot = bucket?.get(`${key}.json`) && this.in(body);
+      return snapshot ? [{ key, snapshot }] : [];
+    });
+  }
+}

@@ -1,0 +1,143 @@
+import type { Disk } from '../openbao/disk.ts';
+import { secretsIn } from '../openbao/kv.ts';
+import type { Observation } from '../world/observations.ts';
+import { folderOf, type Site } from '../world/site.ts';
+import type { World } from '../world/world.ts';
+import { type Backup, Snapshots } from './backups.ts';
+
+/** What the users of production believe about their data. Each write creates a secret with a new name, so a set of names is a state. */
+export class Model {
+  readonly snapshots = new Snapshots();
+  /** The secrets that production has, or had before it lost all data, with the time since which it has them. */
+  readonly live = new Map<string, number>();
+  /** The secrets of engines that were disabled by mistake, until a person accepts or repairs that. */
+  readonly lost = new Set<string>();
+  /** Single secrets that were deleted by mistake. Retention may delete their last backup. */
+  readonly deleted: string[] = [];
+  /** Whether production has lost all its data, and no person has restored any or accepted that. */
+  isDataGone = false;
+  /** The backups, or `latest`, that a person has ordered restored into the present cluster. */
+  orders: string[] = [];
+  /** When data was last restored into production, and whether its store could have learned of that. */
+  lastRestore: { readonly time: number; readonly isRecordable: boolean } | undefined;
+  /** When a person last accepted the present state. */
+  acceptedAt = 0;
+  /** Whether disks have outlived their namespace. */
+  hasKeptDisks = false;
+  /** Whether nothing but ordinary life has happened. */
+  isOrdinary = true;
+  /** Whether a backup was made with a wrong clock. */
+  hasWrongDates = false;
+  /** Snapshots that were damaged, by their keys, and whether a verification has read them since. */
+  readonly damaged = new Map<string, { isFound: boolean }>();
+  /** The IDs of seal keys that were replaced because they had leaked. */
+  readonly leakedKeys = new Set<string>();
+  /** When a person, or the store itself, last changed a bucket without the operator. */
+  changedOutsideAt = 0;
+  readonly #world: World;
+  readonly #site: Site;
+  /** When each secret was written, by any cluster. */
+  readonly #since = new Map<string, number>();
+  readonly #removedInPlace = new Set<string>();
+
+  constructor(world: World, site: Site) {
+    this.#world = world;
+    this.#site = site;
+  }
+
+  /** How many snapshots are damaged without any program being able to know. */
+  get unnoticedDamage(): number {
+    return [...this.damaged.values()].filter(({ isFound }) => !isFound).length;
+  }
+
+  /** The backups in production's folder that could be restored, in order of their keys. */
+  backups(bucket = this.#site.settings.bucket): Backup[] {
+    return this.snapshots.backupsIn(this.#world.buckets.get(bucket), folderOf(this.#site.settings));
+  }
+
+  /** Those in all buckets and folders. */
+  allBackups(): Backup[] {
+    return [...this.#world.buckets.values()].flatMap((bucket) => this.snapshots.backupsIn(bucket));
+  }
+
+  /** A name that no secret has had. */
+  newSecret(engine: string): string {
+    const name = `${engine}/w${this.#since.size + 1}`;
+    this.#since.set(name, this.#world.clock.now());
+    return name;
+  }
+
+  /** Notes secrets that production has acknowledged. */
+  acknowledge(secrets: Iterable<string>): void {
+    for (const secret of secrets) {
+      this.live.set(secret, this.#world.clock.now());
+      this.lost.delete(secret);
+    }
+  }
+
+  /** Notes secrets that were deleted in production. */
+  remove(secrets: readonly string[]): void {
+    for (const secret of secrets) {
+      this.live.delete(secret);
+      this.#removedInPlace.add(secret);
+    }
+  }
+
+  /** Whether a secret is gone by a deletion, not by a restore. A backup from before that is old, but not wrong. */
+  wasRemovedInPlace(secret: string): boolean {
+    return this.#removedInPlace.has(secret);
+  }
+
+  /** Notes that a person declares the present data right, also if it is empty. */
+  accept(): void {
+    if (this.isDataGone) this.live.clear();
+    this.isDataGone = false;
+    this.lost.clear();
+    this.acceptedAt = this.#world.clock.now();
+  }
+
+  /** Whether a disk has all the live data. */
+  isOn({ replica }: Disk): boolean {
+    const secrets = secretsIn(replica?.entries ?? new Map());
+    return replica !== undefined && this.live.keys().every((secret) => secrets.has(secret));
+  }
+
+  /** Notes if kept disks have brought the live data back. */
+  noteReturnedData(): void {
+    const leader = this.#site.leader();
+    if (leader !== undefined && this.live.size > 0 && this.isOn(leader.disk)) this.isDataGone = false;
+  }
+
+  /** Learns from what happens. The checkers see it first. */
+  observe(observation: Observation): void {
+    const now = this.#world.clock.now();
+    if (observation.type === 'snapshot') {
+      const { archive, server, by } = observation;
+      const origin = by.launch.env.BACKUP_ORIGIN;
+      this.snapshots.add(archive, { taken: now, origin, isOfProduction: this.#site.isProduction(server) });
+    } else if (observation.type === 'restore' && this.#site.isProduction(observation.restore.leader)) {
+      this.#replaceData(secretsIn(observation.restore.now));
+    } else if (observation.type === 'object' && observation.by?.launch.owner !== 'production') {
+      this.changedOutsideAt = now;
+    }
+  }
+
+  #replaceData(secrets: ReadonlySet<string>): void {
+    this.live.clear();
+    for (const secret of secrets) {
+      this.live.set(secret, this.#since.get(secret) ?? 0);
+      this.lost.delete(secret);
+      this.#removedInPlace.delete(secret);
+    }
+    // A restore that a person has ordered ends the wish for other data. One by `initFrom` does not.
+    if (this.orders.shift() !== undefined) this.lost.clear();
+    this.isDataGone = false;
+    this.lastRestore = { time: this.#world.clock.now(), isRecordable: this.#isStoreWritable() };
+  }
+
+  #isStoreWritable(): boolean {
+    const { bucket, settings } = this.#site;
+    const isOpen = !bucket.isDown && !bucket.isFull && this.#world.mayBackups('write', 'list');
+    return isOpen && settings.release === undefined;
+  }
+}

@@ -1,0 +1,123 @@
+import { bestOf } from '../model/better-backup.ts';
+import type { Status } from '../model/probes.ts';
+import type { CalmEnd, Scene } from '../model/scene.ts';
+import { KubernetesSite } from '../world/kubernetes-site.ts';
+import type { ServerSite } from '../world/server-site.ts';
+import { DAY, MINUTE } from '../world/world.ts';
+import { isAction, runPrinted, wantedBackup } from './advice.ts';
+import { CONSENT, restoreByExecutor } from './restores.ts';
+
+/** Begins the next sentence of the story. */
+type Tell = (sentence: string) => void;
+
+/** How often a person looks, and acts on what is printed. */
+const ROUNDS = 6;
+/** The conditions that can keep a cluster from being healthy, causes first, with the status that is bad. */
+const OBSTACLES = Object.entries({
+  Initialized: 'False',
+  Stalled: 'True',
+  Ready: 'False',
+  OperatorAccess: 'False',
+  PredecessorBackups: 'True',
+  RetentionHeld: 'True',
+  BackupReady: 'False',
+  BackupHealthy: 'False',
+  BackupRestorable: 'False',
+  BackupsIntact: 'False',
+});
+
+/** Ends every fault of the store, and takes back what people have switched off or pinned. */
+export function endFaults({ world, site }: Scene): void {
+  for (const bucket of world.buckets.values())
+    Object.assign(bucket, { isDown: false, isFull: false, listingLag: 0, listingEndsAfter: Infinity });
+  world.rights.set('backups', world.rights.get('administrator') ?? []);
+  site.nextTrouble = undefined;
+  if (site.settings.release !== undefined) site.configure({ release: undefined });
+  if (!(site instanceof KubernetesSite)) return;
+  site.kubernetes.watches.lag.clear();
+  site.keys.mislaid.clear();
+  site.operator?.dieAfter(Infinity);
+  if (site.operator === undefined) site.startOperator();
+}
+
+/** A person follows `status` until it is healthy. */
+export async function calmInKubernetes(scene: Scene<KubernetesSite>, tell: Tell): Promise<CalmEnd> {
+  const { world, site, ask } = scene;
+  for (let round = 0; ; round += 1) {
+    await site.settle();
+    ask.forget();
+    const status = await ask.status();
+    if (status?.state === 'healthy' && !site.isRotating) return { outcome: 'healthy' };
+    if (isHopeless(scene)) return { outcome: 'hopeless' };
+    if (round === ROUNDS) return { outcome: 'stuck', at: causeOfStall(scene) };
+    const commands = chooseAmong(scene, status);
+    for (const command of commands) {
+      tell(`A person runs: ${command}`);
+      await runPrinted(scene, command);
+    }
+    await world.pass(commands.length > 0 ? MINUTE : patienceFor(site));
+  }
+}
+
+/** Vanished backups are reported for a day, whatever a person does. */
+function patienceFor(site: KubernetesSite): number {
+  return obstacleIn(site) === site.condition('BackupsIntact')?.reason ? DAY : 15 * MINUTE;
+}
+
+function isHopeless(scene: Scene<KubernetesSite>): boolean {
+  const { site, model } = scene;
+  const isRescueDue = site.condition('Stalled')?.reason === 'QuorumLost';
+  const isGone =
+    model.isDataGone &&
+    site.leader() === undefined &&
+    !site.disks().some((disk) => model.isOn(disk)) &&
+    wantedBackup(scene) === undefined;
+  if (isRescueDue) scene.reached('the quorum needs a rescue');
+  if (isGone) scene.reached('all data is gone for good');
+  return isRescueDue || isGone;
+}
+
+/** Kept disks show under many reasons. */
+function causeOfStall({ site, model }: Scene<KubernetesSite>): string {
+  return model.hasKeptDisks && site.leader() === undefined ? 'kept-disks' : obstacleIn(site);
+}
+
+function obstacleIn(site: KubernetesSite): string {
+  const bad = OBSTACLES.map(([type, status]) => [site.condition(type), status] as const);
+  return bad.find(([condition, status]) => condition?.status === status)?.[0]?.reason ?? 'no-condition';
+}
+
+/** The commands of the first advice that has any. Where it offers a restore or an acceptance, the person knows which is right. */
+function chooseAmong(scene: Scene<KubernetesSite>, status: Status | undefined): readonly string[] {
+  const commands =
+    status?.attention.map((advice) => advice.commands.filter(isAction)).find(({ length }) => length > 0) ??
+    [];
+  const restore = commands.findIndex((command) => command.startsWith('kubectl openbao restore'));
+  if (restore < 0) return commands;
+  if (!scene.model.isDataGone || wantedBackup(scene) === undefined) return commands.slice(-1);
+  return commands.slice(0, restore + 1).filter((command) => !command.startsWith('kubectl openbao recover'));
+}
+
+/** A person restores lost data, and then backs up and accepts what the report names, until a backup reports success. */
+export async function calmOnServers(scene: Scene<ServerSite>, tell: Tell): Promise<CalmEnd> {
+  const { site, model } = scene;
+  await restoreIfLost(scene, tell);
+  for (let round = 0; ; round += 1) {
+    const { exitCode, notified, report } = await site.backUp();
+    if (exitCode === 0 && notified.includes('success')) return { outcome: 'healthy' };
+    if (round === ROUNDS) return { outcome: 'stuck', at: report?.failure?.code ?? 'failure-url' };
+    const key = site.keyToAccept;
+    if (key === undefined) continue;
+    tell(`A person accepts ${key}.`);
+    site.accepted = key;
+    model.accept();
+  }
+}
+
+async function restoreIfLost(scene: Scene, tell: Tell): Promise<void> {
+  const { model } = scene;
+  const wanted = model.isDataGone ? bestOf(model, model.backups()) : undefined;
+  if (wanted === undefined) return;
+  tell(`A person restores ${wanted.key}.`);
+  await restoreByExecutor(scene, wanted.key, { answers: CONSENT });
+}

@@ -1,0 +1,193 @@
+import { createHash } from 'node:crypto';
+import { CHECKERS } from '../checkers/all.ts';
+import type { Checks } from '../checkers/checker.ts';
+import { type History, STEP_KINDS } from '../history/history.ts';
+import type { Step, StepKind } from '../history/step.ts';
+import { KILLED } from '../machine/process.ts';
+import { Model } from '../model/model.ts';
+import { Probes } from '../model/probes.ts';
+import type { Scene } from '../model/scene.ts';
+import { calmInKubernetes, calmOnServers, endFaults } from '../people/calm.ts';
+import type { Programs } from '../programs/programs.ts';
+import { KubernetesSite } from '../world/kubernetes-site.ts';
+import type { Observation, Run } from '../world/observations.ts';
+import type { ServerSite } from '../world/server-site.ts';
+import { World } from '../world/world.ts';
+import { createSite, firstDay } from './set-up.ts';
+import { shortened, Story } from './story.ts';
+
+/** A broken invariant. */
+export interface Violation {
+  /** The checker and the kind: `latest/discarded-data`. */
+  readonly id: string;
+  readonly says: string;
+  /** How many steps of the history had begun, and how many of them were events. */
+  readonly steps: number;
+  readonly events: number;
+}
+
+/** What a history has shown. */
+export interface Outcome {
+  /** The first of each ID. */
+  readonly violations: readonly Violation[];
+  /** The steps that did something. */
+  readonly events: number;
+  readonly story: readonly string[];
+  /** How often each step and situation occurred. */
+  readonly counts: ReadonlyMap<string, number>;
+  /** A hash of every run, write and restore with its time. Two runs of one history have the same. */
+  readonly fingerprint: string;
+}
+
+/** How a history is played. */
+export interface PlayOptions {
+  /** Ends the history at the violation with this ID. */
+  readonly until?: string;
+  /** Puts all that the programs print into the story. */
+  readonly isVerbose?: boolean;
+}
+
+/** Runs a history in a new world, and then its calm phase. */
+export async function play(
+  programs: Programs,
+  history: History,
+  options: PlayOptions = {},
+): Promise<Outcome> {
+  const world = new World(programs, history.seed);
+  try {
+    return await new Play(world, history, options).run();
+  } finally {
+    await world.end();
+  }
+}
+
+class Play {
+  readonly #history: History;
+  readonly #scene: Scene<ServerSite | KubernetesSite>;
+  readonly #checks: readonly Checks[];
+  readonly #story: Story;
+  readonly #violations: Violation[] = [];
+  readonly #counts = new Map<string, number>();
+  readonly #hash = createHash('sha256');
+  #steps = 0;
+  #events = 0;
+  #isOver = false;
+  #lastBackupEnd = 0;
+
+  constructor(world: World, history: History, { until, isVerbose = false }: PlayOptions) {
+    this.#history = history;
+    this.#story = new Story(isVerbose);
+    const site = createSite(world, history);
+    const reached = (name: string): void => this.#count(name);
+    this.#scene = { world, site, model: new Model(world, site), ask: new Probes(world, site), reached };
+    this.#checks = CHECKERS.map(({ name, isFinal, start }) =>
+      start(this.#scene, (kind, says) => {
+        const id = `${name}/${kind}`;
+        if (this.#isOver || this.#violations.some((known) => known.id === id)) return;
+        this.#violations.push({ id, says: shortened(says), steps: this.#steps, events: this.#events + 1 });
+        this.#story.add(`VIOLATION ${id}: ${says}`);
+        this.#isOver = isFinal === true || id === until;
+      }),
+    );
+    world.observe((observation) => this.#observe(observation));
+  }
+
+  async run(): Promise<Outcome> {
+    const { world, site } = this.#scene;
+    this.#story.tell(world.clock.now(), await firstDay(site, this.#history.setup));
+    for (const step of this.#history.steps) if (!this.#isOver) await this.#take(step);
+    if (!this.#isOver) await this.#calm();
+    const fingerprint = this.#hash.digest('hex').slice(0, 16);
+    return {
+      violations: this.#violations,
+      events: this.#events,
+      story: this.#story.lines,
+      counts: this.#counts,
+      fingerprint,
+    };
+  }
+
+  async #take(step: Step): Promise<void> {
+    const { world, model } = this.#scene;
+    const kind = STEP_KINDS[this.#history.site].find(({ name }) => name === step.do) as StepKind | undefined;
+    if (kind === undefined) throw new Error(`${this.#history.site} have no step ${step.do}`);
+    const [time, wasOrdinary] = [world.clock.now(), model.isOrdinary];
+    this.#steps += 1;
+    model.isOrdinary &&= kind.isOrdinary;
+    const sentence = await kind.run(this.#scene, step);
+    if (sentence === undefined) {
+      model.isOrdinary = wasOrdinary && world.clock.now() === time;
+      return;
+    }
+    await this.#check();
+    this.#events += 1;
+    this.#count(`${this.#history.site}: ${step.do}`);
+    this.#story.tell(time, sentence);
+  }
+
+  async #check(): Promise<void> {
+    const { site, model, ask } = this.#scene;
+    await site.settle();
+    model.noteReturnedData();
+    ask.forget();
+    for (const checks of this.#checks) if (!this.#isOver) await checks.afterStep?.();
+  }
+
+  async #calm(): Promise<void> {
+    const scene = this.#scene;
+    const { world, site } = scene;
+    let [time, sentence] = [world.clock.now(), 'The faults stop.'];
+    const tell = (next: string): void => {
+      this.#story.tell(time, sentence);
+      [time, sentence] = [world.clock.now(), next];
+    };
+    endFaults(scene);
+    const end = await (site instanceof KubernetesSite
+      ? calmInKubernetes({ ...scene, site }, tell)
+      : calmOnServers({ ...scene, site }, tell));
+    if (end.outcome === 'healthy') scene.reached('the calm phase ends healthy');
+    await this.#check();
+    for (const checks of this.#checks) await checks.atEnd?.(end);
+    tell('');
+  }
+
+  #observe(observation: Observation): void {
+    const { world, model } = this.#scene;
+    this.#hash.update(`${world.clock.now()} ${traceOf(observation)}\n`);
+    if (observation.type === 'run') this.#noteRun(observation.run);
+    for (const checks of this.#checks) checks.observe?.(observation);
+    model.observe(observation);
+  }
+
+  #noteRun(run: Run): void {
+    const { world, site, reached } = this.#scene;
+    const { args, exitCode, report, process } = run;
+    this.#story.addRun(run);
+    if (exitCode === KILLED) reached('a process dies between two writes');
+    if (args[0] !== 'backup' || run.program !== 'executor') return;
+    if (process.started < this.#lastBackupEnd) reached('executors overlap');
+    this.#lastBackupEnd = world.clock.now();
+    if (exitCode !== 0) reached('a backup fails');
+    else if (site.settings.release !== undefined) reached('an earlier executor backs up');
+    if (report?.held !== undefined) reached('retention is held');
+  }
+
+  #count(name: string): void {
+    this.#counts.set(name, (this.#counts.get(name) ?? 0) + 1);
+  }
+}
+
+function traceOf(observation: Observation): string {
+  switch (observation.type) {
+    case 'run':
+      return `${observation.run.args.join(' ')} ${observation.run.exitCode}`;
+    case 'object':
+      return `${observation.change.key} ${observation.change.now?.bytes ?? 'deleted'}`;
+    case 'request':
+      return `${observation.method} ${observation.path}`;
+    case 'snapshot':
+    case 'restore':
+    case 'crash':
+      return observation.type;
+  }
+}

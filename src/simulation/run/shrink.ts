@@ -1,0 +1,47 @@
+import * as fc from 'fast-check';
+import { anyHistory, type History } from '../history/history.ts';
+import type { Programs } from '../programs/programs.ts';
+import { play } from './play.ts';
+
+/** A history with the same violation, from which no step can be removed, and whose parameters are as simple as they can be. */
+export async function shrink(programs: Programs, history: History, id: string): Promise<History> {
+  const results = new Map<string, boolean>();
+  const fails = async (candidate: History): Promise<boolean> => {
+    const key = JSON.stringify(candidate);
+    const result =
+      results.get(key) ??
+      (await play(programs, candidate, { until: id })).violations.some((one) => one.id === id);
+    results.set(key, result);
+    return result;
+  };
+  return withoutSteps(await withSimplerParameters(await withoutSteps(history, fails), fails), fails);
+}
+
+type Fails = (candidate: History) => Promise<boolean>;
+
+async function withSimplerParameters(history: History, fails: Fails): Promise<History> {
+  let best = history;
+  const property = fc.property(anyHistory(history), async (candidate) => {
+    if (!(await fails(candidate))) return true;
+    best = candidate;
+    return false;
+  });
+  // It rejects when it has shrunk the example as far as it can.
+  await fc.assert(property, { examples: [[history]], numRuns: 1 }).catch(() => undefined);
+  return best;
+}
+
+/** Removes ever smaller runs of steps. fast-check would try each parameter first, and a try takes up to seconds. */
+async function withoutSteps(history: History, fails: Fails): Promise<History> {
+  let best = history;
+  for (let size = Math.ceil(best.steps.length / 2); size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2)) {
+    for (let end = best.steps.length; end > 0; end -= size) {
+      const candidate = {
+        ...best,
+        steps: best.steps.toSpliced(Math.max(0, end - size), Math.min(size, end)),
+      };
+      if (await fails(candidate)) best = candidate;
+    }
+  }
+  return best;
+}
