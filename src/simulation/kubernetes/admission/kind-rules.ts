@@ -5,6 +5,7 @@ import type {
   KubeEvent,
   PersistentVolumeClaim,
   Pod,
+  ResourceQuota,
   Secret,
   StatefulSet,
 } from '../../../kube/kinds.ts';
@@ -40,25 +41,40 @@ const RULES: Readonly<Record<string, (object: never) => Iterable<string>>> = {
     if (!accessModes?.length) yield 'spec.accessModes: Required value';
     if (resources?.requests?.storage === undefined) yield 'spec.resources[storage]: Required value';
   },
+  *ResourceQuota({ spec }: ResourceQuota) {
+    if (!/^\d+$/.test(spec?.hard?.pods ?? '0')) yield 'spec.hard[pods]: must be an integer';
+  },
   *Event({ note = '' }: KubeEvent) {
     if (Buffer.byteLength(note) > MAX_NOTE_BYTES) yield 'message: Too long';
   },
 };
 
 /** What the rules of its kind find wrong with an object or its change, each as `field: cause`. */
-export function* kindProblems(object: AnyObject, before: AnyObject | undefined): Generator<string> {
-  if (before !== undefined) {
-    const fixed = [
-      ...(IMMUTABLE[object.kind] ?? []),
-      ...(before.immutable === true ? ['data', 'immutable'] : []),
-    ];
-    for (const path of fixed) {
-      if (!isSame(valueAt(before, path.split('.')), valueAt(object, path.split('.'))))
-        yield `${path}: field is immutable`;
-    }
-    if (isSame([before.spec, before.data], [object.spec, object.data])) return;
-  }
-  yield* RULES[object.kind]?.(object as never) ?? [];
+export function kindProblems(object: AnyObject, before: AnyObject | undefined): string[] {
+  const problemsOf = (one: AnyObject): string[] => [...(RULES[one.kind]?.(one as never) ?? [])];
+  if (before === undefined) return problemsOf(object);
+  if (isSame(before, { ...object, metadata: before.metadata, status: before.status })) return [];
+  const changed = fixedFieldsOf(before).filter(
+    (path) => !isSame(valueAt(before, path.split('.')), valueAt(object, path.split('.'))),
+  );
+  // A seeded object may have been incomplete from the start.
+  const known = problemsOf(before);
+  return [
+    ...changed.map((path) => `${path}: field is immutable`),
+    ...problemsOf(object).filter((problem) => !known.includes(problem)),
+  ];
+}
+
+function fixedFieldsOf(object: AnyObject): string[] {
+  const fields = [
+    ...(IMMUTABLE[object.kind] ?? []),
+    ...(object.immutable === true ? ['data', 'immutable'] : []),
+  ];
+  if (object.kind !== 'Job') return fields;
+  const { spec, status } = object as Job;
+  return spec?.suspend === true && status?.startTime === undefined
+    ? fields
+    : [...fields, 'spec.template.metadata'];
 }
 
 function* dataProblems({ data = {} }: Secret | ConfigMap, encoding: BufferEncoding): Generator<string> {

@@ -2,8 +2,9 @@ import { expect } from '@jest/globals';
 import { Job, KubeEvent, Pod, ServiceAccount } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
 import { isReady } from '../../../model/members.ts';
+import type { Json } from '../json.ts';
 import { isTerminating } from '../objects.ts';
-import type { Scenarios, Stage } from './stage.ts';
+import { type Scenarios, type Stage, verdictOn } from './stage.ts';
 import { conditionsOf, hasEnded, jobOf, podSpec, stateOf } from './workloads.ts';
 
 /** Runs a Job to its end, and returns it with its one pod. */
@@ -71,12 +72,16 @@ export const JOBS: Scenarios = {
       undefined,
     ]);
     expect(await client.list(Pod, stage.selection)).toEqual([]);
-    await client.patch(Job, ref, { spec: { suspend: false } });
+    const annotated = (text: string): Json => ({
+      spec: { suspend: false, template: { metadata: { annotations: { text } } } },
+    });
+    await client.patch(Job, ref, annotated('before the start'));
     const first = await stage.untilPod(isReady);
     await client.patch(Job, ref, { spec: { suspend: true } });
     await stage.untilPod(isTerminating);
     const again = await stage.untilIs(Job, ref, (job) => conditionsOf(job).length > 0);
     expect(again.status?.startTime).toBeDefined();
+    expect(await verdictOn(client.patch(Job, ref, annotated('after it')))).toBe('422 Invalid');
     await client.patch(Job, ref, { spec: { suspend: false } });
     await stage.untilPod(({ metadata }) => metadata.uid !== first.metadata.uid);
     // With a pod failure policy, two pods of a Job never run at once.

@@ -7,6 +7,7 @@ import { type Scenarios, type Stage, verdictOn } from './stage.ts';
 import { CLAIM, podOf, podSpec, statefulSetOf } from './workloads.ts';
 
 const REVISION = 'controller-revision-hash';
+const BOUND_BY_CONTROLLER = 'pv.kubernetes.io/bound-by-controller';
 
 const claimOf = ({ ref }: Stage, ordinal = 0): Stage['ref'] => ({
   ...ref,
@@ -57,7 +58,13 @@ export const STATEFUL_SETS: Scenarios = {
       claimOf(stage).name,
       claimOf(stage, 1).name,
     ]);
-    expect(claims.filter(isTerminating)).toEqual([]);
+    for (const claim of claims) {
+      expect(isTerminating(claim)).toBe(false);
+      expect(claim).toMatchObject({
+        metadata: { annotations: { [BOUND_BY_CONTROLLER]: 'yes' } },
+        spec: { volumeName: `pvc-${claim.metadata.uid}` },
+      });
+    }
   },
 
   async 'a new template reaches a pod only when that is deleted, and the pod keeps its volume'(stage) {
@@ -149,6 +156,8 @@ export const STATEFUL_SETS: Scenarios = {
       await stage.untilIs(PersistentVolume, volume, ({ status }) => status?.phase === 'Available');
       await client.scale(StatefulSet, ref, 1);
       expect(await volumeOf(stage)).toEqual(volume);
+      const claim = await client.get(PersistentVolumeClaim, claimOf(stage));
+      expect(claim?.metadata.annotations?.[BOUND_BY_CONTROLLER]).toBe('yes');
     } finally {
       // Otherwise it would outlast the namespace.
       await client.patch(PersistentVolume, volume, { spec: { persistentVolumeReclaimPolicy: 'Delete' } });

@@ -7,6 +7,7 @@ import {
   Job,
   PersistentVolumeClaim,
   Pod,
+  ResourceQuota,
   Secret,
   Service,
   StatefulSet,
@@ -149,6 +150,11 @@ export const VALIDATION: Scenarios = {
       ['data[a/b]', { stringData: { 'a/b': '' } }],
       ['data', { stringData: { a: 'x'.repeat(1_024 * 1_024 + 1) } }],
     ]);
+  },
+
+  async 'a quota for pods must be an integer'({ client, ref }) {
+    const request = client.apply(ResourceQuota, { metadata: ref, spec: { hard: { pods: '1.5' } } });
+    expect(await verdictOn(request)).toBe('422 Invalid');
   },
 
   async 'pods, their templates and claims must be complete'(stage) {

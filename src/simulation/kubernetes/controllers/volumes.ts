@@ -8,6 +8,9 @@ import { removeFinalizer } from './garbage.ts';
 
 type Claim = Stored<PersistentVolumeClaim>;
 
+/** Marks a claim that has not named its volume itself. */
+const BOUND_BY_CONTROLLER = 'pv.kubernetes.io/bound-by-controller';
+
 /** The names of the claims that a pod mounts. */
 export function claimsOf({ spec }: Stored<Pod>): string[] {
   return (spec?.volumes ?? []).flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []);
@@ -37,25 +40,31 @@ function isInUse(api: ApiServer, { metadata: { namespace, name } }: Claim): bool
     .some((pod) => pod.spec?.nodeName !== undefined && claimsOf(pod).includes(name));
 }
 
-/** A claim gets the free volume that it names or that is reserved for its name, or else a new one as soon as a pod mounts it. */
-function bind(api: ApiServer, { metadata, spec, status }: Claim): void {
-  if (status?.phase === 'Bound') return;
+function bind(api: ApiServer, claim: Claim): void {
+  const volume = claim.status?.phase === 'Bound' ? undefined : volumeFor(api, claim);
+  if (volume === undefined) return;
+  const { metadata, spec } = claim;
   const { namespace, name, uid } = metadata;
-  const reserved = api.list(PersistentVolume).find((volume) => isFreeFor(volume, metadata, spec?.volumeName));
-  const isWanted =
-    spec?.volumeName === undefined &&
-    api.list(Pod, { namespace }).some((pod) => claimsOf(pod).includes(name));
-  if (reserved === undefined && !isWanted) return;
-  const volume =
-    reserved ??
-    api.create(PersistentVolume, {
-      metadata: { name: `pvc-${uid}` },
-      spec: { persistentVolumeReclaimPolicy: 'Delete' },
-    });
   api.patch(PersistentVolume, volume.metadata, { spec: { claimRef: { namespace, name, uid } } });
   api.patchStatus(PersistentVolume, volume.metadata, { phase: 'Bound' });
-  api.patch(PersistentVolumeClaim, metadata, { spec: { volumeName: volume.metadata.name } });
+  const annotations = spec?.volumeName === undefined ? { [BOUND_BY_CONTROLLER]: 'yes' } : undefined;
+  api.patch(PersistentVolumeClaim, metadata, {
+    metadata: { annotations },
+    spec: { volumeName: volume.metadata.name },
+  });
   api.patchStatus(PersistentVolumeClaim, metadata, { phase: 'Bound', capacity: spec?.resources?.requests });
+}
+
+/** The free volume that a claim names or that is reserved for its name, or else a new one as soon as a pod mounts the claim. */
+function volumeFor(api: ApiServer, { metadata, spec }: Claim): Stored<PersistentVolume> | undefined {
+  const { namespace, name, uid } = metadata;
+  const free = api.list(PersistentVolume).find((volume) => isFreeFor(volume, metadata, spec?.volumeName));
+  if (free !== undefined || spec?.volumeName !== undefined) return free;
+  if (!api.list(Pod, { namespace }).some((pod) => claimsOf(pod).includes(name))) return undefined;
+  return api.create(PersistentVolume, {
+    metadata: { name: `pvc-${uid}` },
+    spec: { persistentVolumeReclaimPolicy: 'Delete' },
+  });
 }
 
 /** @param wanted the name of the volume that the claim asks for */
