@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
+import { ApiFixture } from '../simulation/kubernetes/api-fixture.ts';
 import { Applier, desired, matches } from './apply.ts';
-import type { KubeClient } from './client.ts';
 import { ServiceAccount } from './kinds.ts';
-import { keyOf, stored, type KubeObject, type KubeManifest, type Ref, type Stored } from './object.ts';
+import { stored } from './object.ts';
 
 const service = {
   metadata: { name: 'main', uid: '1', labels: { app: 'bao', added: 'x' } },
@@ -29,41 +29,36 @@ test.each([
 });
 
 /** Objects that no informer knows, and an applier for them. */
-function shelf(...names: readonly string[]): { objects: Map<string, Stored<KubeObject>>; applier: Applier } {
-  const objects = new Map(names.map((name) => [name, stored(ServiceAccount, { metadata: { name } })]));
-  const client: Pick<KubeClient, 'get' | 'apply'> = {
-    get: (_kind, ref: Ref) => Promise.resolve(objects.get(keyOf(ref)) as never),
-    apply: (kind, object: KubeManifest<KubeObject>) => {
-      const written = stored(kind, object);
-      objects.set(keyOf(written.metadata), written);
-      return Promise.resolve(written as never);
-    },
-  };
-  const options = { client: client as KubeClient, name: 'shelf', annotation: 'test/applied', informers: [] };
-  return { objects, applier: new Applier(options) };
+function shelf(...names: readonly string[]): { kube: ApiFixture; applier: Applier } {
+  const kube = new ApiFixture();
+  for (const name of names) kube.put(ServiceAccount, { metadata: { name } });
+  const options = { client: kube.client, name: 'shelf', annotation: 'test/applied', informers: [] };
+  return { kube, applier: new Applier(options) };
 }
 
 const Shelf = { apiVersion: 'test/v1', kind: 'Shelf', plural: 'shelves', namespaced: false };
 const owner = stored(Shelf, { metadata: { name: 'mine', uid: '1' } });
-const account = (name: string) => desired(ServiceAccount, { metadata: { name } });
+const account = (name: string, labels?: Record<string, string>) =>
+  desired(ServiceAccount, { metadata: { namespace: 'team', name, labels } });
 const { signal } = new AbortController();
 
 test('a foreign object is not taken over', async () => {
-  const { objects, applier } = shelf('admin');
+  const { kube, applier } = shelf('admin');
+  const admin = kube.get(ServiceAccount, 'admin');
   await expect(applier.apply(owner, [account('new'), account('admin')], signal)).rejects.toMatchObject({
     code: 'config',
     message: 'ServiceAccount admin already exists, and was not created by the operator',
     hint: 'Delete it if nothing needs it, or use another name for the Shelf.',
   });
-  expect([...objects.values()].map(({ metadata }) => metadata)).toEqual([{ name: 'admin' }]);
+  expect(kube.api.list(ServiceAccount)).toEqual([admin]);
 });
 
 test('our own object is updated even before an informer has seen it', async () => {
   const { applier } = shelf();
-  expect(await applier.apply(owner, [account('new')], signal)).toEqual(['applied ServiceAccount new']);
+  expect(await applier.apply(owner, [account('new')], signal)).toEqual(['applied ServiceAccount team/new']);
   expect(await applier.apply(owner, [account('new')], signal)).toEqual([]);
-  const labelled = desired(ServiceAccount, { metadata: { name: 'new', labels: { a: 'b' } } });
-  expect(await applier.apply(owner, [labelled], signal)).toEqual(['applied ServiceAccount new']);
+  const labelled = account('new', { a: 'b' });
+  expect(await applier.apply(owner, [labelled], signal)).toEqual(['applied ServiceAccount team/new']);
 });
 
 test('an object is not given to another owner, but to its recreated owner', async () => {
@@ -76,15 +71,15 @@ test('an object is not given to another owner, but to its recreated owner', asyn
     hint: 'Use another name for the Shelf other.',
   });
   const again = stored(Shelf, { metadata: { name: 'mine', uid: '3' } });
-  expect(await applier.apply(again, [account('main')], signal)).toEqual(['applied ServiceAccount main']);
+  expect(await applier.apply(again, [account('main')], signal)).toEqual(['applied ServiceAccount team/main']);
 });
 
 test('an optional object that cannot be applied does not block the others', async () => {
-  const { objects, applier } = shelf('admin');
+  const { kube, applier } = shelf('admin');
   const reported: string[] = [];
   const admin = { ...account('admin'), refused: ({ message }: Error) => reported.push(message) };
   await applier.apply(owner, [admin, account('new')], signal);
   expect(reported).toEqual(['ServiceAccount admin already exists, and was not created by the operator']);
-  expect([...objects.keys()]).toEqual(['admin', 'new']);
-  expect(objects.get('admin')?.metadata.annotations).toBeUndefined();
+  expect(kube.all()).toEqual(['ServiceAccount team/admin', 'ServiceAccount team/new']);
+  expect(kube.get(ServiceAccount, 'admin')?.metadata.annotations).toBeUndefined();
 });

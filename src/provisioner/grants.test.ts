@@ -1,10 +1,9 @@
 import { expect, test } from '@jest/globals';
 import { API_VERSION } from '../api/cluster/resource.ts';
 import type { OpenBaoTenant } from '../api/tenant.ts';
-import type { KubeClient } from '../kube/client.ts';
-import { KubeFailure } from '../kube/failure.ts';
 import { ResourceQuota } from '../kube/kinds.ts';
 import { stored, type Stored } from '../kube/object.ts';
+import { ApiFixture } from '../simulation/kubernetes/api-fixture.ts';
 import { Grants } from './grants.ts';
 import { OpenBaoTenants } from './tenant.ts';
 
@@ -18,24 +17,15 @@ function tenantIn(namespace: string, pods: string): Stored<OpenBaoTenant> {
 /** Applies the quotas of these tenants, and returns the result. */
 async function limit(
   ...tenants: Stored<OpenBaoTenant>[]
-): Promise<{ readonly limits: Record<string, string | undefined>; readonly refused: readonly string[] }> {
-  const limits: Record<string, string | undefined> = {};
+): Promise<{ readonly limits: Record<string, unknown>; readonly refused: readonly string[] }> {
+  const kube = new ApiFixture('team-a');
   // The existing quota has an extra limit.
-  const hard = { pods: '2', services: '1' };
   const labels = { 'app.kubernetes.io/managed-by': 'openbao-provisioner' };
   const metadata = { namespace: 'team-a', name: 'openbao-team-a', labels };
-  const before = stored(ResourceQuota, { metadata, spec: { hard } });
-  const client = {
-    list: () => Promise.resolve([before]),
-    delete: () => Promise.resolve(true),
-    apply: (_kind: unknown, quota: ResourceQuota) => {
-      const pods = quota.spec?.hard?.pods;
-      if (pods === 'none') return Promise.reject(KubeFailure.refused('apply', { reason: 'Invalid' }));
-      limits[quota.metadata?.name ?? ''] = pods;
-      return Promise.resolve();
-    },
-  };
-  const grants = new Grants(client as unknown as KubeClient, GRANTEE);
+  await kube.client.apply(ResourceQuota, { metadata, spec: { hard: { pods: '2', services: '1' } } });
+  const limits: Record<string, unknown> = {};
+  kube.afterWrite = ({ name }) => (limits[name] = kube.get(ResourceQuota, name)?.spec?.hard);
+  const grants = new Grants(kube.client, GRANTEE);
   const refused = await grants.limit('team-a', tenants, new AbortController().signal);
   return { limits, refused: [...refused.keys()].map(({ metadata }) => metadata.namespace) };
 }
@@ -43,8 +33,8 @@ async function limit(
 test('the owners of a namespace cannot replace a quota of the operator by one of the same name', async () => {
   const { limits, refused } = await limit(tenantIn('team-a', '1000'), tenantIn('openbao-system', '2'));
   expect(Object.entries(limits)).toEqual([
-    ['openbao-team-a', '2'],
-    ['own-openbao-team-a', '1000'],
+    ['openbao-team-a', { pods: '2' }],
+    ['own-openbao-team-a', { pods: '1000' }],
   ]);
   expect(refused).toEqual([]);
 });
@@ -54,8 +44,8 @@ test('a rejected quota does not block the others', async () => {
     ['team-a', 'openbao-system'],
     ['openbao-system', 'team-a'],
   ] as const) {
-    const { limits, refused } = await limit(tenantIn(broken, 'none'), tenantIn(well, '2'));
-    expect(Object.values(limits)).toEqual(['2']);
+    const { limits, refused } = await limit(tenantIn(broken, '1.5'), tenantIn(well, '2'));
+    expect(Object.values(limits)).toEqual([{ pods: '2' }]);
     expect(refused).toEqual([broken]);
   }
 });

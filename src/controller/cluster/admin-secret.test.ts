@@ -4,18 +4,19 @@ import { Secret } from '../../kube/kinds.ts';
 import { textIn } from '../../kube/secret-value.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { labelsOf } from '../../model/names.ts';
-import { MemoryKube } from '../testing/memory-kube.ts';
+import { Refusal } from '../../simulation/kubernetes/objects.ts';
+import { OperatorFixture } from '../testing/operator-fixture.ts';
 
 const REQUEST = { name: 'mounts', operation: 'read', path: 'sys/mounts' };
 const POLICY = 'sys/policies/acl/openbao-operator-first-login';
 
-const textOf = (kube: MemoryKube, name: string, key: string): string | undefined =>
+const textOf = (kube: OperatorFixture, name: string, key: string): string | undefined =>
   textIn(kube.get(Secret, name) ?? {}, key);
-const conditionOf = (kube: MemoryKube, wanted: string): Condition | undefined =>
+const conditionOf = (kube: OperatorFixture, wanted: string): Condition | undefined =>
   kube.get(OpenBaoClusters, 'bao')?.status?.conditions?.find(({ type }) => type === wanted);
 
-async function created(spec: object, password?: string): Promise<MemoryKube> {
-  const kube = new MemoryKube();
+async function created(spec: object, password?: string): Promise<OperatorFixture> {
+  const kube = new OperatorFixture();
   if (password !== undefined) kube.put(Secret, { metadata: { name: 'bao-admin' }, stringData: { password } });
   kube.putCluster('bao', spec);
   await kube.reconcile('bao');
@@ -43,7 +44,12 @@ describe('a new cluster', () => {
   });
 
   test('is stalled if backups could not log in, since Kubernetes hides its keys', async () => {
-    const kube = await created({ backup: { target: { bucket: 'b' } } });
+    const kube = new OperatorFixture();
+    kube.beforeRequest = ({ kind }) => {
+      if (kind === '') throw new Refusal(404, 'NotFound', 'the server could not find the requested resource');
+    };
+    kube.putCluster('bao', { backup: { target: { bucket: 'b' } } });
+    await kube.reconcile('bao');
     expect(conditionOf(kube, 'Stalled')?.message).toContain('cannot create the login of backups');
     expect(kube.get(Secret, 'bao-bootstrap')).toBeUndefined();
   });
@@ -61,7 +67,7 @@ describe('a new cluster', () => {
 
 /** A cluster whose maintenance is due, and the passwords that OpenBao is given. */
 async function maintained(state: 'unused' | 'used' | 'their own' | 'forbidden', password?: string) {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   const passwords: unknown[] = [];
   const description = state === 'their own' ? '' : 'First administrator, created by the OpenBao operator';
   const responses: Record<string, { status?: number; body: unknown }> = {
@@ -125,7 +131,7 @@ test.each([
 ])(
   'with profile %s and a Secret labelled %j, ProductionReady asks for another password: %s',
   async (profile, labels, asks) => {
-    const kube = new MemoryKube();
+    const kube = new OperatorFixture();
     kube.put(Secret, { metadata: { name: 'bao-admin', labels }, stringData: { password: 'p' } });
     kube.putCluster('bao', { profile, paused: true }, { initialized: true });
     await kube.reconcile('bao');

@@ -2,12 +2,17 @@ import { expect, test } from '@jest/globals';
 import { Secret } from '../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { issueCertificate, makeAuthority } from '../manifests/certificates.ts';
-import { MemoryKube } from '../testing/memory-kube.ts';
+import { OperatorFixture } from '../testing/operator-fixture.ts';
 
 const daysFromNow = (days: number): Date => new Date(Date.parse('2026-12-18T10:00:00Z') + days * 86_400_000);
 
 /** Puts a certificate and its CA into a Secret. They have so many days left. */
-async function putCertificate(kube: MemoryKube, name: string, days: number, caDays = 3_000): Promise<void> {
+async function putCertificate(
+  kube: OperatorFixture,
+  name: string,
+  days: number,
+  caDays = 3_000,
+): Promise<void> {
   const authority = await makeAuthority('team/bao', daysFromNow(caDays - 3_650));
   const expired = await makeAuthority('team/bao', daysFromNow(-4_000));
   const { certificate, key } = await issueCertificate(authority, ['bao'], daysFromNow(days - 365));
@@ -18,14 +23,14 @@ async function putCertificate(kube: MemoryKube, name: string, days: number, caDa
   });
 }
 
-async function reconciled(kube: MemoryKube) {
+async function reconciled(kube: OperatorFixture) {
   await kube.reconcile('bao');
   const { certificateExpiry, conditions = [] } = kube.get(OpenBaoClusters, 'bao')?.status ?? {};
   return { certificateExpiry, ...conditions.find(({ type }) => type === 'CertificatesValid') };
 }
 
-function clusterWith(spec: object = {}): MemoryKube {
-  const kube = new MemoryKube();
+function clusterWith(spec: object = {}): OperatorFixture {
+  const kube = new OperatorFixture();
   kube.putCluster('bao', { replicas: 1, version: '2.6.2', ...spec }, { initialized: true });
   kube.putSealKey('bao');
   return kube;

@@ -21,18 +21,23 @@ const POLICY = 'sys/policies/acl/openbao-operator-emergency';
 const KMS = { unseal: { type: 'transit', config: { address: 'https://localhost' } } };
 
 /** The context of the cluster after a change of it. */
-function changed({ kube }: WithLogins, patch: object): Promise<ClusterContext> {
-  return kube.operator.client
-    .patch(OpenBaoClusters, { namespace: 'team', name: 'bao' }, { ...patch })
+function changed(
+  { kube }: WithLogins,
+  { status = {}, ...patch }: { readonly status?: object; readonly [field: string]: unknown },
+): Promise<ClusterContext> {
+  const ref = { namespace: 'team', name: 'bao' };
+  kube.api.patchStatus(OpenBaoClusters, ref, status);
+  return kube.client
+    .patch(OpenBaoClusters, ref, patch)
     .then((cluster) => contextOf(kube.operator, cluster, new AbortController().signal));
 }
 
 /** Annotates the cluster as the plugin does. */
 async function request(cluster: WithLogins, fields: Partial<EmergencyRequest> | string = {}) {
-  const usual = { uid: 'uid', time: cluster.kube.operator.now(), publicKey, user: 'on call' };
+  const usual = { uid: 'cluster-bao', time: cluster.kube.operator.now(), publicKey, user: 'on call' };
   const text = typeof fields === 'string' ? fields : encodeRequest({ ...usual, ...fields });
   const ctx = await changed(cluster, {
-    metadata: { uid: 'uid', annotations: { [EMERGENCY_REQUEST]: text } },
+    metadata: { annotations: { [EMERGENCY_REQUEST]: text } },
   });
   const response = () => responseIn(cluster.kube.get(Secret, RESPONSE), text);
   return { ctx, response };
@@ -48,7 +53,7 @@ async function logIn(cluster: WithLogins) {
 const emergencyTokens = ({ logins }: WithLogins) => [...logins.tokens.values()].filter(({ body }) => body);
 
 async function condition(cluster: WithLogins, patch: object = {}) {
-  const ctx = await changed(cluster, patch);
+  const ctx = await changed(cluster, { ...patch });
   cluster.kube.operator.maintenanceSchedule.forget(ctx.cluster.metadata);
   const { findings, requeueAfter } = await maintainRaft(ctx, { ready: ['bao-0'], shrinks: false });
   expect(requeueAfter).toBe(600_000);

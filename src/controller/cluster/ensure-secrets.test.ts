@@ -2,14 +2,14 @@ import { expect, test } from '@jest/globals';
 import { Secret } from '../../kube/kinds.ts';
 import type { KubeManifest } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
-import { MemoryKube } from '../testing/memory-kube.ts';
+import { OperatorFixture } from '../testing/operator-fixture.ts';
 
 const KEPT = ['bao-unseal-key', 'bao-ca'];
 
 test('the seal key and the CA stay or go as the volumes do, whatever was wanted at first', async () => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   const owners = () => KEPT.map((name) => kube.get(Secret, name)?.metadata.ownerReferences ?? []);
-  const itself = [expect.objectContaining({ kind: 'OpenBaoCluster', uid: 'cluster bao' })];
+  const itself = [expect.objectContaining({ kind: 'OpenBaoCluster', uid: 'cluster-bao' })];
   for (const deletionPolicy of ['Delete', 'Retain', 'Delete']) {
     kube.putCluster('bao', { deletionPolicy, tls: {} });
     await kube.reconcile('bao');
@@ -18,7 +18,7 @@ test('the seal key and the CA stay or go as the volumes do, whatever was wanted 
 }, 60_000);
 
 test('a cluster that is made again without its seal key waits for it', async () => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   kube.putCluster('bao', {});
   kube.putVolume('bao', 'bao-1', { 'openbao.org/set-up': 'true' });
   await kube.reconcile('bao');
@@ -29,7 +29,7 @@ test('a cluster that is made again without its seal key waits for it', async () 
 });
 
 /** The message of the condition Stalled. */
-const stalledIn = (kube: MemoryKube) =>
+const stalledIn = (kube: OperatorFixture) =>
   kube.get(OpenBaoClusters, 'bao')?.status?.conditions?.find(({ type }) => type === 'Stalled');
 
 test.each([
@@ -37,7 +37,7 @@ test.each([
   ['tls.crt', 'Cg==', 'empty'],
   ['tls.key', undefined, 'missing'],
 ])('a certificate of the user whose %s is %j counts as incomplete', async (key, value, how) => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   kube.putCluster('bao', { replicas: 1 });
   const secret = kube.get(Secret, 'tls');
   kube.put(Secret, { metadata: { name: 'tls' }, data: { ...secret?.data, [key]: value as string } });
@@ -49,7 +49,7 @@ test.each([
 });
 
 test.each(['bao-unseal-key', 'bao-ca'])('an empty Secret %s is reported, and left as it is', async (name) => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   const before = kube.put(Secret, { metadata: { name }, data: { key: '', 'tls.crt': '', 'tls.key': '' } });
   kube.putCluster('bao', { tls: {} });
   await kube.reconcile('bao');
@@ -61,7 +61,7 @@ test.each(['bao-unseal-key', 'bao-ca'])('an empty Secret %s is reported, and lef
 });
 
 test('a seal key that was copied from another cluster does not go with that one', async () => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   kube.putCluster('bao', { deletionPolicy: 'Delete' });
   await kube.reconcile('bao');
   // As in the guide.
@@ -73,15 +73,15 @@ test('a seal key that was copied from another cluster does not go with that one'
   expect(copy?.data).toEqual(key?.data);
   expect(copy?.metadata).toMatchObject({
     labels: { 'app.kubernetes.io/instance': 'copy', 'app.kubernetes.io/managed-by': 'openbao-operator' },
-    ownerReferences: [],
   });
+  expect(copy?.metadata.ownerReferences).toBeUndefined();
 });
 
 test.each([
   ['manually', []],
   ['by another operator', [{ apiVersion: 'v1', kind: 'ExternalSecret', name: 'key', uid: '1' }]],
 ])('a seal key that was made %s is left as it is', async (_how, ownerReferences) => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   const metadata = { name: 'bao-unseal-key', ownerReferences };
   const before = kube.put(Secret, { metadata, data: { key: 'a2V5' } });
   kube.putCluster('bao', { deletionPolicy: 'Delete' });

@@ -4,15 +4,15 @@ import { merge } from '../../api/testing/examples.ts';
 import { CronJob, Job } from '../../kube/kinds.ts';
 import { OpenBaoRestores } from '../../model/restores.ts';
 import { endJob } from '../testing/end-job.ts';
-import { MemoryKube } from '../testing/memory-kube.ts';
+import { OperatorFixture } from '../testing/operator-fixture.ts';
 
 const SHORTEST = { replicas: 1, backup: { schedule: '0 3 * * *', target: { bucket: 'backups' } } };
 const EMPTY = { inventory: { count: 0, bytes: 0 }, recent: [] };
 const TIME = '2026-12-18T09:00:00Z';
 
 /** A cluster that serves, and whose bucket is being listed. */
-async function serving(spec: object = {}, login: 'True' | 'False' = 'True'): Promise<MemoryKube> {
-  const kube = new MemoryKube();
+async function serving(spec: object = {}, login: 'True' | 'False' = 'True'): Promise<OperatorFixture> {
+  const kube = new OperatorFixture();
   const condition = {
     type: 'BackupLogin',
     status: login,
@@ -30,10 +30,10 @@ async function serving(spec: object = {}, login: 'True' | 'False' = 'True'): Pro
   return kube;
 }
 
-const firstBackups = (kube: MemoryKube): string[] =>
+const firstBackups = (kube: OperatorFixture): string[] =>
   kube.all().flatMap((name) => /^Job team\/(bao-first-.*)/.exec(name)?.[1] ?? []);
 
-async function afterListing(kube: MemoryKube, report: object): Promise<string[]> {
+async function afterListing(kube: OperatorFixture, report: object): Promise<string[]> {
   endJob(kube, 'bao-inventory', report);
   await kube.reconcile('bao');
   return firstBackups(kube);
@@ -75,7 +75,7 @@ test('none starts while backups cannot log in', async () => {
 test('none starts while a restore is pending', async () => {
   const kube = await serving();
   const restore = { apiVersion: API_VERSION, kind: 'OpenBaoRestore', metadata: { name: 'in' } };
-  kube.put(OpenBaoRestores, { ...restore, spec: { cluster: 'bao' } } as never);
+  kube.put(OpenBaoRestores, { ...restore, spec: { cluster: 'bao' } });
   expect(await afterListing(kube, EMPTY)).toEqual([]);
 });
 

@@ -3,7 +3,7 @@ import { ConfigMap, PersistentVolumeClaim, Pod } from '../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { digestOf } from '../../model/seal-keys.ts';
 import { contextOf } from '../model/context.ts';
-import { MemoryKube } from '../testing/memory-kube.ts';
+import { OperatorFixture } from '../testing/operator-fixture.ts';
 import { markBeforeRestore } from './mark-seal-keys.ts';
 import { deleteMember } from './replace.ts';
 
@@ -13,7 +13,7 @@ const { signal } = new AbortController();
 
 /** A cluster with one member whose seal key changes from `old` to `new`. */
 class KeyChange {
-  readonly kube = new MemoryKube();
+  readonly kube = new OperatorFixture();
 
   static async start(): Promise<KeyChange> {
     const change = new KeyChange();

@@ -2,13 +2,13 @@ import { expect, test } from '@jest/globals';
 import { KubeFailure } from '../../kube/failure.ts';
 import { KubeEvent, StatefulSet } from '../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
-import { MemoryKube } from '../testing/memory-kube.ts';
+import { OperatorFixture } from '../testing/operator-fixture.ts';
 
 const REFUSAL = 'pods "bao-0" is forbidden: failed quota: team: must specify limits.cpu for: openbao';
 
 /** A new cluster whose first member gets no pod. */
-async function withoutPod(prepare: (kube: MemoryKube) => void): Promise<string | undefined> {
-  const kube = new MemoryKube();
+async function withoutPod(prepare: (kube: OperatorFixture) => void): Promise<string | undefined> {
+  const kube = new OperatorFixture();
   kube.putCluster('bao', { replicas: 1 });
   await kube.reconcile('bao');
   prepare(kube);
@@ -16,7 +16,7 @@ async function withoutPod(prepare: (kube: MemoryKube) => void): Promise<string |
   return kube.get(OpenBaoClusters, 'bao')?.status?.conditions?.find(({ type }) => type === 'Ready')?.message;
 }
 
-const failedAt = (time: string) => (kube: MemoryKube) => {
+const failedAt = (time: string) => (kube: OperatorFixture) => {
   const uid = kube.get(StatefulSet, 'bao')?.metadata.uid;
   kube.put(KubeEvent, {
     metadata: { name: 'bao.1' },
@@ -41,7 +41,7 @@ test('an old refusal is not reported for a new pod', async () => {
 test.each([400, 403, 500])(
   'where events cannot be read (%d) the status has the command to run',
   async (code) => {
-    const refuse = (kube: MemoryKube) =>
+    const refuse = (kube: OperatorFixture) =>
       Object.assign(kube.operator.client, {
         list: () => Promise.reject(KubeFailure.refused('list Events', { code })),
       });

@@ -5,7 +5,7 @@ import { CronJob, Job } from '../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { labelsOf } from '../../model/names.ts';
 import { OpenBaoRestores } from '../../model/restores.ts';
-import { MemoryKube } from '../testing/memory-kube.ts';
+import { OperatorFixture } from '../testing/operator-fixture.ts';
 
 const running = {
   initialized: true,
@@ -14,8 +14,8 @@ const running = {
 const spec = merge(SMALLEST.spec, { paused: true, backup: { schedule: '0 3 * * *' } });
 
 /** A cluster whose backups were paused before, and whose members are all away. It is paused unless `more` overrides that. */
-function paused(status: object, more: object = {}): MemoryKube {
-  const kube = new MemoryKube();
+function paused(status: object, more: object = {}): OperatorFixture {
+  const kube = new OperatorFixture();
   kube.putSealKey('bao');
   kube.putCluster('bao', merge(spec, more), status);
   for (const member of ['bao-0', 'bao-1', 'bao-2']) kube.putMember('bao', member, { ready: false });
@@ -28,7 +28,7 @@ function paused(status: object, more: object = {}): MemoryKube {
 }
 
 /** Whether the CronJob and the Job are still paused. */
-async function suspendedIn(kube: MemoryKube): Promise<unknown[]> {
+async function suspendedIn(kube: OperatorFixture): Promise<unknown[]> {
   await kube.reconcile('bao');
   return [kube.get(CronJob, 'bao-backup')?.spec.jobTemplate, kube.get(Job, 'early')].map(
     (job) => job?.spec?.suspend === true && job.metadata?.annotations?.['openbao.org/held'] === 'true',

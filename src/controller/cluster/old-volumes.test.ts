@@ -4,7 +4,7 @@ import { PersistentVolumeClaim, Pod } from '../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { labelsOf, memberNames } from '../../model/names.ts';
 import { ACCEPT_VOLUME, RESCUED } from '../../model/old-volumes.ts';
-import { MemoryKube } from '../testing/memory-kube.ts';
+import { OperatorFixture } from '../testing/operator-fixture.ts';
 import { STOPPED } from './old-volumes.ts';
 
 const RECORD = JSON.stringify({ volumes: ['old'], newestClaim: '2026-12-18T09:00:00Z' });
@@ -13,14 +13,17 @@ const UID = 'b01eac5c-bebf-4e04-8d36-2e1f6ab4c6d2';
 const BOUND = { 'pv.kubernetes.io/bound-by-controller': 'yes' };
 
 /** Stores a new claim for `bao-2`. */
-function putClaim(kube: MemoryKube, spec: object, more: object = {}): void {
+function putClaim(kube: OperatorFixture, spec: object, more: object = {}): void {
   const metadata = { labels: labelsOf('bao', 'server'), creationTimestamp: '2026-12-18T09:30:00Z', ...more };
   kube.put(PersistentVolumeClaim, { metadata: { name: 'data-bao-2', ...metadata }, spec });
 }
 
 /** Three members that serve. By default `bao-1` has survived a rescue. */
-async function rescued(spec: object = {}, annotations: object = { [RESCUED]: RECORD }): Promise<MemoryKube> {
-  const kube = new MemoryKube();
+async function rescued(
+  spec: object = {},
+  annotations: object = { [RESCUED]: RECORD },
+): Promise<OperatorFixture> {
+  const kube = new OperatorFixture();
   kube.putSealKey('bao');
   kube.putCluster('bao', { replicas: 3 }, { initialized: true });
   await kube.reconcile('bao');
@@ -37,7 +40,7 @@ async function rescued(spec: object = {}, annotations: object = { [RESCUED]: REC
   return kube;
 }
 
-async function reconcile(kube: MemoryKube) {
+async function reconcile(kube: OperatorFixture) {
   await kube.reconcile('bao');
   const { conditions = [] } = kube.get(OpenBaoClusters, 'bao')?.status ?? {};
   const [ready, stalled] = ['Ready', 'Stalled'].map((name) => conditions.find(({ type }) => type === name));

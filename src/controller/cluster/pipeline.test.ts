@@ -8,7 +8,7 @@ import { labelsOf, type Component } from '../../model/names.ts';
 import { OpenBaoRestores } from '../../model/restores.ts';
 import { SUSPENDED_BY_OPERATOR } from '../manifests/backup-cron-job.ts';
 import { endJob } from '../testing/end-job.ts';
-import { afterEachWrite, MemoryKube } from '../testing/memory-kube.ts';
+import { afterEachWrite, OperatorFixture } from '../testing/operator-fixture.ts';
 
 const BACKUP = {
   rehearsal: { afterBackups: 1, schedule: '0 5 * * 0' },
@@ -38,23 +38,23 @@ const REHEARSED = {
   seconds: 9,
 };
 
-const changeSpec = (spec: object) => (kube: MemoryKube) =>
+const changeSpec = (spec: object) => (kube: OperatorFixture) =>
   kube.put(OpenBaoClusters, merge(kube.get(OpenBaoClusters, 'bao'), { spec }) as never);
 
-function startRestore(kube: MemoryKube): void {
+function startRestore(kube: OperatorFixture): void {
   const restore = { apiVersion: API_VERSION, kind: 'OpenBaoRestore', metadata: { name: 'undo' } };
   kube.put(OpenBaoRestores, {
     ...restore,
     spec: { cluster: 'bao' },
     status: { phase: 'Preparing' },
-  } as never);
+  });
 }
 
 interface Scenario {
   readonly mode: string;
   readonly spec: object;
   /** Puts a cluster that has been running into the mode. */
-  readonly enter?: (kube: MemoryKube) => unknown;
+  readonly enter?: (kube: OperatorFixture) => unknown;
   /** Whether backups may run. */
   readonly resumes: boolean;
   /** Whether a rehearsal that is due starts. */
@@ -84,8 +84,8 @@ const SCENARIOS: Scenario[] = [
 ];
 
 /** A cluster in the mode of a scenario, without any run but its first listing. */
-async function clusterIn({ spec, enter }: Scenario): Promise<MemoryKube> {
-  const kube = new MemoryKube();
+async function clusterIn({ spec, enter }: Scenario): Promise<OperatorFixture> {
+  const kube = new OperatorFixture();
   kube.putSealKey('bao');
   kube.put(Secret, { metadata: { name: 's3' }, stringData: { accessKeyId: 'a', secretAccessKey: 'b' } });
   kube.putCluster('bao', spec, { initialized: true });
@@ -98,9 +98,9 @@ async function clusterIn({ spec, enter }: Scenario): Promise<MemoryKube> {
   return kube;
 }
 
-function putJob(kube: MemoryKube, name: string, component: Component, more: object = {}): void {
+function putJob(kube: OperatorFixture, name: string, component: Component, more: object = {}): void {
   const ownerReferences = [
-    { apiVersion: API_VERSION, kind: 'OpenBaoCluster', name: 'bao', uid: 'cluster bao' },
+    { apiVersion: API_VERSION, kind: 'OpenBaoCluster', name: 'bao', uid: 'cluster-bao' },
   ];
   const annotations = { [TARGET]: kube.get(Job, 'bao-inventory')?.metadata.annotations?.[TARGET] };
   const metadata = { name, labels: labelsOf('bao', component), annotations, ownerReferences };
@@ -108,7 +108,7 @@ function putJob(kube: MemoryKube, name: string, component: Component, more: obje
 }
 
 /** A backup that has ended, while a sidecar keeps its pod running. */
-function endBackup(kube: MemoryKube): void {
+function endBackup(kube: OperatorFixture): void {
   putJob(kube, 'backup', 'backup');
   endJob(kube, 'backup', { backup: MADE, inventory: { count: 1, bytes: 1 } });
   const pod = kube.get(Pod, 'backup-pod');
@@ -120,7 +120,7 @@ function endBackup(kube: MemoryKube): void {
 }
 
 /** A failed backup and a rehearsal that have ended, and a backup that the operator has suspended. */
-function endOthers(kube: MemoryKube): void {
+function endOthers(kube: OperatorFixture): void {
   putJob(kube, 'failed', 'backup');
   endJob(kube, 'failed', { failure: { code: 'store-login', exitCode: 21, message: 'refused' } });
   putJob(kube, 'rehearsal', 'rehearsal');
@@ -131,9 +131,9 @@ function endOthers(kube: MemoryKube): void {
   });
 }
 
-const statusOf = (kube: MemoryKube) => kube.get(OpenBaoClusters, 'bao')?.status;
+const statusOf = (kube: OperatorFixture) => kube.get(OpenBaoClusters, 'bao')?.status;
 
-function stateOf(kube: MemoryKube) {
+function stateOf(kube: OperatorFixture) {
   return {
     backup: statusOf(kube)?.backup,
     conditions: statusOf(kube)?.conditions?.map(({ type, status, reason }) => `${type}=${status}: ${reason}`),
@@ -146,8 +146,8 @@ function stateOf(kube: MemoryKube) {
 }
 
 /** Interrupts a reconcile after each write, then reconciles twice more. All must end in the same state, which is returned. */
-async function recoverAfterEachWrite(scenario: Scenario, endRuns: (kube: MemoryKube) => void) {
-  const prepare = async (): Promise<MemoryKube> => {
+async function recoverAfterEachWrite(scenario: Scenario, endRuns: (kube: OperatorFixture) => void) {
+  const prepare = async (): Promise<OperatorFixture> => {
     const kube = await clusterIn(scenario);
     endRuns(kube);
     return kube;

@@ -2,25 +2,25 @@ import { expect, test } from '@jest/globals';
 import { merge, SMALLEST } from '../../api/testing/examples.ts';
 import { CronJob, StatefulSet } from '../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
-import { MemoryKube } from '../testing/memory-kube.ts';
+import { OperatorFixture } from '../testing/operator-fixture.ts';
 
 const RESTRICTED = { runAsNonRoot: true, seccompProfile: { type: 'RuntimeDefault' } };
 
 /** The security contexts of members, backups and rehearsals after a reconcile on a platform. */
-async function contextsOn(platform: string, kube: MemoryKube): Promise<unknown[]> {
+async function contextsOn(platform: string, kube: OperatorFixture): Promise<unknown[]> {
   Object.assign(kube.operator.settings, { platform });
   await kube.reconcile('bao');
   const jobs = ['bao-backup', 'bao-rehearsal'].map((name) => kube.get(CronJob, name)?.spec.jobTemplate);
   return [kube.get(StatefulSet, 'bao'), ...jobs].map((one) => one?.spec?.template.spec?.securityContext);
 }
 
-function newCluster(spec: object = {}): MemoryKube {
-  const kube = new MemoryKube();
+function newCluster(spec: object = {}): OperatorFixture {
+  const kube = new OperatorFixture();
   kube.putCluster('bao', merge(SMALLEST.spec, { backup: { rehearsal: {} }, ...spec }));
   return kube;
 }
 
-function initialize(kube: MemoryKube): void {
+function initialize(kube: OperatorFixture): void {
   kube.putVolume('bao', 'bao-0');
   kube.put(
     OpenBaoClusters,

@@ -3,7 +3,7 @@ import { specOf } from '../../api/cluster/resource.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import type { Member } from '../../model/members.ts';
 import { member } from '../testing/member.ts';
-import { MemoryKube } from '../testing/memory-kube.ts';
+import { OperatorFixture } from '../testing/operator-fixture.ts';
 import { clusterFindings } from './member-findings.ts';
 
 const EMPTY = { ready: false, empty: true, idle: true, sealed: true };
@@ -48,7 +48,7 @@ test('an empty member is not called sealed', () => {
 });
 
 test('of several survivors the one with the newest data is named, in place of any advice to delete a volume', async () => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   const notJoined = {
     type: 'MembersJoined',
     status: 'False',
@@ -77,7 +77,7 @@ test.each([
   ['standby', 'QuorumLost'],
   ['active', 'Progressing'],
 ] as const)('a lone member that is labelled active and responds as %s gives %s', async (role, reason) => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   kube.putCluster('bao', { replicas: 3 }, { initialized: true });
   kube.putSealKey('bao');
   kube.openbao.join('bao-1');
@@ -101,7 +101,7 @@ test.each([
 ] as const)(
   'members that are labelled uninitialized and respond as %s, beside %j, give %s',
   async (state, serving: readonly string[], reason, message) => {
-    const kube = new MemoryKube();
+    const kube = new OperatorFixture();
     kube.putCluster('bao', { replicas: 3 }, { initialized: true });
     kube.putSealKey('bao');
     for (const name of ['bao-0', 'bao-1', 'bao-2']) {

@@ -4,7 +4,9 @@ import { merge, SMALLEST } from '../../api/testing/examples.ts';
 import { CronJob, PersistentVolumeClaim, Role, Secret, StatefulSet } from '../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { imageIn } from '../../model/server-pod.ts';
-import { afterEachWrite, MemoryKube } from '../testing/memory-kube.ts';
+import { merged } from '../../simulation/kubernetes/json.ts';
+import { afterEachWrite, OperatorFixture } from '../testing/operator-fixture.ts';
+import { later } from './init/testing/searches.ts';
 
 /** The mark of a volume with the data of a cluster that was set up to its end. */
 const SET_UP = { 'openbao.org/set-up': 'true' };
@@ -20,9 +22,9 @@ interface State {
 }
 
 /** How it looks after a reconcile that was interrupted after its first write, its second, and so on to a whole one. */
-function cutOff(prepare?: (kube: MemoryKube) => void): Promise<State[]> {
-  const newCluster = (): Promise<MemoryKube> => {
-    const kube = new MemoryKube();
+function cutOff(prepare?: (kube: OperatorFixture) => void): Promise<State[]> {
+  const newCluster = (): Promise<OperatorFixture> => {
+    const kube = new OperatorFixture();
     kube.putCluster('bao', { replicas: 3 });
     prepare?.(kube);
     return Promise.resolve(kube);
@@ -50,7 +52,7 @@ test('wherever a reconcile is interrupted, no further member finds anything to s
 });
 
 test('the volumes of all members that are ready are marked as set up', async () => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   kube.putCluster('bao', {}, { initialized: true });
   kube.putSealKey('bao');
   for (const ordinal of [0, 1, 2]) {
@@ -71,7 +73,7 @@ test('the volumes of all members that are ready are marked as set up', async () 
 test.each(['bao', 'bao-green'])(
   'a cluster that is made again finds its data in %s without the first volume',
   async (set) => {
-    const kube = new MemoryKube();
+    const kube = new OperatorFixture();
     kube.putCluster('bao', {});
     kube.putSealKey('bao');
     // Of members that came to take over, or whose volume was replaced a moment ago.
@@ -84,7 +86,7 @@ test.each(['bao', 'bao-green'])(
 );
 
 test('a cluster that is made again with fewer members begins with those that it had', async () => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   kube.putCluster('bao', { replicas: 1 });
   kube.putSealKey('bao');
   for (const ordinal of [0, 2]) kube.putVolume('bao', `bao-${ordinal}`, SET_UP);
@@ -93,7 +95,7 @@ test('a cluster that is made again with fewer members begins with those that it 
 });
 
 test('a cluster that is made again never has its data opened by an older version than that which led last', async () => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   kube.putSealKey('bao');
   kube.putCluster('bao', { version: '2.4.1' }, { initialized: true });
   kube.putVolume('bao', 'bao-0');
@@ -114,7 +116,11 @@ test('a cluster that is made again never has its data opened by an older version
 });
 
 test('a cluster that was stored without a version keeps the one that it runs when the default changes', async () => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
+  // Only an earlier CRD leaves a cluster without a spec: the present one has a default for it.
+  const { clusters } = kube.operator;
+  const get = clusters.get.bind(clusters);
+  clusters.get = (key) => merged(get(key) ?? {}, { spec: { version: null } }) as never;
   for (const [name, openbaoVersion] of Object.entries({ old: '2.4.0', new: '2.6.2' })) {
     Object.assign(kube.operator.settings, { openbaoVersion });
     kube.putCluster(name, {});
@@ -126,7 +132,7 @@ test('a cluster that was stored without a version keeps the one that it runs whe
 });
 
 test('volumes of another cluster are never taken for those of a set', async () => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   kube.putSealKey('bao');
   kube.putVolume('bao-green', 'bao-green-0', SET_UP);
   kube.putCluster('bao', { replicas: 1 });
@@ -145,8 +151,8 @@ test('volumes of another cluster are never taken for those of a set', async () =
 });
 
 /** A cluster with new members that were given up; one of them is not gone, and may stay for long. */
-async function withLeftover(): Promise<MemoryKube> {
-  const kube = new MemoryKube();
+async function withLeftover(): Promise<OperatorFixture> {
+  const kube = new OperatorFixture();
   kube.putSealKey('bao');
   const upgrade = { strategy: 'BlueGreen', preUpgradeSnapshot: false };
   const spec = merge(SMALLEST.spec, { replicas: 1, upgrade });
@@ -154,10 +160,11 @@ async function withLeftover(): Promise<MemoryKube> {
   await kube.reconcile('bao');
   kube.putMember('bao', 'bao-0', { ready: true });
   kube.putMember('bao', 'bao-green-0', { ready: false });
-  const ownerReferences = kube.get(StatefulSet, 'bao')?.metadata.ownerReferences;
+  const set = kube.get(StatefulSet, 'bao');
+  const ownerReferences = set?.metadata.ownerReferences;
   const annotations = { 'openbao.org/turn': '0', 'openbao.org/image': 'openbao:2.4.1' };
   const metadata = { name: 'bao-green', ownerReferences, annotations };
-  kube.put(StatefulSet, { metadata, spec: { replicas: 0, template: {}, serviceName: '', selector: {} } });
+  kube.put(StatefulSet, { metadata, spec: { ...set?.spec, replicas: 0, template: {} } });
   const conditions = [reconciling('2026-12-18T09:00:00Z')];
   kube.putCluster('bao', merge(spec, { version: '2.4.1' }), { initialized: true, conditions });
   await kube.reconcile('bao');
@@ -186,7 +193,7 @@ test('backups are made while a member that is to go hangs for an hour', async ()
 });
 
 test('members that are too many stay while one is away that is to remain', async () => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   kube.putCluster('bao', { replicas: 5 }, { initialized: true });
   kube.putSealKey('bao');
   await kube.reconcile('bao');
@@ -205,7 +212,7 @@ test('members that are too many stay while one is away that is to remain', async
 });
 
 test('members come back only when those that went are gone with their volumes', async () => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   kube.putSealKey('bao');
   const sizeWith = async (replicas: number) => {
     kube.putCluster('bao', { replicas }, { initialized: true });
@@ -221,7 +228,7 @@ test('members come back only when those that went are gone with their volumes', 
 });
 
 test('members that were scaled down without the operator come back at once, with their data', async () => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   kube.putCluster('bao', { replicas: 3 }, { initialized: true });
   kube.putSealKey('bao');
   await kube.reconcile('bao');
@@ -238,24 +245,24 @@ test('members that were scaled down without the operator come back at once, with
 });
 
 test('a change is in progress before Kubernetes has seen it', async () => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   kube.putCluster('bao', { replicas: 1 }, { initialized: true });
   kube.putSealKey('bao');
   await kube.reconcile('bao');
   kube.putMember('bao', 'bao-0', { ready: true });
+  const { generation = 0 } = kube.get(StatefulSet, 'bao')?.metadata ?? {};
   const isReconciling = async (observedGeneration: number) => {
-    const seen = { metadata: { generation: 2 }, status: { observedGeneration } };
-    await kube.operator.client.patch(StatefulSet, SET, seen, signal);
+    kube.api.patchStatus(StatefulSet, SET, { observedGeneration });
     await kube.reconcile('bao');
     const { conditions } = kube.get(OpenBaoClusters, 'bao')?.status ?? {};
     return conditions?.find(({ type }) => type === 'Reconciling')?.status;
   };
-  expect(await isReconciling(1)).toBe('True');
-  expect(await isReconciling(2)).toBe('False');
+  expect(await isReconciling(generation - 1)).toBe('True');
+  expect(await isReconciling(generation)).toBe('False');
 });
 
 test('backups are made while a member has been away for an hour', async () => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   const conditions = [reconciling('2026-12-18T09:00:00Z')];
   kube.putCluster('bao', SMALLEST.spec, { initialized: true, conditions });
   kube.putSealKey('bao');
@@ -265,7 +272,7 @@ test('backups are made while a member has been away for an hour', async () => {
 });
 
 test('an admission policy that writes digests into images suspends no backups, and is no upgrade', async () => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   kube.putCluster('bao', SMALLEST.spec, { initialized: true });
   kube.putSealKey('bao');
   await kube.reconcile('bao');
@@ -284,7 +291,7 @@ test('an admission policy that writes digests into images suspends no backups, a
 });
 
 test('a cluster is reconciled again within seconds while a member is missing, and rarely while all is well', async () => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   kube.putCluster('bao', { replicas: 3 }, { initialized: true });
   kube.putSealKey('bao');
   await kube.reconcile('bao');
@@ -300,14 +307,16 @@ test('a cluster is reconciled again within seconds while a member is missing, an
 });
 
 test('a cluster that waits for its first member costs no more than one that is well', async () => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   kube.putCluster('bao', { replicas: 3 });
   await kube.reconcile('bao');
+  // By then Kubernetes has tried to create the pod.
+  later(kube, 1);
   expect(await kube.reconcile('bao')).toBe(600_000);
 });
 
 test('a cluster that serves costs three requests each time, beside those for what the operator watches', async () => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   kube.putCluster('bao', { replicas: 1, tls: { mode: 'OperatorManaged' } }, { initialized: true });
   kube.putSealKey('bao');
   kube.putVolume('bao', 'bao-0', SET_UP);

@@ -8,7 +8,7 @@ import type { ServerState } from '../../openbao/state.ts';
 import { memberNames, namesOf } from '../../model/names.ts';
 import type { Peer } from '../model/openbao.ts';
 import { member } from '../testing/member.ts';
-import { MemoryKube } from '../testing/memory-kube.ts';
+import { OperatorFixture } from '../testing/operator-fixture.ts';
 import { canLose, chooseMember, nextToReplace, whatIsMissing } from './choose-member.ts';
 import { deleteVolumes } from './volumes.ts';
 
@@ -170,8 +170,8 @@ const LEAVING = { deletionTimestamp: '2026-12-18T09:59:00Z' };
 const { signal } = new AbortController();
 
 /** A cluster of one member that has served for an hour. */
-async function single(volume: object): Promise<MemoryKube> {
-  const kube = new MemoryKube();
+async function single(volume: object): Promise<OperatorFixture> {
+  const kube = new OperatorFixture();
   kube.putCluster('bao', { replicas: 1 }, { initialized: true });
   kube.putSealKey('bao');
   kube.putVolume('bao', 'bao-0', {}, volume);
@@ -179,11 +179,11 @@ async function single(volume: object): Promise<MemoryKube> {
   const labels = { 'openbao-active': 'true', 'controller-revision-hash': 'old' };
   kube.putMember('bao', 'bao-0', { ready: true, labels });
   const set = { namespace: 'team', name: 'bao' };
-  await kube.operator.client.patch(StatefulSet, set, { status: { updateRevision: 'new' } }, signal);
+  kube.api.patchStatus(StatefulSet, set, { updateRevision: 'new' });
   return kube;
 }
 
-const stalled = (kube: MemoryKube) =>
+const stalled = (kube: OperatorFixture) =>
   kube.get(OpenBaoClusters, 'bao')?.status?.conditions?.find(({ type }) => type === 'Stalled');
 
 test('a single member is replaced for a change while its volume is there to stay', async () => {
@@ -240,7 +240,7 @@ describe('a member whose volume goes with it', () => {
 });
 
 test('volumes of members that left the cluster stay while those of the others are being deleted', async () => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   const cluster = kube.putCluster('bao', {});
   const [go, stay] = [['bao-1', 'bao-2'], ['bao-0']];
   for (const member of go) kube.putVolume('bao', member);
@@ -261,13 +261,17 @@ describe('a rolling upgrade', () => {
   const set = { namespace: 'team', name: 'bao' };
 
   /** Updates a member in Kubernetes and in OpenBao. */
-  function putMember(kube: MemoryKube, name: string, [revision, version]: readonly [string, string]): void {
+  function putMember(
+    kube: OperatorFixture,
+    name: string,
+    [revision, version]: readonly [string, string],
+  ): void {
     const labels = { 'openbao-version': version, 'controller-revision-hash': revision };
     kube.putMember('bao', name, { ready: true, labels });
     labelLeader(kube, name);
   }
 
-  function labelLeader(kube: MemoryKube, name: string): void {
+  function labelLeader(kube: OperatorFixture, name: string): void {
     const pod = kube.get(Pod, name);
     const isLeader = kube.openbao.peers.some(({ node_id: id, leader }) => leader && id === name);
     const labels = { ...pod?.metadata.labels, 'openbao-active': String(isLeader) };
@@ -275,8 +279,8 @@ describe('a rolling upgrade', () => {
   }
 
   /** Three members that run the version of before, while the StatefulSet has the next one. */
-  async function upgrading(): Promise<MemoryKube> {
-    const kube = new MemoryKube();
+  async function upgrading(): Promise<OperatorFixture> {
+    const kube = new OperatorFixture();
     const spec = { replicas: 3, upgrade: { preUpgradeSnapshot: false } };
     kube.putSealKey('bao');
     kube.putCluster('bao', spec, { initialized: true });
@@ -292,12 +296,12 @@ describe('a rolling upgrade', () => {
       { initialized: true, version: DEFAULT_OPENBAO_VERSION },
     );
     await kube.reconcile('bao');
-    await kube.operator.client.patch(StatefulSet, set, { status: { updateRevision: 'new' } }, signal);
+    kube.api.patchStatus(StatefulSet, set, { updateRevision: 'new' });
     return kube;
   }
 
-  const missing = (kube: MemoryKube) => MEMBERS.filter((name) => kube.get(Pod, name) === undefined);
-  const upgraded = (kube: MemoryKube) =>
+  const missing = (kube: OperatorFixture) => MEMBERS.filter((name) => kube.get(Pod, name) === undefined);
+  const upgraded = (kube: OperatorFixture) =>
     kube.get(OpenBaoClusters, 'bao')?.status?.conditions?.find(({ type }) => type === 'Upgraded');
 
   test('replaces one member at a time, and the leader last, after it has stepped down', async () => {
@@ -316,7 +320,7 @@ describe('a rolling upgrade', () => {
     expect(upgraded(kube)).toMatchObject({ status: 'True', message: `all members run ${NEXT}` });
   });
 
-  test.each<[string, (kube: MemoryKube) => void, string]>([
+  test.each<[string, (kube: OperatorFixture) => void, string]>([
     ['is behind', ({ openbao }) => openbao.set('bao-2', { appliedIndex: 1 }), 'is catching up'],
     ['is sealed', ({ openbao }) => openbao.set('bao-2', { state: 'sealed' }), 'is sealed'],
     [

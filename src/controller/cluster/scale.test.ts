@@ -1,11 +1,13 @@
 import { describe, expect, test } from '@jest/globals';
 import { PersistentVolumeClaim, StatefulSet } from '../../kube/kinds.ts';
 import { memberNames } from '../../model/names.ts';
-import { afterEachWrite, MemoryKube } from '../testing/memory-kube.ts';
+import { afterEachWrite, OperatorFixture } from '../testing/operator-fixture.ts';
 
 /** A cluster of five members that serve, and of which three are to stay. */
-async function shrinking(change: (kube: MemoryKube) => void = () => undefined): Promise<MemoryKube> {
-  const kube = new MemoryKube();
+async function shrinking(
+  change: (kube: OperatorFixture) => void = () => undefined,
+): Promise<OperatorFixture> {
+  const kube = new OperatorFixture();
   kube.putSealKey('bao');
   kube.putCluster('bao', { replicas: 5 }, { initialized: true });
   await kube.reconcile('bao');
@@ -20,7 +22,7 @@ async function shrinking(change: (kube: MemoryKube) => void = () => undefined): 
   return kube;
 }
 
-const look = (kube: MemoryKube) => ({
+const look = (kube: OperatorFixture) => ({
   peers: kube.openbao.peers.length,
   volumes: memberNames('bao').filter((member) => kube.get(PersistentVolumeClaim, `data-${member}`)).length,
   replicas: kube.get(StatefulSet, 'bao')?.spec?.replicas,

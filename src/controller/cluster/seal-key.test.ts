@@ -3,7 +3,7 @@ import { ConfigMap, PersistentVolumeClaim, Pod, Secret, StatefulSet } from '../.
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { digestOf } from '../../model/seal-keys.ts';
 import { contextOf } from '../model/context.ts';
-import { MemoryKube } from '../testing/memory-kube.ts';
+import { OperatorFixture } from '../testing/operator-fixture.ts';
 import { markBeforeRestore } from './mark-seal-keys.ts';
 import { requireSealKey } from './seal-key.ts';
 
@@ -13,8 +13,8 @@ const { signal } = new AbortController();
 const LATER = { creationTimestamp: '2026-12-18T09:30:00Z' };
 
 /** A cluster of one member that serves under the key `right`. */
-async function serving(): Promise<MemoryKube> {
-  const kube = new MemoryKube();
+async function serving(): Promise<OperatorFixture> {
+  const kube = new OperatorFixture();
   kube.putCluster('bao', { replicas: 1 }, { initialized: true });
   kube.putSealKey('bao', 'right');
   kube.putVolume('bao', 'bao-0');
@@ -25,27 +25,23 @@ async function serving(): Promise<MemoryKube> {
 }
 
 /** Gives the StatefulSet another revision, and a configuration of its own. */
-const become = (kube: MemoryKube, updateRevision: string, restartOn = updateRevision) => {
+const become = async (kube: OperatorFixture, updateRevision: string, restartOn = updateRevision) => {
   const annotations = { 'openbao.org/restart-on': restartOn };
   const template = { metadata: { annotations } };
-  return kube.operator.client.patch(
-    StatefulSet,
-    SET,
-    { spec: { template }, status: { updateRevision } },
-    signal,
-  );
+  await kube.client.patch(StatefulSet, SET, { spec: { template } }, signal);
+  kube.api.patchStatus(StatefulSet, SET, { updateRevision });
 };
 
 /** Puts another key in place of the one that is there, and has a change ready that would restart the member. */
-async function swap(kube: MemoryKube, key: string): Promise<void> {
+async function swap(kube: OperatorFixture, key: string): Promise<void> {
   const secret = kube.putSealKey('bao', key);
   kube.put(Secret, { ...secret, metadata: { ...secret.metadata, ...LATER } });
   await become(kube, 'new');
 }
 
-const stalled = (kube: MemoryKube) =>
+const stalled = (kube: OperatorFixture) =>
   kube.get(OpenBaoClusters, 'bao')?.status?.conditions?.find(({ type }) => type === 'Stalled');
-const recorded = (kube: MemoryKube) =>
+const recorded = (kube: OperatorFixture) =>
   kube.get(PersistentVolumeClaim, 'data-bao-0')?.metadata.annotations?.['openbao.org/sealed-by'];
 
 test('another seal key in the Secret reaches no member, and the right one heals the cluster', async () => {

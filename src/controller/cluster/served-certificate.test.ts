@@ -10,7 +10,7 @@ import { CONFIGURATION_FILE } from '../manifests/configuration.ts';
 import { contextOf } from '../model/context.ts';
 import { restartOnIn } from '../../model/server-pod.ts';
 import { member } from '../testing/member.ts';
-import { MemoryKube } from '../testing/memory-kube.ts';
+import { OperatorFixture } from '../testing/operator-fixture.ts';
 import { checkCertificates, fingerprintOf } from './served-certificate.ts';
 
 const { signal } = new AbortController();
@@ -28,7 +28,7 @@ const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
 /** What the operator makes of a cluster whose certificate was changed. */
 async function renewed(version: string) {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   kube.putSealKey('bao');
   const cluster = kube.putCluster('bao', { version }, { initialized: true });
   const setWith = async ({ certificate, key }: KeyPair) => {

@@ -1,14 +1,14 @@
 import { describe, expect, test } from '@jest/globals';
 import { PersistentVolumeClaim, Pod, Secret, StatefulSet } from '../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
-import { afterEachWrite, MemoryKube } from '../testing/memory-kube.ts';
+import { afterEachWrite, OperatorFixture } from '../testing/operator-fixture.ts';
 import { hasRestarted } from './set-up.ts';
 
 const SET_UP = { 'openbao.org/set-up': 'true' };
 
 /** A cluster whose first member was killed while it was set up, so that it can never start. */
-async function halfSetUp(prepare: (kube: MemoryKube) => void): Promise<MemoryKube> {
-  const kube = new MemoryKube();
+async function halfSetUp(prepare: (kube: OperatorFixture) => void): Promise<OperatorFixture> {
+  const kube = new OperatorFixture();
   kube.putCluster('bao', { replicas: 3 });
   kube.putSealKey('bao');
   kube.putVolume('bao', 'bao-0');
@@ -23,11 +23,11 @@ async function halfSetUp(prepare: (kube: MemoryKube) => void): Promise<MemoryKub
   return kube;
 }
 
-const isThere = (kube: MemoryKube) =>
+const isThere = (kube: OperatorFixture) =>
   [kube.get(PersistentVolumeClaim, 'data-bao-0'), kube.get(Pod, 'bao-0')].map((one) => one !== undefined);
 
 /** Makes the API server return newer objects of a kind than the operator's cache has. */
-const learnsLate = (changed: object, now: object) => (kube: MemoryKube) => {
+const learnsLate = (changed: object, now: object) => (kube: OperatorFixture) => {
   const { client } = kube.operator;
   const get = client.get.bind(client) as (kind: object, ref: object) => Promise<object>;
   Object.assign(client, {
@@ -67,7 +67,7 @@ test.each([
   ['stops before it begins', {}, undefined],
   ['continues if OpenBao is configured to accept it', { unsafe_allow_api_audit_creation: true }, 'bao'],
 ])('a set-up with an audit device %s', async (_how, configuration, expected) => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   const request = {
     name: 'log-requests',
     operation: 'update',
@@ -88,7 +88,7 @@ test.each([
 });
 
 test('a secret at a path like that of an audit device is no audit device', async () => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   const data = { data: { owner: 'security' } };
   const request = { name: 'note', operation: 'update', path: 'secret/data/sys/audit/note', data };
   kube.putCluster('bao', { selfInit: { requests: [request] } });
@@ -96,7 +96,7 @@ test('a secret at a path like that of an audit device is no audit device', async
   expect(kube.get(StatefulSet, 'bao')).toBeDefined();
 });
 
-test.each<[string, (kube: MemoryKube) => void]>([
+test.each<[string, (kube: OperatorFixture) => void]>([
   ['another member has a volume', (kube) => kube.putVolume('bao', 'bao-1')],
   [
     'the volume is older than the cluster',
@@ -124,8 +124,10 @@ test.each([
 
 describe('a first member that is ready', () => {
   /** It runs since a moment after its volume was made. */
-  async function firstReady(change: (kube: MemoryKube) => void = () => undefined): Promise<MemoryKube> {
-    const kube = new MemoryKube();
+  async function firstReady(
+    change: (kube: OperatorFixture) => void = () => undefined,
+  ): Promise<OperatorFixture> {
+    const kube = new OperatorFixture();
     kube.putCluster('bao', { replicas: 3 });
     kube.putSealKey('bao');
     await kube.reconcile('bao');
@@ -136,13 +138,13 @@ describe('a first member that is ready', () => {
     return kube;
   }
 
-  const look = (kube: MemoryKube) => ({
+  const look = (kube: OperatorFixture) => ({
     members: kube.get(StatefulSet, 'bao')?.spec?.replicas,
     setsUp: kube.get(Secret, 'bao-bootstrap') !== undefined,
     isMarked:
       kube.get(PersistentVolumeClaim, 'data-bao-0')?.metadata.labels?.['openbao.org/set-up'] === 'true',
   });
-  const stalledIn = (kube: MemoryKube) =>
+  const stalledIn = (kube: OperatorFixture) =>
     kube.get(OpenBaoClusters, 'bao')?.status?.conditions?.find(({ type }) => type === 'Stalled');
 
   test('is marked before others join it, and they find nothing to set up, wherever a reconcile is interrupted', async () => {
@@ -213,7 +215,7 @@ describe('a first member that does not become ready after a restart', () => {
 
   /** The volume is from 09:00:00, and it is 10:00:00 now. */
   function restarted({ version = '2.6.2', startedAt = '09:59:30', created = '09:00:05' } = {}) {
-    return (kube: MemoryKube): void => {
+    return (kube: OperatorFixture): void => {
       kube.putMember('bao', 'bao-0', { ready: false, labels: { 'openbao-version': version } });
       const pod = kube.get(Pod, 'bao-0');
       const metadata = { ...pod?.metadata, creationTimestamp: `2026-12-18T${created}Z` };
@@ -224,7 +226,7 @@ describe('a first member that does not become ready after a restart', () => {
   }
 
   /** Its pod is being deleted, and the server has exited with this output. */
-  const exited = (message: string) => (kube: MemoryKube) => {
+  const exited = (message: string) => (kube: OperatorFixture) => {
     const metadata = { ...kube.get(Pod, 'bao-0')?.metadata, deletionTimestamp: '2026-12-18T10:01:00Z' };
     const containerStatuses = [{ name: 'openbao', state: { terminated: { exitCode: 1, message } } }];
     kube.put(Pod, { metadata, status: { containerStatuses } } as never);
@@ -260,6 +262,8 @@ describe('a first member that does not become ready after a restart', () => {
       there.putMember('bao', 'bao-0', { ready: false });
       there.put(Pod, { ...there.get(Pod, 'bao-0'), spec: { nodeName: 'node', containers: [] } } as never);
     });
-    expect(isThere(kube)).toEqual([true, false]);
+    expect(kube.get(PersistentVolumeClaim, 'data-bao-0')).toBeDefined();
+    // A pod on a node stays until the kubelet has stopped it.
+    expect(kube.get(Pod, 'bao-0')?.metadata.deletionTimestamp).toBeDefined();
   });
 });

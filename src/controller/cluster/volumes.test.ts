@@ -4,12 +4,12 @@ import { PersistentVolumeClaim } from '../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { contextOf, type ClusterContext } from '../model/context.ts';
 import { labelsOf } from '../../model/names.ts';
-import { MemoryKube } from '../testing/memory-kube.ts';
+import { OperatorFixture } from '../testing/operator-fixture.ts';
 import { growVolumes, markVolumes } from './volumes.ts';
 
 /** The condition Stalled for a volume whose request and capacity differ. */
 async function stalledWith(size: string, asked: string, capacity: string) {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   kube.putSealKey('bao');
   kube.putCluster('bao', { replicas: 1, storage: { size } }, { initialized: true });
   kube.put(PersistentVolumeClaim, {
@@ -37,8 +37,8 @@ test.each([
 });
 
 /** A cluster of two members whose volumes are to have 20 GiB, and have 10. */
-function growing(): { kube: MemoryKube; ctx: ClusterContext } {
-  const kube = new MemoryKube();
+function growing(): { kube: OperatorFixture; ctx: ClusterContext } {
+  const kube = new OperatorFixture();
   const cluster = kube.putCluster('bao', { replicas: 3, storage: { size: '20Gi' } });
   const spec = { resources: { requests: { storage: '10Gi' } } };
   for (const name of ['data-bao-0', 'data-bao-1'])
@@ -46,7 +46,7 @@ function growing(): { kube: MemoryKube; ctx: ClusterContext } {
   return { kube, ctx: contextOf(kube.operator, cluster, new AbortController().signal) };
 }
 
-const sizes = (kube: MemoryKube) =>
+const sizes = (kube: OperatorFixture) =>
   [0, 1].map((n) => kube.get(PersistentVolumeClaim, `data-bao-${n}`)?.spec?.resources?.requests?.storage);
 
 test('volumes grow to the size of the spec', async () => {

@@ -3,14 +3,14 @@ import { SMALLEST } from '../../api/testing/examples.ts';
 import { Job } from '../../kube/kinds.ts';
 import { contextOf } from '../model/context.ts';
 import { labelsOf } from '../../model/names.ts';
-import { MemoryKube } from '../testing/memory-kube.ts';
+import { OperatorFixture } from '../testing/operator-fixture.ts';
 import { replaceJob } from './write-jobs.ts';
 
 test.each([
   ['is deleted where it is of an earlier cluster', { kind: 'OpenBaoCluster', name: 'bao' }, 1],
   ['stays where it was created on demand', { kind: 'CronJob', name: 'bao-backup' }, 0],
 ])('a Job that has the name of one to come %s', async (_what, owner, deletions) => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   const cluster = kube.putCluster('bao', SMALLEST.spec);
   const metadata = { name: 'bao-verification', namespace: 'team' };
   const ownerReferences = [{ apiVersion: 'v1', uid: 'earlier', controller: true, ...owner }];

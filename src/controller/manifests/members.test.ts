@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { specOf } from '../../api/cluster/resource.ts';
 import { StatefulSet } from '../../kube/kinds.ts';
 import { namesOf } from '../../model/names.ts';
-import { MemoryKube } from '../testing/memory-kube.ts';
+import { OperatorFixture } from '../testing/operator-fixture.ts';
 import { serverConfiguration } from './configuration.ts';
 import { statefulSet } from './stateful-set.ts';
 
@@ -43,7 +43,7 @@ test('members have the variables, volumes and containers of their spec beside th
 });
 
 test('members restart for another identity at their cloud, which they get only when they start', async () => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   kube.putSealKey('bao');
   const restartOn = async (metadata?: object) => {
     const spec = metadata && { serviceAccountTemplate: { metadata } };

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { expect, test } from '@jest/globals';
 import { ConfigMap, Secret, StatefulSet } from '../../kube/kinds.ts';
-import { MemoryKube } from '../testing/memory-kube.ts';
+import { OperatorFixture } from '../testing/operator-fixture.ts';
 import { CONFIGURATION_FILE } from './configuration.ts';
 
 type Template = NonNullable<StatefulSet['spec']>['template'];
@@ -11,13 +11,20 @@ const RELEASED = JSON.parse(
   await readFile(new URL('./testing/released-template.json', import.meta.url), 'utf8'),
 ) as Template;
 
-const RELEASED_SPEC = { replicas: 3, serviceName: 'bao-internal', selector: {}, template: RELEASED };
+/** The rest of the spec cannot be changed, so it is the present one. */
+async function releasedSpec(): Promise<object> {
+  const kube = new OperatorFixture();
+  kube.putCluster('bao', {});
+  await kube.reconcile('bao');
+  return { ...kube.get(StatefulSet, 'bao')?.spec, replicas: 3, template: RELEASED };
+}
+const RELEASED_SPEC = await releasedSpec();
 
 const ONE_FILE = ['bao', 'server', '-config=/openbao/config/server.json'];
 
 /** A cluster of the first release, after the operator was upgraded and has reconciled it. */
-async function afterUpgrade(changes: object = {}): Promise<MemoryKube> {
-  const kube = new MemoryKube();
+async function afterUpgrade(changes: object = {}): Promise<OperatorFixture> {
+  const kube = new OperatorFixture();
   kube.putSealKey('bao');
   const { metadata } = kube.putCluster('bao', { version: '2.4.0', ...changes }, { initialized: true });
   const annotations = { 'openbao.org/applied': 'cluster:0', 'openbao.org/image': 'openbao:2.4.0' };
@@ -34,8 +41,9 @@ async function afterUpgrade(changes: object = {}): Promise<MemoryKube> {
   return kube;
 }
 
-const templateIn = (kube: MemoryKube): Template | undefined => kube.get(StatefulSet, 'bao')?.spec?.template;
-const commandIn = (kube: MemoryKube) => templateIn(kube)?.spec?.containers[0]?.command;
+const templateIn = (kube: OperatorFixture): Template | undefined =>
+  kube.get(StatefulSet, 'bao')?.spec?.template;
+const commandIn = (kube: OperatorFixture) => templateIn(kube)?.spec?.containers[0]?.command;
 
 test('an upgrade of the operator alone leaves members as they are', async () => {
   const kube = await afterUpgrade();
@@ -43,7 +51,7 @@ test('an upgrade of the operator alone leaves members as they are', async () => 
 });
 
 test('an upgrade of the operator alone keeps a certificate with names that were asked for once', async () => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   const names = (extraNames: string[]) => ({ version: '2.4.0', tls: { extraNames } });
   const certificate = () => kube.get(Secret, 'bao-tls')?.data?.['tls.crt'];
   kube.putCluster('bao', names(['bao.example.com']), { initialized: true });
@@ -66,7 +74,7 @@ test.each([
 });
 
 test('members of a spec without newer fields are made byte for byte as before there were any', async () => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   kube.putSealKey('bao');
   const spec = {
     version: '2.6.2',
@@ -89,7 +97,7 @@ test('members of a spec without newer fields are made byte for byte as before th
 });
 
 test('an audit device with options only is one that OpenBao can read', async () => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   const options = { file_path: 'stdout' };
   const described = { description: 'all', options };
   kube.putCluster('bao', { configuration: { audit: [{ file: { plain: { options }, described } }] } });
@@ -101,7 +109,7 @@ test('an audit device with options only is one that OpenBao can read', async () 
 });
 
 test('a new cluster is set up with one file that contains all of its configuration', async () => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   kube.putCluster('bao', { configuration: { disable_standby_reads: true } });
   await kube.reconcile('bao');
   expect(commandIn(kube)).toEqual(ONE_FILE);

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { ConfigMap, Secret, StatefulSet } from '../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
-import { MemoryKube } from '../testing/memory-kube.ts';
+import { OperatorFixture } from '../testing/operator-fixture.ts';
 import { CONFIGURATION_FILE } from './configuration.ts';
 
 const sha256 = '0123456789abcdef'.repeat(4);
@@ -9,8 +9,8 @@ const plugin = { image: 'ghcr.io/openbao/openbao-plugin-kms-aws', version: 'v0.1
 const awskms = { type: 'awskms', config: { kms_key_id: 'alias/openbao' } };
 
 /** A cluster with a seal of AWS that runs 2.6.2, after a reconcile with a changed spec. */
-async function from26(spec: object): Promise<MemoryKube> {
-  const kube = new MemoryKube();
+async function from26(spec: object): Promise<OperatorFixture> {
+  const kube = new OperatorFixture();
   const before = { version: '2.6.2', unseal: awskms };
   kube.putCluster('bao', before, { initialized: true });
   await kube.reconcile('bao');
@@ -23,13 +23,14 @@ async function from26(spec: object): Promise<MemoryKube> {
   return kube;
 }
 
-const imageIn = (kube: MemoryKube) => kube.get(StatefulSet, 'bao')?.spec?.template.spec?.containers[0]?.image;
-const configurationIn = (kube: MemoryKube): Record<string, unknown> =>
+const imageIn = (kube: OperatorFixture) =>
+  kube.get(StatefulSet, 'bao')?.spec?.template.spec?.containers[0]?.image;
+const configurationIn = (kube: OperatorFixture): Record<string, unknown> =>
   JSON.parse(kube.get(ConfigMap, 'bao-config')?.data?.[CONFIGURATION_FILE] ?? '{}') as Record<
     string,
     unknown
   >;
-const stalledIn = (kube: MemoryKube) =>
+const stalledIn = (kube: OperatorFixture) =>
   kube.get(OpenBaoClusters, 'bao')?.status?.conditions?.find(({ type }) => type === 'Stalled');
 
 test('no member gets a version that no longer includes its seal', async () => {
@@ -56,7 +57,7 @@ test.each([
 
 test('a cluster keeps running if its image tags are not OpenBao versions', async () => {
   const image = 'registry.example.com/bao:12.0';
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   const spec = { image: `${image}.0`, unseal: { ...awskms } };
   kube.putCluster('bao', { ...spec, unseal: { type: 'transit' } }, { initialized: true });
   await kube.reconcile('bao');
@@ -83,14 +84,14 @@ test('a plugin that members need stays in their configuration when it is taken o
 });
 
 test('a new cluster starts with an image whose tags are not OpenBao versions', async () => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   kube.putCluster('bao', { image: 'registry.example.com/bao:12.0.0', unseal: awskms });
   await kube.reconcile('bao');
   expect(imageIn(kube)).toBe('registry.example.com/bao:12.0.0');
 });
 
 test('a new cluster whose members could not unseal is not started', async () => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   kube.putCluster('bao', { version: '2.7.0', unseal: awskms });
   await kube.reconcile('bao');
   expect(kube.get(StatefulSet, 'bao')).toBeUndefined();
@@ -155,7 +156,7 @@ test('a version with a built-in seal gets no plugin', async () => {
 test.each(['openbao:2.6.2', 'openbao:stable'])(
   '%s learns how the plugin is called in its image, which OpenBao 2.6 does not find out',
   async (image) => {
-    const kube = new MemoryKube();
+    const kube = new OperatorFixture();
     kube.putCluster('bao', { image, unseal: { type: 'ovhcloud', plugin } });
     await kube.reconcile('bao');
     const names = { binary_name: 'openbao-plugin-kms-aws' };

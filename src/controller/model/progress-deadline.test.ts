@@ -1,18 +1,17 @@
 import { expect, test } from '@jest/globals';
 import { Pod, StatefulSet } from '../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
-import { MemoryKube } from '../testing/memory-kube.ts';
+import { OperatorFixture } from '../testing/operator-fixture.ts';
 
 const START = new Date('2026-12-18T10:00:00Z').getTime();
-const { signal } = new AbortController();
 
 /** Three members of which the second was replaced for a change of the spec, and does not come up with it. */
-async function stuck(): Promise<MemoryKube> {
-  const kube = new MemoryKube();
+async function stuck(): Promise<OperatorFixture> {
+  const kube = new OperatorFixture();
   kube.putCluster('bao', { replicas: 3 }, { initialized: true });
   kube.putSealKey('bao');
   await kube.reconcile('bao');
-  await become(kube, 'new');
+  become(kube, 'new');
   for (const ordinal of [0, 1, 2]) {
     kube.putVolume('bao', `bao-${ordinal}`);
     const labels = {
@@ -25,15 +24,10 @@ async function stuck(): Promise<MemoryKube> {
 }
 
 /** Sets which members run the current revision. */
-const become = (kube: MemoryKube, updateRevision: string) =>
-  kube.operator.client.patch(
-    StatefulSet,
-    { namespace: 'team', name: 'bao' },
-    { status: { updateRevision } },
-    signal,
-  );
+const become = (kube: OperatorFixture, updateRevision: string) =>
+  kube.api.patchStatus(StatefulSet, { namespace: 'team', name: 'bao' }, { updateRevision });
 
-async function stalledAfter(kube: MemoryKube, minutes: number) {
+async function stalledAfter(kube: OperatorFixture, minutes: number) {
   Object.assign(kube.operator, { now: () => new Date(START + minutes * 60_000) });
   await kube.reconcile('bao');
   return kube.get(OpenBaoClusters, 'bao')?.status?.conditions?.find(({ type }) => type === 'Stalled');
@@ -51,7 +45,7 @@ test('a change that makes no progress is reported after five minutes, with the f
   expect(await stalledAfter(kube, 6)).toMatchObject(reported);
   expect(kube.get(Pod, 'bao-0')).toBeDefined();
   // A restarted operator keeps the condition.
-  const { progressDeadline } = new MemoryKube().operator;
+  const { progressDeadline } = new OperatorFixture().operator;
   Object.assign(kube.operator, { progressDeadline });
   expect(await stalledAfter(kube, 7)).toMatchObject(reported);
 });
@@ -59,7 +53,7 @@ test('a change that makes no progress is reported after five minutes, with the f
 test('a change that was reverted replaces the member that did not come up with it, and no other', async () => {
   const kube = await stuck();
   await stalledAfter(kube, 6);
-  await become(kube, 'old');
+  become(kube, 'old');
   await stalledAfter(kube, 7);
   expect([0, 1, 2].map((ordinal) => kube.get(Pod, `bao-${ordinal}`) !== undefined)).toEqual([
     true,

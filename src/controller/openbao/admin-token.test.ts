@@ -1,14 +1,13 @@
-import { generateKeyPairSync } from 'node:crypto';
 import { describe, expect, test } from '@jest/globals';
 import { Secret } from '../../kube/kinds.ts';
 import { contextOf, type ClusterContext } from '../model/context.ts';
-import { MemoryKube } from '../testing/memory-kube.ts';
+import { OperatorFixture } from '../testing/operator-fixture.ts';
 import { maintainRaft } from './maintenance.ts';
 import { giveAdminToken } from './testing/with-logins.ts';
 
 /** A cluster whose data was restored from an OpenBao that never knew the operator. */
-function moved(mounts: readonly string[]): { kube: MemoryKube; ctx: ClusterContext } {
-  const kube = new MemoryKube();
+function moved(mounts: readonly string[]): { kube: OperatorFixture; ctx: ClusterContext } {
+  const kube = new OperatorFixture();
   const target = { bucket: 'backups', region: 'eu-central-1' };
   const cluster = kube.putCluster('bao', { replicas: 1, backup: { jwtAuthRole: 'backup', target } });
   const { openbao, operator } = kube;
@@ -20,9 +19,6 @@ function moved(mounts: readonly string[]): { kube: MemoryKube; ctx: ClusterConte
     if (`${method} ${path}` !== 'GET sys/auth') return undefined;
     return { body: { data: Object.fromEntries(mounts.map((mount) => [mount, { type: 'x' }])) } };
   };
-  const key = generateKeyPairSync('ec', { namedCurve: 'P-256' }).publicKey.export({ format: 'jwk' });
-  const published = { issuer: 'https://kubernetes.default.svc', keys: [key] };
-  Object.assign(operator.client, { read: () => Promise.resolve(published) });
   operator.maintenanceSchedule.forget(cluster.metadata);
   return { kube, ctx: contextOf(operator, cluster, new AbortController().signal) };
 }

@@ -3,14 +3,14 @@ import type { CannedResponse } from '../../openbao/testing/replay-server.ts';
 import { recordings } from '../../openbao/testing/recordings.ts';
 import { contextOf } from '../model/context.ts';
 import type { OpenBao, Send } from '../model/openbao.ts';
-import { MemoryKube } from '../testing/memory-kube.ts';
+import { OperatorFixture } from '../testing/operator-fixture.ts';
 import { MemoryOpenBao } from '../testing/memory-openbao.ts';
 import { OpenBaoClient } from './client.ts';
 import { readPeers } from './raft.ts';
 
 /** A cluster of three members that serve, led by the first. */
-function serving(): { kube: MemoryKube; openbao: OpenBao } {
-  const kube = new MemoryKube();
+function serving(): { kube: OperatorFixture; openbao: OpenBao } {
+  const kube = new OperatorFixture();
   const cluster = kube.putCluster('bao', { replicas: 3 });
   kube.putSealKey('bao');
   kube.openbao.serve('bao-0', 'bao-1', 'bao-2');
@@ -139,7 +139,7 @@ describe('replication', () => {
 describe.each(recordings())('the OpenBao in memory, with responses of %s', (_version, recording) => {
   /** The same cluster with the responses of that version. */
   function recorded(): { memory: MemoryOpenBao; openbao: OpenBao } {
-    const kube = new MemoryKube();
+    const kube = new OperatorFixture();
     const { operator, cluster, names, spec, secrets, signal } = contextOf(
       kube.operator,
       kube.putCluster('bao', {}),

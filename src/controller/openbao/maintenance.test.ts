@@ -1,11 +1,11 @@
 import { expect, test } from '@jest/globals';
 import { Failure } from '../../base/failure.ts';
 import { contextOf, type ClusterContext } from '../model/context.ts';
-import { MemoryKube } from '../testing/memory-kube.ts';
+import { OperatorFixture } from '../testing/operator-fixture.ts';
 import { accessFinding, maintainRaft } from './maintenance.ts';
 
 /** The context of a cluster that is to have one member, and was never maintained. */
-function aContext(kube: MemoryKube): ClusterContext {
+function aContext(kube: OperatorFixture): ClusterContext {
   const cluster = kube.putCluster('bao', { replicas: 1 });
   const { operator } = kube;
   operator.maintenanceSchedule.forget(cluster.metadata);
@@ -25,7 +25,7 @@ test('the condition reports whether the operator is refused, or does not reach a
 });
 
 test('members that have left the Raft cluster may go, though OpenBao refuses all else', async () => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   kube.openbao.serve('bao-0');
   kube.openbao.intercept = ({ path }) =>
     /^(sys\/auth|auth\/jwt\/)/.test(path) ? { status: 500, body: { errors: ['no'] } } : undefined;
@@ -34,7 +34,7 @@ test('members that have left the Raft cluster may go, though OpenBao refuses all
 });
 
 test('a cluster that refuses the operator is left alone for some seconds', async () => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   kube.openbao.serve('bao-0');
   kube.openbao.roles = [];
   const ctx = aContext(kube);

@@ -48,3 +48,8 @@ test.each<[string, Record<string, object>, string[]]>([
   expect(await trustThisKubernetes(send, HERE, BACKUPS)).toEqual(changed);
   expect(written).toEqual(changed.map(() => withKeys(HERE.issuer, NEW)));
 });
+
+test('no login is changed where Kubernetes publishes no keys', async () => {
+  const send: Send = () => Promise.reject(new Error('nothing is to be asked'));
+  expect(await trustThisKubernetes(send, { ...HERE, keys: [] }, BACKUPS)).toEqual([]);
+});

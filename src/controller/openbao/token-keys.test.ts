@@ -1,11 +1,11 @@
 import { expect, test } from '@jest/globals';
 import { KubeFailure } from '../../kube/failure.ts';
 import { StatefulSet } from '../../kube/kinds.ts';
-import { MemoryKube } from '../testing/memory-kube.ts';
+import { OperatorFixture } from '../testing/operator-fixture.ts';
 import { updateOwnLogin, updateTokenKeys } from './token-keys.ts';
 
 test('a cluster is made where the issuer of Kubernetes is no https URL, and its keys are unavailable', async () => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   const read = (path: string) =>
     Promise.reject(KubeFailure.refused(`get ${path}`, { code: 404, reason: 'NotFound' }));
   Object.assign(kube.operator.client, { read });

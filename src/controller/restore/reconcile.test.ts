@@ -63,8 +63,7 @@ describe('a restore', () => {
     await fixture.reconcile();
     const { metadata } = fixture.restore;
     expect(metadata.finalizers).toEqual(['openbao.org/restore']);
-    const deleted = { ...metadata, deletionTimestamp: '2026-12-18T10:00:00Z' };
-    fixture.kube.put(OpenBaoRestores, { ...fixture.restore, metadata: deleted });
+    fixture.kube.api.delete(OpenBaoRestores, metadata);
     await fixture.reconcile();
     expect(fixture.kube.get(Job, 'undo-restore')).toBeUndefined();
     fixture.minutes = 1;
@@ -74,7 +73,7 @@ describe('a restore', () => {
     expect(fixture.status.phase).toBe('Failed');
     expect(fixture.status.message).toMatch(/^Job undo-restore was deleted\. The cluster's data is unchanged/);
     await fixture.reconcile();
-    expect(fixture.restore.metadata.finalizers).toEqual([]);
+    expect(fixture.kube.get(OpenBaoRestores, 'undo')).toBeUndefined();
   });
 
   test('that was copied, and had run, does not run again', async () => {
@@ -146,7 +145,7 @@ describe('a restore', () => {
 
   test('queries only existing members, even if spec.replicas has grown meanwhile', async () => {
     const fixture = new RestoreFixture();
-    const ownerReferences = [{ uid: 'cluster bao' }];
+    const ownerReferences = [{ uid: 'cluster-bao' }];
     const set = { metadata: { name: 'bao', ownerReferences }, spec: { replicas: 3 } };
     fixture.kube.put(StatefulSet, set as never);
     await fixture.until('Restoring');
@@ -163,7 +162,7 @@ describe('a restore', () => {
       'batch.kubernetes.io/controller-uid': fixture.kube.get(Job, 'undo-restore')?.metadata.uid,
     };
     const metadata = { name: 'lost', labels, deletionTimestamp: '2026-12-18T10:00:00Z' };
-    fixture.kube.put(Pod, { metadata, status: { phase: 'Running' } } as never);
+    fixture.kube.put(Pod, { metadata, status: { phase: 'Running' } });
     fixture.minutes = 0.5;
     await fixture.reconcile();
     expect(fixture.status.phase).toBe('Restoring');

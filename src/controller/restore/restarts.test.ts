@@ -80,7 +80,7 @@ test('a restarted member that cannot start is replaced once the spec is correcte
   kube.put(Pod, { ...pod, metadata, status } as never);
   kube.openbao.set('bao-0', { state: 'sealed' });
   const isKeptWith = async (updateRevision: string): Promise<boolean> => {
-    const owner = { apiVersion: 'v1', kind: 'OpenBaoCluster', name: 'bao', uid: 'cluster bao' };
+    const owner = { apiVersion: 'v1', kind: 'OpenBaoCluster', name: 'bao', uid: 'cluster-bao' };
     kube.put(StatefulSet, { metadata: { name: 'bao', labels, ownerReferences: [owner] } });
     const set = kube.get(StatefulSet, 'bao');
     const observedGeneration = set?.metadata.generation;

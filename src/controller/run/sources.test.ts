@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
 import { merge } from '../../api/testing/examples.ts';
 import { Secret } from '../../kube/kinds.ts';
-import { MemoryKube } from '../testing/memory-kube.ts';
+import { OperatorFixture } from '../testing/operator-fixture.ts';
 import {
   ofApplied,
   ofCluster,
@@ -37,7 +37,7 @@ test('changes in quick succession start one reconcile, and later ones another', 
 });
 
 test('a seal key that is deleted or put back is noticed within a minute, at one request per cluster that has one', async () => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   kube.putSealKey('bao');
   kube.putCluster('bao', {}, { initialized: true });
   kube.putCluster('new', {});
@@ -68,7 +68,7 @@ test('a seal key that is deleted or put back is noticed within a minute, at one 
 });
 
 test('a missing seal key starts a reconcile at each poll, until the status has it', async () => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   const unusableSecrets = [{ field: 'spec.unseal', name: 'known-unseal-key', exists: false }];
   kube.putCluster('known', {}, { initialized: true, unusableSecrets });
   kube.putCluster('green', {}, { initialized: true });

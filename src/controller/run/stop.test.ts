@@ -1,7 +1,7 @@
 import { expect, jest, test } from '@jest/globals';
 import type { KubeClient } from '../../kube/client.ts';
 import { Deployment } from '../../kube/kinds.ts';
-import { MemoryKube } from '../testing/memory-kube.ts';
+import { OperatorFixture } from '../testing/operator-fixture.ts';
 import { scaleDownOperator } from './stop.ts';
 
 const OPERATOR = { namespace: 'team', name: 'openbao-operator' };
@@ -16,7 +16,7 @@ test.each([
   ['keeps running where kubectl has applied the chart with its hooks', {}, 0, /^Nothing was stopped/],
   ['is waited for if its Deployment was deleted', undefined, 0, /^The operator has stopped/],
 ])('the operator %s', async (_what, annotations, times, description) => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   if (annotations !== undefined) kube.put(Deployment, { metadata: { ...OPERATOR, annotations } });
   const scale = jest.fn<KubeClient['scale']>().mockResolvedValue();
   const client = Object.assign(kube.operator.client, { scale });

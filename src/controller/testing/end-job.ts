@@ -1,8 +1,8 @@
 import { Job, Pod } from '../../kube/kinds.ts';
-import type { MemoryKube } from './memory-kube.ts';
+import type { OperatorFixture } from './operator-fixture.ts';
 
 /** Ends a Job with a report, as its pod does. */
-export function endJob(kube: MemoryKube, name: string, report: object | string): void {
+export function endJob(kube: OperatorFixture, name: string, report: object | string): void {
   const job = kube.get(Job, name);
   const isWell = typeof report === 'string' || !('failure' in report);
   const condition = { type: isWell ? 'Complete' : 'Failed', status: 'True' };
@@ -13,5 +13,5 @@ export function endJob(kube: MemoryKube, name: string, report: object | string):
   const terminated = { exitCode: isWell ? 0 : 1, finishedAt, message };
   const containerStatuses = [{ name: 'backup', state: { terminated } }];
   const status = { phase: isWell ? 'Succeeded' : 'Failed', containerStatuses };
-  kube.put(Pod, { metadata: { name: `${name}-pod`, labels }, status } as never);
+  kube.put(Pod, { metadata: { name: `${name}-pod`, labels }, status });
 }

@@ -3,33 +3,27 @@ import { mkdtempDisposableSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
-import type { Stored } from '../../kube/object.ts';
-import type { Reader } from '../connection/access.ts';
+import { KubeEvent, PersistentVolumeClaim } from '../../kube/kinds.ts';
+import { OpenBaoClusters } from '../../model/clusters.ts';
+import { labelsOf } from '../../model/names.ts';
+import { ApiFixture } from '../../simulation/kubernetes/api-fixture.ts';
 import { collectReport, writeReport } from './report.ts';
 
-const metadata = (name: string, labels = {}): object => ({
+const metadata = (name: string, labels = {}) => ({
   ...{ name, namespace: 'prod', labels, creationTimestamp: '2026-12-18T09:00:00Z' },
 });
-const event = (name: string): object => ({
-  metadata: metadata(`${name}.1`),
-  involvedObject: { kind: 'Pod', name },
-  message: `about ${name}`,
-});
-const OBJECTS: Record<string, object[]> = {
-  PersistentVolumeClaim: [{ metadata: metadata('data-bao-0', { 'app.kubernetes.io/instance': 'bao' }) }],
-  Event: ['bao', 'bao-0', 'data-bao-0', 'shop-0'].map(event),
-};
 
 /** The report on the cluster `bao`. */
 function reportOn(spec: object): Promise<Record<string, string>> {
-  const client = {
-    list: ({ kind }: { readonly kind: string }) => Promise.resolve(OBJECTS[kind] ?? []),
-    read: () => Promise.resolve({}),
-  } as unknown as Reader;
+  const kube = new ApiFixture('prod');
+  kube.put(PersistentVolumeClaim, { metadata: metadata('data-bao-0', labelsOf('bao', 'server')) });
+  for (const [index, name] of ['bao', 'bao-0', 'data-bao-0', 'shop-0'].entries()) {
+    const regarding = { kind: 'Pod', name };
+    kube.put(KubeEvent, { metadata: metadata(`event-${index}`), regarding, note: `about ${name}` });
+  }
   return collectReport({
-    access: { client, namespace: 'prod', flags: [], typed: [] },
-    cluster: { metadata: metadata('bao'), spec } as Stored<OpenBaoCluster>,
+    access: { client: kube.client, namespace: 'prod', flags: [], typed: [] },
+    cluster: kube.put(OpenBaoClusters, { metadata: metadata('bao'), spec }),
     operatorNamespace: 'openbao-system',
     version: '1.0.0',
     now: new Date('2026-12-18T09:30:00Z'),

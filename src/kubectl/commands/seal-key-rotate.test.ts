@@ -4,60 +4,67 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { dataOfKeys, formatSealKeyFile } from '../../api/seal-key-file.ts';
-import { KubeFailure } from '../../kube/failure.ts';
-import type { Kind, KubeObject, Ref, Stored } from '../../kube/object.ts';
+import { Secret } from '../../kube/kinds.ts';
+import type { Stored } from '../../kube/object.ts';
+import { OpenBaoClusters } from '../../model/clusters.ts';
 import { ROTATION } from '../../model/seal-key-rotation.ts';
 import { digestOf } from '../../model/seal-keys.ts';
-import type { Access } from '../connection/access.ts';
+import { ApiFixture } from '../../simulation/kubernetes/api-fixture.ts';
 import { readSealKeyFile } from '../state/seal-key-file.ts';
 import { readRotationState } from './seal-key-follow.ts';
 import { rotateSealKey } from './seal-key-rotate.ts';
 
 const [OLD, OTHER] = [Buffer.alloc(32, 1), Buffer.alloc(32, 2)];
-const NEXT = 'bao-unseal-key-next';
+const [CURRENT, NEXT] = ['bao-unseal-key', 'bao-unseal-key-next'];
 
-interface Stub {
-  metadata: object;
-  data: Record<string, string>;
-}
+type Data = Secret['data'];
 
 let folder: string;
 beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), 'rotate-'))));
 afterEach(() => rmSync(folder, { recursive: true }));
 
 /** The objects of a cluster `bao`. Its operator ends a requested rotation when the plugin first reads its progress. */
-class Session {
+class Session extends ApiFixture {
   readonly file = join(folder, 'new.yaml');
-  readonly secrets = new Map<string, Stub>([
-    ['bao-unseal-key', { metadata: {}, data: dataOfKeys({ key: OLD }) }],
-  ]);
   readonly writes: string[] = [];
   readonly lines: string[] = [];
   spec = {};
   /** The request of another command, which is created just before this one's. */
-  rival: ((own: Stub) => Stub) | undefined;
+  rival: ((own: Data) => Data) | undefined;
   status: object = { initialized: true };
   /** How the operator ends; `deleted` if a user cancels the request. `gone` and `replaced` happen to the Secret of the key. */
   end: 'Completed' | 'Failed' | 'deleted' | 'gone' | 'replaced' = 'Completed';
 
+  constructor() {
+    super();
+    this.putSecret(CURRENT, dataOfKeys({ key: OLD }));
+    const create = this.client.create.bind(this.client);
+    this.client.create = (kind, secret) => {
+      if (this.rival) this.putSecret(NEXT, this.rival((secret as Secret).data));
+      return create(kind, secret);
+    };
+    this.beforeRequest = ({ verb, kind }) => {
+      if (verb === 'get' && kind === OpenBaoClusters.kind) this.#reconcile();
+    };
+    this.afterWrite = ({ kind }) => this.writes.push(kind === Secret.kind ? 'request' : 'notify');
+  }
+
+  putSecret(name: string, data: Data, metadata: object = {}): void {
+    this.put(Secret, { metadata: { name, ...metadata }, data });
+  }
+
   /** @param options `file: undefined` leaves the flag out */
   rotate(options: { readonly file?: undefined; readonly ask?: () => Promise<void> } = {}) {
-    const client = {
-      get: ({ kind }: Kind<KubeObject>, { name }: Ref) =>
-        Promise.resolve(kind === 'Secret' ? this.secrets.get(name) : this.#reconciled()),
-      patch: () => Promise.resolve(this.writes.push('notify')),
-      create: (_kind: unknown, secret: Stub) => {
-        this.secrets.set(NEXT, this.rival?.(secret) ?? secret);
-        return this.rival
-          ? Promise.reject(KubeFailure.refused('create Secret', { reason: 'AlreadyExists' }))
-          : Promise.resolve(this.writes.push('request'));
-      },
-    } as unknown as Access['client'];
+    const cluster = this.put(OpenBaoClusters, {
+      metadata: { name: 'bao' },
+      spec: this.spec,
+      status: this.status,
+    });
     const progress = {
       log: (line: string) => void this.lines.push(line),
       signal: new AbortController().signal,
     };
-    return rotateSealKey({ client, typed: [] }, this.#cluster(), {
+    return rotateSealKey({ client: this.client, typed: [] }, cluster, {
       file: this.file,
       ask: () => Promise.resolve(),
       ...progress,
@@ -65,16 +72,8 @@ class Session {
     });
   }
 
-  #cluster(): Stored<OpenBaoCluster> {
-    return {
-      metadata: { name: 'bao', namespace: 'team' },
-      spec: this.spec,
-      status: this.status,
-    } as Stored<OpenBaoCluster>;
-  }
-
-  #reconciled(): Stored<OpenBaoCluster> {
-    const { data = {} } = this.secrets.get(NEXT) ?? {};
+  #reconcile(): void {
+    const { data = {} } = this.get(Secret, NEXT) ?? {};
     const [to, time] = [digestOf(Buffer.from(data.key ?? '', 'base64')), '2026-12-18T10:00:00Z'];
     const rotation = {
       phase: this.end,
@@ -84,14 +83,11 @@ class Session {
       since: time,
       message: 'the result',
     };
-    if (this.secrets.delete(NEXT) && this.end !== 'deleted')
-      this.secrets.set('bao-unseal-key', {
-        metadata: { annotations: { [ROTATION]: JSON.stringify(rotation) } },
-        data,
-      });
-    if (this.end === 'gone') this.secrets.clear();
-    if (this.end === 'replaced') this.secrets.set('bao-unseal-key', { metadata: {}, data });
-    return this.#cluster();
+    const annotations = { [ROTATION]: JSON.stringify(rotation) };
+    if (this.get(Secret, NEXT) && this.end !== 'deleted') this.putSecret(CURRENT, data, { annotations });
+    this.delete(Secret, NEXT);
+    if (this.end === 'gone') this.delete(Secret, CURRENT);
+    if (this.end === 'replaced') this.putSecret(CURRENT, data);
   }
 }
 
@@ -108,7 +104,7 @@ test('ROTATE-5: the operator gets the new key only after the file is written and
     OLD,
     0o600,
   ]);
-  expect(session.secrets.get('bao-unseal-key')?.data).toEqual(dataOfKeys(keys));
+  expect(session.get(Secret, CURRENT)?.data).toEqual(dataOfKeys(keys));
   expect(result).toEqual({ from: digestOf(OLD), to: digestOf(keys.key), unneeded: [] });
   expect(session.lines.join()).not.toContain(keys.key.toString('base64'));
 });
@@ -128,7 +124,7 @@ test.each([NEXT, 'bao-unseal-key'])(
   async (name) => {
     const session = new Session();
     const data = dataOfKeys({ key: OTHER, [`retired-${digestOf(OLD)}`]: OLD });
-    const ask = () => Promise.resolve(void session.secrets.set(name, { metadata: {}, data }));
+    const ask = () => Promise.resolve().then(() => session.putSecret(name, data));
     await expect(session.rotate({ ask })).rejects.toThrow(/the key of .*new\.yaml is not used/);
     expect(session.writes).toEqual([]);
   },
@@ -139,7 +135,7 @@ test.each(['its file', 'no file', 'another file'])(
   async (which) => {
     const session = new Session();
     const keys = { key: OTHER, [`retired-${digestOf(OLD)}`]: OLD };
-    session.secrets.set(NEXT, { metadata: {}, data: dataOfKeys(keys) });
+    session.putSecret(NEXT, dataOfKeys(keys));
     if (which === 'its file') writeFileSync(session.file, formatSealKeyFile('bao-unseal-key', keys));
     const result = session.rotate(which === 'no file' ? { file: undefined } : {});
     if (which === 'another file') await expect(result).rejects.toThrow('was not written');
@@ -167,23 +163,20 @@ test.each([
 ])(
   'a rotation that only the status shows, in %s, is under way if it has not ended and its key is current',
   async (phase, key, underWay) => {
-    const secret = { metadata: {}, data: dataOfKeys({ key: OLD }) };
-    const get = (_: unknown, { name }: Ref) => Promise.resolve(name === NEXT ? undefined : secret);
     const status = { sealKeyRotation: { phase, to: digestOf(key) } };
     const cluster = {
       metadata: { name: 'bao', namespace: 'team' },
       spec: {},
       status,
     } as Stored<OpenBaoCluster>;
-    const client = { get } as unknown as Access['client'];
-    const state = await readRotationState({ client }, cluster, new AbortController().signal);
+    const state = await readRotationState(new Session(), cluster, new AbortController().signal);
     expect(state.underWay).toBe(underWay);
   },
 );
 
 test('a second rotation keeps all earlier keys, and names those that no backup needs', async () => {
   const session = new Session();
-  session.secrets.set('bao-unseal-key', { metadata: {}, data: dataOfKeys({ key: OLD, previous: OTHER }) });
+  session.putSecret(CURRENT, dataOfKeys({ key: OLD, previous: OTHER }));
   session.status = { initialized: true, backup: { sealKeys: [{ id: digestOf(OLD) }] } };
   expect((await session.rotate()).unneeded).toEqual([digestOf(OTHER)]);
   expect(readSealKeyFile(session.file).keys).toMatchObject({
@@ -205,7 +198,7 @@ test.each<[string, (session: Session) => unknown, string]>([
     'spec.unseal.config.previous_key',
   ],
   ['a cluster without data', (session) => (session.status = {}), 'no data yet'],
-  ['a missing Secret', (session) => session.secrets.clear(), 'does not have the key'],
+  ['a missing Secret', (session) => session.delete(Secret, CURRENT), 'does not have the key'],
   [
     'a wrong key',
     (session) => (session.status = { initialized: true, unusableSecrets: [{ field: 'spec.unseal' }] }),
@@ -235,7 +228,7 @@ test('it needs --file to start a rotation', async () => {
 test('for a Secret that another tool manages, it only writes the file', async () => {
   const session = new Session();
   const metadata = { ownerReferences: [{ kind: 'ExternalSecret', name: 'key' }] };
-  session.secrets.set('bao-unseal-key', { metadata, data: dataOfKeys({ key: OLD }) });
+  session.putSecret(CURRENT, dataOfKeys({ key: OLD }), metadata);
   await expect(session.rotate()).rejects.toThrow('managed by ExternalSecret key');
   expect([session.writes, existsSync(session.file)]).toEqual([[], true]);
 });
@@ -260,7 +253,7 @@ test.each([
 
 test('of two requests at the same moment, the loser learns that its file is useless', async () => {
   const session = new Session();
-  session.rival = () => ({ metadata: {}, data: dataOfKeys({ key: OTHER }) });
+  session.rival = () => dataOfKeys({ key: OTHER });
   await expect(session.rotate()).rejects.toThrow(`the key of ${session.file} is not used`);
 });
 

@@ -12,12 +12,11 @@ import { OpenBaoClusters } from '../../model/clusters.ts';
 import { labelsOf } from '../../model/names.ts';
 import { SERVER } from '../../model/server-pod.ts';
 import { OTHER_KEYS, SEALED_BY } from '../../model/volume-keys.ts';
+import { ApiFixture } from '../../simulation/kubernetes/api-fixture.ts';
 import { describeLoad } from '../render/seal-key-load.ts';
 import type { ReadMemberKeys } from '../state/member-keys.ts';
 import { readSealKeyFile } from '../state/seal-key-file.ts';
 import { readSealKeyState } from '../state/seal-key-state.ts';
-import { MemoryObjects } from '../testing/memory-objects.ts';
-import { forbidden } from '../testing/states.ts';
 import { findKeyOwner, loadSealKeys } from './seal-key-load.ts';
 import { untilKeyNoticed } from './seal-key-notify.ts';
 import { saveSealKeys } from './seal-key-save.ts';
@@ -50,7 +49,7 @@ function aMember(name: string, isSealed = false) {
 
 /** A cluster whose data needs the right key, with the commands. */
 function scene({ secret, members = [], needed = [right.id], spec = {}, status }: Scene) {
-  const kube = new MemoryObjects();
+  const kube = new ApiFixture();
   kube.put(OpenBaoClusters, { metadata: { name: 'bao' }, spec, status: status ?? { initialized: true } });
   const [first, ...others] = needed;
   const annotations = { [SEALED_BY]: first, [OTHER_KEYS]: JSON.stringify(others) };
@@ -58,7 +57,7 @@ function scene({ secret, members = [], needed = [right.id], spec = {}, status }:
     kube.put(PersistentVolumeClaim, { metadata: { name: 'data-bao-0', labels: LABELS, annotations } });
   for (const index of members.keys()) kube.put(Pod, aMember(`bao-${index}`));
   if (secret) kube.put(Secret, { metadata: { name: NAME }, immutable: true, data: dataOfKeys(secret) });
-  const access = { client: kube.client(), namespace: 'team' };
+  const access = { client: kube.client, namespace: 'team' };
   const readMember: ReadMemberKeys = (pod) => {
     const keys = members[Number(pod.at(-1))];
     return Promise.resolve(keys ? { pod, keys } : { pod, problem: 'gone' });
@@ -204,7 +203,7 @@ describe('load', () => {
     const { kube, access, keys, load } = scene({ secret: { key: wrong.key } });
     const create = access.client.create.bind(access.client);
     access.client.create = (kind, object) => {
-      kube.put(Secret, { metadata: { name: NAME }, data: dataOfKeys({ key: newer.key }) });
+      kube.put(Secret, { metadata: { name: NAME, uid: 'other' }, data: dataOfKeys({ key: newer.key }) });
       return create(kind, object);
     };
     await expect(load({ key: right.key })).rejects.toBeInstanceOf(KubeFailure);
@@ -216,7 +215,7 @@ describe('load', () => {
     const { metadata } = kube.put(Secret, { metadata: { name: NAME }, data: dataOfKeys({ key: wrong.key }) });
     await load({ key: right.key });
     expect([kube.get(Secret, NAME)?.metadata, keys()]).toEqual([
-      metadata,
+      { ...metadata, resourceVersion: expect.any(String) },
       { key: right.key, ...retired(wrong) },
     ]);
   });
@@ -404,7 +403,7 @@ describe('load', () => {
     { conditions: [{ type: 'Initialized', reason: 'WrongSealKey' }] },
   ])('waits until the status no longer has %j, but not for ever', async (status) => {
     const { kube, access } = scene({ status: status as never });
-    const cluster = { metadata: { name: 'bao' } };
+    const cluster = { metadata: { namespace: 'team', name: 'bao' } };
     const wait = (pause: () => unknown) =>
       untilKeyNoticed(access, cluster as never, new AbortController().signal, async () => {
         await pause();
@@ -414,17 +413,17 @@ describe('load', () => {
   });
 
   test('a Secret that may not be read is not taken for a missing one', async () => {
-    const { access, load } = scene({ secret: { key: right.key } });
-    access.client.get = forbidden;
+    const { kube, load } = scene({ secret: { key: right.key } });
+    kube.forbid(Secret, 'get');
     await expect(load({ key: right.key })).rejects.toThrow('you may not read');
   });
 });
 
 describe('the cluster of a load', () => {
   async function ownerAmong(names: readonly string[], given?: string, secret?: string): Promise<string> {
-    const kube = new MemoryObjects();
+    const kube = new ApiFixture();
     for (const name of names) kube.put(OpenBaoClusters, { metadata: { name } });
-    return (await findKeyOwner({ client: kube.client(), namespace: 'team' }, given, { name: secret })).name;
+    return (await findKeyOwner({ client: kube.client, namespace: 'team' }, given, { name: secret })).name;
   }
 
   test.each([

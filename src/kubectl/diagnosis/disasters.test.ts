@@ -1,9 +1,10 @@
 import { expect, test } from '@jest/globals';
 import type { ClusterStatus } from '../../api/cluster/status.ts';
 import type { Condition } from '../../api/condition.ts';
+import { Secret } from '../../kube/kinds.ts';
 import { describeCluster } from '../render/status.ts';
 import { readClusterState, type ClusterState } from '../state/cluster-state.ts';
-import { changedCluster, forbidden, readerOf, stateOf } from '../testing/states.ts';
+import { apiWith, changedCluster, stateOf } from '../testing/states.ts';
 import { overviewOf, type Overview } from './overview.ts';
 
 const { now, pods } = stateOf('prod');
@@ -223,14 +224,16 @@ test.each([
 });
 
 test.each([
-  [undefined, () => Promise.resolve(undefined), true],
-  [undefined, forbidden, false],
-  [{ requests: [{}] }, () => Promise.resolve(undefined), false],
+  [undefined, true, true],
+  [undefined, false, false],
+  [{ requests: [{}] }, true, false],
 ])(
   'the Secret of the administrator is missed only if it should and does not exist (%#)',
-  async (selfInit, get, lacks) => {
+  async (selfInit, mayRead, lacks) => {
+    const kube = apiWith(pods);
+    if (!mayRead) kube.forbid(Secret, 'get');
     const cluster = { ...changedCluster({}), spec: { selfInit } };
-    const state = await readClusterState({ client: readerOf(pods, get), typed: [] }, cluster, {
+    const state = await readClusterState({ client: kube.client, typed: [] }, cluster, {
       operatorNamespace: 'o',
       now,
     });

@@ -1,20 +1,16 @@
 import { expect, test } from '@jest/globals';
-import type { Reader } from '../connection/access.ts';
-import { stateOf } from '../testing/states.ts';
+import { Secret } from '../../kube/kinds.ts';
+import { apiWith, stateOf } from '../testing/states.ts';
 import { adviceOnNotify } from './notify.ts';
 
 test('a notifySecretRef without a Secret or without a URL needs attention', async () => {
-  const secrets: Record<string, object> = {
-    good: { data: { failureUrl: btoa('https://a') } },
-    typo: { data: { url: btoa('https://a') } },
-  };
-  const client = {
-    get: (_kind: unknown, { name }: { name: string }) => Promise.resolve(secrets[name]),
-  } as unknown as Reader;
+  const kube = apiWith([]);
+  kube.put(Secret, { metadata: { name: 'good' }, data: { failureUrl: btoa('https://a') } });
+  kube.put(Secret, { metadata: { name: 'typo' }, data: { url: btoa('https://a') } });
   const ref = (name: string): object => ({ notifySecretRef: { name } });
   const { cluster } = stateOf('prod');
   const spec = { backup: { ...ref('good'), rehearsal: ref('typo'), copies: [ref('gone'), {}] } };
-  expect(await adviceOnNotify(client, { cluster: { ...cluster, spec }, typed: [] })).toEqual([
+  expect(await adviceOnNotify(kube.client, { cluster: { ...cluster, spec }, typed: [] })).toEqual([
     {
       says: expect.stringContaining('typo in notifySecretRef has neither'),
       commands: ['kubectl edit secret typo'],

@@ -1,24 +1,26 @@
 import { afterEach, expect, jest, test } from '@jest/globals';
-import type { KubeClient } from '../../kube/client.ts';
-import type { Job } from '../../kube/kinds.ts';
-import type { Stored } from '../../kube/object.ts';
+import { Job, Pod } from '../../kube/kinds.ts';
+import { ApiFixture } from '../../simulation/kubernetes/api-fixture.ts';
+import type { Given } from '../../simulation/kubernetes/api-server.ts';
 import { untilRuns } from './wait-for-job.ts';
 
 afterEach(() => void jest.restoreAllMocks());
 
 const COMPONENT = 'app.kubernetes.io/component';
-const jobOf = (name: string, component: string): Stored<Job> =>
-  ({ metadata: { name, namespace: 'a', uid: name, labels: { [COMPONENT]: component } } }) as never;
+const jobOf = (name: string, component: string): Given => ({
+  metadata: { name, uid: name, labels: { [COMPONENT]: component } },
+});
 
-function podOf(job: string, spec: object, metadata = {}, phase = 'Pending'): object {
+function podOf(job: string, spec: object, metadata = {}, phase = 'Pending'): Given {
   const labels = {
+    'app.kubernetes.io/instance': 'bao',
     [COMPONENT]: 'rehearsal',
     'batch.kubernetes.io/job-name': job,
     'batch.kubernetes.io/controller-uid': job,
   };
   const conditions = [{ type: 'PodScheduled', status: 'False', message: 'no node fits' }];
   return {
-    metadata: { name: `${job}-x`, uid: `${job}-x`, namespace: 'a', labels, ...metadata },
+    metadata: { name: `${job}-x`, uid: `${job}-x`, labels, ...metadata },
     spec,
     status: { phase, conditions },
   };
@@ -26,14 +28,13 @@ function podOf(job: string, spec: object, metadata = {}, phase = 'Pending'): obj
 
 /** What a wait with a timeout of two minutes reports after ten, beside a pod of the Job "other". */
 async function waitBehind(component: string, metadata = {}, phase = 'Running'): Promise<string> {
-  const [own, other] = [jobOf('own', 'by-hand'), jobOf('other', component)];
-  const pods = [podOf('own', {}), podOf('other', { nodeName: 'node-2' }, metadata, phase)];
-  const client = {
-    get: (_kind: unknown, { name }: { name: string }) => Promise.resolve(name === 'own' ? own : other),
-    list(_kind: unknown, { labels = '' }: { labels?: string }) {
-      jest.spyOn(Date, 'now').mockReturnValue(Date.now() + 600_000);
-      return Promise.resolve(labels.includes('job-name') ? pods.slice(0, 1) : pods);
-    },
+  const kube = new ApiFixture();
+  const own = kube.put(Job, jobOf('own', 'by-hand'));
+  kube.put(Job, jobOf('other', component));
+  kube.put(Pod, podOf('own', {}));
+  kube.put(Pod, podOf('other', { nodeName: 'node-2' }, metadata, phase));
+  kube.beforeRequest = ({ verb }) => {
+    if (verb === 'list') jest.spyOn(Date, 'now').mockReturnValue(Date.now() + 600_000);
   };
   const stop = new AbortController();
   const wait = {
@@ -41,7 +42,7 @@ async function waitBehind(component: string, metadata = {}, phase = 'Running'): 
     signal: stop.signal,
     startTimeout: 120_000,
   };
-  const access = { client: client as unknown as KubeClient, typed: ['--context=east'] };
+  const access = { client: kube.client, typed: ['--context=east'] };
   return untilRuns(access, own, wait).catch((error: unknown) => (error as Error).message);
 }
 

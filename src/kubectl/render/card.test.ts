@@ -2,10 +2,11 @@ import { execFileSync } from 'node:child_process';
 import { expect, test } from '@jest/globals';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { dataOfKeys, formatSealKeyFile } from '../../api/seal-key-file.ts';
+import { CronJob, Secret } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import type { Access, Reader } from '../connection/access.ts';
 import { readCard, type Card } from '../state/card.ts';
-import { stateOf } from '../testing/states.ts';
+import { apiWith, stateOf } from '../testing/states.ts';
 import { stepsOf } from './card-steps.ts';
 import { describeCard } from './card.ts';
 import { WIDTH } from './text.ts';
@@ -33,12 +34,10 @@ const SECRETS: Record<string, Record<string, string>> = {
 function accessTo(secrets: typeof SECRETS = SECRETS): Access<Reader> {
   const containers = [{ name: 'backup', image: 'ghcr.io/example/backup-executor:0.2.0' }];
   const cronJob = { spec: { jobTemplate: { spec: { template: { spec: { containers } } } } } };
-  const client = {
-    get: ({ kind }: { kind: string }, { name }: { name: string }) =>
-      Promise.resolve(kind === 'CronJob' ? cronJob : secrets[name] && { data: secrets[name] }),
-    list: ({ kind }: { kind: string }) => Promise.resolve(kind === 'Pod' ? pods : []),
-  };
-  return { client: client as unknown as Reader, namespace: 'prod', flags: [], typed: [] };
+  const kube = apiWith(pods);
+  kube.put(CronJob, { metadata: { name: 'prod-backup' }, ...cronJob });
+  for (const [name, data] of Object.entries(secrets)) kube.put(Secret, { metadata: { name }, data });
+  return { client: kube.client, namespace: 'prod', flags: [], typed: [] };
 }
 
 /** The same cluster, changed. */

@@ -1,9 +1,10 @@
 import { describe, expect, test } from '@jest/globals';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import { Secret } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { overviewOf, type Overview } from '../diagnosis/overview.ts';
 import { readClusterStates, type ClusterState } from '../state/cluster-state.ts';
-import { changedCluster, forbidden, readerOf, RECORDED, stateOf } from '../testing/states.ts';
+import { apiWith, changedCluster, RECORDED, stateOf } from '../testing/states.ts';
 import { describeClusters } from './cluster-table.ts';
 import { describeCluster } from './status.ts';
 import { breakCommand, WIDTH } from './text.ts';
@@ -167,16 +168,18 @@ test('the lines of a message that quotes a server are no commands', () => {
 
 test('a deleted seal key is noticed before the operator reports it, and one that may not be read is named', async () => {
   const { cluster, pods, now } = stateOf('prod');
-  const overviewWith = async (get: () => Promise<undefined>): Promise<Overview> => {
-    const access = { client: readerOf(pods, get), typed: [] };
+  const kube = apiWith(pods);
+  const read = async (): Promise<Overview> => {
+    const access = { client: kube.client, typed: [] };
     const states = await readClusterStates(access, [cluster], { namespace: 'prod', operatorNamespace, now });
     return states.map(overviewOf)[0] as Overview;
   };
-  expect(await overviewWith(() => Promise.resolve(undefined))).toMatchObject({
+  expect(await read()).toMatchObject({
     state: 'needs attention',
     unchecked: [],
   });
-  const blind = await overviewWith(forbidden);
+  kube.forbid(Secret, 'get');
+  const blind = await read();
   expect(blind).toMatchObject({ state: 'healthy', unchecked: ['sealKey'] });
   for (const text of [describeCluster(blind, now), describeClusters([blind, blind], now)])
     expect(text).toMatch(/^Unchecked:? the seal key: you may not read its Secret$/m);
@@ -321,8 +324,10 @@ test('several clusters are a table, with the command for details', () => {
 
 test('commands lead to the namespace of each cluster where those of all are shown', async () => {
   const { cluster, pods } = stateOf('stuck');
+  const kube = apiWith(pods);
+  kube.put(Secret, { metadata: { name: 'stuck-unseal-key' }, data: { key: 'a2V5' } });
   const access = {
-    client: readerOf(pods, () => Promise.resolve({ data: { key: 'a2V5' } })),
+    client: kube.client,
     typed: ['--context=east', '--namespace=other'],
   };
   const scope = { namespace: undefined, operatorNamespace, now: stateOf('stuck').now };

@@ -256,7 +256,7 @@ test('RESCUE-6: a claim that is not bound yet does not count as kept', async () 
   scene.put(PersistentVolumeClaim, 'data-bao-2', {}, { creationTimestamp: '2026-12-18T09:59:00Z' });
   await scene.rescue();
   const record = rescueRecordOf([scene.get(PersistentVolumeClaim, 'data-bao-1') ?? []].flat());
-  expect(record?.newestClaim).toBe('');
+  expect(record?.newestClaim).toBe('2026-12-18T09:00:00Z');
 });
 
 test.each([
@@ -275,7 +275,7 @@ describe('a second rescue', () => {
   function rescuedBefore(members: readonly MemberState[], volume: string): Scene {
     const scene = new Scene(members);
     const { annotations } = scene.get(PersistentVolumeClaim, 'data-bao-1')?.metadata ?? {};
-    const record = JSON.stringify({ volumes: [volume], newestClaim: '' });
+    const record = JSON.stringify({ volumes: [volume], newestClaim: '2026-12-18T09:00:00Z' });
     scene.put(
       PersistentVolumeClaim,
       'data-bao-1',
@@ -346,7 +346,10 @@ describe('lost members with a volume', () => {
 
   test('nothing is deleted if a disk does not stay retained', async () => {
     const scene = new Scene([DEAD, {}, DEAD]);
-    scene.onStep = () => scene.putMember('bao-2', DEAD);
+    // As an admission policy that undoes the change.
+    const { client } = scene.kube;
+    const patch = client.patch.bind(client);
+    client.patch = (kind, ref, fields) => patch(kind, ref, ref.name === 'disk-bao-2' ? {} : fields);
     await expect(scene.rescue(BOTH)).rejects.toThrow('disk-bao-2 of bao-2 does not accept the policy Retain');
     expect(scene.writes.at(-1)).toBe('patch disk-bao-2');
   });

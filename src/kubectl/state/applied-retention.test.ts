@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
+import { CronJob } from '../../kube/kinds.ts';
 import { EXECUTOR } from '../../model/backup/job-failure.ts';
-import { readerOf, stateOf } from '../testing/states.ts';
+import { apiWith, stateOf } from '../testing/states.ts';
 import { findAppliedCronJob } from './applied-retention.ts';
 
 const pinned = ['kqzmtbxw'];
@@ -8,16 +9,12 @@ const LIMIT = { BACKUP_RETENTION_MAX_COUNT: '3' };
 
 function find(retention: object | undefined, variables: Record<string, string>): Promise<unknown> {
   const { cluster } = stateOf('prod');
-  const client = readerOf([], () => {
-    const env = Object.entries(variables).map(([name, value]) => ({ name, value }));
-    const template = { spec: { containers: [{ name: EXECUTOR, env }] } };
-    return Promise.resolve({
-      metadata: { name: 'prod-backup' },
-      spec: { jobTemplate: { spec: { template } } },
-    });
-  });
+  const kube = apiWith([]);
+  const env = Object.entries(variables).map(([name, value]) => ({ name, value }));
+  const template = { spec: { containers: [{ name: EXECUTOR, env }] } };
+  kube.put(CronJob, { metadata: { name: 'prod-backup' }, spec: { jobTemplate: { spec: { template } } } });
   const changed = { ...cluster, spec: { backup: { retention } } };
-  return findAppliedCronJob({ client, typed: [] } as never, changed);
+  return findAppliedCronJob({ client: kube.client, typed: [] } as never, changed);
 }
 
 test.each([{ maxCount: 3, pinned }, { maxCount: 30 }, undefined])(

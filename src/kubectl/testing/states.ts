@@ -1,8 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ClusterStatus } from '../../api/cluster/status.ts';
+import { merge } from '../../api/testing/examples.ts';
 import { KubeFailure } from '../../kube/failure.ts';
-import type { Reader } from '../connection/access.ts';
+import { Deployment, Pod } from '../../kube/kinds.ts';
+import { labelsOf } from '../../model/names.ts';
+import { ApiFixture } from '../../simulation/kubernetes/api-fixture.ts';
+import type { Given } from '../../simulation/kubernetes/api-server.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 
 type Recorded = Pick<ClusterState, 'cluster' | 'pods'> & { readonly now: string };
@@ -59,10 +63,16 @@ export function forbidden(): Promise<never> {
   return Promise.reject(KubeFailure.refused('get', { code: 403, reason: 'Forbidden' }));
 }
 
-/** A client that lists these pods and a running operator. */
-export function readerOf(pods: ClusterState['pods'], get: () => Promise<unknown>): Reader {
-  const objects: Record<string, readonly object[]> = { Pod: pods, Deployment: [operatorDeployment(1)] };
-  const list = ({ kind }: { readonly kind: string }): Promise<unknown> =>
-    Promise.resolve(objects[kind] ?? []);
-  return { list, get } as unknown as Reader;
+/** The namespace of the recorded clusters with these pods, and a running operator. */
+export function apiWith(pods: ClusterState['pods']): ApiFixture {
+  const kube = new ApiFixture('prod');
+  const labels = { 'app.kubernetes.io/component': 'controller' };
+  kube.put(Deployment, merge(operatorDeployment(1), { metadata: { labels } }) as Given);
+  // The recording has only the labels that differ.
+  for (const pod of pods)
+    kube.put(
+      Pod,
+      merge(pod, { metadata: { labels: { ...labelsOf('', 'server'), ...pod.metadata.labels } } }),
+    );
+  return kube;
 }

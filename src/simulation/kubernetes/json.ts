@@ -1,15 +1,19 @@
 /** A JSON object. */
 export type Json = Readonly<Record<string, unknown>>;
 
+// In Jest's sandbox each use of a global is slow.
+const { isArray } = Array;
+const { entries, keys } = Object;
+
 /** Whether a value is an object, and no list. */
 export function isJson(value: unknown): value is Json {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
+  return typeof value === 'object' && value !== null && !isArray(value);
 }
 
 /** `base` after a merge patch: null removes a field, and a list takes the place of the one before. */
 export function merged(base: object, patch: object): Json {
   const fields: Record<string, unknown> = { ...base };
-  for (const [name, value] of Object.entries(patch) as [string, unknown][]) {
+  for (const [name, value] of entries(patch) as [string, unknown][]) {
     if (value === null) Reflect.deleteProperty(fields, name);
     else if (isJson(value)) fields[name] = merged(isJson(fields[name]) ? fields[name] : {}, value);
     else if (value !== undefined) fields[name] = value;
@@ -20,12 +24,13 @@ export function merged(base: object, patch: object): Json {
 /** Whether two values are the same JSON. A field that is undefined counts as missing. */
 export function isSame(one: unknown, other: unknown): boolean {
   if (one === other) return true;
-  if (Array.isArray(one) && Array.isArray(other))
+  if (isArray(one) && isArray(other))
     return one.length === other.length && one.every((item, index) => isSame(item, other[index]));
   return (
     isJson(one) &&
     isJson(other) &&
-    Object.keys({ ...one, ...other }).every((name) => isSame(one[name], other[name]))
+    keys(one).every((name) => isSame(one[name], other[name])) &&
+    keys(other).every((name) => name in one || other[name] === undefined)
   );
 }
 

@@ -3,6 +3,7 @@ import type { DeleteOptions } from '../../kube/client.ts';
 import type { HttpRequest, HttpResponse } from '../../kube/http.ts';
 import { KubeEvent } from '../../kube/kinds.ts';
 import type { Kind, KubeObject, Ref } from '../../kube/object.ts';
+import type { Verb } from '../../kube/request.ts';
 import { invalid, requireKnownFields } from './admission/admission.ts';
 import type { ApiServer, Given } from './api-server.ts';
 import { managedFieldsOf } from './field-managers.ts';
@@ -21,6 +22,15 @@ export interface ControlPlane {
   readonly logOf: (pod: Ref) => string;
 }
 
+/** A request in brief. */
+export interface Summary {
+  readonly verb: Verb;
+  /** Empty for a path without objects. */
+  readonly kind: string;
+  /** Empty for a list and a creation. */
+  readonly name: string;
+}
+
 /** A request about the objects of one kind. */
 interface Call {
   readonly kind: Kind<KubeObject>;
@@ -32,12 +42,14 @@ interface Call {
 
 const PATH =
   /^\/apis?\/(?:[^/]+\/)?v\d\w*\/(?:namespaces\/([^/]+)\/(?=.))?([^/]+)(?:\/([^/]+))?(?:\/([^/]+))?$/;
+/** Most objects are read far more often than they change. */
+const TEXTS = new WeakMap<object, { readonly owners: object; readonly text: string }>();
 const MIN_TOKEN_SECONDS = 600;
 const EVERYTHING = [{ verbs: ['*'], apiGroups: ['*'], resources: ['*'] }];
 
 /** The response of the API server to a request. Everybody may do everything: permissions are not simulated. */
 export function respond(plane: ControlPlane, request: HttpRequest, client: Client): HttpResponse {
-  try {
+  return refusing(() => {
     const result = handle(plane, request, client);
     if (!(result instanceof Readable)) return responseWith(200, result);
     return {
@@ -45,6 +57,13 @@ export function respond(plane: ControlPlane, request: HttpRequest, client: Clien
       headers: {},
       body: request.signal ? addAbortSignal(request.signal, result) : result,
     };
+  });
+}
+
+/** The response of `serve`, or that for the {@link Refusal} that it throws. */
+export function refusing(serve: () => HttpResponse): HttpResponse {
+  try {
+    return serve();
   } catch (error) {
     if (!(error instanceof Refusal)) throw error;
     const { code, reason, message } = error;
@@ -57,8 +76,33 @@ export function isWrite({ method, url }: Pick<HttpRequest, 'method' | 'url'>): b
   return method !== 'GET' && !/\/(token|selfsubject\w*reviews)$/.test(url.pathname);
 }
 
+/** What a request asks for. */
+export function summaryOf(request: HttpRequest): Summary {
+  const { kind, ref } = targetOf(request.url);
+  const verbs: Json = {
+    GET: ref.name === '' ? 'list' : 'get',
+    POST: 'create',
+    PUT: 'replace',
+    DELETE: 'delete',
+  };
+  const verb = (verbs[request.method] ?? (isApply(request) ? 'apply' : 'patch')) as Verb;
+  return { verb, kind: kind?.kind ?? '', name: ref.name };
+}
+
+function targetOf({
+  pathname,
+}: URL): Pick<Call, 'ref' | 'subresource'> & { readonly kind: Kind<KubeObject> | undefined } {
+  const [, namespace, plural, name = '', subresource] = PATH.exec(decodeURIComponent(pathname)) ?? [];
+  return { kind: ALL_KINDS.find((one) => one.plural === plural), ref: { namespace, name }, subresource };
+}
+
+function isApply({ headers }: HttpRequest): boolean {
+  return String(headers['content-type']).includes('apply-patch');
+}
+
 function responseWith(status: number, body: unknown): HttpResponse {
-  const stream = new Readable({ encoding: 'utf8' });
+  // In object mode the text is not converted to bytes and back.
+  const stream = new Readable({ objectMode: true });
   stream.push(typeof body === 'string' ? body : JSON.stringify(body));
   stream.push(null);
   return { status, headers: {}, body: stream };
@@ -66,13 +110,12 @@ function responseWith(status: number, body: unknown): HttpResponse {
 
 function handle(plane: ControlPlane, request: HttpRequest, client: Client): unknown {
   const { pathname, searchParams } = request.url;
-  const [, namespace, plural, name = '', subresource] = PATH.exec(decodeURIComponent(pathname)) ?? [];
-  const kind = ALL_KINDS.find((one) => one.plural === plural);
+  const { kind, ref, subresource } = targetOf(request.url);
   if (kind === undefined) return readOther(plane, pathname);
-  const body = JSON.parse(request.body?.toString() ?? '{}') as Json;
-  const call = { kind, ref: { namespace, name }, subresource, query: Object.fromEntries(searchParams), body };
+  const body = request.body ? (JSON.parse(request.body.toString()) as Json) : {};
+  const call = { kind, ref, subresource, query: Object.fromEntries(searchParams), body };
   if (request.method !== 'GET') return write(plane, call, request);
-  if (name !== '') return readOne(plane, call);
+  if (ref.name !== '') return readOne(plane, call);
   return /^\/api\/.*\/events$/.test(pathname) ? readCoreEvents(plane, call) : readAll(plane, call, client);
 }
 
@@ -115,13 +158,19 @@ function readOne({ api, logOf }: ControlPlane, { kind, ref, subresource }: Call)
   const object = api.get(kind, ref);
   if (object === undefined) throw new Refusal(404, 'NotFound', `${kind.plural} "${ref.name}" not found`);
   if (subresource === 'log') return logOf(ref);
-  return {
+  const owners = api.ownersOf(object);
+  const known = TEXTS.get(object);
+  if (known?.owners === owners) return known.text;
+  const text = JSON.stringify({
     ...object,
-    metadata: { ...object.metadata, managedFields: managedFieldsOf(api.ownersOf(object)) },
-  };
+    metadata: { ...object.metadata, managedFields: managedFieldsOf(owners) },
+  });
+  TEXTS.set(object, { owners, text });
+  return text;
 }
 
-function write(plane: ControlPlane, call: Call, { method, headers }: HttpRequest): unknown {
+function write(plane: ControlPlane, call: Call, request: HttpRequest): unknown {
+  const { method } = request;
   const { api } = plane;
   const { kind, ref, subresource, query, body } = call;
   if (subresource === 'token') return createToken(plane, call);
@@ -134,8 +183,7 @@ function write(plane: ControlPlane, call: Call, { method, headers }: HttpRequest
   if (method === 'POST') return api.create(kind, object, options);
   if (method === 'PUT') return api.replace(kind, object, options);
   if (method === 'DELETE') return api.delete(kind, ref, deleteOptionsIn(body));
-  const isApply = String(headers['content-type']).includes('apply-patch');
-  return isApply ? api.apply(kind, object, options) : api.patch(kind, ref, body, options);
+  return isApply(request) ? api.apply(kind, object, options) : api.patch(kind, ref, body, options);
 }
 
 function deleteOptionsIn({ preconditions, propagationPolicy, gracePeriodSeconds }: Json): DeleteOptions {

@@ -3,6 +3,15 @@ import type { KubeObject, Stored } from '../../kube/object.ts';
 import { valueAt } from './json.ts';
 import { Refusal } from './objects.ts';
 
+/** One part of a selector. Without `allowed`, the label only has to exist. */
+interface Requirement {
+  readonly name: string;
+  readonly allowed: readonly string[] | undefined;
+  readonly isNegated: boolean;
+}
+
+/** The same few selectors are applied to each object and each change. */
+const PARSED = new Map<string, readonly Requirement[]>();
 const REQUIREMENT = /(!?)([\w./-]+)\s*(?:(!=|==?)\s*([^,]*)|(in|notin)\s*\(([^)]*)\))?/g;
 /** The fields by which a kind can be selected, besides name and namespace. */
 const SELECTABLE: Readonly<Record<string, RegExp>> = {
@@ -22,7 +31,7 @@ export function isSelected(object: Stored<KubeObject>, { namespace, labels, fiel
 
 /** @throws {Refusal} if a field selector names a field by which the objects of a kind cannot be selected */
 export function requireSelectable(kind: string, fields = ''): void {
-  for (const [, , name = ''] of fields.matchAll(REQUIREMENT)) {
+  for (const { name } of parse(fields)) {
     if (!/^metadata\.name(space)?$/.test(name) && SELECTABLE[kind]?.test(name) !== true)
       throw new Refusal(400, 'BadRequest', `field label not supported: ${name}`);
   }
@@ -37,10 +46,20 @@ export function selectorOf(labels: Readonly<Record<string, string | undefined>> 
 
 function meets(selector: string | undefined, valueOf: (name: string) => string | undefined): boolean {
   if (selector === undefined) return true;
-  return selector.matchAll(REQUIREMENT).every(([, not, name = '', comparison, one, inclusion, several]) => {
-    const allowed = (one ?? several)?.split(',').map((value) => value.trim());
+  const requirements = PARSED.get(selector) ?? parse(selector);
+  PARSED.set(selector, requirements);
+  return requirements.every(({ name, allowed, isNegated }) => {
     const value = valueOf(name);
-    const isMatch = value !== undefined && (allowed?.includes(value) ?? true);
-    return isMatch !== (not === '!' || comparison === '!=' || inclusion === 'notin');
+    return (value !== undefined && (allowed?.includes(value) ?? true)) !== isNegated;
   });
+}
+
+function parse(selector: string): Requirement[] {
+  return [...selector.matchAll(REQUIREMENT)].map(
+    ([, not, name = '', comparison, one, inclusion, several]) => ({
+      name,
+      allowed: (one ?? several)?.split(',').map((value) => value.trim()),
+      isNegated: not === '!' || comparison === '!=' || inclusion === 'notin',
+    }),
+  );
 }

@@ -12,22 +12,24 @@ export class TokenSigner {
   readonly #clock: Pick<Clock, 'now'>;
   readonly #keys = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   readonly #pem = this.#keys.publicKey.export({ type: 'spki', format: 'pem' }).toString();
+  /** Tokens by their claims: signing is slow. */
+  readonly #signed = new Map<string, string>();
+  /** The public key, as `/openid/v1/jwks` has it. */
+  readonly jwks: Json = { keys: [this.#keys.publicKey.export({ format: 'jwk' })] };
 
   /** @param clock in milliseconds since the epoch */
   constructor(clock: Pick<Clock, 'now'>) {
     this.#clock = clock;
   }
 
-  /** The public key, as `/openid/v1/jwks` has it. */
-  get jwks(): Json {
-    return { keys: [this.#keys.publicKey.export({ format: 'jwk' })] };
-  }
-
   /** A token of a ServiceAccount. */
   sign({ namespace = '', name }: Ref, audiences: readonly string[], seconds: number): string {
     const exp = Math.floor(this.#clock.now() / 1_000) + seconds;
     const claims = { iss: ISSUER, sub: `system:serviceaccount:${namespace}:${name}`, aud: audiences, exp };
-    return signedToken(claims, this.#keys.privateKey);
+    const key = JSON.stringify(claims);
+    const token = this.#signed.get(key) ?? signedToken(claims, this.#keys.privateKey);
+    this.#signed.set(key, token);
+    return token;
   }
 
   /** The claims of a token; undefined if it is foreign or has expired. */

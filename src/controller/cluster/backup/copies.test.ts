@@ -7,7 +7,7 @@ import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { labelsOf } from '../../../model/names.ts';
 import { backupSchema } from '../../../api/cluster/backup.ts';
 import { endJob } from '../../testing/end-job.ts';
-import { MemoryKube } from '../../testing/memory-kube.ts';
+import { OperatorFixture } from '../../testing/operator-fixture.ts';
 
 const JOB = 'bao-copy-offsite';
 const OFFSITE = {
@@ -24,7 +24,7 @@ const copied = (key: string) => ({
 
 /** A cluster that serves, and has copies. */
 async function withCopies(copies: readonly object[] = [OFFSITE], more: object = {}) {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   let now = kube.operator.now().getTime();
   Object.assign(kube.operator, { now: () => new Date(now) });
   // A Job that replaces another has its own UID.
@@ -55,7 +55,7 @@ async function withCopies(copies: readonly object[] = [OFFSITE], more: object = 
     wait: (minutes: number) => ((now += minutes * 60_000), reconcile()),
     end: (report: object) => (endJob(kube, JOB, report), reconcile()),
     backUp: (name: string, key = name) => {
-      const ownerReferences = [{ apiVersion: 'v1', kind: 'OpenBaoCluster', name: 'bao', uid: 'cluster bao' }];
+      const ownerReferences = [{ apiVersion: 'v1', kind: 'OpenBaoCluster', name: 'bao', uid: 'cluster-bao' }];
       const annotations = { [TARGET]: targetUrl(FIRST) };
       const metadata = { name, labels: labelsOf('bao', 'backup'), annotations, ownerReferences };
       kube.put(Job, { metadata, spec: { template: {} } });

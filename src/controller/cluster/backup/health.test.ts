@@ -10,7 +10,7 @@ import { PATHS } from '../../../model/server-pod.ts';
 import { contextOf } from '../../model/context.ts';
 import { labelsOf, type Component } from '../../../model/names.ts';
 import { endJob } from '../../testing/end-job.ts';
-import { MemoryKube } from '../../testing/memory-kube.ts';
+import { OperatorFixture } from '../../testing/operator-fixture.ts';
 
 const KEY = digestOf(Buffer.from('key'));
 
@@ -18,7 +18,7 @@ const KEY = digestOf(Buffer.from('key'));
 const made = (hour: number, more: object = {}) => ({
   ...{ key: `team/bao/20261218T0${hour}0000.000Z-scheduled-0a1b2c3d.snap`, kind: 'scheduled', bytes: 1 },
   ...{ started: `2026-12-18T0${hour}:00:00Z`, finished: `2026-12-18T0${hour}:00:05Z` },
-  ...{ sha256: 'ab', provenBy: 'crc32', sealKeyId: KEY, origin: 'cluster bao', ...more },
+  ...{ sha256: 'ab', provenBy: 'crc32', sealKeyId: KEY, origin: 'cluster-bao', ...more },
 });
 
 /** A report of a bucket with the backups of these hours, newest first. */
@@ -29,7 +29,7 @@ const bucket = (hours: readonly number[], inventory: object = {}) => ({
 
 /** A cluster with rehearsals that serves, and a clock that moves. */
 class Fixture {
-  readonly kube = new MemoryKube();
+  readonly kube = new OperatorFixture();
   readonly events: string[] = [];
   #now = this.kube.operator.now();
   #jobs = 0;
@@ -83,7 +83,7 @@ class Fixture {
     const metadata = {
       ...{ name, labels: labelsOf('bao', component), creationTimestamp: time },
       annotations: { [TARGET]: backup ? targetUrl(backup.target) : '' },
-      ownerReferences: [{ apiVersion: 'v1', kind: 'OpenBaoCluster', name: 'bao', uid: 'cluster bao' }],
+      ownerReferences: [{ apiVersion: 'v1', kind: 'OpenBaoCluster', name: 'bao', uid: 'cluster-bao' }],
     };
     this.kube.put(Job, { metadata, spec: { template: {} }, status: { startTime: time } });
     return name;
@@ -128,7 +128,7 @@ describe.each([
   ['paused', { paused: true }],
   ['stalled', { tls: { secretRef: { name: 'typo' } } }],
 ])('a %s cluster', (_mode, spec) => {
-  test.each<[string, object, (kube: MemoryKube) => unknown, RegExp]>([
+  test.each<[string, object, (kube: OperatorFixture) => unknown, RegExp]>([
     ['is deleted', {}, (kube) => kube.delete(Secret, 'bao-unseal-key'), /has none.*Restart no member/],
     ['is replaced', {}, (kube) => kube.putSealKey('bao', 'other'), /needs seal key.*Restart no member/],
     [
@@ -393,7 +393,8 @@ test('a quota that refuses the pod of a backup is quoted, and backups are not re
   const [name, rehearsal] = [bao.begin('backup'), bao.begin('rehearsal')];
   const note = `Error creating: pods "${name}-x1" is forbidden: failed quota: q: must specify limits.cpu`;
   const metadata = { name: 'event', creationTimestamp: bao.kube.operator.now().toISOString() };
-  bao.kube.put(KubeEvent, { metadata, note, regarding: { uid: `team/${name}` } } as never);
+  const regarding = { kind: 'Job', name, uid: bao.kube.get(Job, name)?.metadata.uid };
+  bao.kube.put(KubeEvent, { metadata, note, reason: 'FailedCreate', regarding });
   await bao.after(3);
   await bao.after(0);
   const why = `Job ${name} has not started: its pod is forbidden: failed quota: q: must specify limits.cpu`;

@@ -7,7 +7,7 @@ import { digestOf } from '../../../model/seal-keys.ts';
 import type { ClusterContext } from '../../model/context.ts';
 import { labelsOf } from '../../../model/names.ts';
 import { endJob } from '../../testing/end-job.ts';
-import { MemoryKube } from '../../testing/memory-kube.ts';
+import { OperatorFixture } from '../../testing/operator-fixture.ts';
 import { unwantedReport } from './report.ts';
 
 test('without spec.backup none is due, also when backups are wanted again', () => {
@@ -23,7 +23,7 @@ test('without spec.backup none is due, also when backups are wanted again', () =
 
 /** How the backups are of a cluster that has made none, and finds one that another OpenBaoCluster of its name has made. */
 async function healthWith(backup: Pick<BackupMade, 'key' | 'sealKeyId'>): Promise<string | undefined> {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   kube.putSealKey('bao');
   const found: BackupMade = { kind: 'scheduled', time: '2026-12-18T03:00:00Z', bytes: 1_000, ...backup };
   const status = { target: 's3://openbao-backups', count: 1, recent: [found] };
@@ -48,8 +48,8 @@ test.each([
 });
 
 /** A cluster that serves, and whose bucket was listed; `notes` receives its events. */
-async function withBackups(notes: string[] = [], backup: object = {}): Promise<MemoryKube> {
-  const kube = new MemoryKube();
+async function withBackups(notes: string[] = [], backup: object = {}): Promise<OperatorFixture> {
+  const kube = new OperatorFixture();
   const events = { record: (_object: unknown, { note }: { readonly note: string }) => notes.push(note) };
   Object.assign(kube.operator, { events });
   kube.putSealKey('bao');
@@ -61,7 +61,8 @@ async function withBackups(notes: string[] = [], backup: object = {}): Promise<M
   return kube;
 }
 
-const statusOf = (kube: MemoryKube): BackupStatus => kube.get(OpenBaoClusters, 'bao')?.status?.backup ?? {};
+const statusOf = (kube: OperatorFixture): BackupStatus =>
+  kube.get(OpenBaoClusters, 'bao')?.status?.backup ?? {};
 
 /** A backup as the executor reports it. */
 const MADE = {
@@ -81,8 +82,8 @@ test('a new target is listed, and the status shows its backups', async () => {
 });
 
 /** A run that the CronJob has made for this cluster. */
-function putRun(kube: MemoryKube, name: string): void {
-  const owner = { apiVersion: 'v1', kind: 'OpenBaoCluster', name: 'bao', uid: 'cluster bao' };
+function putRun(kube: OperatorFixture, name: string): void {
+  const owner = { apiVersion: 'v1', kind: 'OpenBaoCluster', name: 'bao', uid: 'cluster-bao' };
   const target = kube.get(Job, 'bao-inventory')?.metadata.annotations;
   const metadata = { name, labels: labelsOf('bao', 'backup'), annotations: target, ownerReferences: [owner] };
   kube.put(Job, { metadata, spec: { template: {} }, status: { startTime: '2026-12-18T09:00:00Z' } });
@@ -127,7 +128,7 @@ test.each([
   putRun(kube, 'slow');
   const labels = { 'batch.kubernetes.io/controller-uid': kube.get(Job, 'slow')?.metadata.uid ?? '' };
   const status = { phase: 'Pending', containerStatuses: [{ name: 'backup', state: { waiting } }] };
-  if (waiting !== undefined) kube.put(Pod, { metadata: { name: 'slow-pod', labels }, status } as never);
+  if (waiting !== undefined) kube.put(Pod, { metadata: { name: 'slow-pod', labels }, status });
   await kube.reconcile('bao');
   const { conditions } = kube.get(OpenBaoClusters, 'bao')?.status ?? {};
   expect(conditions?.find(({ type }) => type === 'BackupHealthy')).toMatchObject({

@@ -1,33 +1,24 @@
 import { expect, test } from '@jest/globals';
 import { API_VERSION } from '../../../api/cluster/resource.ts';
 import { merge, SMALLEST } from '../../../api/testing/examples.ts';
-import { KubeFailure } from '../../../kube/failure.ts';
 import { CronJob, Job, Pod, Secret, StatefulSet } from '../../../kube/kinds.ts';
 import type { Kind, KubeObject } from '../../../kube/object.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { OpenBaoRestores } from '../../../model/restores.ts';
-import { MemoryKube } from '../../testing/memory-kube.ts';
-
-const { signal } = new AbortController();
+import { Refusal } from '../../../simulation/kubernetes/objects.ts';
+import { OperatorFixture } from '../../testing/operator-fixture.ts';
 
 /** Has Kubernetes refuse to write objects of a kind. */
-function refuse(kube: MemoryKube, refused: Kind<KubeObject>, message: string): void {
-  const { client } = kube.operator;
-  for (const verb of ['apply', 'create'] as const) {
-    const write = client[verb].bind(client) as (kind: unknown, ...rest: unknown[]) => Promise<unknown>;
-    const act = (kind: unknown, ...rest: unknown[]) =>
-      kind === refused
-        ? Promise.reject(
-            KubeFailure.refused(`${verb} ${refused.kind}`, { code: 422, reason: 'Invalid', message }),
-          )
-        : write(kind, ...rest);
-    Object.assign(client, { [verb]: act });
-  }
+function refuse(kube: OperatorFixture, refused: Kind<KubeObject>, message: string): void {
+  kube.beforeRequest = ({ verb, kind }) => {
+    if (kind === refused.kind && ['apply', 'create'].includes(verb))
+      throw new Refusal(422, 'Invalid', message);
+  };
 }
 
 /** A cluster of one member that serves, and has backups. */
-async function serving(): Promise<MemoryKube> {
-  const kube = new MemoryKube();
+async function serving(): Promise<OperatorFixture> {
+  const kube = new OperatorFixture();
   kube.putSealKey('bao');
   kube.put(Secret, { metadata: { name: 's3' }, data: { accessKeyId: 'YQ==', secretAccessKey: 'Yg==' } });
   kube.putCluster('bao', SPEC, { initialized: true });
@@ -42,7 +33,7 @@ const SPEC = merge(SMALLEST.spec, {
   backup: { target: { credentialsSecretRef: { name: 's3' } } },
 });
 
-const conditionIn = (kube: MemoryKube, wanted: string) =>
+const conditionIn = (kube: OperatorFixture, wanted: string) =>
   kube.get(OpenBaoClusters, 'bao')?.status?.conditions?.find(({ type }) => type === wanted);
 
 test.each([
@@ -51,7 +42,7 @@ test.each([
 ])('members are changed although Kubernetes refuses the CronJob: %s', async (words, reason) => {
   const kube = await serving();
   const set = { namespace: 'team', name: 'bao' };
-  await kube.operator.client.patch(StatefulSet, set, { status: { updateRevision: 'new' } }, signal);
+  kube.api.patchStatus(StatefulSet, set, { updateRevision: 'new' });
   refuse(kube, CronJob, words);
   const changes = { backup: { timeout: '2h' }, podAnnotations: { team: 'x' } };
   kube.putCluster('bao', merge(SPEC, changes), { initialized: true });
@@ -94,7 +85,7 @@ test('what keeps backups from waiting for a restore is in the status, since the 
       status: { phase: 'Preparing' },
     },
     metadata: { name: 'undo', namespace: 'team', uid: 'r' },
-  } as never);
+  });
   refuse(kube, CronJob, 'denied by a policy');
   kube.putCluster('bao', merge(SPEC, { backup: { timeout: '2h' } }), { initialized: true });
   await kube.reconcile('bao');

@@ -7,7 +7,7 @@ import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { labelsOf } from '../../../model/names.ts';
 import { digestOf } from '../../../model/seal-keys.ts';
 import { endJob } from '../../testing/end-job.ts';
-import { MemoryKube } from '../../testing/memory-kube.ts';
+import { OperatorFixture } from '../../testing/operator-fixture.ts';
 
 const KEY = digestOf(Buffer.from('key'));
 const MADE = {
@@ -21,8 +21,8 @@ const OPENED = {
 };
 
 /** A cluster that serves, with rehearsals; `notes` receives its events. */
-async function withRehearsals(rehearsal: object, notes: string[] = []): Promise<MemoryKube> {
-  const kube = new MemoryKube();
+async function withRehearsals(rehearsal: object, notes: string[] = []): Promise<OperatorFixture> {
+  const kube = new OperatorFixture();
   const events = { record: (_object: unknown, { note }: { readonly note: string }) => notes.push(note) };
   Object.assign(kube.operator, { events });
   kube.putSealKey('bao');
@@ -35,8 +35,8 @@ async function withRehearsals(rehearsal: object, notes: string[] = []): Promise<
 }
 
 /** Puts a Job of the cluster there, as its CronJob makes it. */
-function putJob(kube: MemoryKube, name: string, component: 'backup' | 'rehearsal'): void {
-  const owner = { apiVersion: 'v1', kind: 'OpenBaoCluster', name: 'bao', uid: 'cluster bao' };
+function putJob(kube: OperatorFixture, name: string, component: 'backup' | 'rehearsal'): void {
+  const owner = { apiVersion: 'v1', kind: 'OpenBaoCluster', name: 'bao', uid: 'cluster-bao' };
   const target = kube.get(Job, 'bao-inventory')?.metadata.annotations;
   const metadata = {
     name,
@@ -47,17 +47,17 @@ function putJob(kube: MemoryKube, name: string, component: 'backup' | 'rehearsal
   kube.put(Job, { metadata, spec: { template: {} }, status: { startTime: '2026-12-18T09:00:00Z' } });
 }
 
-async function backUp(kube: MemoryKube, name: string): Promise<void> {
+async function backUp(kube: OperatorFixture, name: string): Promise<void> {
   putJob(kube, name, 'backup');
   endJob(kube, name, { backup: { ...MADE, key: `team/bao/${name}.snap` } });
   await kube.reconcile('bao');
 }
 
-const restorable = (kube: MemoryKube): Condition | undefined =>
+const restorable = (kube: OperatorFixture): Condition | undefined =>
   kube.get(OpenBaoClusters, 'bao')?.status?.conditions?.find(({ type }) => type === 'BackupRestorable');
-const statusOf = (kube: MemoryKube): RehearsalStatus =>
+const statusOf = (kube: OperatorFixture): RehearsalStatus =>
   kube.get(OpenBaoClusters, 'bao')?.status?.backup?.rehearsal ?? {};
-const rehearsals = (kube: MemoryKube): string[] =>
+const rehearsals = (kube: OperatorFixture): string[] =>
   kube.all().filter((name) => name.startsWith('Job team/bao-rehearsal'));
 
 test('REH-3: a rehearsal turns the condition green, and counts once', async () => {

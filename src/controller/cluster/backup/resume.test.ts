@@ -6,15 +6,15 @@ import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { SUSPENDED_BY_OPERATOR } from '../../manifests/backup-cron-job.ts';
 import { labelsOf } from '../../../model/names.ts';
 import { OpenBaoRestores } from '../../../model/restores.ts';
-import { MemoryKube } from '../../testing/memory-kube.ts';
+import { OperatorFixture } from '../../testing/operator-fixture.ts';
 import { resumeAll } from './resume.ts';
 
 const HERE = new AbortController().signal;
 const REF = { namespace: 'team', name: 'bao' };
 
 /** A cluster whose members were changing when its operator ended: new backups wait, and two have begun to. */
-async function aKubeThatWaits(): Promise<MemoryKube> {
-  const kube = new MemoryKube();
+async function aKubeThatWaits(): Promise<OperatorFixture> {
+  const kube = new OperatorFixture();
   kube.putCluster('bao', SMALLEST.spec, { initialized: true });
   kube.putSealKey('bao');
   await kube.reconcile('bao');
@@ -30,7 +30,7 @@ async function aKubeThatWaits(): Promise<MemoryKube> {
   return kube;
 }
 
-function whoWaits(kube: MemoryKube) {
+function whoWaits(kube: OperatorFixture) {
   const isSuspended = (name: string) => kube.get(Job, name)?.spec?.suspend;
   return {
     new: kube.get(CronJob, 'bao-backup')?.spec.jobTemplate.spec?.suspend,
@@ -61,7 +61,7 @@ test('nothing is written for a cluster that has no data yet', async () => {
 test('no backup of data that a restore is to replace is made while the operator is away', async () => {
   const kube = await aKubeThatWaits();
   const restore = { apiVersion: API_VERSION, kind: 'OpenBaoRestore', spec: { cluster: 'bao' } } as const;
-  kube.put(OpenBaoRestores, { ...restore, metadata: { name: 'undo', namespace: 'team', uid: 'r' } } as never);
+  kube.put(OpenBaoRestores, { ...restore, metadata: { name: 'undo', namespace: 'team', uid: 'r' } });
   await resumeAll(kube.operator, HERE);
   expect(whoWaits(kube)).toMatchObject({ new: true, ours: true });
 });

@@ -5,11 +5,11 @@ import { OpenBaoClusters } from '../../../model/clusters.ts';
 import type { CannedResponse } from '../../../openbao/testing/replay-server.ts';
 import { partsOf } from '../../../model/backup/testing/parts.ts';
 import { endJob } from '../../testing/end-job.ts';
-import { MemoryKube } from '../../testing/memory-kube.ts';
+import { OperatorFixture } from '../../testing/operator-fixture.ts';
 
 const addressOf = (server: string): string => `https://${server}.openbao-internal:8200`;
 
-/** The spec of a cluster whose servers others run, as MemoryKube takes it. */
+/** The spec of a cluster whose servers others run, as OperatorFixture takes it. */
 const SPEC = {
   tls: undefined,
   external: { addresses: [addressOf('openbao-0'), addressOf('openbao-1')] },
@@ -17,15 +17,15 @@ const SPEC = {
 };
 
 /** A cluster `backups` with two servers that others run, which was not reconciled yet. */
-function external(spec: object = {}): MemoryKube {
-  const kube = new MemoryKube();
+function external(spec: object = {}): OperatorFixture {
+  const kube = new OperatorFixture();
   Object.assign(kube.operator.settings, { audience: 'openbao-internal' });
   kube.putCluster('backups', { ...SPEC, ...spec });
   kube.openbao.serve('openbao-0', 'openbao-1');
   return kube;
 }
 
-function conditionOf(kube: MemoryKube, wanted: string): Condition | undefined {
+function conditionOf(kube: OperatorFixture, wanted: string): Condition | undefined {
   return kube.get(OpenBaoClusters, 'backups')?.status?.conditions?.find(({ type }) => type === wanted);
 }
 
@@ -94,7 +94,7 @@ test('the status has the state of the servers, and is written only when that cha
 /** Overrides the servers' response for one path. */
 const responding =
   (path: string, response: () => CannedResponse) =>
-  (kube: MemoryKube): void => {
+  (kube: OperatorFixture): void => {
     kube.openbao.intercept = (request) => (request.path === path ? response() : undefined);
   };
 
@@ -127,7 +127,7 @@ const untrusted = (): never => {
   throw Object.assign(new Error('unable to verify'), { code: 'UNABLE_TO_VERIFY_LEAF_SIGNATURE' });
 };
 
-describe.each<[string, (kube: MemoryKube) => void, string, string]>([
+describe.each<[string, (kube: OperatorFixture) => void, string, string]>([
   [
     'standbys only',
     (kube) => {
@@ -258,7 +258,7 @@ test('a Secret for the CA that is missing is named with its field', async () => 
 
 test('a CronJob of others that has the name of ours is left alone, and named', async () => {
   const kube = external();
-  const theirs = kube.put(CronJob, { metadata: { name: 'backups-backup' }, spec: {} as never });
+  const theirs = kube.put(CronJob, { metadata: { name: 'backups-backup' }, spec: {} });
   await kube.reconcile('backups');
   expect(kube.get(CronJob, 'backups-backup')).toEqual(theirs);
   expect(conditionOf(kube, 'BackupReady')).toMatchObject({ reason: 'Refused' });

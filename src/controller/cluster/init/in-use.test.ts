@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { Job, StatefulSet } from '../../../kube/kinds.ts';
-import type { MemoryKube } from '../../testing/memory-kube.ts';
+import type { OperatorFixture } from '../../testing/operator-fixture.ts';
 import { BACKUP, change, find, KEY, searched } from './testing/searches.ts';
 import { CHOSEN_BACKUP, condition, expectWaiting, failure, reason } from './testing/waiting.ts';
 
@@ -18,7 +18,7 @@ describe('INIT-4: a backup from after the creation of the cluster', () => {
   });
 
   const LAST = { verified: { ...BACKUP, key: 'last.snap', started: '2026-12-18T09:31:00Z' } };
-  async function confirm(kube: MemoryKube, report: typeof FRESH): Promise<MemoryKube> {
+  async function confirm(kube: OperatorFixture, report: typeof FRESH): Promise<OperatorFixture> {
     change(kube, { metadata: { annotations: { [CHOSEN_BACKUP]: report.verified.key } } });
     await find(kube, report);
     return kube;

@@ -7,7 +7,7 @@ import { OpenBaoRestores } from '../../../model/restores.ts';
 import { digestOf, LOADED } from '../../../model/seal-keys.ts';
 import { SET_UP } from '../../model/volumes.ts';
 import { reconcileRestore } from '../../restore/reconcile.ts';
-import { afterEachWrite, MemoryKube } from '../../testing/memory-kube.ts';
+import { afterEachWrite, OperatorFixture } from '../../testing/operator-fixture.ts';
 import { PLACEHOLDER_MOUNT } from './placeholder.ts';
 import { PLACEHOLDER } from './state.ts';
 import { BACKUP, change, find, KEY, later, searched, SPEC } from './testing/searches.ts';
@@ -17,7 +17,7 @@ const UNUSED = { ...failure('object-missing'), unused: true };
 const INITIALIZE = { initFrom: { ifNone: 'Initialize' } };
 
 /** Lets the first member serve. */
-function serve(kube: MemoryKube, data: 'placeholder' | 'real'): void {
+function serve(kube: OperatorFixture, data: 'placeholder' | 'real'): void {
   if (kube.get(PersistentVolumeClaim, 'data-bao-0') === undefined) kube.putVolume('bao', 'bao-0');
   kube.putMember('bao', 'bao-0', { ready: true, labels: { 'openbao-active': 'true' } });
   kube.openbao.serve('bao-0');
@@ -27,14 +27,14 @@ function serve(kube: MemoryKube, data: 'placeholder' | 'real'): void {
 }
 
 /** A cluster whose placeholder serves. */
-async function started(): Promise<MemoryKube> {
+async function started(): Promise<OperatorFixture> {
   const kube = await searched();
   serve(kube, 'placeholder');
   return kube;
 }
 
 /** A cluster whose OpenBaoRestore has reached a phase. */
-async function restoring(phase: string): Promise<MemoryKube> {
+async function restoring(phase: string): Promise<OperatorFixture> {
   const kube = await started();
   await kube.reconcile('bao');
   const status = { phase, message: 'the cause', key: KEY, completionTime: kube.operator.now().toISOString() };
@@ -72,7 +72,7 @@ describe('INIT-1: a new cluster waits, and continues by itself', () => {
   });
 
   test('for the credentials, and names the missing key too', async () => {
-    const kube = new MemoryKube();
+    const kube = new OperatorFixture();
     kube.putCluster('bao', merge(SPEC, { backup: { target: { credentialsSecretRef: { name: 's3' } } } }));
     await kube.reconcile('bao');
     expectWaiting(kube, 'SourceUnusable', 'Secret s3 does not exist');
@@ -154,7 +154,7 @@ describe('INIT-3: a cluster starts empty only if asked to, and only if there nev
   });
 
   test('it waits if a saved key was loaded, until the user removes that mark', async () => {
-    const kube = new MemoryKube();
+    const kube = new OperatorFixture();
     kube.putCluster('bao', merge(SPEC, INITIALIZE));
     kube.put(
       Secret,
@@ -329,13 +329,13 @@ describe('the restore', () => {
     serve(kube, 'placeholder');
     await kube.reconcile('bao');
     const spec = { cluster: 'bao', source: { key: KEY, copy: 'offsite' }, preRestoreSnapshot: false };
-    expect(kube.get(OpenBaoRestores, 'bao-init')?.spec).toEqual(spec);
+    expect(kube.get(OpenBaoRestores, 'bao-init')?.spec).toEqual({ ...spec, force: false });
     expect(condition(kube, 'Ready')?.status).toBe('False');
   });
 
   test('of a backup under a retired key starts the member with that key too', async () => {
     const [old, current] = [Buffer.alloc(32, 1), Buffer.alloc(32, 2)];
-    const kube = new MemoryKube();
+    const kube = new OperatorFixture();
     kube.putCluster('bao', SPEC);
     const data = dataOfKeys({ key: current, [RETIRED_PREFIX + digestOf(old)]: old });
     kube.put(Secret, { metadata: { name: 'bao-unseal-key' }, data });
@@ -364,6 +364,7 @@ describe('the restore', () => {
     kube.put(Secret, merge(kube.putSealKey('bao'), { metadata: { resourceVersion: '2' } }) as never);
     await kube.reconcile('bao');
     await find(kube);
+    await kube.reconcile('bao');
     expect([kube.get(OpenBaoRestores, 'bao-init'), reason(kube)]).toEqual([undefined, 'Restoring']);
   });
 
@@ -381,14 +382,14 @@ describe('the restore', () => {
 
   test('waits for an OpenBaoRestore of the user that has its name', async () => {
     const kube = await started();
-    kube.put(OpenBaoRestores, { metadata: { name: 'bao-init' }, spec: { cluster: 'other' } } as never);
+    kube.put(OpenBaoRestores, { metadata: { name: 'bao-init' }, spec: { cluster: 'other' } });
     await kube.reconcile('bao');
     expect(condition(kube, 'Stalled')?.message).toContain('OpenBaoRestore bao-init already exists');
   });
 });
 
 describe('INIT-2: data is never replaced or deleted', () => {
-  async function expectKept(kube: MemoryKube): Promise<void> {
+  async function expectKept(kube: OperatorFixture): Promise<void> {
     kube.writesLeft = Infinity;
     const restore = kube.get(OpenBaoRestores, 'bao-init');
     for (let pass = 0; pass < 3; pass += 1) await kube.reconcile('bao');
@@ -399,7 +400,7 @@ describe('INIT-2: data is never replaced or deleted', () => {
   }
 
   test('if the field is added later, even with all volumes lost', async () => {
-    const kube = new MemoryKube();
+    const kube = new OperatorFixture();
     kube.putCluster('bao', SPEC, { initialized: true });
     kube.putSealKey('bao');
     await kube.reconcile('bao');
@@ -409,7 +410,7 @@ describe('INIT-2: data is never replaced or deleted', () => {
   test.each([{ [SET_UP]: 'true' }, {}] as Record<string, string>[])(
     'on an old volume with the labels %j',
     async (labels) => {
-      const kube = new MemoryKube();
+      const kube = new OperatorFixture();
       kube.putCluster('bao', SPEC);
       kube.putSealKey('bao');
       kube.putVolume('bao', 'bao-0', labels);
@@ -448,7 +449,7 @@ describe('INIT-2: data is never replaced or deleted', () => {
   );
 
   test('if the operator stops after any write that ends the restore', async () => {
-    const prepare = async (): Promise<MemoryKube> => {
+    const prepare = async (): Promise<OperatorFixture> => {
       const kube = await restoring('Completed');
       serve(kube, 'real');
       return kube;

@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals';
 import { endJob } from '../../testing/end-job.ts';
-import { MemoryKube } from '../../testing/memory-kube.ts';
+import { OperatorFixture } from '../../testing/operator-fixture.ts';
 
 test('INIT-3: an empty start is a warning that names the folder, and what was not searched', async () => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   kube.putCluster('bao', { backup: { target: { bucket: 'backups' } }, initFrom: { ifNone: 'Initialize' } });
   await kube.reconcile('bao');
   endJob(kube, 'bao-find', {

@@ -5,7 +5,7 @@ import { PersistentVolumeClaim, Pod, StatefulSet } from '../../../kube/kinds.ts'
 import { OpenBaoClusters } from '../../../model/clusters.ts';
 import type { ClusterContext } from '../../model/context.ts';
 import { memberNames, namesOf } from '../../../model/names.ts';
-import { afterEachWrite, MemoryKube } from '../../testing/memory-kube.ts';
+import { afterEachWrite, OperatorFixture } from '../../testing/operator-fixture.ts';
 import { planSecondSet } from './second-set.ts';
 
 const metadata = { name: 'bao', namespace: 'team', uid: '', generation: 1 };
@@ -27,7 +27,7 @@ const NEXT = semver.inc(DEFAULT_OPENBAO_VERSION, 'patch') ?? '';
 const [OLD, NEW] = [memberNames('bao', 3), memberNames('bao-green', 3)];
 
 /** Puts members there that are ready, with volumes. */
-function putMembers(kube: MemoryKube, members: readonly string[], version: string): void {
+function putMembers(kube: OperatorFixture, members: readonly string[], version: string): void {
   for (const member of members) {
     const labels = { 'openbao-active': String(member === 'bao-0'), 'openbao-version': version };
     kube.putVolume('bao', member);
@@ -36,8 +36,8 @@ function putMembers(kube: MemoryKube, members: readonly string[], version: strin
 }
 
 /** A cluster of three members, and three new ones beside them that have joined. */
-async function upgrading(blueGreen: object = {}): Promise<MemoryKube> {
-  const kube = new MemoryKube();
+async function upgrading(blueGreen: object = {}): Promise<OperatorFixture> {
+  const kube = new OperatorFixture();
   kube.putSealKey('bao');
   const upgrade = { strategy: 'BlueGreen', preUpgradeSnapshot: false, blueGreen };
   kube.putCluster('bao', { replicas: 3, upgrade }, { initialized: true });
@@ -52,13 +52,13 @@ async function upgrading(blueGreen: object = {}): Promise<MemoryKube> {
   return kube;
 }
 
-const turnOf = (kube: MemoryKube, set: string) =>
+const turnOf = (kube: OperatorFixture, set: string) =>
   Number(kube.get(StatefulSet, set)?.metadata.annotations?.['openbao.org/turn']);
-const upgraded = (kube: MemoryKube) =>
+const upgraded = (kube: OperatorFixture) =>
   kube.get(OpenBaoClusters, 'bao')?.status?.conditions?.find(({ type }) => type === 'Upgraded');
 
 /** Reconciles until new members lead, but for the write that has them serve. */
-async function takingOver(): Promise<MemoryKube> {
+async function takingOver(): Promise<OperatorFixture> {
   const kube = await upgrading();
   while (!kube.openbao.peers.some(({ node_id: id, leader }) => leader && NEW.includes(id)))
     await kube.reconcile('bao');
@@ -100,7 +100,7 @@ describe('new members', () => {
   });
 
   test('keep the old volumes until their members have left the Raft cluster, wherever a reconcile is interrupted', async () => {
-    const serving = async (): Promise<MemoryKube> => {
+    const serving = async (): Promise<OperatorFixture> => {
       const kube = await takingOver();
       await kube.reconcile('bao');
       return kube;
@@ -113,7 +113,7 @@ describe('new members', () => {
     expect(scenes.at(-1)).toEqual({ peers: 3, volumes: 3 });
   });
 
-  test.each<[string, object, (kube: MemoryKube) => void, object]>([
+  test.each<[string, object, (kube: OperatorFixture) => void, object]>([
     ['are promoted', { autoPromote: false }, () => undefined, { reason: 'AwaitingPromotion' }],
     [
       'have all the data',

@@ -1,11 +1,11 @@
 import { expect, test } from '@jest/globals';
 import { Job } from '../../../kube/kinds.ts';
 import { contextOf } from '../../model/context.ts';
-import { MemoryKube } from '../../testing/memory-kube.ts';
+import { OperatorFixture } from '../../testing/operator-fixture.ts';
 import { runPrePromotionHook } from './jobs.ts';
 
 test('the check of new members carries what backups carry, and runs where they do', async () => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   const podLabels = { 'sidecar.istio.io/inject': 'false' };
   const podAnnotations = { 'linkerd.io/inject': 'disabled' };
   const backup = {

@@ -7,7 +7,7 @@ import type { ClusterContext } from '../../model/context.ts';
 import { HEARTBEATS_DIFFER } from '../../../model/image-version.ts';
 import { labelsOf, namesOf } from '../../../model/names.ts';
 import { member } from '../../testing/member.ts';
-import { MemoryKube } from '../../testing/memory-kube.ts';
+import { OperatorFixture } from '../../testing/operator-fixture.ts';
 import { missingHeartbeats, obstacleTo, planUpgrade, type Situation } from './plan.ts';
 
 const [OLD, NEW, NEWEST] = ['2.4.0', '2.4.1', '2.4.2'].map((version) => `openbao/openbao:${version}`);
@@ -178,15 +178,14 @@ test('members are replaced in place only where all of them are down for long, no
 });
 
 test('no member is replaced while a backup that an earlier cluster of this name has begun reads from it', async () => {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   kube.putSealKey('bao');
   kube.putCluster('bao', merge(SMALLEST.spec, { replicas: 1 }), { initialized: true });
   kube.putVolume('bao', 'bao-0');
   await kube.reconcile('bao');
   kube.putMember('bao', 'bao-0', { ready: true, labels: { 'controller-revision-hash': 'old' } });
   const set = { namespace: 'team', name: 'bao' };
-  const revision = { status: { updateRevision: 'new' } };
-  await kube.operator.client.patch(StatefulSet, set, revision, new AbortController().signal);
+  kube.api.patchStatus(StatefulSet, set, { updateRevision: 'new' });
 
   const labels = labelsOf('bao', 'backup');
   kube.put(Job, { metadata: { name: 'early', uid: 'early', labels }, spec: { template: {} } });

@@ -1,12 +1,12 @@
 import { Secret } from '../../../kube/kinds.ts';
 import { contextOf, type ClusterContext } from '../../model/context.ts';
 import type { OpenBao } from '../../model/openbao.ts';
-import { MemoryKube } from '../../testing/memory-kube.ts';
+import { OperatorFixture } from '../../testing/operator-fixture.ts';
 import type { MemoryLogins } from '../../testing/memory-logins.ts';
 
 /** A cluster whose OpenBao enforces policies. */
 export interface WithLogins {
-  readonly kube: MemoryKube;
+  readonly kube: OperatorFixture;
   readonly ctx: ClusterContext;
   readonly openbao: OpenBao;
   readonly logins: MemoryLogins;
@@ -17,7 +17,7 @@ export function withLogins(
   spec: object = {},
   origin: Parameters<MemoryLogins['initialize']>[1] = {},
 ): WithLogins {
-  const kube = new MemoryKube();
+  const kube = new OperatorFixture();
   const cluster = kube.putCluster('bao', { replicas: 1, ...spec }, { initialized: true });
   const ctx = contextOf(kube.operator, cluster, new AbortController().signal);
   const isStatic = ctx.spec.unseal.type === 'static';
@@ -28,7 +28,7 @@ export function withLogins(
 }
 
 /** Gives the operator a token, as an administrator would. */
-export function giveAdminToken(kube: MemoryKube, token: string, creationTimestamp?: string): void {
+export function giveAdminToken(kube: OperatorFixture, token: string, creationTimestamp?: string): void {
   const metadata = { name: 'bao-admin-token', creationTimestamp };
   kube.put(Secret, { metadata, data: { token: btoa(`${token}\n`) } });
 }

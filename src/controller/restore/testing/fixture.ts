@@ -4,7 +4,7 @@ import { CronJob, Job, Pod } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
 import type { Operator } from '../../model/operator.ts';
 import { OpenBaoRestores } from '../../../model/restores.ts';
-import { MemoryKube } from '../../testing/memory-kube.ts';
+import { OperatorFixture } from '../../testing/operator-fixture.ts';
 import { reconcileRestore } from '../reconcile.ts';
 
 const { signal } = new AbortController();
@@ -23,7 +23,7 @@ export const READY = [
 
 /** A cluster `bao` that serves and has backups, and a restore `undo` of it. */
 export class RestoreFixture {
-  readonly kube = new MemoryKube();
+  readonly kube = new OperatorFixture();
   /** Changes of the data, and events. */
   readonly log: string[] = [];
   minutes = 0;
@@ -54,7 +54,7 @@ export class RestoreFixture {
       spec: { schedule: '', jobTemplate: suspended },
     });
     const object = { apiVersion: API_VERSION, kind: 'OpenBaoRestore', metadata: { name: 'undo' } } as const;
-    kube.put(OpenBaoRestores, { ...object, spec: { cluster: 'bao', ...wanted } } as OpenBaoRestore);
+    kube.put(OpenBaoRestores, { ...object, spec: { cluster: 'bao', ...wanted } });
   }
 
   /** The restore as it is stored now. */
@@ -97,7 +97,7 @@ export class RestoreFixture {
       phase: isWell ? 'Succeeded' : 'Failed',
       containerStatuses: [{ name: 'backup', state: { terminated } }],
     };
-    this.kube.put(Pod, { metadata: { name: `${name}-pod`, labels }, status } as never);
+    this.kube.put(Pod, { metadata: { name: `${name}-pod`, labels }, status });
   }
 
   /** Completes every Job that is not suspended, once. */

@@ -1,12 +1,13 @@
 import { createHash } from 'node:crypto';
 import type { OpenBaoCluster } from '../../../api/cluster/resource.ts';
-import { KubeFailure } from '../../../kube/failure.ts';
 import { PersistentVolumeClaim, Pod, Secret, StatefulSet } from '../../../kube/kinds.ts';
-import type { Kind, KubeObject, Ref, Stored } from '../../../kube/object.ts';
+import type { Kind, KubeObject, Stored } from '../../../kube/object.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { labelsOf, memberNames, volumeOf } from '../../../model/names.ts';
 import { digestOf } from '../../../model/seal-keys.ts';
 import { SEALED_BY } from '../../../model/volume-keys.ts';
+import { ApiFixture } from '../../../simulation/kubernetes/api-fixture.ts';
+import { Refusal } from '../../../simulation/kubernetes/objects.ts';
 import type { RescueFlags, RescuePlan } from '../plan.ts';
 import { rescue, type RescueContext } from '../rescue.ts';
 import { unreachable, type Probe, type RaftPeer } from '../servers.ts';
@@ -23,7 +24,7 @@ export interface MemberState extends Partial<Probe> {
   readonly container?: object;
 }
 
-/** The cluster `bao` in memory, with a record of all writes. */
+/** The cluster `bao` at the simulated API server, with a record of all writes. */
 export class Scene {
   readonly writes: string[] = [];
   readonly logged: string[] = [];
@@ -38,13 +39,18 @@ export class Scene {
   /** Runs after each write and each wait. */
   onStep: (step: string) => void = () => undefined;
   readonly cluster: Stored<OpenBaoCluster>;
-  readonly #objects = new Map<string, Stored<KubeObject>>();
+  readonly kube = new ApiFixture();
   readonly #probes = new Map<string, Probe>();
   readonly #voters: readonly string[];
   #time = START;
 
   /** @param members the states of `bao-0`, `bao-1` and so on */
   constructor(members: readonly MemberState[], cluster: object = {}) {
+    this.kube.beforeRequest = ({ verb, kind }) => {
+      if (this.forbidden.includes(`${verb} ${kind}`)) throw new Refusal(403, 'Forbidden', 'is forbidden');
+      if (verb !== 'get' && verb !== 'list') this.#count();
+    };
+    this.kube.afterWrite = ({ verb, name }) => this.#record(`${verb} ${name}`);
     this.#voters = memberNames('bao', members.length);
     this.cluster = this.put(OpenBaoClusters, 'bao', { spec: { replicas: members.length }, ...cluster });
     this.put(Secret, 'bao-unseal-key', { data: { key: Buffer.from(KEY).toString('base64') } });
@@ -93,19 +99,20 @@ export class Scene {
 
   /** Stores an object. */
   put<T extends KubeObject>(kind: Kind<T>, name: string, fields: object, more: object = {}): Stored<T> {
-    const metadata = { name, namespace: 'team', uid: name, labels: labelsOf('bao', 'server'), ...more };
-    this.#objects.set(`${kind.kind} ${name}`, { ...fields, metadata } as unknown as Stored<T>);
-    return this.get(kind, name) as Stored<T>;
+    return this.kube.put(kind, {
+      ...fields,
+      metadata: { name, uid: name, labels: labelsOf('bao', 'server'), ...more },
+    });
   }
 
   /** An object as it is now. */
   get<T extends KubeObject>(kind: Kind<T>, name: string): Stored<T> | undefined {
-    return this.#objects.get(`${kind.kind} ${name}`) as Stored<T> | undefined;
+    return this.kube.get(kind, name);
   }
 
   /** Removes an object. */
   delete(kind: Kind<KubeObject>, name: string): void {
-    this.#objects.delete(`${kind.kind} ${name}`);
+    this.kube.delete(kind, name);
   }
 
   /** Runs a rescue up to the restart. */
@@ -116,7 +123,7 @@ export class Scene {
   /** A context whose clock advances only by waiting. */
   context(): RescueContext {
     return {
-      client: this.#client() as unknown as RescueContext['client'],
+      client: this.kube.client,
       namespace: 'team',
       servers: {
         probe: (pod) => Promise.resolve(this.#probes.get(pod) as Probe),
@@ -133,41 +140,21 @@ export class Scene {
     };
   }
 
-  #client() {
-    const allow = (request: string): Promise<void> =>
-      this.forbidden.includes(request)
-        ? Promise.reject(KubeFailure.refused(request, { code: 403, reason: 'Forbidden' }))
-        : Promise.resolve();
-    return {
-      get: (kind: Kind<KubeObject>, { name }: Ref) => Promise.resolve(this.get(kind, name)),
-      list: async ({ kind }: Kind<KubeObject>) => {
-        await allow(`list ${kind}`);
-        return [...this.#objects].filter(([key]) => key.startsWith(`${kind} `)).map(([, object]) => object);
-      },
-      patch: async (
-        kind: typeof PersistentVolume,
-        { name }: Ref,
-        { spec, metadata }: Partial<PersistentVolume>,
-      ) => {
-        const before = this.get(kind, name);
-        const annotations = { ...before?.metadata.annotations, ...metadata?.annotations };
-        await allow(`patch ${kind.kind}`);
-        await this.#write(`patch ${name}`, () =>
-          this.put(kind, name, { spec: { ...before?.spec, ...spec } }, { ...before?.metadata, annotations }),
-        );
-        return this.get(kind, name);
-      },
-      delete: (kind: Kind<KubeObject>, { name }: Ref) =>
-        this.#write(`delete ${name}`, () => this.delete(kind, name)),
-    };
+  /** A write to a member. */
+  async #write(write: string, apply?: () => unknown): Promise<void> {
+    await Promise.resolve();
+    this.#count();
+    apply?.();
+    this.#record(write);
   }
 
-  #write(write: string, apply?: () => unknown): Promise<void> {
+  #count(): void {
     this.writesLeft -= 1;
-    if (this.writesLeft < 0) return Promise.reject(new Error('the terminal was closed'));
+    if (this.writesLeft < 0) throw new Refusal(422, '', 'the terminal was closed');
+  }
+
+  #record(write: string): void {
     this.writes.push(write);
-    apply?.();
     this.onStep(write);
-    return Promise.resolve();
   }
 }

@@ -3,7 +3,7 @@ import { Job, Pod } from '../../../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../../../model/clusters.ts';
 import { digestOf } from '../../../../model/seal-keys.ts';
 import { endJob } from '../../../testing/end-job.ts';
-import { MemoryKube } from '../../../testing/memory-kube.ts';
+import { OperatorFixture } from '../../../testing/operator-fixture.ts';
 
 /** A cluster that starts from its own folder. */
 export const SPEC = { backup: { schedule: '0 3 * * *', target: { bucket: 'backups' } }, initFrom: {} };
@@ -17,16 +17,14 @@ export const BACKUP = {
   openbaoVersion: '2.6.2',
 };
 
-/** Changes the OpenBaoCluster as the API server does. */
-export function change(kube: MemoryKube, fields: object): void {
-  const cluster = kube.get(OpenBaoClusters, 'bao');
-  const generation = (cluster?.metadata.generation ?? 0) + 1;
-  kube.put(OpenBaoClusters, merge(merge(cluster ?? {}, { metadata: { generation } }), fields) as never);
+/** Changes the OpenBaoCluster by a merge patch, as a user does. */
+export function change(kube: OperatorFixture, fields: object): void {
+  kube.api.patch(OpenBaoClusters, { namespace: kube.namespace, name: 'bao' }, fields);
 }
 
 /** Reconciles until the search for the present state exists, and ends it. */
 export async function find(
-  kube: MemoryKube,
+  kube: OperatorFixture,
   report: object = { verified: BACKUP },
   name = 'bao-find',
 ): Promise<void> {
@@ -42,8 +40,8 @@ export async function searched(
   report?: object,
   spec: object = {},
   key: string | null = 'key',
-): Promise<MemoryKube> {
-  const kube = new MemoryKube();
+): Promise<OperatorFixture> {
+  const kube = new OperatorFixture();
   kube.putCluster('bao', merge(SPEC, spec));
   if (key !== null) kube.putSealKey('bao', key);
   await find(kube, report);
@@ -51,7 +49,7 @@ export async function searched(
 }
 
 /** Moves the operator's clock forward. */
-export function later(kube: MemoryKube, minutes: number): void {
+export function later(kube: OperatorFixture, minutes: number): void {
   const now = new Date(kube.operator.now().getTime() + minutes * 60_000);
   Object.assign(kube.operator, { now: () => now });
 }

@@ -1,10 +1,10 @@
 import { expect } from '@jest/globals';
 import type { Condition } from '../../../../api/condition.ts';
 import { OpenBaoClusters } from '../../../../model/clusters.ts';
-import type { MemoryKube } from '../../../testing/memory-kube.ts';
+import type { OperatorFixture } from '../../../testing/operator-fixture.ts';
 
-/** The annotation that chooses a backup for the cluster in a {@link MemoryKube}. */
-export const CHOSEN_BACKUP = 'openbao.org/init-from-cluster bao';
+/** The annotation that chooses a backup for the cluster in a {@link OperatorFixture}. */
+export const CHOSEN_BACKUP = 'openbao.org/init-from-cluster-bao';
 
 /** The report of a search that has failed. */
 export function failure(code: string): object {
@@ -12,22 +12,22 @@ export function failure(code: string): object {
 }
 
 /** A condition of the cluster. */
-export function condition(kube: MemoryKube, wanted = 'Initialized'): Condition | undefined {
+export function condition(kube: OperatorFixture, wanted = 'Initialized'): Condition | undefined {
   return kube.get(OpenBaoClusters, 'bao')?.status?.conditions?.find(({ type }) => type === wanted);
 }
 
 /** The reason of the condition `Initialized`. */
-export function reason(kube: MemoryKube): string | undefined {
+export function reason(kube: OperatorFixture): string | undefined {
   return condition(kube)?.reason;
 }
 
 /** The objects that a cluster must not have while it waits, and its seal key. */
-export function kinds(kube: MemoryKube): string[] {
+export function kinds(kube: OperatorFixture): string[] {
   return kube.all().filter((name) => /^(StatefulSet|CronJob|Service |Secret team\/bao)/.test(name));
 }
 
 /** Expects that the cluster waits for its first data, with a reason and part of a message. */
-export function expectWaiting(kube: MemoryKube, why: string, message: string): void {
+export function expectWaiting(kube: OperatorFixture, why: string, message: string): void {
   expect(condition(kube)).toMatchObject({
     status: 'False',
     reason: why,

@@ -9,7 +9,7 @@ import { REQUESTED } from '../../../../model/seal-key-rotation.ts';
 import { digestOf } from '../../../../model/seal-keys.ts';
 import { imageIn } from '../../../../model/server-pod.ts';
 import { endJob } from '../../../testing/end-job.ts';
-import { MemoryKube } from '../../../testing/memory-kube.ts';
+import { OperatorFixture } from '../../../testing/operator-fixture.ts';
 import type { MemoryRequest } from '../../../testing/memory-openbao.ts';
 
 /** Seal keys in the order in which tests use them. */
@@ -38,7 +38,7 @@ export interface WorldBackup {
  * without the key of the root key stays sealed, and the kubelet caches an immutable Secret for as long as a pod mounts it.
  */
 export class World {
-  readonly kube = new MemoryKube();
+  readonly kube = new OperatorFixture();
   readonly backups: WorldBackup[] = [];
   /** Members that were started, and could not unseal. */
   readonly sealed: string[] = [];
