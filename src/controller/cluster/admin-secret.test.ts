@@ -5,6 +5,8 @@ import { textIn } from '../../kube/secret-value.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { labelsOf } from '../../model/names.ts';
 import { Refusal } from '../../simulation/kubernetes/objects.ts';
+import { FORBIDDEN } from '../../simulation/openbao/messages.ts';
+import { administratorRequests } from '../openbao/administrator.ts';
 import { OperatorFixture } from '../testing/operator-fixture.ts';
 
 const REQUEST = { name: 'mounts', operation: 'read', path: 'sys/mounts' };
@@ -69,27 +71,21 @@ describe('a new cluster', () => {
 async function maintained(state: 'unused' | 'used' | 'their own' | 'forbidden', password?: string) {
   const kube = new OperatorFixture();
   const passwords: unknown[] = [];
-  const description = state === 'their own' ? '' : 'First administrator, created by the OpenBao operator';
-  const responses: Record<string, { status?: number; body: unknown }> = {
-    [POLICY]:
-      state === 'forbidden'
-        ? { status: 403, body: { errors: ['permission denied'] } }
-        : { body: { data: {} } },
-    'sys/auth': {
-      body: { data: { 'userpass/': { type: 'userpass', accessor: 'auth_userpass_1', description } } },
-    },
-    'identity/lookup/entity': state === 'used' ? { body: { data: { id: 'e' } } } : { status: 204, body: '' },
-  };
-  kube.openbao.intercept = ({ path, body }) => {
-    if (path !== 'auth/userpass/users/admin/password') return responses[path];
-    passwords.push(body.password);
-    return { status: 204, body: '' };
+  const { openbao } = kube;
+  openbao.serve(['bao-0'], { requests: administratorRequests('initial') });
+  if (state === 'used') openbao.request('POST', 'auth/userpass/login/admin', { password: 'initial' });
+  if (state === 'their own') {
+    openbao.request('DELETE', 'sys/auth/userpass');
+    openbao.request('POST', 'sys/auth/userpass', { type: 'userpass' });
+  }
+  openbao.intercept = ({ path, body }) => {
+    if (path === 'auth/userpass/users/admin/password') passwords.push(body.password);
+    return state === 'forbidden' && path === POLICY ? FORBIDDEN : undefined;
   };
   if (password !== undefined) kube.put(Secret, { metadata: { name: 'bao-admin' }, stringData: { password } });
   kube.putSealKey('bao');
   const cluster = kube.putCluster('bao', { replicas: 1 }, { initialized: true });
   kube.putVolume('bao', 'bao-0');
-  kube.openbao.serve('bao-0');
   kube.operator.maintenanceSchedule.forget(cluster.metadata);
   await kube.reconcile('bao');
   return { kube, passwords };

@@ -50,7 +50,14 @@ async function logIn(cluster: WithLogins) {
   return found && 'encryptedToken' in found ? decryptToken(found.encryptedToken, privateKey) : found;
 }
 
-const emergencyTokens = ({ logins }: WithLogins) => [...logins.tokens.values()].filter(({ body }) => body);
+const emergencyTokens = ({ kube }: WithLogins) =>
+  [...kube.openbao.tokens.values()].filter(({ body }) => body);
+
+/** Auth methods, their roles and configurations, and policies. */
+function rightsIn({ kube }: WithLogins) {
+  const entries = kube.openbao.leader.replica?.entries ?? [];
+  return [...entries].filter(([key]) => /^(core\/auth|auth|sys\/policy)\//.test(key));
+}
 
 async function condition(cluster: WithLogins, patch: object = {}) {
   const ctx = await changed(cluster, { ...patch });
@@ -74,8 +81,8 @@ describe('an emergency login', () => {
       await serveEmergencyLogin(ctx);
       await serveEmergencyLogin(ctx);
       const token = decryptToken((response() as { encryptedToken: string }).encryptedToken, privateKey);
-      expect([...cluster.logins.tokens.keys()].filter((one) => one !== 's.admin')).toEqual([token]);
-      expect(cluster.logins.tokens.get(token)).toMatchObject({
+      expect([...cluster.kube.openbao.tokens.keys()].filter((one) => one !== 's.admin')).toEqual([token]);
+      expect(cluster.kube.openbao.tokens.get(token)).toMatchObject({
         policies: ['openbao-operator-emergency'],
         body: { renewable: false, explicit_max_ttl: '30m' },
       });
@@ -98,7 +105,7 @@ describe('an emergency login', () => {
     const cluster = withLogins();
     Object.assign(cluster.kube.operator.events, { write: () => Promise.reject(new Error('quota')) });
     expect(await logIn(cluster)).toMatchObject({ message: expect.stringContaining('gives no token: quota') });
-    expect(cluster.logins.tokens.size).toBe(0);
+    expect(cluster.kube.openbao.tokens.size).toBe(0);
   });
 
   const weak = generateKeyPairSync('rsa', { modulusLength: 512 }).publicKey;
@@ -133,7 +140,7 @@ describe('an emergency login', () => {
 
   test("reports that the operator's own login is gone", async () => {
     const cluster = withLogins();
-    cluster.logins.entries.delete('sys/auth/openbao-operator');
+    cluster.kube.openbao.request('DELETE', 'sys/auth/openbao-operator');
     expect(await logIn(cluster)).toMatchObject({
       code: 'login-refused',
       message: expect.stringContaining("needs the operator's own login"),
@@ -161,8 +168,8 @@ describe('the switch', () => {
       expect(await condition(cluster, { spec: { emergencyLogin: false } })).toMatchObject({
         reason: 'SwitchedOff',
       });
-      expect(rolesOf(cluster.logins)).not.toContain('emergency');
-      expect(cluster.logins.entries.get(POLICY)?.policy).not.toContain('"*"');
+      expect(rolesOf(cluster.kube.openbao)).not.toContain('emergency');
+      expect(cluster.kube.openbao.read(POLICY)?.policy).not.toContain('"*"');
       expect(await logIn(cluster)).toMatchObject({ message: expect.stringContaining('switched off') });
 
       const missing = await condition(cluster, { spec: { emergencyLogin: true } });
@@ -187,12 +194,12 @@ describe('the switch', () => {
     ).rejects.toThrow();
     openbao.intercept = () => undefined;
     expect(await condition(cluster)).toMatchObject({ reason: 'SwitchedOff' });
-    expect(rolesOf(cluster.logins)).toEqual(['operator', 'restore']);
+    expect(rolesOf(cluster.kube.openbao)).toEqual(['operator', 'restore']);
   });
 
   test('is not reported as done where the operator cannot remove the login', async () => {
     const cluster = withLogins({ ...KMS, emergencyLogin: false });
-    cluster.logins.entries.set('auth/openbao-operator/role/emergency', { audience: 'other' });
+    cluster.kube.openbao.request('POST', 'auth/openbao-operator/role/emergency', { audience: 'other' });
     expect(await condition(cluster)).toMatchObject({ status: 'Unknown', reason: 'NotSwitchedOff' });
   });
 });
@@ -206,7 +213,7 @@ describe('the condition', () => {
     async (spec, status) => {
       const cluster = withLogins(spec, { released: true, adminPolicy: 'admin' });
       giveAdminToken(cluster.kube, 's.admin');
-      const before = new Map(cluster.logins.entries);
+      const before = rightsIn(cluster);
       const found = await condition(cluster);
       expect(found).toMatchObject({
         status,
@@ -215,7 +222,7 @@ describe('the condition', () => {
       await condition(cluster, {
         status: { conditions: [{ ...found, lastTransitionTime: '2026-12-18T10:00:00Z' }] },
       });
-      expect(cluster.logins.entries).toEqual(before);
+      expect(rightsIn(cluster)).toEqual(before);
       expect(cluster.kube.get(Secret, 'bao-admin-token')).toBeDefined();
     },
   );
@@ -223,12 +230,12 @@ describe('the condition', () => {
   test('is not true after a change of the policy, which only the token of an administrator undoes', async () => {
     const cluster = withLogins({}, { adminPolicy: 'admin' });
     const policy = `path "*" { capabilities = ["read"] }\npath "auth/token/revoke-self" { capabilities = ["update"] }`;
-    cluster.logins.entries.set(POLICY, { policy });
+    cluster.kube.openbao.request('POST', POLICY, { policy });
     const message = expect.stringContaining('the policy openbao-operator-emergency was changed');
     const changed = await condition(cluster);
     expect(changed).toMatchObject({ status: 'Unknown', reason: 'NotPrepared', message });
     expect(await logIn(cluster)).toMatchObject({ message, hint: expect.stringContaining('bao-admin-token') });
-    expect(cluster.logins.entries.get(POLICY)).toEqual({ policy });
+    expect(cluster.kube.openbao.read(POLICY)?.policy).toBe(policy);
 
     giveAdminToken(cluster.kube, 's.admin', '2026-12-18T10:00:01Z');
     const status = { conditions: [{ ...changed, lastTransitionTime: '2026-12-18T10:00:00Z' }] };
@@ -240,10 +247,10 @@ describe('the condition', () => {
     const cluster = withLogins({}, { source: 'other/bao' });
     await cluster.openbao.regainAccess();
     expect(await condition(cluster)).toMatchObject({ status: 'True' });
-    expect(cluster.logins.entries.get('auth/openbao-operator/role/emergency')?.audience).toBe(
+    expect(cluster.kube.openbao.read('auth/openbao-operator/role/emergency')?.audience).toBe(
       'openbao.org/team/bao',
     );
-    cluster.logins.entries.delete(POLICY);
+    cluster.kube.openbao.request('DELETE', POLICY);
     expect(await condition(cluster)).toMatchObject({ reason: 'NotPrepared' });
   });
 });

@@ -57,12 +57,15 @@ class KeyChange {
     const labels = { 'openbao-initialized': String(ready), 'openbao-sealed': String(!ready) };
     this.kube.putMember('bao', 'bao-0', { ready, labels });
     this.kube.startServer('bao-0');
-    if (ready) this.kube.openbao.servers.delete('bao-0');
-    else {
-      this.kube.openbao.join('bao-0');
-      this.kube.openbao.set('bao-0', { state: 'sealed' });
-    }
+    if (ready) this.kube.openbao.stop('bao-0');
+    else this.staySealed();
     await this.kube.reconcile('bao');
+  }
+
+  /** Lets the member respond as sealed. */
+  staySealed(): void {
+    this.kube.openbao.serve(['bao-0'], { sealKey: 'old' });
+    this.kube.openbao.seal('bao-0');
   }
 
   backUp(fields: object, time = '2026-12-18T10:05:00Z'): void {
@@ -173,9 +176,9 @@ describe('on a volume that release 0.1.0 has marked with the new key', () => {
     change.markWrongly();
     await change.configure('new');
     await change.restart(false);
-    change.kube.openbao.set('bao-0', { state: 'uninitialized' });
+    change.kube.openbao.start('bao-0');
     expect(await change.configure('old')).toContain(NEW);
-    change.kube.openbao.set('bao-0', { state: 'sealed' });
+    change.staySealed();
     expect(await change.configure('old')).toBeUndefined();
     expect(change.kube.get(ConfigMap, 'bao-config')?.data?.['server.json']).toContain(OLD);
     await change.restart();

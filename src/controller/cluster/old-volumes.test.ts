@@ -35,7 +35,7 @@ async function rescued(
     const containers = ['sidecar', 'openbao'].map((container) => ({ name: container, image: container }));
     kube.put(Pod, { metadata: { name }, ...kube.get(Pod, name), spec: { containers } });
   }
-  kube.openbao.serve(...memberNames('bao', 3));
+  kube.openbao.serve(memberNames('bao', 3));
   kube.putCluster('bao', { replicas: 3, ...spec }, { initialized: true });
   return kube;
 }

@@ -90,7 +90,7 @@ async function clusterIn({ spec, enter }: Scenario): Promise<OperatorFixture> {
   kube.put(Secret, { metadata: { name: 's3' }, stringData: { accessKeyId: 'a', secretAccessKey: 'b' } });
   kube.putCluster('bao', spec, { initialized: true });
   kube.putVolume('bao', 'bao-0');
-  kube.openbao.serve('bao-0');
+  kube.openbao.serve(['bao-0']);
   await kube.reconcile('bao');
   kube.putMember('bao', 'bao-0', { ready: true, labels: { 'openbao-active': 'true' } });
   await kube.reconcile('bao');

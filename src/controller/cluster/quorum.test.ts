@@ -58,10 +58,16 @@ test('of several survivors the one with the newest data is named, in place of an
   } as const;
   kube.putCluster('bao', { replicas: 5 }, { initialized: true, conditions: [notJoined] });
   kube.putSealKey('bao');
-  kube.openbao.join('bao-1', 'bao-3');
-  kube.openbao.set('bao-3', { appliedIndex: 101 });
-  for (const name of ['bao-0', 'bao-1', 'bao-2', 'bao-3', 'bao-4']) {
-    const ready = kube.openbao.servers.has(name);
+  const members = ['bao-0', 'bao-1', 'bao-2', 'bao-3', 'bao-4'];
+  kube.openbao.serve(members);
+  // It misses the last write.
+  const { disk } = kube.openbao.server('bao-1');
+  kube.openbao.stop('bao-1');
+  kube.openbao.request('POST', 'cubbyhole/last');
+  kube.openbao.stop('bao-0', 'bao-2', 'bao-4');
+  kube.openbao.start('bao-1', {}, disk);
+  for (const name of members) {
+    const ready = ['bao-1', 'bao-3'].includes(name);
     kube.putVolume('bao', name);
     kube.putMember('bao', name, { ready, labels: { 'openbao-initialized': String(ready) } });
     kube.startServer(name);
@@ -80,8 +86,8 @@ test.each([
   const kube = new OperatorFixture();
   kube.putCluster('bao', { replicas: 3 }, { initialized: true });
   kube.putSealKey('bao');
-  kube.openbao.join('bao-1');
-  kube.openbao.peers = [{ node_id: 'bao-1', leader: role === 'active', voter: true }];
+  kube.openbao.serve(role === 'active' ? ['bao-1'] : ['bao-1', 'bao-0', 'bao-2']);
+  kube.openbao.stop('bao-0', 'bao-2');
   for (const name of ['bao-0', 'bao-1', 'bao-2']) {
     const ready = name === 'bao-1';
     const labels = { 'openbao-initialized': String(ready), 'openbao-active': String(ready) };
@@ -104,13 +110,15 @@ test.each([
     const kube = new OperatorFixture();
     kube.putCluster('bao', { replicas: 3 }, { initialized: true });
     kube.putSealKey('bao');
+    kube.openbao.serve(['bao-0', 'bao-1', 'bao-2']);
     for (const name of ['bao-0', 'bao-1', 'bao-2']) {
       const ready = serving.includes(name);
       const labels = { 'openbao-initialized': String(ready), 'openbao-sealed': String(!ready) };
       kube.putVolume('bao', name);
       kube.putMember('bao', name, { ready, labels: { ...labels, 'openbao-active': 'false' } });
       kube.startServer(name);
-      kube.openbao.set(name, ready ? {} : { state });
+      if (state === 'uninitialized') kube.openbao.start(name);
+      else if (!ready) kube.openbao.seal(name);
     }
     await kube.reconcile('bao');
     const conditions = kube.get(OpenBaoClusters, 'bao')?.status?.conditions ?? [];

@@ -6,7 +6,6 @@ import { OpenBaoClusters } from '../../model/clusters.ts';
 import { imageIn } from '../../model/server-pod.ts';
 import { merged } from '../../simulation/kubernetes/json.ts';
 import { afterEachWrite, OperatorFixture } from '../testing/operator-fixture.ts';
-import { later } from './init/testing/searches.ts';
 
 /** The mark of a volume with the data of a cluster that was set up to its end. */
 const SET_UP = { 'openbao.org/set-up': 'true' };
@@ -311,7 +310,7 @@ test('a cluster that waits for its first member costs no more than one that is w
   kube.putCluster('bao', { replicas: 3 });
   await kube.reconcile('bao');
   // By then Kubernetes has tried to create the pod.
-  later(kube, 1);
+  kube.later(1);
   expect(await kube.reconcile('bao')).toBe(600_000);
 });
 

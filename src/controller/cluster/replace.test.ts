@@ -285,7 +285,7 @@ describe('a rolling upgrade', () => {
     kube.putSealKey('bao');
     kube.putCluster('bao', spec, { initialized: true });
     await kube.reconcile('bao');
-    kube.openbao.serve(...MEMBERS);
+    kube.openbao.serve(MEMBERS);
     for (const name of MEMBERS) {
       kube.putVolume('bao', name);
       putMember(kube, name, ['old', DEFAULT_OPENBAO_VERSION]);
@@ -321,15 +321,9 @@ describe('a rolling upgrade', () => {
   });
 
   test.each<[string, (kube: OperatorFixture) => void, string]>([
-    ['is behind', ({ openbao }) => openbao.set('bao-2', { appliedIndex: 1 }), 'is catching up'],
-    ['is sealed', ({ openbao }) => openbao.set('bao-2', { state: 'sealed' }), 'is sealed'],
-    [
-      'has no vote',
-      ({ openbao }) => {
-        openbao.peers = openbao.peers.map((peer) => ({ ...peer, voter: peer.node_id !== 'bao-2' }));
-      },
-      'bao-2 is not a voter yet',
-    ],
+    ['is behind', ({ openbao }) => openbao.lag('bao-2'), 'is catching up'],
+    ['is sealed', ({ openbao }) => openbao.seal('bao-2'), 'is sealed'],
+    ['has no vote', ({ openbao }) => openbao.setVote('bao-2', false), 'bao-2 is not a voter yet'],
   ])('replaces no other member while one %s', async (_what, change, description) => {
     const kube = await upgrading();
     putMember(kube, 'bao-2', ['new', NEXT]);

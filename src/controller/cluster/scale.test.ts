@@ -16,7 +16,7 @@ async function shrinking(
     kube.putVolume('bao', member, { 'openbao.org/set-up': 'true' });
     kube.putMember('bao', member, { ready: true, labels: { 'openbao-active': String(member === 'bao-0') } });
   }
-  kube.openbao.serve(...members);
+  kube.openbao.serve(members);
   kube.putCluster('bao', { replicas: 3 }, { initialized: true });
   change(kube);
   return kube;
@@ -37,16 +37,10 @@ describe('a cluster that is scaled down', () => {
   });
 
   test('removes none while one that stays has no vote, and the leader only steps down', async () => {
-    const silent = await shrinking(({ openbao }) => {
-      openbao.peers = openbao.peers.map((peer) =>
-        peer.node_id === 'bao-1' ? { ...peer, voter: false } : peer,
-      );
-    });
+    const silent = await shrinking(({ openbao }) => openbao.setVote('bao-1', false));
     await silent.reconcile('bao');
     expect(look(silent)).toEqual({ peers: 5, volumes: 5, replicas: 5 });
-    const led = await shrinking(({ openbao }) => {
-      openbao.peers = openbao.peers.map((peer) => ({ ...peer, leader: peer.node_id === 'bao-4' }));
-    });
+    const led = await shrinking(({ openbao }) => openbao.stepDownFor('bao-4'));
     await led.reconcile('bao');
     expect(led.openbao.writes).toContain('PUT sys/step-down');
     expect(led.openbao.peers.map(({ node_id: id }) => id)).toEqual(['bao-0', 'bao-1', 'bao-2', 'bao-4']);
@@ -55,7 +49,7 @@ describe('a cluster that is scaled down', () => {
 
   test('keeps all members while OpenBao does not let the operator in', async () => {
     const kube = await shrinking(({ openbao }) => {
-      openbao.roles = [];
+      openbao.request('DELETE', 'sys/auth/openbao-operator');
     });
     await kube.reconcile('bao');
     expect(look(kube)).toEqual({ peers: 5, volumes: 5, replicas: 5 });

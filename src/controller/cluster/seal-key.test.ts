@@ -74,9 +74,8 @@ test('if no member shows its key, OpenBao is asked whether it was set up with th
   await swap(kube, 'new');
   const [cluster, secret] = [kube.get(OpenBaoClusters, 'bao'), kube.get(Secret, 'bao-unseal-key')];
   if (cluster === undefined || secret === undefined) throw new Error('not there');
-  kube.openbao.serve('bao-0');
   const send = (isOwn: boolean) => {
-    kube.openbao.hasRecoveryLogin = isOwn;
+    kube.openbao.serve(['bao-0'], { sealKey: isOwn ? 'new' : 'right' });
     return requireSealKey(contextOf(kube.operator, cluster, signal), secret, digestOf('new'));
   };
   expect(await send(true)).toEqual([digestOf('new')]);

@@ -133,7 +133,7 @@ describe('a first member that is ready', () => {
     await kube.reconcile('bao');
     kube.putVolume('bao', 'bao-0');
     kube.putMember('bao', 'bao-0', { ready: true });
-    kube.openbao.serve('bao-0');
+    kube.openbao.serve(['bao-0']);
     change(kube);
     return kube;
   }
@@ -158,7 +158,7 @@ describe('a first member that is ready', () => {
 
   test('is checked again soon while it has no leader', async () => {
     const kube = await firstReady(({ openbao }) => {
-      openbao.peers = [{ node_id: 'bao-0', leader: false, voter: true }];
+      openbao.stepDownFor('bao-0');
     });
     expect(await kube.reconcile('bao')).toBe(2_000);
     expect(look(kube)).toEqual({ members: 1, setsUp: true, isMarked: false });
@@ -166,7 +166,7 @@ describe('a first member that is ready', () => {
 
   test('is left alone if it does not know the operator', async () => {
     const kube = await firstReady(({ openbao }) => {
-      openbao.roles = [];
+      openbao.serve(['bao-0'], { foreign: true });
     });
     await kube.reconcile('bao');
     expect(stalledIn(kube)).toMatchObject({ status: 'True', reason: 'ForeignData' });
@@ -175,7 +175,7 @@ describe('a first member that is ready', () => {
 
   test('starts over if it does not know the operator since it was interrupted', async () => {
     const kube = await firstReady((there) => {
-      there.openbao.roles = [];
+      there.openbao.serve(['bao-0'], { foreign: true });
       const pod = there.get(Pod, 'bao-0');
       const server = { name: 'openbao', restartCount: 1, ready: true, image: '', imageID: '' };
       there.put(Pod, {

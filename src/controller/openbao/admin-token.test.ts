@@ -5,20 +5,15 @@ import { OperatorFixture } from '../testing/operator-fixture.ts';
 import { maintainRaft } from './maintenance.ts';
 import { giveAdminToken } from './testing/with-logins.ts';
 
-/** A cluster whose data was restored from an OpenBao that never knew the operator. */
-function moved(mounts: readonly string[]): { kube: OperatorFixture; ctx: ClusterContext } {
+/** A cluster whose data was restored from an OpenBao that never knew the operator, with the types of its auth methods by path. */
+function moved(mounts: Readonly<Record<string, string>>): { kube: OperatorFixture; ctx: ClusterContext } {
   const kube = new OperatorFixture();
   const target = { bucket: 'backups', region: 'eu-central-1' };
   const cluster = kube.putCluster('bao', { replicas: 1, backup: { jwtAuthRole: 'backup', target } });
   const { openbao, operator } = kube;
   kube.putSealKey('bao');
-  openbao.serve('bao-0');
-  openbao.roles = [];
-  openbao.intercept = ({ method, path, token }) => {
-    if (path === 'auth/openbao-operator/role/operator' && token === 's.admin') openbao.roles = ['operator'];
-    if (`${method} ${path}` !== 'GET sys/auth') return undefined;
-    return { body: { data: Object.fromEntries(mounts.map((mount) => [mount, { type: 'x' }])) } };
-  };
+  openbao.serve(['bao-0'], { foreign: true, adminPolicy: 'admin' });
+  for (const [path, type] of Object.entries(mounts)) openbao.request('POST', `sys/auth/${path}`, { type });
   operator.maintenanceSchedule.forget(cluster.metadata);
   return { kube, ctx: contextOf(operator, cluster, new AbortController().signal) };
 }
@@ -29,7 +24,7 @@ const secretOf = ({ operator }: ClusterContext) =>
 
 describe('an operator that restored data does not know', () => {
   test('creates its login and that of backups with the token of an administrator, and deletes the token', async () => {
-    const { kube, ctx } = moved(['token/', 'userpass/']);
+    const { kube, ctx } = moved({ userpass: 'userpass' });
     giveAdminToken(kube, 's.admin');
     const { findings } = await maintainRaft(ctx, around);
     expect(findings).toContainEqual(expect.objectContaining({ type: 'OperatorAccess', status: 'True' }));
@@ -46,7 +41,7 @@ describe('an operator that restored data does not know', () => {
   });
 
   test('leaves a JWT login alone that is there, and mounts nothing twice', async () => {
-    const { kube, ctx } = moved(['token/', 'jwt/', 'openbao-operator/']);
+    const { kube, ctx } = moved({ jwt: 'jwt', 'openbao-operator': 'kubernetes' });
     giveAdminToken(kube, 's.admin');
     await maintainRaft(ctx, around);
     const { writes } = kube.openbao;
@@ -55,13 +50,9 @@ describe('an operator that restored data does not know', () => {
   });
 
   test('reports when the token may not do that, and keeps it', async () => {
-    const { kube, ctx } = moved([]);
+    const { kube, ctx } = moved({});
     giveAdminToken(kube, 's.reader');
-    const refuse = kube.openbao.intercept;
-    kube.openbao.intercept = (request) =>
-      request.token === 's.reader' && request.path.startsWith('sys/auth')
-        ? { status: 403, body: { errors: ['permission denied'] } }
-        : refuse(request);
+    kube.openbao.putToken('s.reader', 'auth/userpass/login', 'default');
     const { findings } = await maintainRaft(ctx, around);
     expect(findings).toMatchObject([
       {

@@ -4,16 +4,18 @@ import { recordings } from '../../openbao/testing/recordings.ts';
 import { contextOf } from '../model/context.ts';
 import type { OpenBao, Send } from '../model/openbao.ts';
 import { OperatorFixture } from '../testing/operator-fixture.ts';
-import { MemoryOpenBao } from '../testing/memory-openbao.ts';
-import { OpenBaoClient } from './client.ts';
+import type { Origin } from '../testing/origin.ts';
+import { OPERATOR_ROLE, rolePath } from './operator-login.ts';
 import { readPeers } from './raft.ts';
 
+const MEMBERS = ['bao-0', 'bao-1', 'bao-2'];
+
 /** A cluster of three members that serve, led by the first. */
-function serving(): { kube: OperatorFixture; openbao: OpenBao } {
+function serving(origin?: Origin): { kube: OperatorFixture; openbao: OpenBao } {
   const kube = new OperatorFixture();
   const cluster = kube.putCluster('bao', { replicas: 3 });
   kube.putSealKey('bao');
-  kube.openbao.serve('bao-0', 'bao-1', 'bao-2');
+  kube.openbao.serve(MEMBERS, origin);
   return { kube, openbao: contextOf(kube.operator, cluster, new AbortController().signal).openbao };
 }
 
@@ -38,9 +40,9 @@ describe('a session', () => {
 
   test('does not begin while there is no leader', async () => {
     const { kube, openbao } = serving();
-    kube.openbao.peers = kube.openbao.peers.map((peer) => ({ ...peer, leader: false }));
+    kube.openbao.stepDownFor('bao-0');
     await expect(openbao.withSession(nothing)).rejects.toMatchObject({ code: 'no-leader' });
-    for (const member of ['bao-0', 'bao-1', 'bao-2']) kube.openbao.set(member, { state: 'sealed' });
+    kube.openbao.seal(...MEMBERS);
     await expect(openbao.withSession(nothing)).rejects.toMatchObject({ code: 'server-sealed' });
     expect(kube.openbao.writes).toEqual([]);
   });
@@ -58,21 +60,21 @@ describe('a session', () => {
 });
 
 describe('whether OpenBao was set up for the operator', () => {
-  const asked = (roles: readonly string[], response?: CannedResponse) => {
+  const asked = (deleted?: string, response?: CannedResponse) => {
     const { kube, openbao } = serving();
-    kube.openbao.roles = roles;
+    if (deleted !== undefined) kube.openbao.request('DELETE', deleted);
     kube.openbao.intercept = ({ body }) => (body.role === 'operator' ? response : undefined);
     return openbao.knowsOperator();
   };
 
   test('is detected by its login, and by the role that it lacks', async () => {
-    expect(await asked(['operator'])).toBe(true);
-    expect(await asked(['restore'])).toBe(false);
-    expect(await asked([])).toBe(false);
+    expect(await asked()).toBe(true);
+    expect(await asked(rolePath(OPERATOR_ROLE))).toBe(false);
+    expect(await asked('sys/auth/openbao-operator')).toBe(false);
   });
 
   test('is not known where the login is there and refuses the operator', async () => {
-    await expect(asked(['operator'], refusal(403, 'permission denied'))).rejects.toMatchObject({
+    await expect(asked(undefined, refusal(403, 'permission denied'))).rejects.toMatchObject({
       code: 'login-refused',
     });
   });
@@ -81,37 +83,37 @@ describe('whether OpenBao was set up for the operator', () => {
 test('the token of a restore is known until the data is replaced, and ends when it is revoked', async () => {
   const { kube, openbao } = serving();
   const marker = await openbao.createRestoreToken();
-  expect(marker).toEqual({ token: 's.token', mark: expect.any(String) });
+  const [token] = kube.openbao.tokens.keys();
+  expect(marker).toEqual({ token, mark: expect.any(String) });
   await openbao.revokeToken(marker.token);
   expect(kube.openbao.writes.at(-1)).toBe(LOGOUT);
+  expect(kube.openbao.tokens.size).toBe(0);
 });
 
 test('after a restore the operator renews its login by the one derived from the seal key', async () => {
-  const { kube, openbao } = serving();
+  const { kube, openbao } = serving({ sealKey: null });
   await expect(openbao.regainAccess()).rejects.toMatchObject({ code: 'login-refused' });
   expect(await openbao.knowsSealKey()).toBe(false);
-  kube.openbao.hasRecoveryLogin = true;
+  kube.openbao.serve(MEMBERS, { source: 'other/bao' });
   expect(await openbao.knowsSealKey()).toBe(true);
-  const written: string[] = [];
-  kube.openbao.intercept = ({ method, path }) => {
-    if (method !== 'POST' || !path.startsWith('auth/openbao-operator/')) return undefined;
-    written.push(path);
-    return { status: 204, body: '' };
-  };
   await openbao.regainAccess();
+  const written = kube.openbao.writes.flatMap(
+    (write) => /^POST (auth\/openbao-operator\/.*)/.exec(write)?.[1] ?? [],
+  );
   expect(written).toEqual([
     'auth/openbao-operator/config',
     'auth/openbao-operator/role/restore',
     'auth/openbao-operator/role/operator',
   ]);
+  expect(await openbao.knowsOperator()).toBe(true);
 });
 
 describe('replication', () => {
   test('members that are behind, sealed or away lack data', async () => {
     const { kube, openbao } = serving();
     expect(await openbao.findLagging(['bao-0', 'bao-1', 'bao-2'])).toEqual(new Map());
-    kube.openbao.set('bao-1', { appliedIndex: 90 });
-    kube.openbao.set('bao-2', { state: 'sealed' });
+    kube.openbao.lag('bao-1');
+    kube.openbao.seal('bao-2');
     const lagging = await openbao.findLagging(['bao-0', 'bao-1', 'bao-2']);
     expect([...lagging].map(([member, { role }]) => [member, role])).toEqual([
       ['bao-1', 'standby'],
@@ -129,41 +131,27 @@ describe('replication', () => {
   });
 
   test('without a login, only the states of the members count', async () => {
-    const { kube, openbao } = serving();
-    kube.openbao.roles = [];
+    const { openbao } = serving({ foreign: true });
     const lagging = await openbao.findLagging(['bao-1']);
     expect(await openbao.readReplication(lagging)).toMatchObject({ refusal: { code: 'login-refused' } });
   });
 });
 
-describe.each(recordings())('the OpenBao in memory, with responses of %s', (_version, recording) => {
-  /** The same cluster with the responses of that version. */
-  function recorded(): { memory: MemoryOpenBao; openbao: OpenBao } {
-    const kube = new OperatorFixture();
-    const { operator, cluster, names, spec, secrets, signal } = contextOf(
-      kube.operator,
-      kube.putCluster('bao', {}),
-      new AbortController().signal,
-    );
-    const memory = new MemoryOpenBao(recording);
-    memory.serve('bao-0', 'bao-1', 'bao-2');
-    const addresses = ['bao-0', 'bao-1', 'bao-2'].map((member) => `https://${member}.x:8200`);
-    const target = { cluster, names, spec, addresses, secrets, signal };
-    return { memory, openbao: new OpenBaoClient(operator, target, memory.standIn) };
-  }
-
-  test('reports server states as recorded', async () => {
-    const { memory, openbao } = recorded();
-    const roles = async () => (await openbao.readStates()).map(({ role }) => role);
-    expect(await roles()).toEqual(['active', 'standby', 'standby']);
-    memory.set('bao-0', { state: 'uninitialized' });
-    memory.set('bao-1', { state: 'sealed' });
-    memory.set('bao-2', { state: 'silent' });
-    expect(await roles()).toEqual(['uninitialized', 'sealed', 'unknown']);
+describe.each(recordings())('with the responses of OpenBao %s', (_version, recording) => {
+  test('server states are reported as recorded', async () => {
+    const { kube, openbao } = serving();
+    const rolesIn = async (...situations: string[]) => {
+      kube.openbao.intercept = ({ server, method, path }) =>
+        recording.responses[situations[MEMBERS.indexOf(server)] ?? '']?.[`${method} ${path}`] ?? refusal(404);
+      return (await openbao.readStates()).map(({ role }) => role);
+    };
+    expect(await rolesIn('active', 'standby', 'standby')).toEqual(['active', 'standby', 'standby']);
+    kube.openbao.stop('bao-2');
+    expect(await rolesIn('uninitialized', 'sealed')).toEqual(['uninitialized', 'sealed', 'unknown']);
   });
 
-  test('gives servers of Raft in the form that was recorded, and refuses votes with the same message', async () => {
-    const { memory, openbao } = recorded();
+  test('the fake gives servers of Raft in the same form, and refuses votes with the same message', async () => {
+    const { kube, openbao } = serving();
     const ask = (send: Send) => send('GET', 'sys/storage/raft/configuration');
     const response = (await openbao.withSession(ask)) as { data: { config: { servers: object[] } } };
     const { body } = recording.responses.active?.['GET sys/storage/raft/configuration'] ?? {};
@@ -176,7 +164,7 @@ describe.each(recordings())('the OpenBao in memory, with responses of %s', (_ver
     const refused = recording.responses.active?.['POST sys/storage/raft/promote']?.body;
     await expect(openbao.withSession(promote)).rejects.toThrow('server is not a non-voter');
     expect(JSON.stringify(refused)).toContain('server is not a non-voter');
-    memory.peers = memory.peers.map((peer) => ({ ...peer, voter: peer.leader }));
+    for (const member of ['bao-1', 'bao-2']) kube.openbao.setVote(member, false);
     await openbao.withSession(promote);
     expect((await openbao.withSession(readPeers)).filter(({ voter }) => voter)).toHaveLength(2);
   });

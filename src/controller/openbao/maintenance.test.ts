@@ -26,7 +26,7 @@ test('the condition reports whether the operator is refused, or does not reach a
 
 test('members that have left the Raft cluster may go, though OpenBao refuses all else', async () => {
   const kube = new OperatorFixture();
-  kube.openbao.serve('bao-0');
+  kube.openbao.serve(['bao-0']);
   kube.openbao.intercept = ({ path }) =>
     /^(sys\/auth|auth\/jwt\/)/.test(path) ? { status: 500, body: { errors: ['no'] } } : undefined;
   const maintenance = await maintainRaft(aContext(kube), { ready: ['bao-0'], shrinks: true });
@@ -35,8 +35,7 @@ test('members that have left the Raft cluster may go, though OpenBao refuses all
 
 test('a cluster that refuses the operator is left alone for some seconds', async () => {
   const kube = new OperatorFixture();
-  kube.openbao.serve('bao-0');
-  kube.openbao.roles = [];
+  kube.openbao.serve(['bao-0'], { foreign: true });
   const ctx = aContext(kube);
   const around = { ready: [], shrinks: false };
   const { findings } = await maintainRaft(ctx, around);

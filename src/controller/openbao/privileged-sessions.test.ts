@@ -1,7 +1,9 @@
 import { describe, expect, test } from '@jest/globals';
 import { Secret } from '../../kube/kinds.ts';
+import { keyringTerm, rootKeyIn } from '../../simulation/openbao/seal.ts';
 import type { Send } from '../model/openbao.ts';
-import { giveAdminToken, rolesOf, withLogins } from './testing/with-logins.ts';
+import type { OperatorFixture } from '../testing/operator-fixture.ts';
+import { acceptsSealKey, giveAdminToken, rolesOf, withLogins } from './testing/with-logins.ts';
 
 const rotate = async (send: Send): Promise<void> => {
   await send('POST', 'sys/rotate/root');
@@ -10,12 +12,18 @@ const rotate = async (send: Send): Promise<void> => {
 const ROLES = 'auth/openbao-operator/role/';
 const ALL = 'path "*" { capabilities = ["create", "read", "update", "delete", "list", "sudo"] }';
 
+/** How often each key was rotated. */
+function rotationsIn({ openbao }: OperatorFixture) {
+  const entries = openbao.leader.replica?.entries ?? new Map();
+  return { root: rootKeyIn(entries).generation - 1, keyring: keyringTerm(entries) - 1 };
+}
+
 describe('the rights for a rotation', () => {
   test('are in their own role of a new cluster, which reads no secret and writes no policy', async () => {
-    const { openbao, logins } = withLogins();
+    const { kube, openbao } = withLogins();
     await expect(openbao.withSession(rotate)).rejects.toMatchObject({ code: 'server-forbidden' });
     await openbao.withRotationSession(rotate);
-    expect(logins.rotations).toEqual({ root: 1, keyring: 1 });
+    expect(rotationsIn(kube)).toEqual({ root: 1, keyring: 1 });
     for (const [method, path] of [
       ['GET', 'secret/a'],
       ['POST', 'sys/policies/acl/a'],
@@ -23,7 +31,7 @@ describe('the rights for a rotation', () => {
       const attempt = openbao.withRotationSession((send) => send(method, path));
       await expect(attempt).rejects.toMatchObject({ code: 'server-forbidden' });
     }
-    expect(logins.tokens.size).toBe(0);
+    expect(kube.openbao.tokens.size).toBe(0);
   });
 
   test.each([
@@ -36,43 +44,43 @@ describe('the rights for a rotation', () => {
   ])(
     'come to a cluster of an earlier release by %s, and nothing else does',
     async (_by, adminPolicy, requests) => {
-      const { openbao, logins } = withLogins({ selfInit: { requests } }, { released: true, adminPolicy });
+      const { kube, openbao } = withLogins({ selfInit: { requests } }, { released: true, adminPolicy });
       await openbao.withRotationSession(rotate);
-      expect(logins.rotations.root).toBe(1);
-      expect(rolesOf(logins)).toEqual(['operator', 'restore', 'rotation']);
-      expect(logins.entries.get(`${ROLES}rotation`)?.token_policies).toEqual(['openbao-operator-rotation']);
+      expect(rotationsIn(kube).root).toBe(1);
+      expect(rolesOf(kube.openbao)).toEqual(['operator', 'restore', 'rotation']);
+      expect(kube.openbao.read(`${ROLES}rotation`)?.token_policies).toEqual(['openbao-operator-rotation']);
     },
   );
 
   test('take the token of an administrator where no such policy is known', async () => {
-    const { kube, openbao, logins } = withLogins({}, { released: true, adminPolicy: 'unknown' });
+    const { kube, openbao } = withLogins({}, { released: true, adminPolicy: 'unknown' });
     await expect(openbao.withRotationSession(rotate)).rejects.toMatchObject({
       code: 'server-forbidden',
       hint: expect.stringContaining('kubectl create secret generic bao-admin-token --namespace=team'),
     });
-    expect(logins.entries.get(`${ROLES}upgrade`)?.token_policies).toEqual([]);
+    expect(kube.openbao.read(`${ROLES}upgrade`)?.token_policies).toEqual([]);
     giveAdminToken(kube, 's.expired');
     await expect(openbao.withRotationSession(rotate)).rejects.toThrow(/^Secret bao-admin-token: /);
     giveAdminToken(kube, 's.admin');
     await openbao.withRotationSession(rotate);
-    expect(logins.rotations.root).toBe(1);
+    expect(rotationsIn(kube).root).toBe(1);
     expect(kube.get(Secret, 'bao-admin-token')).toBeUndefined();
   });
 
   test('are not held up by an expired token in that Secret', async () => {
-    const { kube, openbao, logins } = withLogins({}, { released: true, adminPolicy: 'admin' });
+    const { kube, openbao } = withLogins({}, { released: true, adminPolicy: 'admin' });
     giveAdminToken(kube, 's.expired');
     await openbao.withRotationSession(rotate);
-    expect(logins.rotations.root).toBe(1);
+    expect(rotationsIn(kube).root).toBe(1);
   });
 
   test('are adopted in the data of another cluster, by an older key in the Secret', async () => {
-    const { kube, openbao, logins } = withLogins({}, { source: 'other/bao' });
+    const { kube, openbao } = withLogins({}, { source: 'other/bao' });
     const data = { key: btoa('new'), previous: btoa('key') };
     kube.put(Secret, { metadata: { name: 'bao-unseal-key' }, data });
     expect(await openbao.knowsSealKey()).toBe(false);
     await openbao.withRotationSession(rotate);
-    expect(logins.rotations.root).toBe(1);
+    expect(rotationsIn(kube).root).toBe(1);
   });
 });
 
@@ -80,12 +88,12 @@ describe('renewing the recovery login', () => {
   /** A cluster in which a holder of the old key has written roles, and has tokens. */
   function leaked(origin = {}) {
     const cluster = withLogins({}, { adminPolicy: 'admin', ...origin });
-    const { entries, tokens } = cluster.logins;
-    entries.set(`${ROLES}mine`, { token_policies: ['admin'] });
-    entries.set(`${ROLES}restore`, { token_policies: ['admin'], token_period: 60 });
-    entries.set('auth/openbao-operator/config', { kubernetes_host: 'https://localhost' });
-    tokens.set('s.old', { path: 'auth/openbao-operator-recovery/login', policies: [] });
-    tokens.set('s.mine', { path: 'auth/openbao-operator/login', policies: ['admin'] });
+    const { openbao } = cluster.kube;
+    openbao.request('POST', `${ROLES}mine`, { token_policies: ['admin'] });
+    openbao.request('POST', `${ROLES}restore`, { token_policies: ['admin'], token_period: 60 });
+    openbao.request('POST', 'auth/openbao-operator/config', { kubernetes_host: 'https://localhost' });
+    openbao.putToken('s.old', 'auth/openbao-operator-recovery/login');
+    openbao.putToken('s.mine', 'auth/openbao-operator/login', 'admin');
     cluster.kube.put(Secret, {
       metadata: { name: 'bao-unseal-key' },
       data: { key: btoa('new'), old: btoa('key') },
@@ -98,7 +106,7 @@ describe('renewing the recovery login', () => {
     [{ released: true }, ['operator', 'restore', 'rotation']],
   ])('closes all that the old key gave, also if interrupted after any write: %j', async (origin, roles) => {
     for (let allowed = 0, isWhole = false; !isWhole; allowed += 1) {
-      const { kube, openbao, logins } = leaked(origin);
+      const { kube, openbao } = leaked(origin);
       kube.openbao.intercept = () =>
         kube.openbao.writes.length > allowed
           ? { status: 500, body: { errors: ['internal error'] } }
@@ -109,26 +117,28 @@ describe('renewing the recovery login', () => {
       );
       kube.openbao.intercept = () => undefined;
       if (!isWhole) await openbao.renewRecoveryLogin(Buffer.from('new'));
-      expect([logins.acceptsSealKey('key'), logins.acceptsSealKey('new')]).toEqual([false, true]);
-      expect(rolesOf(logins)).toEqual(roles);
-      expect(logins.entries.get(`${ROLES}restore`)).toMatchObject({
+      expect([acceptsSealKey(kube, 'key'), acceptsSealKey(kube, 'new')]).toEqual([false, true]);
+      expect(rolesOf(kube.openbao)).toEqual(roles);
+      expect(kube.openbao.read(`${ROLES}restore`)).toMatchObject({
         token_policies: ['openbao-operator-restore'],
         token_period: 0,
       });
-      expect(logins.entries.get('auth/openbao-operator/config')).toMatchObject({
+      expect(kube.openbao.read('auth/openbao-operator/config')).toMatchObject({
         kubernetes_host: 'https://kubernetes.default.svc',
         issuer: expect.stringContaining('canary'),
       });
-      expect([...logins.tokens.keys()]).toEqual(['s.admin']);
+      expect([...kube.openbao.tokens.keys()]).toEqual(['s.admin']);
     }
   });
 
   test('does not enable one that was disabled, and the operator goes on revoking its tokens', async () => {
-    const { openbao, logins } = leaked();
-    logins.entries.delete('sys/auth/openbao-operator-recovery');
+    const { kube, openbao } = leaked();
+    kube.openbao.request('DELETE', 'sys/auth/openbao-operator-recovery');
     await openbao.renewRecoveryLogin(Buffer.from('new'));
-    expect(logins.acceptsSealKey('new')).toBe(false);
+    expect(acceptsSealKey(kube, 'new')).toBe(false);
     await openbao.withSession(() => Promise.resolve());
-    expect([...logins.tokens.values()].map(({ path }) => path)).not.toContain('auth/openbao-operator/login');
+    expect([...kube.openbao.tokens.values()].map(({ path }) => path)).not.toContain(
+      'auth/openbao-operator/login',
+    );
   });
 });

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { Observed } from './observed.ts';
 import { decide } from './phases.ts';
-import { aContext } from './testing/context.ts';
+import { aContext } from './testing/restores.ts';
 
 const keyOf = (day: number): string => `team/bao/202612${day}T030000.000Z-scheduled-0123abcd.snap`;
 const [OLDER, LATEST] = [keyOf(16), keyOf(17)];

@@ -1,39 +1,40 @@
 import { expect, test } from '@jest/globals';
-import { MemoryOpenBao } from '../testing/memory-openbao.ts';
+import { Pod, Secret } from '../../kube/kinds.ts';
+import type { OpenBaoFixture } from '../testing/openbao-fixture.ts';
+import { OperatorFixture } from '../testing/operator-fixture.ts';
 import type { RestoreContext } from './context.ts';
 import { EXTERNAL } from './external.ts';
-import { aContext, METADATA } from './testing/context.ts';
+import { aContext } from './testing/restores.ts';
 
 const SERVERS = ['bao-0', 'bao-1', 'bao-2'];
 const RESTORED = '2026-12-18T10:00:00Z';
 
 /** A restore that waits for external servers, and their pods with the time when each has started. */
-function setUp(pods: Readonly<Record<string, string>>): { ctx: RestoreContext; openbao: MemoryOpenBao } {
-  const openbao = new MemoryOpenBao();
-  openbao.serve(...SERVERS);
-  const list = () =>
-    Object.entries(pods).map(([name, startedAt]) => ({
-      metadata: { ...METADATA, name },
+function setUp(pods: Readonly<Record<string, string>>): { ctx: RestoreContext; openbao: OpenBaoFixture } {
+  const kube = new OperatorFixture();
+  const { openbao } = kube;
+  openbao.serve(SERVERS, { foreign: true });
+  openbao.putToken('s.user', 'auth/userpass/login', 'default');
+  for (const [name, startedAt] of Object.entries(pods))
+    kube.put(Pod, {
+      metadata: { name },
       status: { containerStatuses: [{ state: { running: { startedAt } } }] },
-    }));
-  const secret = { metadata: METADATA, data: { token: Buffer.from('s.user\n').toString('base64') } };
-  const ctx = aContext({
-    spec: { external: { addresses: ['https://bao-0:8200'] } },
+    });
+  kube.put(Secret, { metadata: { name: 'login' }, stringData: { token: 's.user\n' } });
+  kube.later(5);
+  const addresses = SERVERS.map((server) => openbao.server(server).address);
+  const changes = {
+    spec: { tls: undefined, external: { addresses } },
     wanted: { tokenSecretRef: { name: 'login' } },
     status: { phase: 'Settling', phaseTime: RESTORED },
-    operator: {
-      pods: { list },
-      client: { get: () => Promise.resolve(secret) },
-      now: () => new Date('2026-12-18T10:05:00Z'),
-    },
-    openbao,
-  });
+  } as const;
+  const ctx = aContext(changes, kube);
   return { ctx, openbao };
 }
 
 test('sealed servers are named with the command for each, and by their address where no pod is known', async () => {
   const { ctx, openbao } = setUp({ 'bao-1': RESTORED });
-  for (const server of SERVERS.slice(1)) openbao.set(server, { state: 'sealed' });
+  openbao.seal(...SERVERS.slice(1));
   const { userTask } = await EXTERNAL.observeFailure(ctx, new Error('2 of 3 servers are not back'));
   expect(userTask).toBe(
     '2 of 3 servers are sealed. Unseal each of them with the unseal keys of the cluster that was backed up: ' +
@@ -46,8 +47,9 @@ test('standbys restart one after the other, and the restore is complete when eac
   const later = '2026-12-18T10:04:00Z';
   const taskWith = async (pods: Record<string, string>) => {
     const { ctx, openbao } = setUp(pods);
+    const snapshot = openbao.request('GET', 'sys/storage/raft/snapshot').body as Buffer;
     const marker = await EXTERNAL.mark(ctx);
-    openbao.replaceData();
+    await openbao.restore(snapshot);
     const { isVerified, userTask } = await EXTERNAL.observe(ctx, marker);
     expect(isVerified).toBe(true);
     return userTask?.replace(/.*: /, '');
@@ -74,7 +76,7 @@ test('a restore that has changed nothing leaves no marker, and the token of the 
 });
 
 test('a restore without a login is refused', () => {
-  const ctx = aContext({ spec: { external: { addresses: ['https://bao-0:8200'] } } });
+  const ctx = aContext({ spec: { tls: undefined, external: { addresses: ['https://bao-0:8200'] } } });
   expect(() => {
     EXTERNAL.requireLogin(ctx);
   }).toThrow(

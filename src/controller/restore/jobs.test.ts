@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import type { Job } from '../../kube/kinds.ts';
 import type { KubeManifest } from '../../kube/object.ts';
 import { checkJob, loginOf, restoreJob, snapshotJob } from './jobs.ts';
-import { aContext, BACKUP } from './testing/context.ts';
+import { aContext, BACKUP } from './testing/restores.ts';
 
 const containerOf = ({ spec }: KubeManifest<Job>) => spec?.template.spec?.containers[0];
 const variables = (job: KubeManifest<Job>): string[] => (containerOf(job)?.env ?? []).map(({ name }) => name);

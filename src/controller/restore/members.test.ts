@@ -1,24 +1,16 @@
 import { expect, test } from '@jest/globals';
 import { Failure } from '../../base/failure.ts';
-import { MemoryOpenBao } from '../testing/memory-openbao.ts';
+import { OperatorFixture } from '../testing/operator-fixture.ts';
 import { isReplaced, MEMBERS } from './members.ts';
-import { aContext } from './testing/context.ts';
+import { aContext } from './testing/restores.ts';
 
 test('a member with the data of a Shamir seal asks for the old unseal keys, with the command', async () => {
-  const openbao = new MemoryOpenBao();
-  openbao.serve('bao-0', 'bao-1', 'bao-2');
-  openbao.set('bao-0', { state: 'sealed' });
+  const kube = new OperatorFixture();
+  kube.openbao.serve(['bao-0', 'bao-1', 'bao-2']);
+  kube.openbao.seal('bao-0');
   const taskWith = async (migration: boolean) => {
-    openbao.intercept = ({ server, path }) =>
-      server === 'bao-0' && path === 'sys/seal-status'
-        ? { body: { type: 'static', migration, initialized: true, sealed: true, version: '2.7.0' } }
-        : undefined;
-    const operator = {
-      pods: { list: () => [] },
-      client: { get: () => Promise.resolve(undefined) },
-      now: () => new Date(),
-    };
-    const ctx = aContext({ status: { phase: 'Settling' }, operator, openbao });
+    kube.openbao.override('bao-0', 'sys/seal-status', { migration });
+    const ctx = aContext({ status: { phase: 'Settling' } }, kube);
     const { userTask } = await MEMBERS.observeFailure(ctx, new Failure('restore-unsettled', 'not back'));
     return userTask;
   };
@@ -30,11 +22,10 @@ test('a member with the data of a Shamir seal asks for the old unseal keys, with
 });
 
 test('the first advice for a sealed member is a restart, since its seal key may fit', async () => {
-  const openbao = new MemoryOpenBao();
-  openbao.serve('bao-0', 'bao-1', 'bao-2');
-  openbao.set('bao-2', { state: 'sealed' });
-  const operator = { client: { get: () => Promise.resolve(undefined) }, now: () => new Date() };
-  const ctx = aContext({ status: { phase: 'Settling' }, operator, openbao });
+  const kube = new OperatorFixture();
+  kube.openbao.serve(['bao-0', 'bao-1', 'bao-2']);
+  kube.openbao.seal('bao-2');
+  const ctx = aContext({ status: { phase: 'Settling' } }, kube);
   await expect(isReplaced(ctx, undefined)).rejects.toMatchObject({
     code: 'restore-unsettled',
     hint: expect.stringMatching(/^Restart each sealed server: .* If it stays sealed, /),

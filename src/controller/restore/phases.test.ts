@@ -6,7 +6,7 @@ import { needsRestart } from './external.ts';
 import type { ObservedJob, Observed } from './observed.ts';
 import { decide } from './phases.ts';
 import { statusAfter } from './reconcile.ts';
-import { aContext } from './testing/context.ts';
+import { aContext } from './testing/restores.ts';
 
 const MINUTE = 60_000;
 

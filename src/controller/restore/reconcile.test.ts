@@ -1,18 +1,29 @@
 import { describe, expect, test } from '@jest/globals';
-import { CronJob, Job, Pod, Secret, StatefulSet } from '../../kube/kinds.ts';
+import { CronJob, Job, Pod, Secret } from '../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { OpenBaoRestores } from '../../model/restores.ts';
-import { digestOf } from '../../model/seal-keys.ts';
-import { LABELS, MEMBERS, READY, RestoreFixture } from './testing/fixture.ts';
+import { RestoringCluster } from './testing/restoring-cluster.ts';
+
+/** Expects that the status names the backup, and the only one that was made before its restore. */
+function expectKeys({ key, status, world }: RestoringCluster): void {
+  const keys = world
+    .bucketNamed('backups')
+    .objects()
+    .map((object) => object.key);
+  const made = keys.filter((name) => /pre-restore.*\.snap$/.test(name));
+  expect([status.key, status.snapshot]).toEqual([key, ...made]);
+}
+
+const reasonsOf = ({ events }: RestoringCluster): string[] => events.map(({ reason }) => reason);
 
 describe('a restore', () => {
   test('verifies the backup, backs up the current data, and replaces it once', async () => {
-    const fixture = new RestoreFixture();
-    await fixture.until('Completed');
-    expect(fixture.status).toMatchObject({ key: 'a.snap', snapshot: 'before.snap' });
-    expect(fixture.status.message).toMatch(/^restored a\.snap\. Log in again/);
-    expect(fixture.log).toEqual(['data replaced', 'RestoreCompleted', 'RestoreCompleted']);
-    const conditions = fixture.status.conditions?.map(({ type, status, reason }) => [type, status, reason]);
+    const kube = await RestoringCluster.prepare();
+    await kube.until('Completed');
+    expectKeys(kube);
+    expect(kube.status.message?.replace(kube.key, 'KEY')).toMatch(/^restored KEY\. Log in again/);
+    expect([kube.replacements, reasonsOf(kube)]).toEqual([1, ['RestoreCompleted', 'RestoreCompleted']]);
+    const conditions = kube.status.conditions?.map(({ type, status, reason }) => [type, status, reason]);
     expect(conditions).toEqual([
       ['Complete', 'True', 'Completed'],
       ['Reconciling', 'False', 'Completed'],
@@ -21,168 +32,143 @@ describe('a restore', () => {
   });
 
   test('is the same wherever a reconcile is interrupted: after its first write, its second, and so on', async () => {
-    const whole = new RestoreFixture();
-    whole.kube.writesLeft = 1_000;
+    const whole = await RestoringCluster.prepare();
+    whole.writesLeft = 1_000;
     await whole.until('Completed');
-    const writes = 1_000 - whole.kube.writesLeft;
+    const writes = 1_000 - whole.writesLeft;
     expect(writes).toBeGreaterThan(10);
     for (let cut = 0; cut < writes; cut += 1) {
-      const fixture = new RestoreFixture();
-      fixture.kube.writesLeft = cut;
-      await fixture.until('Completed').catch(() => undefined);
-      fixture.kube.writesLeft = Infinity;
+      const kube = await RestoringCluster.prepare();
+      kube.writesLeft = cut;
+      await kube.until('Completed').catch(() => undefined);
+      kube.writesLeft = Infinity;
       // Jobs that it released run while the operator is down.
-      fixture.work();
-      await fixture.until('Completed');
-      expect([cut, ...fixture.log.filter((line) => line === 'data replaced')]).toEqual([
-        cut,
-        'data replaced',
-      ]);
-      expect(fixture.status).toMatchObject({ key: 'a.snap', snapshot: 'before.snap' });
+      await kube.pass(15_000);
+      await kube.until('Completed');
+      expect([cut, kube.replacements]).toEqual([cut, 1]);
+      expectKeys(kube);
     }
   });
 
   test('is kept in Kubernetes, and marked for copies of it, before its pod may replace anything', async () => {
     const suspended: boolean[] = [];
     for (let writes = 0; suspended.at(-1) !== false; writes += 1) {
-      const fixture = new RestoreFixture();
-      await fixture.until('Restoring');
-      fixture.kube.writesLeft = writes;
-      await fixture.reconcile().catch(() => undefined);
-      suspended.push(fixture.kube.get(Job, 'undo-restore')?.spec?.suspend === true);
-      const { finalizers, annotations, uid } = fixture.restore.metadata;
+      const kube = await RestoringCluster.prepare();
+      await kube.until('Restoring');
+      kube.writesLeft = writes;
+      await kube.reconcileRestore().catch(() => undefined);
+      suspended.push(kube.get(Job, 'undo-restore')?.spec?.suspend === true);
+      const { finalizers, annotations, uid } = kube.restore.metadata;
       if (suspended.at(-1) === true) continue;
       expect([finalizers, annotations]).toEqual([['openbao.org/restore'], { 'openbao.org/begun': uid }]);
     }
-    expect(suspended).toEqual([true, true, true, false]);
+    // Three of the writes mark the volumes with the seal key of the backup.
+    expect(suspended).toEqual([...Array<boolean>(6).fill(true), false]);
   });
 
   test('that is deleted stops its pod, and ends when the members show which data they have', async () => {
-    const fixture = new RestoreFixture();
-    await fixture.until('Restoring');
-    await fixture.reconcile();
-    const { metadata } = fixture.restore;
+    const kube = await RestoringCluster.prepare();
+    await kube.until('Restoring');
+    await kube.reconcileRestore();
+    const { metadata } = kube.restore;
     expect(metadata.finalizers).toEqual(['openbao.org/restore']);
-    fixture.kube.api.delete(OpenBaoRestores, metadata);
-    await fixture.reconcile();
-    expect(fixture.kube.get(Job, 'undo-restore')).toBeUndefined();
-    fixture.minutes = 1;
-    await fixture.until('Settling');
-    fixture.minutes = 2;
-    await fixture.reconcile();
-    expect(fixture.status.phase).toBe('Failed');
-    expect(fixture.status.message).toMatch(/^Job undo-restore was deleted\. The cluster's data is unchanged/);
-    await fixture.reconcile();
-    expect(fixture.kube.get(OpenBaoRestores, 'undo')).toBeUndefined();
+    kube.api.delete(OpenBaoRestores, metadata);
+    await kube.reconcileRestore();
+    expect(kube.get(Job, 'undo-restore')).toBeUndefined();
+    await kube.pass(60_000);
+    await kube.until('Settling');
+    await kube.pass(60_000);
+    await kube.reconcileRestore();
+    expect(kube.status.phase).toBe('Failed');
+    expect(kube.status.message).toMatch(/^Job undo-restore was deleted\. The cluster's data is unchanged/);
+    await kube.reconcileRestore();
+    expect(kube.get(OpenBaoRestores, 'undo')).toBeUndefined();
   });
 
   test('that was copied, and had run, does not run again', async () => {
-    const fixture = new RestoreFixture();
-    const metadata = { ...fixture.restore.metadata, annotations: { 'openbao.org/begun': 'another' } };
-    fixture.kube.put(OpenBaoRestores, { ...fixture.restore, metadata });
-    await fixture.reconcile();
-    expect(fixture.status.phase).toBe('Failed');
+    const kube = await RestoringCluster.prepare();
+    const metadata = { ...kube.restore.metadata, annotations: { 'openbao.org/begun': 'another' } };
+    kube.put(OpenBaoRestores, { ...kube.restore, metadata });
+    await kube.reconcileRestore();
+    expect(kube.status.phase).toBe('Failed');
   });
 
   test('restarts members that have sealed themselves, and leaves those alone that are new', async () => {
-    const fixture = new RestoreFixture();
-    await fixture.until('Settling');
-    for (const member of ['bao-1', 'bao-2']) {
-      fixture.kube.openbao.set(member, { state: 'sealed' });
-      fixture.kube.putMember('bao', member, {
-        ready: false,
-        labels: { ...LABELS, 'openbao-sealed': 'true' },
-      });
-    }
-    const young = fixture.kube.get(Pod, 'bao-1');
-    const metadata = { ...young?.metadata, creationTimestamp: '2026-12-18T10:00:20Z' };
-    fixture.kube.put(Pod, { ...young, metadata } as never);
-    fixture.minutes = 1;
-    await fixture.reconcile();
-    expect(fixture.status.message).toMatch(/servers are not back.*bao-2 is restarting$/s);
-    expect(['bao-1', 'bao-2'].filter((member) => fixture.kube.get(Pod, member) === undefined)).toEqual([
-      'bao-2',
-    ]);
+    const kube = await RestoringCluster.prepare();
+    await kube.until('Settling');
+    await kube.restart(['bao-1']);
+    kube.openbao.seal('bao-1', 'bao-2');
+    await kube.pass(45_000);
+    await kube.reconcileRestore();
+    expect(kube.status.message).toMatch(/servers are not back.*bao-2 is restarting$/s);
+    expect(kube.deleted).toEqual(['bao-2']);
   });
 
   test.each([
     ['another key', /bao-1 has to restart, and cannot: .*holds the key \w+, and the data needs/],
     [undefined, /bao-1 has to restart, and cannot: .*is missing/],
   ])('restarts no member while the Secret holds %s, and does not end as Completed', async (key, message) => {
-    const fixture = new RestoreFixture();
-    const { kube } = fixture;
-    for (const name of MEMBERS) {
-      const annotations = { 'openbao.org/sealed-by': digestOf('key') };
-      kube.putVolume('bao', name, { 'openbao.org/set-up': 'true' }, { annotations });
-    }
-    kube.putMember('bao', 'bao-1', { ready: true, labels: { ...LABELS, 'openbao-version': '2.6.2' } });
-    await fixture.until('Restoring');
+    const kube = await RestoringCluster.prepare();
+    await kube.until('Restoring');
     if (key === undefined) kube.delete(Secret, 'bao-unseal-key');
     else kube.putSealKey('bao', key);
-    await fixture.until('Settling');
-    await fixture.reconcile();
-    expect(fixture.status).toMatchObject({ phase: 'Settling', message: expect.stringMatching(message) });
-    fixture.minutes = 31;
-    await fixture.reconcile();
-    expect(fixture.status).toMatchObject({ phase: 'Unknown', message: expect.stringMatching(message) });
-    expect(kube.get(Pod, 'bao-1')).toBeDefined();
+    await kube.until('Settling');
+    await kube.reconcileRestore();
+    expect(kube.status).toMatchObject({ phase: 'Settling', message: expect.stringMatching(message) });
+    await kube.pass(31 * 60_000);
+    await kube.reconcileRestore();
+    expect(kube.status).toMatchObject({ phase: 'Unknown', message: expect.stringMatching(message) });
+    expect([kube.deleted, kube.restarted]).toEqual([[], []]);
   });
 
   test('that waits for a cluster without a quorum names the survivor', async () => {
-    const fixture = new RestoreFixture();
-    const { kube } = fixture;
-    for (const name of MEMBERS) {
-      const ready = name === 'bao-1';
-      kube.putMember('bao', name, { ready, labels: { 'openbao-initialized': String(ready) } });
-      kube.startServer(name);
-    }
-    kube.putCluster('bao', { replicas: 3 }, { initialized: true });
+    const kube = await RestoringCluster.prepare();
+    for (const member of ['bao-0', 'bao-2']) kube.disks.delete(member);
+    await kube.restart(['bao-0', 'bao-2']);
+    await kube.pass(10 * 60_000);
     await kube.reconcile('bao');
-    await fixture.reconcile();
-    expect(fixture.status.phase).toBe('Pending');
-    expect(fixture.status.message).toMatch(/the quorum is lost: .* bao-1 still has the data/);
+    await kube.reconcileRestore();
+    expect(kube.status.phase).toBe('Pending');
+    expect(kube.status.message).toMatch(/the quorum is lost: .* bao-1 still has the data/);
   });
 
   test('queries only existing members, even if spec.replicas has grown meanwhile', async () => {
-    const fixture = new RestoreFixture();
-    const ownerReferences = [{ uid: 'cluster-bao' }];
-    const set = { metadata: { name: 'bao', ownerReferences }, spec: { replicas: 3 } };
-    fixture.kube.put(StatefulSet, set as never);
-    await fixture.until('Restoring');
-    fixture.kube.putCluster('bao', { replicas: 5 }, { initialized: true, conditions: [...READY] });
-    await fixture.until('Completed');
-    expect(fixture.log).toContain('RestoreCompleted');
+    const kube = await RestoringCluster.prepare();
+    await kube.until('Restoring');
+    kube.change({ replicas: 5 });
+    await kube.until('Completed');
+    expect(reasonsOf(kube)).toContain('RestoreCompleted');
   });
 
   test('whose pod is lost with its node checks what became of the data', async () => {
-    const fixture = new RestoreFixture();
-    await fixture.until('Restoring');
-    await fixture.reconcile();
+    const kube = await RestoringCluster.prepare();
+    await kube.until('Restoring');
+    await kube.reconcileRestore();
     const labels = {
-      'batch.kubernetes.io/controller-uid': fixture.kube.get(Job, 'undo-restore')?.metadata.uid,
+      'batch.kubernetes.io/controller-uid': kube.get(Job, 'undo-restore')?.metadata.uid,
     };
-    const metadata = { name: 'lost', labels, deletionTimestamp: '2026-12-18T10:00:00Z' };
-    fixture.kube.put(Pod, { metadata, status: { phase: 'Running' } });
-    fixture.minutes = 0.5;
-    await fixture.reconcile();
-    expect(fixture.status.phase).toBe('Restoring');
-    fixture.minutes = 1.5;
-    await fixture.reconcile();
-    expect(fixture.status.phase).toBe('Settling');
+    const metadata = { name: 'lost', labels, deletionTimestamp: kube.api.now() };
+    kube.put(Pod, { metadata, status: { phase: 'Running' } });
+    kube.later(0.5);
+    await kube.reconcileRestore();
+    expect(kube.status.phase).toBe('Restoring');
+    kube.later(1);
+    await kube.reconcileRestore();
+    expect(kube.status.phase).toBe('Settling');
   });
 
-  test.each<[string, (fixture: RestoreFixture) => void]>([
+  test.each<[string, (kube: RestoringCluster) => void]>([
     [
       'waiting for OpenBaoRestore first, which was created earlier',
-      ({ kube, restore }) =>
+      (kube) =>
         kube.put(OpenBaoRestores, {
-          ...restore,
-          metadata: { ...restore.metadata, name: 'first', uid: 'first' },
+          ...kube.restore,
+          metadata: { ...kube.restore.metadata, name: 'first', uid: 'first' },
         }),
     ],
     [
       'waiting for new backups to be paused',
-      ({ kube }) => {
+      (kube) => {
         const runs = { spec: { suspend: false, template: {} } };
         kube.put(CronJob, {
           metadata: { name: 'bao-backup' },
@@ -192,40 +178,31 @@ describe('a restore', () => {
     ],
     [
       'OpenBaoCluster bao is not ready: it is new',
-      ({ kube }) => kube.putCluster('bao', { replicas: 3 }, { initialized: true }),
+      (kube) => kube.putCluster('bao', { replicas: 3 }, { initialized: true }),
     ],
-    [
-      'OpenBaoCluster bao is paused (spec.paused is true)',
-      ({ kube }) => kube.putCluster('bao', { paused: true }, { initialized: true, conditions: [...READY] }),
-    ],
+    ['OpenBaoCluster bao is paused (spec.paused is true)', (kube) => kube.change({ paused: true })],
     [
       'spec.cluster: OpenBaoCluster bao does not exist in namespace team',
-      ({ kube }) => kube.delete(OpenBaoClusters, 'bao'),
+      (kube) => kube.delete(OpenBaoClusters, 'bao'),
     ],
   ])('begins later: %s', async (message, prepare) => {
-    const fixture = new RestoreFixture();
-    prepare(fixture);
-    for (let steps = 0; steps < 3; steps += 1) await fixture.reconcile();
-    expect(fixture.status.message).toBe(message);
-    expect(fixture.kube.get(Job, 'undo-check')).toBeUndefined();
+    const kube = await RestoringCluster.prepare();
+    prepare(kube);
+    for (let steps = 0; steps < 3; steps += 1) await kube.reconcileRestore();
+    expect(kube.status.message).toBe(message);
+    expect(kube.get(Job, 'undo-check')).toBeUndefined();
   });
 
   test('repairs the login of the operator, or reports that it could not', async () => {
     for (const hasRecoveryLogin of [true, false]) {
-      const fixture = new RestoreFixture();
-      const { openbao } = fixture.kube;
-      await fixture.until('Settling');
-      Object.assign(openbao, { roles: [], hasRecoveryLogin });
-      openbao.intercept = ({ method, path, token }) => {
-        // The login derived from the seal key rewrites the operator's login.
-        if (method === 'POST' && path.startsWith('auth/openbao-operator/role/') && token === 's.recovery') {
-          openbao.roles = ['operator', 'restore'];
-        }
-        return undefined;
-      };
-      await fixture.until('Completed');
-      expect(fixture.status.phase).toBe('Completed');
-      expect(fixture.status.message?.includes('can no longer log in')).toBe(!hasRecoveryLogin);
+      const kube = await RestoringCluster.prepare();
+      await kube.until('Settling');
+      for (const role of ['operator', 'restore'])
+        kube.openbao.request('DELETE', `auth/openbao-operator/role/${role}`);
+      if (!hasRecoveryLogin) kube.openbao.request('DELETE', 'sys/auth/openbao-operator-recovery');
+      await kube.until('Completed');
+      expect(kube.status.phase).toBe('Completed');
+      expect(kube.status.message?.includes('can no longer log in')).toBe(!hasRecoveryLogin);
     }
   });
 });

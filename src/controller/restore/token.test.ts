@@ -1,17 +1,20 @@
 import { expect, test } from '@jest/globals';
-import { aContext, METADATA } from './testing/context.ts';
+import { Secret } from '../../kube/kinds.ts';
+import { OperatorFixture } from '../testing/operator-fixture.ts';
+import { aContext } from './testing/restores.ts';
 import { ensureToken, readToken } from './token.ts';
 
 /** A restore that finds a Secret under the name of its own. */
 function contextFor(owner: object | undefined) {
   const data = { token: Buffer.from('t').toString('base64'), mark: Buffer.from('m').toString('base64') };
   const ownerReferences = owner && [owner];
-  const secret = { metadata: { ...METADATA, name: 'undo-restore-token', ownerReferences }, data };
-  return aContext({ operator: { client: { get: () => Promise.resolve(secret) } } });
+  const kube = new OperatorFixture();
+  kube.put(Secret, { metadata: { name: 'undo-restore-token', ownerReferences }, data });
+  return aContext({}, kube);
 }
 
 test('the token of a restore is kept in a Secret, and made once', async () => {
-  expect(await ensureToken(contextFor({ kind: 'OpenBaoRestore', uid: 'u' }))).toEqual({
+  expect(await ensureToken(contextFor({ kind: 'OpenBaoRestore', uid: 'restore-undo' }))).toEqual({
     token: 't',
     mark: 'm',
   });

@@ -1,6 +1,7 @@
 import pino from 'pino';
 import { API_VERSION, type OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { DEFAULT_OPENBAO_VERSION } from '../../api/cluster/spec.ts';
+import { Random } from '../../base/testing/oracle.ts';
 import { Applier } from '../../kube/apply.ts';
 import type { EventDetails } from '../../kube/events.ts';
 import {
@@ -23,6 +24,9 @@ import { type Kind, type KubeObject, refOf, type Stored } from '../../kube/objec
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { ApiFixture } from '../../simulation/kubernetes/api-fixture.ts';
 import { isSelected } from '../../simulation/kubernetes/selectors.ts';
+import { SimulatedClock } from '../../simulation/machine/clock.ts';
+import { claimsSignedBy } from '../../simulation/machine/jwt.ts';
+import { OpenBao } from '../../simulation/openbao/openbao.ts';
 import { reconcileCluster } from '../cluster/reconcile.ts';
 import { MaintenanceSchedule } from '../model/maintenance-schedule.ts';
 import { isReady } from '../../model/members.ts';
@@ -31,9 +35,10 @@ import type { OpenBaoTarget } from '../model/openbao.ts';
 import type { Operator } from '../model/operator.ts';
 import { OpenBaoRestores } from '../../model/restores.ts';
 import { ProgressDeadline } from '../model/progress-deadline.ts';
-import { TokenIssuerReader } from '../model/token-issuer.ts';
+import { readTokenIssuer, TokenIssuerReader } from '../model/token-issuer.ts';
 import { OpenBaoClient } from '../openbao/client.ts';
-import { MemoryOpenBao } from './memory-openbao.ts';
+import { OpenBaoFixture } from './openbao-fixture.ts';
+import { LOGIN_ACCOUNT } from './origin.ts';
 
 const NOW = new Date('2026-12-18T10:00:00Z');
 const EARLIER = '2026-12-18T09:00:00Z';
@@ -49,9 +54,15 @@ const APPLIED = [
   CronJob,
 ];
 const OURS = 'app.kubernetes.io/managed-by=openbao-operator';
+/** All API servers of tests sign with the same keys. */
+const { keys: TOKEN_KEYS } = await readTokenIssuer(
+  new ApiFixture().client,
+  'team',
+  new AbortController().signal,
+);
 
 /**
- * An operator at the simulated API server, to show what a reconcile leaves behind, even an interrupted one. Its caches are never late,
+ * An operator at the simulated API server and the simulated OpenBao, to show what a reconcile leaves behind, even an interrupted one. Its caches are never late,
  * and what it writes to a StatefulSet is observed at once. Every cluster counts as just maintained, so OpenBao gets only the requests
  * that cannot wait.
  */
@@ -60,12 +71,14 @@ export class OperatorFixture extends ApiFixture {
   readonly events: EventDetails[] = [];
   readonly operator: Operator;
   /** The OpenBao of the cluster. Its members do not respond unless a test adds them. */
-  readonly openbao = new MemoryOpenBao();
+  readonly openbao: OpenBaoFixture;
 
-  constructor() {
+  constructor(clock = new SimulatedClock(NOW.getTime()), openbao = new OpenBao(clock, new Random(1))) {
     super();
     const { api, client } = this;
-    const [namespace, loginAccount] = ['openbao-system', 'operator-login'];
+    this.openbao = new OpenBaoFixture(openbao, clock);
+    openbao.reviewToken = (token) => claimsSignedBy(token, TOKEN_KEYS);
+    const { namespace, name: loginAccount } = LOGIN_ACCOUNT;
     api.create(Namespace, { metadata: { name: namespace } });
     api.create(ServiceAccount, { metadata: { namespace, name: loginAccount } });
     const informer = (kind: Kind<KubeObject>, labels?: string) => ({
@@ -114,7 +127,7 @@ export class OperatorFixture extends ApiFixture {
       progressDeadline: new ProgressDeadline(),
       log: pino({ level: 'silent' }),
       tokenIssuer: new TokenIssuerReader(client, () => NOW),
-      now: () => NOW,
+      now: () => new Date(clock.now()),
     } as unknown as Operator;
     this.now = () => this.operator.now();
     this.afterWrite = ({ kind, name }) => {
@@ -140,8 +153,14 @@ export class OperatorFixture extends ApiFixture {
     const kind = 'OpenBaoCluster';
     const object = { apiVersion: API_VERSION, kind, metadata, spec: { tls, ...spec }, status } as const;
     const cluster = this.put(OpenBaoClusters, object);
-    this.operator.maintenanceSchedule.record(cluster.metadata, NOW, 3_600_000);
+    this.operator.maintenanceSchedule.record(cluster.metadata, this.operator.now(), 3_600_000);
     return cluster;
+  }
+
+  /** Moves the operator's clock forward. Nothing else happens in that time. */
+  later(minutes: number): void {
+    const now = new Date(this.operator.now().getTime() + minutes * 60_000);
+    Object.assign(this.operator, { now: () => now });
   }
 
   /** Stores the seal key of a cluster, as the operator creates it. */

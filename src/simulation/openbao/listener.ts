@@ -1,5 +1,5 @@
 import type { MemorySocket } from '../machine/socket.ts';
-import type { Fields, Request, Response } from './messages.ts';
+import { type Fields, type Request, type Response, routeOf } from './messages.ts';
 import type { OpenBao } from './openbao.ts';
 import type { Server } from './server.ts';
 
@@ -46,8 +46,7 @@ function headerIn(head: string, name: string): string | undefined {
 function decode(head: string, content: Buffer): Request {
   const [, verb = '', target = '', search] = /^(\S+) \/v1\/([^ ?]*)(\S*)/.exec(head) ?? [];
   const query = Object.fromEntries(new URLSearchParams(search));
-  const method = query.list === 'true' ? 'LIST' : verb.replace('PUT', 'POST');
-  const request = { method, path: decodeURIComponent(target), query, token: headerIn(head, 'x-vault-token') };
+  const request = { ...routeOf(verb, target, query), query, token: headerIn(head, 'x-vault-token') };
   if (target.startsWith('sys/storage/raft/snapshot')) return { ...request, upload: content };
   return { ...request, body: content.length === 0 ? {} : (JSON.parse(content.toString()) as Fields) };
 }

@@ -36,6 +36,16 @@ export interface Call extends Request {
   readonly reviewToken: (jwt: string) => Fields | undefined;
 }
 
+/** The method and path of a {@link Request}, from those of HTTP. */
+export function routeOf(
+  verb: string,
+  target: string,
+  query: Readonly<Record<string, string>>,
+): Pick<Request, 'method' | 'path'> {
+  const method = query.list === 'true' ? 'LIST' : verb.replace('PUT', 'POST');
+  return { method, path: decodeURIComponent(target) };
+}
+
 /** The response to a write. */
 export const DONE: Response = { status: 204 };
 /** The response to a read of something that does not exist. */

@@ -21,7 +21,8 @@ function external(spec: object = {}): OperatorFixture {
   const kube = new OperatorFixture();
   Object.assign(kube.operator.settings, { audience: 'openbao-internal' });
   kube.putCluster('backups', { ...SPEC, ...spec });
-  kube.openbao.serve('openbao-0', 'openbao-1');
+  kube.openbao.domain = 'openbao-internal';
+  kube.openbao.serve(['openbao-0', 'openbao-1'], { foreign: true });
   return kube;
 }
 
@@ -93,7 +94,7 @@ test('the status has the state of the servers, and is written only when that cha
 
 /** Overrides the servers' response for one path. */
 const responding =
-  (path: string, response: () => CannedResponse) =>
+  (path: string, response: () => CannedResponse | Error) =>
   (kube: OperatorFixture): void => {
     kube.openbao.intercept = (request) => (request.path === path ? response() : undefined);
   };
@@ -123,23 +124,22 @@ test('the image of Vault comes from the registry of the chart', async () => {
   expect(pod?.initContainers?.[0]?.image).toBe('localhost/hashicorp/vault:1.14.8');
 });
 
-const untrusted = (): never => {
-  throw Object.assign(new Error('unable to verify'), { code: 'UNABLE_TO_VERIFY_LEAF_SIGNATURE' });
-};
+const untrusted = (): Error =>
+  Object.assign(new Error('unable to verify'), { code: 'UNABLE_TO_VERIFY_LEAF_SIGNATURE' });
 
 describe.each<[string, (kube: OperatorFixture) => void, string, string]>([
   [
     'standbys only',
     (kube) => {
-      kube.openbao.serve('openbao-2', 'openbao-0', 'openbao-1');
+      kube.openbao.serve(['openbao-2', 'openbao-0', 'openbao-1'], { foreign: true });
     },
     'NoLeader',
-    'which the standbys know as https://openbao-2:8200',
+    `which the standbys know as ${addressOf('openbao-2')}`,
   ],
   [
     'sealed servers',
     (kube) => {
-      for (const server of ['openbao-0', 'openbao-1']) kube.openbao.set(server, { state: 'sealed' });
+      kube.openbao.seal('openbao-0', 'openbao-1');
     },
     'Sealed',
     'bao operator unseal',
@@ -147,7 +147,7 @@ describe.each<[string, (kube: OperatorFixture) => void, string, string]>([
   [
     'servers that are not initialized',
     (kube) => {
-      for (const server of ['openbao-0', 'openbao-1']) kube.openbao.set(server, { state: 'uninitialized' });
+      for (const server of ['openbao-0', 'openbao-1']) kube.openbao.start(server);
     },
     'NotInitialized',
     'bao operator init',
@@ -216,7 +216,7 @@ test('a login that is refused is named with the commands that create it, and tri
 
 test('servers that only the operator does not reach are no alarm while backups do', async () => {
   const kube = external();
-  for (const server of ['openbao-0', 'openbao-1']) kube.openbao.set(server, { state: 'silent' });
+  kube.openbao.stop('openbao-0', 'openbao-1');
   await kube.reconcile('backups');
   expect(conditionOf(kube, 'Ready')).toMatchObject({ status: 'False', reason: 'Unreachable' });
   endJob(kube, 'backups-inventory', { server: REFUSED.server, inventory: REFUSED.inventory });
@@ -231,7 +231,7 @@ test('servers that have stopped are an alarm, whatever backups did before', asyn
   await kube.reconcile('backups');
   endJob(kube, 'backups-inventory', { server: REFUSED.server, inventory: REFUSED.inventory });
   await kube.reconcile('backups');
-  for (const server of ['openbao-0', 'openbao-1']) kube.openbao.set(server, { state: 'silent' });
+  kube.openbao.stop('openbao-0', 'openbao-1');
   Object.assign(kube.operator, { now: () => new Date('2026-12-18T11:00:00Z') });
   for (let times = 0; times < 2; times += 1) {
     await kube.reconcile('backups');

@@ -10,7 +10,7 @@ import { reconcileRestore } from '../../restore/reconcile.ts';
 import { afterEachWrite, OperatorFixture } from '../../testing/operator-fixture.ts';
 import { PLACEHOLDER_MOUNT } from './placeholder.ts';
 import { PLACEHOLDER } from './state.ts';
-import { BACKUP, change, find, KEY, later, searched, SPEC } from './testing/searches.ts';
+import { BACKUP, change, find, KEY, searched, SPEC } from './testing/searches.ts';
 import { CHOSEN_BACKUP, condition, expectWaiting, failure, kinds, reason } from './testing/waiting.ts';
 
 const UNUSED = { ...failure('object-missing'), unused: true };
@@ -20,10 +20,10 @@ const INITIALIZE = { initFrom: { ifNone: 'Initialize' } };
 function serve(kube: OperatorFixture, data: 'placeholder' | 'real'): void {
   if (kube.get(PersistentVolumeClaim, 'data-bao-0') === undefined) kube.putVolume('bao', 'bao-0');
   kube.putMember('bao', 'bao-0', { ready: true, labels: { 'openbao-active': 'true' } });
-  kube.openbao.serve('bao-0');
-  kube.openbao.set('bao-0', { clusterId: data });
-  const mounts = data === 'placeholder' ? { [`${PLACEHOLDER_MOUNT}/`]: { type: 'userpass' } } : {};
-  kube.openbao.intercept = ({ path }) => (path === 'sys/auth' ? { body: { data: mounts } } : undefined);
+  kube.openbao.serve(['bao-0']);
+  if (data === 'placeholder')
+    kube.openbao.request('POST', `sys/auth/${PLACEHOLDER_MOUNT}`, { type: 'userpass' });
+  kube.openbao.override('bao-0', 'sys/health', { cluster_id: data });
 }
 
 /** A cluster whose placeholder serves. */
@@ -85,7 +85,7 @@ describe('INIT-1: a new cluster waits, and continues by itself', () => {
 
   test('for a store that is unreachable, without ending the alert between attempts', async () => {
     const kube = await searched(failure('store-unreachable'));
-    later(kube, 6);
+    kube.later(6);
     await kube.reconcile('bao');
     expect(kube.get(Job, 'bao-find')).toBeUndefined();
     await kube.reconcile('bao');
@@ -230,7 +230,7 @@ describe('a source that has stayed in Git', () => {
     const kube = await searched(undefined, from({ before: EARLIER }));
     await find(kube, failure('store-unreachable'), 'bao-find-1');
     expectWaiting(kube, 'SourceUnusable', 'cannot rule out later backups');
-    later(kube, 6);
+    kube.later(6);
     await find(kube, { verified: BACKUP }, 'bao-find-1');
     expect(reason(kube)).toBe('Restoring');
   });
@@ -441,7 +441,7 @@ describe('INIT-2: data is never replaced or deleted', () => {
       const kube = await restoring(phase);
       if (phase === 'deleted') kube.delete(OpenBaoRestores, 'bao-init');
       serve(kube, 'real');
-      kube.openbao.roles = [];
+      kube.openbao.request('DELETE', 'sys/auth/openbao-operator');
       kube.putCluster('bao', SPEC);
       await expectKept(kube);
       expect(reason(kube)).toBe('Restored');

@@ -43,12 +43,12 @@ async function upgrading(blueGreen: object = {}): Promise<OperatorFixture> {
   kube.putCluster('bao', { replicas: 3, upgrade }, { initialized: true });
   await kube.reconcile('bao');
   putMembers(kube, OLD, DEFAULT_OPENBAO_VERSION);
-  kube.openbao.serve(...OLD);
+  kube.openbao.serve(OLD);
   await kube.reconcile('bao');
   kube.putCluster('bao', { replicas: 3, version: NEXT, upgrade }, { initialized: true });
   await kube.reconcile('bao');
   putMembers(kube, NEW, NEXT);
-  kube.openbao.join(...NEW);
+  kube.openbao.join(NEW);
   return kube;
 }
 
@@ -118,13 +118,14 @@ describe('new members', () => {
     [
       'have all the data',
       {},
-      ({ openbao }) => openbao.set('bao-green-1', { appliedIndex: 1 }),
+      ({ openbao }) => openbao.lag('bao-green-1'),
       { reason: 'Joining', message: expect.stringContaining('is catching up') },
     ],
     [
       'have joined',
       {},
-      ({ openbao }) => void (openbao.peers = openbao.peers.filter(({ node_id: id }) => id !== 'bao-green-2')),
+      ({ openbao }) =>
+        void openbao.request('POST', 'sys/storage/raft/remove-peer', { server_id: 'bao-green-2' }),
       { reason: 'RolledBack', message: expect.stringContaining('2 of 3 new members have joined') },
     ],
     [

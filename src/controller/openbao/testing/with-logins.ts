@@ -2,29 +2,26 @@ import { Secret } from '../../../kube/kinds.ts';
 import { contextOf, type ClusterContext } from '../../model/context.ts';
 import type { OpenBao } from '../../model/openbao.ts';
 import { OperatorFixture } from '../../testing/operator-fixture.ts';
-import type { MemoryLogins } from '../../testing/memory-logins.ts';
+import type { OpenBaoFixture } from '../../testing/openbao-fixture.ts';
+import type { Origin } from '../../testing/origin.ts';
+import { RECOVERY_MOUNT, RECOVERY_ROLE, recoveryKey, recoveryToken, rolePath } from '../operator-login.ts';
 
-/** A cluster whose OpenBao enforces policies. */
+/** A cluster, and the operator's client for it. */
 export interface WithLogins {
   readonly kube: OperatorFixture;
   readonly ctx: ClusterContext;
   readonly openbao: OpenBao;
-  readonly logins: MemoryLogins;
 }
 
 /** The cluster `bao` with one member that serves. A static seal has the key `key`. */
-export function withLogins(
-  spec: object = {},
-  origin: Parameters<MemoryLogins['initialize']>[1] = {},
-): WithLogins {
+export function withLogins(spec: object = {}, origin: Origin = {}): WithLogins {
   const kube = new OperatorFixture();
   const cluster = kube.putCluster('bao', { replicas: 1, ...spec }, { initialized: true });
   const ctx = contextOf(kube.operator, cluster, new AbortController().signal);
   const isStatic = ctx.spec.unseal.type === 'static';
   if (isStatic) kube.putSealKey('bao');
-  kube.openbao.serve('bao-0');
-  kube.openbao.logins.initialize(isStatic ? 'key' : undefined, origin);
-  return { kube, ctx, openbao: ctx.openbao, logins: kube.openbao.logins };
+  kube.openbao.serve(['bao-0'], { sealKey: isStatic ? 'key' : null, ...origin });
+  return { kube, ctx, openbao: ctx.openbao };
 }
 
 /** Gives the operator a token, as an administrator would. */
@@ -34,7 +31,17 @@ export function giveAdminToken(kube: OperatorFixture, token: string, creationTim
 }
 
 /** The names of the roles of the operator's login, sorted. */
-export function rolesOf({ entries }: MemoryLogins): string[] {
-  const paths = [...entries.keys()].filter((path) => path.startsWith('auth/openbao-operator/role/'));
-  return paths.map((path) => path.split('/').at(-1) ?? '').sort();
+export function rolesOf(openbao: OpenBaoFixture): unknown {
+  return openbao.read(rolePath(''), 'LIST')?.keys;
+}
+
+/** Whether the recovery login accepts a seal key. It leaves no token. */
+export function acceptsSealKey({ openbao, operator }: OperatorFixture, sealKey: Buffer | string): boolean {
+  const { fake, leader } = openbao;
+  const jwt = recoveryToken(recoveryKey(Buffer.from(sealKey)), operator.now());
+  const login = { method: 'POST', path: `auth/${RECOVERY_MOUNT}/login`, body: { role: RECOVERY_ROLE, jwt } };
+  const { auth } = fake.respond(leader, login).body as { readonly auth?: { readonly client_token: string } };
+  if (auth)
+    fake.respond(leader, { method: 'POST', path: 'auth/token/revoke-self', token: auth.client_token });
+  return auth !== undefined;
 }

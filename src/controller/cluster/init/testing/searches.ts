@@ -47,9 +47,3 @@ export async function searched(
   await find(kube, report);
   return kube;
 }
-
-/** Moves the operator's clock forward. */
-export function later(kube: OperatorFixture, minutes: number): void {
-  const now = new Date(kube.operator.now().getTime() + minutes * 60_000);
-  Object.assign(kube.operator, { now: () => now });
-}
