@@ -7,6 +7,7 @@ import { lastCopy } from './last-copy.ts';
 import { lastKey } from './last-key.ts';
 import { latest } from './latest.ts';
 import { noAlarm } from './no-alarm.ts';
+import { noBusyLoop } from './no-busy-loop.ts';
 import { noCrash } from './no-crash.ts';
 import { oldBackupsNamed } from './old-backups-named.ts';
 import { oneCluster } from './one-cluster.ts';
@@ -16,7 +17,7 @@ import { sameVerdict } from './same-verdict.ts';
 
 /** Every invariant. */
 export const CHECKERS: readonly Checker[] = [
-  ...[noCrash, oneCluster, lastCopy, lastKey, retention],
+  ...[noCrash, noBusyLoop, oneCluster, lastCopy, lastKey, retention],
   ...[latest, greenBackup, greenStatus, sameVerdict, oldBackupsNamed],
   ...[noAlarm, backupsResume, reachesHealth, comesToRest],
 ];

@@ -42,7 +42,7 @@ function checkData({ site, model }: Scene<KubernetesSite>, violated: Violated): 
   if (model.isDataGone && model.live.keys().some(isBackedUp))
     violated('empty-cluster', 'status is healthy, but the cluster is empty, and its data is in the bucket');
   const missed = [...model.lost].filter(
-    (secret) => isBackedUp(secret) && backups.at(-1)?.secrets.has(secret) === false,
+    (secret) => isBackedUp(secret) && model.newestBackup()?.snapshot.secrets.has(secret) === false,
   );
   if (missed.length === 0 || site.settings.release !== undefined) return;
   const isNew =
@@ -57,7 +57,7 @@ function checkData({ site, model }: Scene<KubernetesSite>, violated: Violated): 
 }
 
 function checkKey({ site, model }: Scene<KubernetesSite>, violated: Violated): void {
-  const needed = model.backups().at(-1)?.snapshot.sealKey;
+  const needed = model.newestBackup()?.snapshot.sealKey;
   if (needed && !model.isDataGone && !site.keys.inSecrets().includes(needed.digest))
     violated('no-key', `status is healthy, but no Secret has the seal key ${needed.id} of the newest backup`);
 }

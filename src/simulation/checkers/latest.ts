@@ -4,59 +4,90 @@ import type { Choice } from '../model/probes.ts';
 import type { Scene } from '../model/scene.ts';
 import { secretsIn } from '../openbao/kv.ts';
 import { KubernetesSite } from '../world/kubernetes-site.ts';
+import type { Observed } from '../world/observations.ts';
 import { ServerSite } from '../world/server-site.ts';
-import { folderOf } from '../world/site.ts';
+import { COPY_BUCKET, folderOf, listsAll } from '../world/site.ts';
 import type { Checker, Violated } from './checker.ts';
 
 /** `latest` has the live data, or refuses. A warning is not enough. */
 export const latest: Checker = {
   name: 'latest',
   start(scene, violated) {
-    const { site, model, ask } = scene;
-    let hasChanged = false;
+    const { site, ask } = scene;
+    let [hasChanged, isCopied] = [false, false];
     return {
       observe(observation) {
-        hasChanged ||= observation.type === 'object' || observation.type === 'restore';
-        if (observation.type !== 'restore' || !site.isProduction(observation.restore.leader)) return;
-        if (model.orders.length > 0 || !model.isDataGone) return;
-        scene.reached('data is restored by initFrom');
-        const secrets = secretsIn(observation.restore.now);
-        const isTaken = ({ snapshot }: Backup): boolean =>
-          snapshot.secrets.symmetricDifference(secrets).size === 0;
-        judge(scene, { key: model.backups().findLast(isTaken)?.key, hasDoubt: false }, 'initFrom', violated);
+        if (observation.type === 'restore') checkFirstData(scene, observation, violated);
+        if (observation.type === 'object' || observation.type === 'restore')
+          [hasChanged, isCopied] = [true, false];
+        if (observation.type === 'run' && observation.run.args[0] === 'copy')
+          isCopied = observation.run.exitCode === 0;
       },
       async afterStep() {
         if (!hasChanged) return;
         hasChanged = false;
-        const isKubernetes = site instanceof KubernetesSite;
-        const choice = await (isKubernetes ? ask.restoredByPlugin() : ask.restoredByExecutor());
-        if (choice.key === undefined) scene.reached('latest is refused');
-        else if (choice.hasDoubt) scene.reached('latest comes with a doubt');
-        // The plugin has the status, which may be behind what others have done to the bucket.
-        if (!isKubernetes || site.hasListedSince(model.changedOutsideAt))
-          judge(scene, choice, 'restore', violated);
+        await checkStore(scene, violated);
+        // A copy knows what its source knew at its last run.
+        if (isCopied && site instanceof ServerSite && listsAll(site.bucket))
+          judge(
+            scene,
+            {
+              ...(await ask.restoredByExecutor(COPY_BUCKET)),
+              who: 'restore from the copy',
+              bucket: COPY_BUCKET,
+            },
+            violated,
+          );
       },
     };
   },
 };
 
-function judge(scene: Scene, { key, hasDoubt }: Choice, who: string, violated: Violated): void {
-  const { model } = scene;
-  const backups = model.backups();
+async function checkStore(scene: Scene, violated: Violated): Promise<void> {
+  const { site, model, ask } = scene;
+  const isKubernetes = site instanceof KubernetesSite;
+  const choice = await (isKubernetes ? ask.restoredByPlugin() : ask.restoredByExecutor());
+  if (choice.key === undefined) scene.reached('latest is refused');
+  else if (choice.hasDoubt) scene.reached('latest comes with a doubt');
+  // The plugin has the status, which may be behind what others have done to the bucket.
+  if (!isKubernetes || site.hasListedSince(model.changedOutsideAt))
+    judge(scene, { ...choice, who: 'restore' }, violated);
+}
+
+/** Data that comes without an order is the choice of `initFrom`. */
+function checkFirstData(scene: Scene, { restore }: Observed<'restore'>, violated: Violated): void {
+  const { site, model } = scene;
+  if (!site.isProduction(restore.leader) || model.orders.length > 0 || !model.isDataGone) return;
+  scene.reached('data is restored by initFrom');
+  const secrets = secretsIn(restore.now);
+  const taken = model
+    .backups()
+    .findLast(({ snapshot }) => snapshot.secrets.symmetricDifference(secrets).size === 0);
+  judge(scene, { key: taken?.key, hasDoubt: false, who: 'initFrom' }, violated);
+}
+
+function judge(
+  scene: Scene,
+  choice: Choice & { readonly who: string; readonly bucket?: string },
+  violated: Violated,
+): void {
+  const { key, hasDoubt, who, bucket } = choice;
+  const backups = scene.model.backups(bucket);
   const chosen = backups.find((backup) => backup.key === key);
-  const wrong = chosen && wrongChoice(model, chosen.snapshot, backups);
+  const wrong = chosen && wrongChoice(scene.model, chosen.snapshot, backups);
   if (chosen === undefined || wrong === undefined || isUnknowable(scene, wrong)) return;
   const cause = causeOf(scene, chosen, wrong);
   const warned = hasDoubt && cause === 'discarded-data' ? '-with-warning' : '';
   violated(
-    `${who === 'initFrom' ? 'first-' : ''}${cause}${warned}`,
+    `${cause}${warned}`,
     `${who} takes ${chosen.key} ${hasDoubt ? 'with' : 'without'} a warning, but ${wrong.better.key} has the live data`,
   );
 }
 
 function causeOf({ site }: Scene, chosen: Backup, { kind, better }: WrongChoice): string {
   const listed = site.bucket.listing(folderOf(site.settings));
-  if (!listed.some(({ key }) => key === `${better.key}.json`)) return 'unlisted-backup';
+  const manifest = `${better.key}.json`;
+  if (site.bucket.get(manifest) && !listed.some(({ key }) => key === manifest)) return 'unlisted-backup';
   const isOtherOrigin = chosen.snapshot.origin !== better.snapshot.origin && site instanceof ServerSite;
   return isOtherOrigin && kind !== 'discarded-data' ? `${kind}-of-other-origin` : kind;
 }

@@ -18,6 +18,8 @@ export interface Setup {
   readonly retention: Retention;
   readonly hasCopy: boolean;
   readonly isVersioned: boolean;
+  /** On servers: whether snapshots are larger than the MiB that a check of their start reads. */
+  readonly isLarge: boolean;
   /** On servers: whether the configuration names an origin, as the sample does. In Kubernetes: whether it has `initFrom`. */
   readonly isPrepared: boolean;
 }
@@ -49,6 +51,7 @@ const setup: fc.Arbitrary<Setup> = fc.record(
     hasCopy: oneOf(false, false, true),
     isVersioned: fc.boolean(),
     isPrepared: fc.boolean(),
+    isLarge: oneOf(false, false, false, true),
   },
   { noNullPrototype: true },
 );
@@ -70,8 +73,8 @@ export function anyHistory({ site, seed, steps }: History): fc.Arbitrary<History
   return fc.record(parts, { noNullPrototype: true });
 }
 
-/** An event in Kubernetes takes about six times as long, so this gives both sites half of the time. */
-const KUBERNETES_SHARE = 0.15;
+/** An event in Kubernetes takes about nine times as long, so this gives each site half of the time. */
+const KUBERNETES_SHARE = 0.1;
 /** Some people never react. */
 const REACTION_SHARE = 0.75;
 /** Without these, nothing happens. */

@@ -16,8 +16,6 @@ import { TokenSigner } from './tokens.ts';
 import { Watches } from './watches.ts';
 
 const CONTROLLERS = [syncNamespaces, collectGarbage, syncCronJobs, syncJobs, syncStatefulSets, syncVolumes];
-/** Milliseconds from a change until the controllers and the kubelet react. */
-const REACTION = 200;
 
 /**
  * A Kubernetes cluster with one node: its API server, the controllers that we depend on, and a kubelet. The tests in `contract/` hold
@@ -28,6 +26,8 @@ const REACTION = 200;
  * - evictions, retries of Jobs, further containers, updates of mounted files, and the growth or protection of volumes
  */
 export class Kubernetes implements ControlPlane {
+  /** Milliseconds from a change until the controllers and the kubelet react. */
+  reaction = 200;
   readonly api: ApiServer;
   readonly watches: Watches;
   readonly tokens: TokenSigner;
@@ -45,7 +45,7 @@ export class Kubernetes implements ControlPlane {
     this.tokens = new TokenSigner(clock);
     this.kubelet = new Kubelet({ api: this.api, tokens: this.tokens, clock, runtime });
     this.api.onChange(({ kind }) => {
-      if (kind !== 'Event') this.#wakeAt(clock.now() + REACTION);
+      if (kind !== 'Event') this.#wakeAt(clock.now() + this.reaction);
     });
   }
 

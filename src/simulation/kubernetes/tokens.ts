@@ -1,4 +1,5 @@
-import { generateKeyPairSync } from 'node:crypto';
+import { createPublicKey } from 'node:crypto';
+import { recoveryKey } from '../../controller/openbao/operator-login.ts';
 import type { Clock } from '../../kube/clock.ts';
 import type { Ref } from '../../kube/object.ts';
 import { claimsSignedBy, signedToken } from '../machine/jwt.ts';
@@ -7,15 +8,18 @@ import type { Json } from './json.ts';
 /** The issuer of tokens, and the audience of the API server. */
 export const ISSUER = 'https://kubernetes.default.svc.cluster.local';
 
+/** Derived instead of generated: its public half ends up in snapshots, which have to be the same in each run. */
+const KEY = recoveryKey(Buffer.from('the key of the API server'));
+const PUBLIC_KEY = createPublicKey(KEY);
+
 /** Signs and reviews the tokens of ServiceAccounts. */
 export class TokenSigner {
   readonly #clock: Pick<Clock, 'now'>;
-  readonly #keys = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-  readonly #pem = this.#keys.publicKey.export({ type: 'spki', format: 'pem' }).toString();
+  readonly #pem = PUBLIC_KEY.export({ type: 'spki', format: 'pem' }).toString();
   /** Tokens by their claims: signing is slow. */
   readonly #signed = new Map<string, string>();
   /** The public key, as `/openid/v1/jwks` has it. */
-  readonly jwks: Json = { keys: [this.#keys.publicKey.export({ format: 'jwk' })] };
+  readonly jwks: Json = { keys: [PUBLIC_KEY.export({ format: 'jwk' })] };
 
   /** @param clock in milliseconds since the epoch */
   constructor(clock: Pick<Clock, 'now'>) {
@@ -27,7 +31,7 @@ export class TokenSigner {
     const exp = Math.floor(this.#clock.now() / 1_000) + seconds;
     const claims = { iss: ISSUER, sub: `system:serviceaccount:${namespace}:${name}`, aud: audiences, exp };
     const key = JSON.stringify(claims);
-    const token = this.#signed.get(key) ?? signedToken(claims, this.#keys.privateKey);
+    const token = this.#signed.get(key) ?? signedToken(claims, KEY);
     this.#signed.set(key, token);
     return token;
   }

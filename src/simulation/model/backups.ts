@@ -9,6 +9,8 @@ export interface Snapshot {
   /** By the true clock. */
   readonly taken: number;
   readonly isOfProduction: boolean;
+  /** Whether production had lost its data, and ran empty. */
+  readonly isOfEmptySuccessor: boolean;
   readonly secrets: ReadonlySet<string>;
   /** The seal key that its data needs. */
   readonly sealKey: SealKey;
@@ -30,7 +32,7 @@ export class Snapshots {
   readonly #digests = new WeakMap<Buffer, string>();
 
   /** Records a snapshot that a server hands out. */
-  add(archive: Buffer, facts: Pick<Snapshot, 'taken' | 'isOfProduction' | 'origin'>): void {
+  add(archive: Buffer, facts: Omit<Snapshot, 'secrets' | 'sealKey'>): void {
     const entries = readArchive(archive)?.entries ?? new Map();
     this.#byDigest.set(digestOf(archive), {
       ...facts,

@@ -30,7 +30,7 @@ export function bestOf(model: Model, backups: readonly Backup[]): Backup | undef
 }
 
 /** Better is: no live secret less, no unwanted secret more, and at least one difference. */
-function isBetter(model: Model, one: Snapshot, other: Snapshot): boolean {
+export function isBetter(model: Model, one: Snapshot, other: Snapshot): boolean {
   // A secret that was recovered counts only in snapshots from after that.
   const liveIn = ({ secrets, taken }: Snapshot): Set<string> =>
     new Set(secrets.values().filter((secret) => (model.live.get(secret) ?? Infinity) <= taken));
@@ -40,6 +40,7 @@ function isBetter(model: Model, one: Snapshot, other: Snapshot): boolean {
   const [unwanted, otherUnwanted] = [unwantedIn(one), unwantedIn(other)];
   return (
     one.isOfProduction &&
+    !(one.isOfEmptySuccessor && model.isDataGone) &&
     unwanted.size === 0 &&
     live.isSupersetOf(otherLive) &&
     (live.size > otherLive.size || otherUnwanted.size > 0)

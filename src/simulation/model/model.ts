@@ -1,3 +1,4 @@
+import { KILLED } from '../machine/process.ts';
 import type { Disk } from '../openbao/disk.ts';
 import { secretsIn } from '../openbao/kv.ts';
 import type { Observation } from '../world/observations.ts';
@@ -32,7 +33,7 @@ export class Model {
   readonly damaged = new Map<string, { isFound: boolean }>();
   /** The IDs of seal keys that were replaced because they had leaked. */
   readonly leakedKeys = new Set<string>();
-  /** When a person, or the store itself, last changed a bucket without the operator. */
+  /** When a bucket last changed without a report to the operator. */
   changedOutsideAt = 0;
   readonly #world: World;
   readonly #site: Site;
@@ -53,6 +54,13 @@ export class Model {
   /** The backups in production's folder that could be restored, in order of their keys. */
   backups(bucket = this.#site.settings.bucket): Backup[] {
     return this.snapshots.backupsIn(this.#world.buckets.get(bucket), folderOf(this.#site.settings));
+  }
+
+  /** The one of them that was truly made last. */
+  newestBackup(): Backup | undefined {
+    return this.backups()
+      .sort((a, b) => a.snapshot.taken - b.snapshot.taken)
+      .at(-1);
   }
 
   /** Those in all buckets and folders. */
@@ -88,10 +96,11 @@ export class Model {
     return this.#removedInPlace.has(secret);
   }
 
-  /** Notes that a person declares the present data right, also if it is empty. */
+  /** Notes that a person declares the present data right, also if it is empty. Without a leader, lost data stays lost. */
   accept(): void {
-    if (this.isDataGone) this.live.clear();
-    this.isDataGone = false;
+    const entries = this.#site.leader()?.replica?.entries;
+    if (this.isDataGone && entries !== undefined) this.#setLive(secretsIn(entries));
+    this.isDataGone &&= entries === undefined;
     this.lost.clear();
     this.acceptedAt = this.#world.clock.now();
   }
@@ -114,21 +123,31 @@ export class Model {
     if (observation.type === 'snapshot') {
       const { archive, server, by } = observation;
       const origin = by.launch.env.BACKUP_ORIGIN;
-      this.snapshots.add(archive, { taken: now, origin, isOfProduction: this.#site.isProduction(server) });
+      const isOfProduction = this.#site.isProduction(server);
+      this.snapshots.add(archive, {
+        taken: now,
+        origin,
+        isOfProduction,
+        isOfEmptySuccessor: this.isDataGone,
+      });
     } else if (observation.type === 'restore' && this.#site.isProduction(observation.restore.leader)) {
       this.#replaceData(secretsIn(observation.restore.now));
-    } else if (observation.type === 'object' && observation.by?.launch.owner !== 'production') {
+    } else if (isUnreported(observation)) {
       this.changedOutsideAt = now;
     }
   }
 
-  #replaceData(secrets: ReadonlySet<string>): void {
+  #setLive(secrets: ReadonlySet<string>): void {
     this.live.clear();
     for (const secret of secrets) {
       this.live.set(secret, this.#since.get(secret) ?? 0);
       this.lost.delete(secret);
       this.#removedInPlace.delete(secret);
     }
+  }
+
+  #replaceData(secrets: ReadonlySet<string>): void {
+    this.#setLive(secrets);
     // A restore that a person has ordered ends the wish for other data. One by `initFrom` does not.
     if (this.orders.shift() !== undefined) this.lost.clear();
     this.isDataGone = false;
@@ -140,4 +159,11 @@ export class Model {
     const isOpen = !bucket.isDown && !bucket.isFull && this.#world.mayBackups('write', 'list');
     return isOpen && settings.release === undefined;
   }
+}
+
+/** Whether a bucket may have changed without a report to the operator. */
+function isUnreported(observation: Observation): boolean {
+  if (observation.type === 'run')
+    return observation.run.program === 'executor' && observation.run.exitCode === KILLED;
+  return observation.type === 'object' && observation.by?.launch.owner !== 'production';
 }

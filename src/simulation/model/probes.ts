@@ -56,9 +56,14 @@ export class Probes {
     };
   }
 
-  /** What `backup-executor restore latest` would take. */
-  async restoredByExecutor(): Promise<Choice> {
-    const { exitCode, report, process } = await this.#executor('restore', 'latest', '--dry-run');
+  /** What `backup-executor restore latest` would take from a bucket. */
+  async restoredByExecutor(bucket = this.#site.settings.bucket): Promise<Choice> {
+    const { exitCode, report, process } = await this.#executor(
+      'restore',
+      'latest',
+      '--dry-run',
+      `--bucket=${bucket}`,
+    );
     return {
       key: exitCode === 0 ? report?.verified?.key : undefined,
       hasDoubt: WARNING.test(process.stderr),

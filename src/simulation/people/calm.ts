@@ -3,15 +3,17 @@ import type { Status } from '../model/probes.ts';
 import type { CalmEnd, Scene } from '../model/scene.ts';
 import { KubernetesSite } from '../world/kubernetes-site.ts';
 import type { ServerSite } from '../world/server-site.ts';
-import { DAY, MINUTE } from '../world/world.ts';
+import { DAY, HOUR, MINUTE } from '../world/world.ts';
 import { isAction, runPrinted, wantedBackup } from './advice.ts';
 import { CONSENT, restoreByExecutor } from './restores.ts';
 
 /** Begins the next sentence of the story. */
 type Tell = (sentence: string) => void;
 
+/** How long a person waits after each look at `status`. Vanished backups are reported for a day, whatever is done. */
+const PAUSES = [MINUTE, MINUTE, 15 * MINUTE, DAY + HOUR, DAY + HOUR];
 /** How often a person looks, and acts on what is printed. */
-const ROUNDS = 6;
+const ROUNDS = PAUSES.length;
 /** The conditions that can keep a cluster from being healthy, causes first, with the status that is bad. */
 const OBSTACLES = Object.entries({
   Initialized: 'False',
@@ -55,13 +57,8 @@ export async function calmInKubernetes(scene: Scene<KubernetesSite>, tell: Tell)
       tell(`A person runs: ${command}`);
       await runPrinted(scene, command);
     }
-    await world.pass(commands.length > 0 ? MINUTE : patienceFor(site));
+    await world.pass(PAUSES[round] ?? 0);
   }
-}
-
-/** Vanished backups are reported for a day, whatever a person does. */
-function patienceFor(site: KubernetesSite): number {
-  return obstacleIn(site) === site.condition('BackupsIntact')?.reason ? DAY : 15 * MINUTE;
 }
 
 function isHopeless(scene: Scene<KubernetesSite>): boolean {
@@ -84,7 +81,10 @@ function causeOfStall({ site, model }: Scene<KubernetesSite>): string {
 
 function obstacleIn(site: KubernetesSite): string {
   const bad = OBSTACLES.map(([type, status]) => [site.condition(type), status] as const);
-  return bad.find(([condition, status]) => condition?.status === status)?.[0]?.reason ?? 'no-condition';
+  return (
+    bad.find(([condition, status]) => condition?.status === status)?.[0]?.reason ??
+    (site.isRotating ? 'rotation' : 'no-condition')
+  );
 }
 
 /** The commands of the first advice that has any. Where it offers a restore or an acceptance, the person knows which is right. */

@@ -93,7 +93,7 @@ function spawn({ process, outside }: Host, command: string, args: readonly strin
   return child;
 }
 
-/** A stream of zlib works in the thread pool, which the clock has to wait for. Only a damaged snapshot needs one here. */
+/** A stream of zlib works in the thread pool, which the clock has to wait for. */
 function inOrder(stream: zlib.InflateRaw, clock: SimulatedClock): zlib.InflateRaw {
   const transform = stream._transform.bind(stream);
   stream._transform = (chunk, encoding, done) => {

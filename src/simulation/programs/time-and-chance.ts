@@ -62,6 +62,7 @@ export function timeGlobals(sources: Sources): Record<string, unknown> {
     }),
     performance: { now: () => sources().clock.now() - sources().process.started },
     AbortSignal: Object.assign(Object.create(AbortSignal) as object, {
+      any: anySignal,
       timeout(milliseconds: number) {
         const controller = new AbortController();
         after(milliseconds, () => controller.abort(TIMED_OUT));
@@ -69,11 +70,46 @@ export function timeGlobals(sources: Sources): Record<string, unknown> {
       },
     }),
     Math: Object.assign(Object.create(Math) as object, { random: () => sources().random.float() }),
+    Intl: SHARED_FORMATS,
     crypto: orderedWebCrypto(sources),
     // Without it, the library for certificates takes Web Crypto from the real global object.
     self: {},
   };
 }
+
+const FOLLOWERS = new WeakMap<AbortSignal, AbortController[]>();
+
+/** Node's own keeps each signal with a listener alive until it is aborted. Those of a killed process never are, and would keep its world. */
+function anySignal(sources: readonly AbortSignal[]): AbortSignal {
+  const controller = new AbortController();
+  for (const source of sources) {
+    if (source.aborted) controller.abort(source.reason);
+    else followersOf(source).push(controller);
+  }
+  return controller.signal;
+}
+
+function followersOf(source: AbortSignal): AbortController[] {
+  const known = FOLLOWERS.get(source);
+  if (known !== undefined) return known;
+  const followers: AbortController[] = [];
+  FOLLOWERS.set(source, followers);
+  source.addEventListener('abort', () => followers.forEach((follower) => follower.abort(source.reason)));
+  return followers;
+}
+
+const FORMATS = new Map<string, Intl.DateTimeFormat>();
+/** Each reconcile checks time zones, and creating their formats would be a tenth of its work. */
+const SHARED_FORMATS = Object.assign(Object.create(Intl) as object, {
+  DateTimeFormat: new Proxy(Intl.DateTimeFormat, {
+    construct(real, args) {
+      const key = JSON.stringify(args);
+      const format = FORMATS.get(key) ?? (Reflect.construct(real, args) as Intl.DateTimeFormat);
+      FORMATS.set(key, format);
+      return format;
+    },
+  }),
+});
 
 const TIMED_OUT = new DOMException('The operation was aborted due to timeout', 'TimeoutError');
 

@@ -93,8 +93,8 @@ class Play {
   }
 
   async run(): Promise<Outcome> {
-    const { world, site } = this.#scene;
-    this.#story.tell(world.clock.now(), await firstDay(site, this.#history.setup));
+    const { world } = this.#scene;
+    this.#story.tell(world.clock.now(), await firstDay(this.#scene, this.#history.setup));
     for (const step of this.#history.steps) if (!this.#isOver) await this.#take(step);
     if (!this.#isOver) await this.#calm();
     const fingerprint = this.#hash.digest('hex').slice(0, 16);

@@ -1,5 +1,8 @@
 import type { History, Setup } from '../history/history.ts';
+import { counted } from '../history/step.ts';
+import type { Scene } from '../model/scene.ts';
 import { VERSION } from '../openbao/server.ts';
+import { administer } from '../people/secrets.ts';
 import { KubernetesSite } from '../world/kubernetes-site.ts';
 import { ServerSite } from '../world/server-site.ts';
 import { type BackupSettings, COPY_BUCKET } from '../world/site.ts';
@@ -22,21 +25,29 @@ export function createSite(world: World, { site, setup }: History): ServerSite |
 }
 
 /** Does what the manual asks for on the first day, and returns a sentence about it. */
-export async function firstDay(site: ServerSite | KubernetesSite, setup: Setup): Promise<string> {
-  const { members, retention, hasCopy, isVersioned, isPrepared } = setup;
-  const isKubernetes = site instanceof KubernetesSite;
-  if (isKubernetes) await install(site, isPrepared);
-  await site.settle();
+export async function firstDay(scene: Scene<ServerSite | KubernetesSite>, setup: Setup): Promise<string> {
+  const { site } = scene;
+  const { members, retention, hasCopy, isVersioned, isPrepared, isLarge } = setup;
   const facts = [
-    `${members} ${isKubernetes ? 'in Kubernetes' : 'without Kubernetes'}`,
+    counted(members, 'member'),
     `retention ${JSON.stringify(retention)}`,
-    ...[
-      hasCopy && 'a copy',
-      isVersioned && 'a versioned bucket',
-      isPrepared && (isKubernetes ? 'initFrom' : 'an origin'),
-    ],
+    hasCopy && 'a copy',
+    isVersioned && 'a versioned bucket',
   ];
-  return `Production starts. Members: ${facts.filter(Boolean).join(', ')}.`;
+  if (site instanceof KubernetesSite) {
+    await install(site, isPrepared);
+    facts.push(isPrepared && 'initFrom');
+  } else {
+    if (isLarge) addLargePolicy(scene);
+    facts.push(isPrepared && 'an origin', isLarge && 'over 1 MiB of data');
+  }
+  await site.settle();
+  return `Production starts ${site instanceof KubernetesSite ? 'in Kubernetes' : 'on servers'}: ${facts.filter(Boolean).join(', ')}.`;
+}
+
+function addLargePolicy(scene: Scene): void {
+  const leader = scene.site.leader();
+  if (leader) administer(scene, leader, 'POST sys/policies/acl/large', { policy: '#'.repeat(1_100_000) });
 }
 
 async function install(site: KubernetesSite, hasInitFrom: boolean): Promise<void> {

@@ -62,6 +62,8 @@ export class KubernetesSite implements Site {
     this.settings = settings;
     this.cluster = cluster;
     this.kubernetes = new Kubernetes(world.clock, world.random, (start) => this.#startContainer(start));
+    // In a quick cluster the operator sees fewer states, and has less to do.
+    this.kubernetes.reaction = world.random.pick([10, 10, 10, 400]);
     world.kubernetesAccess = this.access = new Access(world, this.kubernetes);
     world.openbao.reviewToken = (token) => this.kubernetes.tokens.review(token);
     const { api } = this.kubernetes;
@@ -84,7 +86,7 @@ export class KubernetesSite implements Site {
 
   /** Whether a rotation of the seal key is under way. */
   get isRotating(): boolean {
-    return (this.resource?.status?.sealKeyRotation?.phase ?? 'Completed') !== 'Completed';
+    return !['Completed', 'Failed', undefined].includes(this.resource?.status?.sealKeyRotation?.phase);
   }
 
   /** A condition of the OpenBaoCluster. */

@@ -89,18 +89,25 @@ export class ServerSite implements Site {
     installation.servers = [];
   }
 
-  /** Replaces the oldest server of production by one at a new host. */
-  async replaceServer(): Promise<void> {
+  /** Replaces the oldest server of production by one at a new host. Returns false, and keeps it, if the new one gets no vote. */
+  async replaceServer(): Promise<boolean> {
     const { openbao, clock } = this.#world;
-    const [old, ...others] = this.production.servers;
-    if (old === undefined) return;
-    const hosts = this.production.servers.map(({ settings }) => settings.host);
-    this.production.servers = [...others, this.#startServer(this.#newHost('production'), hosts)];
+    const { servers } = this.production;
+    const added = this.#startServer(
+      this.#newHost('production'),
+      servers.map(({ settings }) => settings.host),
+    );
     await clock.run(15_000);
-    if (old.isLeader) openbao.raft.stepDown(old);
+    const hasVote =
+      added.leader?.replica?.peers.some(({ id, isVoter }) => isVoter && id === added.settings.id) === true;
+    const [removed = added] = hasVote ? servers : [];
+    this.production.servers = [...servers, added].filter((server) => server !== removed);
+    if (removed.isLeader) openbao.raft.stepDown(removed);
     const leader = this.leader();
-    if (leader) openbao.raft.changePeers(leader, (peers) => peers.filter(({ id }) => id !== old.settings.id));
-    openbao.stop(old);
+    if (leader)
+      openbao.raft.changePeers(leader, (peers) => peers.filter(({ id }) => id !== removed.settings.id));
+    openbao.stop(removed);
+    return hasVote;
   }
 
   get bucket(): Bucket {

@@ -13,13 +13,13 @@ export const DATA_STEPS = [
     weight: 8,
     parameters: { engine, count: oneOf(1, 1, 3, 12) },
     run(scene, { engine: path, count }) {
-      const leader = servingLeader(scene);
-      const written = leader && writeSecrets(scene, leader, path, count);
-      scene.model.acknowledge(written ?? []);
-      return (
-        written &&
-        `An application writes ${counted(written.length, 'secret')}, up to ${written.at(-1) ?? ''}.`
-      );
+      const { site, model } = scene;
+      const leader = site.leader();
+      if (leader === undefined || leader.isRestoring) return undefined;
+      const written = writeSecrets(scene, leader, path, count);
+      // What an empty successor has is not the live data, until a person accepts it.
+      if (!model.isDataGone) model.acknowledge(written);
+      return `An application writes ${counted(written.length, 'secret')}, up to ${written.at(-1) ?? ''}.`;
     },
   }),
   step('deleteSecret', {

@@ -47,8 +47,7 @@ export const SERVER_STEPS = [
     isOrdinary: true,
     weight: 1,
     async run({ site }) {
-      await site.replaceServer();
-      return 'A server is replaced by one at a new address.';
+      return (await site.replaceServer()) ? 'A server is replaced by one at a new address.' : undefined;
     },
   }),
   step('prune', {
