@@ -25,12 +25,20 @@ unit: $(PACKAGES) ## Unit tests, with coverage
 integration: $(PACKAGES) ## Integration tests against real servers
 	$(WITH_OPENBAO) scripts/requirements.ts test
 	$(WITH_OPENBAO) scripts/run-tests.ts integration
-test: $(PACKAGES) ## Unit tests, and integration tests against real servers
+test: $(PACKAGES) ## Unit tests, the simulation's fixed seeds, and integration tests against real servers
 	$(WITH_OPENBAO) scripts/requirements.ts test
-	$(WITH_OPENBAO) scripts/run-tests.ts unit integration
+	$(WITH_OPENBAO) scripts/run-tests.ts unit simulation integration
 e2e: $(PACKAGES) ## End-to-end tests in a Kubernetes cluster; SHARD=1/4 runs a quarter, KEEP=1 leaves what they made
 	$(WITH_OPENBAO) scripts/requirements.ts e2e
 	$(WITH_OPENBAO) scripts/run-tests.ts $(TIERS) --shard "$$SHARD"
+
+.PHONY: simulation simulate oracles
+simulation: $(PACKAGES) ## The simulation's fixed seeds, and each case that has ever failed
+	node scripts/run-tests.ts simulation
+simulate: $(PACKAGES) ## Looks for faults in simulated histories: SEED=1 DURATION=10m; REPLAY=… plays one again
+	@node scripts/simulate.ts --seed="$$SEED" --duration="$$DURATION" --histories="$$HISTORIES" --site="$$SITE" --replay="$$REPLAY" --verbose="$$VERBOSE"
+oracles: $(PACKAGES) ## Property tests with fresh seeds, for ORACLE_SECONDS=30 each
+	ORACLE_SECONDS=$${ORACLE_SECONDS:-30} node scripts/run-tests.ts unit $$(grep -rl --include='*.test.ts' 'forAll(' src | grep -v /testing/)
 
 .PHONY: conformance
 conformance: $(PACKAGES) ## Runs all tests, and holds every promise to them; CHART=… VERSION=… gives a candidate its verdict

@@ -29,6 +29,19 @@ const LAYERS = {
   controller: ['model', 'manifests', 'openbao', 'cluster', 'restore', 'run'],
   executor: ['repository', 'maintenance', 'inspect', 'operations', 'config', 'cli'],
   kubectl: ['connection', 'redaction', 'state', 'diagnosis', 'jobs', 'live', 'rescue', 'render', 'commands'],
+  simulation: [
+    'machine',
+    'store',
+    'openbao',
+    'kubernetes',
+    'programs',
+    'world',
+    'model',
+    'people',
+    'history',
+    'checkers',
+    'run',
+  ],
 };
 
 const closedTo = (room) => [
@@ -47,10 +60,14 @@ const wall = (files, ...patterns) => ({ files, rules: { 'no-restricted-imports':
 const layerWalls = (room, layers) =>
   layers.flatMap((layer, index) =>
     [1, 2].map((depth) => ({
-      ...wall([`src/${room}/${layer}/${'*/'.repeat(depth - 1)}*.ts`], roomWall(room), {
-        regex: `^(\\.\\./){${depth}}(${[...layers.slice(index + 1), 'testing'].join('|')})/`,
-        message: `src/${room}/${layer} may import ${['itself', ...layers.slice(0, index)].join(', ')} and nothing else of src/${room}.`,
-      }),
+      ...wall(
+        [`src/${room}/${layer}/${'*/'.repeat(depth - 1)}*.ts`],
+        ...(room in ROOMS ? [roomWall(room)] : []),
+        {
+          regex: `^(\\.\\./){${depth}}(${[...layers.slice(index + 1), 'testing'].join('|')})/`,
+          message: `src/${room}/${layer} may import ${['itself', ...layers.slice(0, index)].join(', ')} and nothing else of src/${room}.`,
+        },
+      ),
       ignores: ['**/*.test.ts', '**/testing/*.ts'],
     })),
   );

@@ -42,7 +42,13 @@ export default {
   collectCoverageFrom: ['src/**/*.ts', '!**/*.test.ts', '!**/testing/**', '!src/simulation/**'],
   coverageReporters: ['json-summary', 'lcovonly', ['text', { file: 'coverage.txt' }]],
   projects: [
-    { ...base, displayName: 'unit', roots: ['<rootDir>/src', '<rootDir>/scripts', '<rootDir>/emulators'] },
+    {
+      ...base,
+      displayName: 'unit',
+      roots: ['<rootDir>/src', '<rootDir>/scripts', '<rootDir>/emulators'],
+      testPathIgnorePatterns: ['/node_modules/', '<rootDir>/scripts/simulation/'],
+    },
+    { ...base, displayName: 'simulation', roots: ['<rootDir>/scripts/simulation'] },
     {
       ...base,
       displayName: 'integration',

@@ -23,7 +23,7 @@ import { run } from './run.ts';
 import { script } from './script.ts';
 
 /** The tiers of jest.config.js. The one that disturbs all others comes last. */
-const TIERS = ['unit', 'integration', 'e2e', 'disruption'];
+const TIERS = ['unit', 'simulation', 'integration', 'e2e', 'disruption'];
 
 /**
  * Runs all tests: one without a promise may show a fault too.

@@ -33,7 +33,7 @@ jobs:
           # Tests build earlier releases from their commits.
           fetch-depth: 0
       - uses: ./.github/actions/setup
-      - run: make unit
+      - run: make unit simulation
       - uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
         if: always()
         with:

@@ -24,6 +24,9 @@ export interface TierOptions {
   readonly coverageFolder?: string;
 }
 
+/** Tiers without real servers. They give the same result each time, so a failure gets no second try. */
+const IN_MEMORY: ReadonlySet<string> = new Set(['unit', 'simulation']);
+
 /** How many files of a tier run at a time, where it differs from jest.config.js. Jest has no such setting for a project. */
 const CONCURRENCY: Readonly<Record<string, readonly string[]>> = {
   // Both wait for servers much of the time. These keep two cores busy; with more, deadlines are missed.
@@ -68,7 +71,7 @@ export async function runTier(tier: string, options: TierOptions): Promise<TierR
   args.push(...(CONCURRENCY[tier] ?? []));
   if (coverageFolder !== undefined) args.push('--coverage', `--coverageDirectory=${coverageFolder}`);
   const first = await runJest(args, patterns, { TESTS_FIRST_TRY: 'true' });
-  const second = tier === 'unit' ? { files: [] } : await retry(project, first);
+  const second = IN_MEMORY.has(tier) ? { files: [] } : await retry(project, first);
   const files = first.files.map((one) =>
     merge(
       one,
@@ -79,7 +82,7 @@ export async function runTier(tier: string, options: TierOptions): Promise<TierR
   return {
     tier,
     seconds: (performance.now() - started) / 1_000,
-    ...(tier !== 'unit' && { openbao: IMAGES.openbao }),
+    ...(!IN_MEMORY.has(tier) && { openbao: IMAGES.openbao }),
     files: Object.fromEntries(files.map(({ file, seconds }) => [file, seconds])),
     results: [...files.flatMap(({ results }) => results), ...errors.map((error) => tierFailure(tier, error))],
   };

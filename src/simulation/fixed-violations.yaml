@@ -1,1 +1,406 @@
-[]
+# Histories that once showed a fault. Their violation must not occur again.
+
+- id: retention/live-data
+  says: three clusters, and the first is restored
+  history:
+    site: servers
+    seed: 1
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 1 },
+        hasCopy: true,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: backUp }
+      - { do: backUp }
+      - { do: write, engine: secret, count: 1 }
+      - { do: rebuildServers, sameAddresses: true }
+      - { do: write, engine: secret, count: 1 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: backUp }
+      - { do: write, engine: secret, count: 1 }
+      - { do: copy, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: backUp }
+      - { do: rebuildServers, sameAddresses: true }
+      - { do: write, engine: secret, count: 1 }
+      - { do: backUp }
+      - { do: write, engine: secret, count: 1 }
+      - { do: restore, row: 0, onTerminal: true, fromCopy: false, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: setRetention, retention: { maxCount: 1 } }
+      - { do: prune, diesAfter: 0, besideBackup: false }
+      - { do: setRetention, retention: { maxCount: 1 } }
+      - { do: write, engine: secret, count: 1 }
+      - { do: backUp }
+      - { do: restore, row: 4, onTerminal: true, fromCopy: false, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: rebuildServers, sameAddresses: true }
+
+- id: retention/live-data
+  says: a cluster with only pre-restore backups is restored
+  history:
+    site: servers
+    seed: 1
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 1 },
+        hasCopy: true,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: backUp }
+      - { do: write, engine: secret, count: 1 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: restore, row: 0, onTerminal: true, fromCopy: false, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: rebuildServers, sameAddresses: true }
+      - { do: write, engine: secret, count: 1 }
+      - { do: copy, diesAfter: 0 }
+      - { do: restore, row: 0, onTerminal: true, fromCopy: false, diesAfter: 0 }
+      - { do: restore, row: 0, onTerminal: true, fromCopy: false, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: copy, diesAfter: 0 }
+      - { do: restore, row: 0, onTerminal: true, fromCopy: false, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: setRetention, retention: { maxAgeDays: 2 } }
+      - { do: prune, diesAfter: 0, besideBackup: false }
+      - { do: setRetention, retention: { maxCount: 1 } }
+      - { do: copy, diesAfter: 0 }
+      - { do: rebuildServers, sameAddresses: true }
+      - { do: write, engine: secret, count: 1 }
+      - { do: restore, row: 2, onTerminal: true, fromCopy: false, diesAfter: 0 }
+
+- id: retention/live-data
+  says: a cluster with only pre-restore backups is restored, and rebuilt afterwards
+  history:
+    site: servers
+    seed: 1
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 2 },
+        hasCopy: true,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: backUp }
+      - { do: setRetention, retention: {} }
+      - { do: prune, diesAfter: 0, besideBackup: false }
+      - { do: setRetention, retention: { maxCount: 2 } }
+      - { do: write, engine: secret, count: 1 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: rebuildServers, sameAddresses: true }
+      - { do: restore, row: 0, onTerminal: true, fromCopy: false, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: restore, row: 0, onTerminal: true, fromCopy: false, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: copy, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: setRetention, retention: { maxAgeDays: 2 } }
+      - { do: prune, diesAfter: 0, besideBackup: false }
+      - { do: setRetention, retention: { maxCount: 2 } }
+      - { do: write, engine: secret, count: 1 }
+      - { do: copy, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: copy, diesAfter: 0 }
+      - { do: copy, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: setRetention, retention: {} }
+      - { do: prune, diesAfter: 0, besideBackup: false }
+      - { do: setRetention, retention: { maxCount: 2 } }
+      - { do: write, engine: secret, count: 1 }
+      - { do: rebuildServers, sameAddresses: true }
+      - { do: write, engine: secret, count: 1 }
+      - { do: backUp }
+      - { do: write, engine: secret, count: 1 }
+      - { do: setRetention, retention: { maxAgeDays: 2 } }
+      - { do: prune, diesAfter: 0, besideBackup: false }
+      - { do: setRetention, retention: { maxCount: 2 } }
+
+- id: retention/live-data
+  says: the record is beside a backup that the copy would delete
+  history:
+    site: servers
+    seed: 1
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 2 },
+        hasCopy: true,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: backUp }
+      - { do: restore, row: 0, onTerminal: true, fromCopy: false, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: backUp }
+      - { do: rebuildServers, sameAddresses: true }
+      - { do: write, engine: secret, count: 1 }
+      - { do: copy, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: restore, row: 0, onTerminal: true, fromCopy: false, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: backUp }
+      - { do: copy, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: backUp }
+      - { do: write, engine: secret, count: 1 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: restore, row: 0, onTerminal: true, fromCopy: false, diesAfter: 0 }
+      - { do: restore, row: 1, onTerminal: true, fromCopy: true, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: rebuildServers, sameAddresses: true }
+      - { do: copy, diesAfter: 0 }
+
+- id: retention/live-data
+  says: the source has missed a restore of another cluster
+  history:
+    site: servers
+    seed: 1
+    setup:
+      {
+        members: 1,
+        retention: { maxAgeDays: 2 },
+        hasCopy: true,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: backUp }
+      - { do: write, engine: secret, count: 1 }
+      - { do: copy, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: rebuildServers, sameAddresses: true }
+      - { do: write, engine: secret, count: 1 }
+      - { do: backUp }
+      - { do: restore, row: 0, onTerminal: true, fromCopy: true, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: rebuildServers, sameAddresses: true }
+      - { do: write, engine: secret, count: 1 }
+      - { do: restore, row: 0, onTerminal: true, fromCopy: false, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: copy, diesAfter: 0 }
+      - { do: restore, row: 1, onTerminal: true, fromCopy: false, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: copy, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: backUp }
+      - { do: write, engine: secret, count: 1 }
+      - { do: setRetention, retention: {} }
+      - { do: prune, diesAfter: 0, besideBackup: false }
+      - { do: setRetention, retention: { maxAgeDays: 2 } }
+      - { do: write, engine: secret, count: 1 }
+      - { do: restore, row: 2, onTerminal: true, fromCopy: false, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: restore, row: 1, onTerminal: true, fromCopy: false, diesAfter: 0 }
+      - { do: restore, row: 2, onTerminal: true, fromCopy: true, diesAfter: 0 }
+
+- id: retention/live-data
+  says: the copy has missed the backups of two clusters
+  history:
+    site: servers
+    seed: 1
+    setup: { members: 1, retention: {}, hasCopy: true, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: backUp }
+      - { do: write, engine: secret, count: 1 }
+      - { do: setRetention, retention: { maxAgeDays: 2 } }
+      - { do: prune, diesAfter: 0, besideBackup: false }
+      - { do: setRetention, retention: {} }
+      - { do: rebuildServers, sameAddresses: true }
+      - { do: write, engine: secret, count: 1 }
+      - { do: backUp }
+      - { do: backUp }
+      - { do: write, engine: secret, count: 1 }
+      - { do: rebuildServers, sameAddresses: true }
+      - { do: write, engine: secret, count: 1 }
+      - { do: restore, row: 2, onTerminal: true, fromCopy: false, diesAfter: 0 }
+      - { do: copy, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: backUp }
+      - { do: write, engine: secret, count: 1 }
+      - { do: rebuildServers, sameAddresses: true }
+      - { do: setRetention, retention: { maxAgeDays: 2 } }
+      - { do: prune, diesAfter: 0, besideBackup: false }
+      - { do: setRetention, retention: {} }
+      - { do: write, engine: secret, count: 1 }
+      - { do: backUp }
+      - { do: write, engine: secret, count: 1 }
+      - { do: restore, row: 0, onTerminal: true, fromCopy: true, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: copy, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: copy, diesAfter: 0 }
+
+- id: retention/live-data
+  says: a rebuilt cluster is chosen by restoring its own backup
+  history:
+    site: servers
+    seed: 1
+    setup:
+      {
+        members: 1,
+        retention: { maxAgeDays: 2 },
+        hasCopy: true,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: backUp }
+      - { do: write, engine: secret, count: 1 }
+      - { do: rebuildServers, sameAddresses: true }
+      - { do: write, engine: secret, count: 1 }
+      - { do: restore, row: 0, onTerminal: true, fromCopy: false, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: restore, row: 0, onTerminal: true, fromCopy: false, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: rebuildServers, sameAddresses: true }
+      - { do: copy, diesAfter: 0 }
+      - { do: rebuildServers, sameAddresses: true }
+      - { do: write, engine: secret, count: 1 }
+      - { do: setRetention, retention: { maxCount: 2 } }
+      - { do: prune, diesAfter: 0, besideBackup: false }
+      - { do: setRetention, retention: { maxAgeDays: 2 } }
+      - { do: write, engine: secret, count: 1 }
+      - { do: backUp }
+      - { do: write, engine: secret, count: 1 }
+      - { do: restore, row: 0, onTerminal: true, fromCopy: false, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: restore, row: 1, onTerminal: true, fromCopy: true, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: rebuildServers, sameAddresses: true }
+      - { do: write, engine: secret, count: 1 }
+      - { do: restore, row: 1, onTerminal: true, fromCopy: true, diesAfter: 0 }
+      - { do: backUp }
+      - { do: write, engine: secret, count: 1 }
+      - { do: copy, diesAfter: 0 }
+
+- id: retention/live-data
+  says: a third cluster is restored while two are undecided
+  history:
+    site: servers
+    seed: 1
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 2 },
+        hasCopy: true,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: backUp }
+      - { do: write, engine: secret, count: 1 }
+      - { do: backUp }
+      - { do: write, engine: secret, count: 1 }
+      - { do: rebuildServers, sameAddresses: true }
+      - { do: write, engine: secret, count: 1 }
+      - { do: restore, row: 1, onTerminal: true, fromCopy: false, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: rebuildServers, sameAddresses: true }
+      - { do: backUp }
+      - { do: write, engine: secret, count: 1 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: copy, diesAfter: 0 }
+      - { do: copy, diesAfter: 0 }
+      - { do: rebuildServers, sameAddresses: true }
+      - { do: rebuildServers, sameAddresses: true }
+      - { do: restore, row: 1, onTerminal: true, fromCopy: false, diesAfter: 0 }
+      - { do: restore, row: 3, onTerminal: true, fromCopy: false, diesAfter: 0 }
+
+- id: retention/live-data
+  says: an ID returns by a restore from the copy
+  history:
+    site: servers
+    seed: 1
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 2 },
+        hasCopy: true,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: backUp }
+      - { do: restore, row: 0, onTerminal: true, fromCopy: false, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: copy, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: backUp }
+      - { do: write, engine: secret, count: 1 }
+      - { do: copy, diesAfter: 0 }
+      - { do: restore, row: 1, onTerminal: true, fromCopy: false, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: rebuildServers, sameAddresses: true }
+      - { do: write, engine: secret, count: 1 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: restore, row: 0, onTerminal: true, fromCopy: false, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: restore, row: 0, onTerminal: true, fromCopy: false, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: restore, row: 1, onTerminal: true, fromCopy: true, diesAfter: 0 }
+      - { do: backUp }
+      - { do: write, engine: secret, count: 1 }
+      - { do: copy, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: restore, row: 1, onTerminal: true, fromCopy: false, diesAfter: 0 }
+      - { do: backUp }
+
+- id: retention/live-data
+  says: a refusal offers no backup of the cluster that was restored last
+  history:
+    site: servers
+    seed: 1
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 1 },
+        hasCopy: true,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: backUp }
+      - { do: write, engine: secret, count: 1 }
+      - { do: rebuildServers, sameAddresses: true }
+      - { do: write, engine: secret, count: 1 }
+      - { do: copy, diesAfter: 0 }
+      - { do: copy, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: restore, row: 0, onTerminal: true, fromCopy: false, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: rebuildServers, sameAddresses: true }
+      - { do: write, engine: secret, count: 1 }
+      - { do: restore, row: 0, onTerminal: true, fromCopy: false, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: rebuildServers, sameAddresses: true }
+      - { do: write, engine: secret, count: 1 }
+      - { do: rebuildServers, sameAddresses: true }
+      - { do: write, engine: secret, count: 1 }
+      - { do: rebuildServers, sameAddresses: true }
+      - { do: write, engine: secret, count: 1 }
+      - { do: rebuildServers, sameAddresses: true }
+      - { do: backUp }
+      - { do: write, engine: secret, count: 1 }
+      - { do: backUp }
+      - { do: restore, row: 2, onTerminal: true, fromCopy: false, diesAfter: 0 }
+      - { do: write, engine: secret, count: 1 }

@@ -1,1 +1,550 @@
-[]
+# The open faults of the product, each with a short history. See docs/simulation.md.
+# Play one: make simulate REPLAY=retention/month
+
+- id: last-copy/replaced-unasked
+  says: A restore that was given up later overwrites a new cluster of the same name.
+  history:
+    site: kubernetes
+    seed: 134
+    setup:
+      {
+        members: 1,
+        retention: { maxAgeDays: 2 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: true,
+        isLarge: false,
+      }
+    steps:
+      - { do: write, engine: secret, count: 12 }
+      - { do: backUp }
+      - { do: backUp }
+      - { do: loseAllVolumes }
+      - { do: restore, row: 2, fromCopy: false, patienceSeconds: 2 }
+      - { do: createAgain }
+
+- id: retention/by-clone-with-origin
+  says: A clone with production's origin deletes production's backups.
+  history:
+    site: servers
+    seed: 143
+    setup:
+      {
+        members: 1,
+        retention: { maxAgeDays: 2 },
+        hasCopy: false,
+        isVersioned: true,
+        isPrepared: true,
+        isLarge: false,
+      }
+    steps:
+      - { do: backUp }
+      - { do: clone, ownOrigin: false, retention: { maxCount: 1 } }
+      - { do: cloneBacksUp }
+
+- id: retention/by-clone
+  says: Without origins, a clone's retention deletes production's backups.
+  history:
+    site: servers
+    seed: 508
+    setup:
+      {
+        members: 1,
+        retention: { maxAgeDays: 2 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: nights, count: 1 }
+      - { do: backUp }
+      - { do: clone, ownOrigin: false, retention: { maxCount: 1 } }
+      - { do: cloneBacksUp }
+
+- id: retention/month
+  says: After a move of the bucket, a damaged backup counts as the month's, and the good one is deleted.
+  history:
+    site: servers
+    seed: 1
+    setup:
+      {
+        members: 1,
+        retention: { monthly: 12 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: true,
+      }
+    steps:
+      - { do: backUp }
+      - { do: backUp }
+      - { do: damageSnapshot, row: -1 }
+      - { do: verifyAll, asRoutine: true }
+      - { do: weeks, count: 5 }
+      - { do: moveBucket }
+      - { do: backUp }
+
+- id: one-cluster/two-leaders
+  says: Kept disks and new ones form two clusters behind one Service.
+  history:
+    site: kubernetes
+    seed: 174
+    setup:
+      { members: 3, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: loseNamespace, keepsVolumes: true, loadsKey: before }
+      - { do: loseAllVolumes }
+
+- id: latest/discarded-data
+  says: After a restore is undone, latest takes the discarded data, without a warning.
+  history:
+    site: servers
+    seed: 28
+    setup:
+      {
+        members: 3,
+        retention: { maxCount: 1 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: true,
+        isLarge: false,
+      }
+    steps:
+      - { do: write, engine: secret, count: 1 }
+      - { do: backUp }
+      - { do: disableEngine, engine: secret }
+      - { do: restore, row: 2, onTerminal: true, fromCopy: false, diesAfter: 0 }
+      - { do: restore, row: 4, onTerminal: false, fromCopy: false, diesAfter: 0 }
+
+- id: latest/discarded-data-with-warning
+  says: After a rollback, latest takes the discarded data, and only warns.
+  history:
+    site: servers
+    seed: 205
+    setup:
+      {
+        members: 3,
+        retention: { monthly: 12 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: true,
+        isLarge: false,
+      }
+    steps:
+      - { do: timersTogether, latencies: [18, 34] }
+      - { do: write, engine: apps, count: 1 }
+      - { do: backUp }
+      - { do: restore, row: 1, onTerminal: false, fromCopy: false, diesAfter: 4 }
+
+- id: latest/older-data
+  says: After a killed restore, latest takes older data, without a warning.
+  history:
+    site: servers
+    seed: 723
+    setup:
+      {
+        members: 1,
+        retention: { maxAgeDays: 2 },
+        hasCopy: false,
+        isVersioned: true,
+        isPrepared: true,
+        isLarge: false,
+      }
+    steps:
+      - { do: backUp }
+      - { do: write, engine: secret, count: 1 }
+      - { do: restore, row: 2, onTerminal: true, fromCopy: false, diesAfter: 6 }
+
+- id: latest/older-data-of-other-origin
+  says: After a change of the origin, latest with the old origin takes older data, without a warning.
+  history:
+    site: servers
+    seed: 161
+    setup:
+      {
+        members: 1,
+        retention: { monthly: 12 },
+        hasCopy: true,
+        isVersioned: true,
+        isPrepared: true,
+        isLarge: false,
+      }
+    steps:
+      - { do: backUp }
+      - { do: changeOrigin, onWorkstation: old }
+      - { do: write, engine: apps, count: 1 }
+
+- id: latest/clone-data
+  says: Latest takes the backup of a clone with production's origin, and only warns.
+  history:
+    site: servers
+    seed: 553
+    setup:
+      {
+        members: 3,
+        retention: { maxCount: 3 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: true,
+        isLarge: false,
+      }
+    steps:
+      - { do: backUp }
+      - { do: clone, ownOrigin: false, retention: {} }
+      - { do: cloneBacksUp }
+
+- id: latest/clone-data-of-other-origin
+  says: Without an origin, latest takes the backup of a clone that has one.
+  history:
+    site: servers
+    seed: 358
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 2, monthly: 3 },
+        hasCopy: true,
+        isVersioned: true,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: backUp }
+      - { do: clone, ownOrigin: true, retention: { maxCount: 3 } }
+      - { do: cloneBacksUp }
+
+- id: latest/unlisted-backup
+  says: Latest takes an old backup when a listing ends early.
+  history:
+    site: servers
+    seed: 370
+    setup:
+      {
+        members: 3,
+        retention: { maxCount: 3 },
+        hasCopy: false,
+        isVersioned: true,
+        isPrepared: true,
+        isLarge: true,
+      }
+    steps:
+      - { do: backUpAndDie, writes: 5 }
+      - { do: listingEndsEarly }
+      - { do: backUp }
+      - { do: backUp }
+      - { do: write, engine: secret, count: 12 }
+      - { do: weeks, count: 2 }
+
+- id: green-backup/unlisted
+  says: A backup reports success, although no listing shows it.
+  history:
+    site: servers
+    seed: 149
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 1 },
+        hasCopy: false,
+        isVersioned: true,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: listingEndsEarly }
+      - { do: weeks, count: 2 }
+      - { do: backUp }
+
+- id: green-backup/vanished-backups
+  says: A backup reports success, although all earlier snapshots have vanished.
+  history:
+    site: servers
+    seed: 129
+    setup: { members: 3, retention: {}, hasCopy: true, isVersioned: true, isPrepared: true, isLarge: false }
+    steps:
+      - { do: backUp }
+      - { do: lifecycleRule, days: 0, onlyLarge: true }
+
+- id: green-backup/lost-engine
+  says: After a change of the origin, a backup that lacks an engine reports success.
+  history:
+    site: servers
+    seed: 242
+    setup: { members: 3, retention: {}, hasCopy: false, isVersioned: true, isPrepared: false, isLarge: false }
+    steps:
+      - { do: write, engine: apps, count: 12 }
+      - { do: backUpAndDie, writes: 3 }
+      - { do: setRetention, retention: { maxCount: 2, monthly: 3 } }
+      - { do: disableEngine, engine: apps }
+      - { do: changeOrigin, onWorkstation: old }
+
+- id: green-backup/lost-engine-without-retention
+  says: Without retention, a backup that lacks an engine reports success.
+  history:
+    site: servers
+    seed: 834
+    setup: { members: 1, retention: {}, hasCopy: true, isVersioned: false, isPrepared: true, isLarge: false }
+    steps:
+      - { do: write, engine: secret, count: 1 }
+      - { do: backUp }
+      - { do: disableEngine, engine: secret }
+
+- id: green-status/lost-engine-without-retention
+  says: Without retention, status is healthy after an engine is lost.
+  history:
+    site: kubernetes
+    seed: 157
+    setup: { members: 3, retention: {}, hasCopy: false, isVersioned: false, isPrepared: true, isLarge: true }
+    steps:
+      - { do: listingLags }
+      - { do: write, engine: apps, count: 12 }
+      - { do: backUp }
+      - { do: disableEngine, engine: apps }
+
+- id: green-status/lost-engine-in-new-cluster
+  says: A new cluster starts from a backup that lacks an engine, and status is healthy.
+  history:
+    site: kubernetes
+    seed: 1
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 3 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: true,
+        isLarge: false,
+      }
+    steps:
+      - { do: write, engine: apps, count: 3 }
+      - { do: backUp }
+      - { do: disableEngine, engine: apps }
+      - { do: backUp }
+      - { do: loseNamespace, keepsVolumes: false, loadsKey: before }
+      - { do: backUp }
+
+- id: green-status/no-backup-after-start
+  says: After a start of the operator, status is healthy with an empty bucket.
+  history:
+    site: kubernetes
+    seed: 1
+    setup:
+      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: lifecycleRule, days: 0, onlyLarge: false }
+      - { do: restartOperator }
+
+- id: green-status/leaked-key
+  says: A key file that is found late leaves the data under the leaked key, and status is healthy.
+  history:
+    site: kubernetes
+    seed: 1
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: true, isLarge: false }
+    steps:
+      - { do: rotateKey, mislaysFile: true }
+      - { do: loseNamespace, keepsVolumes: false, loadsKey: after }
+      - { do: chooseFirstData }
+      - { do: findKeyFile }
+
+- id: same-verdict/restore-without-doubt
+  says: Restore takes without a warning what verify reports as discarded.
+  history:
+    site: servers
+    seed: 41
+    setup:
+      {
+        members: 3,
+        retention: { maxAgeDays: 2 },
+        hasCopy: true,
+        isVersioned: true,
+        isPrepared: true,
+        isLarge: false,
+      }
+    steps:
+      - { do: backUp }
+      - { do: backUp }
+      - { do: backUp }
+      - { do: restore, row: 2, onTerminal: false, fromCopy: false, diesAfter: 6 }
+
+- id: same-verdict/plugin-without-doubt
+  says: The plugin takes without a warning what verify reports as discarded.
+  history:
+    site: kubernetes
+    seed: 110
+    setup:
+      {
+        members: 1,
+        retention: { maxAgeDays: 2 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: true,
+        isLarge: false,
+      }
+    steps:
+      - { do: backUp }
+      - { do: storeOutage }
+      - { do: storeOutage }
+      - { do: restoreByExecutor, row: 1, onTerminal: true }
+      - { do: wait, minutes: 75 }
+
+- id: same-verdict/plugin-takes-refused
+  says: The plugin takes a backup from the future, which the executor refuses.
+  history:
+    site: kubernetes
+    seed: 29
+    setup:
+      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: backUpWithWrongClock, hours: 3 }
+
+- id: same-verdict/metrics-file
+  says: For one report, the metrics file is healthy and the operator is not.
+  history:
+    site: kubernetes
+    seed: 107
+    setup:
+      {
+        members: 1,
+        retention: { monthly: 12 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: true,
+        isLarge: true,
+      }
+    steps:
+      - { do: limitRights, without: [list, read, delete] }
+      - { do: nights, count: 1 }
+
+- id: old-backups-named/by-recover
+  says: Recover does not name the earlier prefix whose backups have the secret.
+  history:
+    site: kubernetes
+    seed: 1
+    setup:
+      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: write, engine: secret, count: 3 }
+      - { do: backUp }
+      - { do: deleteSecret }
+      - { do: changePrefix }
+      - { do: recover }
+
+- id: backups-resume/not-retried
+  says: A nightly backup that an outage has cost is not tried again.
+  history:
+    site: kubernetes
+    seed: 1
+    setup:
+      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: storeOutage }
+      - { do: nights, count: 1 }
+      - { do: repairStore }
+      - { do: wait, minutes: 180 }
+
+- id: no-busy-loop/writes
+  says: With a backup from the future and a lost volume, the operator creates and deletes its inventory Job without end.
+  history:
+    site: kubernetes
+    seed: 1
+    setup:
+      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: backUpWithWrongClock, hours: 8760 }
+      - { do: loseVolume, member: 0 }
+      - { do: nights, count: 1 }
+
+- id: reaches-health/DataMissing
+  says: When the volumes are lost, no command that status prints leads back.
+  history:
+    site: kubernetes
+    seed: 186
+    setup:
+      {
+        members: 1,
+        retention: { monthly: 12 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: true,
+        isLarge: true,
+      }
+    steps:
+      - { do: loseVolume, member: 0 }
+
+- id: reaches-health/kept-disks
+  says: Kept disks do not start again after the namespace is lost.
+  history:
+    site: kubernetes
+    seed: 45
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 3 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: loseNamespace, keepsVolumes: true, loadsKey: later }
+
+- id: reaches-health/MembersMissing
+  says: After a second loss of the namespace, members on kept disks never join, and no printed command helps.
+  history:
+    site: kubernetes
+    seed: 26
+    setup:
+      {
+        members: 3,
+        retention: { maxAgeDays: 2 },
+        hasCopy: true,
+        isVersioned: true,
+        isPrepared: false,
+        isLarge: true,
+      }
+    steps:
+      - { do: loseNamespace, keepsVolumes: true, loadsKey: before }
+      - { do: damageSnapshot, row: 1 }
+      - { do: verifyAll, asRoutine: false }
+      - { do: loseNamespace, keepsVolumes: false, loadsKey: after }
+
+- id: reaches-health/Undecided
+  says: After two losses of the namespace, the printed commands never end the hold for a predecessor's backups.
+  history:
+    site: kubernetes
+    seed: 61
+    setup:
+      {
+        members: 1,
+        retention: { monthly: 12 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: true,
+      }
+    steps:
+      - { do: loseNamespace, keepsVolumes: false, loadsKey: later }
+      - { do: changePrefix }
+      - { do: loseNamespace, keepsVolumes: false, loadsKey: after }
+
+- id: reaches-health/Vanished
+  says: After a listing has ended early and the bucket was moved, backups stay reported as vanished.
+  history:
+    site: kubernetes
+    seed: 90
+    setup:
+      {
+        members: 3,
+        retention: { maxAgeDays: 2 },
+        hasCopy: true,
+        isVersioned: true,
+        isPrepared: false,
+        isLarge: true,
+      }
+    steps:
+      - { do: backUp }
+      - { do: setRetention, retention: { maxCount: 2, monthly: 3 } }
+      - { do: listingEndsEarly }
+      - { do: backUp }
+      - { do: backUp }
+      - { do: backUp }
+      - { do: moveBucket }

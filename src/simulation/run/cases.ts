@@ -32,6 +32,7 @@ const casesSchema = z.array(
         hasCopy: z.boolean(),
         isVersioned: z.boolean(),
         isPrepared: z.boolean(),
+        isLarge: z.boolean(),
       }),
       steps: z.array(z.looseObject({ do: z.string() })),
     }),

@@ -1,0 +1,101 @@
+import { mkdir, writeFile } from 'node:fs/promises';
+import { parseArgs } from 'node:util';
+import { RELEASES } from '../integration/released/releases.ts';
+import { ReleasedSource } from '../integration/released/source.ts';
+import { parseDuration } from '../src/base/units.ts';
+import { STEP_KINDS } from '../src/simulation/history/history.ts';
+import { loadPrograms, type Programs } from '../src/simulation/programs/programs.ts';
+import { type Case, formatCases, LISTS, readCases } from '../src/simulation/run/cases.ts';
+import { play } from '../src/simulation/run/play.ts';
+import { type Finding, search, type SearchOptions } from '../src/simulation/run/search.ts';
+import { shrink } from '../src/simulation/run/shrink.ts';
+import { script } from './script.ts';
+import { describeFindings, describeReach, describeTotals } from './simulation/summary.ts';
+
+const FOLDER = 'test-results/violations';
+/** Make passes a variable that is not set as an empty value. */
+const TEXT = { type: 'string', default: '' } as const;
+const OPTIONS = { seed: TEXT, duration: TEXT, histories: TEXT, site: TEXT, replay: TEXT, verbose: TEXT };
+type Given = Readonly<Record<keyof typeof OPTIONS, string>>;
+
+const print = (...lines: readonly string[]): void => void process.stdout.write(`${lines.join('\n')}\n`);
+
+async function loadAllPrograms(): Promise<Programs> {
+  await using sources = new AsyncDisposableStack();
+  const folders = new Map<string, string>();
+  for (const release of RELEASES)
+    folders.set(release.commit, sources.use(await ReleasedSource.of(release, 'src', 'package.json')).folder);
+  return await loadPrograms(folders);
+}
+
+function wholeNumber(name: string, text: string): number | undefined {
+  if (!/^\d{0,9}$/.test(text))
+    throw new Error(`${name} is ${text}. Give a whole number of at most nine digits.`);
+  return text === '' ? undefined : Number(text);
+}
+
+function searchOptions({ seed, duration, histories, site }: Given): SearchOptions {
+  if (site !== '' && !Object.hasOwn(STEP_KINDS, site))
+    throw new Error(
+      `SITE is ${site}. Give ${Object.keys(STEP_KINDS).join(' or ')}, or leave it out for both.`,
+    );
+  return {
+    firstSeed: wholeNumber('SEED', seed) ?? Date.now() % 1e9,
+    histories: wholeNumber('HISTORIES', histories) ?? Infinity,
+    milliseconds:
+      duration === '' && histories !== '' ? Infinity : parseDuration(duration || '1m', 'DURATION'),
+    site: (site || undefined) as SearchOptions['site'],
+  };
+}
+
+/** Searches, and shrinks each violation that is not known. */
+async function searchAndShrink(options: SearchOptions): Promise<void> {
+  const known = new Set(readCases(LISTS.known).map(({ id }) => id));
+  const programs = await loadAllPrograms();
+  const before = process.cpuUsage();
+  const result = await search(programs, options);
+  const { user, system } = process.cpuUsage(before);
+  print(...describeReach(result), ...describeFindings(result, known));
+  const unknown = [...result.findings.values()].filter(({ violation }) => !known.has(violation.id));
+  for (const finding of unknown) await report(programs, finding);
+  print(describeTotals(result, options.firstSeed, (user + system) / 1e6));
+  if (unknown.length > 0) process.exitCode = 1;
+}
+
+async function report(
+  programs: Programs,
+  { violation: { id, says }, history: long }: Finding,
+): Promise<void> {
+  const history = await shrink(programs, long, id);
+  const { story, violations } = await play(programs, history, { until: id });
+  const path = `${FOLDER}/${id.replaceAll('/', '-')}.yaml`;
+  await mkdir(FOLDER, { recursive: true });
+  await writeFile(path, formatCases([{ id, says: violations.at(-1)?.says ?? says, history }]));
+  print(`NEW ${id}`, ...story, `Replay it: make simulate REPLAY=${path}`, '');
+}
+
+/** The cases of a list by its name, of an ID, or of a file. */
+function casesOf(name: string): Case[] {
+  if (name === 'known' || name === 'fixed') return readCases(LISTS[name]);
+  if (name.endsWith('.yaml')) return readCases(name);
+  const cases = Object.values(LISTS).flatMap((path) => readCases(path).filter(({ id }) => id === name));
+  if (cases.length > 0) return cases;
+  throw new Error(
+    `REPLAY is ${name}. Give known, fixed, the ID of a violation in those lists, or a .yaml file of cases.`,
+  );
+}
+
+/** Prints the story of each case, and whether its violation occurs. */
+async function replay(cases: readonly Case[], isVerbose: boolean): Promise<void> {
+  const programs = await loadAllPrograms();
+  for (const { id, history } of cases) {
+    const { story, violations } = await play(programs, history, { until: id, isVerbose });
+    print(...story, `${violations.some((one) => one.id === id) ? 'OCCURS' : 'GONE'} ${id}`, '');
+  }
+}
+
+await script(async () => {
+  const { values } = parseArgs({ options: OPTIONS });
+  if (values.replay === '') await searchAndShrink(searchOptions(values));
+  else await replay(casesOf(values.replay), values.verbose !== '');
+});
