@@ -26,6 +26,8 @@ export interface Launch {
 export const KILLED = 137;
 
 const DEFAULT_LATENCY = 4;
+/** Milliseconds. A daemon that waits no longer is at work: a jump of the clock would end that work at its deadline. */
+const SHORT_PAUSE = 1_000;
 
 /** One process: its timers, requests and output. Once it has ended, nothing that it began continues. */
 export class SimulatedProcess {
@@ -60,7 +62,11 @@ export class SimulatedProcess {
   }
 
   /** Sets a timer, and returns a function that cancels it. */
-  after(milliseconds: number, run: () => void, mayBeLate = this.launch.isDaemon): () => void {
+  after(
+    milliseconds: number,
+    run: () => void,
+    mayBeLate = this.launch.isDaemon && milliseconds > SHORT_PAUSE,
+  ): () => void {
     if (this.hasEnded) return () => undefined;
     const fire = (): void => {
       this.#cleanups.delete(cancel);
