@@ -548,3 +548,37 @@
       - { do: backUp }
       - { do: backUp }
       - { do: moveBucket }
+
+- id: reaches-health/MemberStuck
+  says: On kept disks of three members, a rotation of the seal key leaves a member stuck, and no printed command helps.
+  history:
+    site: kubernetes
+    seed: 391
+    setup:
+      {
+        members: 3,
+        retention: { monthly: 12 },
+        hasCopy: false,
+        isVersioned: true,
+        isPrepared: false,
+        isLarge: true,
+      }
+    steps:
+      - { do: loseNamespace, keepsVolumes: true, loadsKey: after }
+      - { do: createAgain }
+      - { do: rotateKey, mislaysFile: true }
+
+- id: reaches-health/no-condition
+  says: A copy fails for an old damaged backup on each run, and no printed command ends that.
+  history:
+    site: kubernetes
+    seed: 379
+    setup: { members: 1, retention: {}, hasCopy: true, isVersioned: true, isPrepared: true, isLarge: false }
+    steps:
+      - { do: backUp }
+      - { do: damageSnapshot, row: -1 }
+      - { do: backUp }
+      - { do: verifyAll, asRoutine: false }
+      - { do: cacheLags, kind: Pod, seconds: 2 }
+      - { do: followStatus, line: 1 }
+      - { do: backUp }
