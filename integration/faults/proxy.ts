@@ -37,6 +37,8 @@ export interface Fault {
   readonly request?: BodyFault;
   /** Happens to the server's response. */
   readonly response?: BodyFault;
+  /** Replace those of the server's response. Names are in lower case. */
+  readonly responseHeaders?: http.IncomingHttpHeaders;
   /** Is sent instead of the response of the server, which never sees the request. */
   readonly respondWith?: {
     readonly status: number;
@@ -112,6 +114,7 @@ export class FaultProxy implements AsyncDisposable {
       }
       if (fault.query) request.url = withQuery(request.url ?? '/', fault.query);
       const upstream = await this.#pass(request, seen, { fault: fault.request, signal: gone.signal });
+      Object.assign(upstream.headers, fault.responseHeaders);
       await giveBack(upstream, response, { seen, fault: fault.response, signal: gone.signal });
     } catch {
       response.destroy();

@@ -404,3 +404,22 @@
       - { do: backUp }
       - { do: restore, row: 2, onTerminal: true, fromCopy: false, diesAfter: 0 }
       - { do: write, engine: secret, count: 1 }
+
+- id: green-backup/unlisted
+  says: A backup reports success, although no listing shows it.
+  history:
+    site: servers
+    seed: 149
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 1 },
+        hasCopy: false,
+        isVersioned: true,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: listingEndsEarly }
+      - { do: weeks, count: 2 }
+      - { do: backUp }

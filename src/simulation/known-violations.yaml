@@ -235,25 +235,6 @@
       - { do: write, engine: secret, count: 12 }
       - { do: weeks, count: 2 }
 
-- id: green-backup/unlisted
-  says: A backup reports success, although no listing shows it.
-  history:
-    site: servers
-    seed: 149
-    setup:
-      {
-        members: 1,
-        retention: { maxCount: 1 },
-        hasCopy: false,
-        isVersioned: true,
-        isPrepared: false,
-        isLarge: false,
-      }
-    steps:
-      - { do: listingEndsEarly }
-      - { do: weeks, count: 2 }
-      - { do: backUp }
-
 - id: green-backup/vanished-backups
   says: A backup reports success, although all earlier snapshots have vanished.
   history:

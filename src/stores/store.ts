@@ -25,6 +25,8 @@ export interface ObjectStore extends AsyncDisposable {
   readonly parallel: { readonly parts: number; readonly because?: string };
   /** Only S3 has them. */
   readonly versions?: Versions;
+  /** For people: why this store would one day list only a part of a folder. Known after the first requests. */
+  readonly listingLimit?: string | undefined;
   /** Of a view of a bucket's past: the bucket as it is now. */
   readonly live?: ObjectStore;
 

@@ -46,6 +46,32 @@ test('a clock that is ahead makes no backup too old, and no upload abandoned', a
   expect(done).toMatchObject({ deleted: [old.key], swept: [] });
 });
 
+test.concurrent(
+  'a run whose backup is not listed fails, deletes nothing, and reports no inventory',
+  async () => {
+    const [old, newer, made] = [backup(3 * DAY), backup(DAY), backup(0)];
+    const store = storeWith(old, newer, made);
+    const listed = store.bucket.listing('').filter(({ key }) => key < made.key);
+    jest.spyOn(store.bucket, 'listing').mockReturnValue(listed);
+    const done = await maintain(store, made, { policy: ONE });
+    expect(done).toMatchObject({ deleted: [], failure: { code: 'store-failed' } });
+    expect(done.inventory).toBeUndefined();
+  },
+);
+
+test('a run waits for a listing that lags', async () => {
+  const [old, made] = [backup(DAY), backup(0)];
+  const store = storeWith(old, made);
+  jest.spyOn(store.bucket, 'listing').mockReturnValueOnce([]);
+  const done = await maintain(store, made);
+  expect([done.failure, done.inventory?.count]).toEqual([undefined, 2]);
+});
+
+test('a run succeeds if a later one has already deleted its backup', async () => {
+  const [made, later] = [backup(1_000), backup(0)];
+  expect((await maintain(storeWith(later), made)).failure).toBeUndefined();
+});
+
 test('only uploads of our own backups are aborted, however old those of others are', async () => {
   const [made, { key }] = [backup(0), backup(9 * DAY)];
   const store = storeWith(made);

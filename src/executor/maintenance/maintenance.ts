@@ -8,6 +8,7 @@ import { endOfAges, type Catalogue } from '../repository/catalogue.ts';
 import type { Changes } from '../repository/changes.ts';
 import { newestOf, summarizeBackups } from '../repository/inventory.ts';
 import type { Repository } from '../repository/repository.ts';
+import { Unlisted } from '../repository/unlisted.ts';
 import { adoptOrphans } from './adopt-orphans.ts';
 import { applyPlan, isOnlyProtected } from './apply-plan.ts';
 import { planFor } from './plan.ts';
@@ -45,11 +46,14 @@ export interface MaintenanceResult extends Pick<RetentionPlan, 'holdsAll'> {
   readonly recent?: readonly ReportedBackup[];
   /** Missing permissions and invalid objects. These are no failures. */
   readonly notes: readonly string[];
-  /** What failed. It does not affect the backup itself. */
+  /** What failed. The backup can still be restored by its key. */
   readonly failure?: Failure;
 }
 
-/** Adopts orphans, applies retention and aborts stale uploads. Never rejects, since the backup itself has succeeded. */
+/**
+ * Looks for the new backup in the listing, adopts orphans, applies retention and aborts stale uploads. Never rejects, since the
+ * backup itself has succeeded.
+ */
 export async function runMaintenance(input: MaintenanceInput): Promise<MaintenanceResult> {
   const done: Record<'deleted' | 'adopted' | 'swept' | 'notes', string[]> = {
     deleted: [],
@@ -75,6 +79,7 @@ export async function runMaintenance(input: MaintenanceInput): Promise<Maintenan
       const isFine = isOnlyProtected(cause) || !isNeeded();
       if (cause.code === 'store-forbidden' && isFine)
         done.notes.push(`${name}: not permitted (${cause.message})`);
+      else if (cause instanceof Unlisted) failures.unshift(cause);
       else failures.push(retentionFailure(name, cause));
     }
   };
@@ -83,7 +88,7 @@ export async function runMaintenance(input: MaintenanceInput): Promise<Maintenan
   let end = now;
 
   const retain = async (): Promise<void> => {
-    catalogue = await repository.list(signal);
+    catalogue = await repository.listAfterStoring(made.key, signal);
     // Awaited last, so that its requests add no time.
     changes = repository.readChanges(now, signal);
     end = endOfAges(catalogue, now);
@@ -103,6 +108,7 @@ export async function runMaintenance(input: MaintenanceInput): Promise<Maintenan
     );
   };
   await step('retention', retain, isGrowing);
+  if (done.deleted.length > 0) await step('listing', () => repository.requireStillListed(made.key, signal));
   if (catalogue !== undefined)
     done.notes.push(...(await updateIndex(repository, catalogue, done.deleted, signal)));
   await step('abandoned uploads', async () => {

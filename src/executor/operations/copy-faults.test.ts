@@ -274,3 +274,9 @@ test('a copy notes a record of a restore that cannot be read', async () => {
     expect.stringContaining('may lack the restored backup'),
   ]);
 });
+
+test.concurrent('a copy that the destination does not list fails', async () => {
+  const { to, copy } = await stores(3);
+  jest.spyOn(to.bucket, 'listing').mockReturnValue([]);
+  await expect(copy()).rejects.toMatchObject({ code: 'store-failed' });
+});

@@ -98,7 +98,10 @@ async function listCompleted(
   { copied, isUnchanged }: Copied,
 ): Promise<{ readonly catalogue: Catalogue; readonly notes: readonly string[] }> {
   const { destination, from, prefix, signal } = run;
-  const catalogue = isUnchanged ? run.to : await destination.list(signal);
+  const newest = copied.toSorted().at(-1);
+  const list = (): Promise<Catalogue> =>
+    newest === undefined ? destination.list(signal) : destination.listAfterStoring(newest, signal);
+  const catalogue = isUnchanged ? run.to : await list();
   const made = madeIn(run, catalogue, copied);
   if (made === undefined) return { catalogue, notes: [] };
   const inSource = new Set([...from.backups, ...from.unusable].map(({ key }) => keyBelow(prefix, key)));

@@ -1,5 +1,6 @@
 import { asFailure, type Failure } from '../../base/failure.ts';
 import type { Permission } from '../repository/permissions.ts';
+import { Unlisted } from '../repository/unlisted.ts';
 
 /** The result of one check. */
 export interface Finding extends Check {
@@ -23,8 +24,8 @@ export async function runCheck(check: Check, test: () => Promise<string>): Promi
     return { ...check, ok: true, description: await test() };
   } catch (error) {
     const failure = asFailure(error);
-    // With a wrong setting, backups would go where they are never found.
-    const optional = check.optional && failure.code !== 'config';
+    // In both cases, backups would go where they are never found.
+    const optional = check.optional && failure.code !== 'config' && !(failure instanceof Unlisted);
     return { ...check, ok: false, optional, description: failure.message, failure };
   }
 }

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
-import { Failure } from '../../base/failure.ts';
 import { checkPrefix } from '../../snapshot/keys.ts';
-import type { ObjectStore } from '../../stores/store.ts';
+import type { ObjectInfo, ObjectStore } from '../../stores/store.ts';
+import { listUntilShown } from './unlisted.ts';
 
 /** The permissions on a store that a backup uses, in the order in which they are tested. Only `write` is required. */
 export const PERMISSIONS = ['write', 'abort', 'read', 'list', 'delete'] as const;
@@ -33,13 +33,19 @@ export function permissionTests(store: ObjectStore, prefix: string, signal: Abor
       return `${bytes} bytes`;
     },
     list: async () => {
-      for await (const object of store.list(key, signal))
-        if (object.key === key) return 'the object is in the list';
-      throw new Failure('store-failed', 'the object just written is not in the list');
+      // The whole folder, as a backup lists it. The object sorts after all backups.
+      await listUntilShown(key, () => findIn(store.list(prefix, signal), key), signal);
+      const limit = store.listingLimit === undefined ? '' : `. ${store.listingLimit}`;
+      return `the object is in the list${limit}`;
     },
     delete: async () => {
       await store.delete(key, signal);
       return store.versions?.isSeen === true ? 'a delete marker hides the object' : 'the object is gone';
     },
   };
+}
+
+async function findIn(objects: AsyncIterable<ObjectInfo>, key: string): Promise<ObjectInfo | undefined> {
+  for await (const object of objects) if (object.key === key) return object;
+  return undefined;
 }

@@ -30,6 +30,7 @@ import { permissionTests, type PermissionTests } from './permissions.ts';
 import { deleteLeftovers, writePruneRecord } from './prune-record.ts';
 import { sidecarKey, type Sidecar } from './sidecars.ts';
 import { ignoreRefusal, readText } from './small-objects.ts';
+import { listWithBackup } from './unlisted.ts';
 
 /**
  * How much of a snapshot {@link Repository.check} reads: all of it, its start, or its start unless that has passed before and the
@@ -192,7 +193,27 @@ export class Repository implements AsyncDisposable {
 
   /** Lists the backups. Manifests come from the index where it has them, except the newest. */
   async list(signal: AbortSignal): Promise<Catalogue> {
-    const listing = await this.#list(signal);
+    return this.#catalogueOf(await listObjects(this.#store, this.prefix, signal), signal);
+  }
+
+  /**
+   * Like {@link list}, after a backup was stored.
+   * @throws {Unlisted} if the listing lacks that backup
+   */
+  async listAfterStoring(key: string, signal: AbortSignal): Promise<Catalogue> {
+    return this.#catalogueOf(await listWithBackup(this.#store, key, signal), signal);
+  }
+
+  /**
+   * Checks that a backup is still listed after deletions. Delete markers can end a listing early.
+   * @throws {Unlisted}
+   */
+  async requireStillListed(key: string, signal: AbortSignal): Promise<void> {
+    if (this.#store.versions?.isSeen === true) await listWithBackup(this.#store, key, signal);
+  }
+
+  async #catalogueOf(listing: Listing, signal: AbortSignal): Promise<Catalogue> {
+    await this.#remember(listing, signal);
     const newest = listing.manifests.slice(-1).map(({ key }) => key);
     await this.#index.confirm(newest, signal);
     return readCatalogue(listing, {
@@ -203,10 +224,10 @@ export class Repository implements AsyncDisposable {
     });
   }
 
-  async #list(signal: AbortSignal): Promise<Listing> {
-    this.#listing = await listObjects(this.#store, this.prefix, signal);
-    await this.#index.update(this.#listing, signal);
-    return this.#listing;
+  async #remember(listing: Listing, signal: AbortSignal): Promise<Listing> {
+    this.#listing = listing;
+    await this.#index.update(listing, signal);
+    return listing;
   }
 
   /** The manifests of the snapshots that `matches` accepts, newest first. After a listing, only the last hours are listed again. */
@@ -218,7 +239,7 @@ export class Repository implements AsyncDisposable {
     const recent = this.prefix + timePrefix(new Date(now.getTime() - RECENT), now);
     const listings =
       this.#listing === undefined
-        ? [await this.#list(signal)]
+        ? [await this.#remember(await listObjects(this.#store, this.prefix, signal), signal)]
         : [this.#listing, await listObjects(this.#store, recent, signal)];
     const keys = new Set(listings.flatMap(({ snapshots }) => snapshots.map(({ key }) => key)));
     for (const key of [...keys].sort().reverse()) {

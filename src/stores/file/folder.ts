@@ -66,7 +66,12 @@ export class Folder {
 
   async *#below(parent: string, prefix: string): AsyncGenerator<Entry> {
     const folder = join(this.root, parent);
+    // Writes follow links, so a listing follows those on the way to its prefix. Any other link could lead in a circle.
+    const isOnTheWay = (entry: Dirent): boolean => prefix.startsWith(`${parent}${entry.name}/`);
     const found = (await this.#read(folder))
+      .filter(
+        (entry) => entry.isFile() || entry.isDirectory() || (entry.isSymbolicLink() && isOnTheWay(entry)),
+      )
       .filter((entry) => !(parent === '' && OF_THE_VOLUME.has(entry.name)))
       .map((entry) => describe(entry, parent))
       .filter(({ key, isFolder }) => key.startsWith(prefix) || (isFolder && prefix.startsWith(key)))
@@ -79,8 +84,7 @@ export class Folder {
 
   async #read(folder: string): Promise<Dirent[]> {
     try {
-      const entries = await readdir(folder, { withFileTypes: true });
-      return entries.filter((entry) => entry.isFile() || entry.isDirectory());
+      return await readdir(folder, { withFileTypes: true });
     } catch (error) {
       // Removed in the meantime.
       if (codeOf(error) === 'ENOENT') return [];
@@ -94,7 +98,7 @@ function describe(
   parent: string,
 ): { name: string; key: string; order: Buffer; partial: boolean; isFolder: boolean } {
   const { name } = entry;
-  const isFolder = entry.isDirectory();
+  const isFolder = !entry.isFile();
   const wanted = isFolder ? undefined : PARTIAL.exec(name)?.[1];
   // With its slash, a folder is sorted like the keys in it.
   const key = `${parent}${wanted ?? name}${isFolder ? '/' : ''}`;

@@ -9,6 +9,7 @@ import type { StoreContext } from '../common/transport.ts';
 import { s3Credentials } from './credentials.ts';
 import { encryptionFailure, encryptionOf, type Encryption } from './encryption.ts';
 import { ignoreForbidden, s3Dialect, statusOf } from './failure.ts';
+import { watchForSeaweedFs } from './seaweedfs.ts';
 
 /** A request that makes an object. */
 export interface Making<T> {
@@ -22,6 +23,8 @@ export interface Making<T> {
 export class S3Requests extends Requests {
   readonly client: S3Client;
   readonly bucket: string;
+  /** Whether a response so far has come from SeaweedFS. */
+  isSeaweedFs = false;
   readonly #secure: boolean;
   readonly #encryption: Encryption;
 
@@ -53,6 +56,7 @@ export class S3Requests extends Requests {
     });
     for (const plugin of [tryOnce, addTargetOptions(target), signPartsWithoutContent, refuseWebPages])
       this.client.middlewareStack.use(plugin);
+    watchForSeaweedFs(this.client, () => (this.isSeaweedFs = true));
   }
 
   /** A part in the form that costs least: over TLS in slices, else in one piece (measured: a fifth of the CPU either way). */

@@ -5,6 +5,7 @@ import {
   ListPartsCommand,
   PutObjectCommand,
   type ListMultipartUploadsCommandOutput,
+  type ListObjectsV2CommandInput,
   type ListObjectsV2CommandOutput,
   type MultipartUpload,
 } from '@aws-sdk/client-s3';
@@ -20,6 +21,7 @@ import { S3Requests } from './client.ts';
 import type { Encryption } from './encryption.ts';
 import { blameStorageClass, ignoreForbidden, statusOf } from './failure.ts';
 import { infoOf, readObject } from './objects.ts';
+import { LARGE_PAGE, LISTING_LIMIT } from './seaweedfs.ts';
 import { abortMultipart, S3Upload, type Multipart } from './upload.ts';
 import { S3Versions } from './versions.ts';
 
@@ -51,6 +53,10 @@ export class S3Store implements ObjectStore {
       URL.parse(target.endpoint ?? '')?.hostname.startsWith(`${target.bucket}.`) ?? false;
     this.location = this.#requests.location;
     this.parallel = { parts: target.concurrency };
+  }
+
+  get listingLimit(): string | undefined {
+    return this.#requests.isSeaweedFs && this.versions.isSeen === true ? LISTING_LIMIT : undefined;
   }
 
   async begin(key: string, signal: AbortSignal): Promise<Upload> {
@@ -114,16 +120,9 @@ export class S3Store implements ObjectStore {
   }
 
   async *list(prefix: string, signal: AbortSignal): AsyncGenerator<ObjectInfo> {
-    const query = { Bucket: this.#requests.bucket, Prefix: prefix };
     let ContinuationToken: string | undefined;
     do {
-      const page: ListObjectsV2CommandOutput = await this.#requests.run(
-        { permission: 's3:ListBucket', signal },
-        () =>
-          this.#requests.client.send(new ListObjectsV2Command({ ...query, ContinuationToken }), {
-            abortSignal: signal,
-          }),
-      );
+      const page = await this.#page({ Prefix: prefix, ContinuationToken }, signal);
       ContinuationToken = this.#nextToken(page, ContinuationToken);
       for (const object of page.Contents ?? []) yield infoOf(object);
     } while (ContinuationToken);
@@ -185,6 +184,21 @@ export class S3Store implements ObjectStore {
     if (!this.#endpointInDoubt) return;
     await this.list(key, signal).next().catch(ignoreForbidden);
     this.#endpointInDoubt = false;
+  }
+
+  async #page(
+    query: Pick<ListObjectsV2CommandInput, 'Prefix' | 'ContinuationToken'>,
+    signal: AbortSignal,
+  ): Promise<ListObjectsV2CommandOutput> {
+    const requests = this.#requests;
+    const { isSeaweedFs, bucket: Bucket } = requests;
+    const input = { Bucket, ...query, ...(isSeaweedFs && { MaxKeys: LARGE_PAGE }) };
+    const page = await requests.run({ permission: 's3:ListBucket', signal }, () =>
+      requests.client.send(new ListObjectsV2Command(input), { abortSignal: signal }),
+    );
+    // If only this response has shown what the store is, the page may have ended early.
+    const isInDoubt = requests.isSeaweedFs && !isSeaweedFs && page.IsTruncated !== true;
+    return isInDoubt ? this.#page(query, signal) : page;
   }
 
   /** The token of the next page; undefined after the last. An incomplete list would hide the newest backups, so it fails. */

@@ -12,6 +12,7 @@ import { isMarker } from '../versions.ts';
 import type { S3Requests } from './client.ts';
 import { isUnknownFeature, statusOf } from './failure.ts';
 import { infoOf, readObject } from './objects.ts';
+import { beforeRelatedKeys } from './seaweedfs.ts';
 
 const READ_VERSIONING = 's3:GetBucketVersioning';
 const READ_LOCK = 's3:GetBucketObjectLockConfiguration';
@@ -45,14 +46,17 @@ export class S3Versions implements Versions {
   }
 
   async list(prefix: string, signal: AbortSignal): Promise<Histories> {
-    const entries: Entry[] = [];
+    // Pages may overlap.
+    const found = new Map<string, Entry>();
+    const add = (entry: Entry): unknown => found.set(`${entry.id} ${entry.key}`, entry);
     for (let marker: Marker | undefined = {}; marker !== undefined;) {
       const page = await this.#page({ Prefix: prefix, ...marker }, signal);
       const { Versions = [], DeleteMarkers = [] } = page;
-      for (const each of Versions) entries.push({ ...entryOf(each), etag: each.ETag ?? '' });
-      for (const each of DeleteMarkers) entries.push(entryOf(each));
+      for (const each of Versions) add({ ...entryOf(each), etag: each.ETag ?? '' });
+      for (const each of DeleteMarkers) add(entryOf(each));
       marker = this.#nextMarker(page, marker);
     }
+    const entries = [...found.values()];
     for (const { id } of entries) this.observe(id);
     // S3 lists the newest first. Its times are whole seconds, so the sort has to keep that order.
     return Map.groupBy(entries.reverse().sort(byAge), ({ key }) => key);
@@ -118,6 +122,8 @@ export class S3Versions implements Versions {
   #nextMarker(page: Page, previous: Marker): Marker | undefined {
     const { IsTruncated, NextKeyMarker: KeyMarker, NextVersionIdMarker: VersionIdMarker } = page;
     if (IsTruncated !== true) return undefined;
+    const earlier = this.#requests.isSeaweedFs ? beforeRelatedKeys(KeyMarker ?? '') : '';
+    if (earlier !== KeyMarker && earlier > (previous.KeyMarker ?? '')) return { KeyMarker: earlier };
     const isSame = KeyMarker === previous.KeyMarker && VersionIdMarker === previous.VersionIdMarker;
     if (KeyMarker && !isSame) return { KeyMarker, ...(VersionIdMarker && { VersionIdMarker }) };
     const problem = 'the list of versions is truncated, and the store does not name its next page';

@@ -1,0 +1,33 @@
+import type { S3Client } from '@aws-sdk/client-s3';
+
+/**
+ * Keys to ask for in one page. Before 4.39, SeaweedFS counts deleted keys against the page, and then reports that the list is
+ * complete. It accepts pages of up to 65,533 keys; other stores refuse more than 1,000.
+ */
+export const LARGE_PAGE = 65_000;
+
+/** What remains of that fault. */
+export const LISTING_LIMIT =
+  'Before 4.39, SeaweedFS with versions lists only 65,000 keys of a folder, deleted ones included: ' +
+  'about three years of hourly backups. Upgrade it before then';
+
+/**
+ * Where to continue a list of versions that ended at a key. SeaweedFS finds `a.snap.json` before `a.snap`, but continues after the
+ * last key in order, so it skips `a.snap` if a page ends between them. The next page has to begin before both.
+ */
+export function beforeRelatedKeys(key: string): string {
+  return key.replace(/\.snap\.[^/]+$/, '');
+}
+
+/** Calls `found` for each response that names SeaweedFS as its server. */
+export function watchForSeaweedFs(client: S3Client, found: () => void): void {
+  client.middlewareStack.add(
+    (next) => async (args) => {
+      const result = await next(args);
+      const { headers } = result.response as { readonly headers: Readonly<Record<string, string>> };
+      if (headers['server']?.startsWith('SeaweedFS') === true) found();
+      return result;
+    },
+    { step: 'deserialize', name: 'watchForSeaweedFs', priority: 'low' },
+  );
+}
