@@ -423,3 +423,14 @@
       - { do: listingEndsEarly }
       - { do: weeks, count: 2 }
       - { do: backUp }
+
+- id: green-status/no-backup-after-start
+  says: After a start of the operator, status is healthy with an empty bucket.
+  history:
+    site: kubernetes
+    seed: 1
+    setup:
+      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: lifecycleRule, days: 0, onlyLarge: false }
+      - { do: restartOperator }

@@ -303,17 +303,6 @@
       - { do: loseNamespace, keepsVolumes: false, loadsKey: before }
       - { do: backUp }
 
-- id: green-status/no-backup-after-start
-  says: After a start of the operator, status is healthy with an empty bucket.
-  history:
-    site: kubernetes
-    seed: 1
-    setup:
-      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
-    steps:
-      - { do: lifecycleRule, days: 0, onlyLarge: false }
-      - { do: restartOperator }
-
 - id: green-status/leaked-key
   says: A key file that is found late leaves the data under the leaked key, and status is healthy.
   history:

@@ -30,6 +30,7 @@ export function requeueAfter(
     status.awaitsFirstLogin === true ? FIRST_LOGIN_INTERVAL : RESYNC_INTERVAL,
     done.rotation?.requeueAfter ?? RESYNC_INTERVAL,
     backups.needsPolling ? RECHECK_INTERVAL : RESYNC_INTERVAL,
+    backups.requeueAfter ?? RESYNC_INTERVAL,
     observed.running && done.members
       ? forMembers(observed.running, done.members, status)
       : forUntouched(observed.members),

@@ -18,7 +18,7 @@ import type { TokenIssuerReader } from './token-issuer.ts';
 type Cache<T extends KubeObject> = Pick<Informer<T>, 'get' | 'list'>;
 
 /** The part of the operator that cannot write: no applier, no events, and a client that only reads. */
-export interface ReadOperator extends Pick<Operator, 'settings' | 'log' | 'now'> {
+export interface ReadOperator extends Pick<Operator, 'settings' | 'log' | 'now' | 'started'> {
   readonly client: Pick<KubeClient, 'get' | 'list'>;
   readonly restores: Cache<OpenBaoRestore>;
   readonly statefulSets: Cache<StatefulSet>;
@@ -47,4 +47,6 @@ export interface Operator {
   readonly tokenIssuer: TokenIssuerReader;
   readonly log: Logger;
   readonly now: () => Date;
+  /** When this process started. */
+  readonly started: Date;
 }

@@ -104,6 +104,7 @@ export async function runOperator(env: NodeJS.ProcessEnv, log: Logger, signal: A
     connect: (target) => new OpenBaoClient(operator, target),
     tokenIssuer: new TokenIssuerReader(client, () => new Date()),
     now: () => new Date(),
+    started: new Date(),
   };
   registerClusterMetrics(metrics.registry, () => clusters.list(), operator.now);
   let synced = false;

@@ -128,6 +128,7 @@ export class OperatorFixture extends ApiFixture {
       log: pino({ level: 'silent' }),
       tokenIssuer: new TokenIssuerReader(client, () => NOW),
       now: () => new Date(clock.now()),
+      started: new Date(0),
     } as unknown as Operator;
     this.now = () => this.operator.now();
     this.afterWrite = ({ kind, name }) => {

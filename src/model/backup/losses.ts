@@ -14,17 +14,18 @@ const MAX_SKEW = 10_000;
 /**
  * Whether to list the bucket again. An empty one has nothing to lose, and credentials that may not list leave no count.
  * @param requested value of the annotation {@link LIST_BACKUPS}
+ * @param isStale whether the last listing no longer counts, however recent it is
  */
 export function isListingDue(
   { count, listedTime, unusable }: BackupStatus,
   now: Date,
-  requested = '',
+  { requested = '', isStale }: { readonly requested: string | undefined; readonly isStale: boolean },
 ): boolean {
   const listed = listedTime === undefined ? -Infinity : Date.parse(listedTime);
   const request = Date.parse(requested);
   if (listed < request && request <= now.getTime() + MAX_SKEW) return true;
   if (count === undefined || (count === 0 && unusable === undefined)) return false;
-  return now.getTime() - listed >= LIST_INTERVAL;
+  return isStale || now.getTime() - listed >= LIST_INTERVAL;
 }
 
 /** Whether a run failed because the backup that it wanted to read, or the bucket, does not exist. */

@@ -175,7 +175,15 @@ describe('a listing starts at once, and only once,', () => {
     return bao.change({ metadata: { annotations: { [LIST_BACKUPS]: time } } });
   };
 
+  const restarted = async (bao: Fixture) => {
+    await bao.after(1);
+    Object.assign(bao.kube.operator, { started: bao.kube.operator.now() });
+    expect(await bao.kube.reconcile('bao')).toBeLessThanOrEqual(3 * 60_000);
+    await bao.after(3);
+  };
+
   test.each([
+    ['the operator has started again', restarted],
     ['a restore finds no backup', failed('object-missing')],
     ['a restore finds no bucket', failed('bucket-missing')],
     ['the annotation requests it', requested(0)],

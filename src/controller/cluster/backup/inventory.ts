@@ -1,3 +1,4 @@
+import { crc32 } from 'node:zlib';
 import type { Finding } from '../../../kube/conditions.ts';
 import type { Job } from '../../../kube/kinds.ts';
 import type { KubeManifest } from '../../../kube/object.ts';
@@ -22,6 +23,9 @@ const LOGIN_RETRY_INTERVAL = 30_000;
 
 /** Seconds for which a finished inventory Job stays. One that failed at the store is repeated only after that. */
 const INVENTORY_TTL = 300;
+
+/** Milliseconds over which the listings after a start of the operator are spread, so that their pods do not all start at once. */
+const START_SPREAD = 3 * 60_000;
 
 interface InventoryPlan {
   readonly triedLogin: Finding | undefined;
@@ -54,6 +58,19 @@ function isListed({ target, targetFailure }: BackupStatus): boolean {
   return target !== undefined && targetFailure === undefined;
 }
 
+/**
+ * Milliseconds until the bucket is to be listed because the operator has started; infinite once it was. Whatever took the operator
+ * away may have hit the bucket too.
+ */
+export function untilListingAfterStart(
+  { operator, cluster }: ReadContext,
+  { listedTime }: BackupStatus,
+): number {
+  const started = operator.started.getTime();
+  if (listedTime === undefined || Date.parse(listedTime) >= started) return Infinity;
+  return started + (crc32(cluster.metadata.uid) % START_SPREAD) - operator.now().getTime();
+}
+
 /** The Job that notices deleted backups between runs, if it is due. It neither logs in nor writes. */
 function dueListing(
   ctx: ReadContext,
@@ -61,7 +78,10 @@ function dueListing(
   status: BackupStatus,
 ): KubeManifest<Job> | undefined {
   const { metadata } = ctx.cluster;
-  const isDue = isListingDue(status, ctx.operator.now(), metadata.annotations?.[LIST_BACKUPS]);
+  const isDue = isListingDue(status, ctx.operator.now(), {
+    requested: metadata.annotations?.[LIST_BACKUPS],
+    isStale: untilListingAfterStart(ctx, status) <= 0,
+  });
   if (!isDue || observed.backups.some(isRunning)) return undefined;
   const job = inventoryJob(ctx, observed, 'list');
   const previous = observed.inventories.at(0)?.job;

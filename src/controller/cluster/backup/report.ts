@@ -17,6 +17,7 @@ import {
 } from './conditions.ts';
 import { copiedFindings } from './copy-state.ts';
 import type { History } from './history.ts';
+import { untilListingAfterStart } from './inventory.ts';
 import type { ObservedBackups } from './observe.ts';
 import { oldExecutorFinding } from './old-executor.ts';
 import type { BackupPlan } from './plan.ts';
@@ -30,6 +31,8 @@ export interface BackupReport extends Pick<History, 'events'> {
   readonly findings: readonly Finding[];
   /** Whether something may change without an event: Secrets and quotas are not watched. */
   readonly needsPolling: boolean;
+  /** Milliseconds until a Job is due. */
+  readonly requeueAfter?: number;
 }
 
 /** For a cluster whose backups were not looked at. */
@@ -105,11 +108,13 @@ export function backupReport(
   ];
   const isBlocked = [ready.status === 'False', refused.length > 0, isCopyPending(status)].includes(true);
   const loginAudience = LOGIN_REASONS.includes(ready.reason) ? operator.settings.audience : undefined;
+  const untilListing = untilListingAfterStart(ctx, status);
   return {
     status: { ...status, loginAudience },
     events,
     findings,
     needsPolling: isBlocked || [...backups, ...inventories, ...rehearsals].some(isActive),
+    ...(untilListing > 0 && { requeueAfter: untilListing }),
   };
 }
 
