@@ -411,18 +411,6 @@
       - { do: repairStore }
       - { do: wait, minutes: 180 }
 
-- id: no-busy-loop/writes
-  says: With a backup from the future and a lost volume, the operator creates and deletes its inventory Job without end.
-  history:
-    site: kubernetes
-    seed: 1
-    setup:
-      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
-    steps:
-      - { do: backUpWithWrongClock, hours: 8760 }
-      - { do: loseVolume, member: 0 }
-      - { do: nights, count: 1 }
-
 - id: reaches-health/DataMissing
   says: When the volumes are lost, no command that status prints leads back.
   history:

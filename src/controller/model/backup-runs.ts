@@ -3,6 +3,7 @@ import { matches } from '../../kube/apply.ts';
 import type { Job, Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import type { BackupStatus } from '../../model/backup/history.ts';
+import { MAX_SKEW } from '../../model/backup/losses.ts';
 import { lossOf } from '../../model/backup/job-failure.ts';
 import type { ReadContext } from './context.ts';
 import { outcomeOf, podOf, type Outcome } from '../../model/backup/job-outcome.ts';
@@ -105,13 +106,18 @@ export async function readStuck(
 }
 
 /** Whether a backup run may have changed the bucket while a Job listed it, or since. */
-export function isOverlapped({ job }: Run, backups: readonly Run[], { lastSuccess }: BackupStatus): boolean {
+export function isOverlapped(
+  { job }: Run,
+  backups: readonly Run[],
+  { lastSuccess }: BackupStatus,
+  now: Date,
+): boolean {
   const started = Date.parse(job.metadata.creationTimestamp);
+  // An end in the future is from a wrong clock. It would make every listing count as overlapped.
+  const isSince = (ended: number): boolean => ended >= started && ended <= now.getTime() + MAX_SKEW;
   return (
-    Date.parse(lastSuccess?.time ?? '') >= started ||
-    backups.some((run) =>
-      run.outcome === undefined ? isRunning(run) : run.outcome.ended.getTime() >= started,
-    )
+    isSince(Date.parse(lastSuccess?.time ?? '')) ||
+    backups.some((run) => (run.outcome === undefined ? isRunning(run) : isSince(run.outcome.ended.getTime())))
   );
 }
 

@@ -8,8 +8,8 @@ const LIST_INTERVAL = 65 * 60_000;
 /** Annotation of an OpenBaoCluster: an RFC 3339 time. The operator lists the bucket unless it has done so since. */
 export const LIST_BACKUPS = 'openbao.org/list-backups';
 
-/** Milliseconds by which a requested time may be ahead of the operator's clock. A later one would cause endless listings. */
-const MAX_SKEW = 10_000;
+/** Milliseconds by which another clock may be ahead of the operator's. A later time would cause endless listings. */
+export const MAX_SKEW = 10_000;
 
 /**
  * Whether to list the bucket again. An empty one has nothing to lose, and credentials that may not list leave no count.

@@ -95,7 +95,9 @@ function addBackup(
   const { status, events } = withLoss(ctx, before, after, {
     ...sightingOf(outcome, spec),
     missing: vanishedInRun(before.status, outcome),
-    isAlone: !backups.some((run) => run.outcome === outcome && isOverlapped(run, others, before.status)),
+    isAlone: !backups.some(
+      (run) => run.outcome === outcome && isOverlapped(run, others, before.status, ctx.operator.now()),
+    ),
   });
   return { status, events: [...events, ...runEvents(outcome, status)] };
 }
@@ -111,7 +113,9 @@ function addListing(
   // A check that failed at the server may still have listed the bucket.
   if (isAtServer && outcome.report?.inventory === undefined) return before;
   const listing = isAtServer ? { ...outcome, failure: undefined } : outcome;
-  return inventories.some((run) => run.outcome === outcome && isOverlapped(run, backups, before.status))
+  return inventories.some(
+    (run) => run.outcome === outcome && isOverlapped(run, backups, before.status, ctx.operator.now()),
+  )
     ? { ...before, status: afterInventory(before.status, listing, target, origin) }
     : withLoss(ctx, before, afterListing(before.status, listing, target, origin), {
         ...sightingOf(listing, spec),

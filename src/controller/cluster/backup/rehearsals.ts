@@ -29,7 +29,7 @@ export function addRehearsals(
   for (const outcome of uncountedOutcomes(stored, outcomes)) {
     const { status } = history;
     const isCurrent = rehearsals.some(
-      (run) => run.outcome === outcome && !isOverlapped(run, backups, status),
+      (run) => run.outcome === outcome && !isOverlapped(run, backups, status, ctx.operator.now()),
     );
     const rehearsal = afterRehearsal(status, outcome, sealKeys);
     const after = withLoss(ctx, history, { ...afterFindings(status, outcome, isCurrent), rehearsal });
