@@ -446,3 +446,21 @@
       - { do: backUpWithWrongClock, hours: 8760 }
       - { do: loseVolume, member: 0 }
       - { do: nights, count: 1 }
+
+- id: same-verdict/metrics-file
+  says: For one report, the metrics file is healthy and the operator is not.
+  history:
+    site: kubernetes
+    seed: 107
+    setup:
+      {
+        members: 1,
+        retention: { monthly: 12 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: true,
+        isLarge: true,
+      }
+    steps:
+      - { do: limitRights, without: [list, read, delete] }
+      - { do: nights, count: 1 }

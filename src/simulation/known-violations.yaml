@@ -366,24 +366,6 @@
     steps:
       - { do: backUpWithWrongClock, hours: 3 }
 
-- id: same-verdict/metrics-file
-  says: For one report, the metrics file is healthy and the operator is not.
-  history:
-    site: kubernetes
-    seed: 107
-    setup:
-      {
-        members: 1,
-        retention: { monthly: 12 },
-        hasCopy: false,
-        isVersioned: false,
-        isPrepared: true,
-        isLarge: true,
-      }
-    steps:
-      - { do: limitRights, without: [list, read, delete] }
-      - { do: nights, count: 1 }
-
 - id: old-backups-named/by-recover
   says: Recover does not name the earlier prefix whose backups have the secret.
   history:

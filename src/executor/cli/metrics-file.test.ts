@@ -106,13 +106,13 @@ const KEY = 'default/bao/20261202T030000.000Z-manual-1a2b3c4d.snap';
 const health = (status: string, reason: string): string =>
   `openbao_cluster_condition{type="BackupHealthy",status="${status}",reason="${reason}"} 1`;
 
-test('failed retention counts as one failure, although the backup is healthy', async () => {
+test('failed retention counts as one failure, and is not healthy, as in the operator', async () => {
   const more = { failure: new Failure('retention-failed', 'it failed') };
   await after('backup', LATER, { backup }, more);
   expect(await after('backup', LATER, { backup }, more)).toEqual(
     expect.arrayContaining([
       'openbao_backup_consecutive_failures{cause="retention-failed"} 1',
-      health('True', 'Proven'),
+      health('False', 'LastRunFailed'),
     ]),
   );
   expect(await after('backup', LATER, 'store-login')).toContain(

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { renameSync, writeFileSync } from 'node:fs';
 import { parse } from 'node:path';
 import { Gauge, Registry } from 'prom-client';
+import { backupHealth } from '../../api/backup-health.ts';
 import { CLUSTER_METRICS, FILE_METRICS, type MetricText } from '../../api/metrics.ts';
 import type { Inventory, ReportedResult } from '../../api/report.ts';
 import { SETTINGS, type Settings } from '../../api/settings.ts';
@@ -241,13 +242,13 @@ function lacksLastBackup({ count, newest = '' }: Inventory, started: number, now
 
 /** The condition BackupHealthy. */
 function health(run: EndedRun, lines: Lines): Labels {
-  const type = 'BackupHealthy';
   const unusable = unusableReason(run, lines);
-  if (unusable !== undefined) return { type, status: 'False', reason: unusable };
-  if (runsWithoutBackup(lines) > 0) return { type, status: 'False', reason: 'LastRunFailed' };
-  return lines.has('openbao_backup_last_success_timestamp_seconds')
-    ? { type, status: 'True', reason: 'Proven' }
-    : { type, status: 'Unknown', reason: 'NoBackupYet' };
+  const found = backupHealth({
+    hasBackup: lines.has('openbao_backup_last_success_timestamp_seconds'),
+    failedRuns: lines.get('openbao_backup_consecutive_failures')?.value ?? 0,
+    problems: unusable === undefined ? {} : { [unusable]: true },
+  });
+  return { type: 'BackupHealthy', ...found };
 }
 
 /**

@@ -1,3 +1,4 @@
+import { backupHealth, type BackupHealth } from '../../../api/backup-health.ts';
 import type { BackupSpec } from '../../../api/cluster/backup.ts';
 import type { Condition } from '../../../api/condition.ts';
 import { sentence } from '../../../base/failure.ts';
@@ -90,24 +91,28 @@ export interface Health extends Pick<Readiness, 'storageHint'> {
 
 /** Whether a recent backup can be restored. Of several problems it names the most urgent. */
 export function healthFinding(backup: BackupSpec, status: BackupStatus, seen: Health): Finding {
-  const type = 'BackupHealthy';
   const { lastSuccess, count = 0 } = status;
-  const problem = [
-    obstacleOf('SealKeyMissing', missingSealKey(seen.sealKeys, lastSuccess)),
-    unusableBackup(status),
-    obstacleOf('PodStuck', seen.stuck),
-    obstacleOf('LastRunFailed', failureMessage(status, seen.storageHint)),
-    obstacleOf('Late', lateMessage(backup, status, seen)),
-    obstacleOf('ScheduleNotValid', backup.suspend ? undefined : scheduleProblem(backup)),
-    obstacleOf('TooOld', tooOldMessage(backup, status, seen.now)),
-  ].find((found) => found !== undefined);
-  if (problem !== undefined) return { type, status: 'False', ...problem };
-  if (lastSuccess === undefined) {
-    const message = noBackupMessage(count, seen);
-    return { type, status: 'Unknown', reason: 'NoBackupYet', message };
-  }
-  const message = `latest verified backup: ${lastSuccess.key} (${formatBytes(lastSuccess.bytes)})`;
-  return { type, status: 'True', reason: 'Proven', message };
+  const unusable = unusableBackup(status);
+  const problems = {
+    SealKeyMissing: missingSealKey(seen.sealKeys, lastSuccess),
+    ...(unusable && { [unusable.reason]: unusable.message }),
+    PodStuck: seen.stuck,
+    Late: lateMessage(backup, status, seen),
+    ScheduleNotValid: backup.suspend ? undefined : scheduleProblem(backup),
+    TooOld: tooOldMessage(backup, status, seen.now),
+  };
+  const health = backupHealth({
+    hasBackup: lastSuccess !== undefined,
+    failedRuns: failedRuns(status).count,
+    problems,
+  });
+  const messages: Partial<Record<BackupHealth['reason'], string | undefined>> = {
+    ...problems,
+    LastRunFailed: failureMessage(status, seen.storageHint),
+    NoBackupYet: noBackupMessage(count, seen),
+    Proven: lastSuccess && `latest verified backup: ${lastSuccess.key} (${formatBytes(lastSuccess.bytes)})`,
+  };
+  return { type: 'BackupHealthy', ...health, message: messages[health.reason] ?? '' };
 }
 
 function noBackupMessage(count: number, { startedWith }: Health): string {
@@ -118,10 +123,8 @@ function noBackupMessage(count: number, { startedWith }: Health): string {
     : `this cluster has made no backup yet. Those in the bucket (${count}) are from an earlier cluster with its name. Only if this one has come back empty, and should have their data, restore it before the first backup`;
 }
 
-function failureMessage(status: BackupStatus, storageHint: string | undefined): string | undefined {
-  const { lastFailure } = status;
-  if (lastFailure === undefined || failedRuns(status).count === 0) return undefined;
-  return `${lastFailure.job}: ${sentence(withStorageHint(lastFailure, storageHint))}`;
+function failureMessage({ lastFailure }: BackupStatus, storageHint: string | undefined): string | undefined {
+  return lastFailure && `${lastFailure.job}: ${sentence(withStorageHint(lastFailure, storageHint))}`;
 }
 
 /** Milliseconds for which a backup counts as recent if there is no schedule. */
