@@ -464,3 +464,26 @@
     steps:
       - { do: limitRights, without: [list, read, delete] }
       - { do: nights, count: 1 }
+
+- id: retention/month
+  says: After a move of the bucket, a damaged backup counts as the month's, and the good one is deleted.
+  history:
+    site: servers
+    seed: 1
+    setup:
+      {
+        members: 1,
+        retention: { monthly: 12 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: true,
+      }
+    steps:
+      - { do: backUp }
+      - { do: backUp }
+      - { do: damageSnapshot, row: -1 }
+      - { do: verifyAll, asRoutine: true }
+      - { do: weeks, count: 5 }
+      - { do: moveBucket }
+      - { do: backUp }

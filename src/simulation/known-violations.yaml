@@ -62,29 +62,6 @@
       - { do: clone, ownOrigin: false, retention: { maxCount: 1 } }
       - { do: cloneBacksUp }
 
-- id: retention/month
-  says: After a move of the bucket, a damaged backup counts as the month's, and the good one is deleted.
-  history:
-    site: servers
-    seed: 1
-    setup:
-      {
-        members: 1,
-        retention: { monthly: 12 },
-        hasCopy: false,
-        isVersioned: false,
-        isPrepared: false,
-        isLarge: true,
-      }
-    steps:
-      - { do: backUp }
-      - { do: backUp }
-      - { do: damageSnapshot, row: -1 }
-      - { do: verifyAll, asRoutine: true }
-      - { do: weeks, count: 5 }
-      - { do: moveBucket }
-      - { do: backUp }
-
 - id: one-cluster/two-leaders
   says: Kept disks and new ones form two clusters behind one Service.
   history:

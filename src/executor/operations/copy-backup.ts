@@ -6,6 +6,7 @@ import { verifyStream } from '../../snapshot/verify-stream.ts';
 import type { ListedBackup } from '../repository/catalogue.ts';
 import { isDamage, withoutKey } from '../repository/object-faults.ts';
 import type { Repository } from '../repository/repository.ts';
+import { sidecarKey } from '../repository/sidecars.ts';
 import { keyBelow } from './copy-plan.ts';
 import { copySidecars, type Ends } from './copy-sidecars.ts';
 
@@ -34,6 +35,9 @@ export async function copyBackup(transfer: Transfer, backup: ListedBackup): Prom
       const failure = await destination.check(manifest, 'full', signal);
       if (failure !== undefined) return conflict(destination, key, failure.message);
     }
+    // The mark of an earlier, damaged copy. This one has just been verified.
+    const mark = { key, kind: 'damaged' } as const;
+    if (to.sidecars.has(sidecarKey(mark))) await destination.removeSidecar(mark, signal);
     await copySidecars(transfer, backup);
     return await finish(destination, manifest);
   } catch (error) {

@@ -280,3 +280,10 @@ test.concurrent('a copy that the destination does not list fails', async () => {
   jest.spyOn(to.bucket, 'listing').mockReturnValue([]);
   await expect(copy()).rejects.toMatchObject({ code: 'store-failed' });
 });
+
+test('a backup that is copied again loses the mark of its damaged copy', async () => {
+  const { to, keys, copy } = await stores(3);
+  to.bucket.put(`${keys[2]}.damaged`, Buffer.from('rotten'));
+  const { backups, failure } = await copy();
+  expect([backups.length, failure]).toEqual([3, undefined]);
+});

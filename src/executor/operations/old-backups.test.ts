@@ -184,11 +184,13 @@ describe('the mark of a damaged backup', () => {
     expect(bucket.lines.at(-1)).toBe(`warning: ${bucket.key(0)} could not be marked as damaged: read-only`);
   });
 
-  test('does not count for a snapshot that was stored again', async () => {
+  test('counts for a snapshot that was stored again, until that is verified', async () => {
     const bucket = await Bucket.with(1);
     bucket.store.bucket.put(`${bucket.key(0)}.damaged`, Buffer.from('rotten'), NOW);
     expect(await bucket.usable()).toEqual([]);
     bucket.store.bucket.put(bucket.key(0), SNAPSHOT, new Date(NOW.getTime() + 1));
+    expect(await bucket.usable()).toEqual([]);
+    expect(await bucket.verifyAll()).toEqual([['verified'], undefined]);
     expect(await bucket.usable()).toHaveLength(1);
   });
 

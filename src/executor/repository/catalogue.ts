@@ -164,7 +164,7 @@ async function readBackup(snapshot: ObjectInfo, source: CatalogueSource): Promis
   return { ...manifest, stored, archived, ...(replacedBy && { replacedBy }) };
 }
 
-/** Separates the backups that have failed a verification. A mark does not count for a snapshot that was stored again since. */
+/** Separates the backups that have failed a verification. A mark counts until one passes: file times change when a bucket is moved. */
 function splitMarked(
   backups: readonly ListedBackup[],
   { objects }: Listing,
@@ -174,21 +174,16 @@ function splitMarked(
   for (const backup of backups) {
     const { key, finished } = backup;
     const stored = objects.get(key)?.modified ?? finished;
-    const mark = objects.get(sidecarKey({ key, kind: 'damaged' }));
-    if (mark === undefined || mark.modified < stored) usable.push(backup);
-    else marked.push({ key, reason: 'damaged', failure: failedAt(key, mark.modified), stored, backup });
+    if (!objects.has(sidecarKey({ key, kind: 'damaged' }))) usable.push(backup);
+    else marked.push({ key, reason: 'damaged', failure: markedFailure(key), stored, backup });
   }
   return { usable, marked };
 }
 
-function failedAt(key: string, time: Date): Failure {
-  return new Failure(
-    'snapshot-unproven',
-    `${key}: is damaged: it failed a verification at ${time.toISOString()}`,
-    {
-      hint: 'Replace it with a good copy if you have one. To test it again, verify it by its key.',
-    },
-  );
+function markedFailure(key: string): Failure {
+  return new Failure('snapshot-unproven', `${key}: is damaged: it failed a verification`, {
+    hint: 'Replace it with a good copy if you have one. Then verify it by its key, which ends the mark.',
+  });
 }
 
 /** The backups that are marked as damaged. Their manifests are still valid. */
