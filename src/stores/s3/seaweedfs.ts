@@ -14,9 +14,12 @@ export const LISTING_LIMIT =
 /**
  * Where to continue a list of versions that ended at a key. SeaweedFS finds `a.snap.json` before `a.snap`, but continues after the
  * last key in order, so it skips `a.snap` if a page ends between them. The next page has to begin before both.
+ * @param previous the key after which the last page began
+ * @returns undefined if nothing can have been skipped, or the same page would come again
  */
-export function beforeRelatedKeys(key: string): string {
-  return key.replace(/\.snap\.[^/]+$/, '');
+export function beforeRelatedKeys(key = '', previous = ''): string | undefined {
+  const stem = key.replace(/\.snap\.[^/]+$/, '');
+  return stem !== key && stem > previous ? stem : undefined;
 }
 
 /** Calls `found` for each response that names SeaweedFS as its server. */

@@ -122,8 +122,8 @@ export class S3Versions implements Versions {
   #nextMarker(page: Page, previous: Marker): Marker | undefined {
     const { IsTruncated, NextKeyMarker: KeyMarker, NextVersionIdMarker: VersionIdMarker } = page;
     if (IsTruncated !== true) return undefined;
-    const earlier = this.#requests.isSeaweedFs ? beforeRelatedKeys(KeyMarker ?? '') : '';
-    if (earlier !== KeyMarker && earlier > (previous.KeyMarker ?? '')) return { KeyMarker: earlier };
+    const earlier = this.#requests.isSeaweedFs ? beforeRelatedKeys(KeyMarker, previous.KeyMarker) : undefined;
+    if (earlier !== undefined) return { KeyMarker: earlier };
     const isSame = KeyMarker === previous.KeyMarker && VersionIdMarker === previous.VersionIdMarker;
     if (KeyMarker && !isSame) return { KeyMarker, ...(VersionIdMarker && { VersionIdMarker }) };
     const problem = 'the list of versions is truncated, and the store does not name its next page';
