@@ -487,3 +487,17 @@
       - { do: weeks, count: 5 }
       - { do: moveBucket }
       - { do: backUp }
+
+- id: old-backups-named/by-recover
+  says: Recover does not name the earlier prefix whose backups have the secret.
+  history:
+    site: kubernetes
+    seed: 1
+    setup:
+      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: write, engine: secret, count: 3 }
+      - { do: backUp }
+      - { do: deleteSecret }
+      - { do: changePrefix }
+      - { do: recover }

@@ -343,20 +343,6 @@
     steps:
       - { do: backUpWithWrongClock, hours: 3 }
 
-- id: old-backups-named/by-recover
-  says: Recover does not name the earlier prefix whose backups have the secret.
-  history:
-    site: kubernetes
-    seed: 1
-    setup:
-      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
-    steps:
-      - { do: write, engine: secret, count: 3 }
-      - { do: backUp }
-      - { do: deleteSecret }
-      - { do: changePrefix }
-      - { do: recover }
-
 - id: backups-resume/not-retried
   says: A nightly backup that an outage has cost is not tried again.
   history:

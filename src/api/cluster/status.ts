@@ -132,6 +132,19 @@ const copy = z.object({
 const backup = z.object({
   target: z.string().optional().describe('Location of the backups that this status describes.'),
   targetFailure: z.object(failure).optional().describe('Why the new target could not be listed.'),
+  earlierTargets: z
+    .array(
+      z.object({
+        target: z.string().describe('Its location.'),
+        count: count.describe('Number of backups that it had.'),
+        latest: z.string().optional().describe('Object key of the newest one.'),
+        sealKeyIds: z.array(z.string()).optional().describe('IDs of the seal keys that they need.'),
+      }),
+    )
+    .optional()
+    .describe(
+      'The last three earlier targets that had backups, newest first, as they were when the target changed.',
+    ),
   lastAttemptTime: time.optional().describe('When the last run ended, successfully or not.'),
   lastSuccess: backupMade.optional().describe('Latest verified backup.'),
   nextRun: time.optional().describe('Time of the next scheduled backup.'),

@@ -1,11 +1,13 @@
 import { Command } from 'commander';
 import type { Found } from '../../api/recovered-folder.ts';
 import type { Miss, RecoveredSecret, RecoveredVersion } from '../../api/recovered.ts';
-import { Failure } from '../../base/failure.ts';
+import { asFailure, Failure } from '../../base/failure.ts';
 import { helpText } from '../../base/help.ts';
 import { parseTime } from '../../base/parse-time.ts';
 import { writePrivateFile } from '../../base/private-file.ts';
 import { confirm } from '../../base/prompt.ts';
+import { describeEarlierTarget } from '../../model/backup/earlier-targets.ts';
+import type { BackupStatus } from '../../model/backup/history.ts';
 import { createOneTimeKey } from '../../recovery/envelope.ts';
 import { undeleteCommand } from '../../recovery/kv-commands.ts';
 import { isSameJson } from '../../recovery/kv-settings.ts';
@@ -59,6 +61,8 @@ export interface BackupSource {
   readonly runExecutor: (args: readonly [string, ...string[]]) => Promise<Readonly<Record<string, unknown>>>;
   /** While retention is held: key of the last backup that has the lost data. */
   readonly lastGood?: string | undefined;
+  /** Called if the search ends without the secret. */
+  readonly onMiss?: () => void;
 }
 
 /** `kubectl openbao recover`. The user's token goes to the live server only. */
@@ -104,6 +108,7 @@ export function recoverCommand({ connect, output, process, log, signal }: Contex
       const source: BackupSource = {
         runExecutor: (args) => execInSandboxPod(access, cluster, args, { log, signal, copy: options.copy }),
         lastGood: inCopy(cluster.status?.backup?.retentionHeld?.lastGood),
+        onMiss: () => notSearched(cluster.status?.backup?.earlierTargets).forEach((line) => log(line)),
       };
       const findLogin = () => administratorLogin(access, cluster, { log, signal });
       const given = { ...options, backup: inCopy(options.backup), path };
@@ -134,15 +139,23 @@ async function search(
   const permissions = await readPermissions(live);
   const key = await createOneTimeKey();
   // Older executors refuse --envelope at once. They do not escape paths, so they could return another secret.
-  const report = await source.runExecutor([
-    'recover',
-    `--for=${key.publicKey}`,
-    '--envelope=jwe',
-    ...flags,
-    '--',
-    path,
-  ]);
-  return { path, permissions, result: await key.decrypt(report.envelope) };
+  const report = await source
+    .runExecutor(['recover', `--for=${key.publicKey}`, '--envelope=jwe', ...flags, '--', path])
+    .catch((error: unknown) => {
+      if (asFailure(error).code === 'object-missing') source.onMiss?.();
+      throw error;
+    });
+  const result = await key.decrypt(report.envelope);
+  if ('miss' in result) source.onMiss?.();
+  return { path, permissions, result };
+}
+
+function notSearched(earlier: BackupStatus['earlierTargets'] = []): string[] {
+  if (earlier.length === 0) return [];
+  return [
+    ...earlier.map((each) => `Not searched: ${describeEarlierTarget(each)}`),
+    'For one in the present bucket, add --backup=KEY. For another bucket, see docs/backups.md#change-the-bucket.',
+  ];
 }
 
 /**

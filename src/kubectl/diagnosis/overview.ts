@@ -74,6 +74,7 @@ export interface Backups extends Pick<
   | 'count'
   | 'bytes'
   | 'target'
+  | 'earlierTargets'
   | 'unusable'
   | 'lastLoss'
   | 'copies'
@@ -180,6 +181,7 @@ function backupsOf(spec: NonNullable<ShownSpec['backup']>, status: BackupStatus)
     unusable,
     lastLoss,
     ...(status.copies && { copies: status.copies }),
+    earlierTargets: status.earlierTargets,
     sealKeys: status.sealKeys,
     moreSealKeys: status.moreSealKeys,
   };

@@ -1,4 +1,5 @@
 import { formatBytes } from '../../base/units.ts';
+import { describeEarlierTarget } from '../../model/backup/earlier-targets.ts';
 import { describeSealKeys } from '../../model/backup/needed-seal-keys.ts';
 import type { Backups, Overview, ShownMember } from '../diagnosis/overview.ts';
 import { describeAttention, describeHints, describeUnchecked } from './attention.ts';
@@ -128,7 +129,7 @@ function lossesIn({ unusable, lastLoss }: Backups, now: Date): string[] {
 
 function backupsIn(backups: Backups | undefined, now: Date): string[] {
   if (backups === undefined) return ['none are made: spec.backup is not set'];
-  const { latest, failure, count, bytes, target } = backups;
+  const { latest, failure, count, bytes, target, earlierTargets = [] } = backups;
   return [
     ...lossesIn(backups, now),
     ...(latest === undefined
@@ -145,6 +146,7 @@ function backupsIn(backups: Backups | undefined, now: Date): string[] {
       ? []
       : [`${count} stored${bytes === undefined ? '' : ` (${formatBytes(bytes)})`} in ${target}`]),
     ...(backups.sealKeys === undefined ? [] : [`seal keys needed: ${describeSealKeys(backups)}`]),
+    ...earlierTargets.map(describeEarlierTarget),
   ];
 }
 

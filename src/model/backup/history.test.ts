@@ -157,6 +157,14 @@ test('of another target only what is true of the cluster stays', () => {
   expect(stray).not.toHaveProperty('lastSuccess');
 });
 
+test('an earlier target with backups is remembered, until it is the target again', () => {
+  const moved = statusFor({ target: HERE, count: 2 }, 's3://there');
+  expect(moved.earlierTargets).toEqual([{ target: HERE, count: 2 }]);
+  const empty = { ...moved, target: 's3://there', count: 0 };
+  expect(statusFor(empty, 's3://third').earlierTargets).toEqual(moved.earlierTargets);
+  expect(statusFor(moved, HERE).earlierTargets).toBeUndefined();
+});
+
 test('the latest backup has the same fields in lastSuccess and in recent', () => {
   const report = { backup: { ...backup('a'), rootKeyRead: true }, recent: [backup('a')] };
   const { lastSuccess, recent } = afterRun({}, run('a', { report }), HERE);

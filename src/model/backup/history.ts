@@ -4,6 +4,7 @@ import { shellWord } from '../../base/shell.ts';
 import { acceptsBackup } from '../../snapshot/acceptance.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import { omittedBackups } from './cut-report.ts';
+import { earlierTargetsOf } from './earlier-targets.ts';
 import type { Cause } from './job-failure.ts';
 import { problemOf, type Outcome } from './job-outcome.ts';
 import { sealKeyFields } from './needed-seal-keys.ts';
@@ -16,11 +17,21 @@ export type BackupMade = NonNullable<BackupStatus['lastSuccess']>;
 /** Backups that the status lists. */
 const RECENT = 5;
 
-/** The status for `target`, without what was known about another bucket. */
+/** The status for `target`. Of another bucket or prefix only a summary stays. */
 export function statusFor(before: BackupStatus, target: string): BackupStatus {
-  if (before.target === undefined || before.target === target) return before;
+  if (before.target === target) return before;
+  const earlierTargets = earlierTargetsOf(before, target);
+  if (before.target === undefined) return { ...before, earlierTargets };
   const { lastAttemptTime, lastFailure, consecutiveFailures, nextRun, dueSince, countedJobs } = before;
-  return { lastAttemptTime, lastFailure, consecutiveFailures, nextRun, dueSince, countedJobs };
+  return {
+    lastAttemptTime,
+    lastFailure,
+    consecutiveFailures,
+    nextRun,
+    dueSince,
+    countedJobs,
+    earlierTargets,
+  };
 }
 
 /** The outcomes that the status does not include yet, in the order in which they ended. */
