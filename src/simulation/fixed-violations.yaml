@@ -501,3 +501,26 @@
       - { do: deleteSecret }
       - { do: changePrefix }
       - { do: recover }
+
+- id: reaches-health/Vanished
+  says: After a listing has ended early and the bucket was moved, backups stay reported as vanished.
+  history:
+    site: kubernetes
+    seed: 90
+    setup:
+      {
+        members: 3,
+        retention: { maxAgeDays: 2 },
+        hasCopy: true,
+        isVersioned: true,
+        isPrepared: false,
+        isLarge: true,
+      }
+    steps:
+      - { do: backUp }
+      - { do: setRetention, retention: { maxCount: 2, monthly: 3 } }
+      - { do: listingEndsEarly }
+      - { do: backUp }
+      - { do: backUp }
+      - { do: backUp }
+      - { do: moveBucket }

@@ -253,10 +253,10 @@
     seed: 157
     setup: { members: 3, retention: {}, hasCopy: false, isVersioned: false, isPrepared: true, isLarge: true }
     steps:
-      - { do: listingLags }
       - { do: write, engine: apps, count: 12 }
       - { do: backUp }
       - { do: disableEngine, engine: apps }
+      - { do: backUp }
 
 - id: green-status/lost-engine-in-new-cluster
   says: A new cluster starts from a backup that lacks an engine, and status is healthy.
@@ -428,29 +428,6 @@
       - { do: loseNamespace, keepsVolumes: false, loadsKey: later }
       - { do: changePrefix }
       - { do: loseNamespace, keepsVolumes: false, loadsKey: after }
-
-- id: reaches-health/Vanished
-  says: After a listing has ended early and the bucket was moved, backups stay reported as vanished.
-  history:
-    site: kubernetes
-    seed: 90
-    setup:
-      {
-        members: 3,
-        retention: { maxAgeDays: 2 },
-        hasCopy: true,
-        isVersioned: true,
-        isPrepared: false,
-        isLarge: true,
-      }
-    steps:
-      - { do: backUp }
-      - { do: setRetention, retention: { maxCount: 2, monthly: 3 } }
-      - { do: listingEndsEarly }
-      - { do: backUp }
-      - { do: backUp }
-      - { do: backUp }
-      - { do: moveBucket }
 
 - id: reaches-health/MemberStuck
   says: On kept disks of three members, a rotation of the seal key leaves a member stuck, and no printed command helps.
