@@ -108,7 +108,7 @@ function describe(
 const FULL: Meaning = {
   code: 'store-failed',
   description: 'the disk is full',
-  hint: 'Free some space, keep fewer backups (spec.backup.retention), or enlarge the volume.',
+  hint: 'Free some space, or enlarge the volume. Retention deletes only after a new backup is stored: to apply lower limits now, run backup-executor prune on this folder.',
 };
 const FORBIDDEN: Meaning = {
   code: 'store-forbidden',
