@@ -430,7 +430,7 @@
       - { do: loseNamespace, keepsVolumes: false, loadsKey: after }
 
 - id: reaches-health/MemberStuck
-  says: On kept disks of three members, a rotation of the seal key leaves a member stuck, and no printed command helps.
+  says: After kept disks and a start with initFrom, a rotation of the seal key leaves a member stuck, and no printed command helps.
   history:
     site: kubernetes
     seed: 391
