@@ -170,7 +170,9 @@ test('three servers with a Shamir seal are restored into new ones, whose listene
   expect(restored).toMatchObject({ exitCode: 0, report: { restored: { standbysToRestart: [] } } });
   expect(restored.stderr.match(/: is sealed\. .*bao operator unseal -address=https:\S+$/gm)).toHaveLength(3);
   for (const node of target.nodes) {
-    const secret = await target.request('GET', 'secret/a', undefined, { token: backup.token, node });
+    const read = () => target.request('GET', 'secret/a', undefined, { token: backup.token, node });
+    // A standby redirects until it is connected to the new leader.
+    const secret = await until(`${node.name} serves`, read);
     expect(secret).toMatchObject({ data: { value: 'of the old servers' } });
   }
 });
