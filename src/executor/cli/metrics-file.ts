@@ -243,12 +243,12 @@ function lacksLastBackup({ count, newest = '' }: Inventory, started: number, now
 /** The condition BackupHealthy. */
 function health(run: EndedRun, lines: Lines): Labels {
   const unusable = unusableReason(run, lines);
-  const found = backupHealth({
-    hasBackup: lines.has('openbao_backup_last_success_timestamp_seconds'),
-    failedRuns: lines.get('openbao_backup_consecutive_failures')?.value ?? 0,
-    problems: unusable === undefined ? {} : { [unusable]: true },
-  });
-  return { type: 'BackupHealthy', ...found };
+  const problems = {
+    ...(unusable !== undefined && { [unusable]: true }),
+    LastRunFailed: (lines.get('openbao_backup_consecutive_failures')?.value ?? 0) > 0,
+  };
+  const hasBackup = lines.has('openbao_backup_last_success_timestamp_seconds');
+  return { type: 'BackupHealthy', ...backupHealth(problems, hasBackup) };
 }
 
 /**

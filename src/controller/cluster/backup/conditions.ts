@@ -97,18 +97,14 @@ export function healthFinding(backup: BackupSpec, status: BackupStatus, seen: He
     SealKeyMissing: missingSealKey(seen.sealKeys, lastSuccess),
     ...(unusable && { [unusable.reason]: unusable.message }),
     PodStuck: seen.stuck,
+    LastRunFailed: failureMessage(status, seen.storageHint),
     Late: lateMessage(backup, status, seen),
     ScheduleNotValid: backup.suspend ? undefined : scheduleProblem(backup),
     TooOld: tooOldMessage(backup, status, seen.now),
   };
-  const health = backupHealth({
-    hasBackup: lastSuccess !== undefined,
-    failedRuns: failedRuns(status).count,
-    problems,
-  });
+  const health = backupHealth(problems, lastSuccess !== undefined);
   const messages: Partial<Record<BackupHealth['reason'], string | undefined>> = {
     ...problems,
-    LastRunFailed: failureMessage(status, seen.storageHint),
     NoBackupYet: noBackupMessage(count, seen),
     Proven: lastSuccess && `latest verified backup: ${lastSuccess.key} (${formatBytes(lastSuccess.bytes)})`,
   };
@@ -123,8 +119,10 @@ function noBackupMessage(count: number, { startedWith }: Health): string {
     : `this cluster has made no backup yet. Those in the bucket (${count}) are from an earlier cluster with its name. Only if this one has come back empty, and should have their data, restore it before the first backup`;
 }
 
-function failureMessage({ lastFailure }: BackupStatus, storageHint: string | undefined): string | undefined {
-  return lastFailure && `${lastFailure.job}: ${sentence(withStorageHint(lastFailure, storageHint))}`;
+function failureMessage(status: BackupStatus, storageHint: string | undefined): string | undefined {
+  const { lastFailure } = status;
+  if (lastFailure === undefined || failedRuns(status).count === 0) return undefined;
+  return `${lastFailure.job}: ${sentence(withStorageHint(lastFailure, storageHint))}`;
 }
 
 /** Milliseconds for which a backup counts as recent if there is no schedule. */
