@@ -88,7 +88,7 @@ export async function runMaintenance(input: MaintenanceInput): Promise<Maintenan
   let end = now;
 
   const retain = async (): Promise<void> => {
-    catalogue = await repository.listAfterStoring(made.key, signal);
+    catalogue = await repository.list(signal, made.key);
     // Awaited last, so that its requests add no time.
     changes = repository.readChanges(now, signal);
     end = endOfAges(catalogue, now);

@@ -98,10 +98,7 @@ async function listCompleted(
   { copied, isUnchanged }: Copied,
 ): Promise<{ readonly catalogue: Catalogue; readonly notes: readonly string[] }> {
   const { destination, from, prefix, signal } = run;
-  const newest = copied.toSorted().at(-1);
-  const list = (): Promise<Catalogue> =>
-    newest === undefined ? destination.list(signal) : destination.listAfterStoring(newest, signal);
-  const catalogue = isUnchanged ? run.to : await list();
+  const catalogue = isUnchanged ? run.to : await destination.list(signal, copied.toSorted().at(-1));
   const made = madeIn(run, catalogue, copied);
   if (made === undefined) return { catalogue, notes: [] };
   const inSource = new Set([...from.backups, ...from.unusable].map(({ key }) => keyBelow(prefix, key)));

@@ -24,7 +24,7 @@ export async function runCheck(check: Check, test: () => Promise<string>): Promi
     return { ...check, ok: true, description: await test() };
   } catch (error) {
     const failure = asFailure(error);
-    // In both cases, backups would go where they are never found.
+    // With a wrong setting or an incomplete listing, backups would go where they are never found.
     const optional = check.optional && failure.code !== 'config' && !(failure instanceof Unlisted);
     return { ...check, ok: false, optional, description: failure.message, failure };
   }

@@ -191,29 +191,13 @@ export class Repository implements AsyncDisposable {
     }
   }
 
-  /** Lists the backups. Manifests come from the index where it has them, except the newest. */
-  async list(signal: AbortSignal): Promise<Catalogue> {
-    return this.#catalogueOf(await listObjects(this.#store, this.prefix, signal), signal);
-  }
-
   /**
-   * Like {@link list}, after a backup was stored.
+   * Lists the backups. Manifests come from the index where it has them, except the newest.
+   * @param stored key of a backup that was just stored
    * @throws {Unlisted} if the listing lacks that backup
    */
-  async listAfterStoring(key: string, signal: AbortSignal): Promise<Catalogue> {
-    return this.#catalogueOf(await listWithBackup(this.#store, key, signal), signal);
-  }
-
-  /**
-   * Checks that a backup is still listed after deletions. Delete markers can end a listing early.
-   * @throws {Unlisted}
-   */
-  async requireStillListed(key: string, signal: AbortSignal): Promise<void> {
-    if (this.#store.versions?.isSeen === true) await listWithBackup(this.#store, key, signal);
-  }
-
-  async #catalogueOf(listing: Listing, signal: AbortSignal): Promise<Catalogue> {
-    await this.#remember(listing, signal);
+  async list(signal: AbortSignal, stored?: string): Promise<Catalogue> {
+    const listing = await this.#list(signal, stored);
     const newest = listing.manifests.slice(-1).map(({ key }) => key);
     await this.#index.confirm(newest, signal);
     return readCatalogue(listing, {
@@ -224,10 +208,20 @@ export class Repository implements AsyncDisposable {
     });
   }
 
-  async #remember(listing: Listing, signal: AbortSignal): Promise<Listing> {
-    this.#listing = listing;
-    await this.#index.update(listing, signal);
-    return listing;
+  async #list(signal: AbortSignal, stored?: string): Promise<Listing> {
+    this.#listing = await (stored === undefined
+      ? listObjects(this.#store, this.prefix, signal)
+      : listWithBackup(this.#store, this.prefix, stored, signal));
+    await this.#index.update(this.#listing, signal);
+    return this.#listing;
+  }
+
+  /**
+   * Checks that a backup is still listed after deletions. Delete markers can end a listing early.
+   * @throws {Unlisted}
+   */
+  async requireStillListed(key: string, signal: AbortSignal): Promise<void> {
+    if (this.#store.versions?.isSeen === true) await listWithBackup(this.#store, this.prefix, key, signal);
   }
 
   /** The manifests of the snapshots that `matches` accepts, newest first. After a listing, only the last hours are listed again. */
@@ -239,7 +233,7 @@ export class Repository implements AsyncDisposable {
     const recent = this.prefix + timePrefix(new Date(now.getTime() - RECENT), now);
     const listings =
       this.#listing === undefined
-        ? [await this.#remember(await listObjects(this.#store, this.prefix, signal), signal)]
+        ? [await this.#list(signal)]
         : [this.#listing, await listObjects(this.#store, recent, signal)];
     const keys = new Set(listings.flatMap(({ snapshots }) => snapshots.map(({ key }) => key)));
     for (const key of [...keys].sort().reverse()) {

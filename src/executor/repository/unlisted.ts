@@ -39,8 +39,12 @@ export function listUntilShown<T>(
  * Lists the folder of a backup that was just stored. A later backup counts in its place, since that run may have deleted it.
  * @throws {Unlisted}
  */
-export function listWithBackup(store: ObjectStore, key: string, signal: AbortSignal): Promise<Listing> {
-  const folder = key.slice(0, key.lastIndexOf('/') + 1);
+export function listWithBackup(
+  store: ObjectStore,
+  folder: string,
+  key: string,
+  signal: AbortSignal,
+): Promise<Listing> {
   const reachesKey = (objects: readonly ObjectInfo[]): boolean => objects.some((each) => each.key >= key);
   const list = async (): Promise<Listing | undefined> => {
     const listing = await listObjects(store, folder, signal);
