@@ -10,5 +10,4 @@ test.each(['backup-executor', 'kubectl-openbao'])(
     child.stdout.destroy();
     expect(await Promise.all([text(child.stderr), once(child, 'close')])).toEqual(['', [0, null]]);
   },
-  60_000,
 );

@@ -15,7 +15,7 @@ test('the seal key and the CA stay or go as the volumes do, whatever was wanted 
     await kube.reconcile('bao');
     expect(owners()).toEqual(deletionPolicy === 'Delete' ? [itself, itself] : [[], []]);
   }
-}, 60_000);
+});
 
 test('a cluster that is made again without its seal key waits for it', async () => {
   const kube = new OperatorFixture();

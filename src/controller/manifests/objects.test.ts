@@ -64,7 +64,7 @@ test('an upgrade of the operator alone keeps a certificate with names that were 
   await kube.reconcile('bao');
   expect(before).toBeDefined();
   expect(certificate()).toBe(before);
-}, 60_000);
+});
 
 test.each([
   ['setting', { configuration: { disable_standby_reads: true } }],

@@ -112,7 +112,6 @@ test.each([
     expect(await bucket.count(restore)).toBeLessThanOrEqual(30);
     expect(await bucket.indexes()).toHaveLength(1);
   },
-  300_000,
 );
 
 test('deletions run side by side, each with its snapshot first', async () => {
@@ -145,7 +144,7 @@ test('100,000 foreign objects are neither kept in memory nor touched', async () 
   const own = [PREFIX, ...bucket.backups.flatMap(({ key }) => [key, manifestKey(key), `${key}.restored`])];
   expect(bucket.store.requests.filter((request) => !own.includes(request.split(' ')[1] ?? ''))).toEqual([]);
   expect((await listObjects(bucket.store, PREFIX, signal)).objects.size).toBe(4);
-}, 60_000);
+});
 
 test('a backup in a subfolder is not adopted, not deleted, and not newer than the latest', async () => {
   const bucket = await Bucket.with(2);

@@ -29,4 +29,4 @@ test('objects are requested as they are stored, never compressed on the way', as
     requests.close();
     server.close();
   }
-}, 30_000);
+});

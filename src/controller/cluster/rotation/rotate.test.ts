@@ -103,7 +103,6 @@ describe('a rotation of the seal key', () => {
         expect(await rotateKilledAfter(writes, replicas)).toEqual(ends.filter((end) => end < writes));
       }
     },
-    120_000,
   );
 
   test('lets no backup link the new keys to the old ones, however often they are scheduled and the leader restarts', async () => {
