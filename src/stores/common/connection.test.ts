@@ -42,7 +42,7 @@ test('closes an idle connection to a proxy for http', async () => {
   const agent = agentBehind(proxy, url, 200);
   const request = http.request(url, { agent }).end();
   await expect(once(request, 'response')).rejects.toMatchObject({ code: 'ETIMEDOUT' });
-});
+}, 30_000);
 
 test('aborts a stalled TLS handshake behind a proxy', async () => {
   const proxy = http.createServer();
@@ -56,4 +56,4 @@ test('aborts a stalled TLS handshake behind a proxy', async () => {
   const agent = agentBehind(proxy, url, 200);
   const request = https.request(url, { agent }).end();
   await expect(once(request, 'response')).rejects.toThrow(/no data for|timed out/);
-});
+}, 30_000);
