@@ -71,6 +71,17 @@ const KINDS: readonly Kind[] = [
 // It accepts writes only some seconds after its start, so it starts first and is tested last.
 const seaweedFs = shared(startSeaweedFs);
 
+function testStore(subject: Subject): void {
+  testContract(subject);
+
+  test('KEY-3: reports no protection for a new bucket', async () => {
+    await using store = await subject.fresh();
+    const expected = { s3: 'nothing', gcs: 'nothing', azure: 'unknown', file: undefined }[store.provider];
+    const protection = await store.protection?.(neverAborted);
+    expect([protection?.kind, protection?.needs]).toEqual([expected, undefined]);
+  });
+}
+
 describe.each(KINDS)('ObjectStore: $name', (kind) => {
   const { name, start, wrongCredentials, inSmallPages } = kind;
   const server = start === startSeaweedFs ? seaweedFs : shared(start);
@@ -84,7 +95,7 @@ describe.each(KINDS)('ObjectStore: $name', (kind) => {
     return openFor(server().target(`${await server().newBucket()}-gone`), server().credentials);
   }
 
-  testContract({ ...kind, fresh, toMissingBucket });
+  testStore({ ...kind, fresh, toMissingBucket });
 
   if (wrongCredentials) {
     test('reports refused credentials', async () => {
@@ -140,7 +151,7 @@ describe.each(KINDS)('ObjectStore: $name', (kind) => {
 });
 
 describe('ObjectStore: in memory', () => {
-  testContract({
+  testStore({
     fresh: () => Promise.resolve(openInMemory(newBucket())),
     toMissingBucket: () => Promise.resolve(openInMemory(Object.assign(newBucket(), { isMissing: true }))),
     listsUploads: true,

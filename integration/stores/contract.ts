@@ -26,13 +26,6 @@ export interface Subject {
 
 /** Declares the tests that need nothing but a store. */
 export function testContract({ fresh, toMissingBucket, listsUploads, createsBuckets }: Subject): void {
-  test('KEY-3: reports no protection for a new bucket', async () => {
-    await using store = await fresh();
-    const expected = { s3: 'nothing', gcs: 'nothing', azure: 'unknown', file: undefined }[store.provider];
-    const protection = await store.protection?.(neverAborted);
-    expect([protection?.kind, protection?.needs]).toEqual([expected, undefined]);
-  });
-
   test('shows an object only after its commit, and gives back what was written', async () => {
     const store = await fresh();
     const begun = await store.begin('ns/one.snap', neverAborted);

@@ -1,3 +1,6 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { XMLParser } from 'fast-xml-parser';
 import { gapsIn, judge, type Row } from './judge.ts';
@@ -87,6 +90,17 @@ test('every promise has a test, and no test names an unknown promise', () => {
   const tested = new Set([...testFiles().values()].flat());
   expect([...tested].filter((id) => !ids.includes(id))).toEqual([]);
   expect(ids.filter((id) => !tested.has(id))).toEqual([]);
+});
+
+test('a test of a promise in a helper is refused, since it could be left out unnoticed', () => {
+  const root = mkdtempSync(join(tmpdir(), 'promises-'));
+  try {
+    mkdirSync(join(root, 'src'));
+    writeFileSync(join(root, 'src/helper.ts'), `test('${IDS[0]}: holds', () => {});`);
+    expect(() => testFiles(root)).toThrow('src/helper.ts names a promise, but is no test file');
+  } finally {
+    rmSync(root, { recursive: true });
+  }
 });
 
 test('a verdict records every failure, also of tests that show no promise', () => {
