@@ -5,6 +5,8 @@ PACKAGES := node_modules/.package-lock.json
 WITH_OPENBAO := node --import ./scripts/default-openbao.ts
 # What `make e2e` runs.
 TIERS := e2e disruption
+# The tests that LONG and FILES choose. The argument is the target's default for LONG.
+selected = --long="$${LONG:-$(1)}" --files="$$FILES"
 
 .DEFAULT_GOAL := help
 .PHONY: help
@@ -15,30 +17,32 @@ $(PACKAGES): package-lock.json
 	@npm ci >&2
 	@touch $@
 
-.PHONY: check lint-workflows unit integration test e2e
+.PHONY: check lint-workflows unit integration test e2e long-files
 check: $(PACKAGES) ## Types, lint and format
 	npm run check
 lint-workflows: $(PACKAGES) ## Checks the GitHub workflows with actionlint
 	node scripts/lint-workflows.ts
 unit: $(PACKAGES) ## Unit tests, with coverage
-	node scripts/run-tests.ts unit
+	node scripts/run-tests.ts unit $(call selected,all)
 integration: $(PACKAGES) ## Integration tests against real servers
 	$(WITH_OPENBAO) scripts/requirements.ts test
-	$(WITH_OPENBAO) scripts/run-tests.ts integration
-test: $(PACKAGES) ## Unit tests, the simulation's fixed seeds, and integration tests against real servers
+	$(WITH_OPENBAO) scripts/run-tests.ts integration $(call selected,all)
+test: $(PACKAGES) ## Unit tests, simulation and integration tests without the long files; LONG=all adds them, FILES=executor/copy picks
 	$(WITH_OPENBAO) scripts/requirements.ts test
-	$(WITH_OPENBAO) scripts/run-tests.ts unit simulation integration
+	$(WITH_OPENBAO) scripts/run-tests.ts unit simulation integration $(call selected,none)
 e2e: $(PACKAGES) ## End-to-end tests in a Kubernetes cluster; SHARD=1/4 runs a quarter, KEEP=1 leaves what they made
 	$(WITH_OPENBAO) scripts/requirements.ts e2e
-	$(WITH_OPENBAO) scripts/run-tests.ts $(TIERS) --shard "$$SHARD"
+	$(WITH_OPENBAO) scripts/run-tests.ts $(TIERS) --shard "$$SHARD" $(call selected,all)
+long-files: $(PACKAGES) ## Lists the long test files of today's turn; LONG=1 to 4, or all, those of others
+	@node scripts/long-files.ts "$${LONG:-today}"
 
 .PHONY: simulation simulate oracles
 simulation: $(PACKAGES) ## The simulation's fixed seeds, and each case that has ever failed
-	node scripts/run-tests.ts simulation
+	node scripts/run-tests.ts simulation $(call selected,all)
 simulate: $(PACKAGES) ## Looks for faults in simulated histories: SEED=1 DURATION=10m; REPLAY=… plays one again
 	@node scripts/simulate.ts --seed="$$SEED" --duration="$$DURATION" --histories="$$HISTORIES" --site="$$SITE" --replay="$$REPLAY" --verbose="$$VERBOSE"
 oracles: $(PACKAGES) ## Property tests with fresh seeds, for ORACLE_SECONDS=30 each
-	ORACLE_SECONDS=$${ORACLE_SECONDS:-30} node scripts/run-tests.ts unit $$(grep -rl --include='*.test.ts' 'forAll(' src | grep -v /testing/)
+	ORACLE_SECONDS=$${ORACLE_SECONDS:-30} node scripts/run-tests.ts unit --files="$$(grep -rl --include='*.test.ts' 'forAll(' src | grep -v /testing/)"
 
 .PHONY: conformance
 conformance: $(PACKAGES) ## Runs all tests, and holds every promise to them; CHART=… VERSION=… gives a candidate its verdict

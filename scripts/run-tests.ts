@@ -1,8 +1,8 @@
 /**
  * Runs tiers of tests and counts over all of them: `node scripts/run-tests.ts unit integration`.
  *
- * Arguments with a slash limit the run to those files, `--shard 1/4` to a part of each tier. `--summary` runs nothing,
- * and reports the last run of the tiers from test-results/. The last line is always `N passed, N failed`.
+ * It runs all their files, unless `--long`, `--files` or `--shard` limit them as the Makefile's LONG, FILES and SHARD do. `--summary`
+ * runs nothing, and reports the last run of the tiers from test-results/. The last line is `N passed, N failed`.
  *
  * Results are also added to the file named by TEST_RESULTS, and counted with what is there already; without tiers that
  * is all that happens.
@@ -19,30 +19,30 @@ import {
   saveSummary,
   saveTier,
 } from './testing/results-folder.ts';
+import { parseLong, selectFiles, type Selection } from './testing/selection.ts';
 import { summarize } from './testing/summary.ts';
-import { requireShard, runTier, type TierRun } from './testing/tier.ts';
+import { filesOf, requireShard, runTier, type TierRun } from './testing/tier.ts';
 
 const SHARED_RESULTS = process.env.TEST_RESULTS || undefined;
 
-async function runTiers(
-  tiers: readonly string[],
-  patterns: readonly string[],
-  shard: string,
-): Promise<TierRun[]> {
+async function runTiers(tiers: readonly string[], selection: Selection, shard: string): Promise<TierRun[]> {
+  const found = await Promise.all(tiers.map(async (tier) => ({ tier, all: await filesOf(tier) })));
+  const selected = selectFiles(
+    found.flatMap(({ all }) => all),
+    selection,
+  );
   const runs: TierRun[] = [];
-  for (const tier of tiers) {
+  for (const { tier, all } of found) {
     await clearTier(tier);
-    // The coverage of some files would be taken for that of the tier.
-    const isMeasured = tier === 'unit' && patterns.length === 0 && shard === '';
-    const run = await runTier(tier, {
-      patterns,
-      shard,
-      ...(isMeasured && { coverageFolder: coverageFolderOf(tier) }),
-    });
-    if (run === undefined) {
-      process.stdout.write(`${tier}: no file in shard ${shard}\n`);
+    const files = (shard === '' ? all : await filesOf(tier, shard)).filter((file) => selected.includes(file));
+    if (files.length === 0 && all.length > 0) {
+      process.stdout.write(`${tier}: no file ${shard === '' ? 'is selected' : `in shard ${shard}`}\n`);
       continue;
     }
+    process.stderr.write(`${tier}: ${files.length} of ${all.length} files\n`);
+    // The coverage of some files would be taken for that of the tier.
+    const isMeasured = tier === 'unit' && files.length === all.length;
+    const run = await runTier(tier, { files, ...(isMeasured && { coverageFolder: coverageFolderOf(tier) }) });
     await saveTier(run);
     if (SHARED_RESULTS !== undefined) await appendFile(SHARED_RESULTS, formatResults(run.results));
     runs.push(run);
@@ -57,21 +57,25 @@ async function readSharedResults(): Promise<TestResult[]> {
 }
 
 await script(async () => {
-  const { values, positionals } = parseArgs({
+  const { values, positionals: tiers } = parseArgs({
     allowPositionals: true,
-    options: { shard: { type: 'string', default: '' }, summary: { type: 'boolean', default: false } },
+    options: {
+      long: { type: 'string', default: 'all' },
+      files: { type: 'string', default: '' },
+      shard: { type: 'string', default: '' },
+      summary: { type: 'boolean', default: false },
+    },
   });
   requireShard(values.shard);
-  const tiers = positionals.filter((arg) => !arg.includes('/'));
-  const patterns = positionals.filter((arg) => arg.includes('/'));
+  const selection = { long: await parseLong(values.long), files: values.files.match(/\S+/g) ?? [] };
   const unknown = tiers.find((tier) => !/^[a-z\d]+$/.test(tier));
   if (unknown !== undefined) {
-    throw new Error(`${unknown} is no tier. Name a project of jest.config.js, or a file with its folder.`);
+    throw new Error(`${unknown} is no tier. Name a project of jest.config.js, or files with --files.`);
   }
   const earlier = values.summary ? [] : await readSharedResults();
   const runs = await (values.summary
     ? Promise.all(tiers.map(loadTier))
-    : runTiers(tiers, patterns, values.shard));
+    : runTiers(tiers, selection, values.shard));
   const all = [...earlier, ...runs.flatMap(({ results }) => results)];
   const coverage = tiers.includes('unit') ? await loadCoverage('unit') : undefined;
   const summary = `${[...summarize(runs, coverage), countOf(all)].join('\n')}\n`;

@@ -15,3 +15,9 @@ export async function simulate(...flags: readonly string[]): Promise<string> {
     throw new Error(lines.join('\n'));
   });
 }
+
+/** The figures in the last line of a search. */
+export function totalsIn(output: string): { events: number; fingerprint: string | undefined } {
+  const [, events, fingerprint] = /^(\d+) events .* fingerprint (\w+)$/m.exec(output) ?? [];
+  return { events: Number(events), fingerprint };
+}

@@ -1,8 +1,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join, relative } from 'node:path';
+import { join, relative, resolve } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import type { TestResult } from '../conformance/results.ts';
 import { run } from '../run.ts';
@@ -52,10 +52,13 @@ export function hasFailed({ results }: FileRun): boolean {
   return results.some(({ status }) => status === 'failed');
 }
 
-/** Runs Jest in the working directory, with its output on the standard error. Failures are returned, not thrown. */
+/**
+ * Runs Jest in the working directory, with its output on the standard error. Failures are returned, not thrown.
+ * @param paths of the test files, from the working directory
+ */
 export async function runJest(
   options: readonly string[],
-  patterns: readonly string[],
+  paths: readonly string[],
   variables: NodeJS.ProcessEnv = {},
 ): Promise<JestRun> {
   const folder = await mkdtemp(join(tmpdir(), 'tests-'));
@@ -63,7 +66,7 @@ export async function runJest(
     const report = join(folder, 'report.json');
     // Without force, something that a failed test has left open would keep Jest from ending.
     const own = ['--json', `--outputFile=${report}`, '--forceExit', `--testRunner=${RUNNER}`];
-    const args = [JEST, ...options, ...own, '--', ...patterns];
+    const args = [JEST, ...options, ...own, `--filter=${await writeFilter(folder, paths)}`];
     const child = spawn(process.execPath, args, {
       stdio: ['ignore', 2, 2],
       env: { ...process.env, ...ENV, ...variables },
@@ -78,10 +81,18 @@ export async function runJest(
   }
 }
 
-/** The files that {@link runJest} would run, by their absolute paths. */
-export async function listTests(options: readonly string[], patterns: readonly string[]): Promise<string[]> {
-  const args = [JEST, ...options, '--listTests', '--json', '--', ...patterns];
-  return JSON.parse(await run(process.execPath, args, { env: ENV })) as string[];
+/** The test files that Jest finds with these arguments, by their paths from the working directory. */
+export async function listTests(args: readonly string[]): Promise<string[]> {
+  const listed = await run(process.execPath, [JEST, '--listTests', '--json', ...args], { env: ENV });
+  return (JSON.parse(listed) as string[]).map((path) => relative(process.cwd(), path));
+}
+
+/** Paths as arguments would do the same, but Jest ends its output with all of them. */
+async function writeFilter(folder: string, paths: readonly string[]): Promise<string> {
+  const filter = join(folder, 'filter.cjs');
+  const filtered = paths.map((path) => resolve(path));
+  await writeFile(filter, `module.exports = () => (${JSON.stringify({ filtered })});`);
+  return filter;
 }
 
 async function readReport(path: string): Promise<readonly FileReport[]> {

@@ -8,6 +8,7 @@ import { XMLParser } from 'fast-xml-parser';
 import { gapsIn, judge } from '../conformance/judge.ts';
 import { parseResults } from '../conformance/results.ts';
 import { asJson, asJunit, asTable } from '../conformance/show.ts';
+import { longFiles } from './selection.ts';
 import { requireShard } from './tier.ts';
 
 // Not written out before a colon: that would be read as a promise of this project.
@@ -157,6 +158,29 @@ test('shards together run each file once, and one may have no file of a tier', (
   ).toEqual(files);
 });
 
+test('a promise with a test in a long file is kept only when that file runs', () => {
+  const long = longFiles(1).find((file) => file.startsWith('integration/release/')) ?? '';
+  const paths = [join(dirname(long), 'short.test.js'), long];
+  writeProject(Object.fromEntries(paths.map((path) => [path, `test('${ID}: holds', () => {});`])), {
+    displayName: 'integration',
+  });
+  const verdictWith = (...flags: readonly string[]) => {
+    expect(runTests('integration', ...flags).status).toBe(0);
+    const results = parseResults(read('test-results/integration/results.jsonl'));
+    return judge({ [ID]: 'It holds.' }, new Map(paths.map((path) => [path, [ID]])), results)[0]?.verdict;
+  };
+  expect(verdictWith('--long=2')).toBe('not run');
+  expect(verdictWith('--long=1')).toBe('kept');
+  // As the release gate calls it.
+  expect(verdictWith()).toBe('kept');
+});
+
+test('FILES need a match in one of the tiers, and nothing runs if one has none', () => {
+  writeProject({ 'unit/a.test.js': PASSING, 'e2e/b.test.js': PASSING, 'e2e/c.test.js': PASSING });
+  expect(runTests('unit', 'e2e', '--files=e2e/b e2e/x')).toMatchObject({ status: 1, stdout: '' });
+  expect(runTests('unit', 'e2e', '--files=e2e/b')).toMatchObject({ status: 0, count: '1 passed, 0 failed' });
+});
+
 test.each(['1', '0/4', '5/4', '1/0', 'a/b'])('%s is refused as a shard', (shard) => {
   expect(() => requireShard(shard)).toThrow(`SHARD is ${shard}`);
 });
@@ -167,5 +191,5 @@ test("Jest's own ways to hide a failure count as failures", () => {
       test('retried', () => expect(++tries).toBe(2));
       test.failing('failing', () => expect(1).toBe(2));`,
   });
-  expect(runTests('unit', 'unit/')).toMatchObject({ status: 1, count: '0 passed, 2 failed' });
+  expect(runTests('unit')).toMatchObject({ status: 1, count: '0 passed, 2 failed' });
 });

@@ -16,10 +16,8 @@ export interface TierRun {
 
 /** How {@link runTier} runs a tier. */
 export interface TierOptions {
-  /** Limits it to the files whose paths match one of these. */
-  readonly patterns: readonly string[];
-  /** Limits it to a part, such as `1/4`; empty for all. */
-  readonly shard: string;
+  /** Those of {@link filesOf} that run. */
+  readonly files: readonly string[];
   /** Measures coverage, and writes it into this folder. */
   readonly coverageFolder?: string;
 }
@@ -45,6 +43,14 @@ export function requireShard(shard: string): void {
   );
 }
 
+/**
+ * The test files of a tier, by their paths from the working directory.
+ * @param shard limits them to a part, such as `1/4`
+ */
+export function filesOf(tier: string, shard = ''): Promise<string[]> {
+  return listTests([`--selectProjects=${tier}`, ...(shard === '' ? [] : [`--shard=${shard}`])]);
+}
+
 /** A tier without results of its own. It counts as one failed test, so that the count cannot be green. */
 export function failedTier(tier: string, message: string): TierRun {
   return { tier, seconds: 0, files: {}, results: [tierFailure(tier, message)] };
@@ -57,20 +63,14 @@ function tierFailure(tier: string, message: string): TestResult {
 /**
  * Runs a tier. Files that need servers get a second try, alone, when they fail: a busy machine can make a real server
  * miss a deadline. Their first failures stay in the results, as `retried`.
- * @returns undefined if the tier has no file in the shard
  */
-export async function runTier(tier: string, options: TierOptions): Promise<TierRun | undefined> {
-  const { patterns, shard, coverageFolder } = options;
+export async function runTier(tier: string, options: TierOptions): Promise<TierRun> {
+  const { coverageFolder } = options;
   const started = performance.now();
   const project = `--selectProjects=${tier}`;
-  const args = [project];
-  if (shard !== '') {
-    args.push(`--shard=${shard}`);
-    if ((await listTests(args, patterns)).length === 0) return undefined;
-  }
-  args.push(...(CONCURRENCY[tier] ?? []));
+  const args = [project, ...(CONCURRENCY[tier] ?? [])];
   if (coverageFolder !== undefined) args.push('--coverage', `--coverageDirectory=${coverageFolder}`);
-  const first = await runJest(args, patterns, { TESTS_FIRST_TRY: 'true' });
+  const first = await runJest(args, options.files, { TESTS_FIRST_TRY: 'true' });
   const second = IN_MEMORY.has(tier) ? { files: [] } : await retry(project, first);
   const files = first.files.map((one) =>
     merge(
@@ -92,7 +92,7 @@ async function retry(project: string, first: JestRun): Promise<JestRun> {
   const failed = first.files.filter(hasFailed).map(({ file }) => file);
   if (failed.length === 0) return { files: [] };
   process.stderr.write(`\n${failed.length} file(s) failed; each gets a second try, alone.\n`);
-  return runJest([project, '--runInBand', '--runTestsByPath'], failed);
+  return runJest([project, '--runInBand'], failed);
 }
 
 function merge(first: FileRun, second: FileRun | undefined): FileRun {
