@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
+import { parse } from 'yaml';
 import { run } from '../../scripts/run.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
@@ -20,12 +21,12 @@ async function installCrd(version: string): Promise<void> {
     ...['template', 'bao', CHART, '--kube-version=1.34', '--show-only=templates/crds/openbaoclusters.yaml'],
     `--set=openbao.defaultVersion=${version}`,
   ]);
-  const renamed = crd
-    .replaceAll('openbao.org', GROUP)
-    .replaceAll('openbaocluster', PLURAL.slice(0, -1))
-    .replaceAll('kind: OpenBaoCluster', 'kind: VersionedCluster')
-    .replace('- obc', '- versioned');
-  await space().applyText(renamed);
+  const renamed = parse(crd.replaceAll('openbao.org', GROUP).replaceAll('openbaoclusters', PLURAL)) as {
+    spec: { names: object };
+  };
+  // Without short names and categories: with them, `kubectl get obc` of another test could mean this kind.
+  renamed.spec.names = { kind: KIND.kind, plural: PLURAL };
+  await space().applyText(JSON.stringify(renamed));
   await until(`new clusters get ${version}`, async () => {
     const made = await apply('any', '--dry-run=server', '--output=jsonpath={.spec.version}').catch(() => '');
     return made === version;
@@ -61,6 +62,12 @@ test('another default version is for new clusters: those that exist keep theirs,
   await apply('by-client');
   await apply('by-server', '--server-side');
   expect(await versions()).toBe(`${OLD} ${OLD}`);
+});
+
+test('the short name and the category of clusters do not lead to this kind', async () => {
+  const listed = await run('kubectl', ['api-resources', `--api-group=${GROUP}`, '--output=wide']);
+  expect(listed).toContain(PLURAL);
+  expect(listed).not.toMatch(/\b(obc|openbao)\b/);
 });
 
 test('a cluster that is replaced as a whole is like a new one', async () => {
