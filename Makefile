@@ -17,7 +17,9 @@ $(PACKAGES): package-lock.json
 	@npm ci >&2
 	@touch $@
 
-.PHONY: check lint-workflows unit integration test e2e long-files
+.PHONY: changed check lint-workflows unit integration test e2e long-files
+changed: $(PACKAGES) ## Before a commit: types, lint, format and the tests without servers, for what differs from SINCE=HEAD
+	@node scripts/changed.ts --since="$${SINCE:-HEAD}" --long="$${LONG:-all}"
 check: $(PACKAGES) ## Types, lint and format
 	npm run check
 lint-workflows: $(PACKAGES) ## Checks the GitHub workflows with actionlint

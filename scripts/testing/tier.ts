@@ -23,7 +23,7 @@ export interface TierOptions {
 }
 
 /** Tiers without real servers. They give the same result each time, so a failure gets no second try. */
-const IN_MEMORY: ReadonlySet<string> = new Set(['unit', 'simulation']);
+export const IN_MEMORY: ReadonlySet<string> = new Set(['unit', 'simulation']);
 
 /** How many files of a tier run at a time, where it differs from jest.config.js. Jest has no such setting for a project. */
 const CONCURRENCY: Readonly<Record<string, readonly string[]>> = {
