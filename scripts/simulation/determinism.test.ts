@@ -1,6 +1,13 @@
 import { expect, test } from '@jest/globals';
 import { simulate, totalsIn } from './command.ts';
 
+test('a search on servers gives the same run again, also with the executors of earlier releases', async () => {
+  const flags = ['--site=servers', '--seed=1', '--histories=6'];
+  const [first, again] = [await simulate(...flags), await simulate(...flags)];
+  expect(first).toMatch(/ [1-9]\d* {2}an earlier executor backs up/);
+  expect(totalsIn(again)).toEqual(totalsIn(first));
+});
+
 test('the same seeds give the same run, and others another', async () => {
   const runOf = async (seed: number) =>
     totalsIn(await simulate('--site=kubernetes', `--seed=${seed}`, '--histories=1'));

@@ -1,4 +1,6 @@
 import { EventEmitter } from 'node:events';
+import * as http from 'node:http';
+import * as https from 'node:https';
 import * as net from 'node:net';
 import { PassThrough } from 'node:stream';
 import * as tls from 'node:tls';
@@ -13,17 +15,20 @@ type Current = () => Host & { readonly clock: SimulatedClock };
 
 /** Modules of Node, and packages, that need no simulated counterpart. Any other is refused, so that nothing real is reached. */
 export const HARMLESS =
-  /^(assert|buffer|diagnostics_channel|events|https?|path|querystring|readline|stream(\/\w+)?|url|util|zod|yaml|semver.*|prom-client|reflect-metadata)$/;
+  /^(assert|buffer|diagnostics_channel|events|path|querystring|readline|stream(\/\w+)?|url|util|zod|yaml|semver.*|prom-client|reflect-metadata)$/;
 
 /** The modules by which a program reaches files, the network, a terminal and other programs. */
 export function outsideModules(current: Current): Record<string, unknown> {
   const connect = (options: ConnectOptions): MemorySocket => connectTo(current(), options);
+  const connectTls = (options: ConnectOptions): MemorySocket => connect({ ...options, ca: options.ca ?? '' });
   return {
     fs: following(() => current().process.launch.files),
     'fs/promises': following(() => current().process.launch.files.promises),
     os: { homedir: () => '/home', tmpdir: () => '/tmp', hostname: () => 'host', constants: { signals: {} } },
     net: { ...net, connect, createConnection: connect, createServer: undefined },
-    tls: { ...tls, connect: (options: ConnectOptions) => connect({ ...options, ca: options.ca ?? '' }) },
+    tls: { ...tls, connect: connectTls },
+    http: { ...http, Agent: connecting(http.Agent, connect) },
+    https: { ...https, Agent: connecting(https.Agent, connectTls) },
     'dns/promises': { lookup: () => Promise.resolve([]) },
     child_process: { spawn: (command: string, args: string[]) => spawn(current(), command, args) },
     'readline/promises': {
@@ -70,6 +75,18 @@ interface ConnectOptions {
   readonly host: string;
   readonly ca?: string | undefined;
   readonly onread?: net.OnReadOpts;
+}
+
+/** Earlier releases leave connecting to Node's agents, which would ask the real resolver and the real network. */
+function connecting(
+  Agent: typeof http.Agent,
+  connect: (options: ConnectOptions) => MemorySocket,
+): typeof http.Agent {
+  return class extends Agent {
+    override createConnection(options: http.ClientRequestArgs): MemorySocket {
+      return connect(options as ConnectOptions);
+    }
+  };
 }
 
 function connectTo({ process, outside }: Host, { host, ca, onread }: ConnectOptions): MemorySocket {

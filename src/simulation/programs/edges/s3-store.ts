@@ -1,6 +1,6 @@
 import type { Target } from '../../../api/target.ts';
 import { Failure } from '../../../base/failure.ts';
-import type { StoreAccess } from '../../../stores/store.ts';
+import type { StaleUploads, StoreAccess } from '../../../stores/store.ts';
 import { MemoryStore } from '../../store/memory-store.ts';
 import { host } from './host.ts';
 
@@ -20,7 +20,18 @@ export class S3Store extends MemoryStore {
       wrote: () => process.wrote(),
     });
   }
+
+  /** How the releases up to c0d98c8 abort stale uploads. */
+  sweep(prefix: string, before: Date, signal: AbortSignal): Promise<StaleUploads> {
+    return this.abortStaleUploads(prefix, before, signal, () => true);
+  }
 }
 
-/** How the first release opens it. */
-export const openS3 = (target: Target, access: StoreAccess): S3Store => new S3Store(target, access);
+/** How the first release opens it. Its `sweep` returns only the keys. */
+export function openS3(target: Target, access: StoreAccess): object {
+  const store = new S3Store(target, access);
+  const sweep = store.sweep.bind(store);
+  return Object.assign(store, {
+    sweep: async (...args: Parameters<typeof sweep>) => (await sweep(...args)).ended,
+  });
+}
