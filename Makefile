@@ -42,7 +42,7 @@ long-files: $(PACKAGES) ## Lists the long test files of today's turn; LONG=1 to 
 simulation: $(PACKAGES) ## The simulation's fixed seeds, and each case that has ever failed
 	node scripts/run-tests.ts simulation $(call selected,all)
 simulate: $(PACKAGES) ## Looks for faults in simulated histories: SEED=1 DURATION=10m; REPLAY=… plays one again
-	@node scripts/simulate.ts --seed="$$SEED" --duration="$$DURATION" --histories="$$HISTORIES" --site="$$SITE" --replay="$$REPLAY" --verbose="$$VERBOSE"
+	@node scripts/simulate.ts --seed="$$SEED" --duration="$$DURATION" --shrink="$$SHRINK" --histories="$$HISTORIES" --site="$$SITE" --replay="$$REPLAY" --verbose="$$VERBOSE"
 oracles: $(PACKAGES) ## Property tests with fresh seeds, for ORACLE_SECONDS=30 each
 	ORACLE_SECONDS=$${ORACLE_SECONDS:-30} node scripts/run-tests.ts unit --files="$$(grep -rl --include='*.test.ts' 'forAll(' src | grep -v /testing/)"
 

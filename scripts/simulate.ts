@@ -4,28 +4,36 @@ import { RELEASES } from '../integration/released/releases.ts';
 import { ReleasedSource } from '../integration/released/source.ts';
 import { parseDuration } from '../src/base/units.ts';
 import { STEP_KINDS } from '../src/simulation/history/history.ts';
-import { loadPrograms, type Programs } from '../src/simulation/programs/programs.ts';
+import { bundleAll, type Bundles } from '../src/simulation/programs/programs.ts';
 import { type Case, formatCases, LISTS, readCases } from '../src/simulation/run/cases.ts';
-import { play } from '../src/simulation/run/play.ts';
 import { type Finding, search, type SearchOptions } from '../src/simulation/run/search.ts';
 import { shrink } from '../src/simulation/run/shrink.ts';
+import { type Player, Threads } from '../src/simulation/run/threads.ts';
 import { script } from './script.ts';
 import { describeFindings, describeReach, describeTotals } from './simulation/summary.ts';
 
 const FOLDER = 'test-results/violations';
 /** Make passes a variable that is not set as an empty value. */
 const TEXT = { type: 'string', default: '' } as const;
-const OPTIONS = { seed: TEXT, duration: TEXT, histories: TEXT, site: TEXT, replay: TEXT, verbose: TEXT };
+const OPTIONS = {
+  seed: TEXT,
+  duration: TEXT,
+  shrink: TEXT,
+  histories: TEXT,
+  site: TEXT,
+  replay: TEXT,
+  verbose: TEXT,
+};
 type Given = Readonly<Record<keyof typeof OPTIONS, string>>;
 
 const print = (...lines: readonly string[]): void => void process.stdout.write(`${lines.join('\n')}\n`);
 
-async function loadAllPrograms(): Promise<Programs> {
+async function bundleWithReleases(): Promise<Bundles> {
   await using sources = new AsyncDisposableStack();
   const folders = new Map<string, string>();
   for (const release of RELEASES)
     folders.set(release.commit, sources.use(await ReleasedSource.of(release, 'src', 'package.json')).folder);
-  return await loadPrograms(folders);
+  return await bundleAll(folders);
 }
 
 function wholeNumber(name: string, text: string): number | undefined {
@@ -48,30 +56,34 @@ function searchOptions({ seed, duration, histories, site }: Given): SearchOption
   };
 }
 
-/** Searches, and shrinks each violation that is not known. */
-async function searchAndShrink(options: SearchOptions): Promise<void> {
+/** Searches, and then shrinks the violations that are not known, for at most `shrinkMilliseconds` in all. */
+async function searchAndShrink(options: SearchOptions, shrinkMilliseconds: number): Promise<void> {
   const known = new Set(readCases(LISTS.known).map(({ id }) => id));
-  const programs = await loadAllPrograms();
+  await using threads = new Threads(await bundleWithReleases());
   const before = process.cpuUsage();
-  const result = await search(programs, options);
+  const result = await search(threads, options);
   const { user, system } = process.cpuUsage(before);
   print(...describeReach(result), ...describeFindings(result, known));
   const unknown = [...result.findings.values()].filter(({ violation }) => !known.has(violation.id));
-  for (const finding of unknown) await report(programs, finding);
+  const timeout = AbortSignal.timeout(shrinkMilliseconds);
+  await Promise.all(unknown.map((finding) => report(threads, finding, timeout)));
   print(describeTotals(result, options.firstSeed, (user + system) / 1e6));
   if (unknown.length > 0) process.exitCode = 1;
 }
 
 async function report(
-  programs: Programs,
+  player: Player,
   { violation: { id, says }, history: long }: Finding,
+  timeout: AbortSignal,
 ): Promise<void> {
-  const history = await shrink(programs, long, id);
-  const { story, violations } = await play(programs, history, { until: id });
+  const history = await shrink(player, long, id, timeout);
+  const again = `make simulate SITE=${long.site} SEED=${long.seed} HISTORIES=1 SHRINK=30m`;
+  const unfinished = timeout.aborted ? [`The time for shrinking ran out. Give it more: ${again}`] : [];
+  const { story, violations } = await player.play(history, { until: id });
   const path = `${FOLDER}/${id.replaceAll('/', '-')}.yaml`;
   await mkdir(FOLDER, { recursive: true });
   await writeFile(path, formatCases([{ id, says: violations.at(-1)?.says ?? says, history }]));
-  print(`NEW ${id}`, ...story, `Replay it: make simulate REPLAY=${path}`, '');
+  print(`NEW ${id}`, ...story, ...unfinished, `Replay it: make simulate REPLAY=${path}`, '');
 }
 
 /** The cases of a list by its name, of an ID, or of a file. */
@@ -87,15 +99,17 @@ function casesOf(name: string): Case[] {
 
 /** Prints the story of each case, and whether its violation occurs. */
 async function replay(cases: readonly Case[], isVerbose: boolean): Promise<void> {
-  const programs = await loadAllPrograms();
-  for (const { id, history } of cases) {
-    const { story, violations } = await play(programs, history, { until: id, isVerbose });
-    print(...story, `${violations.some((one) => one.id === id) ? 'OCCURS' : 'GONE'} ${id}`, '');
-  }
+  await using threads = new Threads(await bundleWithReleases());
+  const stories = cases.map(async ({ id, history }) => {
+    const { story, violations } = await threads.play(history, { until: id, isVerbose });
+    return [...story, `${violations.some((one) => one.id === id) ? 'OCCURS' : 'GONE'} ${id}`, ''];
+  });
+  for (const story of await Promise.all(stories)) print(...story);
 }
 
 await script(async () => {
   const { values } = parseArgs({ options: OPTIONS });
-  if (values.replay === '') await searchAndShrink(searchOptions(values));
+  if (values.replay === '')
+    await searchAndShrink(searchOptions(values), parseDuration(values.shrink || '1m', 'SHRINK'));
   else await replay(casesOf(values.replay), values.verbose !== '');
 });

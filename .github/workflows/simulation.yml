@@ -26,7 +26,7 @@ jobs:
           # The executors of earlier releases are built from their commits.
           fetch-depth: 0
       - uses: ./.github/actions/setup
-      - run: make simulate DURATION=1h
+      - run: make simulate DURATION=1h SHRINK=30m
         env:
           SITE: ${{ matrix.site }}
       - uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1

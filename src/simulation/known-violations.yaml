@@ -462,3 +462,12 @@
       - { do: cacheLags, kind: Pod, seconds: 2 }
       - { do: followStatus, line: 1 }
       - { do: backUp }
+
+- id: ends/busy-operator
+  says: With initFrom and kept disks, the operator reads its Secrets every second without end.
+  history:
+    site: kubernetes
+    seed: 800038
+    setup: { members: 3, retention: {}, hasCopy: false, isVersioned: false, isPrepared: true, isLarge: false }
+    steps:
+      - { do: loseNamespace, keepsVolumes: true, loadsKey: after }

@@ -9,6 +9,8 @@ interface Timer {
 
 /** The one clock of a world, in milliseconds since the epoch. It moves only when all programs wait. */
 export class SimulatedClock implements Clock {
+  /** Is called before each timer. What it throws ends {@link run}. */
+  beforeTimer: (() => void) | undefined;
   #now: number;
   /** The next one last. Of two with the same time, the older one runs first. */
   readonly #timers: Timer[] = [];
@@ -52,6 +54,7 @@ export class SimulatedClock implements Clock {
       if (isDone()) return true;
       const next = this.#timers.at(-1);
       if (next === undefined || next.at > end) break;
+      this.beforeTimer?.();
       this.#timers.pop();
       this.#now = Math.max(this.#now, next.at);
       next.run();

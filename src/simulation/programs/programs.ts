@@ -2,28 +2,39 @@ import { bundleProgram } from './bundle.ts';
 import { Program } from './program.ts';
 
 /** The programs that a world runs. */
-export interface Programs {
-  readonly executor: Program;
-  readonly operator: Program;
-  readonly plugin: Program;
+export interface Programs<Form = Program> {
+  readonly executor: Form;
+  readonly operator: Form;
+  readonly plugin: Form;
   /** The executors of earlier releases, by their commits. */
-  readonly released: ReadonlyMap<string, Program>;
+  readonly released: ReadonlyMap<string, Form>;
 }
+
+/** The programs as text, which can be sent to another thread. */
+export type Bundles = Programs<string>;
 
 /**
  * Bundles the programs of this checkout, and the executors of earlier releases.
  * @param releases the folders with their sources, by their commits
  */
-export async function loadPrograms(releases: ReadonlyMap<string, string> = new Map()): Promise<Programs> {
-  const load = async (...args: Parameters<typeof bundleProgram>): Promise<Program> =>
-    new Program(args[0], await bundleProgram(...args));
+export async function bundleAll(releases: ReadonlyMap<string, string>): Promise<Bundles> {
   const released = [...releases].map(
-    async ([commit, root]) => [commit, await load('backup-executor', root)] as const,
+    async ([commit, root]) => [commit, await bundleProgram('backup-executor', root)] as const,
   );
   return {
-    executor: await load('backup-executor'),
-    operator: await load('openbao-operator'),
-    plugin: await load('kubectl-openbao'),
+    executor: await bundleProgram('backup-executor'),
+    operator: await bundleProgram('openbao-operator'),
+    plugin: await bundleProgram('kubectl-openbao'),
     released: new Map(await Promise.all(released)),
+  };
+}
+
+/** Makes bundles ready to run in this thread. */
+export function loadPrograms({ executor, operator, plugin, released }: Bundles): Programs {
+  return {
+    executor: new Program('backup-executor', executor),
+    operator: new Program('openbao-operator', operator),
+    plugin: new Program('kubectl-openbao', plugin),
+    released: new Map([...released].map(([commit, code]) => [commit, new Program('backup-executor', code)])),
   };
 }

@@ -47,15 +47,28 @@ export interface PlayOptions {
   readonly isVerbose?: boolean;
 }
 
-/** Runs a history in a new world, and then its calm phase. */
+/**
+ * Timers that one step, or the calm phase, may run; each request is one. The longest steps that end, such as a rotation, have about 3,000.
+ * It is a count and no time, so that a replay ends at the same point.
+ */
+const MAX_TIMERS = 20_000;
+
+/** Ends a step that has run {@link MAX_TIMERS}. */
+class Endless extends Error {}
+
+/**
+ * Runs a history in a new world, and then its calm phase.
+ * @param onTimer is called as long as the simulated clock runs
+ */
 export async function play(
   programs: Programs,
   history: History,
-  options: PlayOptions = {},
+  options: PlayOptions,
+  onTimer: () => void,
 ): Promise<Outcome> {
   const world = new World(programs, history.seed);
   try {
-    return await new Play(world, history, options).run();
+    return await new Play(world, history, options).run(onTimer);
   } finally {
     await world.end();
   }
@@ -66,37 +79,44 @@ class Play {
   readonly #scene: Scene<ServerSite | KubernetesSite>;
   readonly #checks: readonly Checks[];
   readonly #story: Story;
+  readonly #until: string | undefined;
   readonly #violations: Violation[] = [];
   readonly #counts = new Map<string, number>();
   readonly #hash = createHash('sha256');
   #steps = 0;
   #events = 0;
+  #timersOfStep = 0;
   #isOver = false;
   #lastBackupEnd = 0;
 
   constructor(world: World, history: History, { until, isVerbose = false }: PlayOptions) {
     this.#history = history;
+    this.#until = until;
     this.#story = new Story(isVerbose);
     const site = createSite(world, history);
     const reached = (name: string): void => this.#count(name);
     this.#scene = { world, site, model: new Model(world, site), ask: new Probes(world, site), reached };
     this.#checks = CHECKERS.map(({ name, isFinal, start }) =>
-      start(this.#scene, (kind, says) => {
-        const id = `${name}/${kind}`;
-        if (this.#isOver || this.#violations.some((known) => known.id === id)) return;
-        this.#violations.push({ id, says: shortened(says), steps: this.#steps, events: this.#events + 1 });
-        this.#story.add(`VIOLATION ${id}: ${says}`);
-        this.#isOver = isFinal === true || id === until;
-      }),
+      start(this.#scene, (kind, says) => this.#violated(`${name}/${kind}`, says, isFinal)),
     );
     world.observe((observation) => this.#observe(observation));
   }
 
-  async run(): Promise<Outcome> {
+  async run(onTimer: () => void): Promise<Outcome> {
     const { world } = this.#scene;
-    this.#story.tell(world.clock.now(), await firstDay(this.#scene, this.#history.setup));
-    for (const step of this.#history.steps) if (!this.#isOver) await this.#take(step);
-    if (!this.#isOver) await this.#calm();
+    world.clock.beforeTimer = () => {
+      onTimer();
+      this.#timersOfStep += 1;
+      if (this.#timersOfStep > MAX_TIMERS) throw new Endless();
+    };
+    try {
+      this.#story.tell(world.clock.now(), await firstDay(this.#scene, this.#history.setup));
+      for (const step of this.#history.steps) if (!this.#isOver) await this.#take(step);
+      if (!this.#isOver) await this.#calm();
+    } catch (error) {
+      if (!(error instanceof Endless)) throw error;
+      this.#giveUp();
+    }
     const fingerprint = this.#hash.digest('hex').slice(0, 16);
     return {
       violations: this.#violations,
@@ -107,12 +127,31 @@ class Play {
     };
   }
 
+  #violated(id: string, says: string, isFinal = false): void {
+    if (this.#isOver || this.#violations.some((known) => known.id === id)) return;
+    this.#violations.push({ id, says: shortened(says), steps: this.#steps, events: this.#events + 1 });
+    this.#story.add(`VIOLATION ${id}: ${says}`);
+    this.#isOver = isFinal || id === this.#until;
+  }
+
+  #giveUp(): void {
+    const { world } = this.#scene;
+    const [kind, who] = world.isIdle ? ['operator', 'the operator'] : ['program', 'a program'];
+    this.#violated(
+      `ends/busy-${kind}`,
+      `${who} is still at work after ${MAX_TIMERS} timers and requests`,
+      true,
+    );
+    this.#story.tell(world.clock.now(), 'The next step, or the calm phase, does not end.');
+  }
+
   async #take(step: Step): Promise<void> {
     const { world, model } = this.#scene;
     const kind = STEP_KINDS[this.#history.site].find(({ name }) => name === step.do) as StepKind | undefined;
     if (kind === undefined) throw new Error(`${this.#history.site} have no step ${step.do}`);
     const [time, wasOrdinary] = [world.clock.now(), model.isOrdinary];
     this.#steps += 1;
+    this.#timersOfStep = 0;
     model.isOrdinary &&= kind.isOrdinary;
     const sentence = await kind.run(this.#scene, step);
     if (sentence === undefined) {
@@ -141,6 +180,7 @@ class Play {
       this.#story.tell(time, sentence);
       [time, sentence] = [world.clock.now(), next];
     };
+    this.#timersOfStep = 0;
     endFaults(scene);
     const end = await (site instanceof KubernetesSite
       ? calmInKubernetes({ ...scene, site }, tell)

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import { type History, historyOf } from '../history/history.ts';
-import type { Programs } from '../programs/programs.ts';
-import { play, type Violation } from './play.ts';
+import type { Outcome, Violation } from './play.ts';
+import type { Player } from './threads.ts';
 
-/** Which histories a search plays. It ends at the first of its limits. */
+/** Which histories a search plays. It starts none after the first of its limits. */
 export interface SearchOptions {
   readonly firstSeed: number;
   readonly histories: number;
@@ -34,8 +34,8 @@ export interface SearchResult {
   fingerprint: string;
 }
 
-/** Plays the histories of consecutive seeds. */
-export async function search(programs: Programs, options: SearchOptions): Promise<SearchResult> {
+/** Plays the histories of consecutive seeds. They count in that order, so the result does not depend on the number of cores. */
+export async function search(player: Player, options: SearchOptions): Promise<SearchResult> {
   const result: SearchResult = {
     histories: 0,
     events: 0,
@@ -45,20 +45,29 @@ export async function search(programs: Programs, options: SearchOptions): Promis
   };
   const hash = createHash('sha256');
   const end = performance.now() + options.milliseconds;
-  while (result.histories < options.histories && performance.now() < end) {
-    const history = await historyOf(options.firstSeed + result.histories, options.site);
-    const { violations, events, counts, fingerprint } = await play(programs, history).catch(
-      (cause: unknown) => {
-        throw new Error(`the simulation itself has failed with the seed ${history.seed}`, { cause });
-      },
-    );
-    for (const violation of violations) note(result, violation, history);
-    for (const [name, count] of counts) result.counts.set(name, (result.counts.get(name) ?? 0) + count);
-    result.histories += 1;
-    result.events += events;
-    hash.update(fingerprint);
-  }
+  const uncounted = new Map<number, readonly [History, Outcome]>();
+  let started = 0;
+  const playOneAfterAnother = async (): Promise<void> => {
+    while (started < options.histories && performance.now() < end) {
+      const index = started++;
+      const history = await historyOf(options.firstSeed + index, options.site);
+      uncounted.set(index, [history, await player.play(history)]);
+      for (let next; (next = uncounted.get(result.histories));) {
+        uncounted.delete(result.histories);
+        count(result, ...next);
+        hash.update(next[1].fingerprint);
+      }
+    }
+  };
+  await Promise.all(Array.from({ length: player.size }, playOneAfterAnother));
   return { ...result, fingerprint: hash.digest('hex').slice(0, 16) };
+}
+
+function count(result: SearchResult, history: History, { violations, events, counts }: Outcome): void {
+  for (const violation of violations) note(result, violation, history);
+  for (const [name, times] of counts) result.counts.set(name, (result.counts.get(name) ?? 0) + times);
+  result.histories += 1;
+  result.events += events;
 }
 
 function note({ findings, events }: SearchResult, violation: Violation, whole: History): void {

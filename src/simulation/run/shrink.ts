@@ -1,16 +1,24 @@
 import * as fc from 'fast-check';
 import { anyHistory, type History } from '../history/history.ts';
-import type { Programs } from '../programs/programs.ts';
-import { play } from './play.ts';
+import type { Player } from './threads.ts';
 
-/** A history with the same violation, from which no step can be removed, and whose parameters are as simple as they can be. */
-export async function shrink(programs: Programs, history: History, id: string): Promise<History> {
+/**
+ * A history with the same violation, from which no step can be removed, and whose parameters are as simple as they can be.
+ * @param timeout once it is aborted, the result is the shortest history until then
+ */
+export async function shrink(
+  player: Player,
+  history: History,
+  id: string,
+  timeout: AbortSignal,
+): Promise<History> {
   const results = new Map<string, boolean>();
   const fails = async (candidate: History): Promise<boolean> => {
+    if (timeout.aborted) return false;
     const key = JSON.stringify(candidate);
     const result =
       results.get(key) ??
-      (await play(programs, candidate, { until: id })).violations.some((one) => one.id === id);
+      (await player.play(candidate, { until: id })).violations.some((one) => one.id === id);
     results.set(key, result);
     return result;
   };

@@ -1,0 +1,63 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { expect, test } from '@jest/globals';
+import { type History, historyOf } from '../history/history.ts';
+import { search } from './search.ts';
+import { shrink } from './shrink.ts';
+import type { Player } from './threads.ts';
+
+const ID = 'latest/older-data';
+
+/** Each seed from 2 on has the violation, and takes less time than the one before. */
+function playerOf(size: number, onPlay: (history: History) => void = () => undefined) {
+  let playing = 0;
+  const player = {
+    size,
+    mostAtOnce: 0,
+    async play(history) {
+      const { seed } = history;
+      onPlay(history);
+      player.mostAtOnce = Math.max(player.mostAtOnce, ++playing);
+      for (let turn = seed; turn < 10; turn += 0.1) await nextTurn();
+      playing -= 1;
+      const violations = seed < 2 ? [] : [{ id: ID, says: '', steps: 1, events: 1 }];
+      return {
+        violations,
+        events: seed,
+        story: [],
+        counts: new Map([['step', seed]]),
+        fingerprint: `${seed}`,
+      };
+    },
+  } satisfies Player & { mostAtOnce: number };
+  return player;
+}
+
+test('a search uses all of its player, and has the same result in whichever order the histories end', async () => {
+  const options = { firstSeed: 1, histories: 7, milliseconds: Infinity };
+  const player = playerOf(4);
+  const result = await search(player, options);
+  expect(player.mostAtOnce).toBe(4);
+  expect(result).toEqual(await search(playerOf(1), options));
+  expect(result).toMatchObject({ histories: 7, events: 28 });
+  expect(result.findings.get(ID)).toMatchObject({ count: 6, history: { seed: 2 } });
+});
+
+test('a search ends after its time, and counts each history that it has started', async () => {
+  let started = 0;
+  const player = playerOf(3, () => (started += 1));
+  const { histories } = await search(player, { firstSeed: 1, histories: Infinity, milliseconds: 50 });
+  expect(histories).toBeGreaterThan(0);
+  expect(histories).toBe(started);
+});
+
+test('shrinking starts no try after its timeout, and keeps what it has gained', async () => {
+  const [history, timeout] = [await historyOf(2), new AbortController()];
+  const tries: History[] = [];
+  const player = playerOf(1, (tried) => {
+    tries.push(tried);
+    timeout.abort();
+  });
+  const shrunk = await shrink(player, history, ID, timeout.signal);
+  expect(tries).toEqual([shrunk]);
+  expect(shrunk.steps.length).toBeLessThan(history.steps.length);
+});
