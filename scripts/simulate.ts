@@ -65,8 +65,8 @@ async function searchAndShrink(options: SearchOptions, shrinkMilliseconds: numbe
   const { user, system } = process.cpuUsage(before);
   print(...describeReach(result), ...describeFindings(result, known));
   const unknown = [...result.findings.values()].filter(({ violation }) => !known.has(violation.id));
-  const timeout = AbortSignal.timeout(shrinkMilliseconds);
-  await Promise.all(unknown.map((finding) => report(threads, finding, timeout)));
+  const end = performance.now() + shrinkMilliseconds;
+  await Promise.all(unknown.map((finding) => report(threads, finding, () => performance.now() >= end)));
   print(describeTotals(result, options.firstSeed, (user + system) / 1e6));
   if (unknown.length > 0) process.exitCode = 1;
 }
@@ -74,11 +74,11 @@ async function searchAndShrink(options: SearchOptions, shrinkMilliseconds: numbe
 async function report(
   player: Player,
   { violation: { id, says }, history: long }: Finding,
-  timeout: AbortSignal,
+  isLate: () => boolean,
 ): Promise<void> {
-  const history = await shrink(player, long, id, timeout);
+  const history = await shrink(player, long, id, isLate);
   const again = `make simulate SITE=${long.site} SEED=${long.seed} HISTORIES=1 SHRINK=30m`;
-  const unfinished = timeout.aborted ? [`The time for shrinking ran out. Give it more: ${again}`] : [];
+  const unfinished = isLate() ? [`The time for shrinking ran out. Give it more: ${again}`] : [];
   const { story, violations } = await player.play(history, { until: id });
   const path = `${FOLDER}/${id.replaceAll('/', '-')}.yaml`;
   await mkdir(FOLDER, { recursive: true });

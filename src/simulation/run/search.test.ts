@@ -50,14 +50,11 @@ test('a search ends after its time, and counts each history that it has started'
   expect(histories).toBe(started);
 });
 
-test('shrinking starts no try after its timeout, and keeps what it has gained', async () => {
-  const [history, timeout] = [await historyOf(2), new AbortController()];
+test('shrinking starts no try after its time, and keeps what it has gained', async () => {
+  const history = await historyOf(2);
   const tries: History[] = [];
-  const player = playerOf(1, (tried) => {
-    tries.push(tried);
-    timeout.abort();
-  });
-  const shrunk = await shrink(player, history, ID, timeout.signal);
+  const player = playerOf(1, (tried) => tries.push(tried));
+  const shrunk = await shrink(player, history, ID, () => tries.length > 0);
   expect(tries).toEqual([shrunk]);
   expect(shrunk.steps.length).toBeLessThan(history.steps.length);
 });

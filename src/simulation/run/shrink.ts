@@ -4,17 +4,17 @@ import type { Player } from './threads.ts';
 
 /**
  * A history with the same violation, from which no step can be removed, and whose parameters are as simple as they can be.
- * @param timeout once it is aborted, the result is the shortest history until then
+ * @param isLate once it is true, the result is the shortest history until then
  */
 export async function shrink(
   player: Player,
   history: History,
   id: string,
-  timeout: AbortSignal,
+  isLate: () => boolean,
 ): Promise<History> {
   const results = new Map<string, boolean>();
   const fails = async (candidate: History): Promise<boolean> => {
-    if (timeout.aborted) return false;
+    if (isLate()) return false;
     const key = JSON.stringify(candidate);
     const result =
       results.get(key) ??
