@@ -16,15 +16,18 @@ const ROOT = join(import.meta.dirname, '..');
 
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
-/** Runs a program with its output on ours. Returns its name if it fails. */
+/**
+ * Runs a program, and returns its name if it fails.
+ * @param onLine gets its output as it comes; without it, the output is printed only after a failure
+ */
 async function failureOf(
   name: string,
   [program, ...args]: readonly [string, ...string[]],
+  onLine?: (line: string) => void,
 ): Promise<string[]> {
   const lines: string[] = [];
   try {
-    // Tests take minutes, and their progress is of interest. Other programs have something to say only when they fail.
-    await run(program, args, { onLine: name === 'tests' ? print : (line) => lines.push(line) });
+    await run(program, args, { onLine: onLine ?? ((line) => lines.push(line)) });
     return [];
   } catch (error) {
     if (!(error instanceof ProgramFailure)) throw error;
@@ -46,12 +49,9 @@ async function runTests(changes: Changes, long: Long): Promise<string[]> {
   const related =
     sources.length === 0 ? [] : await listTests([...projects, '--findRelatedTests', ...sources]);
   const files = selectFiles(testsFor(changes, await listTests(projects), related), { long, files: [] });
-  return failureOf('tests', [
-    process.execPath,
-    'scripts/run-tests.ts',
-    ...IN_MEMORY,
-    `--files=${files.join(' ')}`,
-  ]);
+  const args = ['scripts/run-tests.ts', ...IN_MEMORY, `--files=${files.join(' ')}`];
+  // Tests take minutes, so their progress is shown.
+  return failureOf('tests', [process.execPath, ...args], print);
 }
 
 await script(async () => {
