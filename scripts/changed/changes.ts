@@ -2,7 +2,8 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { basename, dirname, extname, join } from 'node:path';
-import { run, succeeds } from '../run.ts';
+import { gitFiles } from '../git-files.ts';
+import { succeeds } from '../run.ts';
 
 /** The files that differ from a commit. A renamed file is in both lists, by its two names. */
 export interface Changes {
@@ -13,18 +14,13 @@ export interface Changes {
 
 const MODULE = /\.m?ts$/;
 
-async function listFiles(root: string, command: string, ...args: readonly string[]): Promise<string[]> {
-  const listed = await run('git', ['-C', root, command, '-z', ...args]);
-  return listed.split('\0').filter((file) => file !== '');
-}
-
 /** @throws if `since` is no commit */
 export async function readChanges(root: string, since: string): Promise<Changes> {
   if (!(await succeeds('git', '-C', root, 'rev-parse', '--verify', '--end-of-options', `${since}^{commit}`)))
     throw new Error(`SINCE is ${since}, which is no commit of this clone. Give one such as HEAD~3.`);
   const files = new Set([
-    ...(await listFiles(root, 'diff', '--name-only', '--no-renames', since, '--')),
-    ...(await listFiles(root, 'ls-files', '--others', '--exclude-standard')),
+    ...(await gitFiles(root, 'diff', '--name-only', '--no-renames', since, '--')),
+    ...(await gitFiles(root, 'ls-files', '--others', '--exclude-standard')),
   ]);
   const { present = [], deleted = [] } = Object.groupBy(files, (file) =>
     existsSync(join(root, file)) ? 'present' : 'deleted',
@@ -44,7 +40,7 @@ export async function readersOf(root: string, { present, deleted }: Changes): Pr
   const names = [...present, ...deleted].filter((file) => !MODULE.test(file)).flatMap(namesOf);
   if (names.length === 0) return [];
   const readers = [];
-  for (const file of await listFiles(root, 'ls-files', '*.test.ts', '*/testing/*.ts')) {
+  for (const file of await gitFiles(root, 'ls-files', '*.test.ts', '*/testing/*.ts')) {
     const text = await readFile(join(root, file), 'utf8').catch(() => '');
     if (names.some((name) => text.includes(name))) readers.push(file);
   }

@@ -1,17 +1,11 @@
 import { lstat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { run } from '../run.ts';
+import { gitFiles } from '../git-files.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 
 /** Folders whose files are built or tested whether or not Git knows them. */
 const SOURCES = ['chart', 'emulators', 'integration', 'scripts', 'src'];
-
-async function listFiles(root: string, ...args: readonly string[]): Promise<string[]> {
-  return (await run('git', ['-C', root, 'ls-files', '-z', ...args]))
-    .split('\0')
-    .filter((line) => line !== '');
-}
 
 function foldersOf(path: string): string[] {
   const folder = dirname(path);
@@ -21,8 +15,10 @@ function foldersOf(path: string): string[] {
 /** @throws if Git hides files or changes that would take part in a release */
 export async function requireNoneHidden(root = ROOT): Promise<void> {
   const hidden = [
-    ...(await listFiles(root, '--others', '--ignored', '--exclude-standard', ...SOURCES)),
-    ...(await listFiles(root, '-v')).filter((line) => !line.startsWith('H ')).map((line) => line.slice(2)),
+    ...(await gitFiles(root, 'ls-files', '--others', '--ignored', '--exclude-standard', ...SOURCES)),
+    ...(await gitFiles(root, 'ls-files', '-v'))
+      .filter((line) => !line.startsWith('H '))
+      .map((line) => line.slice(2)),
   ];
   if (hidden.length === 0) return;
   throw new Error(
@@ -37,7 +33,7 @@ export async function requireNoneHidden(root = ROOT): Promise<void> {
  */
 export async function watchTree(root = ROOT): Promise<() => Promise<void>> {
   await requireNoneHidden(root);
-  const tracked = await listFiles(root);
+  const tracked = await gitFiles(root, 'ls-files');
   const folders = tracked.flatMap(foldersOf).filter((folder) => SOURCES.includes(folder.split('/')[0] ?? ''));
   const files = [...tracked, ...new Set(folders)];
   // Unlike mtime, ctime also changes when a file is moved back.
