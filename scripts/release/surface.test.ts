@@ -7,7 +7,7 @@ const RELEASED = join(import.meta.dirname, '../../integration/released/surface.t
 
 test('everything that was released still exists, and accepts the same values', async () => {
   const released = (await readFile(RELEASED, 'utf8')).trimEnd().split('\n');
-  expect(released.length).toBeGreaterThan(400);
+  expect(released.length).toBeGreaterThan(1_500);
   expect(breaksIn(released, await readSurface())).toEqual([]);
 });
 
@@ -18,6 +18,7 @@ test.each([
   ['an enum where any value was allowed', 'a: string', 'a: string x|y', 'a takes only x or y'],
   ['a field that has to be given', 'a.b: string', 'a.b: string, required', 'a.b has become required'],
   ['a new one of that kind', 'a: object', 'a: object\na.b: string, required', 'a.b has become required'],
+  ['a flag that a command has lost', 'a list --b: value', 'a verify --b: value', 'a list --b is gone'],
   ['another variable of a flag', '--a: A', '--a: B', '--a was A, and is B'],
 ])('%s breaks what users have', (_what, released, current, message) => {
   expect(breaksIn(released.split('\n'), current.split('\n'))).toEqual([message]);

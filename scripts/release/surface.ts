@@ -5,7 +5,10 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse } from 'yaml';
+import { EVENTS } from '../../src/api/events.ts';
+import { CLUSTER_CONDITIONS, TENANT_CONDITIONS } from '../../src/api/reasons.ts';
 import { script } from '../script.ts';
+import { surfaceOfCommands } from './surface-commands.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 
@@ -46,8 +49,8 @@ interface Place {
 const REQUIRED = ', required';
 
 /**
- * A line for everything that a release promises: fields and their types, names of kinds, values of the chart, flags and
- * variables, exit codes, metrics with their labels, alerts.
+ * A line for everything that a release promises: fields and their types, names of kinds, values of the chart, commands, flags and
+ * variables, exit codes, conditions with their reasons, events, metrics with their labels, alerts.
  */
 export async function readSurface(): Promise<string[]> {
   const [settings, exitCodes, metrics] = await Promise.all(
@@ -59,6 +62,11 @@ export async function readSurface(): Promise<string[]> {
     ...crds.flatMap(surfaceOfCrd),
     ...placesIn('values', values),
     ...(settings ?? []).map(([flag, variable]) => `${flag}: ${variable}`),
+    ...(await surfaceOfCommands()),
+    ...Object.entries({ OpenBaoCluster: CLUSTER_CONDITIONS, OpenBaoTenant: TENANT_CONDITIONS }).flatMap(
+      ([kind, conditions]) => reasonsOf(kind, conditions),
+    ),
+    ...Object.keys(EVENTS).map((reason) => `event ${reason}: reason`),
     ...(exitCodes ?? []).map(([exit, code]) => `exit code ${exit}: ${code}`),
     ...(metrics ?? []).flatMap(([name = '', type = '', labels = '']) =>
       name.startsWith('OpenBao')
@@ -101,6 +109,15 @@ export function breaksIn(released: readonly string[], current: readonly string[]
   };
   const demanded = [...now].filter(([name, { required }]) => required && wasOptional(name));
   return [...broken, ...demanded.map(([name]) => `${name} has become required`)];
+}
+
+function reasonsOf(
+  kind: string,
+  conditions: Readonly<Record<string, { readonly reasons: object }>>,
+): string[] {
+  return Object.entries(conditions).flatMap(([type, { reasons }]) =>
+    Object.keys(reasons).map((reason) => `${kind} condition ${type} ${reason}: reason`),
+  );
 }
 
 function placesIn(name: string, schema: Schema, required = false): string[] {

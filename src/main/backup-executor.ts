@@ -5,6 +5,7 @@ import { FAILURES } from '../base/failure.ts';
 import { limitYoungGeneration } from '../executor/cli/collect-garbage.ts';
 import { addCommand, describeProgram } from '../executor/cli/command-line.ts';
 import type { Command } from '../executor/cli/command.ts';
+import { COMMANDS } from '../executor/cli/commands.ts';
 import { ignoreClosedPipe, runCommand } from '../executor/cli/run.ts';
 import packageJson from '../../package.json' with { type: 'json' };
 
@@ -14,31 +15,8 @@ setTimeout(limitYoungGeneration, 1_000).unref();
 // For the help, which is printed without a run.
 process.stdout.on('error', ignoreClosedPipe);
 
-/** A command that reads backups, with `--as-of`. */
-async function readsAsOf(command: Command): Promise<Command> {
-  return (await import('../executor/cli/as-of.ts')).withAsOf(command);
-}
-
 // Most schemas parse one value in a run, so compiling them costs more than it saves.
 configureZod({ jitless: true });
-
-/** The commands by their names. A run loads only its own, since startup is most of the time of a small backup. */
-const COMMANDS = new Map<string, () => Promise<Command>>([
-  ['backup', async () => (await import('../executor/cli/commands/backup.ts')).backupCommand],
-  ['list', async () => readsAsOf((await import('../executor/cli/commands/list.ts')).listCommand)],
-  ['verify', async () => readsAsOf((await import('../executor/cli/commands/verify.ts')).verifyCommand)],
-  ['rehearse', async () => readsAsOf((await import('../executor/cli/commands/rehearse.ts')).rehearseCommand)],
-  ['recover', async () => readsAsOf((await import('../executor/cli/commands/recover.ts')).recoverCommand)],
-  ['compare', async () => readsAsOf((await import('../executor/cli/commands/compare.ts')).compareCommand)],
-  ['restore', async () => readsAsOf((await import('../executor/cli/commands/restore.ts')).restoreCommand)],
-  ['copy', async () => readsAsOf((await import('../executor/cli/commands/copy.ts')).copyCommand)],
-  ['prune', async () => (await import('../executor/cli/commands/prune.ts')).pruneCommand],
-  ['check', async () => (await import('../executor/cli/commands/check.ts')).checkCommand],
-  [
-    'check-isolation',
-    async () => (await import('../executor/cli/commands/check-isolation.ts')).checkIsolationCommand,
-  ],
-]);
 
 function add(program: Program, command: Command): void {
   addCommand(program, command, async (line) => {
