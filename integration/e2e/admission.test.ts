@@ -14,6 +14,7 @@ import { Transport } from '../../src/kube/transport.ts';
 import { until } from '../servers/until.ts';
 import { openKubeFixture, type KubeFixture } from './kube/fixture.ts';
 import { MEMBER_RULES } from './member-rules.ts';
+import { BACKUP_RULES } from './backup-rules.ts';
 
 /**
  * Our kinds under test names, so that no other test changes these CRDs, no operator reconciles them, and `openbaocluster` still means the
@@ -282,51 +283,7 @@ test.each<[rule: string, allowed: unknown, refused: unknown, message: string]>([
     'needs an endpoint with https',
   ],
   ['schedule', backup({ schedule: '0 3 * * *' }), backup({ schedule: 'daily' }), 'write five fields'],
-  ['count', backup({ retention: { maxCount: 0 } }), backup({ retention: { maxCount: -1 } }), 'equal to 0'],
-  ['age', backup({ retention: { maxAge: '168h' } }), backup({ retention: { maxAge: '-1h' } }), 'like 168h'],
-  [
-    'calendar',
-    backup({ retention: { keep: { daily: 0, yearly: 1 } } }),
-    backup({ retention: { keep: { daily: 0 } } }),
-    'keeps no backup',
-  ],
-  [
-    'pin',
-    backup({
-      retention: { minAge: '72h', pinned: ['a/b/20261218T030000.123Z-manual-1a2b3c4d.snap', 'kqzmtbxw'] },
-    }),
-    backup({ retention: { pinned: ['latest'] } }),
-    'is not the key or ID of a backup',
-  ],
-  ['timeout', backup({ timeout: '1h30m' }), backup({ timeout: '90' }), 'is not a duration'],
-  [
-    'variables of backups',
-    backup({
-      env: [
-        { name: 'BACKUP_MIN_RATE', value: '0' },
-        { name: 'KEY', valueFrom: { secretKeyRef: { name: 'keys', key: 'one' } } },
-      ],
-    }),
-    backup({ env: [{ name: 'BACKUP_BUCKET', value: 'other' }] }),
-    'the operator sets this variable itself: leave it out, and use the fields of spec.backup',
-  ],
-  [
-    'a variable has one value',
-    backup({ env: [{ name: 'A', value: '1' }] }),
-    backup({
-      env: [
-        { name: 'A', value: '1' },
-        { name: 'A', value: '2' },
-      ],
-    }),
-    'spec.backup.env: duplicate entries for key [name="A"]',
-  ],
-  [
-    'tolerations of backups',
-    backup({ tolerations: [{ operator: 'Exists' }, { key: 'a', value: 'b', effect: 'NoSchedule' }] }),
-    backup({ tolerations: [{ effect: 'NoSchedule' }] }),
-    'set operator to Exists, or set key',
-  ],
+  ...BACKUP_RULES,
   ['bucket', target({ bucket: 'b' }), target({ bucket: undefined }), 'spec.backup.target.bucket: Required'],
   ['provider', target({ provider: 's3' }), target({ provider: 'ftp' }), '"s3", "gcs", "azure"'],
   [
@@ -485,6 +442,34 @@ test('refuses changes to immutable fields, and reapplying changes nothing', asyn
   ] as const) {
     await expect(admit(merge(before, { spec: changes }))).rejects.toThrow(message);
   }
+});
+
+test('a stored cluster with an age in months can still be changed, and get a status', async () => {
+  const { client, namespace } = shop;
+  const metadata = { namespace, name: 'stored' };
+  const stored = {
+    ...(backup({ retention: { maxAge: '6m' } }) as object),
+    apiVersion: Cluster.apiVersion,
+    kind: Cluster.kind,
+    metadata,
+  };
+  // Earlier releases had no such rule.
+  const earlier = JSON.stringify(CRDS).replaceAll('"rule":"!self.matches(', '"rule":"true || self.matches(');
+  await kubectl('apply', JSON.parse(earlier) as unknown[], '--server-side', '--force-conflicts');
+  await until('the earlier CRD is served', () => client.create(Cluster, stored));
+  await kubectl('apply', CRDS, '--server-side', '--force-conflicts');
+  await until('the rule is back', () =>
+    admit(backup({ retention: { maxAge: '6m' } })).then(
+      () => undefined,
+      () => true,
+    ),
+  );
+
+  await client.patch(Cluster, metadata, { spec: { backup: { retention: { maxCount: 3 } } } });
+  await client.applyStatus(Cluster, metadata, { initialized: true });
+  await expect(
+    client.patch(Cluster, metadata, { spec: { backup: { retention: { maxAge: '7m' } } } }),
+  ).rejects.toThrow('not months');
 });
 
 test('a cluster that was never reconciled is not reported as up to date', async () => {

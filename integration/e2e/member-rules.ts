@@ -1,7 +1,7 @@
 import { merge, SMALLEST } from '../../src/api/testing/examples.ts';
 
 /** An admission rule: its name, an accepted cluster, a refused one, and the error message. */
-type Rule = [rule: string, allowed: unknown, refused: unknown, message: string];
+export type Rule = [rule: string, allowed: unknown, refused: unknown, message: string];
 
 const spec = (changes: unknown): unknown => merge(SMALLEST, { spec: changes });
 const service = (changes: object): unknown => spec({ network: { service: changes } });

@@ -115,6 +115,8 @@ export const BACKUP_CONDITIONS = {
       EntriesLost: 'The latest backup has lost a secrets engine, most of one, or most of all entries.',
       ExecutorTooOld:
         'The executor does not know `keep`, `minAge` and `pinned`, and deletes nothing. Remove or update `executorImage`.',
+      AgeNotValid:
+        '`maxAge` or `minAge` is an age such as `6m`, which is six minutes and was probably meant as months. Write `180d` or `0h6m`.',
       NotHeld: 'Old backups are deleted according to `retention`.',
       NotWanted: '`spec.backup` was removed.',
     },

@@ -1,7 +1,15 @@
 import { Failure } from '../base/failure.ts';
 import { parseJson } from '../base/json.ts';
-import { parseDuration } from '../base/units.ts';
-import { hasRules, PIN, retentionSchema, type Period, type RetentionSpec } from './retention.ts';
+import { parseDuration, withoutDays } from '../base/units.ts';
+import {
+  ageProblem,
+  hasRules,
+  PIN,
+  retentionProblem,
+  retentionSchema,
+  type Period,
+  type RetentionSpec,
+} from './retention.ts';
 import { list, wholeNumber } from './setting-parsers.ts';
 import type { Setting } from './setting.ts';
 
@@ -14,6 +22,12 @@ function keepSetting(period: Period, name: string): Setting<number> & { readonly
     description: `also keep the first backup of each of the last N ${name} that have one`,
     parse: wholeNumber,
   };
+}
+
+function parseAge(text: string, name: string): number {
+  const problem = ageProblem(text, name);
+  if (problem !== undefined) throw new Failure('config', problem);
+  return parseDuration(text, name);
 }
 
 function parsePins(text: string, name: string): string[] {
@@ -30,7 +44,11 @@ function parsePins(text: string, name: string): string[] {
 function parseRetention(text: string, name: string): RetentionSpec {
   const keep = retentionSchema.shape.keep.unwrap().strict().optional();
   const { data, error } = retentionSchema.extend({ keep }).strict().safeParse(parseJson(text));
-  if (data !== undefined) return data;
+  if (data !== undefined) {
+    const problem = retentionProblem(data, `${name}: `);
+    if (problem !== undefined) throw new Failure('config', problem);
+    return data;
+  }
   const [issue] = error.issues;
   const where = [name, issue?.path.join('.')].filter(Boolean).join(': ');
   throw new Failure('config', `${where}: ${issue?.message ?? 'is not valid'}`, {
@@ -54,9 +72,9 @@ export const RETENTION_SETTINGS = {
     value: 'DURATION',
     env: 'BACKUP_RETENTION_MAX_AGE',
     field: 'spec.backup.retention.maxAge',
-    description: 'delete backups that are older, like 168h; the newest is always kept',
+    description: 'delete backups that are older, like 168h or 30d; the newest is always kept',
     default: 'no limit',
-    parse: parseDuration,
+    parse: parseAge,
   },
   minAge: {
     flag: 'min-age',
@@ -64,7 +82,7 @@ export const RETENTION_SETTINGS = {
     env: 'BACKUP_RETENTION_MIN_AGE',
     field: 'spec.backup.retention.minAge',
     description: "delete no backup that is younger, by the store's clock",
-    parse: parseDuration,
+    parse: parseAge,
   },
   keepHourly: keepSetting('hourly', 'hours'),
   keepDaily: keepSetting('daily', 'days'),
@@ -97,15 +115,17 @@ export const RETENTION_SETTING_NAMES = Object.keys(RETENTION_SETTINGS) as (keyof
 
 /**
  * The settings that pass a `retention` block to a Job. With rules, the limits go into the same variable as they do: an earlier
- * executor then sees no limit, and deletes nothing.
+ * executor then sees no limit, and deletes nothing. A block that cannot be meant is not passed at all, for the same reason.
  */
 export function retentionSettings(
   retention: RetentionSpec,
 ): Partial<Record<'maxCount' | 'maxAge' | 'retention', string | number | undefined>> {
-  const { maxCount, maxAge } = retention;
+  if (retentionProblem(retention) !== undefined) return {};
+  const { maxCount } = retention;
+  const [maxAge, minAge] = [retention.maxAge, retention.minAge].map((age) => age && withoutDays(age));
   // Kubernetes expands $(NAME) in variables.
   return hasRules(retention)
-    ? { retention: JSON.stringify(retention).replaceAll('$', '\\u0024') }
+    ? { retention: JSON.stringify({ ...retention, maxAge, minAge }).replaceAll('$', '\\u0024') }
     : { maxCount, maxAge };
 }
 

@@ -1,6 +1,12 @@
+import { Failure } from '../base/failure.ts';
 import { parseDuration } from '../base/units.ts';
 import type { Setting } from './setting.ts';
 import { text, trueOrFalse } from './setting-parsers.ts';
+
+function parseFormat(value: string, name: string): string {
+  if (value === 'text' || value === 'json') return value;
+  throw new Failure('config', `${name}: "${value}" is neither text nor json`);
+}
 
 /** The settings for where a run gets its configuration, and how it reports. */
 export const RUN_SETTINGS = {
@@ -46,7 +52,7 @@ export const RUN_SETTINGS = {
     group: 'General',
     description: 'text or json',
     default: 'text',
-    parse: text,
+    parse: parseFormat,
   },
   quiet: {
     flag: 'quiet',

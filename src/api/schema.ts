@@ -68,8 +68,16 @@ export function shaped(form: RegExp, message: string, limit = 100): z.ZodString 
   return withRules(schema, { rule: `self.matches(r"${form.source}")`, message });
 }
 
-/** A duration as Go writes it. */
+/** A duration as the executor's flags take it: Go's form, with days and weeks. */
 export function duration(description: string): z.ZodString {
+  return shaped(
+    /^([0-9]+(\.[0-9]+)?(ns|us|µs|ms|s|m|h|d|w))+$/,
+    'is not a duration: write it like 168h, 7d, 1h30m or 45s. There is no unit for months or years',
+  ).describe(description);
+}
+
+/** A duration that OpenBao or a CEL rule reads. They know no days. */
+export function goDuration(description: string): z.ZodString {
   return shaped(
     /^([0-9]+(\.[0-9]+)?(ns|us|µs|ms|s|m|h))+$/,
     'is not a duration: write it like 168h, 1h30m or 45s',

@@ -5,6 +5,7 @@ import { digestOf } from '../base/digest.ts';
 import { Failure } from '../base/failure.ts';
 import { readText } from '../base/given-text.ts';
 import { mapValues } from '../base/map-values.ts';
+import { requireShallowYaml } from '../base/yaml-depth.ts';
 import { LOADED, RETIRED_PREFIX } from './cluster/unseal-rotation.ts';
 
 export { RETIRED_PREFIX };
@@ -80,6 +81,7 @@ export function parseSealKeyFile(bytes: Buffer, source: string): SealKeyFile {
   const text = readText(bytes, source, 'document').replaceAll(/\r\n?/g, '\n').replaceAll('\u00A0', ' ');
   if (text === '') throw refuse('is empty');
   if (!isManifest(bytes)) return { name: undefined, keys: { key: bareKey(bytes, text.trim(), refuse) } };
+  requireShallowYaml(text, source);
   const { metadata, data, stringData } = onlySecret(text, refuse);
   const entries = Object.entries({
     ...mapValues(data, fromBase64),

@@ -1,4 +1,4 @@
-import { readFileSync, statSync } from 'node:fs';
+import { closeSync, openSync, readFileSync, readSync, statSync } from 'node:fs';
 import { Failure } from './failure.ts';
 import { readText, type TextForm } from './given-text.ts';
 
@@ -16,13 +16,50 @@ export function withoutToken(text: string): string {
   return /^(hv)?[sb]\.[\w-]{24,}(\.\w+)?$/.test(text) ? '<a token, not the name of a file>' : text;
 }
 
+/** Bytes of a configuration or key file. Real ones have a few thousand, and a parser needs hundreds of times as much memory. */
+const MAX_DOCUMENT_SIZE = 256_000;
+
+/** Levels of nesting in a configuration or key file. Real ones have fewer than ten. */
+export const MAX_DEPTH = 50;
+
 const PIPES = new Map<string, Buffer>();
 
-/** Reads a file that is needed more than once. A pipe, such as `<(sops -d FILE)`, has its content only the first time. */
+/**
+ * Reads a configuration or key file, which may be needed more than once. A pipe, such as `<(sops -d FILE)`, has its content only the
+ * first time.
+ * @throws {Failure} `config` if it is too large; and the errors of the file system
+ */
 export function readRepeatably(path: string): Buffer {
-  const bytes = PIPES.get(path) ?? readFileSync(path);
+  const bytes = PIPES.get(path) ?? readStart(path, MAX_DOCUMENT_SIZE + 1);
   if (!PIPES.has(path) && !statSync(path).isFile()) PIPES.set(path, bytes);
-  return bytes;
+  if (bytes.length <= MAX_DOCUMENT_SIZE) return bytes;
+  throw new Failure('config', `${path} is larger than ${MAX_DOCUMENT_SIZE / 1_000} kB`, {
+    hint: 'Check that this is the right file.',
+  });
+}
+
+/** A pipe or a device has no size to ask for, and may never end. */
+function readStart(path: string, length: number): Buffer {
+  const bytes = Buffer.alloc(length);
+  const file = openSync(path, 'r');
+  try {
+    let [filled, read] = [0, 0];
+    do {
+      read = readSync(file, bytes, filled, length - filled, null);
+      filled += read;
+    } while (read > 0 && filled < length);
+    return bytes.subarray(0, filled);
+  } finally {
+    closeSync(file);
+  }
+}
+
+/**
+ * The text of a configuration file that a setting names.
+ * @throws {Failure} as {@link readNamedFile}, and if it is too large
+ */
+export function readDocument(path: string, name: string): string {
+  return readNamedFile(path, name, 'document', readRepeatably);
 }
 
 /**
@@ -39,6 +76,7 @@ export function readNamedFile(
   try {
     bytes = read(path);
   } catch (error) {
+    if (error instanceof Failure) throw new Failure(error.code, `${name}: ${error.message}`, error);
     const { code = 'error' } = error as NodeJS.ErrnoException;
     throw new Failure('config', `${name}: cannot read ${withoutToken(path)} (${code})`, { cause: error });
   }

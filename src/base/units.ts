@@ -70,10 +70,15 @@ export function parseDuration(text: string, field: string): number {
   if (given === '0') return 0;
   if (whole === '' || whole !== given) {
     throw new Failure('config', `${field}: "${text}" is not a duration`, {
-      hint: 'Write it like 7d, 168h, 1h30m or 45s, with a unit in small letters.',
+      hint: 'Write it like 7d, 168h, 1h30m or 45s, with a unit in small letters. There is no unit for months or years.',
     });
   }
   return parts.reduce((sum, part) => sum + Number(part[1]) * (MILLISECONDS[part[2] ?? ''] ?? 0), 0);
+}
+
+/** A valid duration without days and weeks, which earlier executors do not know: `2d` becomes `48h`. */
+export function withoutDays(duration: string): string {
+  return /[dw]/.test(duration) ? `${parseDuration(duration, duration) / 3_600_000}h` : duration;
 }
 
 /** Formats bytes in decimal units, as stores and networks count them: `12.3 MB`. */

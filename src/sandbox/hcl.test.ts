@@ -44,3 +44,12 @@ test.each([
 ])('%j is refused with its line, and is not quoted', (text, message) => {
   expect(() => parseConfiguration(`seal "static" {\n${text}`)).toThrow(expect.objectContaining({ message }));
 });
+
+test.each([
+  `a = ${'['.repeat(200_000)}`,
+  'a { '.repeat(50_000),
+  'a '.repeat(100_000),
+  '{"a":'.repeat(40_000),
+])('deep nesting is refused before the stack overflows: %#', (text) => {
+  expect(() => parseConfiguration(text)).toThrow('is nested more than 50 levels deep');
+});

@@ -1,3 +1,4 @@
+import { MAX_DEPTH } from '../base/named-file.ts';
 import { HclError, tokensOf, type Token } from './hcl-tokens.ts';
 
 /** The attributes and blocks in a configuration, or in one of its blocks. */
@@ -33,6 +34,7 @@ function isBlocks(value: unknown): boolean {
 class Tokens {
   readonly #tokens: readonly Token[];
   #at = 0;
+  #depth = 0;
 
   constructor(tokens: readonly Token[]) {
     this.#tokens = tokens;
@@ -44,6 +46,15 @@ class Tokens {
     if (token === undefined || !kinds.includes(token.kind)) return undefined;
     this.#at += 1;
     return token;
+  }
+
+  /** Reads one level further in. */
+  nested<T>(read: (tokens: Tokens) => T): T {
+    this.#depth += 1;
+    if (this.#depth > MAX_DEPTH) throw this.error(`it is nested more than ${MAX_DEPTH} levels deep`);
+    const result = read(this);
+    this.#depth -= 1;
+    return result;
   }
 
   require(kind: string, problem: string): void {
@@ -62,7 +73,7 @@ function itemsUntil(end: '}' | 'end', tokens: Tokens): Block {
     const name = tokens.take('name', 'string');
     if (name === undefined)
       throw tokens.error(end === '}' ? 'a name or } is expected' : 'a name is expected');
-    items.push([String(name.value), tokens.take('=') === undefined ? block(tokens) : value(tokens)]);
+    items.push([String(name.value), tokens.nested(tokens.take('=') === undefined ? block : value)]);
     tokens.take(',');
   }
   return joinItems(items);
@@ -71,7 +82,7 @@ function itemsUntil(end: '}' | 'end', tokens: Tokens): Block {
 /** Each label nests the block once more. */
 function block(tokens: Tokens): Block {
   const label = tokens.take('name', 'string');
-  if (label !== undefined) return { [String(label.value)]: block(tokens) };
+  if (label !== undefined) return { [String(label.value)]: tokens.nested(block) };
   tokens.require('{', 'a value or a block is expected');
   return itemsUntil('}', tokens);
 }
@@ -83,7 +94,7 @@ function value(tokens: Tokens): unknown {
   tokens.require('[', 'a value is expected: text needs double quotes');
   const list: unknown[] = [];
   while (tokens.take(']') === undefined) {
-    list.push(value(tokens));
+    list.push(tokens.nested(value));
     if (tokens.take(',') !== undefined) continue;
     tokens.require(']', 'a comma or ] is expected');
     break;

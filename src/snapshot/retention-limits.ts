@@ -1,4 +1,4 @@
-import type { RetentionSpec } from '../api/retention.ts';
+import { retentionProblem, type RetentionSpec } from '../api/retention.ts';
 import { formatDuration, parseDuration } from '../base/units.ts';
 import type { BackupKind } from './keys.ts';
 import type { KnownBackup } from './restores.ts';
@@ -19,8 +19,10 @@ export interface Limits {
   readonly pinned?: readonly string[] | undefined;
 }
 
-/** The limits in a `retention` block. */
-export function limitsOf({ maxAge, minAge, ...others }: RetentionSpec): Limits {
+/** The limits in a `retention` block. One that cannot be meant has none. */
+export function limitsOf(retention: RetentionSpec): Limits {
+  if (retentionProblem(retention) !== undefined) return {};
+  const { maxAge, minAge, ...others } = retention;
   return {
     ...others,
     ...(maxAge !== undefined && { maxAge: parseDuration(maxAge, 'retention.maxAge') }),

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { duration, shaped, textMap, withRules, nonEmptyText } from '../schema.ts';
+import { goDuration, shaped, textMap, withRules, nonEmptyText } from '../schema.ts';
 
 /** A list whose items Kubernetes checks. */
 const listOf = (description: string) =>
@@ -143,10 +143,13 @@ const listener = withRules(
       .max(1_073_741_824)
       .optional()
       .describe('Maximum size of a request in bytes. The default is 33554432. Restores are not limited.'),
-    maxRequestDuration: withRules(duration('Maximum duration of a request. The default is 90s.').optional(), {
-      rule: "duration(self) >= duration('10s')",
-      message: 'must be 10s or more: the operator and logins of backups need that time',
-    }),
+    maxRequestDuration: withRules(
+      goDuration('Maximum duration of a request. The default is 90s.').optional(),
+      {
+        rule: "duration(self) >= duration('10s')",
+        message: 'must be 10s or more: the operator and logins of backups need that time',
+      },
+    ),
     tlsMinVersion: z
       .enum(['tls12', 'tls13'])
       .optional()

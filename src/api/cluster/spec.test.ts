@@ -16,7 +16,7 @@ test('a cluster without a spec gets all defaults', () => {
 });
 
 test('an error names its field', () => {
-  const spec = merge(SMALLEST.spec, { backup: { retention: { maxAge: '7d' } } });
+  const spec = merge(SMALLEST.spec, { backup: { retention: { maxAge: '7 days' } } });
   expect(() => specOf({ spec })).toThrow('spec.backup.retention.maxAge: is not a duration');
 });
 

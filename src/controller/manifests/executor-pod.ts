@@ -4,7 +4,7 @@ import { AWS_TOKEN_FILE, type GivenSetting } from '../../api/cluster/variables.t
 import { retentionSettings } from '../../api/retention-settings.ts';
 import { SETTINGS } from '../../api/settings.ts';
 import { settingsFrom } from '../../api/target-settings.ts';
-import { parseDuration } from '../../base/units.ts';
+import { parseDuration, withoutDays } from '../../base/units.ts';
 import type { Job } from '../../kube/kinds.ts';
 import { EXECUTOR } from '../../model/backup/job-failure.ts';
 import {
@@ -243,7 +243,7 @@ function environment(input: ExecutorInput): Env[] {
     origin,
     ...retentionSettings(retention),
     acceptedBackup: accepted,
-    timeBudget: backup.timeout,
+    timeBudget: withoutDays(backup.timeout),
     reportFile: '/dev/termination-log',
   };
   const given = Object.entries(values).filter(([, value]) => value !== undefined && value !== '');

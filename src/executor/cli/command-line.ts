@@ -2,16 +2,17 @@ import { Option, type Command as Program } from 'commander';
 import { SETTING_GROUPS, type SettingGroup } from '../../api/setting.ts';
 import { NOTIFY_VARIABLES } from '../../api/notify.ts';
 import { SETTINGS, type Setting, type SettingName } from '../../api/settings.ts';
-import { FAILURES } from '../../base/failure.ts';
+import { Failure, FAILURES } from '../../base/failure.ts';
 import { HELP_LAYOUT, helpText } from '../../base/help.ts';
 import { wrap } from '../../base/layout.ts';
+import { isMeantAsRule, nearestTo } from '../config/misspelt-settings.ts';
 import type { GivenFlags } from '../config/settings.ts';
 import { OUTPUT_SETTINGS, STORE_SETTINGS, type Command, type CommandOption } from './command.ts';
 import { withFlagWording } from './flag-wording.ts';
 import type { RunInput } from './run.ts';
 
 /** What a command line gives to a run. */
-export type ParsedLine = Pick<RunInput, 'argument' | 'flags' | 'options'>;
+export type ParsedLine = Pick<RunInput, 'argument' | 'flags' | 'options' | 'misspeltRule'>;
 
 const SHORT_FLAGS: Partial<Record<SettingName, string>> = { output: '-o, ', quiet: '-q, ', verbose: '-v, ' };
 
@@ -85,11 +86,33 @@ export function addCommand(
   ].sort((a, b) => SETTING_GROUPS.indexOf(a.group) - SETTING_GROUPS.indexOf(b.group));
   for (const { option, group } of options) sub.addOption(option.helpGroup(`${group}:`));
   sub.addHelpOption(new Option('-h, --help', 'show this help').helpGroup('General:'));
+  let misspeltRule: Failure | undefined;
+  program.hook('preSubcommand', (_program, chosen) => {
+    if (chosen === sub && name === 'backup') misspeltRule = admitMisspeltRules(sub, program.args);
+  });
   sub.action(() => {
     const given: RunInput['options'] = sub.opts();
     // Only `compare` takes several.
     const argument = [sub.processedArgs[0] ?? []].flat().join('\n');
-    return run({ argument, flags: flagsOf(names, given), options: given });
+    return run({ argument, flags: flagsOf(names, given), options: given, misspeltRule });
+  });
+}
+
+/**
+ * Lets a command run although its line has misspelt retention flags.
+ * @returns the error of the first one
+ */
+function admitMisspeltRules(command: Program, words: readonly string[]): Failure | undefined {
+  const keys = new Set(words.flatMap((word) => /^--([a-z]\w*(?:-\w+)*)(?:=|$)/i.exec(word)?.[1] ?? []));
+  const isKnown = (key: string): boolean => command.options.some(({ long }) => long === `--${key}`);
+  const misspelt = [...keys].filter((key) => !isKnown(key) && isMeantAsRule(key));
+  // Commander would store `--maxAge` as the value of `--max-age`, which is harmless: nothing is deleted.
+  for (const key of misspelt) command.addOption(new Option(`--${key} [value]`).hideHelp());
+  const [first] = misspelt;
+  if (first === undefined) return undefined;
+  const nearest = nearestTo(first);
+  return new Failure('config', `--${first}: is not a retention rule`, {
+    hint: nearest === undefined ? 'backup-executor backup --help lists them.' : `Write --${nearest}.`,
   });
 }
 

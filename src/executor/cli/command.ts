@@ -21,6 +21,8 @@ export interface CommandInput {
   readonly settings: RunSettings;
   /** The error of a retention rule that is missing from `settings`. Nothing may be deleted then. */
   readonly invalidRules?: Failure | undefined;
+  /** Set if variables and the configuration file name different stores. A warning has said so. */
+  readonly storeConflict?: Failure | undefined;
   /** The settings that were given as flags. */
   readonly flags?: GivenFlags;
   /** The argument after the command's name. */

@@ -1,5 +1,5 @@
 import type { ExecutorReport } from '../../api/report.ts';
-import { SETTINGS, type Settings } from '../../api/settings.ts';
+import type { Settings } from '../../api/settings.ts';
 import { highlight } from '../../base/colour.ts';
 import { Failure, labelOf, Notice } from '../../base/failure.ts';
 import { causesOf, isWarning } from '../../base/verbose.ts';
@@ -43,13 +43,6 @@ export class Output {
   readonly progress = (bytes: number, total?: number): void => {
     if (!this.#isQuiet) this.#progress.bytes(bytes, total);
   };
-
-  /** @throws {Failure} `config` for an unknown format */
-  requireFormat(): void {
-    const { output = SETTINGS.output.default } = this.#settings;
-    if (!['text', 'json'].includes(output))
-      throw new Failure('config', `--output: "${output}" is neither text nor json`);
-  }
 
   /** The failure in the words that fit this run. */
   reworded(failure: Failure): Failure {

@@ -50,11 +50,13 @@ test('SIGHUP stops the work gracefully, although the terminal is gone', async ()
 test.each([
   { BACKUP_RETENTION_KEEP_DAYS: '7' },
   { BACKUP_RETENTION_KEEP_DAILY: '0' },
-  { BACKUP_RETENTION: '30' },
+  { BACKUP_RETENTION: '{maxCount: 30}' },
+  { BACKUP_RETENTION_MAX_COUNT: 'x' },
+  { BACKUP_RETENTION_MAX_AGE: '6m' },
 ])('the invalid rule %j stops neither a backup nor a restore', async (rule) => {
-  const outcome = async (name: string, settings: Command['settings'], more = {}): Promise<unknown> => {
+  const outcome = async (name: string, settings: Command['settings']): Promise<unknown> => {
     const streams = { stdout: broken('EPIPE'), stderr: broken('EPIPE') };
-    const process = Object.assign(new EventEmitter(), { ...streams, env: { ...rule, ...more } });
+    const process = Object.assign(new EventEmitter(), { ...streams, env: rule });
     const input = { argument: '', flags: {}, options: {}, version: '1', process: process as never };
     let seen: string | undefined;
     const work: Command['run'] = (given) => {
@@ -69,5 +71,4 @@ test.each([
   expect(await outcome('restore', [])).toEqual([0, 'config']);
   expect(await outcome('prune', ['pinned'])).toEqual([2, undefined]);
   expect(await outcome('check', [])).toEqual([2, undefined]);
-  expect(await outcome('backup', ['pinned'], { BACKUP_RETENTION_MAX_COUNT: 'x' })).toEqual([2, undefined]);
 });

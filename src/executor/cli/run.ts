@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { CRON_JOB_VARIABLE, NOTIFY_VARIABLES } from '../../api/notify.ts';
 import type { Settings } from '../../api/settings.ts';
 import { withoutSecrets } from '../../api/target.ts';
-import { asFailure, Failure } from '../../base/failure.ts';
+import { asFailure, Failure, sentence } from '../../base/failure.ts';
 import { withoutToken } from '../../base/named-file.ts';
 import { withoutPassword } from '../../base/urls.ts';
 import { traceRequests } from '../../base/verbose.ts';
@@ -20,6 +20,8 @@ export interface RunInput {
   readonly argument: string;
   readonly flags: GivenFlags;
   readonly options: Readonly<Record<string, string | boolean | undefined>>;
+  /** The error of a flag that was meant as a retention rule. */
+  readonly misspeltRule?: Failure | undefined;
   readonly version: string;
   readonly process: NodeJS.Process;
 }
@@ -41,6 +43,7 @@ export async function runCommand(command: Command, input: RunInput): Promise<num
   const output = new Output(input.process, settings, mayAsk(command, input));
   for (const { name, text } of sources)
     output.debug(`${name} is ${withoutToken(withoutSecrets(withoutPassword(text)))}`);
+  for (const warning of warningsOf(command, given)) output.log(`warning: ${warning}`);
   const { result, ...ended } = await attempt(command, input, { ...given, output, signal: stop.signal });
   const failure = ended.failure && output.reworded(ended.failure);
   const report = reportOf(command.name, result, failure);
@@ -61,6 +64,13 @@ export async function runCommand(command: Command, input: RunInput): Promise<num
   return failure?.exitCode ?? 0;
 }
 
+function warningsOf(
+  { settings }: Command,
+  { warnings = [], storeConflict }: GivenSettings,
+): readonly string[] {
+  return storeConflict && settings.includes('bucket') ? [...warnings, sentence(storeConflict)] : warnings;
+}
+
 function mayAsk({ options = [], asks }: Command, input: RunInput): boolean {
   if (asks?.(input.options) === false) return false;
   return options.some(({ flags }) => flags === '--yes') && input.options.yes !== true;
@@ -74,9 +84,10 @@ function needsRules({ name, settings }: Command): boolean {
 /** Does the work of a command. It never throws. */
 async function attempt(
   command: Command,
-  { flags, argument, options, version, process: { env } }: RunInput,
+  { flags, argument, options, misspeltRule, version, process: { env } }: RunInput,
   {
     settings,
+    storeConflict,
     failure,
     onlyRules,
     output,
@@ -87,7 +98,8 @@ async function attempt(
   const { log, debug, progress } = output;
   const input = {
     settings,
-    invalidRules: failure,
+    invalidRules: failure ?? misspeltRule,
+    storeConflict,
     env,
     flags,
     argument,
@@ -103,7 +115,6 @@ async function attempt(
   using resources = new DisposableStack();
   if (settings.verbose === true) resources.use(traceRequests(debug));
   try {
-    output.requireFormat();
     const result = await command.run({ ...input, settings: await withKeys(command, input) });
     return { result, failure: result.failure };
   } catch (error) {

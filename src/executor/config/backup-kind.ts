@@ -5,13 +5,14 @@ import { BACKUP_KINDS, type BackupKind } from '../../snapshot/keys.ts';
 /**
  * The kind of this run's backup. Jobs of a CronJob are named `<cronjob>-<minutes since 1970>`; that is all a pod can see of it,
  * so this is only a label.
+ * @param name of the setting, for the error
  */
-export function kindOf(settings: Settings): BackupKind {
+export function kindOf(settings: Settings, name = '--kind'): BackupKind {
   const { kind, cluster = '', jobName = '' } = settings;
   const made = jobName.startsWith(`${cluster}-backup-`) ? jobName.slice(`${cluster}-backup-`.length) : '';
   if (kind === undefined) return /^\d{8,}$/.test(made) ? 'scheduled' : 'manual';
-  const known = BACKUP_KINDS.find((name) => name === kind);
+  const known = BACKUP_KINDS.find((each) => each === kind);
   if (known === undefined)
-    throw new Failure('config', `--kind: "${kind}" is none of ${BACKUP_KINDS.join(', ')}`);
+    throw new Failure('config', `${name}: "${kind}" is none of ${BACKUP_KINDS.join(', ')}`);
   return known;
 }

@@ -104,3 +104,68 @@ test('a wrong value does not hide where the report goes', async () => {
   expect(failure).toBeDefined();
   expect(settings.reportFile).toBe('report.json');
 });
+
+test.each([
+  'keep-montly: 12',
+  'kepp-daily: 7',
+  'keep-last: 5',
+  'maxAge: 30d',
+  'max-age: 6m',
+  'retention: { maxCount: 3 }',
+])('the invalid rule %j hides no other setting, so that the backup is made', async (line) => {
+  expect(await settingsIn(`${line}\nbucket: a`)).toMatchObject({
+    settings: { bucket: 'a' },
+    onlyRules: true,
+  });
+});
+
+test.each(['path-prefx: a', 'kms-kye: a', 'minio-endpoint: a'])(
+  '%j stops the run: the backup would go elsewhere',
+  async (line) => {
+    const { failure, onlyRules } = await settingsIn(`${line}\nbucket: a`);
+    expect([failure?.code, onlyRules]).toEqual(['config', undefined]);
+  },
+);
+
+test.each([
+  ['BACKUP_RETENTION', '30'],
+  ['BACKUP_VERBOSE', 'yes'],
+  ['BACKUP_OUTPUT', '/var/log/backup.log'],
+  ['BACKUP_KIND', 'full'],
+  ['BACKUP_INTERVAL', 'daily'],
+  ['BACKUP_CONCURRENCY', '100'],
+  ['BACKUP_CHECKSUM', 'sha256'],
+])('%s=%s of another script is ignored with a warning, and the file applies', async (name, value) => {
+  expect(await settingsIn('max-count: 2\nconcurrency: 5', { [name]: value })).toEqual({
+    settings: { config: file, maxCount: 2, concurrency: 5 },
+    warnings: [expect.stringMatching(new RegExp(`^${name}: .*ignored$`))],
+  });
+});
+
+test.each([
+  ['bucket: b', { BACKUP_BUCKET: 'a' }, '--bucket=a'],
+  ['bucket: a\npath-prefix: p', { BACKUP_PATH_PREFIX: 'q' }, '--path-prefix=q'],
+  [
+    'bucket: a',
+    { BACKUP_BUCKET: 'a', BACKUP_ENDPOINT: 'https://me:secret@minio/' },
+    '--endpoint=https://minio/',
+  ],
+  ['bucket: a/', { BACKUP_BUCKET: 'a', BACKUP_PROVIDER: 's3' }, undefined],
+  ['bucket: a', { BACKUP_ENDPOINT: 'https://minio' }, undefined],
+  ['cluster: c', { BACKUP_BUCKET: 'a' }, undefined],
+])('the store of %j is overridden by %j: %s', async (content, env, used) => {
+  const { storeConflict } = await settingsIn(content, env);
+  expect(storeConflict?.message.split('the store is ')[1]).toBe(used);
+});
+
+test.each([
+  ['brackets', '['.repeat(200_000), /is nested more than 50 levels deep$/],
+  ['dashes', `pin:\n${'- '.repeat(100_000)}`, /is nested more than 50 levels deep$/],
+  ['comments', '#\n'.repeat(200_000), /^--config: .* is larger than 256 kB$/],
+])('a file full of %s is refused by a limit', async (_what, content, message) => {
+  expect((await settingsIn(content)).failure?.message).toMatch(message);
+});
+
+test('a file without an end is refused', async () => {
+  expect((await readSettings({ config: '/dev/zero' }, {})).failure?.message).toMatch(/larger than 256 kB$/);
+});

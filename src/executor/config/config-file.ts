@@ -1,14 +1,19 @@
-import { isMap, isScalar, isSeq, parseDocument, type Node, type Scalar } from 'yaml';
+import { isMap, isScalar, isSeq, parseDocument, type Node, type Scalar, type YAMLMap } from 'yaml';
 import { SETTINGS, type Setting, type SettingName } from '../../api/settings.ts';
 import { formatPairs, list, pairs } from '../../api/setting-parsers.ts';
-import { Failure } from '../../base/failure.ts';
-import { readNamedFile } from '../../base/named-file.ts';
+import { asFailure, Failure } from '../../base/failure.ts';
+import { readDocument } from '../../base/named-file.ts';
+import { requireShallowYaml } from '../../base/yaml-depth.ts';
+import { isMeantAsRule, nearestTo } from './misspelt-settings.ts';
 
 /** The text of a setting in a configuration file, and what messages call it. */
 export interface ConfiguredSetting {
   readonly text: string;
   readonly name: string;
 }
+
+/** The settings that a configuration file has. */
+export type ConfiguredSettings = Partial<Record<SettingName, ConfiguredSetting>>;
 
 /** Settings by their key: the flag without its dashes. */
 const BY_KEY = new Map(
@@ -19,10 +24,31 @@ const BY_KEY = new Map(
 
 /**
  * The settings in a configuration file, which is YAML or JSON. A key without a value counts as not set.
+ * @param onInvalidRule receives the error of a retention rule, which hides none of the other settings
  * @throws {Failure} `config`, naming the file, the key and the fix
  */
-export function readConfigFile(path: string): Partial<Record<SettingName, ConfiguredSetting>> {
-  const document = parseDocument(plainSpaces(readNamedFile(path, '--config', 'document')));
+export function readConfigFile(path: string, onInvalidRule: (failure: Failure) => void): ConfiguredSettings {
+  const settings: ConfiguredSettings = {};
+  for (const { key, value } of readMap(path).items) {
+    const given = String(key);
+    try {
+      const known = BY_KEY.get(given);
+      if (known === undefined) throw unknownKey(path, given);
+      const name = `${path}: ${given}`;
+      const text = textOf(value, known.setting, name);
+      if (text !== undefined) settings[known.name] = { text, name };
+    } catch (error) {
+      if (!isMeantAsRule(given)) throw error;
+      onInvalidRule(asFailure(error));
+    }
+  }
+  return settings;
+}
+
+function readMap(path: string): YAMLMap.Parsed {
+  const text = plainSpaces(readDocument(path, '--config'));
+  requireShallowYaml(text, `--config: ${path}`);
+  const document = parseDocument(text);
   const [error] = document.errors;
   if (error !== undefined) {
     const [description = ''] = error.message.split(/:?\n/);
@@ -36,16 +62,7 @@ export function readConfigFile(path: string): Partial<Record<SettingName, Config
       hint: 'Write one setting a line, such as "bucket: openbao-backups".',
     });
   }
-  const settings: Partial<Record<SettingName, ConfiguredSetting>> = {};
-  for (const { key, value } of contents.items) {
-    const given = String(key);
-    const known = BY_KEY.get(given);
-    if (known === undefined) throw unknownKey(path, given);
-    const name = `${path}: ${given}`;
-    const text = textOf(value, known.setting, name);
-    if (text !== undefined) settings[known.name] = { text, name };
-  }
-  return settings;
+  return contents;
 }
 
 /** Web pages and old editors put other spaces and line breaks where YAML knows only the plain ones. */
@@ -94,29 +111,4 @@ function unknownKey(path: string, key: string): Failure {
       ? 'Keys are the flags without their dashes: backup-executor backup --help lists them.'
       : `Write ${nearest}.`;
   return new Failure('config', `--config: ${path} has the unknown key "${key}"`, { hint });
-}
-
-/** Similarity, from 0 to 1, from which a key counts as a typo of another. */
-const MIN_SIMILARITY = 0.5;
-
-/** The known key that is most similar to an unknown one, by its own name or that of its variable. */
-function nearestTo(given: string): string | undefined {
-  const scores = [...BY_KEY].map(([key, { setting }]) => ({
-    key,
-    score: Math.max(similarity(given, key), similarity(given, setting.env)),
-  }));
-  const [best] = scores.sort((a, b) => b.score - a.score);
-  return best !== undefined && best.score >= MIN_SIMILARITY ? best.key : undefined;
-}
-
-/** The share of all pairs of neighbouring letters that two texts have in common. */
-function similarity(one: string, other: string): number {
-  const pairsOf = (text: string): Set<string> => {
-    const letters = text.toLowerCase().replace(/[^a-z]/g, '');
-    return new Set(
-      Array.from({ length: Math.max(0, letters.length - 1) }, (_, at) => letters.slice(at, at + 2)),
-    );
-  };
-  const [a, b] = [pairsOf(one), pairsOf(other)];
-  return (2 * a.intersection(b).size) / Math.max(1, a.size + b.size);
 }

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { retentionSchema } from '../../api/retention.ts';
 import { retentionSettings } from '../../api/retention-settings.ts';
+import { limitsOf } from '../../snapshot/retention-limits.ts';
 import { policyOf } from './retention.ts';
 import { readSettings, type GivenFlags } from './settings.ts';
 
@@ -116,3 +117,54 @@ test.each(['BACKUP_MAX_COUNT', 'BACKUP_MAX_AGE', 'BACKUP_RETENTION_MAXCOUNT'])(
     expect(await policy({ keepDaily: '7', maxCount: '2' }, env)).toMatchObject({ maxCount: 2 });
   },
 );
+
+const MONTHS = ['1m', '6m', '06m', '18m', '1.5m', '6.0m', '60m', '84m', '120m', '6m15d', '1m2w', '6m12h'];
+
+test.each(MONTHS)(
+  'the age %s is refused as months wherever it is given, and stops no backup',
+  async (age) => {
+    for (const [flags, env] of [
+      [{ maxAge: age }, {}],
+      [{ minAge: age }, {}],
+      [{}, { BACKUP_RETENTION_MAX_AGE: age }],
+      [{}, { BACKUP_RETENTION: JSON.stringify({ maxCount: 1, minAge: age }) }],
+    ] as const) {
+      expect(await readSettings(flags, env)).toMatchObject({
+        failure: { message: expect.stringContaining('minutes, not months') },
+        onlyRules: true,
+      });
+    }
+  },
+);
+
+test.each(MONTHS)('a stored resource with the age %s gives no limit to a Job of any release', (age) => {
+  const block = retentionSchema.parse({ maxCount: 3, maxAge: age });
+  expect(retentionSettings(block)).toEqual({});
+  expect(retentionSettings({ maxCount: 3, minAge: age })).toEqual({});
+  expect(limitsOf(block)).toEqual({});
+});
+
+test.each([
+  ['360s', 0.1],
+  ['0h6m', 0.1],
+  ['6m0s', 0.1],
+  ['90m', 1.5],
+  ['1440m', 24],
+  ['1d6m', 24.1],
+  ['0m', 0],
+])('the age %s is %d hours', async (maxAge, hours) => {
+  expect(await policy({ maxAge })).toMatchObject({ maxAge: Math.round(hours * HOUR) });
+});
+
+test('days and weeks of a resource reach a Job as hours, which every executor knows', () => {
+  expect(retentionSettings(retentionSchema.parse({ maxAge: '30d' }))).toEqual({ maxAge: '720h' });
+  expect(retentionSettings(retentionSchema.parse({ maxAge: '2w', minAge: '1d12h' }))).toEqual({
+    retention: '{"maxAge":"336h","minAge":"36h"}',
+  });
+});
+
+test('a misnamed limit that is ignored is named in a warning', async () => {
+  expect((await readSettings({}, { BACKUP_MAX_COUNT: '1' })).warnings).toEqual([
+    expect.stringMatching(/^BACKUP_MAX_COUNT: .* ignored\. Use BACKUP_RETENTION_MAX_COUNT/),
+  ]);
+});

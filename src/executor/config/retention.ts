@@ -37,16 +37,19 @@ export function requireUsableCalendar(settings: Settings): void {
 }
 
 /**
- * Refuses a misnamed limit next to a calendar, which by itself deletes what the limit is meant to keep.
- * @throws {Failure} `config`
+ * Looks for a variable that resembles a limit and is none.
+ * @returns a warning if there is one
+ * @throws {Failure} `config` instead next to a calendar, which by itself deletes what the limit is meant to keep
  */
-export function requireKnownLimits(settings: Settings, env: NodeJS.ProcessEnv): void {
-  const unknown = Object.keys(env).find(
-    (name) => /^BACKUP_(RETENTION_)?MAX_?(COUNT|AGE)$/.test(name) && env[name],
-  );
+export function checkLimitNames(settings: Settings, env: NodeJS.ProcessEnv): string[] {
   const known: string[] = [SETTINGS.maxCount.env, SETTINGS.maxAge.env];
-  if (unknown === undefined || known.includes(unknown) || !isCalendarOnly(policyOf(settings))) return;
-  throw new Failure('config', `${unknown}: is not a retention limit`, { hint: `Use ${known.join(' or ')}.` });
+  const unknown = Object.keys(env).find(
+    (name) => /^BACKUP_(RETENTION_)?MAX_?(COUNT|AGE)$/.test(name) && env[name] && !known.includes(name),
+  );
+  if (unknown === undefined) return [];
+  const [message, hint] = [`${unknown}: is not a retention limit`, `Use ${known.join(' or ')}.`];
+  if (isCalendarOnly(policyOf(settings))) throw new Failure('config', message, { hint });
+  return [`${message}, and is ignored. ${hint}`];
 }
 
 function calendarOf(settings: Settings): Calendar {

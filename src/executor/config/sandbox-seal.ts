@@ -3,7 +3,7 @@ import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { SERVER_ENV } from '../../api/cluster/rehearsal.ts';
 import { baoVariable } from '../../base/environment.ts';
 import { Failure, messageOf } from '../../base/failure.ts';
-import { readNamedFile, readRepeatably } from '../../base/named-file.ts';
+import { readDocument } from '../../base/named-file.ts';
 import { joinItems, parseConfiguration, type Block } from '../../sandbox/hcl.ts';
 import { sealIn, sealsIn, type Seal } from '../../sandbox/seal-configuration.ts';
 
@@ -47,7 +47,7 @@ function filesIn(folder: string): string[] {
 }
 
 function readFile(file: string): Block {
-  const text = readNamedFile(file, FLAG, 'document', readRepeatably);
+  const text = readDocument(file, FLAG);
   try {
     return parseConfiguration(text);
   } catch (error) {

@@ -2,8 +2,10 @@ import { list } from '../../api/setting-parsers.ts';
 import { requireKnownRules, RETENTION_SETTING_NAMES } from '../../api/retention-settings.ts';
 import { SETTINGS, type Setting, type SettingName, type Settings } from '../../api/settings.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
-import type { ConfiguredSetting } from './config-file.ts';
-import { requireKnownLimits, requireUsableCalendar } from './retention.ts';
+import type { ConfiguredSetting, ConfiguredSettings } from './config-file.ts';
+import { withoutForeignVariables } from './foreign-variables.ts';
+import { checkLimitNames, requireUsableCalendar } from './retention.ts';
+import { storeConflict } from './store-conflict.ts';
 
 /** Texts as they were given on the command line: `--part-size 16MiB` is `{ partSize: '16MiB' }`, a switch is `true`. */
 export type GivenFlags = Readonly<Record<string, string | true | undefined>>;
@@ -22,12 +24,14 @@ export interface GivenSettings {
   readonly failure?: Failure;
   /** Set if only retention rules are invalid. Whatever deletes nothing can still be done. */
   readonly onlyRules?: true;
+  /** What was ignored, and why. */
+  readonly warnings?: readonly string[];
+  /** Set if variables and the configuration file name different stores. `settings` has that of the variables. */
+  readonly storeConflict?: Failure | undefined;
 }
 
-/** The retention settings but for the two limits, whose errors have always stopped a backup. */
-const RULES: ReadonlySet<string> = new Set(
-  RETENTION_SETTING_NAMES.filter((name) => name !== 'maxCount' && name !== 'maxAge'),
-);
+/** The settings that only say what is deleted. */
+const RULES: ReadonlySet<string> = new Set([...RETENTION_SETTING_NAMES, 'abandonedAfter']);
 
 /**
  * Settings from the command line, else from the environment, else from the configuration file. An empty variable counts as not set.
@@ -35,9 +39,11 @@ const RULES: ReadonlySet<string> = new Set(
  */
 export async function readSettings(
   flags: GivenFlags,
-  env: NodeJS.ProcessEnv,
+  variables: NodeJS.ProcessEnv,
   onGiven: (given: ConfiguredSetting) => void = () => undefined,
 ): Promise<GivenSettings> {
+  const { env, warnings: foreign } = withoutForeignVariables(variables);
+  const warnings = [...foreign];
   const settings: Partial<Record<SettingName, unknown>> = {};
   const failures: Failure[] = [];
   const ofRules: Failure[] = [];
@@ -52,31 +58,31 @@ export async function readSettings(
   };
   attempt(() => requireServerFlags(flags));
   const file = configFileOf(flags, env);
-  let configured: Partial<Record<SettingName, ConfiguredSetting>> | undefined;
+  let configured: ConfiguredSettings = {};
   if (file !== undefined) {
     // Most runs have no file, and need not load the YAML parser.
     const { readConfigFile } = await import('./config-file.ts');
-    configured = attempt(() => readConfigFile(file));
+    configured = attempt(() => readConfigFile(file, (failure) => ofRules.push(failure))) ?? {};
   }
   for (const [name, setting] of Object.entries(SETTINGS) as [SettingName, Setting<unknown>][]) {
-    const sources = sourcesOf(setting, flags[name], env, configured?.[name]);
+    const sources = sourcesOf(setting, flags[name], env, configured[name]);
     const value = attempt(() => valueOf(setting, sources), RULES.has(name));
     if (value === undefined) continue;
     settings[name] = value;
     for (const given of sources) onGiven(given);
   }
   attempt(() => requireKnownRules(env), true);
-  attempt(() => requireKnownLimits(settings as Settings, env), true);
+  attempt(() => warnings.push(...checkLimitNames(settings as Settings, env)), true);
   attempt(() => requireUsableCalendar(settings as Settings), true);
-  const blocks = sourcesOf(
-    { ...SETTINGS.retention, adds: true },
-    flags.retention,
-    env,
-    configured?.retention,
-  );
+  const blocks = sourcesOf({ ...SETTINGS.retention, adds: true }, flags.retention, env, configured.retention);
   attempt(() => addPins(settings, blocks.slice(1)), true);
   const named = namedAddressOf(flags, env, configured);
-  return { settings: { ...(settings as Settings), ...named }, ...firstOf(failures, ofRules) };
+  return {
+    settings: { ...(settings as Settings), ...named },
+    ...firstOf(failures, ofRules),
+    ...(warnings.length > 0 && { warnings }),
+    storeConflict: storeConflict({ path: String(file), settings: configured }, env, flags),
+  };
 }
 
 /** An unset variable in a script leaves a flag empty. These would then fall back to whichever server the shell names. */
@@ -103,9 +109,9 @@ function firstOf(
 function namedAddressOf(
   flags: GivenFlags,
   env: NodeJS.ProcessEnv,
-  configured: Partial<Record<SettingName, ConfiguredSetting>> | undefined,
+  configured: ConfiguredSettings,
 ): Pick<RunSettings, 'namedAddress'> {
-  const named = givenText(SETTINGS.address, flags.address, {}) ?? configured?.address;
+  const named = givenText(SETTINGS.address, flags.address, {}) ?? configured.address;
   return named !== undefined && env.BAO_ADDR ? { namedAddress: list(named.text) } : {};
 }
 

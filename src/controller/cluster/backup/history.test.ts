@@ -167,3 +167,19 @@ test('OLD-3: the status names the seal keys that the backups need, and counts th
   await kube.reconcile('bao');
   expect(statusOf(kube)).toMatchObject({ sealKeys, moreSealKeys: 1 });
 });
+
+test('a stored resource with an age in months keeps its backups going without any limit, and says why', async () => {
+  const kube = await withBackups([], { schedule: '0 3 * * *', retention: { maxCount: 2, maxAge: '6m' } });
+  await kube.reconcile('bao');
+  const { spec } = kube.get(CronJob, 'bao-backup') ?? {};
+  expect(spec).toMatchObject({ schedule: '0 3 * * *', suspend: false });
+  expect(JSON.stringify(spec)).not.toContain('BACKUP_RETENTION');
+  expect(kube.get(OpenBaoClusters, 'bao')?.status?.conditions).toContainEqual(
+    expect.objectContaining({
+      type: 'RetentionHeld',
+      status: 'True',
+      reason: 'AgeNotValid',
+      message: expect.stringMatching(/^spec.backup.retention.maxAge: "6m" .*180d/),
+    }),
+  );
+});

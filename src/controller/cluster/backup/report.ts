@@ -22,6 +22,7 @@ import type { ObservedBackups } from './observe.ts';
 import { oldExecutorFinding } from './old-executor.ts';
 import type { BackupPlan } from './plan.ts';
 import { refusedFindings, type Refusal } from './refusals.ts';
+import { refusedRetentionFinding } from './refused-retention.ts';
 import { stuckRehearsal } from './rehearsals.ts';
 
 /** The part of a cluster's report that is about backups and rehearsals. */
@@ -125,11 +126,14 @@ function isCopyPending({ copies = [] }: BackupStatus): boolean {
 
 function heldFindings(
   { cluster, names }: ReadContext,
-  { spec }: ObservedBackups,
+  { spec, unapplied }: ObservedBackups,
   status: BackupStatus,
 ): Finding[] {
   const accepted = cluster.metadata.annotations?.[ACCEPTED];
-  return oldExecutorFinding(spec.retention, status) ?? retentionFinding(status, names, accepted);
+  // A suspected loss of data comes first.
+  const refused =
+    status.retentionHeld === undefined ? refusedRetentionFinding(spec, unapplied === undefined) : undefined;
+  return refused ?? oldExecutorFinding(spec.retention, status) ?? retentionFinding(status, names, accepted);
 }
 
 function rehearsalFindings(

@@ -31,7 +31,7 @@ export const pruneCommand: Command = {
       command: 'backup-executor prune --config bao.yaml --max-count 30 --dry-run',
     },
   ],
-  run: async ({ settings, options, now, signal }) => {
+  run: async ({ settings, storeConflict, options, now, signal }) => {
     const policy = policyOf(settings);
     if (policy.maxCount === undefined && policy.maxAge === undefined && policy.keep === undefined) {
       throw new Failure('config', 'neither --max-count nor --max-age is given, so nothing would be deleted', {
@@ -40,6 +40,13 @@ export const pruneCommand: Command = {
     }
     const { origin, acceptedBackup: accepted, address: addresses } = settings;
     const dryRun = options.dryRun === true;
+    if (storeConflict !== undefined && !dryRun) {
+      throw new Failure(
+        'config',
+        'nothing is deleted while the variables and --config name different stores',
+        storeConflict,
+      );
+    }
     await using repository = await openRepository(settings);
     const plan = await prune({ repository, policy, origin, accepted, addresses, dryRun, now: now(), signal });
     const failure = missingPinFailure(plan);

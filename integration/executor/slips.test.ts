@@ -1,0 +1,64 @@
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { expect, test } from '@jest/globals';
+import { Folder } from '../servers/folder.ts';
+import { OpenBaoServer } from '../servers/openbao.ts';
+import { shared } from '../servers/shared.ts';
+import { ExecutorHarness } from './harness.ts';
+
+const openbao = shared(() => OpenBaoServer.start());
+const folder = shared(() => Folder.start());
+
+const countIn = async (harness: ExecutorHarness): Promise<number> =>
+  (await harness.objects()).filter(({ key }) => key.endsWith('.snap')).length;
+
+async function configFile(content: string): Promise<string> {
+  const path = join(folder().target(await folder().newBucket()).bucket, 'config.yaml');
+  await writeFile(path, content);
+  return path;
+}
+
+test('a retention rule that cannot be meant deletes nothing, and stops no backup', async () => {
+  const harness = await ExecutorHarness.on(openbao(), folder());
+  const config = await configFile('keep-montly: 12');
+  for (const [slip, says] of [
+    ['--max-age=6m', 'minutes, not months'],
+    ['--keep-montly=12', 'Write --keep-monthly.'],
+    [`--config=${config}`, 'Write keep-monthly.'],
+  ] as const) {
+    const run = await harness.run(['backup', '--max-count=1', slip]);
+    expect(run).toMatchObject({ exitCode: 30, stderr: expect.stringContaining(says) });
+    expect((await harness.run(['prune', '--max-count=1', slip])).exitCode).toBe(2);
+  }
+  expect(await countIn(harness)).toBe(3);
+
+  const env = { BACKUP_RETENTION: '30', BACKUP_VERBOSE: 'yes' };
+  const foreign = await harness.run(['backup', '--max-count=2', '--quiet'], { env });
+  expect(foreign).toMatchObject({
+    exitCode: 0,
+    stderr: expect.stringMatching(/BACKUP_VERBOSE.*\n.*BACKUP_RETENTION/),
+  });
+  expect(await countIn(harness)).toBe(2);
+});
+
+test('prune deletes nothing while a variable names another store than its file', async () => {
+  const harness = await ExecutorHarness.on(openbao(), folder());
+  await harness.run(['backup']);
+  await harness.run(['backup']);
+  const bucketOf = (name: string): string => folder().target(name).bucket;
+  const offsite = await configFile(
+    `provider: file\nbucket: ${bucketOf(await folder().newBucket())}\nmax-count: 1`,
+  );
+  const used = `--bucket=${bucketOf(harness.bucket)}`;
+
+  const verified = await harness.run(['verify', '--config', offsite]);
+  expect(verified).toMatchObject({
+    exitCode: 0,
+    stderr: expect.stringMatching(`warning: .*another store.*${used}`),
+  });
+  expect((await harness.run(['prune', '--config', offsite])).exitCode).toBe(2);
+  expect(await countIn(harness)).toBe(2);
+
+  expect(await harness.run(['prune', '--config', offsite, used])).toMatchObject({ exitCode: 0, stderr: '' });
+  expect(await countIn(harness)).toBe(1);
+});
