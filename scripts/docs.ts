@@ -32,7 +32,7 @@ function exitCodes(): string {
     'Every run of `backup-executor` ends with one of these codes. Those from 50 on are used by the operator. The report (`--output json`, ' +
       '`--report-file`) has the name as `failure.code`, the exit code, a message and usually a fix.',
     '| exit | code | meaning |\n| --- | --- | --- |\n| 0 | | success |\n' + rows.join('\n'),
-    'A `backup` that exits with 30 has made its backup. With any other code except 0 there is no new backup, and nothing was deleted.',
+    'A `backup` that exits with 30 has stored its snapshot. With any other code except 0 there is no new backup, and nothing was deleted.',
   ].join('\n\n');
 }
 

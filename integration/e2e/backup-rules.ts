@@ -27,6 +27,18 @@ export const BACKUP_RULES: readonly Rule[] = [
     backup({ retention: { pinned: ['latest'] } }),
     'is not the key or ID of a backup',
   ],
+  [
+    'prefix',
+    backup({ target: { pathPrefix: 'prüfung/a b' } }),
+    backup({ target: { pathPrefix: 'prod\n' } }),
+    'has a line break',
+  ],
+  [
+    'name of the bucket',
+    backup({ target: { bucket: 'b' } }),
+    backup({ target: { bucket: 'b\r' } }),
+    'has a line break',
+  ],
   ['timeout', backup({ timeout: '1h30m' }), backup({ timeout: '90' }), 'is not a duration'],
   [
     'variables of backups',

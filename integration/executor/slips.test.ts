@@ -62,3 +62,15 @@ test('prune deletes nothing while a variable names another store than its file',
   expect(await harness.run(['prune', '--config', offsite, used])).toMatchObject({ exitCode: 0, stderr: '' });
   expect(await countIn(harness)).toBe(1);
 });
+
+test('a prefix with a line break is refused before anything is stored', async () => {
+  const harness = await ExecutorHarness.on(openbao(), folder());
+  for (const command of ['backup', 'check']) {
+    const run = await harness.run([command], { env: { BACKUP_PATH_PREFIX: 'prod\r' } });
+    expect(run).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringContaining('"prod<U+000D>" has a line break'),
+    });
+  }
+  expect(await harness.objects()).toEqual([]);
+});

@@ -29,7 +29,7 @@ export const BACKUP_CONDITIONS = {
     reasons: {
       Ready: 'Login and bucket work.',
       NotApplied:
-        'The cluster is paused or stalled, and its CronJob is missing or differs from `spec.backup`.',
+        'The CronJob has a variable of others that sends backups elsewhere. Or the cluster is paused or stalled, and its CronJob is missing or differs from `spec.backup`.',
       SecretNotUsable: 'A Secret, or a key in it, is missing. Create it in the namespace of the cluster.',
       RoleMissing: 'OpenBao has no such role at `auth/jwt`. [Create it](../backups.md#the-login-of-backups).',
       AudienceMismatch: 'The role expects another audience. [Use the same](../backups.md#the-audience).',

@@ -3,6 +3,30 @@ import { Failure } from '../base/failure.ts';
 /** Text, unchanged. */
 export const text = (value: string): string => value;
 
+/**
+ * A name, such as that of a bucket or folder. A line break gets into one by a block of YAML, or a file of variables from Windows.
+ * @throws {Failure} `config` if it has a control character
+ */
+export function plainName(value: string, name: string): string {
+  const problem = controlCharacterIn(value);
+  if (problem !== undefined) throw new Failure('config', `${name}: ${problem}`);
+  return value;
+}
+
+/** What is wrong with a name that has a control character, and the fix; undefined for any other. */
+export function controlCharacterIn(value: string): string | undefined {
+  if (!/\p{Cc}/u.test(value)) return undefined;
+  const shown = value.replace(
+    /\p{Cc}/gu,
+    (sign) => `<U+${sign.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0')}>`,
+  );
+  return `"${shown}" ${NOT_PLAIN}`;
+}
+
+/** Continues a name. */
+export const NOT_PLAIN =
+  'has a line break or another control character: write it on one line, without > or |';
+
 /** A number without a sign or fraction; `name` is what the user calls it. */
 export function wholeNumber(value: string, name: string): number {
   if (!/^\d+$/.test(value.trim())) throw new Failure('config', `${name}: "${value}" is not a whole number`);

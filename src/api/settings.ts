@@ -4,7 +4,7 @@ import { RUN_SETTINGS } from './run-settings.ts';
 import { OPENBAO_SETTINGS } from './server-settings.ts';
 import type { Setting } from './setting.ts';
 import { TARGET_SETTINGS } from './target-settings.ts';
-import { text } from './setting-parsers.ts';
+import { plainName, text } from './setting-parsers.ts';
 
 export type { Setting };
 
@@ -38,7 +38,7 @@ export const SETTINGS = {
     group: 'Location',
     description: 'namespace of the cluster, part of the object key',
     default: 'default',
-    parse: text,
+    parse: plainName,
   },
   cluster: {
     flag: 'cluster',
@@ -46,7 +46,7 @@ export const SETTINGS = {
     env: 'BACKUP_CLUSTER',
     group: 'Location',
     description: 'name of the cluster, part of the object key',
-    parse: text,
+    parse: plainName,
   },
   origin: {
     flag: 'origin',
@@ -55,7 +55,7 @@ export const SETTINGS = {
     group: 'Location',
     description:
       'id of the source of backups: retention deletes only those of the same origin, and latest prefers them',
-    parse: text,
+    parse: plainName,
   },
   kind: {
     flag: 'kind',

@@ -3,7 +3,7 @@ import { trimSlashes } from '../base/paths.ts';
 import { parseBytes } from '../base/units.ts';
 import { urlProblem } from '../base/urls.ts';
 import { shaped, withRules } from './schema.ts';
-import { pairs, text, wholeNumber, trueOrFalse } from './setting-parsers.ts';
+import { NOT_PLAIN, pairs, plainName, text, wholeNumber, trueOrFalse } from './setting-parsers.ts';
 
 /** The providers that pods can use: they have no folder that outlives them. */
 export const CLOUD_PROVIDERS = ['s3', 'gcs', 'azure'] as const;
@@ -84,6 +84,9 @@ const tags = withRules(
 
 const nonEmpty = z.string().min(1, 'must not be empty');
 const optionalText = { schema: nonEmpty.optional(), parse: text } as const;
+/** A part of the place of backups. Only the API server refuses it here, so that a stored resource can report it. */
+export const place = (schema: z.ZodString): z.ZodString =>
+  withRules(schema, { rule: '!self.matches(r"\\p{Cc}")', message: NOT_PLAIN });
 const toggle = { schema: z.boolean().default(false), parse: trueOrFalse } as const;
 
 /**
@@ -109,13 +112,13 @@ export const TARGET_FIELDS = {
     schema: nonEmpty,
     description: 'Bucket (s3, gcs), container (azure), or absolute path of a folder (file).',
     value: 'NAME',
-    parse: text,
+    parse: plainName,
   },
   pathPrefix: {
-    schema: z.string().max(500).default('').transform(trimSlashes),
+    schema: place(z.string().max(500)).default('').transform(trimSlashes),
     description: 'Prefix of every object key.',
     value: 'PREFIX',
-    parse: text,
+    parse: plainName,
   },
   region: {
     schema: nonEmpty.default('us-east-1'),
@@ -231,7 +234,8 @@ export const TARGET_FIELDS = {
     providers: ['gcs'],
   },
   azureStorageAccount: {
-    ...optionalText,
+    schema: place(nonEmpty).optional(),
+    parse: plainName,
     path: 'azure.storageAccount',
     description: 'Storage account. Required for this provider.',
     value: 'NAME',
@@ -239,7 +243,8 @@ export const TARGET_FIELDS = {
     required: true,
   },
   azureContainer: {
-    ...optionalText,
+    schema: place(nonEmpty).optional(),
+    parse: plainName,
     path: 'azure.container',
     description: 'Container.',
     fallback: 'the bucket',

@@ -1,5 +1,6 @@
 /** Which fields of a target go together: as CEL rules for the API server, and as checks for the executor. */
 import type { CelRule } from './schema.ts';
+import { controlCharacterIn, plainName } from './setting-parsers.ts';
 import { CLOUD_PROVIDERS, TARGET_ROWS, valueAt, type Provider, type TargetRow } from './target-fields.ts';
 import type { Target } from './target.ts';
 
@@ -27,6 +28,16 @@ function isExcludedIn(
   excludes: TargetRow['excludes'],
 ): excludes is NonNullable<TargetRow['excludes']> {
   return excludes !== undefined && valueAt(target, excludes.path) === excludes.value;
+}
+
+/** The first field that names the place of backups with a control character. A restore cannot use such backups. */
+export function controlCharacterProblem(target: object): TargetProblem | undefined {
+  for (const { path: field, parse } of TARGET_ROWS) {
+    const value = valueAt(target, field);
+    const description = parse === plainName && typeof value === 'string' && controlCharacterIn(value);
+    if (description) return { field, description };
+  }
+  return undefined;
 }
 
 /** The first field that is set although the provider does not support it. */

@@ -38,6 +38,10 @@ export const FAILURES = {
     exit: 30,
     means: 'the backup was made and verified, but old ones could not be deleted',
   },
+  'backup-unusable': {
+    exit: 30,
+    means: 'the backup was stored, but a restore of latest would not take it',
+  },
 
   'not-a-backup': { exit: 40, means: 'the object has no manifest, or one that does not match it' },
   'restore-refused': { exit: 41, means: 'OpenBao refused the snapshot; its data is unchanged' },

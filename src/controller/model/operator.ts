@@ -6,7 +6,7 @@ import type { KubeObject } from '../../kube/object.ts';
 import type { WatchedNamespaces } from '../../kube/watched-namespaces.ts';
 import type { EventRecorder } from '../../kube/events.ts';
 import type { Informer } from '../../kube/informer.ts';
-import type { Job, PersistentVolumeClaim, Pod, StatefulSet } from '../../kube/kinds.ts';
+import type { CronJob, Job, PersistentVolumeClaim, Pod, StatefulSet } from '../../kube/kinds.ts';
 import type { Logger } from '../../telemetry/log.ts';
 import type { MaintenanceSchedule } from './maintenance-schedule.ts';
 import type { OpenBao, OpenBaoTarget } from './openbao.ts';
@@ -25,6 +25,7 @@ export interface ReadOperator extends Pick<Operator, 'settings' | 'log' | 'now' 
   readonly pods: Cache<Pod>;
   readonly claims: Cache<PersistentVolumeClaim>;
   readonly jobs: Cache<Job>;
+  readonly cronJobs: Cache<CronJob>;
 }
 
 /** Everything a reconcile works with. */
@@ -39,6 +40,7 @@ export interface Operator {
   readonly pods: Informer<Pod>;
   readonly claims: Informer<PersistentVolumeClaim>;
   readonly jobs: Informer<Job>;
+  readonly cronJobs: Informer<CronJob>;
   readonly events: EventRecorder;
   /** Creates the client for the OpenBao of a cluster. */
   readonly connect: (target: OpenBaoTarget) => OpenBao;

@@ -40,7 +40,7 @@ import { registerClusterMetrics } from './metrics.ts';
 import { clusterSource, restoreSources } from './sources.ts';
 
 const OURS = 'app.kubernetes.io/managed-by=openbao-operator';
-/** What clusters are made of besides StatefulSets. */
+/** What clusters are made of besides StatefulSets and CronJobs. */
 const APPLIED: readonly Kind<KubeObject>[] = [
   ServiceAccount,
   Role,
@@ -49,7 +49,6 @@ const APPLIED: readonly Kind<KubeObject>[] = [
   ConfigMap,
   PodDisruptionBudget,
   NetworkPolicy,
-  CronJob,
 ];
 /** Clusters reconciled at the same time. */
 const WORKERS = 4;
@@ -70,7 +69,8 @@ export async function runOperator(env: NodeJS.ProcessEnv, log: Logger, signal: A
   const pods = watch(Pod, 'app.kubernetes.io/name=openbao');
   const claims = watch(PersistentVolumeClaim, 'app.kubernetes.io/name=openbao');
   const jobs = watch(Job, OURS);
-  const owned = APPLIED.map((kind) => watch(kind, OURS));
+  const cronJobs = watch(CronJob, OURS);
+  const owned = [...APPLIED.map((kind) => watch(kind, OURS)), cronJobs as unknown as Informer<KubeObject>];
   const applied: Informer<KubeObject>[] = [...owned, statefulSets];
   const events = new EventRecorder({ client, controller: 'openbao.org/operator', instance, log });
   const applier = new Applier({
@@ -97,6 +97,7 @@ export async function runOperator(env: NodeJS.ProcessEnv, log: Logger, signal: A
     pods,
     claims,
     jobs,
+    cronJobs,
     events,
     log,
     maintenanceSchedule: new MaintenanceSchedule(),

@@ -115,6 +115,7 @@ export class OperatorFixture extends ApiFixture {
       claims: informer(PersistentVolumeClaim),
       restores: informer(OpenBaoRestores),
       jobs: informer(Job),
+      cronJobs: informer(CronJob, OURS),
       events: {
         record: (_object: unknown, event: EventDetails) => this.events.push(event),
         write: (_object: unknown, event: EventDetails) => {

@@ -169,3 +169,13 @@ test.each([
 test('a file without an end is refused', async () => {
   expect((await readSettings({ config: '/dev/zero' }, {})).failure?.message).toMatch(/larger than 256 kB$/);
 });
+
+test.each([
+  ['path-prefix: >\n  prod\nbucket: a', {}, 'path-prefix: "prod<U+000A>"'],
+  ['bucket: a', { BACKUP_PATH_PREFIX: 'prod\r' }, 'BACKUP_PATH_PREFIX: "prod<U+000D>"'],
+  ['cluster: c', { BACKUP_BUCKET: '/srv/backups\r' }, 'BACKUP_BUCKET: '],
+  ['origin: "a\\tb"', {}, 'origin: "a<U+0009>b"'],
+])('a control character in %j or %j is refused, and shown', async (content, env, message) => {
+  const { failure, onlyRules } = await settingsIn(content, env);
+  expect([failure?.message, onlyRules]).toEqual([expect.stringContaining(message), undefined]);
+});

@@ -11,6 +11,7 @@ import type { Repository } from '../repository/repository.ts';
 import { Unlisted } from '../repository/unlisted.ts';
 import { adoptOrphans } from './adopt-orphans.ts';
 import { applyPlan, isOnlyProtected } from './apply-plan.ts';
+import { requireReadable, requireUsable, UnusableBackup } from './own-backup.ts';
 import { planFor } from './plan.ts';
 import { updateIndex } from './update-index.ts';
 
@@ -51,8 +52,9 @@ export interface MaintenanceResult extends Pick<RetentionPlan, 'holdsAll'> {
 }
 
 /**
- * Looks for the new backup in the listing, adopts orphans, applies retention and aborts stale uploads. Never rejects, since the
- * backup itself has succeeded.
+ * Looks for the new backup in the listing, adopts orphans, applies retention and aborts stale uploads. A failure of these steps is part of the
+ * result, since the backup itself has succeeded.
+ * @throws {UnusableBackup} if it has not
  */
 export async function runMaintenance(input: MaintenanceInput): Promise<MaintenanceResult> {
   const done: Record<'deleted' | 'adopted' | 'swept' | 'notes', string[]> = {
@@ -75,6 +77,7 @@ export async function runMaintenance(input: MaintenanceInput): Promise<Maintenan
     try {
       await act();
     } catch (error) {
+      if (error instanceof UnusableBackup) throw error;
       const cause = asFailure(error);
       const isFine = isOnlyProtected(cause) || !isNeeded();
       if (cause.code === 'store-forbidden' && isFine)
@@ -89,6 +92,7 @@ export async function runMaintenance(input: MaintenanceInput): Promise<Maintenan
 
   const retain = async (): Promise<void> => {
     catalogue = await repository.list(signal, made.key);
+    requireUsable(made, catalogue);
     // Awaited last, so that its requests add no time.
     changes = repository.readChanges(now, signal);
     end = endOfAges(catalogue, now);
@@ -107,6 +111,7 @@ export async function runMaintenance(input: MaintenanceInput): Promise<Maintenan
       { deleted: (key) => done.deleted.push(key), signal },
     );
   };
+  await requireReadable(made, signal);
   await step('retention', retain, isGrowing);
   if (done.deleted.length > 0) await step('listing', () => repository.requireStillListed(made.key, signal));
   if (catalogue !== undefined)

@@ -39,6 +39,11 @@ export function missingManifest(key: string): Failure {
   });
 }
 
+/** The content of a manifest's object. */
+export function formatManifest(manifest: BackupManifest): string {
+  return `${JSON.stringify(manifest, undefined, 2)}\n`;
+}
+
 /**
  * Makes a stored snapshot a backup.
  *
@@ -47,9 +52,8 @@ export function missingManifest(key: string): Failure {
  */
 export async function writeManifest(store: ObjectStore, manifest: BackupManifest): Promise<void> {
   const signal = AbortSignal.timeout(WRITE_TIMEOUT);
-  const text = `${JSON.stringify(manifest, undefined, 2)}\n`;
   try {
-    await store.putNew(manifestKey(manifest.key), Buffer.from(text), signal);
+    await store.putNew(manifestKey(manifest.key), Buffer.from(formatManifest(manifest)), signal);
   } catch (error) {
     const exists = error instanceof Failure && error.code === 'object-exists';
     const written = exists

@@ -3,6 +3,7 @@ import { parseJson } from '../../base/json.ts';
 import { isTrue } from '../../kube/conditions.ts';
 import type { Job, Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
+import { redirectedTo, REDIRECTION_HINT } from './redirected.ts';
 import { TARGET } from './target.ts';
 import {
   hasEnded,
@@ -52,7 +53,7 @@ export function outcomeOf(job: Stored<Job>, pods: readonly Stored<Pod>[], now: D
   if (end === undefined) return undefined;
   const succeeded = end.type === 'Complete';
   const report = readReport(terminated?.message);
-  return {
+  return unlessRedirected(job, {
     uid,
     job: name,
     succeeded,
@@ -61,7 +62,17 @@ export function outcomeOf(job: Stored<Job>, pods: readonly Stored<Pod>[], now: D
     ended: new Date(end.lastTransitionTime ?? creationTimestamp),
     target: annotations?.[TARGET],
     failure: failureOf(end, { pod, terminated }, report?.failure),
-  };
+  });
+}
+
+/** A backup in another place is none of this cluster: no restore looks for it there. Nor does what its run has seen there count. */
+function unlessRedirected(job: Stored<Job>, outcome: Outcome): Outcome {
+  const key = outcome.report?.backup?.key;
+  const place = key === undefined ? undefined : redirectedTo(job, key);
+  if (place === undefined) return outcome;
+  const message = `the backup went to ${place} instead of ${outcome.target ?? ''}, where a restore looks for it`;
+  const failure = { code: 'backup-unusable', message, hint: REDIRECTION_HINT };
+  return { ...outcome, succeeded: false, report: undefined, failure };
 }
 
 /** Code of a run that exited with 0, but whose report cannot be read. */

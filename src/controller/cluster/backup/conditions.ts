@@ -1,6 +1,7 @@
 import { backupHealth, type BackupHealth } from '../../../api/backup-health.ts';
 import type { BackupSpec } from '../../../api/cluster/backup.ts';
 import type { Condition } from '../../../api/condition.ts';
+import { controlCharacterProblem } from '../../../api/target-rules.ts';
 import { sentence } from '../../../base/failure.ts';
 import { formatBytes } from '../../../base/units.ts';
 import type { Finding } from '../../../kube/conditions.ts';
@@ -46,6 +47,7 @@ export function readyFinding(backup: BackupSpec, status: BackupStatus, seen: Rea
   const login = checksLogin ? seen.login : undefined;
   const obstacle = [
     obstacleOf('SecretNotUsable', seen.secrets),
+    obstacleOf('TargetNotUsable', nameProblem(backup)),
     login?.status === 'False' ? login : undefined,
     obstacleOf('NetworkClosed', seen.storageBlocked),
     obstacleOf('TargetNotUsable', targetProblem(status, seen.storageHint)),
@@ -68,6 +70,12 @@ function obstacleOf(
   message: string | undefined,
 ): Pick<Finding, 'reason' | 'message'> | undefined {
   return message === undefined ? undefined : { reason, message };
+}
+
+/** The API server refuses such a name, but a stored resource may have one, and an earlier executor takes it. */
+function nameProblem({ target }: BackupSpec): string | undefined {
+  const problem = controlCharacterProblem(target);
+  return problem && `spec.backup.target.${problem.field}: ${problem.description}`;
 }
 
 function targetProblem({ targetFailure }: BackupStatus, storageHint: string | undefined): string | undefined {
@@ -97,7 +105,7 @@ export function healthFinding(backup: BackupSpec, status: BackupStatus, seen: He
     SealKeyMissing: missingSealKey(seen.sealKeys, lastSuccess),
     ...(unusable && { [unusable.reason]: unusable.message }),
     PodStuck: seen.stuck,
-    LastRunFailed: failureMessage(status, seen.storageHint),
+    LastRunFailed: (lastSuccess && nameProblem(backup)) ?? failureMessage(status, seen.storageHint),
     Late: lateMessage(backup, status, seen),
     ScheduleNotValid: backup.suspend ? undefined : scheduleProblem(backup),
     TooOld: tooOldMessage(backup, status, seen.now),

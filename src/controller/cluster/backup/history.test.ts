@@ -2,6 +2,7 @@ import { expect, test } from '@jest/globals';
 import { merge, SMALLEST } from '../../../api/testing/examples.ts';
 import { CronJob, Job, Pod } from '../../../kube/kinds.ts';
 import type { BackupMade, BackupStatus } from '../../../model/backup/history.ts';
+import { jobFromCronJob } from '../../../model/backup/job-from-cron-job.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { digestOf } from '../../../model/seal-keys.ts';
 import type { ClusterContext } from '../../model/context.ts';
@@ -182,4 +183,41 @@ test('a stored resource with an age in months keeps its backups going without an
       message: expect.stringMatching(/^spec.backup.retention.maxAge: "6m" .*180d/),
     }),
   );
+});
+
+const conditionOf = (kube: OperatorFixture, wanted: string): object | undefined =>
+  kube.get(OpenBaoClusters, 'bao')?.status?.conditions?.find(({ type }) => type === wanted);
+
+test('a stored resource with a line break in its prefix reports it, even if an earlier executor succeeds', async () => {
+  const kube = await withBackups([], { target: { pathPrefix: 'prod\n' } });
+  putRun(kube, 'one');
+  endJob(kube, 'one', { backup: MADE });
+  await kube.reconcile('bao');
+  const message = expect.stringContaining('spec.backup.target.pathPrefix: "prod<U+000A>" has a line break');
+  expect(conditionOf(kube, 'BackupReady')).toMatchObject({ reason: 'TargetNotUsable', message });
+  expect(conditionOf(kube, 'BackupHealthy')).toMatchObject({ status: 'False', message });
+});
+
+test.each([
+  ['BACKUP_PATH_PREFIX', 'trial', `trial/${MADE.key}`, 'NotApplied'],
+  ['BACKUP_AZURE_CONTAINER', 'other', MADE.key, 'NotApplied'],
+  ['BACKUP_CONFIG', '/with/a/prefix.yaml', `trial/${MADE.key}`, 'NotAsked'],
+  ['BACKUP_CLUSTER', 'other', MADE.key.replace('/bao/', '/other/'), 'NotAsked'],
+])('a backup that %s on the CronJob has sent elsewhere does not count', async (name, value, key, ready) => {
+  const kube = await withBackups();
+  const text = JSON.stringify(kube.get(CronJob, 'bao-backup')).replace(
+    `"name":"${name}"`,
+    '"name":"REPLACED"',
+  );
+  const cronJob = kube.put(
+    CronJob,
+    JSON.parse(text.replace('"env":[', `"env":[${JSON.stringify({ name, value })},`)) as never,
+  );
+  kube.put(Job, jobFromCronJob(cronJob, 'one', false));
+  endJob(kube, 'one', { backup: { ...MADE, key }, inventory: { count: 1, bytes: 1_000 } });
+  await kube.reconcile('bao');
+  expect(statusOf(kube)).toMatchObject({ lastFailure: { code: 'backup-unusable' }, consecutiveFailures: 1 });
+  expect(statusOf(kube).lastSuccess ?? statusOf(kube).count).toBeUndefined();
+  expect(conditionOf(kube, 'BackupHealthy')).toMatchObject({ status: 'False', reason: 'LastRunFailed' });
+  expect(conditionOf(kube, 'BackupReady')).toMatchObject({ reason: ready });
 });

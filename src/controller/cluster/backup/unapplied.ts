@@ -1,6 +1,7 @@
 import type { BackupSpec } from '../../../api/cluster/backup.ts';
 import { SETTINGS, type Setting } from '../../../api/settings.ts';
 import { CronJob } from '../../../kube/kinds.ts';
+import { redirectedTo, REDIRECTION_HINT } from '../../../model/backup/redirected.ts';
 import { TARGET } from '../../../model/backup/target.ts';
 import type { Stored } from '../../../kube/object.ts';
 import { backupCronJob } from '../../manifests/backup-cron-job.ts';
@@ -8,13 +9,14 @@ import type { ReadContext } from '../../model/context.ts';
 import { appliesObjects, type Mode } from '../mode.ts';
 import { executorInput } from './objects.ts';
 
-/** Why backups do not follow `spec.backup`, in the modes that leave the CronJob as it is. */
+/** Why backups do not follow `spec.backup`: others have redirected the CronJob, or this mode leaves it as it is. */
 export async function readUnapplied(
   ctx: ReadContext,
   backup: BackupSpec,
   mode: Mode,
 ): Promise<string | undefined> {
-  if (appliesObjects(mode)) return undefined;
+  const redirected = redirection(ctx);
+  if (redirected !== undefined || appliesObjects(mode)) return redirected;
   const { operator, names, signal } = ctx;
   const found = await operator.client.get(
     CronJob,
@@ -29,6 +31,15 @@ export async function readUnapplied(
   const effect =
     found === undefined ? '' : ' Backups are still made and deleted by its old settings, without new pins.';
   return `CronJob ${names.backup} ${problem}, and is not updated while the cluster is ${mode.name}.${effect} ${fix}`;
+}
+
+function redirection({ operator, names }: ReadContext): string | undefined {
+  const cronJob = operator.cronJobs.get(`${names.namespace}/${names.backup}`);
+  const place = cronJob && redirectedTo(cronJob.spec.jobTemplate);
+  return (
+    place &&
+    `CronJob ${names.backup} sends backups to ${place}, not to spec.backup.target. ${REDIRECTION_HINT}`
+  );
 }
 
 /** The variables of the login and of retention. */
