@@ -9,7 +9,9 @@ const time = z.string().meta({ format: 'date-time' });
 /** `spec` of an OpenBaoRestore. */
 export const restoreSpecSchema = withRules(
   z.object({
-    cluster: nonEmptyText('Name of the OpenBaoCluster whose data is replaced. It must be running.').max(253),
+    cluster: nonEmptyText(
+      'Name of the OpenBaoCluster whose data is replaced. The restore waits for it, and ends if it is deleted.',
+    ).max(253),
     source: sourceSchema
       .default({})
       .describe('Backup to restore. The default is the latest one of the cluster.'),

@@ -79,3 +79,8 @@ export function stored<T extends KubeObject>(kind: Kind<T>, raw: unknown): Store
   const object = complete(kind, raw);
   return { ...object, metadata: { ...object.metadata, managedFields: undefined } };
 }
+
+/** Whether an object names this very owner, and not only one with its name. */
+export function isOwnedBy(owner: Stored<KubeObject>, { metadata }: Stored<KubeObject>): boolean {
+  return metadata.ownerReferences?.some(({ uid }) => uid === owner.metadata.uid) === true;
+}

@@ -4,7 +4,7 @@ import type { OpenBaoCluster } from '../api/cluster/resource.ts';
 import type { ClusterSpec } from '../api/cluster/spec.ts';
 import { Failure, FAILURES, type FailureCode } from '../base/failure.ts';
 import type { Secret } from '../kube/kinds.ts';
-import type { Ref, Stored } from '../kube/object.ts';
+import { isOwnedBy, type Ref, type Stored } from '../kube/object.ts';
 import { textIn } from '../kube/secret-value.ts';
 
 /** The annotation of an OpenBaoCluster that requests an emergency login. The chart's admission policy has this name too. */
@@ -70,11 +70,7 @@ export function requireOwnResponse(
   cluster: Stored<OpenBaoCluster>,
   secret: Stored<Secret> | undefined,
 ): void {
-  if (
-    secret === undefined ||
-    secret.metadata.ownerReferences?.some(({ uid }) => uid === cluster.metadata.uid)
-  )
-    return;
+  if (secret === undefined || isOwnedBy(cluster, secret)) return;
   throw new Failure(
     'config',
     `Secret ${secret.metadata.name}: it does not belong to this cluster, and the emergency login needs its name`,

@@ -2,6 +2,7 @@ import { isTrue } from '../kube/conditions.ts';
 import type { Pod } from '../kube/kinds.ts';
 import type { Stored } from '../kube/object.ts';
 import { memberNames, type ClusterNames } from './names.ts';
+import { hasOnlyOwnGate } from './permit.ts';
 import { GROUP, imageIn, PATHS, SERVER, USER } from './server-pod.ts';
 
 type ContainerStatus = NonNullable<NonNullable<Pod['status']>['containerStatuses']>[number];
@@ -182,7 +183,9 @@ function startObstacleOf({ spec, status }: Stored<Pod>): StartObstacle | undefin
   const { conditions = [], initContainerStatuses = [], containerStatuses = [] } = status ?? {};
   const { reason, message } =
     conditions.find(({ type, status: is }) => type === 'PodScheduled' && is === 'False') ?? {};
-  if (message !== undefined) return { reason, message };
+  // The operator opens its own gate within seconds.
+  const isOwnGate = reason === 'SchedulingGated' && hasOnlyOwnGate({ spec });
+  if (message !== undefined && !isOwnGate) return { reason, message };
   return [...initContainerStatuses, ...containerStatuses]
     .map((one) => whyWaiting(one, ownerIn(spec)))
     .find((why) => why !== undefined);

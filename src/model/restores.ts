@@ -1,4 +1,4 @@
-import { API_VERSION } from '../api/cluster/resource.ts';
+import { API_VERSION, type OpenBaoCluster } from '../api/cluster/resource.ts';
 import type { OpenBaoRestore, RestoreStatus } from '../api/restore.ts';
 import type { Kind, Stored } from '../kube/object.ts';
 import { backupName } from '../snapshot/acceptance.ts';
@@ -29,6 +29,18 @@ export function hasEnded({ status }: Pick<OpenBaoRestore, 'status'>): boolean {
 /** Whether the data may have been replaced already. */
 export function hasBegun({ status }: Pick<OpenBaoRestore, 'status'>): boolean {
   return status?.phase === 'Restoring' || status?.phase === 'Settling';
+}
+
+/** Annotation of a restore: the UID of the only cluster whose data it may replace. It is absent until that cluster exists. */
+export const CLUSTER_UID = 'openbao.org/cluster-uid';
+
+/** Whether a restore is for a cluster, and not for an earlier one with its name. */
+export function isRestoreOf(
+  cluster: Stored<OpenBaoCluster>,
+  { metadata, spec }: Stored<OpenBaoRestore>,
+): boolean {
+  const { name, uid } = cluster.metadata;
+  return spec?.cluster === name && (metadata.annotations?.[CLUSTER_UID] ?? uid) === uid;
 }
 
 /** Annotation of the restore that `spec.initFrom` creates: a digest of what it depends on. */

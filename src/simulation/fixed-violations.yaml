@@ -524,3 +524,25 @@
       - { do: backUp }
       - { do: backUp }
       - { do: moveBucket }
+
+- id: last-copy/replaced-unasked
+  says: A restore that was given up later overwrites a new cluster of the same name.
+  history:
+    site: kubernetes
+    seed: 134
+    setup:
+      {
+        members: 1,
+        retention: { maxAgeDays: 2 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: true,
+        isLarge: false,
+      }
+    steps:
+      - { do: write, engine: secret, count: 12 }
+      - { do: backUp }
+      - { do: backUp }
+      - { do: loseAllVolumes }
+      - { do: restore, row: 2, fromCopy: false, patienceSeconds: 2 }
+      - { do: createAgain }

@@ -1,28 +1,6 @@
 # The open faults of the product, each with a short history. See docs/simulation.md.
 # Play one: make simulate REPLAY=retention/month
 
-- id: last-copy/replaced-unasked
-  says: A restore that was given up later overwrites a new cluster of the same name.
-  history:
-    site: kubernetes
-    seed: 134
-    setup:
-      {
-        members: 1,
-        retention: { maxAgeDays: 2 },
-        hasCopy: false,
-        isVersioned: false,
-        isPrepared: true,
-        isLarge: false,
-      }
-    steps:
-      - { do: write, engine: secret, count: 12 }
-      - { do: backUp }
-      - { do: backUp }
-      - { do: loseAllVolumes }
-      - { do: restore, row: 2, fromCopy: false, patienceSeconds: 2 }
-      - { do: createAgain }
-
 - id: retention/by-clone-with-origin
   says: A clone with production's origin deletes production's backups.
   history:

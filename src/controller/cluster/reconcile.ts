@@ -11,6 +11,7 @@ import { modeOf } from './mode.ts';
 import { runPipeline } from './pipeline.ts';
 import { RECHECK_INTERVAL } from './requeue.ts';
 import { writeStatus } from './status.ts';
+import { deleteStrayJobs } from './stray-jobs.ts';
 
 /** Milliseconds between reconciles while the operator has no permissions in the namespace. */
 const PERMISSIONS_POLL_INTERVAL = 10_000;
@@ -37,6 +38,7 @@ export async function reconcileCluster(
     if (!(await operator.namespaces.watch(namespace, signal))) return await waitForPermissions(subject);
     const ctx = contextOf(operator, cluster, signal, { secrets });
     await serveEmergencyLogin(ctx);
+    await deleteStrayJobs(ctx);
     return { requeueAfter: await runPipeline(ctx, modeOf(ctx)) };
   } catch (error) {
     return handleFailure(subject, error);

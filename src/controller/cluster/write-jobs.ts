@@ -1,3 +1,4 @@
+import { PERMIT } from '../../api/permit.ts';
 import { controllerReference } from '../../kube/apply.ts';
 import { isRefusal } from '../../kube/failure.ts';
 import { Job, Pod } from '../../kube/kinds.ts';
@@ -43,6 +44,17 @@ function leftoverOf(
 ): Stored<Job> | undefined {
   const isLeft = job?.metadata.ownerReferences?.some((owner) => owner.kind === kind && owner.name === name);
   return isLeft === true ? job : undefined;
+}
+
+/** Lets one pod start that replaces or deletes data. Fails if another pod has taken its name. */
+export async function permitPod(
+  { operator, signal }: ClusterContext,
+  { metadata, spec }: Stored<Pod>,
+): Promise<void> {
+  const { uid } = metadata;
+  const schedulingGates = spec?.schedulingGates?.filter(({ name }) => name !== PERMIT);
+  const patch = { metadata: { uid, annotations: { [PERMIT]: uid } }, spec: { schedulingGates } };
+  operator.pods.learn(await operator.client.patch(Pod, metadata, patch, signal));
 }
 
 /**

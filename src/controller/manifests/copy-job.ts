@@ -50,6 +50,7 @@ export function copyJob(input: ExecutorInput, copy: CopySpec): KubeManifest<Job>
         ...input,
         backup: { ...backup, podAnnotations, retention: {} },
         isOffline: true,
+        needsPermit: true,
         component: 'copy',
         extras,
       },

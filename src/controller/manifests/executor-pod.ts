@@ -1,6 +1,7 @@
 import type { BackupSpec } from '../../api/cluster/backup.ts';
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import { AWS_TOKEN_FILE, type GivenSetting } from '../../api/cluster/variables.ts';
+import { PERMIT, PERMIT_VARIABLES } from '../../api/permit.ts';
 import { retentionSettings } from '../../api/retention-settings.ts';
 import { SETTINGS } from '../../api/settings.ts';
 import { settingsFrom } from '../../api/target-settings.ts';
@@ -42,6 +43,8 @@ export interface ExecutorInput {
   readonly isOffline?: boolean;
   /** The component label of the pod, which selects its network policy; `backup` by default. */
   readonly component?: Component;
+  /** Whether the pod replaces or deletes data, and so waits for the operator's {@link PERMIT}. */
+  readonly needsPermit?: boolean;
   readonly extras?: PodExtras;
 }
 
@@ -68,6 +71,14 @@ const NOT_EVICTED = {
   'cluster-autoscaler.kubernetes.io/safe-to-evict': 'false',
   'karpenter.sh/do-not-disrupt': 'true',
 } as const;
+
+const PERMIT_ENV: readonly Env[] = [
+  { name: PERMIT_VARIABLES.own, valueFrom: { fieldRef: { fieldPath: 'metadata.uid' } } },
+  {
+    name: PERMIT_VARIABLES.permitted,
+    valueFrom: { fieldRef: { fieldPath: `metadata.annotations['${PERMIT}']` } },
+  },
+];
 
 /** A Job that runs the executor once, with these arguments. */
 export function executorJob(input: ExecutorInput, ...args: readonly string[]): JobSpec {
@@ -126,6 +137,7 @@ function podSpec(input: ExecutorInput, args: readonly string[]): PodSpec {
     serviceAccountName: account,
     automountServiceAccountToken: false,
     restartPolicy: 'Never',
+    schedulingGates: input.needsPermit === true ? [{ name: PERMIT }] : undefined,
     securityContext: podSecurity(spec),
     initContainers: extras.initContainers,
     containers: [executorContainer(input, args)],
@@ -147,7 +159,7 @@ function executorContainer(input: ExecutorInput, args: readonly string[]): Conta
     name: EXECUTOR,
     image,
     args,
-    env: [...environment(input), ...(extras.env ?? [])],
+    env: [...environment(input), ...(input.needsPermit === true ? PERMIT_ENV : []), ...(extras.env ?? [])],
     envFrom: extras.envFrom,
     resources: extras.resources ?? backupResources(spec, backup),
     securityContext: {

@@ -1,7 +1,7 @@
 import { SETTINGS } from '../../api/settings.ts';
 import { matches } from '../../kube/apply.ts';
 import type { Job, Pod } from '../../kube/kinds.ts';
-import type { Stored } from '../../kube/object.ts';
+import { isOwnedBy, type Stored } from '../../kube/object.ts';
 import type { BackupStatus } from '../../model/backup/history.ts';
 import { MAX_SKEW } from '../../model/backup/losses.ts';
 import { lossOf } from '../../model/backup/job-failure.ts';
@@ -36,7 +36,8 @@ export function runsOf(ctx: ReadContext, component: Component): Run[] {
   return allRunsOf(ctx, component).filter(({ job }) => isMadeFor(ctx.cluster, job));
 }
 
-function allRunsOf(ctx: ReadContext, component: Component): Run[] {
+/** The same with those of earlier clusters. */
+export function allRunsOf(ctx: ReadContext, component: Component): Run[] {
   const { operator, names } = ctx;
   const pods = operator.pods.list(names.namespace);
   const now = operator.now();
@@ -62,12 +63,14 @@ export function lostRehearsalPods(ctx: ReadContext): Stored<Pod>[] {
  * Whether a Job belongs to this cluster, not to an earlier one with its name. Jobs of CronJobs and restores have other owners, and a new
  * cluster may adopt a CronJob, so their origin variable decides.
  */
-function isMadeFor({ metadata: { uid } }: ReadContext['cluster'], { metadata, spec }: Stored<Job>): boolean {
+function isMadeFor(cluster: ReadContext['cluster'], job: Stored<Job>): boolean {
+  return isOwnedBy(cluster, job) || originOf(job) === cluster.metadata.uid;
+}
+
+/** The UID of the cluster that a Job, or the template of one, was made for. */
+export function originOf({ spec }: Pick<Job, 'spec'>): string | undefined {
   const variables = spec?.template.spec?.containers.flatMap(({ env = [] }) => env) ?? [];
-  return (
-    metadata.ownerReferences?.some((owner) => owner.uid === uid) === true ||
-    variables.some(({ name, value }) => name === SETTINGS.origin.env && value === uid)
-  );
+  return variables.find(({ name }) => name === SETTINGS.origin.env)?.value;
 }
 
 /** Whether a run is neither finished nor suspended. */

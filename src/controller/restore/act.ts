@@ -6,11 +6,10 @@ import type { Operator } from '../model/operator.ts';
 import { isInitRestore, OpenBaoRestores } from '../../model/restores.ts';
 import { readPlaceholderId } from '../cluster/init/placeholder.ts';
 import { deleteMember } from '../cluster/replace.ts';
-import { endSidecars } from '../cluster/write-jobs.ts';
+import { endSidecars, permitPod } from '../cluster/write-jobs.ts';
 import { requireOwned, type RestoreContext } from './context.ts';
 import { checkJob, isolationJob, loginOf, restoreJob, snapshotJob } from './jobs.ts';
 import { repairLogins } from './logins.ts';
-import { BEGUN } from './observe.ts';
 import type { Observed } from './observed.ts';
 import type { Act } from './phases.ts';
 import { lacksSignatureKey } from './seal-key.ts';
@@ -47,14 +46,16 @@ const ACTS: Readonly<
   },
 
   release: async (ctx, { job }) => {
-    const { operator, restore, signal } = ctx;
+    const { operator, signal } = ctx;
     if (job?.job === undefined) return undefined;
     await addFinalizer(ctx);
-    // A duplicate of this restore must not run.
-    const annotations = { [BEGUN]: restore.metadata.uid };
-    await operator.client.patch(OpenBaoRestores, restore.metadata, { metadata: { annotations } }, signal);
     await serversOf(ctx).markSealKeys(ctx);
     await operator.client.patch(Job, job.job.metadata, { spec: { suspend: false } }, signal);
+    return undefined;
+  },
+
+  permit: async (ctx, { job }) => {
+    if (job?.gated !== undefined) await permitPod(ctx, job.gated);
     return undefined;
   },
 

@@ -1,9 +1,9 @@
 import { restoreSpecOf, type OpenBaoRestore, type RestoreSpec } from '../../api/restore.ts';
 import { asFailure, Failure, sentence } from '../../base/failure.ts';
-import type { KubeObject, Stored } from '../../kube/object.ts';
+import { isOwnedBy, type KubeObject, type Stored } from '../../kube/object.ts';
 import { contextOf, type ClusterContext, type ReadContext } from '../model/context.ts';
 import type { Operator } from '../model/operator.ts';
-import { OpenBaoRestores } from '../../model/restores.ts';
+import { isRestoreOf, OpenBaoRestores } from '../../model/restores.ts';
 
 /** A restore together with its cluster, for steps that observe: it cannot write. */
 export interface RestoreReadContext extends ReadContext {
@@ -40,7 +40,11 @@ export async function restoreContextOf(
   const { namespace } = restore.metadata;
   const name = restore.spec?.cluster ?? '';
   const cluster = operator.clusters.get(`${namespace}/${name}`);
-  if (cluster === undefined || cluster.metadata.deletionTimestamp !== undefined) {
+  if (
+    cluster === undefined ||
+    cluster.metadata.deletionTimestamp !== undefined ||
+    !isRestoreOf(cluster, restore)
+  ) {
     const absence = `spec.cluster: OpenBaoCluster ${name} does not exist in namespace ${namespace}`;
     return { isGone: true, absence };
   }
@@ -70,20 +74,12 @@ async function hasPermission(
   return namespaces.watch(namespace, signal);
 }
 
-/** Whether an object was made for a restore. */
-export function isOwned(
-  { metadata: { uid } }: Stored<OpenBaoRestore>,
-  { metadata }: Stored<KubeObject>,
-): boolean {
-  return metadata.ownerReferences?.some((owner) => owner.uid === uid) === true;
-}
-
 /**
  * Checks that an existing object belongs to a restore.
  * @throws {Failure} `config` if the user has to delete it, `kubernetes-refused` if Kubernetes is about to delete it
  */
 export function requireOwned(restore: Stored<OpenBaoRestore>, kind: string, there: Stored<KubeObject>): void {
-  if (isOwned(restore, there)) return;
+  if (isOwnedBy(restore, there)) return;
   const { name, ownerReferences = [] } = there.metadata;
   // Left by a restore of the same name that was just deleted.
   const isLeaving = ownerReferences.some((owner) => owner.kind === OpenBaoRestores.kind);

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { Observed } from './observed.ts';
-import { decide } from './phases.ts';
+import { decide } from './decide.ts';
 import { aContext } from './testing/restores.ts';
 
 const keyOf = (day: number): string => `team/bao/202612${day}T030000.000Z-scheduled-0123abcd.snap`;

@@ -1,11 +1,12 @@
-import { Failure } from '../../base/failure.ts';
 import { CronJob, Job } from '../../kube/kinds.ts';
 import { withStorageHint } from '../cluster/backup/conditions.ts';
 import { storageHint } from '../manifests/network-policies.ts';
 import { readingJob } from '../model/backup-runs.ts';
 import { mayRun, outcomeOf, podOf } from '../../model/backup/job-outcome.ts';
 import { startProblemOf } from '../../model/members.ts';
+import { awaitsPermit } from '../../model/permit.ts';
 import { isInitRestore, restoresOf } from '../../model/restores.ts';
+import { requireOriginal } from './binding.ts';
 import { requireOwned, timeInPhase, type RestoreReadContext } from './context.ts';
 import { jobName } from './jobs.ts';
 import type { ObservedJob, Purpose, Observed } from './observed.ts';
@@ -36,19 +37,6 @@ export async function observe(ctx: RestoreReadContext): Promise<Partial<Observed
       return isOver({ ...factsOf(ctx), job }) ? { job, ...(await observeServers(ctx)) } : { job };
     }
   }
-}
-
-/**
- * Annotation of a restore that may have replaced data: its own uid. A duplicate, such as one restored by Velero, has
- * no status and must not run again.
- */
-export const BEGUN = 'openbao.org/begun';
-
-/** @throws {Failure} `config` for a duplicate of a restore that has run */
-function requireOriginal({ metadata }: RestoreReadContext['restore']): void {
-  const begun = metadata.annotations?.[BEGUN];
-  if (begun === undefined || begun === metadata.uid) return;
-  throw new Failure('config', 'this is a copy of an OpenBaoRestore that has already run');
 }
 
 /** Why a restore cannot begin yet. */
@@ -148,7 +136,7 @@ async function observeRun(ctx: RestoreReadContext): Promise<ObservedJob> {
   const isActive = operator.pods
     .list(names.namespace)
     .filter(({ metadata }) => metadata.labels?.['batch.kubernetes.io/job-name'] === name)
-    .some((pod) => mayRun(pod, operator.now()));
+    .some((pod) => mayRun(pod, operator.now()) && !awaitsPermit(pod));
   return { name, isActive };
 }
 
@@ -160,7 +148,8 @@ function describeJob(
   const pod = podOf(job, pods);
   const outcome = outcomeOf(job, pods, operator.now());
   const problem = pod && startProblemOf(pod);
-  return { name: job.metadata.name, job, outcome, problem, isActive: outcome === undefined };
+  const gated = pod && awaitsPermit(pod) ? pod : undefined;
+  return { name: job.metadata.name, job, outcome, problem, gated, isActive: outcome === undefined };
 }
 
 /** Whether all servers serve the restored data, and what is left to do. */

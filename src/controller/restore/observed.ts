@@ -1,6 +1,6 @@
 import type { OpenBaoRestore, RestoreSpec, RestoreStatus } from '../../api/restore.ts';
 import type { Failure } from '../../base/failure.ts';
-import type { Job } from '../../kube/kinds.ts';
+import type { Job, Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import type { Outcome } from '../../model/backup/job-outcome.ts';
 import type { Member } from '../../model/members.ts';
@@ -17,6 +17,8 @@ export interface ObservedJob {
   readonly outcome?: Outcome | undefined;
   /** Why its pod cannot start. */
   readonly problem?: string | undefined;
+  /** Its pod, if that waits for its permit. */
+  readonly gated?: Stored<Pod> | undefined;
   /** Whether one of its pods may still be running. */
   readonly isActive: boolean;
 }
@@ -28,6 +30,8 @@ export interface Observed {
   readonly elapsed: number;
   /** Why the cluster is unavailable. */
   readonly absence?: string | undefined;
+  /** Whether the cluster that the restore is bound to was deleted. */
+  readonly hasLostCluster?: boolean;
   readonly cluster?: string;
   readonly wanted?: RestoreSpec;
   /** What has to finish first. */

@@ -4,7 +4,7 @@ import { Failure } from '../../base/failure.ts';
 import type { Member } from '../../model/members.ts';
 import { needsRestart } from './external.ts';
 import type { ObservedJob, Observed } from './observed.ts';
-import { decide } from './phases.ts';
+import { decide } from './decide.ts';
 import { statusAfter } from './reconcile.ts';
 import { aContext } from './testing/restores.ts';
 

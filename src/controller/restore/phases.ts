@@ -1,10 +1,9 @@
 import type { OpenBaoRestore, RestoreStatus } from '../../api/restore.ts';
 import { sentence, withoutStop } from '../../base/failure.ts';
 import type { Outcome } from '../../model/backup/job-outcome.ts';
-import { ENDS, isInitRestore, type Phase } from '../../model/restores.ts';
+import type { Phase } from '../../model/restores.ts';
 import { adminTokenHint } from '../openbao/admin-token.ts';
 import { whyDiscarded } from './discarded.ts';
-import { failedMessage } from './failed-message.ts';
 import type { Observed, Purpose } from './observed.ts';
 import { whyKeyIsMissing } from './seal-key.ts';
 
@@ -12,12 +11,13 @@ import { whyKeyIsMissing } from './seal-key.ts';
  * What can be done in a step:
  * - `run`: create the Job that verifies the backup, that checks the members' isolation, or that backs up the current data
  * - `create`: create the Job that replaces the data, suspended
- * - `release`: let that Job run
+ * - `release`: let that Job create its pod
+ * - `permit`: let that pod run
  * - `cancel`: delete it
  * - `restart`: delete the pod of a member, unless it may have the only copy of the data
  * - `log in`: check that the operator can log in, and repair its login if it cannot
  */
-export type Act = 'run' | 'create' | 'release' | 'cancel' | 'restart' | 'log in';
+export type Act = 'run' | 'create' | 'release' | 'permit' | 'cancel' | 'restart' | 'log in';
 
 /** One row of the table: the first matching row of a phase decides. */
 interface Row {
@@ -44,8 +44,6 @@ const APPLY_DELAY = 15_000;
 export const SETTLE_TIMEOUT = 30 * 60_000;
 /** Milliseconds that users have to unseal servers, or to restart external ones. Backups are paused until then. */
 const USER_TIMEOUT = 24 * 60 * 60_000;
-/** Milliseconds between checks of state that is not watched. */
-const POLL_INTERVAL = 2_000;
 
 /** Transient failures, such as those of a cluster that has just started or of a busy API server. */
 const TRANSIENT: ReadonlySet<string> = new Set([
@@ -95,8 +93,12 @@ const causeOf = ({ job }: Observed): string | undefined =>
 const during = (what: string, { job }: Observed): string =>
   job?.problem === undefined ? what : `${what}; Job ${job.name} has not started: ${job.problem}`;
 
+const lostCluster = ({ restore }: Observed): string =>
+  `the OpenBaoCluster ${restore.spec?.cluster ?? ''} that this restore was for has been deleted`;
+
 /** Rows that fail or delay a restore before the data is touched. */
 const BEFORE_THE_START: readonly Row[] = [
+  { when: ({ hasLostCluster }) => hasLostCluster === true, next: 'Failed', message: lostCluster },
   {
     when: (seen) => blocked(seen) && seen.elapsed > START_TIMEOUT,
     next: 'Failed',
@@ -121,6 +123,12 @@ const restarting = ({ restart, kept }: Observed): string | undefined =>
 /** Rows that apply until the restore Job has ended. */
 const UNTIL_THE_RUN_ENDS: readonly Row[] = [
   {
+    when: ({ hasLostCluster }) => hasLostCluster === true,
+    next: 'Unknown',
+    message: (seen) =>
+      `${lostCluster(seen)}. The restore had started: volumes that were kept may have either data`,
+  },
+  {
     when: ({ absence, elapsed }) => absence !== undefined && elapsed > START_TIMEOUT,
     next: 'Unknown',
     message: ({ absence = '' }) => `the restore had started, and its result cannot be checked: ${absence}`,
@@ -140,6 +148,12 @@ const UNTIL_THE_RUN_ENDS: readonly Row[] = [
   {
     when: (seen) => isRunning(seen) && seen.job?.job?.spec?.suspend === true,
     act: 'release',
+    next: 'Restoring',
+    message: () => SENDING,
+  },
+  {
+    when: (seen) => isRunning(seen) && seen.job?.gated !== undefined,
+    act: 'permit',
     next: 'Restoring',
     message: () => SENDING,
   },
@@ -319,44 +333,6 @@ function foreignKeyIn(seen: Observed): string | undefined {
   const { wanted, sealKeyIds, cluster = '' } = seen;
   const verified = reportOf(seen)?.verified;
   return whyKeyIsMissing({ verified, sealKeyIds, cluster, isForced: wanted?.force === true });
-}
-
-/** The result of a step: the new phase and status fields. */
-export interface RestoreProgress extends Omit<RestoreStatus, 'conditions' | 'observedGeneration' | 'phase'> {
-  readonly phase: Phase;
-  readonly message: string;
-  /** Milliseconds after which to reconcile again although nothing changed. */
-  readonly requeueAfter?: number;
-}
-
-/** The next step of a restore: an optional act, and the resulting status. */
-export interface Step {
-  readonly act?: Act | undefined;
-  readonly progress: RestoreProgress;
-}
-
-/** Chooses the next step of a restore that has not ended. */
-export function decide(seen: Observed): Step {
-  const before = phaseOf(seen.restore);
-  const row = PHASES[before].find(({ when }) => when(seen));
-  if (row === undefined) throw new Error(`no step for phase ${before}`);
-  const { act, next: phase = before, keep } = row;
-  const message = row.message(seen);
-  if (phase === 'Failed') return { act, progress: { ...failed(message, seen), ...keep?.(seen) } };
-  const poll = ENDS.has(phase) ? {} : { requeueAfter: POLL_INTERVAL };
-  return { act, progress: { phase, message, ...keep?.(seen), ...poll } };
-}
-
-function failed(cause: string, seen: Observed): RestoreProgress {
-  const ofJob = seen.job?.outcome?.failure?.code;
-  const failureCode = ofJob ?? seen.failure?.code;
-  // The Job for the pre-restore backup reads other data.
-  const sourceFailure = seen.due === 'snapshot' ? undefined : ofJob;
-  // The operator retries the restore of spec.initFrom itself.
-  const message = isInitRestore(seen.restore)
-    ? withoutStop(cause)
-    : failedMessage(cause, seen.restore, sourceFailure);
-  return { phase: 'Failed', message, failureCode };
 }
 
 /** The phase of a restore that has not ended. */

@@ -60,10 +60,16 @@ describe('a restore', () => {
       suspended.push(kube.get(Job, 'undo-restore')?.spec?.suspend === true);
       const { finalizers, annotations, uid } = kube.restore.metadata;
       if (suspended.at(-1) === true) continue;
-      expect([finalizers, annotations]).toEqual([['openbao.org/restore'], { 'openbao.org/begun': uid }]);
+      expect([finalizers, annotations]).toEqual([
+        ['openbao.org/restore'],
+        {
+          'openbao.org/begun': uid,
+          'openbao.org/cluster-uid': kube.get(OpenBaoClusters, 'bao')?.metadata.uid,
+        },
+      ]);
     }
     // Three of the writes mark the volumes with the seal key of the backup.
-    expect(suspended).toEqual([...Array<boolean>(6).fill(true), false]);
+    expect(suspended).toEqual([...Array<boolean>(5).fill(true), false]);
   });
 
   test('that is deleted stops its pod, and ends when the members show which data they have', async () => {

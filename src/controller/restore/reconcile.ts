@@ -7,10 +7,12 @@ import type { Key, Stored } from '../../kube/object.ts';
 import type { Operator } from '../model/operator.ts';
 import { ENDS, hasBegun, hasEnded, OpenBaoRestores } from '../../model/restores.ts';
 import { endSidecarsOf, hasFinalizer, perform, removeFinalizer } from './act.ts';
+import { abandonJob, bind, hasLostCluster } from './binding.ts';
 import { restoreContextOf, timeInPhase, type RestoreContext } from './context.ts';
 import { factsOf, observe } from './observe.ts';
 import type { Observed } from './observed.ts';
-import { decide, phaseOf, type RestoreProgress } from './phases.ts';
+import { decide, type RestoreProgress } from './decide.ts';
+import { phaseOf } from './phases.ts';
 import { serversOf } from './servers.ts';
 import { deleteToken } from './token.ts';
 
@@ -38,8 +40,14 @@ async function continueRestore(
   signal: AbortSignal,
 ): Promise<Result | undefined> {
   // The cache may be stale, and each step depends on what the last one wrote.
-  const restore = await operator.client.get(OpenBaoRestores, known.metadata, signal);
-  if (restore === undefined || hasEnded(restore)) return undefined;
+  const stored = await operator.client.get(OpenBaoRestores, known.metadata, signal);
+  if (stored === undefined || hasEnded(stored)) return undefined;
+  const restore = await bind(operator, stored, signal);
+  if (await hasLostCluster(operator, restore, signal)) {
+    await abandonJob(operator, restore, signal);
+    const { progress } = decide({ restore, elapsed: 0, hasLostCluster: true });
+    return writeProgress(operator, restore, progress, signal);
+  }
   const ctx = await restoreContextOf(operator, restore, signal);
   if ('absence' in ctx) {
     if (ctx.isGone && isDeleted(restore)) {

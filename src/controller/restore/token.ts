@@ -1,10 +1,10 @@
 import { Failure } from '../../base/failure.ts';
 import { controllerReference } from '../../kube/apply.ts';
 import { Secret } from '../../kube/kinds.ts';
-import type { Ref, Stored } from '../../kube/object.ts';
+import { isOwnedBy, type Ref, type Stored } from '../../kube/object.ts';
 import type { RestoreMarker } from '../../openbao/restore-marker.ts';
 import { MANAGED_BY } from '../../model/names.ts';
-import { isOwned, requireOwned, type RestoreContext, type RestoreReadContext } from './context.ts';
+import { requireOwned, type RestoreContext, type RestoreReadContext } from './context.ts';
 import { serversOf } from './servers.ts';
 
 /** The Secret with the token of a restore. */
@@ -60,7 +60,7 @@ function tokenIn(
   { restore }: RestoreReadContext,
   secret: Stored<Secret> | undefined,
 ): RestoreMarker | undefined {
-  if (secret === undefined || !isOwned(restore, secret)) return undefined;
+  if (secret === undefined || !isOwnedBy(restore, secret)) return undefined;
   const [token, mark] = ['token', 'mark'].map((key) =>
     Buffer.from(secret.data?.[key] ?? '', 'base64').toString(),
   );

@@ -1,5 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { CRON_JOB_VARIABLE, NOTIFY_VARIABLES } from '../../api/notify.ts';
+import { requirePermit } from '../../api/permit.ts';
 import type { Settings } from '../../api/settings.ts';
 import { withoutSecrets } from '../../api/target.ts';
 import { asFailure, Failure, sentence } from '../../base/failure.ts';
@@ -115,6 +116,7 @@ async function attempt(
   using resources = new DisposableStack();
   if (settings.verbose === true) resources.use(traceRequests(debug));
   try {
+    requirePermit(env);
     const result = await command.run({ ...input, settings: await withKeys(command, input) });
     return { result, failure: result.failure };
   } catch (error) {

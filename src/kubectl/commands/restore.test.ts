@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import type { BackupMade } from '../../model/backup/history.ts';
 import { chooseBackup, discardedWarning } from '../state/choose-backup.ts';
 import { describeRestore } from '../render/restore.ts';
-import { requireLogin } from './restore.ts';
+import { requireLogin, untilRestored } from './restore.ts';
 
 const made = (day: number): BackupMade => ({
   key: `prod/bao/${day}.snap`,
@@ -220,4 +220,19 @@ test.each([
   const cluster = { metadata: { name: 'bao', namespace: 'prod', uid: '1' }, status: { conditions } };
   const text = describeRestore(cluster as never, chooseBackup({}, { backup: 'x' }), new Date());
   expect(/^Warning .*waits for spec.initFrom[^]*init-from-1=KEY/m.test(text)).toBe(isWarned);
+});
+
+test('Ctrl-C says that the restore goes on, and how to cancel it', async () => {
+  const [stop, lines] = [new AbortController(), [] as string[]];
+  const restore = { metadata: { name: 'undo' }, status: { phase: 'Pending' } };
+  const access = { client: { get: () => Promise.resolve(restore) }, typed: ['--namespace=prod'] };
+  const waiting = untilRestored(access as never, restore as never, {
+    log: (line) => lines.push(line),
+    signal: stop.signal,
+  });
+  stop.abort(new Error('stopped'));
+  await expect(waiting).rejects.toThrow();
+  expect(lines.at(-1)).toMatch(
+    /^warning: .* undo goes on.*: kubectl delete openbaorestore undo --namespace=prod$/,
+  );
 });

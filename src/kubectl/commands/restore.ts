@@ -7,9 +7,10 @@ import { confirm, type Question } from '../../base/prompt.ts';
 import { sleep } from '../../base/time.ts';
 import type { Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
-import { hasEnded, OpenBaoRestores } from '../../model/restores.ts';
-import type { Access } from '../connection/access.ts';
+import { CLUSTER_UID, hasEnded, OpenBaoRestores } from '../../model/restores.ts';
+import { kubectlCommand, type Access } from '../connection/access.ts';
 import { createStamped, stampOf } from '../jobs/ad-hoc-job.ts';
+import { whileItGoesOn } from '../jobs/goes-on.ts';
 import { keyOf } from '../jobs/list.ts';
 import { copyOption } from '../jobs/use-copy.ts';
 import type { Progress } from '../jobs/wait-for-job.ts';
@@ -140,7 +141,8 @@ async function createRestore(
     metadata: {
       name: `${name.slice(0, 40)}-${stampOf(new Date())}`,
       namespace,
-    } as Stored<OpenBaoRestore>['metadata'],
+      annotations: { [CLUSTER_UID]: uid },
+    } as unknown as Stored<OpenBaoRestore>['metadata'],
     spec: { cluster: name, source, ...(tokenSecret && { tokenSecretRef: { name: tokenSecret } }) },
   };
   // The CRD of an older operator would drop source.asOf, and another backup would be restored.
@@ -151,7 +153,18 @@ async function createRestore(
  * Waits until a restore has ended.
  * @throws {Failure} `restore-refused` or `restore-unsettled` unless it has completed
  */
-export async function untilRestored(
+export function untilRestored(
+  access: Pick<Access, 'client' | 'typed'>,
+  restore: Stored<OpenBaoRestore>,
+  progress: Progress,
+): Promise<Stored<OpenBaoRestore>> {
+  const { name } = restore.metadata;
+  const cancel = kubectlCommand(access, `delete openbaorestore ${name}`);
+  const what = `the restore ${name} goes on, and replaces all data as soon as it can. To cancel it: ${cancel}`;
+  return whileItGoesOn(progress, what, followRestore(access, restore, progress));
+}
+
+async function followRestore(
   { client }: Pick<Access, 'client'>,
   { metadata }: Stored<OpenBaoRestore>,
   { log, signal }: Progress,

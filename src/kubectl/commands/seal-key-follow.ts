@@ -9,6 +9,7 @@ import { namesOf } from '../../model/names.ts';
 import { isFinal, nextKeyName, REQUESTED, type Rotation } from '../../model/seal-key-rotation.ts';
 import { keyIdIn, retiredKeysIn, rotationIn } from '../../model/seal-keys.ts';
 import { kubectlCommand, type Access } from '../connection/access.ts';
+import { whileItGoesOn } from '../jobs/goes-on.ts';
 import type { Progress } from '../jobs/wait-for-job.ts';
 import { notifyOperator } from './seal-key-notify.ts';
 
@@ -69,7 +70,18 @@ export function describePause(access: Pick<Access, 'typed'>, { metadata }: Clust
  * Logs each step of the rotation to a key, until it has ended.
  * @throws {Failure} `interrupted` if it was cancelled, `rehearsal-failed` if its last step failed
  */
-export async function followRotation(
+export function followRotation(
+  access: Pick<Access, 'client' | 'typed'>,
+  cluster: Cluster,
+  to: string,
+  progress: Progress,
+): Promise<RotationResult> {
+  const cancel = kubectlCommand(access, `delete secret ${nextKeyName(namesOf(cluster))}`);
+  const what = `the rotation goes on. Keep its file. Only while it is Pending, this cancels it: ${cancel}`;
+  return whileItGoesOn(progress, what, logSteps(access, cluster, to, progress));
+}
+
+async function logSteps(
   access: Pick<Access, 'client' | 'typed'>,
   { metadata }: Cluster,
   to: string,

@@ -296,3 +296,22 @@ test('status advises a backup after the restore of another one than the latest',
   };
   expect([after('older.snap'), after(key)]).toEqual([['openbao backup prod --wait'], []]);
 });
+
+test('status shows the restore that runs, else the next one, else the one that ended last', () => {
+  const restore = (name: string, created: number, status: object, annotations = {}) =>
+    ({
+      metadata: { name, creationTimestamp: ago(created), annotations },
+      spec: { cluster: 'prod' },
+      status,
+    }) as never;
+  const restores = [
+    restore('runs', 0.5, { phase: 'Restoring' }),
+    restore('next', 0.8, { phase: 'Pending' }),
+    restore('waits', 0.4, { phase: 'Pending' }),
+    restore('ended-last', 0.9, { phase: 'Completed', completionTime: ago(0) }),
+    restore('init', 0.3, { phase: 'Completed', completionTime: ago(0.1) }),
+    restore('of-another', 0.2, { phase: 'Restoring' }, { 'openbao.org/cluster-uid': 'earlier' }),
+  ];
+  const shown = restores.map((_, from) => day({}, { restores: restores.slice(from) }).restore?.name);
+  expect(shown).toEqual(['runs', 'next', 'waits', 'ended-last', 'init', undefined]);
+});

@@ -4,7 +4,7 @@ import type { Stored } from '../../../kube/object.ts';
 import { jobFromCronJob } from '../../../model/backup/job-from-cron-job.ts';
 import { SUSPENDED_BY_OPERATOR } from '../../manifests/backup-cron-job.ts';
 import type { ClusterContext } from '../../model/context.ts';
-import { createJob, endSidecars, replaceJob } from '../write-jobs.ts';
+import { createJob, endSidecars, permitPod, replaceJob } from '../write-jobs.ts';
 import type { BackupPlan } from './plan.ts';
 import type { Refusal } from './refusals.ts';
 import { resumeCronJob, resumeJob } from './resume.ts';
@@ -53,6 +53,7 @@ async function performAll(
 async function perform(ctx: ClusterContext, step: Step): Promise<unknown> {
   const { operator, signal } = ctx;
   const { client } = operator;
+  if ('pod' in step) return performOnPod(ctx, step);
   switch (step.action) {
     case 'resumeBackupCronJob':
       return resumeCronJob(ctx);
@@ -66,18 +67,24 @@ async function perform(ctx: ClusterContext, step: Step): Promise<unknown> {
       return client.delete(Job, step.job.metadata, { uid: step.job.metadata.uid }, signal);
     case 'endSidecars':
       return endSidecars(ctx, [step.run]);
-    case 'forceDeletePod':
-      return client.delete(
-        Pod,
-        step.pod.metadata,
-        { uid: step.pod.metadata.uid, gracePeriodSeconds: 0 },
-        signal,
-      );
     case 'startRun':
       return startRun(ctx, step);
     case 'replaceJob':
       return replaceJob(ctx, step.job, step.previous);
   }
+}
+
+function performOnPod(
+  ctx: ClusterContext,
+  { action, pod }: Extract<Step, { pod: unknown }>,
+): Promise<unknown> {
+  if (action === 'permitPod') return permitPod(ctx, pod);
+  return ctx.operator.client.delete(
+    Pod,
+    pod.metadata,
+    { uid: pod.metadata.uid, gracePeriodSeconds: 0 },
+    ctx.signal,
+  );
 }
 
 async function suspendJob({ operator, signal }: ClusterContext, job: Stored<Job>): Promise<void> {

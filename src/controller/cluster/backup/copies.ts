@@ -2,12 +2,13 @@ import type { ReportedResult } from '../../../api/report.ts';
 import { FAILURES } from '../../../base/failure.ts';
 import type { EventDetails } from '../../../kube/events.ts';
 import type { Job } from '../../../kube/kinds.ts';
-import type { KubeManifest } from '../../../kube/object.ts';
+import { isOwnedBy, type KubeManifest } from '../../../kube/object.ts';
 import type { CopyStatus } from '../../../model/backup/copies.ts';
 import { causeFields, type BackupStatus } from '../../../model/backup/history.ts';
 import { terminatedOf, type Cause } from '../../../model/backup/job-failure.ts';
 import { problemOf, type Outcome } from '../../../model/backup/job-outcome.ts';
 import { targetUrl } from '../../../model/backup/target.ts';
+import { awaitsPermit } from '../../../model/permit.ts';
 import { isBeingRestored } from '../../../model/restores.ts';
 import { parseObjectKey } from '../../../snapshot/keys.ts';
 import { copyJob } from '../../manifests/copy-job.ts';
@@ -150,8 +151,15 @@ export function planCopies(ctx: ReadContext, observed: ObservedBackups, status: 
       ctx,
       wanted.flatMap(({ run }) => run ?? []),
     ),
+    ...wanted.flatMap(({ run }) => permitSteps(ctx, run)),
     ...starts,
   ];
+}
+
+/** The retention of a copy deletes, so only the pods of the cluster's own Job may run. */
+function permitSteps({ cluster }: ReadContext, run: Run | undefined): Step[] {
+  if (run?.pod === undefined || !awaitsPermit(run.pod) || !isOwnedBy(cluster, run.job)) return [];
+  return [{ action: 'permitPod', pod: run.pod }];
 }
 
 function wantedJob(

@@ -10,7 +10,7 @@ export type Step =
   | { readonly action: 'resumeBackupCronJob' | 'suspendRehearsalCronJob' }
   | { readonly action: 'resumeJob' | 'suspendJob' | 'deleteJob'; readonly job: Stored<Job> }
   | { readonly action: 'endSidecars'; readonly run: Run }
-  | { readonly action: 'forceDeletePod'; readonly pod: Stored<Pod> }
+  | { readonly action: 'forceDeletePod' | 'permitPod'; readonly pod: Stored<Pod> }
   | { readonly action: 'startRun'; readonly from: 'backup' | 'rehearsal'; readonly name: string }
   | {
       readonly action: 'replaceJob';

@@ -32,6 +32,29 @@ export const PODS: Scenarios = {
     expect(stateOf(await stage.untilPod(hasStopped)).terminated?.message).toBe('mounted');
   },
 
+  async 'a pod waits for its scheduling gate, and starts with the annotations of that moment'(stage) {
+    const { client, ref } = stage;
+    const env = [
+      { name: 'exit', value: '0' },
+      { name: 'message', valueFrom: { fieldRef: { fieldPath: "metadata.annotations['test/text']" } } },
+    ];
+    await client.create(
+      Pod,
+      podOf(stage, podSpec({}, { schedulingGates: [{ name: 'test/gate' }] }, { env })),
+    );
+    await stage.idle();
+    const { status } = await stage.untilIs(Pod, ref);
+    expect(status).toMatchObject({
+      phase: 'Pending',
+      conditions: [{ status: 'False', reason: 'SchedulingGated' }],
+    });
+    await client.patch(Pod, ref, {
+      metadata: { annotations: { 'test/text': 'given' } },
+      spec: { schedulingGates: [] },
+    });
+    expect(stateOf(await stage.untilPod(hasStopped)).terminated?.message).toBe('given');
+  },
+
   async 'a pod waits for the Secret of a variable, and says so'(stage) {
     const { client, ref } = stage;
     const env = [

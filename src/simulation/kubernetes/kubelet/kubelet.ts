@@ -51,8 +51,18 @@ export class Kubelet {
 
   #schedule(pod: Stored<Pod>): void {
     const { api } = this.#context;
-    const { namespace, uid } = pod.metadata;
     if (isTerminating(pod)) return;
+    if (pod.spec?.schedulingGates?.length) {
+      const message = 'Scheduling is blocked due to non-empty scheduling gates';
+      api.patchStatus(Pod, pod.metadata, {
+        conditions: [{ type: 'PodScheduled', status: 'False', reason: 'SchedulingGated', message }],
+      });
+    } else this.#place(pod);
+  }
+
+  #place(pod: Stored<Pod>): void {
+    const { api } = this.#context;
+    const { namespace, uid } = pod.metadata;
     const names = claimsOf(pod);
     const claims = names.map((name) => api.get(PersistentVolumeClaim, { namespace, name }));
     const unusable = claims.findIndex((claim) => claim === undefined || isTerminating(claim));

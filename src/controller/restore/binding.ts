@@ -1,0 +1,76 @@
+import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import type { OpenBaoRestore } from '../../api/restore.ts';
+import { Failure } from '../../base/failure.ts';
+import { isRefusal } from '../../kube/failure.ts';
+import { Job } from '../../kube/kinds.ts';
+import { isOwnedBy, keyOf, type Stored } from '../../kube/object.ts';
+import { OpenBaoClusters } from '../../model/clusters.ts';
+import { CLUSTER_UID, isRestoreOf, OpenBaoRestores } from '../../model/restores.ts';
+import type { Operator } from '../model/operator.ts';
+import { jobName } from './jobs.ts';
+
+type Restore = Stored<OpenBaoRestore>;
+
+/** Annotation of a restore that the operator has seen: its own UID. A copy, such as one that Velero has restored, must not run. */
+const BEGUN = 'openbao.org/begun';
+
+const clusterRef = ({ metadata, spec }: Restore): { readonly namespace: string; readonly name: string } => ({
+  namespace: metadata.namespace,
+  name: spec?.cluster ?? '',
+});
+
+const serves = (
+  cluster: Stored<OpenBaoCluster> | undefined,
+  restore: Restore,
+): cluster is Stored<OpenBaoCluster> =>
+  cluster !== undefined && cluster.metadata.deletionTimestamp === undefined && isRestoreOf(cluster, restore);
+
+/** Records in a restore its own UID, and that of the first cluster that it finds. Copies of it keep both. */
+export async function bind(
+  { client, clusters }: Operator,
+  restore: Restore,
+  signal: AbortSignal,
+): Promise<Restore> {
+  const { uid, annotations: before = {} } = restore.metadata;
+  const cluster = clusters.get(keyOf(clusterRef(restore)));
+  const isNew = before[CLUSTER_UID] === undefined && serves(cluster, restore);
+  if (before[BEGUN] !== undefined && !isNew) return restore;
+  const annotations = {
+    [BEGUN]: before[BEGUN] ?? uid,
+    ...(isNew && { [CLUSTER_UID]: cluster.metadata.uid }),
+  };
+  return client.patch(OpenBaoRestores, restore.metadata, { metadata: { uid, annotations } }, signal);
+}
+
+/** @throws {Failure} `config` for a copy of another restore */
+export function requireOriginal({ metadata }: Restore): void {
+  if ((metadata.annotations?.[BEGUN] ?? metadata.uid) === metadata.uid) return;
+  throw new Failure(
+    'config',
+    'this is a copy of another OpenBaoRestore, which may have run or been cancelled',
+  );
+}
+
+/** Whether the cluster that a restore is bound to has been deleted. Only the API server can tell: the cache may lack a new one. */
+export async function hasLostCluster(
+  { client, clusters }: Operator,
+  restore: Restore,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const ref = clusterRef(restore);
+  if (restore.metadata.annotations?.[CLUSTER_UID] === undefined || serves(clusters.get(keyOf(ref)), restore))
+    return false;
+  return !serves(await client.get(OpenBaoClusters, ref, signal), restore);
+}
+
+/** Deletes the Job that would replace the data. If the permissions have gone with the cluster, the next cluster does it. */
+export async function abandonJob({ client }: Operator, restore: Restore, signal: AbortSignal): Promise<void> {
+  const ref = { namespace: restore.metadata.namespace, name: jobName({ restore }, 'restore') };
+  try {
+    const job = await client.get(Job, ref, signal);
+    if (job !== undefined && isOwnedBy(restore, job))
+      await client.delete(Job, ref, { uid: job.metadata.uid }, signal);
+  } catch (error) {
+    if (!isRefusal(error, 'Forbidden')) throw error;
+  }
+}

@@ -1,0 +1,47 @@
+import type { RestoreStatus } from '../../api/restore.ts';
+import { withoutStop } from '../../base/failure.ts';
+import { ENDS, isInitRestore, type Phase } from '../../model/restores.ts';
+import { failedMessage } from './failed-message.ts';
+import type { Observed } from './observed.ts';
+import { phaseOf, PHASES, type Act } from './phases.ts';
+
+/** Milliseconds between checks of state that is not watched. */
+const POLL_INTERVAL = 2_000;
+
+/** The result of a step: the new phase and status fields. */
+export interface RestoreProgress extends Omit<RestoreStatus, 'conditions' | 'observedGeneration' | 'phase'> {
+  readonly phase: Phase;
+  readonly message: string;
+  /** Milliseconds after which to reconcile again although nothing changed. */
+  readonly requeueAfter?: number;
+}
+
+/** The next step of a restore: an optional act, and the resulting status. */
+export interface Step {
+  readonly act?: Act | undefined;
+  readonly progress: RestoreProgress;
+}
+
+/** Chooses the next step of a restore that has not ended. */
+export function decide(seen: Observed): Step {
+  const before = phaseOf(seen.restore);
+  const row = PHASES[before].find(({ when }) => when(seen));
+  if (row === undefined) throw new Error(`no step for phase ${before}`);
+  const { act, next: phase = before, keep } = row;
+  const message = row.message(seen);
+  if (phase === 'Failed') return { act, progress: { ...failed(message, seen), ...keep?.(seen) } };
+  const poll = ENDS.has(phase) ? {} : { requeueAfter: POLL_INTERVAL };
+  return { act, progress: { phase, message, ...keep?.(seen), ...poll } };
+}
+
+function failed(cause: string, seen: Observed): RestoreProgress {
+  const ofJob = seen.job?.outcome?.failure?.code;
+  const failureCode = ofJob ?? seen.failure?.code;
+  // The Job for the pre-restore backup reads other data.
+  const sourceFailure = seen.due === 'snapshot' ? undefined : ofJob;
+  // The operator retries the restore of spec.initFrom itself.
+  const message = isInitRestore(seen.restore)
+    ? withoutStop(cause)
+    : failedMessage(cause, seen.restore, sourceFailure);
+  return { phase: 'Failed', message, failureCode };
+}

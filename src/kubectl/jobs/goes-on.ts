@@ -1,0 +1,18 @@
+import type { Progress } from './wait-for-job.ts';
+
+/**
+ * Waits for something that runs in Kubernetes. Ctrl-C ends only the waiting, so the user is told.
+ * @param what continues "stopped waiting, but"
+ */
+export async function whileItGoesOn<T>(
+  { log, signal }: Progress,
+  what: string,
+  waiting: Promise<T>,
+): Promise<T> {
+  try {
+    return await waiting;
+  } catch (error) {
+    if (signal.aborted) log(`warning: stopped waiting, but ${what}`);
+    throw error;
+  }
+}
