@@ -114,7 +114,8 @@ async function requireNewRelease(registry: string): Promise<void> {
 
 /** Writes the manifests of a chart, and all images that it may pull, by names that can be copied to another registry. */
 async function writeInstallFiles(folder: string, chart: string, images: AppImages): Promise<void> {
-  await writeFile(join(folder, 'install.yaml'), await renderManifests(chart));
+  for (const [name, text] of Object.entries(await renderManifests(chart)))
+    await writeFile(join(folder, name), text);
   const all = Object.values({ ...IMAGES_NEEDED, ...images });
   await writeFile(join(folder, 'images.txt'), `${all.join('\n')}\n`);
 }

@@ -134,3 +134,15 @@ The ServiceAccount of a process. Takes (list root COMPONENT). One that was not c
 {{- define "openbao-operator.processName" -}}
 {{- include "openbao-operator.fullname" (index . 0) }}{{ if eq (index . 1) "provisioner" }}-provisioner{{ end }}
 {{- end -}}
+
+{{/* A switch below `crds`, as "true" or nothing. Only `false` turns it off: a blank value must not delete clusters. Takes (list . NAME). */}}
+{{- define "openbao-operator.crds" -}}
+{{- if ne (toString (get (default dict (first .).Values.crds) (last .))) "false" }}true{{ end -}}
+{{- end -}}
+
+{{/* What stops Helm, Argo CD and Flux from deleting a CRD. Each obeys only its own annotation. */}}
+{{- define "openbao-operator.keep" -}}
+helm.sh/resource-policy: keep
+argocd.argoproj.io/sync-options: Prune=false,Delete=false
+kustomize.toolkit.fluxcd.io/prune: disabled
+{{- end -}}

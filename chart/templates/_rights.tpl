@@ -44,7 +44,8 @@
 
 {{/*
 What it may do wherever there are OpenBaoClusters and OpenBaoRestores: read them, and write their status. It must also be able to remove
-the finalizer of a restore in a namespace that it no longer manages; the spec of a restore cannot be changed.
+its finalizers in a namespace that it no longer manages, or that is being deleted. The spec of a restore cannot be changed, and
+finalizers.yaml protects that of a cluster.
 */}}
 {{- define "openbao-operator.sight" -}}
 - apiGroups: [openbao.org]
@@ -54,7 +55,7 @@ the finalizer of a restore in a namespace that it no longer manages; the spec of
   resources: [openbaoclusters/status, openbaorestores/status]
   verbs: [get, patch, update]
 - apiGroups: [openbao.org]
-  resources: [openbaorestores]
+  resources: [openbaoclusters, openbaorestores]
   verbs: [patch]
 {{- end -}}
 

@@ -1,7 +1,7 @@
-{{- /* Helm removes the operator and its permissions at once. Stop it first, so that no backup stays suspended. */}}
+{{- /* Helm removes the operator and its permissions at once. Stop it first, so that no backup stays suspended and no finalizer remains. */}}
 {{- $name := include "openbao-operator.fullname" . }}
 {{- $hook := dict "helm.sh/hook" "pre-delete" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
-{{- $env := list (dict "name" "OPERATOR_DEPLOYMENT" "value" $name) -}}
+{{- $env := append (include "openbao-operator.watched" . | fromYamlArray) (dict "name" "OPERATOR_DEPLOYMENT" "value" $name) -}}
 apiVersion: batch/v1
 kind: Job
 metadata: {{- include "openbao-operator.metadata" (dict "root" . "name" (printf "%s-stop" $name) "annotations" $hook) | nindent 2 }}

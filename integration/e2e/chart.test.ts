@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { parse, parseAllDocuments, stringify } from 'yaml';
-import { packageChart } from '../../scripts/release/helm.ts';
+import { packageChart, renderManifests } from '../../scripts/release/helm.ts';
 import { run } from '../../scripts/run.ts';
 import { KINDS } from '../../src/api/kinds.ts';
 import { selectorOf } from '../../src/model/names.ts';
@@ -92,6 +92,37 @@ test('the CRDs are installed with the chart and kept on uninstall by default', a
   expect(crds(await render('crds.install=false'))).toBe(0);
 });
 
+test.each(['', 'crds.keep=null', 'crds.install=null', 'crds=null'])(
+  'with %j, Helm, Argo CD and Flux keep the CRDs',
+  async (value) => {
+    const all = await objects(...(value === '' ? [] : [value]));
+    const annotations = all
+      .filter(({ kind }) => kind === 'CustomResourceDefinition')
+      .map(({ metadata }) => metadata?.annotations);
+    expect(annotations).toEqual(
+      KINDS.map(() => ({
+        'helm.sh/resource-policy': 'keep',
+        'argocd.argoproj.io/sync-options': 'Prune=false,Delete=false',
+        'kustomize.toolkit.fluxcd.io/prune': 'disabled',
+      })),
+    );
+  },
+);
+
+test('deleting the install.yaml of a release deletes no CRD and no namespace', async () => {
+  const files = await renderManifests(CHART);
+  const [kept, operator] = [files['crds.yaml'], files['install.yaml']].map(
+    (text) => new Set(kindsOf(parsed(text))),
+  );
+  for (const kind of ['Namespace', 'CustomResourceDefinition'])
+    expect([kept?.has(kind), operator?.has(kind)]).toEqual([true, false]);
+  // kubectl deletes in this order, so the policy is still there to refuse the CRDs.
+  const whole = kindsOf(await objects());
+  expect(whole.lastIndexOf('CustomResourceDefinition')).toBeLessThan(
+    whole.indexOf('ValidatingAdmissionPolicy'),
+  );
+});
+
 test('the default version reaches the CRD and the operator', async () => {
   const text = await render('openbao.defaultVersion=1.2.3');
   expect(text).toContain('default: "1.2.3"\n');
@@ -132,7 +163,7 @@ test('a version with a digest, as Flux makes it, restarts nothing and fits into 
   }));
 
 test('an operator for a single namespace has two rights elsewhere: to have tokens reviewed, and to find the Kubernetes API', async () => {
-  const single = await render('tenancy=SingleNamespace');
+  const single = await render('tenancy=SingleNamespace', 'crds.install=false');
   expect(single.match(/^kind: (ClusterRole|ClusterRoleBinding|ValidatingAdmission\w+)$/gm)?.sort()).toEqual([
     ...['kind: ClusterRole', 'kind: ClusterRole'],
     ...['kind: ClusterRoleBinding', 'kind: ClusterRoleBinding'],

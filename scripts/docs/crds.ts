@@ -16,14 +16,14 @@ export function crdTemplate(definition: KindDefinition): string {
   const text = compactYaml({ spec });
   if (text.length > MAX_BYTES) throw new Error(`the CRD ${name} has more than ${MAX_BYTES} bytes`);
   return `{{- /* Made by "make docs" from src/api: change it there. */}}
-{{- if .Values.crds.install }}
+{{- if include "openbao-operator.crds" (list . "install") }}
 apiVersion: ${String(apiVersion)}
 kind: ${String(kind)}
 metadata:
   name: ${name}
   labels: {{- include "openbao-operator.labels" . | nindent 4 }}
-  {{- if .Values.crds.keep }}
-  annotations: { helm.sh/resource-policy: keep }
+  {{- if include "openbao-operator.crds" (list . "keep") }}
+  annotations: {{- include "openbao-operator.keep" . | nindent 4 }}
   {{- end }}
 ${chosenDefaults(escape(text))}{{- end }}
 `;

@@ -95,6 +95,7 @@ export const SLOW_FILES: SlowFiles = {
   'integration/e2e/operator/copies.test.ts': 3,
   'integration/e2e/operator/members.test.ts': 4,
   'integration/e2e/operator/orders.test.ts': 1,
+  'integration/e2e/operator/deletion.test.ts': 2,
   'integration/e2e/operator/tenants.test.ts': 4,
   'integration/e2e/operator/api-address.test.ts': 3,
   'integration/e2e/operator/external-certificate.test.ts': 2,

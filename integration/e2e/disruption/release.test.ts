@@ -37,7 +37,7 @@ describe.each(RELEASES)('clusters of release $version ($commit)', (release) => {
     const spec = { version: VERSIONS.openbao, backup: await store().backupFrom(space()) };
     const [cluster, single] = await Promise.all([
       ManagedCluster.start(space(), 'bao', { ...spec, replicas: 3 }),
-      ManagedCluster.start(space(), 'single', spec),
+      ManagedCluster.start(space(), 'single', { ...spec, deletionPolicy: 'Delete' }),
     ]);
     await single[Symbol.asyncDispose]();
     return cluster;
@@ -53,6 +53,16 @@ describe.each(RELEASES)('clusters of release $version ($commit)', (release) => {
       status?.containerStatuses?.map(({ restartCount }) => restartCount),
     ]);
   };
+
+  /** The kinds that own the volume and the keys of the cluster with `deletionPolicy: Delete`. */
+  const ownersOfData = (): Promise<string> =>
+    space().kubectl(
+      'get',
+      'pvc/data-single-0',
+      'secret/single-unseal-key',
+      'secret/single-ca',
+      '--output=jsonpath={..ownerReferences[*].kind}',
+    );
 
   /** The cluster's backup metrics, from the running operator. */
   const metrics = async (): Promise<string[]> => {
@@ -88,6 +98,7 @@ describe.each(RELEASES)('clusters of release $version ($commit)', (release) => {
     const first = await backUp('first');
     const before = { members: await members(), metrics: await metrics() };
     expect(before.members).toHaveLength(4);
+    expect(await ownersOfData()).toContain('StatefulSet');
     expect(before.metrics.join()).toContain('openbao_backup_last_success_timestamp_seconds');
 
     await installOperator();
@@ -100,6 +111,7 @@ describe.each(RELEASES)('clusters of release $version ($commit)', (release) => {
     const { status } = await bao().until('has both backups', ({ backup }) => backup?.count === 2);
     expect(status?.backup?.recent?.map(({ key }) => key)).toEqual([second, first]);
     expect(await members()).toEqual(before.members);
+    expect(await ownersOfData()).toBe('');
   });
 });
 
@@ -108,13 +120,19 @@ describe('while the operator is gone', () => {
     run('helm', ['uninstall', RELEASE.name, `--namespace=${RELEASE.namespace}`, '--wait']);
   const space = shared(() => TestNamespace.create('release'));
   const bao = shared(async () => {
-    return ManagedCluster.start(space(), 'bao', { backup: await store().backupFrom(space()) });
+    return ManagedCluster.start(space(), 'bao', {
+      deletionPolicy: 'Delete',
+      backup: await store().backupFrom(space()),
+    });
   });
 
   test('without the operator clusters keep serving, and the next one takes them over', async () => {
     await bao().setSecret('greeting', 'hello');
     await uninstall();
     expect(await bao().secret('greeting')).toBe('hello');
+    expect(
+      await space().kubectl('get', 'openbaocluster/bao', '--output=jsonpath={.metadata.finalizers}'),
+    ).toBe('');
 
     await installOperator();
     await bao().change({ podAnnotations: { changed: 'yes' } });

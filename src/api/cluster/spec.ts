@@ -162,7 +162,9 @@ export const clusterSpecSchema = withRules(
     deletionPolicy: z
       .enum(['Retain', 'Delete'])
       .default('Retain')
-      .describe('What happens to the volumes and the seal key when the OpenBaoCluster is deleted.'),
+      .describe(
+        'What happens to the volumes and the seal key when the OpenBaoCluster is deleted. The value at that moment counts.',
+      ),
     resources: resources('Resource requests and limits of each member.'),
     affinity: foreign('Affinity of the members. By default they run on different nodes where possible.'),
     tolerations: z

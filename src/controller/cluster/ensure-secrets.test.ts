@@ -4,19 +4,6 @@ import type { KubeManifest } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { OperatorFixture } from '../testing/operator-fixture.ts';
 
-const KEPT = ['bao-unseal-key', 'bao-ca'];
-
-test('the seal key and the CA stay or go as the volumes do, whatever was wanted at first', async () => {
-  const kube = new OperatorFixture();
-  const owners = () => KEPT.map((name) => kube.get(Secret, name)?.metadata.ownerReferences ?? []);
-  const itself = [expect.objectContaining({ kind: 'OpenBaoCluster', uid: 'cluster-bao' })];
-  for (const deletionPolicy of ['Delete', 'Retain', 'Delete']) {
-    kube.putCluster('bao', { deletionPolicy, tls: {} });
-    await kube.reconcile('bao');
-    expect(owners()).toEqual(deletionPolicy === 'Delete' ? [itself, itself] : [[], []]);
-  }
-});
-
 test('a cluster that is made again without its seal key waits for it', async () => {
   const kube = new OperatorFixture();
   kube.putCluster('bao', {});

@@ -1,14 +1,17 @@
-import { controllerReference, matches } from '../../kube/apply.ts';
+import { matches } from '../../kube/apply.ts';
 import { isRefusal } from '../../kube/failure.ts';
 import { Secret } from '../../kube/kinds.ts';
 import type { KubeManifest, Ref, Stored } from '../../kube/object.ts';
-import { KEPT, labelsOf, selectorOf } from '../../model/names.ts';
+import { KEPT, labelsOf, selectorOf, type ClusterNames } from '../../model/names.ts';
+import { nextKeyName } from '../../model/seal-key-rotation.ts';
 import type { ClusterContext } from '../model/context.ts';
 
-/**
- * Reads a Secret that the volumes are useless without, and updates its owner. Like the volumes, it follows the current
- * `spec.deletionPolicy`. A Secret copied from another cluster would otherwise be deleted with that one.
- */
+/** The Secrets that stay or go with the volumes. */
+export function keptSecretNames(names: ClusterNames): string[] {
+  return [names.admin, names.authority, nextKeyName(names), names.unsealKey];
+}
+
+/** Reads a Secret that the volumes are useless without. One that was copied from another cluster gets this one's labels, and no owner. */
 export async function adoptSecret(ctx: ClusterContext, ref: Ref): Promise<Stored<Secret> | undefined> {
   const { client } = ctx.operator;
   const secret = await ctx.secrets.get(ref.name);
@@ -44,11 +47,11 @@ export async function createSecret(
   }
 }
 
-/** The labels and owner of such a Secret. */
-function ownershipOf({ cluster, names, spec }: ClusterContext) {
+/** The labels of such a Secret. It has no owner: see deletion.ts. */
+function ownershipOf({ names }: ClusterContext) {
   return {
     labels: labelsOf(names.cluster, 'server'),
     annotations: KEPT,
-    ownerReferences: spec.deletionPolicy === 'Delete' ? [controllerReference(cluster)] : [],
+    ownerReferences: [],
   };
 }

@@ -6,6 +6,8 @@ import { contextOf, type ClusterContext } from '../model/context.ts';
 import type { Operator } from '../model/operator.ts';
 import { SecretCache } from '../model/secret-cache.ts';
 import { unobservedConditions, unservedConditions } from './conditions.ts';
+import { finalizeCluster, followDeletionPolicy } from './deletion.ts';
+import { removeEarlierOwners } from './earlier-owners.ts';
 import { serveEmergencyLogin } from './emergency-login.ts';
 import { modeOf } from './mode.ts';
 import { runPipeline } from './pipeline.ts';
@@ -30,12 +32,17 @@ export async function reconcileCluster(
   const { namespace = '' } = refOf(key);
   const cluster = operator.clusters.get(key);
   if (operator.clusters.list(namespace).length === 0) operator.namespaces.unwatch(namespace);
-  // Owned objects are deleted with the cluster; those that have to stay have no owner.
-  if (cluster === undefined || cluster.metadata.deletionTimestamp !== undefined) return undefined;
+  if (cluster === undefined) return undefined;
+  if (cluster.metadata.deletionTimestamp !== undefined) {
+    await finalizeCluster(operator, cluster, signal);
+    return undefined;
+  }
   const secrets = new SecretCache(operator.client, namespace, signal);
   const subject = { operator, cluster, secrets, signal };
   try {
     if (!(await operator.namespaces.watch(namespace, signal))) return await waitForPermissions(subject);
+    await removeEarlierOwners(subject);
+    await followDeletionPolicy(operator, cluster, signal);
     const ctx = contextOf(operator, cluster, signal, { secrets });
     await serveEmergencyLogin(ctx);
     await deleteStrayJobs(ctx);

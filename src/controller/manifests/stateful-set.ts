@@ -76,8 +76,8 @@ export function statefulSet(input: MembersInput): KubeManifest<StatefulSet> {
       serviceName: names.internal,
       podManagementPolicy: 'Parallel',
       updateStrategy: { type: 'OnDelete' },
-      // Members that are scaled down manually keep their data. The operator deletes the volumes of members that it takes out itself.
-      persistentVolumeClaimRetentionPolicy: { whenScaled: 'Retain', whenDeleted: spec.deletionPolicy },
+      // Only the operator deletes volumes: those of members that it takes out, and all by spec.deletionPolicy.
+      persistentVolumeClaimRetentionPolicy: { whenScaled: 'Retain', whenDeleted: 'Retain' },
       selector: { matchLabels: selectorOf(names.cluster, 'server') },
       template: {
         metadata: {

@@ -46,6 +46,8 @@ export interface Operator {
   readonly connect: (target: OpenBaoTarget) => OpenBao;
   readonly maintenanceSchedule: MaintenanceSchedule;
   readonly progressDeadline: ProgressDeadline;
+  /** UIDs of the clusters whose Secrets this process has checked for the owners of earlier releases. */
+  readonly disowned: Set<string>;
   readonly tokenIssuer: TokenIssuerReader;
   readonly log: Logger;
   readonly now: () => Date;

@@ -1,4 +1,5 @@
 import { Failure, sentence } from '../../base/failure.ts';
+import { hasFinalizer, removeFinalizer } from '../../kube/finalizers.ts';
 import { Job } from '../../kube/kinds.ts';
 import type { KubeManifest, Stored } from '../../kube/object.ts';
 import { podOf } from '../../model/backup/job-outcome.ts';
@@ -148,8 +149,8 @@ function isRefused(error: unknown): boolean {
 const FINALIZER = 'openbao.org/restore';
 
 /** Whether a restore is kept until its end. */
-export function hasFinalizer({ metadata }: RestoreContext['restore']): boolean {
-  return metadata.finalizers?.includes(FINALIZER) === true;
+export function isKept(restore: RestoreContext['restore']): boolean {
+  return hasFinalizer(restore, FINALIZER);
 }
 
 /** Fails for a restore that is being deleted already. */
@@ -158,10 +159,10 @@ async function addFinalizer({ operator, restore, signal }: RestoreContext): Prom
 }
 
 /** Lets Kubernetes delete a restore that was kept. */
-export async function removeFinalizer(
+export function letGo(
   { client }: Pick<Operator, 'client'>,
   restore: RestoreContext['restore'],
   signal: AbortSignal,
 ): Promise<void> {
-  if (hasFinalizer(restore)) await client.applyFinalizers(OpenBaoRestores, restore, [], signal);
+  return removeFinalizer(client, { kind: OpenBaoRestores, object: restore, name: FINALIZER }, signal);
 }

@@ -6,7 +6,7 @@ import type { Result } from '../../kube/controller.ts';
 import type { Key, Stored } from '../../kube/object.ts';
 import type { Operator } from '../model/operator.ts';
 import { ENDS, hasBegun, hasEnded, OpenBaoRestores } from '../../model/restores.ts';
-import { endSidecarsOf, hasFinalizer, perform, removeFinalizer } from './act.ts';
+import { endSidecarsOf, isKept, letGo, perform } from './act.ts';
 import { abandonJob, bind, hasLostCluster } from './binding.ts';
 import { restoreContextOf, timeInPhase, type RestoreContext } from './context.ts';
 import { factsOf, observe } from './observe.ts';
@@ -23,12 +23,12 @@ export async function reconcileRestore(
   signal: AbortSignal,
 ): Promise<Result | undefined> {
   const restore = operator.restores.get(key);
-  if (restore === undefined || (isDeleted(restore) && !hasFinalizer(restore))) return undefined;
+  if (restore === undefined || (isDeleted(restore) && !isKept(restore))) return undefined;
   if (!hasEnded(restore)) return continueRestore(operator, restore, signal);
   // Clean up after the end too: the operator may have been down at that moment.
   const ctx = await restoreContextOf(operator, restore, signal);
   if (!('absence' in ctx)) await deleteToken(ctx);
-  await removeFinalizer(operator, restore, signal);
+  await letGo(operator, restore, signal);
   return undefined;
 }
 
@@ -51,7 +51,7 @@ async function continueRestore(
   const ctx = await restoreContextOf(operator, restore, signal);
   if ('absence' in ctx) {
     if (ctx.isGone && isDeleted(restore)) {
-      await removeFinalizer(operator, restore, signal);
+      await letGo(operator, restore, signal);
       return undefined;
     }
     const elapsed = timeInPhase({ operator, restore });

@@ -102,6 +102,7 @@ export async function runOperator(env: NodeJS.ProcessEnv, log: Logger, signal: A
     log,
     maintenanceSchedule: new MaintenanceSchedule(),
     progressDeadline: new ProgressDeadline(),
+    disowned: new Set(),
     connect: (target) => new OpenBaoClient(operator, target),
     tokenIssuer: new TokenIssuerReader(client, () => new Date()),
     now: () => new Date(),

@@ -5,7 +5,9 @@ import { KubeClient } from '../../kube/client.ts';
 import { connect } from '../../kube/connection.ts';
 import { Deployment, Lease } from '../../kube/kinds.ts';
 import type { Ref } from '../../kube/object.ts';
-import { LEASE } from '../model/settings.ts';
+import { OpenBaoClusters } from '../../model/clusters.ts';
+import { releaseCluster } from '../cluster/deletion.ts';
+import { LEASE, watchedNamespaces } from '../model/settings.ts';
 
 /** Milliseconds that Kubernetes gives the operator to end, and some more. */
 const STOP_TIMEOUT = 40_000;
@@ -24,19 +26,39 @@ export async function stopOperator(
   const deployment = { namespace, name: requireVariable(env, 'OPERATOR_DEPLOYMENT') };
   const client = new KubeClient(await connect(env), { agent: 'openbao-operator-stop' });
   try {
-    log(
-      await scaleDownOperator(
-        client,
-        deployment,
-        AbortSignal.any([signal, AbortSignal.timeout(STOP_TIMEOUT)]),
-      ),
+    const result = await scaleDownOperator(
+      client,
+      deployment,
+      AbortSignal.any([signal, AbortSignal.timeout(STOP_TIMEOUT)]),
     );
+    log(result);
+    if (result !== NOT_BY_HELM) await releaseClusters(client, watchedNamespaces(env), signal);
   } catch (error) {
-    log(`The operator may have stopped before it resumed paused backups: ${messageOf(error)}`);
+    log(
+      `The operator may have stopped before it resumed paused backups and removed its finalizers: ${messageOf(error)}`,
+    );
   } finally {
     client.close();
   }
 }
+
+/**
+ * Removes the finalizers of all clusters, which could not be deleted without the operator otherwise.
+ * @param namespaces undefined for all
+ */
+export async function releaseClusters(
+  client: Pick<KubeClient, 'list' | 'patch'>,
+  namespaces: readonly string[] | undefined,
+  signal: AbortSignal,
+): Promise<void> {
+  for (const namespace of namespaces ?? [undefined]) {
+    for (const cluster of await client.list(OpenBaoClusters, { namespace }, signal))
+      await releaseCluster(client, cluster, signal);
+  }
+}
+
+const NOT_BY_HELM =
+  'Nothing was stopped: the operator was not installed by Helm, so Helm is not uninstalling it.';
 
 /** Annotation that Helm gives to what it installs. */
 const HELM_RELEASE = 'meta.helm.sh/release-name';
@@ -53,8 +75,7 @@ export async function scaleDownOperator(
   const there = await client.get(Deployment, deployment, signal);
   // `helm template | kubectl apply` creates the hooks of a chart as well, although nothing is being uninstalled.
   if (there !== undefined) {
-    if (there.metadata.annotations?.[HELM_RELEASE] === undefined)
-      return 'Nothing was stopped: the operator was not installed by Helm, so Helm is not uninstalling it.';
+    if (there.metadata.annotations?.[HELM_RELEASE] === undefined) return NOT_BY_HELM;
     await client.scale(Deployment, deployment, 0, signal);
   }
   const lease = { namespace: deployment.namespace, name: LEASE };

@@ -126,6 +126,7 @@ export class OperatorFixture extends ApiFixture {
       connect: (target: OpenBaoTarget) => new OpenBaoClient(this.operator, target, this.openbao.standIn),
       maintenanceSchedule: new MaintenanceSchedule(),
       progressDeadline: new ProgressDeadline(),
+      disowned: new Set(),
       log: pino({ level: 'silent' }),
       tokenIssuer: new TokenIssuerReader(client, () => NOW),
       now: () => new Date(clock.now()),

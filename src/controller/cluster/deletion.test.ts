@@ -1,0 +1,145 @@
+import { expect, jest, test } from '@jest/globals';
+import { controllerReference } from '../../kube/apply.ts';
+import { PersistentVolumeClaim, Secret, StatefulSet } from '../../kube/kinds.ts';
+import { OpenBaoClusters } from '../../model/clusters.ts';
+import { releaseClusters } from '../run/stop.ts';
+import { afterEachWrite, OperatorFixture } from '../testing/operator-fixture.ts';
+
+const BAO = { namespace: 'team', name: 'bao' };
+const DATA = ['PersistentVolumeClaim team/data-bao-0', 'Secret team/bao-ca', 'Secret team/bao-unseal-key'];
+
+const dataIn = (kube: OperatorFixture): string[] => kube.all().filter((name) => DATA.includes(name));
+const finalizersIn = (kube: OperatorFixture) => kube.get(OpenBaoClusters, 'bao')?.metadata.finalizers ?? [];
+const change = (kube: OperatorFixture, spec: object) => kube.api.patch(OpenBaoClusters, BAO, { spec });
+const ownersIn = (kube: OperatorFixture) =>
+  [
+    kube.get(PersistentVolumeClaim, 'data-bao-0'),
+    kube.get(Secret, 'bao-ca'),
+    kube.get(Secret, 'bao-unseal-key'),
+  ].flatMap((object) => object?.metadata.ownerReferences ?? []);
+
+async function running(deletionPolicy = 'Delete'): Promise<OperatorFixture> {
+  const kube = new OperatorFixture();
+  kube.putCluster('bao', { replicas: 1, deletionPolicy, tls: {} });
+  await kube.reconcile('bao');
+  kube.putVolume('bao', 'bao-0');
+  return kube;
+}
+
+async function deleted(kube: OperatorFixture): Promise<string[]> {
+  kube.api.delete(OpenBaoClusters, BAO);
+  await kube.reconcile('bao');
+  expect(kube.get(OpenBaoClusters, 'bao')).toBeUndefined();
+  return dataIn(kube);
+}
+
+test('volumes and keys have no owner that could take them along, or that an export would name', async () => {
+  const kube = await running();
+  expect(ownersIn(kube)).toEqual([]);
+  expect(kube.get(StatefulSet, 'bao')?.spec?.persistentVolumeClaimRetentionPolicy?.whenDeleted).toBe(
+    'Retain',
+  );
+});
+
+test.each([
+  ['Delete', 'Delete', []],
+  ['Delete', 'Retain', DATA],
+  ['Retain', 'Delete', []],
+  ['Retain', 'Retain', DATA],
+])('from %s to %s while paused: the policy at the deletion counts', async (first, deletionPolicy, left) => {
+  const kube = await running(first);
+  change(kube, { paused: true, deletionPolicy });
+  await kube.reconcile('bao');
+  expect(finalizersIn(kube)).toHaveLength(deletionPolicy === 'Delete' ? 1 : 0);
+  expect(await deleted(kube)).toEqual(left);
+});
+
+test('Retain counts even if the operator has not seen it before the deletion', async () => {
+  const kube = await running();
+  const stale = kube.api.delete(OpenBaoClusters, BAO);
+  change(kube, { deletionPolicy: 'Retain' });
+  jest.spyOn(kube.operator.clusters, 'get').mockReturnValue(stale as never);
+  expect(await deleted(kube)).toEqual(DATA);
+});
+
+test.each<[string, (kube: OperatorFixture) => unknown]>([
+  [
+    '--cascade=orphan',
+    (kube) =>
+      kube.api.patch(OpenBaoClusters, BAO, { metadata: { finalizers: [...finalizersIn(kube), 'orphan'] } }),
+  ],
+  [
+    '--cascade=orphan that Kubernetes has carried out',
+    (kube) => kube.api.patch(StatefulSet, BAO, { metadata: { ownerReferences: null } }),
+  ],
+  ['no permissions', (kube) => jest.spyOn(kube.operator.namespaces, 'hasAccess').mockResolvedValue(false)],
+])('with %s, the data stays and the finalizer goes', async (_what, arrange) => {
+  const kube = await running();
+  arrange(kube);
+  kube.api.delete(OpenBaoClusters, BAO);
+  await kube.reconcile('bao');
+  expect([dataIn(kube), finalizersIn(kube).filter((name) => name !== 'orphan')]).toEqual([DATA, []]);
+});
+
+test("a user's own key, and the volume of a cluster that is called like a set, stay", async () => {
+  const kube = await running();
+  kube.put(Secret, { metadata: { name: 'bao-unseal-key' }, data: { key: 'a2V5' } });
+  kube.putVolume('bao-green', 'bao-green-0');
+  expect(await deleted(kube)).toEqual(['Secret team/bao-unseal-key']);
+  expect(kube.get(PersistentVolumeClaim, 'data-bao-green-0')).toBeDefined();
+});
+
+test('wherever a deletion is interrupted, no volume outlives its key, and no data the finalizer', async () => {
+  const prepare = async () => {
+    const kube = await running();
+    kube.api.delete(OpenBaoClusters, BAO);
+    return kube;
+  };
+  const scenes = await afterEachWrite(prepare, (kube) => [dataIn(kube), finalizersIn(kube).length]);
+  // StatefulSet, volume, password, CA, seal key, finalizer.
+  expect(scenes).toEqual([
+    [DATA, 1],
+    [DATA, 1],
+    [DATA.slice(1), 1],
+    [DATA.slice(1), 1],
+    [DATA.slice(2), 1],
+    [[], 1],
+    [[], 0],
+  ]);
+});
+
+test.each([{}, { paused: true }, { replicas: 2 }])(
+  'the owners of an earlier release go with %j, and the members stay as they are',
+  async (spec) => {
+    const kube = await running();
+    const policy = { persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete' } };
+    const set = kube.api.patch(StatefulSet, BAO, { spec: policy });
+    const stored = kube.get(OpenBaoClusters, 'bao');
+    const cluster = kube.put(OpenBaoClusters, {
+      ...stored,
+      metadata: BAO,
+      spec: { ...(stored?.spec as object), ...spec },
+    });
+    kube.putVolume('bao', 'bao-0', {}, { ownerReferences: [controllerReference(set)] });
+    for (const name of ['bao-ca', 'bao-unseal-key'])
+      kube.api.patch(
+        Secret,
+        { ...BAO, name },
+        { metadata: { ownerReferences: [controllerReference(cluster)] } },
+      );
+    kube.operator.disowned.clear();
+    await kube.reconcile('bao');
+    expect([ownersIn(kube), finalizersIn(kube)]).toEqual([[], ['openbao.org/delete-data']]);
+    expect(kube.get(StatefulSet, 'bao')?.spec).toMatchObject({
+      template: { ...set.spec?.template },
+      persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Retain' },
+    });
+  },
+);
+
+test('after the uninstall of the operator, a cluster can be deleted, and its data stays', async () => {
+  const kube = await running();
+  await releaseClusters(kube.client, undefined, new AbortController().signal);
+  kube.api.delete(OpenBaoClusters, BAO);
+  expect([kube.get(OpenBaoClusters, 'bao'), dataIn(kube)]).toEqual([undefined, DATA]);
+});
