@@ -47,6 +47,7 @@ export const SLOW_FILES: SlowFiles = {
   'integration/executor/wrong-server.test.ts': 3,
   'integration/executor/store-faults.test.ts': 2,
   'integration/sandbox/own-files.test.ts': 1,
+  'integration/sandbox/fit.test.ts': 3,
   'integration/sandbox/live-cluster.test.ts': 1,
   'integration/stores/s3-contract.test.ts': 2,
   'integration/stores/proxy.test.ts': 3,

@@ -2,3 +2,11 @@ import * as z from 'zod';
 
 /** What a server runs. */
 export const productSchema = z.enum(['openbao', 'vault']);
+
+/** OpenBao or Vault. */
+export type Product = z.output<typeof productSchema>;
+
+/** Product and version of a server, such as `OpenBao 2.6.2`. */
+export function programName(product: Product = 'openbao', version = ''): string {
+  return `${product === 'vault' ? 'Vault' : 'OpenBao'} ${version}`.trim();
+}

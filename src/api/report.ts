@@ -202,6 +202,13 @@ const resultSchema = z.looseObject({
     .pick({ key: true, sealKeyId: true, rootSealKeyId: true })
     // From its manifest. Missing from older executors.
     .extend({ started: z.iso.datetime().optional(), openbaoVersion: z.string().optional() })
+    // For the question whether it fits a cluster. Missing from older executors.
+    .extend({
+      product: productSchema.optional(),
+      sealType: z.string().optional(),
+      shares: z.string().optional(),
+      clusterId: z.string().optional(),
+    })
     // For `latest`: a later restore may have discarded its data. `restored` is the backup of that restore, if it is known.
     .extend({ discarded: z.object({ restored: z.string().optional() }).optional() })
     .optional()

@@ -25,8 +25,8 @@ export const restoreSpecSchema = withRules(
       .boolean()
       .default(false)
       .describe(
-        'Restore even if the backup needs another seal key or was made by a newer OpenBao. Without that key the cluster will ' +
-          'be sealed.',
+        'Restore even if the backup needs another seal, or was made by Vault or a newer OpenBao. Without the key of that seal the cluster will ' +
+          'be sealed. A backup of OpenBao never goes into Vault.',
       ),
     jwtAuthRole: nonEmptyText(
       'Role of the JWT auth method to log in with. Needed only if the operator itself has no access to OpenBao.',
@@ -62,6 +62,12 @@ export const RESTORE_PHASES = [
   'Unknown',
 ] as const;
 
+/** What a person may have to do on each server after a forced restore. */
+export const RESTORE_STEPS = ['AddSeal', 'AddDisabledSeal', 'Restart', 'Unseal', 'Migrate'] as const;
+
+/** One of {@link RESTORE_STEPS}. */
+export type RestoreStep = (typeof RESTORE_STEPS)[number];
+
 /** `status` of an OpenBaoRestore. */
 export const restoreStatusSchema = z.object({
   ...commonStatus,
@@ -90,6 +96,14 @@ export const restoreStatusSchema = z.object({
     .string()
     .optional()
     .describe('ID of the seal key that encrypts the root key in the backup, if that is another one.'),
+  sealType: z.string().optional().describe('Type of the seal that this backup needs, if it is known.'),
+  steps: z
+    .array(z.enum(RESTORE_STEPS))
+    .readonly()
+    .optional()
+    .describe(
+      'What the servers need after a forced restore. The message asks for what the operator cannot do itself.',
+    ),
   snapshot: z
     .string()
     .optional()

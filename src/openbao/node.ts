@@ -104,9 +104,16 @@ const sealSchema = z
     migration: z.boolean().default(false),
     version: versionSchema,
     storage_type: labelSchema.optional(),
+    recovery_seal: z.boolean().optional().catch(undefined),
+    t: z.int().optional().catch(undefined),
+    n: z.int().optional().catch(undefined),
   })
-  .transform(({ storage_type: storage, ...body }) => ({
+  .transform(({ storage_type: storage, recovery_seal: hasRecoveryKeys, t, n, ...body }) => ({
     ...body,
+    /** Only a server that unseals itself has them. */
+    hasRecoveryKeys: hasRecoveryKeys === true,
+    /** Threshold and number of its unseal or recovery keys, as in `3/5`. */
+    shares: t && n ? `${t}/${n}` : undefined,
     /** Where the data is: `raft`, `file`, `postgresql`, … */
     storage,
   }));

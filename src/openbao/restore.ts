@@ -226,8 +226,8 @@ function withoutMarker(error: unknown): undefined {
 /** How OpenBao refuses a snapshot of another seal. */
 const OTHER_SEAL = /could not verify hash file|different autoseal key/i;
 const SHAMIR_FIX =
-  'The backup is of a cluster with a Shamir seal. To restore it into another one, set force: true (or --force), and then unseal the ' +
-  'servers with the unseal keys of that cluster.';
+  'The backup has a Shamir seal with other unseal keys than the servers, as after a rekey. If you have its keys, set force: true (or --force), ' +
+  'and follow the steps that are shown then.';
 
 /** Common refusals, and the fix for each. */
 const FIXES: readonly [RegExp, string][] = [

@@ -17,6 +17,8 @@ export interface RestoreWait {
   readonly waited?: number;
   /** Gets a log line whenever the state of a server changes. */
   readonly progress?: (line: string) => void;
+  /** What a person has to do before the servers can come back, if that is known. */
+  readonly steps?: { readonly text: string; readonly needsRestart: boolean } | undefined;
   readonly signal: AbortSignal;
 }
 
@@ -51,14 +53,14 @@ export async function waitUntilRestored(
   posted: PostedSnapshot,
   options: RestoreWait,
 ): Promise<RestoredCluster> {
-  const { timeout = DEFAULT_TIMEOUT, waited = 0, signal } = options;
+  const { timeout = DEFAULT_TIMEOUT, waited = 0, steps, signal } = options;
   const log = onChange(options.progress);
   const start = performance.now();
   const wereSealed = new Set<string>();
   for (;;) {
     const elapsed = performance.now() - start;
     const hasBegun = waited + elapsed > APPLY_STARTED;
-    const { states, markerState } = await observe(cluster, posted.marker, signal);
+    const { states, markerState } = await observe(cluster, posted.marker, options);
     log(states);
     states.filter(({ role }) => role === 'sealed').forEach(({ address }) => wereSealed.add(address));
     const missing =
@@ -66,7 +68,7 @@ export async function waitUntilRestored(
     if (missing === undefined) return settled(states, markerState === 'gone', wereSealed);
     // From then on a server that took the snapshot is silent or has other data, unless it crashed.
     if ((missing === OLD_DATA && hasBegun) || elapsed > timeout) {
-      throw unsettled(states, missing, waited + elapsed);
+      throw unsettled(states, missing, waited + elapsed, steps);
     }
     await sleep(POLL_INTERVAL, signal);
   }
@@ -115,10 +117,12 @@ function dataProblem(markerState: MarkerState | undefined, hasBegun: boolean): s
 function observe(
   cluster: ClusterAccess,
   marker: RestoreMarker | undefined,
-  signal: AbortSignal,
+  { steps, signal }: RestoreWait,
 ): Promise<{ states: ServerState[]; markerState: MarkerState | undefined }> {
   return withNodes(cluster, async (nodes) => {
-    const states = (await Promise.all(nodes.map((node) => readState(node, signal)))).map(withCommand);
+    const states = (await Promise.all(nodes.map((node) => readState(node, signal)))).map((state) =>
+      withCommand(state, steps?.needsRestart),
+    );
     const leader = nodes[states.findIndex(({ role }) => role === 'active')];
     if (marker === undefined) return { states, markerState: undefined };
     return { states, markerState: leader ? await readMarker(marker, leader, signal) : 'silent' };
@@ -126,12 +130,14 @@ function observe(
 }
 
 /** The state of a server; with the command for one that must be unsealed manually. */
-function withCommand(state: ServerState): ServerState {
-  if (state.seal?.type !== 'shamir') return state;
+function withCommand(state: ServerState, needsRestart = false): ServerState {
+  const { type, migration } = state.seal ?? {};
+  if (type !== 'shamir' && migration !== true) return state;
   const [url = ''] = state.address.split(' ');
+  const action = needsRestart && migration !== true ? 'Once it has restarted, unseal' : 'Unseal';
   return {
     ...state,
-    description: `is sealed. Unseal it with the keys of the backup: ${UNSEAL} -address=${url}`,
+    description: `is sealed. ${action} it with the keys of the backup: ${UNSEAL}${migration === true ? ' -migrate' : ''} -address=${url}`,
   };
 }
 
@@ -155,11 +161,18 @@ async function findLagging(cluster: ClusterAccess, signal: AbortSignal): Promise
   return behind && `${behind.address} is not up to date`;
 }
 
-function unsettled(states: readonly ServerState[], missing: string, elapsed: number): Failure {
+function unsettled(
+  states: readonly ServerState[],
+  missing: string,
+  elapsed: number,
+  steps: RestoreWait['steps'],
+): Failure {
   const lines = states.map(({ address, description }) => `  ${address}: ${description}`);
   const message = [`${missing} after ${formatDuration(elapsed)}`, ...lines].join('\n');
   const code = missing === OLD_DATA ? 'restore-dropped' : 'restore-unsettled';
-  return new Failure(code, message, { hint: nextStep(states, missing) });
+  return new Failure(code, message, {
+    hint: (missing === OLD_DATA ? undefined : steps?.text) ?? nextStep(states, missing),
+  });
 }
 
 /** What to do about a cluster that did not come back. */

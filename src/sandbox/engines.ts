@@ -1,6 +1,7 @@
 import * as z from 'zod';
+import { programName } from '../api/product.ts';
 import { Failure } from '../base/failure.ts';
-import type { Health, OpenBaoNode } from '../openbao/node.ts';
+import type { OpenBaoNode } from '../openbao/node.ts';
 import type { StateSummary } from '../snapshot/state.ts';
 
 /** Access to an open sandbox. */
@@ -22,11 +23,6 @@ const mountsSchema = z.object({
   data: z.record(z.string(), z.object({ uuid: z.string(), type: z.string() })),
 });
 const listSchema = z.object({ data: z.object({ keys: z.array(z.string()) }) });
-
-/** Product and version of a server, such as `OpenBao 2.6.2`. */
-export function programName(product: Health['product'] = 'openbao', version = ''): string {
-  return `${product === 'vault' ? 'Vault' : 'OpenBao'} ${version}`.trim();
-}
 
 async function readTypes(
   { node, token, signal }: SandboxAccess,

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { asFailure, Failure } from '../base/failure.ts';
-import type { OpenBaoNode } from '../openbao/node.ts';
+import type { Health, OpenBaoNode } from '../openbao/node.ts';
 import type { VerifiedArchive } from '../snapshot/archive.ts';
 import { readAuditDevices, usedAuditTables } from './audit-devices.ts';
 import { requireAnyEngine } from './engines.ts';
@@ -18,6 +18,8 @@ export interface SandboxInput {
   readonly program: string;
   /** Product and version that made the backup, for error messages. */
   readonly maker?: string | undefined;
+  /** Called with the state of the empty server, before it gets the backup. It throws if the two do not fit. */
+  readonly requireFit?: ((server: Health) => void) | undefined;
   /** An existing folder with room for five times the data. */
   readonly folder: string;
   /** Seal of the cluster that was backed up; undefined if it is a Shamir seal, or is not known. */
@@ -101,6 +103,7 @@ async function startSandbox(input: SandboxInput): Promise<Sandbox> {
   };
   const server = resources.use(await startServer(serverInput));
   const { node } = server;
+  input.requireFit?.(await node.health(signal));
   const loading = isStatic ? loadWithStaticSeal(server, input) : loadWithShamir(server, migrated, input);
   const { archive, setup, added, open } = await loading;
   if (open !== undefined) await requireAnyEngine({ node, token: open.token, signal }, archive);

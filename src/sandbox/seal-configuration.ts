@@ -10,6 +10,8 @@ export interface Seal {
   readonly plugins: readonly object[];
   /** Settings for all plugins, such as `plugin_directory`. */
   readonly pluginSettings: Readonly<Record<string, unknown>>;
+  /** Only for a disabled seal: the type of the one that the servers have migrated to. */
+  readonly replacedBy?: string;
 }
 
 const blockSchema = z.record(z.string(), z.unknown());
@@ -52,11 +54,13 @@ export interface SealChoice {
  */
 export function sealIn(configuration: unknown, choice: SealChoice = {}): Seal | undefined {
   const settings = blockSchema.safeParse(configuration).data ?? {};
-  const chosen = choose(sealsIn(configuration), choice);
+  const seals = sealsIn(configuration);
+  const chosen = choose(seals, choice);
   if (chosen === undefined || chosen.type === 'shamir') return undefined;
   return {
     type: chosen.type,
     options: chosen.options,
+    ...(chosen.isDisabled && { replacedBy: choose(seals, { override: choice.override })?.type ?? 'shamir' }),
     plugins: blocksIn(settings.plugin).flatMap(({ kms }) => (kms === undefined ? [] : [{ kms }])),
     pluginSettings: Object.fromEntries(
       Object.entries(settings).filter(([name]) => name.startsWith('plugin_')),

@@ -75,7 +75,7 @@ export const INIT_CONDITIONS = {
       SealKeyMissing: 'The backup needs its seal key: `kubectl openbao seal-key load FILE`.',
       WrongSealKey: 'The Secret has another key than the backup needs. Load the right one.',
       SourceUnusable:
-        'The store cannot be read, or its latest backup is damaged, deleted or ambiguous. The message has the cause and the fix.',
+        'The store cannot be read, or its latest backup is damaged, deleted, ambiguous, or of another product or type of seal. The message has the cause and the fix.',
       NoBackup: 'The location has never had a backup. Correct it, or set `ifNone: Initialize`.',
       VersionTooOld: 'A newer OpenBao made the backup. Raise `spec.version`.',
       SourceInUse: 'The old cluster [still makes backups](../restore.md#the-same-manifest-in-two-places).',

@@ -83,3 +83,13 @@ test('a restore without a login is refused', () => {
     'spec.tokenSecretRef is missing: the operator has no login to the external servers of OpenBaoCluster bao',
   );
 });
+
+test('servers that need a restart and a migration are told so, with the command for each', async () => {
+  const { ctx, openbao } = setUp({ 'bao-1': RESTORED });
+  openbao.seal('bao-1');
+  const restore = { ...ctx.restore, status: { sealType: 'shamir', steps: ['Restart', 'Migrate'] as const } };
+  const { userTask } = await EXTERNAL.observeFailure({ ...ctx, restore }, new Error('not back'));
+  expect(userTask).toMatch(
+    /\(1\) Restart each server.*\(2\) .*unseal keys of the backup.* bao-1 .* bao operator unseal -migrate$/,
+  );
+});

@@ -7,7 +7,9 @@ import type { OpenBaoNode } from '../../openbao/node.ts';
 import { eraseMarker, leaveMarker } from '../../openbao/restore-marker.ts';
 import { hasStandbyReads } from '../../openbao/standby-reads.ts';
 import type { ServerState } from '../../openbao/state.ts';
-import { phaseStart, type RestoreContext, type RestoreReadContext } from './context.ts';
+import { commandOf, describeSteps } from '../../snapshot/describe-fit.ts';
+import { serverSideOf } from '../../snapshot/fit.ts';
+import { phaseStart, type RestoreReadContext } from './context.ts';
 import { execIn, isReplaced, type Servers } from './members.ts';
 
 /**
@@ -15,7 +17,7 @@ import { execIn, isReplaced, type Servers } from './members.ts';
  * and a Shamir seal (OpenBao 2.4.0 and 2.6.2):
  * - After a backup of the cluster itself all servers stay unsealed. From 2.5 on, standbys keep the old policies and mounts until they
  *   restart, and then have to be unsealed.
- * - After one of another cluster all are sealed, and take only the unseal keys of that one. None has to restart.
+ * - After one of another cluster all are sealed, and take only the unseal keys of that one. With as many shares, none has to restart.
  */
 export const EXTERNAL: Servers = {
   givesLogin: false,
@@ -41,7 +43,11 @@ export const EXTERNAL: Servers = {
   },
   // The token belongs to the user, so delete only the marker.
   unmark: (ctx, marker) => atLeader(ctx, (leader) => eraseMarker(marker, leader, ctx.signal)),
-  sealKeyIds: () => Promise.resolve(undefined),
+  // The Job may reach servers that the operator does not, and asks again.
+  describe: (ctx) =>
+    atLeader(ctx, async (leader) =>
+      serverSideOf(await leader.health(ctx.signal), await leader.sealStatus(ctx.signal)),
+    ).catch(() => ({})),
   markSealKeys: () => Promise.resolve(),
   observeWhileRestoring: () => ({}),
 
@@ -58,7 +64,7 @@ export const EXTERNAL: Servers = {
     const failure = asFailure(error);
     if (failure.code === 'restore-dropped') return { failure };
     const states = await ctx.openbao.readStates().catch(() => []);
-    return { failure, userTask: unsealTask(ctx, states) ?? failure.message };
+    return { failure, userTask: stepsTask(ctx, states) ?? unsealTask(ctx, states) ?? failure.message };
   },
 };
 
@@ -73,10 +79,24 @@ async function readLogin({ operator, names, wanted, signal }: RestoreReadContext
 }
 
 async function atLeader<T>(
-  { openbao, signal }: RestoreContext,
+  { openbao, signal }: RestoreReadContext,
   work: (leader: OpenBaoNode) => Promise<T>,
 ): Promise<T> {
   return withLeader(await openbao.access(), { timeout: 0, signal }, work);
+}
+
+/** Asks for the steps of a forced restore, if unsealing is not enough. Before its restart, a server may not even report being sealed. */
+function stepsTask(ctx: RestoreReadContext, states: readonly ServerState[]): string | undefined {
+  const { steps = [], sealType } = ctx.restore.status ?? {};
+  const waiting = states.filter(({ role }) => role === 'sealed' || role === 'unknown');
+  if (!steps.includes('Restart') || waiting.length === 0) return undefined;
+  const { product } = ctx.cluster.status ?? {};
+  const lines = describeSteps(steps, { backup: { sealType }, servers: { product } });
+  const commands = steps
+    .flatMap((step) => commandOf(step, product) ?? [])
+    .flatMap((command) => waiting.map(({ address }) => commandAt(ctx, address, command)));
+  const list = lines.map((line, index) => `(${index + 1}) ${line}`).join(' ');
+  return `the data is restored, and ${waiting.length} of ${states.length} servers need these steps. ${list}${commands.length > 0 ? `. That is: ${commands.join('; ')}` : ''}`;
 }
 
 /** Asks for the unseal keys, with a command for each server. */

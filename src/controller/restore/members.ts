@@ -3,6 +3,7 @@ import { asFailure } from '../../base/failure.ts';
 import type { RestoreMarker } from '../../openbao/restore-marker.ts';
 import type { ServerState } from '../../openbao/state.ts';
 import { waitUntilRestored } from '../../openbao/wait-until-restored.ts';
+import type { ServerSide } from '../../snapshot/fit.ts';
 import { markBeforeRestore } from '../cluster/mark-seal-keys.ts';
 import { PATHS } from '../../model/server-pod.ts';
 import { readSealKeyIds } from '../model/secrets.ts';
@@ -22,8 +23,8 @@ export interface Servers {
   readonly mark: (ctx: RestoreContext) => Promise<RestoreMarker | undefined>;
   /** Undoes {@link mark}. */
   readonly unmark: (ctx: RestoreContext, marker: RestoreMarker) => Promise<void>;
-  /** IDs of the seal keys of the cluster; undefined where only OpenBao knows whether it can open a backup. */
-  readonly sealKeyIds: (ctx: RestoreReadContext) => Promise<readonly string[] | undefined>;
+  /** What decides whether a backup fits them. */
+  readonly describe: (ctx: RestoreReadContext) => Promise<ServerSide>;
   /** Records that the data may need other seal keys, before a backup replaces it. */
   readonly markSealKeys: (ctx: RestoreContext) => Promise<void>;
   /** What the running restore Job would wait for in vain. */
@@ -48,7 +49,12 @@ export const MEMBERS: Servers = {
   requireLogin: () => undefined,
   mark: ({ openbao }) => openbao.createRestoreToken(),
   unmark: ({ openbao }, { token }) => openbao.revokeToken(token),
-  sealKeyIds: readSealKeyIds,
+  describe: async (ctx) => ({
+    product: 'openbao',
+    version: ctx.cluster.status?.version,
+    sealType: ctx.spec.unseal.type,
+    sealKeyIds: await readSealKeyIds(ctx),
+  }),
   markSealKeys: (ctx) => markBeforeRestore(ctx, ctx.wanted.force),
 
   // A forced Job ends within seconds, and its sealed members probably lack the key.

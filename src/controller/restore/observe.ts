@@ -73,7 +73,7 @@ async function observePreparation(ctx: RestoreReadContext): Promise<Partial<Obse
   const job = await observeJob(ctx, 'check');
   if (job.outcome === undefined) return { due: 'check', job };
   const restores = ctx.operator.restores.list(ctx.names.namespace);
-  return { due: 'check', job, restores, sealKeyIds: await serversOf(ctx).sealKeyIds(ctx) };
+  return { due: 'check', job, restores, servers: await serversOf(ctx).describe(ctx) };
 }
 
 /** The steps between verifying the backup and replacing the data. */

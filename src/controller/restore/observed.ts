@@ -4,6 +4,7 @@ import type { Job, Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import type { Outcome } from '../../model/backup/job-outcome.ts';
 import type { Member } from '../../model/members.ts';
+import type { ServerSide } from '../../snapshot/fit.ts';
 
 /** What a Job of a restore is for; also the suffix of its name. */
 export type Purpose = 'check' | 'isolation' | 'snapshot' | 'restore';
@@ -41,8 +42,8 @@ export interface Observed {
   /** The Job that is due. */
   readonly due?: Purpose;
   readonly job?: ObservedJob;
-  /** IDs of the cluster's seal keys; undefined for an external seal. */
-  readonly sealKeyIds?: readonly string[] | undefined;
+  /** What decides whether the verified backup fits the cluster. */
+  readonly servers?: ServerSide;
   /** All restores of the namespace, once the backup is verified. */
   readonly restores?: readonly Stored<OpenBaoRestore>[];
   /** The Job that will replace the data, once it is created. */

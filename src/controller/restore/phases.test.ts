@@ -66,16 +66,20 @@ test.each<[string, Partial<Observed>]>([
   [
     'Failed: the backup needs seal key k0, but OpenBaoCluster bao uses k1. Add that key with kubectl openbao seal-key load ' +
       `FILE --add, or restore into a new cluster that has it. ${UNCHANGED}`,
-    { due: 'check', job: ended({ verified: { key: 'a.snap', sealKeyId: 'k0' } }), sealKeyIds: ['k1'] },
+    {
+      due: 'check',
+      job: ended({ verified: { key: 'a.snap', sealKeyId: 'k0' } }),
+      servers: { sealKeyIds: ['k1'] },
+    },
   ],
   [
     'Failed: the root key in the backup needs seal key k0, but OpenBaoCluster bao uses k1. Add that key as previous_key in ' +
       `spec.unseal.config first, as the manual shows under "Change the seal key". ${UNCHANGED}`,
-    { due: 'check', job: ended({ verified: TWO_KEYS }), sealKeyIds: ['k1'] },
+    { due: 'check', job: ended({ verified: TWO_KEYS }), servers: { sealKeyIds: ['k1'] } },
   ],
   [
     'Preparing: a.snap is verified',
-    { due: 'check', job: ended({ verified: TWO_KEYS }), sealKeyIds: ['k1', 'k0'] },
+    { due: 'check', job: ended({ verified: TWO_KEYS }), servers: { sealKeyIds: ['k1', 'k0'] } },
   ],
   [
     "Failed: no (snapshot-unproven). The cluster's data is unchanged. This backup is damaged: create a new OpenBaoRestore with an " +
@@ -182,9 +186,15 @@ test('a deleted restore does not wait for users any longer', () => {
 test('force does not skip the check of the root key, which OpenBao would not notice', () => {
   const { wanted } = aContext({ wanted: { force: true } });
   const seen = { wanted, due: 'check', job: ended({ verified: TWO_KEYS }) } as const;
-  expect(next('Preparing', { ...seen, sealKeyIds: ['k1'] })).toMatch(/^Failed: the root key .* k0/);
-  expect(next('Preparing', { ...seen, sealKeyIds: [] })).toMatch(/^Failed: the Secret .* is gone or empty/);
-  expect(next('Preparing', { ...seen, sealKeyIds: ['k2'] })).toBe('Preparing: a.snap is verified');
+  expect(next('Preparing', { ...seen, servers: { sealKeyIds: ['k1'] } })).toMatch(
+    /^Failed: the root key .* k0/,
+  );
+  expect(next('Preparing', { ...seen, servers: { sealKeyIds: [] } })).toMatch(
+    /^Failed: the Secret .* is gone or empty/,
+  );
+  expect(next('Preparing', { ...seen, servers: { sealKeyIds: ['k2'] } })).toBe(
+    'Preparing: a.snap is verified',
+  );
 });
 
 test('the status has fields for the failure code, and for a task of the user', () => {
@@ -199,4 +209,17 @@ test('the status has fields for the failure code, and for a task of the user', (
   expect(status.waitingForUser).toBe(true);
   const later = progressIn('Settling', { job: REPLACED });
   expect(statusAfter({ ...restore, status }, later, new Date()).waitingForUser).toBeUndefined();
+});
+
+test('a backup that does not fit fails before anything is sent, and a forced one records its steps', () => {
+  const { restore, wanted } = aContext({ status: { phase: 'Preparing' }, wanted: { force: true } });
+  const job = ended({ verified: { key: 'a.snap', product: 'openbao', sealType: 'shamir' } });
+  const into = (servers: Observed['servers'] & object) =>
+    decide({ restore, wanted, elapsed: 0, due: 'check', job, servers }).progress;
+  expect(into({ product: 'vault' })).toMatchObject({
+    phase: 'Failed',
+    failureCode: 'restore-refused',
+    message: expect.stringContaining('runs Vault'),
+  });
+  expect(into({ sealType: 'transit' })).toMatchObject({ phase: 'Preparing', steps: ['Restart', 'Migrate'] });
 });

@@ -4,8 +4,8 @@ import type { Outcome } from '../../model/backup/job-outcome.ts';
 import type { Phase } from '../../model/restores.ts';
 import { adminTokenHint } from '../openbao/admin-token.ts';
 import { whyDiscarded } from './discarded.ts';
+import { fitIn, whyUnfit } from './fit.ts';
 import type { Observed, Purpose } from './observed.ts';
-import { whyKeyIsMissing } from './seal-key.ts';
 
 /**
  * What can be done in a step:
@@ -18,6 +18,8 @@ import { whyKeyIsMissing } from './seal-key.ts';
  * - `log in`: check that the operator can log in, and repair its login if it cannot
  */
 export type Act = 'run' | 'create' | 'release' | 'permit' | 'cancel' | 'restart' | 'log in';
+
+type VerifiedBackup = Pick<RestoreStatus, 'key' | 'sealKeyId' | 'rootSealKeyId' | 'sealType' | 'steps'>;
 
 /** One row of the table: the first matching row of a phase decides. */
 interface Row {
@@ -32,7 +34,7 @@ interface Row {
     seen: Observed,
   ) => Pick<
     RestoreStatus,
-    'key' | 'sealKeyId' | 'rootSealKeyId' | 'snapshot' | 'job' | 'waitingForUser' | 'warning'
+    keyof VerifiedBackup | 'snapshot' | 'job' | 'waitingForUser' | 'warning' | 'failureCode'
   >;
 }
 
@@ -84,9 +86,16 @@ function obstacleIn({ absence, obstacle, failure }: Observed): string | undefine
 
 const blocked = (seen: Observed): boolean => obstacleIn(seen) !== undefined;
 const reportOf = ({ job }: Observed): Outcome['report'] => job?.outcome?.report;
-const verifiedBackup = (seen: Observed): Pick<RestoreStatus, 'key' | 'sealKeyId' | 'rootSealKeyId'> => {
-  const { key, sealKeyId, rootSealKeyId } = reportOf(seen)?.verified ?? {};
-  return { key, sealKeyId, rootSealKeyId };
+const verifiedBackup = (seen: Observed): VerifiedBackup => {
+  const { key, sealKeyId, rootSealKeyId, sealType } = reportOf(seen)?.verified ?? {};
+  const fit = fitIn(seen);
+  return {
+    key,
+    sealKeyId,
+    rootSealKeyId,
+    sealType,
+    steps: fit.fits && fit.steps.length > 0 ? fit.steps : undefined,
+  };
 };
 const causeOf = ({ job }: Observed): string | undefined =>
   job?.outcome?.failure && sentence(job.outcome.failure);
@@ -210,10 +219,10 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
       message: (seen) => causeOf(seen) ?? 'the report of the verification was lost',
     },
     {
-      when: (seen) => seen.due === 'check' && foreignKeyIn(seen) !== undefined,
+      when: (seen) => seen.due === 'check' && whyUnfit(seen) !== undefined,
       next: 'Failed',
-      message: (seen) => foreignKeyIn(seen) ?? '',
-      keep: verifiedBackup,
+      message: (seen) => whyUnfit(seen) ?? '',
+      keep: (seen) => ({ ...verifiedBackup(seen), failureCode: 'restore-refused' }),
     },
     {
       when: ({ due }) => due === 'check',
@@ -328,12 +337,6 @@ const warningIn = ({ restore: { status } }: Observed): string =>
 
 const noAccess = ({ restore, cluster = '' }: Observed): string =>
   `. The operator can no longer log in. ${adminTokenHint({ namespace: restore.metadata.namespace, cluster })}`;
-
-function foreignKeyIn(seen: Observed): string | undefined {
-  const { wanted, sealKeyIds, cluster = '' } = seen;
-  const verified = reportOf(seen)?.verified;
-  return whyKeyIsMissing({ verified, sealKeyIds, cluster, isForced: wanted?.force === true });
-}
 
 /** The phase of a restore that has not ended. */
 export function phaseOf({ status }: Pick<OpenBaoRestore, 'status'>): keyof typeof PHASES {

@@ -1,39 +1,7 @@
-import type { ReportedResult } from '../../api/report.ts';
 import { delaysRestores, mayNeedOldKey, type Rotation } from '../../model/seal-key-rotation.ts';
 import { retiredKeyFor, rotationIn, usableRetiredKeys } from '../../model/seal-keys.ts';
 import { readSealSecret } from '../model/secrets.ts';
 import type { RestoreReadContext } from './context.ts';
-
-/** What decides whether a cluster can open a backup. */
-interface KeyCheck {
-  readonly verified: ReportedResult['verified'];
-  /** Undefined for an external seal, where only OpenBao knows. */
-  readonly sealKeyIds: readonly string[] | undefined;
-  readonly cluster: string;
-  readonly isForced: boolean;
-}
-
-/** Why a cluster could not open the data of a backup; undefined if it can, or if that is unknown. */
-export function whyKeyIsMissing({ verified, sealKeyIds, cluster, isForced }: KeyCheck): string | undefined {
-  if (verified === undefined || sealKeyIds === undefined) return undefined;
-  if (sealKeyIds.length === 0)
-    return `the Secret with the seal key of OpenBaoCluster ${cluster} is gone or empty. Restart no member, and put the key back first`;
-  const { sealKeyId, rootSealKeyId } = verified;
-  const lacks = (key: string | undefined): key is string => key !== undefined && !sealKeyIds.includes(key);
-  const uses = `OpenBaoCluster ${cluster} uses ${sealKeyIds.join(' and ')}`;
-  if (lacks(sealKeyId)) {
-    const both = lacks(rootSealKeyId) ? ` and ${rootSealKeyId}` : '';
-    const fix =
-      'Add that key with kubectl openbao seal-key load FILE --add, or restore into a new cluster that has it';
-    return isForced ? undefined : `the backup needs seal key ${sealKeyId}${both}, but ${uses}. ${fix}`;
-  }
-  // Refused even if forced: OpenBao accepts such a backup, and members stay sealed only at their next restart.
-  if (!lacks(rootSealKeyId)) return undefined;
-  return (
-    `the root key in the backup needs seal key ${rootSealKeyId}, but ${uses}. Add that key as previous_key in spec.unseal.config ` +
-    'first, as the manual shows under "Change the seal key"'
-  );
-}
 
 /** Why a restore cannot begin because the seal key is being rotated. */
 export function rotationObstacle({ operator, cluster }: RestoreReadContext): string | undefined {

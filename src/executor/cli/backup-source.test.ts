@@ -155,14 +155,15 @@ test('time, size and seal are read from a snapshot that OpenBao saved', async ()
   const saved = readFileSync(join(import.meta.dirname, '../../snapshot/testing/openbao-2.4.0.tar.gz'));
   for (const bytes of [saved, gzipSync(saved)]) {
     const { started, ...facts } = await factsOfFile(bytes);
-    expect(facts).toMatchObject({ bytes: 16_299, product: undefined, seal: { type: 'static' } });
+    expect(facts).toMatchObject({ bytes: 16_299, product: 'openbao', seal: { type: 'static' } });
     expect(started.toISOString()).toMatch(/^2026-12-18T02:16/);
   }
 });
 
 test.each([
-  [undefined, '2.10.0', ['root-key', 'versions/2.10.0', 'versions/2.9.1']],
-  [undefined, '2.4.0', ['master', 'versions/1.14.1', 'versions/2.4.0']],
+  ['openbao', '2.10.0', ['root-key', 'versions/2.10.0', 'versions/2.9.1']],
+  [undefined, undefined, ['master']],
+  ['openbao', '2.4.0', ['master', 'versions/1.14.1', 'versions/2.4.0']],
   ['vault', '1.14.1', ['master', 'versions/1.14.1']],
   ['vault', '2.0.1', ['cluster/local/name', 'master', 'versions/2.0.1']],
 ])('the product is %s and the version %s with the entries %j', async (product, version, names) => {

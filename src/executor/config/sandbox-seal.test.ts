@@ -56,6 +56,13 @@ test('a folder is read as the server reads it: all HCL and JSON, and nothing els
 });
 
 test('a backup from before a migration gets the disabled seal', () => {
+  const replacedBy = (content: string, type: string) =>
+    open(write('server.hcl', content), type).seal?.replacedBy;
+  expect([
+    replacedBy(OLD_TRANSIT + STATIC, 'transit'),
+    replacedBy(OLD_TRANSIT, 'transit'),
+    replacedBy(OLD_TRANSIT + STATIC, 'static'),
+  ]).toEqual(['static', 'shamir', undefined]);
   for (const content of [OLD_TRANSIT + STATIC, OLD_TRANSIT]) {
     const { type, options } = open(write('server.hcl', content), 'transit').seal ?? {};
     expect({ type, options }).toEqual({ type: 'transit', options: { address: 'https://keeper:8200' } });

@@ -6,6 +6,7 @@ import { Failure, messageOf } from '../../base/failure.ts';
 import { readDocument } from '../../base/named-file.ts';
 import { joinItems, parseConfiguration, type Block } from '../../sandbox/hcl.ts';
 import { sealIn, sealsIn, type Seal } from '../../sandbox/seal-configuration.ts';
+import { fitOf } from '../../snapshot/fit.ts';
 
 const FLAG = '--seal-file';
 const FILE_URL = 'file://';
@@ -112,24 +113,13 @@ export function ambiguousFiles(seal: Seal, path: string): string[] {
     .map(({ used, other }) => `the seal uses ${used} of the working directory, not ${other}`);
 }
 
-/** Seals that record their own name in a backup. A plugin may be configured under any name. */
-const BUILT_IN = new Set([
-  'static',
-  'transit',
-  'awskms',
-  'gcpckms',
-  'azurekeyvault',
-  'alicloudkms',
-  'ocikms',
-]);
-
 /**
  * Fails early if the configuration is that of another server, before its seal is contacted.
  * @param needed type of the backup's seal
  * @throws {Failure} `config`
  */
 export function requireType({ type }: Seal, needed: string): void {
-  if (type === needed || !BUILT_IN.has(type) || !BUILT_IN.has(needed)) return;
+  if (fitOf({ sealType: needed }, { sealType: type }, { isForced: false }).fits) return;
   throw new Failure('config', `${FLAG}: has the ${type} seal, but the backup needs its ${needed} seal`, {
     hint: 'Name the configuration that the servers had when the snapshot was made.',
   });

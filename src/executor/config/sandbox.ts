@@ -2,11 +2,13 @@ import { existsSync, statfsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { SPACE_FACTOR } from '../../api/cluster/rehearsal.ts';
+import { programName } from '../../api/product.ts';
 import type { SettingName, Settings } from '../../api/settings.ts';
 import { Failure, messageOf } from '../../base/failure.ts';
 import { formatBytes } from '../../base/units.ts';
-import type { BackupFacts } from '../../snapshot/facts.ts';
-import { programName } from '../../sandbox/engines.ts';
+import type { Health } from '../../openbao/node.ts';
+import { sideOf, type BackupFacts } from '../../snapshot/facts.ts';
+import { fitOf } from '../../snapshot/fit.ts';
 import type { Seal } from '../../sandbox/seal-configuration.ts';
 import type { SandboxSettings } from '../operations/open-backup.ts';
 import { sandboxEnvironment } from './sandbox-environment.ts';
@@ -44,10 +46,25 @@ export function sandboxSettings(
   return {
     program: serverBinary ?? findProgram(env.PATH ?? '', manifest),
     maker: manifest && programName(manifest.product, manifest.openbao.version),
+    requireFit: manifest && ((server) => requireFit(manifest, server)),
     folder,
     seal,
     env: variables,
   };
+}
+
+/** A sandbox has no data to lose, so it tries whatever a restore may force. */
+function requireFit(facts: BackupFacts, { product, version }: Health): void {
+  const [backup, servers] = [sideOf(facts), { product, version }];
+  const fit = fitOf(backup, servers, { isForced: true });
+  if (fit.fits) return;
+  throw new Failure(
+    'rehearsal-failed',
+    `was made by ${programName(backup.product, backup.version)}, whose secrets engines ${programName(product, version)} does not see`,
+    {
+      hint: 'Use the product and version that made the backup: set --server-binary, or spec.backup.rehearsal.image.',
+    },
+  );
 }
 
 /** A sandbox must not fill a disk that it may share with a running OpenBao. */

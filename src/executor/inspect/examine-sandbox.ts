@@ -2,13 +2,13 @@ import { unescape } from 'node:querystring';
 import * as z from 'zod';
 import { CANARY_PATH, readCanary } from '../../api/canary.ts';
 import { DEVICE_SEAL } from '../../api/cluster/rehearsal.ts';
+import { programName } from '../../api/product.ts';
 import type { ReportedRehearsal } from '../../api/report.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
 import { hideSecretValue } from '../../openbao/refusal.ts';
 import type { Sandbox } from '../../sandbox/sandbox.ts';
 import {
   enginesMissing,
-  programName,
   readMountedEngines,
   type SandboxAccess,
   type MountedEngines,

@@ -1,11 +1,12 @@
 import * as z from 'zod';
 import { parseJson } from '../../base/json.ts';
 import { readBeginning } from '../../sandbox/core-entries.ts';
-import type { SnapshotFacts } from '../../snapshot/facts.ts';
+import { manifestIn, sideOf, type BackupFacts, type SnapshotFacts } from '../../snapshot/facts.ts';
+import type { BackupSide } from '../../snapshot/fit.ts';
 import { bytesField } from '../../snapshot/protobuf.ts';
 import { sealKeyId } from '../../snapshot/seal.ts';
 import { entryAt } from '../../snapshot/state.ts';
-import { peek } from '../repository/snapshot-reader.ts';
+import { peek, type SnapshotReader } from '../repository/snapshot-reader.ts';
 
 /** Each version that has run the cluster left an entry with its name here. */
 const VERSIONS = 'core/versions/';
@@ -21,7 +22,11 @@ const VALUE_FIELD = 2;
 /** Where a tar header has the time of its file, in octal seconds. */
 const TAR_TIME = [136, 147] as const;
 
-const sealSchema = z.object({ type: z.string().regex(/^[\w-]{1,40}$/) });
+const sealSchema = z.object({
+  type: z.string().regex(/^[\w-]{1,40}$/),
+  secret_shares: z.int().optional().catch(undefined),
+  secret_threshold: z.int().optional().catch(undefined),
+});
 
 /**
  * Reads from the beginning of a snapshot what a manifest would have: time, size, product, version and type of seal. No key is
@@ -38,23 +43,62 @@ export async function readSnapshotFacts(key: string, source: AsyncIterable<Buffe
     .flatMap((name) => /^core\/versions\/(\d+\.\d+\.\d+)/.exec(name)?.[1] ?? [])
     .sort((one, other) => one.localeCompare(other, 'en', { numeric: true }))
     .at(-1);
-  const isVault = !values.has(OF_OPENBAO) && (values.has(OF_VAULT) || /^1\./.test(version ?? ''));
   const time = new Date((parseInt(head.toString('latin1', ...TAR_TIME), 8) || 0) * 1_000);
   return {
     key,
     bytes: stateBytes,
-    product: isVault ? 'vault' : undefined,
+    product: productOf(values, version),
     openbao: { version },
-    seal: sealIn(values),
+    ...sealIn(values),
     started: time,
     finished: time,
   };
 }
 
-function sealIn(values: ReadonlyMap<string, Buffer>): SnapshotFacts['seal'] {
+/**
+ * What decides whether a backup fits some servers. The snapshot is asked for what its manifest lacks: the shares of a Shamir seal, and
+ * the product if an early release has written it.
+ * @throws {Failure} as {@link readSnapshotFacts}
+ */
+export async function readBackupSide(
+  facts: BackupFacts,
+  reader: SnapshotReader,
+  signal: AbortSignal,
+): Promise<BackupSide> {
+  const side = sideOf(facts);
+  if (manifestIn(facts) === undefined || (facts.product !== undefined && facts.seal.type !== 'shamir'))
+    return side;
+  const { product, sealType, shares } = sideOf(
+    await readSnapshotFacts(facts.key, await reader.read(facts.key, signal)),
+  );
+  // Data that OpenBao has taken over may still look like Vault's, so only the absence of such signs counts.
+  return {
+    ...side,
+    product: side.product ?? (product === 'openbao' ? product : undefined),
+    sealType: sealType ?? side.sealType,
+    shares,
+  };
+}
+
+/** Undefined without any sign, as in a snapshot of Vault before 1.9. */
+function productOf(
+  values: ReadonlyMap<string, Buffer>,
+  version: string | undefined,
+): SnapshotFacts['product'] {
+  if (values.has(OF_OPENBAO)) return 'openbao';
+  if (values.has(OF_VAULT)) return 'vault';
+  if (version === undefined) return undefined;
+  return version.startsWith('1.') ? 'vault' : 'openbao';
+}
+
+function sealIn(values: ReadonlyMap<string, Buffer>): Pick<SnapshotFacts, 'seal' | 'shares'> {
   const seal = sealSchema.safeParse(parseJson(values.get(SEAL)?.toString() ?? '')).data;
   const rootKeyId = sealKeyId(values.get(SEALED_ROOT_KEY) ?? Buffer.alloc(0));
-  return { type: seal?.type ?? 'unknown', ...(rootKeyId !== undefined && { rootKeyId }) };
+  const { type = 'unknown', secret_shares: count, secret_threshold: threshold } = seal ?? {};
+  return {
+    seal: { type, ...(rootKeyId !== undefined && { rootKeyId }) },
+    ...(type === 'shamir' && count && threshold ? { shares: `${threshold}/${count}` } : {}),
+  };
 }
 
 function decodeEntry(bytes: Buffer): [key: string, value: Buffer][] {

@@ -8,7 +8,7 @@ import type { SnapshotReader } from '../repository/snapshot-reader.ts';
 /** The part of a sandbox's input that comes from the settings. */
 export type SandboxSettings = Pick<
   SandboxInput,
-  'program' | 'maker' | 'folder' | 'seal' | 'env' | 'containerCommand'
+  'program' | 'maker' | 'requireFit' | 'folder' | 'seal' | 'env' | 'containerCommand'
 >;
 
 /** A backup to open, which need not have a manifest. */

@@ -1,8 +1,9 @@
+import { programName } from '../../api/product.ts';
 import type { ReportedRehearsal } from '../../api/report.ts';
 import { asFailure, Failure, sentence, withoutStop } from '../../base/failure.ts';
 import { openSandbox, type Sandbox } from '../../sandbox/sandbox.ts';
-import { programName } from '../../sandbox/engines.ts';
-import { requireFacts, type BackupFacts } from '../../snapshot/facts.ts';
+import { requireFacts, sideOf, type BackupFacts } from '../../snapshot/facts.ts';
+import { fitOf } from '../../snapshot/fit.ts';
 import { requireChecksumKey } from '../inspect/checksum-key.ts';
 import { examineSandbox } from '../inspect/examine-sandbox.ts';
 import { isDamage } from '../repository/object-faults.ts';
@@ -102,6 +103,7 @@ async function tryBackup(input: RehearsalInput, manifest: BackupFacts): Promise<
       ...found,
       ...(await examineSandbox(sandbox, { manifest, program, secret, namespace, signal })),
     };
+    found = withMigration(found, manifest, settings);
   } catch (error) {
     signal.throwIfAborted();
     failure = withKey(key, asFailure(error));
@@ -112,6 +114,18 @@ async function tryBackup(input: RehearsalInput, manifest: BackupFacts): Promise<
   const finished = input.now().toISOString();
   const why = failure === undefined ? {} : { why: failure.message };
   return { rehearsal: { key, made, finished, level, seconds, ...why, ...found }, failure };
+}
+
+/** A sandbox opens a backup with a disabled seal. The servers that have this configuration refuse it. */
+function withMigration(
+  found: Partial<ReportedRehearsal>,
+  manifest: BackupFacts,
+  { seal }: SandboxSettings,
+): Partial<ReportedRehearsal> {
+  const servers = { sealType: seal?.replacedBy };
+  if (fitOf(sideOf(manifest), servers, { isForced: false }).fits) return found;
+  const gap = `the servers' ${servers.sealType ?? ''} seal: keep the disabled ${manifest.seal.type} seal, with which a restore needs --force and a migration`;
+  return { ...found, notTried: [gap, ...(found.notTried ?? [])] };
 }
 
 async function* counted(

@@ -1,3 +1,4 @@
+import type { RestoreStep } from '../../api/restore.ts';
 import { formatBytes, formatDuration } from '../../base/units.ts';
 import type { VerifiedArchive } from '../../snapshot/archive.ts';
 import type { BackupFacts } from '../../snapshot/facts.ts';
@@ -14,6 +15,8 @@ export interface RestoreTarget {
 /** A restore that is ready to be sent: the backup is verified, and the server may take it. */
 export interface RestorePlan {
   readonly target: RestoreTarget;
+  /** What a person has to do on each server afterwards, and the same in words. */
+  readonly steps: { readonly kinds: readonly RestoreStep[]; readonly lines: readonly string[] };
   readonly backup: SelectedBackup;
   /** Stands in for a missing manifest. */
   readonly facts?: BackupFacts | undefined;
@@ -27,7 +30,7 @@ export interface RestorePlan {
  * @param undo how to get the current data back
  */
 export function describePlan(
-  { target, backup, facts, archive }: RestorePlan,
+  { target, steps, backup, facts, archive }: RestorePlan,
   undo: string,
   now: Date,
 ): string {
@@ -44,6 +47,7 @@ export function describePlan(
     ...(manifest?.source === undefined ? [] : [`        read from ${manifest.source.address}`]),
     `Lost    ${lossOf(target, backup)}`,
     `Undo    ${undo}`,
+    ...steps.lines.map((line, index) => `${index === 0 ? 'Then' : '    '}    ${index + 1}. ${line}`),
   ].join('\n');
 }
 

@@ -1,7 +1,7 @@
 import { expect, jest, test } from '@jest/globals';
 import { asFailure, sentence, type Failure } from '../../base/failure.ts';
 import { ReplayServer } from '../../openbao/testing/replay-server.ts';
-import type { BackupManifest } from '../../snapshot/manifest.ts';
+import type { BackupSide } from '../../snapshot/fit.ts';
 import { repositoryIn, storeWith } from '../testing/backups.ts';
 import { planRestore } from './restore.ts';
 
@@ -11,7 +11,8 @@ const RAFT = { ha_enabled: true, is_self: true, raft_applied_index: 7 };
 async function restoreInto(
   version: string,
   leader: object,
-  manifest: object = { openbao: { version: '2.6.2' } },
+  side: BackupSide = { product: 'openbao', version: '2.6.2' },
+  force = false,
 ): Promise<{ readonly failure: Failure; readonly wasRead: boolean }> {
   const responses: Record<string, object> = {
     'sys/health': { initialized: true, version },
@@ -25,8 +26,9 @@ async function restoreInto(
     cluster: { addresses: [server.address], timeout: 5_000 },
     credentials: () => ({ kind: 'token', token: 's.token' }),
     repository: repositoryIn(store),
-    backup: { key: 'backup', manifest: manifest as BackupManifest },
-    force: false,
+    backup: { key: 'backup' },
+    side,
+    force,
     timeout: 0,
     log: () => undefined,
     progress: () => undefined,
@@ -57,14 +59,21 @@ test.each([
 });
 
 test('a backup of a Vault goes into an OpenBao only by force', async () => {
-  const manifest = { openbao: { version: '1.14.8' }, product: 'vault' };
-  const { failure, wasRead } = await restoreInto('2.6.2', RAFT, manifest);
+  const { failure, wasRead } = await restoreInto('2.6.2', RAFT, { product: 'vault', version: '1.14.8' });
   expect(sentence(failure)).toMatch(/made by Vault 1\.14\.8, but the cluster runs OpenBao .*--force/);
   expect(wasRead).toBe(false);
 });
 
-test('the version of a Vault is not compared with that of an OpenBao', async () => {
-  const { failure, wasRead } = await restoreInto('1.14.8', RAFT);
+test.each([false, true])('a backup of OpenBao never goes into a Vault; forced: %s', async (force) => {
+  const { failure, wasRead } = await restoreInto('1.14.8', RAFT, undefined, force);
+  expect(sentence(failure)).toMatch(
+    /made by OpenBao 2\.6\.2, but the cluster runs Vault.*\(restore-refused\)/,
+  );
+  expect(wasRead).toBe(false);
+});
+
+test('the version of a Vault is not compared with that of an unknown product', async () => {
+  const { failure, wasRead } = await restoreInto('1.14.8', RAFT, { version: '2.6.2' });
   expect(failure.message).toContain('the store is down');
   expect(wasRead).toBe(true);
 });

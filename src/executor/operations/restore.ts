@@ -1,10 +1,9 @@
 import { Failure } from '../../base/failure.ts';
 import { retry } from '../../base/time.ts';
 import { formatBytes, formatDuration } from '../../base/units.ts';
-import { isOlder, minorOf } from '../../base/version.ts';
 import { findLeader } from '../../openbao/leader.ts';
 import { login, type Credentials } from '../../openbao/login.ts';
-import type { ClusterAccess, Health, OpenBaoNode } from '../../openbao/node.ts';
+import type { ClusterAccess, OpenBaoNode } from '../../openbao/node.ts';
 import {
   checkRestorePolicy,
   DEFAULT_READ_TIMEOUT,
@@ -13,7 +12,9 @@ import {
   type PostedSnapshot,
 } from '../../openbao/restore.ts';
 import { waitUntilRestored, type RestoredCluster } from '../../openbao/wait-until-restored.ts';
+import { describeMisfit, describeSteps } from '../../snapshot/describe-fit.ts';
 import type { BackupFacts } from '../../snapshot/facts.ts';
+import { fitOf, serverSideOf, type BackupSide } from '../../snapshot/fit.ts';
 import { requireDescribed } from '../../snapshot/manifest.ts';
 import { verifiedBytes } from '../../snapshot/verified-bytes.ts';
 import type { SelectedBackup } from '../repository/select.ts';
@@ -28,7 +29,9 @@ export interface RestoreInput {
   readonly backup: SelectedBackup;
   /** Stands in for a missing manifest. */
   readonly facts?: BackupFacts;
-  /** Restore even if the snapshot was taken under another seal key. */
+  /** What decides whether it fits the servers. */
+  readonly side: BackupSide;
+  /** Restore even if it does not fit, as far as that can be waived. */
   readonly force: boolean;
   /** Milliseconds to wait for the cluster to come back. */
   readonly timeout: number;
@@ -47,7 +50,7 @@ export interface RestoreInput {
 export async function planRestore(input: RestoreInput): Promise<RestorePlan> {
   const { repository, backup, signal, log } = input;
   // Verifying a large backup takes minutes, so check the server first.
-  const { leader, target } = await findTarget(input);
+  const { leader, target, steps } = await findTarget(input);
   leader.close();
   log(`verifying ${backup.key}`);
   const began = performance.now();
@@ -55,7 +58,7 @@ export async function planRestore(input: RestoreInput): Promise<RestorePlan> {
   const archive = await repository.verify(backup.key, { progress, signal });
   const readingTook = performance.now() - began;
   if (backup.manifest !== undefined) requireDescribed(backup.manifest, archive);
-  return { target, backup, facts: input.facts, archive, readingTook };
+  return { target, steps, backup, facts: input.facts, archive, readingTook };
 }
 
 /**
@@ -109,7 +112,7 @@ async function replaceData(input: RestoreInput, plan: RestorePlan): Promise<Rest
       log(`sending ${formatBytes(archive.bytes)} to ${leader.address}`);
       const chunks = await repository.read(backup.key, signal, { borrowed: true });
       const snapshot = { bytes: archive.bytes, chunks: verifiedBytes(chunks, archive, backup.key) };
-      const sealType = (backup.manifest ?? input.facts)?.seal.type;
+      const { sealType } = input.side;
       posted = await postSnapshot(leader, session.token, snapshot, { force: input.force, sealType, signal });
     } catch (error) {
       await session.end();
@@ -120,10 +123,20 @@ async function replaceData(input: RestoreInput, plan: RestorePlan): Promise<Rest
     leader.close();
   }
   const wait = (): Promise<RestoredCluster> => {
+    const { kinds, lines } = plan.steps;
+    const steps =
+      lines.length === 0 ? undefined : { text: listSteps(lines), needsRestart: kinds.includes('Restart') };
+    if (steps !== undefined) log(`warning: ${steps.text}`);
     log('waiting for every server to be unsealed and to have the data');
-    return waitUntilRestored(input.cluster, posted, { timeout: input.timeout, progress: log, signal });
+    return waitUntilRestored(input.cluster, posted, { timeout: input.timeout, progress: log, steps, signal });
   };
   return input.onAccepted?.(wait) ?? wait();
+}
+
+function listSteps(lines: readonly string[]): string {
+  return ['The servers need these steps:', ...lines.map((line, index) => `  ${index + 1}. ${line}`)].join(
+    '\n',
+  );
 }
 
 /** Minutes may have passed since the server was shown to the user. */
@@ -139,15 +152,18 @@ function requireSameCluster(planned: RestoreTarget, found: RestoreTarget): void 
 /** The active server, if it may take the backup. Close it when done. */
 async function findTarget(
   input: RestoreInput,
-): Promise<{ readonly leader: OpenBaoNode; readonly target: RestoreTarget }> {
+): Promise<{ readonly leader: OpenBaoNode } & Pick<RestorePlan, 'target' | 'steps'>> {
   const leader = await findLeaderWithRetries(input);
   try {
-    const health = await leader.health(input.signal);
-    if (!input.force) requireNewEnough(health, input.backup.key, input.backup.manifest ?? input.facts);
-    return {
-      leader,
-      target: { address: leader.address, version: health.version, clusterId: health.clusterId },
-    };
+    const servers = serverSideOf(await leader.health(input.signal), await leader.sealStatus(input.signal));
+    const subject = { backup: input.side, servers, force: '--force' };
+    const fit = fitOf(input.side, servers, { isForced: input.force });
+    if (!fit.fits) {
+      const { message, hint } = describeMisfit(fit.reason, subject);
+      throw new Failure('restore-refused', `${input.backup.key}: ${message}`, { hint });
+    }
+    const target = { address: leader.address, version: servers.version ?? '', clusterId: servers.clusterId };
+    return { leader, target, steps: { kinds: fit.steps, lines: describeSteps(fit.steps, subject) } };
   } catch (error) {
     leader.close();
     throw error;
@@ -163,35 +179,6 @@ function findLeaderWithRetries({ cluster, signal }: RestoreInput): Promise<OpenB
       error instanceof Failure && ['server-unreachable', 'no-leader'].includes(error.code),
     signal,
   });
-}
-
-/** Data that a newer OpenBao has written may not be understood by an older one, and nothing in the server prevents it. */
-function requireNewEnough(
-  { version, product }: Health,
-  key: string,
-  manifest: BackupFacts | undefined,
-): void {
-  const made = manifest?.openbao.version;
-  const maker = manifest?.product ?? 'openbao';
-  if (maker === 'vault' && product === 'openbao') {
-    throw new Failure(
-      'restore-refused',
-      `${key}: was made by Vault ${made ?? ''}, but the cluster runs OpenBao`,
-      {
-        hint: 'OpenBao was forked from Vault 1.14 and may not understand the data of later versions. Try it on a new server first, with --force.',
-      },
-    );
-  }
-  // The versions of OpenBao and Vault are not comparable.
-  if (product !== maker) return;
-  if (!isOlder(minorOf(version), minorOf(made))) return;
-  throw new Failure(
-    'restore-refused',
-    `${key}: was made by OpenBao ${made ?? ''}, but the cluster runs ${version}`,
-    {
-      hint: 'Upgrade the servers first, or restore it anyway with --force.',
-    },
-  );
 }
 
 /** Warns if the upload is likely to exceed the server's timeout. */

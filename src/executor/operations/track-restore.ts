@@ -44,7 +44,7 @@ export function restoreAndRecord(
       const failure = asFailure(input.signal.aborted ? input.signal.reason : error);
       if (failure.code !== 'restore-dropped') {
         warn(pending);
-        throw withUndo(failure, tracking.undo, pending);
+        throw withUndo(failure, tracking.undo, pending, plan);
       }
       await withdraw(tracking.repository, pending);
       throw failure;
@@ -55,7 +55,7 @@ export function restoreAndRecord(
     return restored;
   };
   return restoreBackup({ ...input, onAccepted }, plan).catch((error: unknown) => {
-    throw mayBeApplied(error) ? withPossibleUndo(error, tracking.undo) : error;
+    throw mayBeApplied(error) ? withPossibleUndo(error, tracking.undo, plan) : error;
   });
 }
 

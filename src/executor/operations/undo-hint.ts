@@ -1,5 +1,9 @@
 import { Failure } from '../../base/failure.ts';
+import { backupName } from '../../snapshot/acceptance.ts';
 import type { Recorded } from './record-restore.ts';
+import type { RestorePlan } from './restore-plan.ts';
+
+type Restored = Pick<RestorePlan, 'backup' | 'steps'>;
 
 const IF_SEALED =
   'The undo needs unsealed servers. If they cannot be unsealed, initialize empty servers with the previous seal key, and restore there.';
@@ -8,18 +12,35 @@ const IF_SEALED =
  * Adds how to undo a restore that OpenBao has accepted.
  * @param command restores the pre-restore backup of this run, if it made one
  */
-export function withUndo(failure: Failure, command: string | undefined, recorded: Recorded): Failure {
-  const replaced = `OpenBao has accepted the snapshot, so its data is replaced. ${howToUndo(command, recorded)}`;
+export function withUndo(
+  failure: Failure,
+  command: string | undefined,
+  recorded: Recorded,
+  { backup, steps }: Restored,
+): Failure {
+  const replaced = `OpenBao has accepted the snapshot, so its data is replaced. ${howToUndo(command, recorded, backup.key)}`;
+  // Sealed servers are expected then, and the steps say how they are unsealed.
+  if (steps.kinds.length > 0) return withHint(failure, replaced, '\n');
   return withHint(failure, /\bsealed\b/.test(failure.message) ? `${replaced}\n${IF_SEALED}` : replaced);
 }
 
 /** Adds how to undo a restore that OpenBao may have accepted. */
-export function withPossibleUndo(failure: Failure, command: string | undefined): Failure {
-  return withHint(failure, howToUndo(command, {}));
+export function withPossibleUndo(
+  failure: Failure,
+  command: string | undefined,
+  { backup }: Restored,
+): Failure {
+  return withHint(failure, howToUndo(command, {}, backup.key));
 }
 
-function howToUndo(command: string | undefined, { key, isStale, isUnrelated }: Recorded): string {
+function howToUndo(
+  command: string | undefined,
+  { key, isStale, isUnrelated }: Recorded,
+  restored: string,
+): string {
   if (command !== undefined) return `To undo: ${command}`;
+  if (key !== undefined && backupName(key) === backupName(restored))
+    return 'The replaced data was not backed up: the last backup is the one that was restored.';
   if (key === undefined || isUnrelated === true)
     return 'To undo: restore the last backup from before this restore';
   return isStale === true
@@ -27,7 +48,7 @@ function howToUndo(command: string | undefined, { key, isStale, isUnrelated }: R
     : `To undo: restore ${key}`;
 }
 
-function withHint(failure: Failure, more: string): Failure {
-  const hint = failure.hint === undefined ? more : `${failure.hint} ${more}`;
+function withHint(failure: Failure, more: string, separator = ' '): Failure {
+  const hint = failure.hint === undefined ? more : `${failure.hint}${separator}${more}`;
   return new Failure(failure.code, failure.message, { hint, cause: failure });
 }

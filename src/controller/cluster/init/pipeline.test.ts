@@ -102,6 +102,16 @@ describe('INIT-1: a new cluster waits, and continues by itself', () => {
     expect(reason(kube)).toBe('Restoring');
   });
 
+  test.each([
+    [{ product: 'vault' }, 'was made by Vault'],
+    [
+      { sealType: 'shamir', sealKeyId: undefined },
+      'needs the shamir seal, but the servers have the static seal',
+    ],
+  ])('with a backup of %j, and starts no member', async (facts, cause) => {
+    expectWaiting(await searched({ verified: { ...BACKUP, ...facts } }), 'SourceUnusable', cause);
+  });
+
   test('for a version that can read the backup', async () => {
     const newer = { verified: { ...BACKUP, openbaoVersion: '2.7.1' } };
     const kube = await searched(newer, { version: '2.6.2' });

@@ -1,13 +1,14 @@
 import { choiceAnnotation, type INIT_CONDITIONS } from '../../../api/cluster/init-from.ts';
 import { sentence, withoutStop } from '../../../base/failure.ts';
 import { shellWord } from '../../../base/shell.ts';
-import { isOlder, minorOf } from '../../../base/version.ts';
 import type { Secret } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
 import { problemOf } from '../../../model/backup/job-outcome.ts';
 import { versionOf } from '../../../model/image-version.ts';
 import { LOADED, type SealKeys } from '../../../model/seal-keys.ts';
 import { backupName } from '../../../snapshot/acceptance.ts';
+import { describeMisfit } from '../../../snapshot/describe-fit.ts';
+import { fitOf } from '../../../snapshot/fit.ts';
 import { storageHint } from '../../manifests/network-policies.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { wantedImage } from '../../model/settings.ts';
@@ -51,8 +52,7 @@ export function verdictOf(ctx: ReadContext, searches: readonly Search[], keys: S
       ];
   const doubt = doubts.find((each) => each !== undefined);
   if (doubt !== undefined) return doubt;
-  const obstacle =
-    keyObstacle(ctx, backup, keys) ?? versionObstacle(ctx, backup) ?? useObstacle(ctx, first, backup);
+  const obstacle = fitObstacle(ctx, backup, keys) ?? useObstacle(ctx, first, backup);
   const message = `starting the first member for ${backup.key}`;
   return { reason: 'Restoring', message, ...obstacle, backup, unchecked: uncheckedAmong(ctx, relevant) };
 }
@@ -241,24 +241,38 @@ function withoutBackup(ctx: ReadContext, first: Search, others: readonly Search[
   return { reason: 'NoBackup', message: `${none}. ${fix}` };
 }
 
-function keyObstacle(ctx: ReadContext, backup: FoundBackup, keys: SealKeys): Verdict | undefined {
-  if (keys.state === 'elsewhere') return undefined;
-  if (keys.state === 'missing') return missingKey(ctx, backup);
-  const lacking = neededKeys(backup).filter((id) => !keys.ids.includes(id));
-  if (lacking.length === 0) return undefined;
-  const message =
-    `${backup.key} needs seal key ${lacking.join(' and ')}, but Secret ${ctx.names.unsealKey} has ${keys.ids.join(' and ')}. ` +
-    loadHint(ctx.names);
+/** The wait while the backup does not fit the members that the spec describes. `initFrom` forces nothing. */
+function fitObstacle(ctx: ReadContext, found: FoundBackup, keys: SealKeys): Verdict | undefined {
+  if (keys.state === 'missing') return missingKey(ctx, found);
+  const { operator, names, spec } = ctx;
+  const sealKeyIds = keys.state === 'elsewhere' ? undefined : keys.ids;
+  const version = versionOf(wantedImage(spec, operator.settings));
+  const servers = { product: 'openbao', version, sealType: spec.unseal.type, sealKeyIds } as const;
+  const backup = { ...found, version: found.openbaoVersion };
+  const fit = fitOf(backup, servers, { isForced: false });
+  if (fit.fits) return undefined;
+  if (fit.reason === 'NewerVersion') return versionObstacle(ctx, found, version);
+  if (fit.reason === 'SealKeyMissing' || fit.reason === 'RootKeyMissing')
+    return wrongKey(names, found, sealKeyIds);
+  const { message } = describeMisfit(fit.reason, { backup, servers, force: '' });
+  const fix =
+    'Correct the spec. Or remove spec.initFrom, and restore it with an OpenBaoRestore that has force: true';
+  return { reason: 'SourceUnusable', message: `${found.key} ${message}. ${fix}` };
+}
+
+function wrongKey(names: ReadContext['names'], backup: FoundBackup, ids: readonly string[] = []): Verdict {
+  const lacking = neededKeys(backup).filter((id) => !ids.includes(id));
+  const message = `${backup.key} needs seal key ${lacking.join(' and ')}, but Secret ${names.unsealKey} has ${ids.join(' and ')}. ${loadHint(names)}`;
   return { reason: 'WrongSealKey', message };
 }
 
-/** The executor applies the same rule when it restores. */
-function versionObstacle({ operator, spec }: ReadContext, backup: FoundBackup): Verdict | undefined {
-  const version = versionOf(wantedImage(spec, operator.settings));
-  const { key, openbaoVersion: made = '' } = backup;
-  if (!isOlder(minorOf(version), minorOf(made))) return undefined;
+function versionObstacle(
+  { spec }: ReadContext,
+  { key, openbaoVersion: made = '' }: FoundBackup,
+  version = '',
+): Verdict {
   const field = spec.image === undefined ? 'spec.version' : 'spec.image';
-  const message = `${key} was made by OpenBao ${made}, but ${field} has ${version ?? ''}. Raise it to ${made} or later`;
+  const message = `${key} was made by OpenBao ${made}, but ${field} has ${version}. Raise it to ${made} or later`;
   return { reason: 'VersionTooOld', message };
 }
 

@@ -9,6 +9,7 @@ import { openRepository } from '../../config/repository.ts';
 import { loginCredentials } from '../../config/server-login.ts';
 import { clusterAccess } from '../../config/server.ts';
 import { missingSetting } from '../../config/settings.ts';
+import { readBackupSide } from '../../inspect/snapshot-facts.ts';
 import { makeBackup } from '../../operations/backup.ts';
 import type { Repository } from '../../repository/repository.ts';
 import { BACKUP_ARGUMENT, BEFORE, LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
@@ -52,7 +53,7 @@ export const restoreCommand: Command = {
     {
       flags: '--force',
       description:
-        'skip the checks of seal key and version; needed for a backup of a different cluster with a Shamir seal',
+        'skip the checks of seal and version, as a backup of a different cluster with a Shamir seal needs; one of OpenBao never goes into Vault',
     },
     WITHOUT_MANIFEST,
     {
@@ -89,6 +90,7 @@ export const restoreCommand: Command = {
         repository,
         backup,
         facts,
+        side: await readBackupSide(facts, repository, signal),
         force,
         timeout,
         log,
@@ -154,12 +156,12 @@ async function dryRun(input: CommandInput, restore: RestoreInput, plan: RestoreP
   const { backup, archive, target } = plan;
   const verified = { key: backup.key, sealKeyId: archive.sealKeyId, rootSealKeyId: rootSealKeyOf(archive) };
   return {
-    data: { dryRun: true, verified, target },
+    data: { dryRun: true, verified, target, steps: plan.steps.kinds },
     text: [
       describePlan(plan, undoOf(input), input.now()),
       ...warningsOf(plan, restore),
       '',
-      'Dry run: nothing was restored. OpenBao checks the seal key only when it gets the backup.',
+      'Dry run: nothing was restored. The backup fits the servers, as far as they tell: OpenBao checks the seal key only when it gets the backup.',
     ].join('\n'),
   };
 }

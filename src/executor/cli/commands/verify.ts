@@ -1,6 +1,7 @@
 import { formatBytes } from '../../../base/units.ts';
 import { requireDescribed } from '../../../snapshot/manifest.ts';
 import { BACKUP_ARGUMENT, BEFORE, LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
+import { factsOf } from '../backup-source.ts';
 import {
   LOCATION_SETTINGS,
   STORE_SETTINGS,
@@ -8,6 +9,7 @@ import {
   type CommandInput,
   type CommandResult,
 } from '../command.ts';
+import { readBackupSide } from '../../inspect/snapshot-facts.ts';
 import { rootKeyWarning, rootSealKeyOf } from '../../operations/root-key.ts';
 import { verifyStored } from '../../operations/verify-stored.ts';
 import { reportingUnused } from '../unused-location.ts';
@@ -39,7 +41,9 @@ export const verifyCommand: Command = {
 };
 
 function verifyOne(input: CommandInput): Promise<CommandResult> {
-  return withBackup(input, async ({ key, manifest, discarded }, reader, { repository }) => {
+  return withBackup(input, async (backup, reader, source) => {
+    const { key, manifest, discarded } = backup;
+    const { repository } = source;
     const isStored = manifest !== undefined && reader === repository;
     const archive = isStored
       ? await verifyStored(repository, manifest, input)
@@ -48,9 +52,15 @@ function verifyOne(input: CommandInput): Promise<CommandResult> {
     const { bytes, sha256, raft, sealKeyId } = archive;
     const warning = rootKeyWarning(archive);
     const rootSealKeyId = rootSealKeyOf(archive);
-    const made = manifest && {
-      started: manifest.started.toISOString(),
-      openbaoVersion: manifest.openbao.version,
+    const { version, ...side } = await readBackupSide(
+      await factsOf(source, backup, input.signal),
+      reader,
+      input.signal,
+    );
+    const made = {
+      started: manifest?.started.toISOString(),
+      openbaoVersion: version,
+      ...side,
       ...(discarded && { discarded }),
     };
     return {

@@ -1,0 +1,46 @@
+import { describeMisfit } from '../../snapshot/describe-fit.ts';
+import { fitOf, type BackupSide, type Fit, type Misfit } from '../../snapshot/fit.ts';
+import type { Observed } from './observed.ts';
+
+function backupIn({ job }: Observed): BackupSide {
+  const verified = job?.outcome?.report?.verified;
+  return { ...verified, version: verified?.openbaoVersion };
+}
+
+/** Whether the verified backup fits the cluster. */
+export function fitIn(seen: Observed): Fit {
+  return fitOf(backupIn(seen), seen.servers ?? {}, { isForced: seen.wanted?.force === true });
+}
+
+/** Why the cluster could not serve the data of the verified backup; undefined if it can, or if that is unknown. */
+export function whyUnfit(seen: Observed): string | undefined {
+  const { servers = {}, cluster = '' } = seen;
+  if (servers.sealKeyIds?.length === 0)
+    return `the Secret with the seal key of OpenBaoCluster ${cluster} is gone or empty. Restart no member, and put the key back first`;
+  const fit = fitIn(seen);
+  if (fit.fits) return undefined;
+  const { message, hint } = describeMisfit(fit.reason, {
+    backup: backupIn(seen),
+    servers,
+    force: 'force: true',
+  });
+  return whyKeyIsMissing(fit.reason, seen) ?? `the backup ${message}. ${hint}`;
+}
+
+/** The operator knows where the keys of its members are. */
+function whyKeyIsMissing(reason: Misfit, seen: Observed): string | undefined {
+  const { servers: { sealKeyIds = [] } = {}, cluster = '' } = seen;
+  const { sealKeyId = '', rootSealKeyId = '' } = backupIn(seen);
+  const uses = `OpenBaoCluster ${cluster} uses ${sealKeyIds.join(' and ')}`;
+  if (reason === 'RootKeyMissing') {
+    return (
+      `the root key in the backup needs seal key ${rootSealKeyId}, but ${uses}. Add that key as previous_key in spec.unseal.config ` +
+      'first, as the manual shows under "Change the seal key"'
+    );
+  }
+  if (reason !== 'SealKeyMissing') return undefined;
+  const lacking = [sealKeyId, rootSealKeyId]
+    .filter((id) => id !== '' && !sealKeyIds.includes(id))
+    .join(' and ');
+  return `the backup needs seal key ${lacking}, but ${uses}. Add that key with kubectl openbao seal-key load FILE --add, or restore into a new cluster that has it`;
+}

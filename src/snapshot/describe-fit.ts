@@ -1,0 +1,80 @@
+import { programName, type Product } from '../api/product.ts';
+import type { RestoreStep } from '../api/restore.ts';
+import type { BackupSide, Misfit, ServerSide } from './fit.ts';
+
+/** The two sides of a restore, and how its user writes that it is forced. */
+export interface FitSubject {
+  readonly backup: BackupSide;
+  readonly servers: ServerSide;
+  /** Such as `--force`. */
+  readonly force: string;
+}
+
+/** Why a backup does not fit, as a continuation of its key, and the fix. */
+export function describeMisfit(
+  reason: Misfit,
+  { backup, servers, force }: FitSubject,
+): { readonly message: string; readonly hint: string } {
+  const made = `was made by ${programName(backup.product, backup.version)}, but the cluster runs`;
+  const has = `the servers have ${servers.sealKeyIds?.join(' and ') ?? ''}`;
+  const thenSteps = `with ${force}, and follow the steps that are shown then. They need`;
+  const words = {
+    OpenBaoIntoVault: [
+      `${made} Vault, which would lose every secrets engine`,
+      `Check that these are the right servers. Not even ${force} sends it there.`,
+    ],
+    VaultIntoOpenBao: [
+      `${made} OpenBao`,
+      `OpenBao was forked from Vault 1.14 and may not understand the data of later versions. Try it on a new server first, with ${force}.`,
+    ],
+    NewerVersion: [
+      `${made} ${servers.version ?? ''}`,
+      `Upgrade the servers first, or restore it anyway with ${force}.`,
+    ],
+    OtherSealType: [
+      `needs the ${backup.sealType ?? ''} seal, but the servers have the ${servers.sealType ?? ''} seal`,
+      backup.sealType === 'shamir'
+        ? `Restore it ${thenSteps} the unseal keys of the backup.`
+        : `Start new servers with the seal of the backup. Or restore it into these ${thenSteps} that seal too.`,
+    ],
+    OtherUnsealKeys: [
+      'has a Shamir seal with other unseal keys than the servers',
+      `Restore it ${thenSteps} the unseal keys of the backup.`,
+    ],
+    SealKeyMissing: [
+      `needs seal key ${backup.sealKeyId ?? ''}, but ${has}`,
+      'Give the servers that key first.',
+    ],
+    RootKeyMissing: [
+      `has a root key that needs seal key ${backup.rootSealKeyId ?? ''}, but ${has}`,
+      'Give the servers that key first.',
+    ],
+  } as const satisfies Record<Misfit, readonly [string, string]>;
+  const [message, hint] = words[reason];
+  return { message, hint };
+}
+
+/** The command that a step takes on a server; undefined if it has none. */
+export function commandOf(step: RestoreStep, product: Product | undefined): string | undefined {
+  const unseal = `${product === 'vault' ? 'vault' : 'bao'} operator unseal`;
+  return { Unseal: unseal, Migrate: `${unseal} -migrate` }[step as string];
+}
+
+/** What to do after a restore, as one sentence for each step. */
+export function describeSteps(
+  steps: readonly RestoreStep[],
+  { backup, servers }: Omit<FitSubject, 'force'>,
+): string[] {
+  const stanza = 'Add the stanza seal of the cluster that was backed up to the configuration of each server';
+  const keys = `the ${backup.sealType === 'shamir' ? 'unseal' : 'recovery'} keys of the backup, one for each run`;
+  return steps.map(
+    (step) =>
+      ({
+        AddSeal: `${stanza}.`,
+        AddDisabledSeal: `${stanza}, with disabled = "true".`,
+        Restart: 'Restart each server: until then it refuses the right keys.',
+        Unseal: `On each server that is sealed, enter ${keys}: ${commandOf(step, servers.product) ?? ''}`,
+        Migrate: `On each server, enter ${keys}: ${commandOf(step, servers.product) ?? ''}`,
+      })[step],
+  );
+}
