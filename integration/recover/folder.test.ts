@@ -27,7 +27,8 @@ const bao = shared(async () => {
     node.close();
     await server[Symbol.asyncDispose]();
   };
-  return { node, token: await server.adminToken(), [Symbol.asyncDispose]: close };
+  const { clusterId = '' } = await node.health();
+  return { node, clusterId, token: await server.adminToken(), [Symbol.asyncDispose]: close };
 });
 
 function call(method: string, path: string, body?: unknown): Promise<unknown> {
@@ -478,7 +479,7 @@ test('RECOVER-5: with nothing to write, older backups that have more are a failu
     { backup: 'first.snap', made: '1', names: ['x', 'y', 'z'] },
     { backup: 'second.snap', made: '2', names: ['x'] },
   ];
-  const { exit, output } = await recover('few', { folder: { ...folder, older } });
+  const { exit, output } = await recover('few', { folder: { ...folder, older, clusterId: 'other' } });
   expect(exit).toBe(25);
   expect(output).toContain('without --overwrite, with --backup=second.snap, then with --backup=first.snap');
   expect(output).toContain('live, which is NOT the cluster that this backup was made of');

@@ -188,7 +188,8 @@ beforeAll(async () => {
     .run(['restore', report?.backup?.key ?? ''], { token: await fresh.adminToken() });
   expect(restore).toMatchObject({ exitCode: 0 });
   liveNode = connect(live);
-  restored = { node: connect(fresh), token: admin, time: new Date(), signal };
+  const { clusterId = '' } = await liveNode.health();
+  restored = { node: connect(fresh), clusterId, token: admin, time: new Date(), signal };
 });
 
 function executor(
@@ -362,6 +363,19 @@ test('REC-1: after an upgrade of the engine, the token is checked for the path t
 test('the printed command has -cas if the mount requires it', async () => {
   const { text } = await executor('cas/x', { file: join(folder().address, 'cas.json') });
   expect(text).toContain('bao kv put -cas=0 cas/x');
+});
+
+test('--yes overwrites a secret with that of another cluster only with --other-cluster', async () => {
+  const own = restored;
+  await live.write('cas/data/x', { options: { cas: 1 }, data: { v: 'live' } });
+  restored = { ...own, clusterId: 'another' };
+  try {
+    expect(await plugin('cas/x')).toMatch(/NOT the cluster[^]*nothing was written[^]*--other-cluster/);
+    expect(await live.read('cas/data/x')).toMatchObject({ data: { v: 'live' } });
+    expect(await plugin('cas/x', { otherCluster: true })).toContain(' is back');
+  } finally {
+    restored = own;
+  }
 });
 
 test('a secrets engine that was moved is named', async () => {

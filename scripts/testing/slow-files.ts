@@ -53,6 +53,7 @@ export const SLOW_FILES: SlowFiles = {
   'integration/stores/proxy.test.ts': 3,
   'integration/stores/s3-quirks.test.ts': 4,
   'integration/recover/recover.test.ts': 4,
+  'integration/sandbox/other-cluster.test.ts': 2,
   'integration/recover/folder.test.ts': 3,
   'integration/quorum.test.ts': 2,
   'integration/openbao/environments.test.ts': 1,

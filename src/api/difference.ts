@@ -11,6 +11,8 @@ const comparedSchema = z.object({
   from: z.string(),
   /** Key of the newer backup. */
   to: z.string(),
+  /** Their cluster IDs, if they differ. Absent from reports of older executors. */
+  clusters: z.object({ from: z.string(), to: z.string() }).optional(),
   parts: z.record(z.enum(PARTS), z.object({ added: names, removed: names, changed: names })),
   /** Namespaces that are `sealed` or `locked` in either backup. Absent from reports of older executors. */
   skipped: z.array(z.object({ namespace: z.string(), reason: z.string() })).optional(),

@@ -7,7 +7,7 @@ const OLDER_EXECUTOR =
   'and secrets with #, ? or % in their names.';
 
 /** Formats the differences, one per line. */
-export function describeCompared({ from, to, parts, skipped, unreadable = [] }: Compared): string {
+export function describeCompared({ from, to, clusters, parts, skipped, unreadable = [] }: Compared): string {
   const lines = PARTS.flatMap((part) => {
     const { added, removed, changed } = parts[part];
     const found = [
@@ -24,6 +24,9 @@ export function describeCompared({ from, to, parts, skipped, unreadable = [] }: 
   return [
     `from ${from}`,
     `to   ${to}`,
+    ...(clusters === undefined
+      ? []
+      : ['', `These are backups of DIFFERENT clusters: ${clusters.from} and ${clusters.to}.`]),
     ...(lines.length === 0 ? same : lines),
     '',
     NOT_COMPARED,

@@ -14,9 +14,15 @@ import { undeleteCommand } from './kv-commands.ts';
 import { inFolder } from './kv-path.ts';
 import type { EngineAction } from './live/engine.ts';
 import { readFolderAccess, type FolderAccess } from './live/folder-access.ts';
-import { gapsOf, planFolder, type FolderPlan, type SecretState } from './live/folder-plan.ts';
+import {
+  gapsOf,
+  planFolder,
+  type FolderPlan,
+  type PlannedSecret,
+  type SecretState,
+} from './live/folder-plan.ts';
 import { writeFolder, type FolderWrites } from './live/folder-write.ts';
-import { describeServer } from './live/identity.ts';
+import { identifyServer, requireConsentToOverwrite, type Consent } from './live/identity.ts';
 import type { Permissions } from './live/permissions.ts';
 import type { LiveServer } from './live/server.ts';
 import { discardedNotice, elsewhereNotice, notBackFailure } from './not-back.ts';
@@ -25,12 +31,11 @@ import { checkReplaced, type SearchIn } from './replaced.ts';
 import { SAME_VALUES } from './versions.ts';
 
 /** The flags of `recover` that concern a folder. */
-export interface FolderFlags {
+export interface FolderFlags extends Consent {
   readonly recursive?: boolean | undefined;
   readonly overwrite?: boolean | undefined;
   readonly secretVersion?: string | undefined;
   readonly file?: string | undefined;
-  readonly yes?: boolean | undefined;
 }
 
 /** Where a recovery reports and asks. */
@@ -100,7 +105,9 @@ export async function recoverFolder(
   if (flags.file !== undefined) return saveFolder(folder, flags.file, access, log);
   const session = { live, permissions, access, folder };
   const plan = await planFolder(session, flags.overwrite === true);
-  log(['', await describeServer(live, folder.clusterId), ...describePlan(folder, plan, maySee)].join('\n'));
+  const server = await identifyServer(live, folder.clusterId);
+  log(['', server.description, ...describePlan(folder, plan, maySee)].join('\n'));
+  if (plan.secrets.some(overwrites)) requireConsentToOverwrite(server, flags);
   const warn = (): void =>
     allWarnings(folder, plan, namesFromBackup(plan), maySee).forEach((line) => log(`warning: ${line}`));
   const wanted = plan.secrets.filter(({ willWrite }) => willWrite).length;
@@ -119,6 +126,10 @@ export async function recoverFolder(
     report: { ...reportOf(folder, plan.older), ...planReport(plan, maySee), written, left: wanted - written },
     failure,
   };
+}
+
+function overwrites({ state, willWrite }: PlannedSecret): boolean {
+  return willWrite && state !== 'missing' && state !== 'deleted';
 }
 
 async function confirmPlan(

@@ -15,6 +15,7 @@ import { walkFolder } from './walk-folder.ts';
 
 /** The names in a sandbox, each with a short text that changes with what it stands for. */
 export interface Contents extends Readonly<Record<Part, Map<string, string>>> {
+  readonly clusterId: string;
   /** Namespaces that cannot be read, with the reason. */
   readonly skipped: Map<string, string>;
   /** Secrets and folders that OpenBao lists but does not return. */
@@ -30,7 +31,12 @@ export async function contentsOf(sandbox: UnsealedSandbox): Promise<Contents> {
     Part,
     Map<string, string>
   >;
-  const found = { ...parts, skipped: new Map<string, string>(), unreadable: new Set<string>() };
+  const found = {
+    ...parts,
+    clusterId: sandbox.clusterId,
+    skipped: new Map<string, string>(),
+    unreadable: new Set<string>(),
+  };
   await addNamespace(sandbox, '', found);
   return found;
 }
@@ -98,7 +104,7 @@ async function digestAt(sandbox: UnsealedSandbox, path: string): Promise<string>
 export function compareContents(
   older: Contents,
   newer: Contents,
-): Pick<Compared, 'parts' | 'skipped' | 'unreadable'> {
+): Pick<Compared, 'clusters' | 'parts' | 'skipped' | 'unreadable'> {
   const skipped = [...new Map([...older.skipped, ...newer.skipped])].map(([namespace, reason]) => ({
     namespace,
     reason,
@@ -124,5 +130,11 @@ export function compareContents(
       },
     ];
   });
-  return { parts: Object.fromEntries(parts) as Compared['parts'], skipped, unreadable };
+  const [from, to] = [older.clusterId, newer.clusterId];
+  return {
+    ...(from !== to && { clusters: { from, to } }),
+    parts: Object.fromEntries(parts) as Compared['parts'],
+    skipped,
+    unreadable,
+  };
 }

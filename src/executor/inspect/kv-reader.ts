@@ -11,6 +11,8 @@ import { hideSecretValue } from '../../openbao/refusal.ts';
 export interface UnsealedSandbox {
   readonly node: Pick<OpenBaoNode, 'request'>;
   readonly token: string;
+  /** The cluster whose data it has. A snapshot without a manifest shows that only once it is open. */
+  readonly clusterId: string;
   /** When its backup was finished. */
   readonly time: Date;
   readonly signal: AbortSignal;

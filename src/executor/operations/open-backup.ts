@@ -40,7 +40,8 @@ export function sandboxOpener(
     try {
       requireFacts(manifest, sandbox.archive);
       if (sandbox.open === undefined) throw sealed(manifest);
-      return await read({ node: sandbox.node, token: sandbox.open.token, time: manifest.finished, signal });
+      const { token, clusterId } = sandbox.open;
+      return await read({ node: sandbox.node, token, clusterId, time: manifest.finished, signal });
     } finally {
       await sandbox.close();
     }

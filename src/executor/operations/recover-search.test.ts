@@ -81,7 +81,7 @@ function sandboxOf(
     const data = respond(method, path);
     return Promise.resolve(data === undefined ? undefined : { data });
   };
-  return { node: { request }, token: '', time, signal: new AbortController().signal };
+  return { node: { request }, clusterId: 'cluster', token: '', time, signal: new AbortController().signal };
 }
 
 /** Hourly backups, the newest first. Another engine changes in each of them. */

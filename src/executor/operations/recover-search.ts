@@ -26,6 +26,8 @@ export interface SearchInput {
 export interface Hit<T> {
   readonly found: T | Extract<Absence, { closed: unknown }>;
   readonly manifest: BackupFacts;
+  /** The cluster that it was made of. */
+  readonly clusterId: string;
 }
 
 type Outcome<T> = Hit<T> | 'miss' | 'damaged';
@@ -154,8 +156,11 @@ export class BackupSearch<T extends object> {
     const number = this.#candidates.findIndex((each) => each.manifest === manifest) + 1;
     this.#input.log(`looking into ${manifest.key}${total === 1 ? '' : ` (backup ${number} of ${total})`}`);
     try {
-      const found = await this.#input.withSandbox(manifest, this.#look);
-      if (!('miss' in found)) return { found, manifest };
+      const { found, clusterId } = await this.#input.withSandbox(manifest, async (sandbox) => ({
+        found: await this.#look(sandbox),
+        clusterId: sandbox.clusterId,
+      }));
+      if (!('miss' in found)) return { found, manifest, clusterId };
       this.misses.set(manifest, found.miss);
       this.deletedVersions.set(manifest, found.deletedVersions);
       this.history.learn(manifest, found.miss.location?.mountId);

@@ -18,6 +18,7 @@ function sandboxWith(responses: Responses): UnsealedSandbox & { readonly changes
   const changes: unknown[] = [];
   return {
     changes,
+    clusterId: 'cluster',
     token: 'root',
     time: new Date('2026-12-05T00:00:00Z'),
     signal: new AbortController().signal,

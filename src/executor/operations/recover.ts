@@ -1,12 +1,12 @@
 import type { FolderSecret, Found, RecoveredFolder } from '../../api/recovered-folder.ts';
 import type { Miss, SearchResult } from '../../api/recovered.ts';
 import { Failure } from '../../base/failure.ts';
-import { manifestIn, type BackupFacts } from '../../snapshot/facts.ts';
+import type { BackupFacts } from '../../snapshot/facts.ts';
 import { findSecret, type SecretInBackup } from '../inspect/find-secret.ts';
 import type { DeletedVersions } from '../inspect/locate.ts';
 import { readFolder, type FolderInBackup, type FolderPast } from '../inspect/read-folder.ts';
 import { findMore, hadOtherPath } from './recover-older.ts';
-import { BackupSearch, type SearchInput } from './recover-search.ts';
+import { BackupSearch, type Hit, type SearchInput } from './recover-search.ts';
 
 /** Backups that a failure names one by one. */
 const NAMED_BACKUPS = 3;
@@ -24,7 +24,7 @@ export async function searchSecret(input: SearchInput, path: string): Promise<Se
   const moved = movedSince(search, manifest, found.secret.mountId);
   const rolledBackTo = (await input.findRolledBack?.(manifest))?.key;
   const doubts = { ...(moved.length > 0 && { moved }), ...(rolledBackTo !== undefined && { rolledBackTo }) };
-  return { secret: { ...found.secret, ...originOf(search, manifest), ...doubts } };
+  return { secret: { ...found.secret, ...originOf(search, hit), ...doubts } };
 }
 
 /**
@@ -58,7 +58,7 @@ export async function searchFolder(input: SearchInput, path: string): Promise<Fo
     .flatMap((past) => findShortLived(past, backups))
     .filter((name) => !listed.has(name));
   const shortLived = [...new Set([...findShortLived(found, backups), ...removed])];
-  const origin = originOf(search, manifest);
+  const origin = originOf(search, hit);
   const moved = movedSince(search, manifest, found.folder.mountId);
   const replaced = await input.findReplaced?.(
     (each) => each.key !== manifest.key && search.history.mayHaveEngine(each),
@@ -152,10 +152,9 @@ function findOutdated(
 
 function originOf(
   search: BackupSearch<object>,
-  manifest: BackupFacts,
+  { manifest, clusterId }: Hit<object>,
 ): Pick<RecoveredFolder, 'backup' | 'made' | 'clusterId' | 'damaged'> {
   const damaged = [...search.damaged(manifest).keys()];
-  const clusterId = manifestIn(manifest)?.cluster.id;
   return { backup: manifest.key, made: manifest.started.toISOString(), clusterId, damaged };
 }
 

@@ -17,7 +17,7 @@ import { execInSandboxPod } from '../jobs/exec-executor.ts';
 import { copyOption, keyWith, type CopyFlag } from '../jobs/use-copy.ts';
 import { failureFrom, type Progress } from '../jobs/wait-for-job.ts';
 import { hiddenFolder } from '../../recovery/live/folder-access.ts';
-import { describeServer } from '../../recovery/live/identity.ts';
+import { identifyServer, requireConsentToOverwrite, type Consent } from '../../recovery/live/identity.ts';
 import { liveLocation } from '../../recovery/live/mounts.ts';
 import type { LiveServer } from '../../recovery/live/server.ts';
 import {
@@ -83,6 +83,7 @@ export function recoverCommand({ connect, output, process, log, signal }: Contex
     .option('--secret-version <number>', 'version to recover; default: the latest in the backup')
     .option('--file <path>', 'write its values to a new JSON file instead of OpenBao')
     .option('--yes', 'do not ask for confirmation')
+    .option('--other-cluster', 'with --yes: overwrite secrets although the backup is of another cluster')
     .addHelpText(
       'after',
       helpText({
@@ -259,7 +260,7 @@ async function writeVersion(
   session: Session,
   secret: RecoveredSecret,
   version: RecoveredVersion,
-  { file, yes, process, log, signal }: RecoverOptions & Terminal,
+  { file, yes, otherCluster, process, log, signal }: RecoverOptions & Terminal,
 ): Promise<boolean> {
   const { live } = session;
   const name = version.version === undefined ? 'the value in the backup' : `version ${version.version}`;
@@ -270,13 +271,15 @@ async function writeVersion(
     return true;
   }
   const current = await readCurrent(live, secret);
-  log(`\n${await describeServer(live, secret.clusterId)}\n${describeCurrent(secret, current)}`);
+  const server = await identifyServer(live, secret.clusterId);
+  log(`\n${server.description}\n${describeCurrent(secret, current)}`);
   // Another write of a wrong value could push the right one out of max_versions.
   if (isSameJson(current.data, version.data)) {
     log(`Nothing was written. ${SAME_VALUES}`);
     return false;
   }
-  if (yes !== true && !(await askToWrite(name, { process, log, signal }))) return false;
+  if (current.data !== undefined) requireConsentToOverwrite(server, { yes, otherCluster });
+  if (!(await agreesToWrite(name, { yes, process, log, signal }))) return false;
   if (current.version === 0 && settings !== '')
     log(`Its metadata (${settings}) ${await restoreMetadata(session, secret)}`);
   const made = await writeBack(live, secret, version, current);
@@ -284,8 +287,12 @@ async function writeVersion(
   return true;
 }
 
-/** @returns false without a terminal */
-async function askToWrite(name: string, { process, log, signal }: Terminal): Promise<boolean> {
+/** @returns false without `--yes` and a terminal */
+async function agreesToWrite(
+  name: string,
+  { yes, process, log, signal }: Consent & Terminal,
+): Promise<boolean> {
+  if (yes === true) return true;
   if (!process.stdin.isTTY) {
     log(`Nothing was written. To bring ${name} back, add --yes; to get its values, --file.`);
     return false;

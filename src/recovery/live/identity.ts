@@ -1,18 +1,48 @@
 import * as z from 'zod';
+import { Failure } from '../../base/failure.ts';
 import type { LiveServer } from './server.ts';
 
 const healthSchema = z.object({ cluster_id: z.string() });
 
-/** Names the server that will be written to, and says if the backup is of another cluster. That is allowed: it may have been rebuilt. */
-export async function describeServer(
+/** The server that will be written to. */
+export interface ServerIdentity {
+  readonly description: string;
+  /** Whether the backup is known to be of another cluster. That is allowed: it may have been rebuilt. */
+  readonly isOther: boolean;
+}
+
+/** The flags that answer for the user. */
+export interface Consent {
+  readonly yes?: boolean | undefined;
+  readonly otherCluster?: boolean | undefined;
+}
+
+/** Finds out whether a server is the cluster that a backup was made of. */
+export async function identifyServer(
   { node, signal }: LiveServer,
   backupId: string | undefined,
-): Promise<string> {
+): Promise<ServerIdentity> {
   // A proxy may not pass this path on.
   const health = await node
     .request('GET', 'sys/health', { query: { standbyok: 'true' }, signal })
     .catch(() => undefined);
   const liveId = healthSchema.safeParse(health).data?.cluster_id;
   const isOther = backupId !== undefined && liveId !== undefined && liveId !== backupId;
-  return `OpenBao: ${node.address}${isOther ? ', which is NOT the cluster that this backup was made of' : ''}`;
+  const remark = isOther ? ', which is NOT the cluster that this backup was made of' : '';
+  return { description: `OpenBao: ${node.address}${remark}`, isOther };
+}
+
+/**
+ * Refuses to overwrite the secrets of another cluster while nobody reads the warning: `--yes` is given before it is shown.
+ * @throws {Failure} `config`
+ */
+export function requireConsentToOverwrite({ isOther }: ServerIdentity, { yes, otherCluster }: Consent): void {
+  if (!isOther || yes !== true || otherCluster === true) return;
+  throw new Failure(
+    'config',
+    'nothing was written: this would overwrite secrets with those of another cluster',
+    {
+      hint: 'Check the address and the backup. If both are right, add --other-cluster, or leave out --yes to be asked.',
+    },
+  );
 }

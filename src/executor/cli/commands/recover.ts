@@ -52,6 +52,10 @@ export const recoverCommand: Command = {
     },
     { flags: '--yes', description: 'with --recursive: do not ask' },
     {
+      flags: '--other-cluster',
+      description: 'with --yes: overwrite secrets although the backup is of another cluster',
+    },
+    {
       flags: '--before <time>',
       description: 'only backups that were finished before it, such as 2026-12-18T09:30:00Z',
     },
