@@ -38,8 +38,10 @@ async function ensureCertificate(ctx: ClusterContext): Promise<Certificates> {
     const pair = pairIn(there) ?? { certificate: '', key: '' };
     // Removing names would restart the members. Those started by an older operator keep the names until their next restart.
     const accepted = readsFolders(ctx.sets.active) ? [...hosts, ...coveredHosts(pair)] : hosts;
-    if (whyRenew(pair, authority, accepted, now) === undefined)
+    if (whyRenew(pair, authority, accepted, now) === undefined) {
+      await adoptOrphan(ctx, there);
       return { certificate: pair.certificate, ca: authority.certificate };
+    }
   }
   if (there !== undefined && !matches(there.metadata.labels, MANAGED_BY)) {
     throw nameTaken(Secret, ref, 'Remove it, or name it in spec.tls.secretRef with mode External.');
@@ -56,6 +58,17 @@ async function ensureCertificate(ctx: ClusterContext): Promise<Certificates> {
   };
   ctx.secrets.learn(await client.apply(Secret, secret, signal));
   return { certificate: pair.certificate, ca: authority.certificate };
+}
+
+/** The certificate of a cluster that was deleted with `--cascade=orphan` would otherwise outlive the next one too. */
+async function adoptOrphan(
+  { operator, cluster, names, secrets, signal }: ClusterContext,
+  { metadata }: Stored<Secret>,
+): Promise<void> {
+  const { uid, labels, ownerReferences = [] } = metadata;
+  if (ownerReferences.length > 0 || !matches(labels, labelsOf(names.cluster, 'server'))) return;
+  const patch = { metadata: { uid, ownerReferences: [controllerReference(cluster)] } };
+  secrets.learn(await operator.client.patch(Secret, metadata, patch, signal));
 }
 
 async function ensureAuthority(ctx: ClusterContext): Promise<KeyPair> {
