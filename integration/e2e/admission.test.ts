@@ -14,7 +14,7 @@ import { Transport } from '../../src/kube/transport.ts';
 import { until } from '../servers/until.ts';
 import { openKubeFixture, type KubeFixture } from './kube/fixture.ts';
 import { MEMBER_RULES } from './member-rules.ts';
-import { BACKUP_RULES } from './backup-rules.ts';
+import { backup, BACKUP_RULES } from './backup-rules.ts';
 
 /**
  * Our kinds under test names, so that no other test changes these CRDs, no operator reconciles them, and `openbaocluster` still means the
@@ -60,7 +60,6 @@ async function kubectl(verb: string, objects: readonly unknown[], ...args: strin
 
 const named = (name: string): unknown => ({ ...SMALLEST, metadata: { name } });
 const spec = (changes: unknown): unknown => merge(SMALLEST, { spec: changes });
-const backup = (changes: unknown): unknown => spec({ backup: changes });
 const target = (changes: unknown): unknown => backup({ target: changes });
 const hardened = (changes: object): unknown =>
   spec({ profile: 'Hardened', unseal: { type: 'transit' }, ...changes });

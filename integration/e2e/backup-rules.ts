@@ -1,7 +1,8 @@
 import { merge, SMALLEST } from '../../src/api/testing/examples.ts';
 import type { Rule } from './member-rules.ts';
 
-const backup = (changes: unknown): unknown => merge(SMALLEST, { spec: { backup: changes } });
+/** The smallest cluster, with these changes of `spec.backup`. */
+export const backup = (changes: unknown): unknown => merge(SMALLEST, { spec: { backup: changes } });
 
 /** The rules for which backups are kept, and for their pods. */
 export const BACKUP_RULES: readonly Rule[] = [

@@ -1,7 +1,7 @@
 import { isTrue } from '../kube/conditions.ts';
 import type { Pod } from '../kube/kinds.ts';
 import type { Stored } from '../kube/object.ts';
-import { memberNames, type ClusterNames } from './names.ts';
+import { isPartOf, memberNames, type ClusterNames } from './names.ts';
 import { hasOnlyOwnGate } from './permit.ts';
 import { GROUP, imageIn, PATHS, SERVER, USER } from './server-pod.ts';
 
@@ -49,11 +49,7 @@ export function observeMembers(
   pods: readonly Stored<Pod>[],
   moment: Moment,
 ): Member[] {
-  const known = new Map(
-    pods
-      .filter(({ metadata }) => metadata.labels?.['app.kubernetes.io/instance'] === cluster)
-      .map((pod) => [pod.metadata.name, pod]),
-  );
+  const known = new Map(pods.filter((pod) => isPartOf(cluster, pod)).map((pod) => [pod.metadata.name, pod]));
   return memberNames(members)
     .map((name) => known.get(name))
     .filter((pod) => pod !== undefined)

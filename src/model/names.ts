@@ -1,5 +1,6 @@
 import type { OpenBaoCluster } from '../api/cluster/resource.ts';
 import type { ClusterSpec } from '../api/cluster/spec.ts';
+import type { KubeObject } from '../kube/object.ts';
 
 /** Names and labels of everything that belongs to one cluster. */
 export interface ClusterNames {
@@ -104,6 +105,11 @@ export function selectorOf(cluster: string, component: Component): Record<string
     'app.kubernetes.io/instance': cluster,
     'app.kubernetes.io/component': component,
   };
+}
+
+/** Whether an object is labelled as part of the cluster with this name. Its own name does not show that: clusters may be named alike. */
+export function isPartOf(cluster: string, object: Pick<KubeObject, 'metadata'> | undefined): boolean {
+  return object?.metadata?.labels?.['app.kubernetes.io/instance'] === cluster;
 }
 
 /** Label of objects that the operator manages. */

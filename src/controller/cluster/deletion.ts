@@ -10,7 +10,7 @@ import { hasFinalizer, removeFinalizer } from '../../kube/finalizers.ts';
 import { PersistentVolumeClaim, Secret, Service, StatefulSet } from '../../kube/kinds.ts';
 import { isOwnedBy, type Kind, type KubeObject, type Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
-import { memberNames, memberSets, namesOf, selectorOf, volumeOf } from '../../model/names.ts';
+import { isPartOf, memberNames, memberSets, namesOf, selectorOf, volumeOf } from '../../model/names.ts';
 import type { Operator } from '../model/operator.ts';
 import { keptSecretNames } from './kept-secrets.ts';
 
@@ -76,7 +76,7 @@ async function isOrphaning({ client }: Operator, cluster: Cluster, signal: Abort
     )),
   ];
   const isOrphan = (object: Stored<KubeObject> | undefined): boolean =>
-    object?.metadata.labels?.['app.kubernetes.io/instance'] === name && !isOwnedBy(cluster, object);
+    object !== undefined && isPartOf(name, object) && !isOwnedBy(cluster, object);
   return hasFinalizer(cluster, 'orphan') || objects.some(isOrphan);
 }
 

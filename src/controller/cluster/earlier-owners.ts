@@ -1,6 +1,6 @@
 import { PersistentVolumeClaim, Secret, StatefulSet } from '../../kube/kinds.ts';
 import type { Kind, KubeObject, Stored } from '../../kube/object.ts';
-import { memberNames, memberSets, namesOf, volumeOf } from '../../model/names.ts';
+import { isPartOf, memberNames, memberSets, namesOf, volumeOf } from '../../model/names.ts';
 import type { ClusterContext } from '../model/context.ts';
 import { keptSecretNames } from './kept-secrets.ts';
 
@@ -31,8 +31,7 @@ async function retainVolumes(subject: Subject, name: string): Promise<void> {
   const { operator, cluster, signal } = subject;
   const { client, statefulSets, claims } = operator;
   const { namespace } = cluster.metadata;
-  const isOurs = (object: Stored<KubeObject>): boolean =>
-    object.metadata.labels?.['app.kubernetes.io/instance'] === cluster.metadata.name;
+  const isOurs = (object: Stored<KubeObject>): boolean => isPartOf(cluster.metadata.name, object);
   const set = statefulSets.get(`${namespace}/${name}`);
   if (set?.spec?.persistentVolumeClaimRetentionPolicy?.whenDeleted === 'Delete' && isOurs(set)) {
     const spec = { persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Retain' } };

@@ -4,7 +4,7 @@ import type { Finding } from '../../kube/conditions.ts';
 import { KubeFailure } from '../../kube/failure.ts';
 import { PersistentVolumeClaim, Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
-import { memberNames, memberSets, volumeOf } from '../../model/names.ts';
+import { isPartOf, memberNames, memberSets, volumeOf } from '../../model/names.ts';
 import { ACCEPT_VOLUME, isBound, isOldVolume, RESCUED, rescueRecordOf } from '../../model/old-volumes.ts';
 import { SERVER } from '../../model/server-pod.ts';
 import type { ClusterContext, ReadContext } from '../model/context.ts';
@@ -52,7 +52,7 @@ export async function guardVolumes(ctx: ClusterContext, mode: Mode): Promise<Old
 /** The members of both sets. Another cluster may be named like the second one. */
 function slotsOf({ operator, names }: ReadContext): Slot[] {
   const own = <T extends Stored<Pod | PersistentVolumeClaim>>(object: T | undefined): T | undefined =>
-    object?.metadata.labels?.['app.kubernetes.io/instance'] === names.cluster ? object : undefined;
+    isPartOf(names.cluster, object) ? object : undefined;
   return memberSets(names.cluster)
     .flatMap((set) => memberNames(set))
     .map((member) => ({

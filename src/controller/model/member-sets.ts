@@ -1,6 +1,6 @@
 import { isExternal, type OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { StatefulSet } from '../../kube/kinds.ts';
-import type { Stored } from '../../kube/object.ts';
+import { isOwnedBy, type Stored } from '../../kube/object.ts';
 import { memberSets } from '../../model/names.ts';
 import type { Operator } from './operator.ts';
 import { turnOf } from '../../model/server-pod.ts';
@@ -20,13 +20,13 @@ export interface MemberSets {
 
 /** Finds the active set. The StatefulSets themselves record it, so one write switches it. */
 export function findMemberSets(operator: Operator, cluster: Stored<OpenBaoCluster>): MemberSets {
-  const { namespace, name, uid } = cluster.metadata;
+  const { namespace, name } = cluster.metadata;
   // External servers are never members, even if their StatefulSet and volumes have matching names.
   if (isExternal(cluster)) return { name, active: undefined, turn: 1, other: undefined };
   const [active, other] = memberSets(name)
     .map((set) => operator.statefulSets.get(`${namespace}/${set}`))
-    .filter((set) => set?.metadata.ownerReferences?.some((owner) => owner.uid === uid) === true)
     .filter((set) => set !== undefined)
+    .filter((set) => isOwnedBy(cluster, set))
     .toSorted((a, b) => turnOf(b) - turnOf(a));
   return {
     name: active?.metadata.name ?? lastActive(operator, cluster),

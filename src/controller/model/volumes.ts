@@ -1,7 +1,7 @@
 import { isOlder } from '../../base/version.ts';
 import type { PersistentVolumeClaim } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
-import { memberNames, volumeOf, type ClusterNames } from '../../model/names.ts';
+import { isPartOf, memberNames, volumeOf, type ClusterNames } from '../../model/names.ts';
 import type { ReadOperator } from './operator.ts';
 
 /** Label of a volume whose cluster was fully initialized. */
@@ -17,7 +17,7 @@ export function volumesOf(
   operator: Pick<ReadOperator, 'claims'>,
   names: SetNames,
 ): Stored<PersistentVolumeClaim>[] {
-  return claimsOf(operator, names).filter((claim) => isOf(names, claim));
+  return claimsOf(operator, names).filter((claim) => isPartOf(names.cluster, claim));
 }
 
 /** Those of {@link volumesOf} that belong to the given members. */
@@ -32,7 +32,7 @@ export function volumesOfMembers(
 
 /** Another cluster's volume that a set would reuse: `a-green` may be a cluster, or a set of `a`. */
 export function foreignVolume(operator: Pick<ReadOperator, 'claims'>, names: SetNames): string | undefined {
-  return claimsOf(operator, names).find((claim) => !isOf(names, claim))?.metadata.name;
+  return claimsOf(operator, names).find((claim) => !isPartOf(names.cluster, claim))?.metadata.name;
 }
 
 function claimsOf({ claims }: Pick<ReadOperator, 'claims'>, { namespace, members }: SetNames) {
@@ -40,10 +40,6 @@ function claimsOf({ claims }: Pick<ReadOperator, 'claims'>, { namespace, members
     .map((member) => claims.get(`${namespace}/${volumeOf(member)}`))
     .filter((claim) => claim !== undefined)
     .filter(({ metadata }) => metadata.deletionTimestamp === undefined);
-}
-
-function isOf({ cluster }: SetNames, { metadata }: Stored<PersistentVolumeClaim>): boolean {
-  return metadata.labels?.['app.kubernetes.io/instance'] === cluster;
 }
 
 /** Whether a volume has the data of a fully initialized cluster. */

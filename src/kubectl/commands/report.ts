@@ -16,6 +16,7 @@ import {
 } from '../../kube/kinds.ts';
 import { helpText } from '../../base/help.ts';
 import type { Kind, KubeObject, Stored, Wire } from '../../kube/object.ts';
+import { isPartOf } from '../../model/names.ts';
 import { OpenBaoRestores } from '../../model/restores.ts';
 import type { Access, Reader } from '../connection/access.ts';
 import { readKubectl } from '../connection/kubectl.ts';
@@ -152,9 +153,9 @@ export async function collectReport(input: ReportInput): Promise<Record<string, 
 }
 
 /** Whether an object belongs to a cluster: the report leaves out others in the namespace. */
-function concerns({ metadata, ...object }: Stored<KubeObject>, cluster: string): boolean {
+function concerns(object: Stored<KubeObject>, cluster: string): boolean {
   const { spec } = object as { readonly spec?: { readonly cluster?: string } };
-  return metadata.labels?.['app.kubernetes.io/instance'] === cluster || spec?.cluster === cluster;
+  return isPartOf(cluster, object) || spec?.cluster === cluster;
 }
 
 const isOperator = ({ metadata }: Stored<KubeObject>): boolean =>

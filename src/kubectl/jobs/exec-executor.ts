@@ -2,7 +2,7 @@ import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { readReport } from '../../api/report.ts';
 import { Failure, FAILURES } from '../../base/failure.ts';
 import type { Stored } from '../../kube/object.ts';
-import { EXECUTOR } from '../../model/backup/job-failure.ts';
+import { EXECUTOR, executorIn } from '../../model/backup/job-failure.ts';
 import type { Access } from '../connection/access.ts';
 import { runKubectl } from '../connection/kubectl.ts';
 import { findRehearsalCronJob } from '../state/cron-jobs.ts';
@@ -50,7 +50,7 @@ export async function execInSandboxPod(
     const { code, output, errors } = await runKubectl([...exec, command, ...flags, ...args], signal);
     const report = readReport(output);
     if (code === 0 && report !== undefined) return report;
-    const image = manifest.spec?.template.spec?.containers.find((each) => each.name === EXECUTOR)?.image;
+    const image = executorIn(manifest)?.image;
     throw report?.failure === undefined
       ? failureWithoutReport(code, errors, image)
       : failureFrom(report.failure);

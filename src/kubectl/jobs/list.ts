@@ -6,7 +6,7 @@ import { SETTINGS } from '../../api/settings.ts';
 import { Failure } from '../../base/failure.ts';
 import type { CronJob, Job } from '../../kube/kinds.ts';
 import type { KubeManifest, Stored } from '../../kube/object.ts';
-import { EXECUTOR } from '../../model/backup/job-failure.ts';
+import { executorIn } from '../../model/backup/job-failure.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import { findById, isShortId, shortId } from '../../snapshot/short-id.ts';
 import type { Access } from '../connection/access.ts';
@@ -33,8 +33,7 @@ export function listJob(
   flags: readonly string[] = [],
 ): KubeManifest<Job> {
   const name = `${cluster}-list-${stampOf(new Date())}`;
-  const { env = [] } =
-    cronJob.spec.jobTemplate.spec?.template.spec?.containers.find((one) => one.name === EXECUTOR) ?? {};
+  const { env = [] } = executorIn(cronJob.spec.jobTemplate) ?? {};
   // Without the manifests, a long history fits the log. It is a variable because older executors refuse the flag.
   const quiet = { name: SETTINGS.quiet.env, value: 'true' };
   return adHocJob(cronJob, name, DEADLINE_SECONDS, {

@@ -6,7 +6,7 @@ import { Failure } from '../../base/failure.ts';
 import { parseJson } from '../../base/json.ts';
 import type { CronJob } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
-import { EXECUTOR } from '../../model/backup/job-failure.ts';
+import { executorIn } from '../../model/backup/job-failure.ts';
 import { kubectlCommand, type Access, type Reader } from '../connection/access.ts';
 import { findBackupCronJob } from './cron-jobs.ts';
 import { shownSpecOf } from './shown-spec.ts';
@@ -37,8 +37,7 @@ function staleRetention(access: Access<Reader>, cronJob: string): Failure {
 
 /** A CronJob without retention deletes nothing, whatever the spec has. */
 function hasStaleRetention({ spec }: Stored<CronJob>, cluster: Stored<OpenBaoCluster>): boolean {
-  const { containers = [] } = spec.jobTemplate.spec?.template.spec ?? {};
-  const { env = [] } = containers.find(({ name }) => name === EXECUTOR) ?? {};
+  const { env = [] } = executorIn(spec.jobTemplate) ?? {};
   const { data = {} } = retentionSchema.safeParse(shownSpecOf(cluster).backup?.retention);
   const settings = retentionSettings(data);
   const names = ['maxCount', 'maxAge', 'retention'] as const;

@@ -14,8 +14,8 @@ import { backupName } from '../../snapshot/acceptance.ts';
 import { findCopy, usingCopy } from '../../model/backup/copies.ts';
 import { ACCEPTED, type BackupMade, type BackupStatus } from '../../model/backup/history.ts';
 import { targetUrl } from '../../model/backup/target.ts';
-import { EXECUTOR } from '../../model/backup/job-failure.ts';
-import { namesOf } from '../../model/names.ts';
+import { executorIn } from '../../model/backup/job-failure.ts';
+import { isPartOf, namesOf } from '../../model/names.ts';
 import type { RehearsalStatus } from '../../model/backup/rehearsals.ts';
 import { digestOf, keyIn, retiredKeysIn } from '../../model/seal-keys.ts';
 import { imageIn } from '../../model/server-pod.ts';
@@ -163,8 +163,7 @@ function latestInCopy(
  */
 async function executorImage(access: Access<Reader>, cluster: Stored<OpenBaoCluster>): Promise<string> {
   const { jobTemplate } = (await findBackupCronJob(access, cluster)).spec;
-  const { containers = [] } = jobTemplate.spec?.template.spec ?? {};
-  return containers.find(({ name }) => name === EXECUTOR)?.image ?? '';
+  return executorIn(jobTemplate)?.image ?? '';
 }
 
 /** The image that the members run, or one with the version of the external servers. */
@@ -174,9 +173,7 @@ async function openbaoImage(
   { image, version }: ClusterSpec,
 ): Promise<string> {
   const pods = await listIfAllowed(access, Pod, [], MEMBER_PODS);
-  const running = pods
-    .filter(({ metadata }) => metadata.labels?.['app.kubernetes.io/instance'] === cluster.metadata.name)
-    .map(imageIn);
+  const running = pods.filter((pod) => isPartOf(cluster.metadata.name, pod)).map(imageIn);
   return running.find(Boolean) ?? image ?? `openbao/openbao:${cluster.status?.version ?? version}`;
 }
 

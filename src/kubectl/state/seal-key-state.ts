@@ -5,7 +5,14 @@ import { Failure } from '../../base/failure.ts';
 import { PersistentVolumeClaim, Pod, type Secret } from '../../kube/kinds.ts';
 import type { KubeObject, Stored } from '../../kube/object.ts';
 import { observeMembers, type Member } from '../../model/members.ts';
-import { memberNames, memberSets, namesOf, volumeOf, type ClusterNames } from '../../model/names.ts';
+import {
+  isPartOf,
+  memberNames,
+  memberSets,
+  namesOf,
+  volumeOf,
+  type ClusterNames,
+} from '../../model/names.ts';
 import { PATHS, UNSEAL_KEY_FILE } from '../../model/server-pod.ts';
 import { markedKeys } from '../../model/volume-keys.ts';
 import type { Access, Reader } from '../connection/access.ts';
@@ -66,7 +73,7 @@ export async function readSealKeyState(
 
 function isVolumeOf(cluster: string, { metadata }: Stored<KubeObject>): boolean {
   const names = memberSets(cluster).flatMap((set) => memberNames(set).map(volumeOf));
-  return metadata.labels?.['app.kubernetes.io/instance'] === cluster && names.includes(metadata.name);
+  return isPartOf(cluster, { metadata }) && names.includes(metadata.name);
 }
 
 /** Without volumes, the data is in a backup. */

@@ -5,6 +5,7 @@ import { startProblemOf } from '../members.ts';
 
 /** A condition of a Job. */
 export type JobCondition = NonNullable<NonNullable<Job['status']>['conditions']>[number];
+type Container = NonNullable<Pod['spec']>['containers'][number];
 /** How a container ended. */
 export type Terminated = NonNullable<
   NonNullable<NonNullable<NonNullable<Pod['status']>['containerStatuses']>[number]['state']>['terminated']
@@ -19,6 +20,11 @@ export interface Cause {
 
 /** Name of the container that the executor runs in. */
 export const EXECUTOR = 'backup';
+
+/** That container in a Job, or in the template of one. */
+export function executorIn({ spec }: Pick<Job, 'spec'>): Container | undefined {
+  return spec?.template.spec?.containers.find(({ name }) => name === EXECUTOR);
+}
 /** Name of the init container that copies the server's program out of its image, for a rehearsal. */
 export const PROGRAM_COPIER = 'openbao';
 /** Containers that runs are judged by: others in the pod are sidecars. */

@@ -3,7 +3,8 @@ import { SETTINGS, type SettingName } from '../../api/settings.ts';
 import { trimSlashes } from '../../base/paths.ts';
 import type { Job } from '../../kube/kinds.ts';
 import { parseObjectKey, type BackupLocation } from '../../snapshot/keys.ts';
-import { EXECUTOR } from './job-failure.ts';
+import { isPartOf } from '../names.ts';
+import { executorIn } from './job-failure.ts';
 import { TARGET, targetUrl } from './target.ts';
 
 /** A backup Job, or the template of one. */
@@ -26,12 +27,12 @@ export function redirectedTo({ metadata = {}, spec }: BackupJob, key = ''): stri
 }
 
 function isOwnFolder({ namespace, cluster }: BackupLocation, job: NonNullable<Job['metadata']>): boolean {
-  return namespace === job.namespace && cluster === job.labels?.['app.kubernetes.io/instance'];
+  return namespace === job.namespace && isPartOf(cluster, { metadata: job });
 }
 
 /** The target in the variables of a Job; undefined if they name none. */
 function targetIn(spec: Job['spec']): Naming | undefined {
-  const { env = [] } = spec?.template.spec?.containers.find(({ name }) => name === EXECUTOR) ?? {};
+  const { env = [] } = executorIn({ spec }) ?? {};
   const valueOf = (setting: SettingName): string | undefined =>
     env.findLast(({ name }) => name === SETTINGS[setting].env)?.value || undefined;
   const bucket = valueOf('bucket');

@@ -4,7 +4,7 @@ import { nameTaken } from '../../../kube/apply.ts';
 import type { PersistentVolumeClaim } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
 import type { Member } from '../../../model/members.ts';
-import { memberNames, memberSets, volumeOf } from '../../../model/names.ts';
+import { isPartOf, memberNames, memberSets, volumeOf } from '../../../model/names.ts';
 import { hasEnded, initRestoreName, isInitRestore, OpenBaoRestores } from '../../../model/restores.ts';
 import { digestOf, type SealKeys } from '../../../model/seal-keys.ts';
 import type { ReadContext } from '../../model/context.ts';
@@ -74,9 +74,7 @@ function leavingVolume({ operator, names }: ReadContext): string | undefined {
   return memberSets(names.cluster)
     .flatMap((set) => memberNames(set))
     .flatMap((member) => operator.claims.get(`${names.namespace}/${volumeOf(member)}`) ?? [])
-    .find(
-      (claim) => claim.metadata.labels?.['app.kubernetes.io/instance'] === names.cluster && isSetUp(claim),
-    )?.metadata.name;
+    .find((claim) => isPartOf(names.cluster, claim) && isSetUp(claim))?.metadata.name;
 }
 
 async function readData(
