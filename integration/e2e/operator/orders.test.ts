@@ -79,7 +79,7 @@ test('a restore that was given up ends with its cluster, and one that is applied
   const { output } = await terminal().type('kubectl openbao restore --yes --wait', {
     replies: [[/Pending: /, '\x03']],
   });
-  const [, name = ''] = /goes on.*kubectl delete openbaorestore (\S+)/.exec(output) ?? [];
+  const [, name = ''] = /continues.*kubectl delete openbaorestore (\S+)/.exec(output) ?? [];
   expect((await terminal().type('kubectl openbao status')).output).toContain(`${name}: Pending`);
 
   await space().kubectl('delete', 'openbaocluster', 'bao', '--cascade=foreground');

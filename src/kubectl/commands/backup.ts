@@ -8,7 +8,7 @@ import { hasBackup } from '../../model/backup/history.ts';
 import { jobFromCronJob } from '../../model/backup/job-from-cron-job.ts';
 import { kubectlCommand, type Access } from '../connection/access.ts';
 import { createStamped, stampOf } from '../jobs/ad-hoc-job.ts';
-import { whileItGoesOn } from '../jobs/goes-on.ts';
+import { warnIfInterrupted } from '../jobs/interrupted.ts';
 import { failureOf, untilEnded, type Progress } from '../jobs/wait-for-job.ts';
 import { findAppliedCronJob } from '../state/applied-retention.ts';
 import { findAppliedCluster } from '../state/applied-cluster.ts';
@@ -66,8 +66,8 @@ async function backUpNow(
     log(`Follow it: ${kubectlCommand(access, `openbao logs ${name} --from=backups --follow`)}`);
     return { job: jobName };
   }
-  const what = `the backup goes on. To cancel it: ${kubectlCommand(access, `delete job ${jobName}`)}`;
-  const outcome = await whileItGoesOn({ log, signal }, what, untilEnded(access, job, { log, signal }));
+  const what = `the backup continues. To cancel it: ${kubectlCommand(access, `delete job ${jobName}`)}`;
+  const outcome = await warnIfInterrupted({ log, signal }, what, untilEnded(access, job, { log, signal }));
   const { backup } = outcome.report ?? {};
   if (backup !== undefined) {
     const took = formatDuration(Date.parse(backup.finished) - Date.parse(backup.started));

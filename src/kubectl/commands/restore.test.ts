@@ -222,7 +222,7 @@ test.each([
   expect(/^Warning .*waits for spec.initFrom[^]*init-from-1=KEY/m.test(text)).toBe(isWarned);
 });
 
-test('Ctrl-C says that the restore goes on, and how to cancel it', async () => {
+test('Ctrl-C says that the restore continues, and how to cancel it', async () => {
   const [stop, lines] = [new AbortController(), [] as string[]];
   const restore = { metadata: { name: 'undo' }, status: { phase: 'Pending' } };
   const access = { client: { get: () => Promise.resolve(restore) }, typed: ['--namespace=prod'] };
@@ -233,6 +233,6 @@ test('Ctrl-C says that the restore goes on, and how to cancel it', async () => {
   stop.abort(new Error('stopped'));
   await expect(waiting).rejects.toThrow();
   expect(lines.at(-1)).toMatch(
-    /^warning: .* undo goes on.*: kubectl delete openbaorestore undo --namespace=prod$/,
+    /^warning: .* undo continues.*: kubectl delete openbaorestore undo --namespace=prod$/,
   );
 });

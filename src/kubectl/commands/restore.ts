@@ -10,7 +10,7 @@ import { OpenBaoClusters } from '../../model/clusters.ts';
 import { CLUSTER_UID, hasEnded, OpenBaoRestores } from '../../model/restores.ts';
 import { kubectlCommand, type Access } from '../connection/access.ts';
 import { createStamped, stampOf } from '../jobs/ad-hoc-job.ts';
-import { whileItGoesOn } from '../jobs/goes-on.ts';
+import { warnIfInterrupted } from '../jobs/interrupted.ts';
 import { keyOf } from '../jobs/list.ts';
 import { copyOption } from '../jobs/use-copy.ts';
 import type { Progress } from '../jobs/wait-for-job.ts';
@@ -160,8 +160,8 @@ export function untilRestored(
 ): Promise<Stored<OpenBaoRestore>> {
   const { name } = restore.metadata;
   const cancel = kubectlCommand(access, `delete openbaorestore ${name}`);
-  const what = `the restore ${name} goes on, and replaces all data as soon as it can. To cancel it: ${cancel}`;
-  return whileItGoesOn(progress, what, followRestore(access, restore, progress));
+  const what = `the restore ${name} continues, and replaces all data as soon as it can. To cancel it: ${cancel}`;
+  return warnIfInterrupted(progress, what, followRestore(access, restore, progress));
 }
 
 async function followRestore(

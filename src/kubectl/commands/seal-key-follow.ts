@@ -9,7 +9,7 @@ import { namesOf } from '../../model/names.ts';
 import { isFinal, nextKeyName, REQUESTED, type Rotation } from '../../model/seal-key-rotation.ts';
 import { keyIdIn, retiredKeysIn, rotationIn } from '../../model/seal-keys.ts';
 import { kubectlCommand, type Access } from '../connection/access.ts';
-import { whileItGoesOn } from '../jobs/goes-on.ts';
+import { warnIfInterrupted } from '../jobs/interrupted.ts';
 import type { Progress } from '../jobs/wait-for-job.ts';
 import { notifyOperator } from './seal-key-notify.ts';
 
@@ -77,8 +77,8 @@ export function followRotation(
   progress: Progress,
 ): Promise<RotationResult> {
   const cancel = kubectlCommand(access, `delete secret ${nextKeyName(namesOf(cluster))}`);
-  const what = `the rotation goes on. Keep its file. Only while it is Pending, this cancels it: ${cancel}`;
-  return whileItGoesOn(progress, what, logSteps(access, cluster, to, progress));
+  const what = `the rotation continues. Keep its file. Only while it is Pending, this cancels it: ${cancel}`;
+  return warnIfInterrupted(progress, what, logSteps(access, cluster, to, progress));
 }
 
 async function logSteps(

@@ -11,7 +11,7 @@ export interface ServerIdentity {
   readonly isOther: boolean;
 }
 
-/** The flags that answer for the user. */
+/** The flags that replace the confirmation prompt. */
 export interface Consent {
   readonly yes?: boolean | undefined;
   readonly otherCluster?: boolean | undefined;
@@ -33,7 +33,7 @@ export async function identifyServer(
 }
 
 /**
- * Refuses to overwrite the secrets of another cluster while nobody reads the warning: `--yes` is given before it is shown.
+ * Refuses to overwrite the secrets of another cluster without a prompt: `--yes` is given before the warning is shown.
  * @throws {Failure} `config`
  */
 export function requireConsentToOverwrite({ isOther }: ServerIdentity, { yes, otherCluster }: Consent): void {

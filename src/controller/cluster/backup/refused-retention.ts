@@ -18,7 +18,7 @@ export function refusedRetentionFinding(
   ].find((found) => found !== undefined);
   if (problem === undefined) return undefined;
   const effect = isApplied
-    ? 'Backups go on, and none is deleted from that store until you correct it'
+    ? 'Backups continue, and none is deleted from that store until you correct it'
     : 'The CronJob still has its old settings: see BackupReady';
   return [{ type: 'RetentionHeld', status: 'True', reason: 'AgeNotValid', message: `${problem}. ${effect}` }];
 }

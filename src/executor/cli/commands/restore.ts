@@ -161,7 +161,7 @@ async function dryRun(input: CommandInput, restore: RestoreInput, plan: RestoreP
       describePlan(plan, undoOf(input), input.now()),
       ...warningsOf(plan, restore),
       '',
-      'Dry run: nothing was restored. The backup fits the servers, as far as they tell: OpenBao checks the seal key only when it gets the backup.',
+      'Dry run: nothing was restored. The backup has passed the checks, but OpenBao checks the seal key only when it receives the backup.',
     ].join('\n'),
   };
 }

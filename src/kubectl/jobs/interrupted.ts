@@ -1,10 +1,10 @@
 import type { Progress } from './wait-for-job.ts';
 
 /**
- * Waits for something that runs in Kubernetes. Ctrl-C ends only the waiting, so the user is told.
+ * Waits for something that runs in Kubernetes. Ctrl-C ends only the waiting, which a warning says.
  * @param what continues "stopped waiting, but"
  */
-export async function whileItGoesOn<T>(
+export async function warnIfInterrupted<T>(
   { log, signal }: Progress,
   what: string,
   waiting: Promise<T>,
