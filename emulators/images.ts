@@ -20,6 +20,10 @@ export const IMAGES = {
   fakeGcsServer: 'fsouza/fake-gcs-server:1.56.1',
   azurite: 'mcr.microsoft.com/azure-storage/azurite:3.37.0',
   postgres: 'postgres:15.15-bookworm',
+  // The oldest Kubernetes that the chart supports, and the newest one that conda-forge has.
+  oldestApiServer: 'registry.k8s.io/kube-apiserver:v1.30.3',
+  newestApiServer: 'registry.k8s.io/kube-apiserver:v1.34.3',
+  etcd: 'quay.io/coreos/etcd:v3.4.16',
   kindNode: 'kindest/node:v1.34.3',
 } as const;
 

@@ -2,17 +2,16 @@ import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
-import { parse, parseAllDocuments, stringify } from 'yaml';
+import { parse, stringify } from 'yaml';
 import { packageChart, renderManifests } from '../../scripts/release/helm.ts';
 import { run } from '../../scripts/run.ts';
 import { KINDS } from '../../src/api/kinds.ts';
 import { selectorOf } from '../../src/model/names.ts';
 import type { ClusterRole, Pod } from '../../src/kube/kinds.ts';
 import type { KubeObject } from '../../src/kube/object.ts';
+import { parsed } from '../chart/manifests.ts';
 import { RELEASES } from '../released/releases.ts';
 import { ReleasedSource } from '../released/source.ts';
-import { shared } from '../servers/shared.ts';
-import { TestNamespace } from './harness/namespace.ts';
 
 const CHART = join(import.meta.dirname, '../../chart');
 const PROMETHEUS = ['ServiceMonitor', 'PrometheusRule'];
@@ -30,14 +29,6 @@ const asOption = (value: string): string => (value.startsWith('--') ? value : `-
 
 const objects = async (...values: readonly string[]): Promise<KubeObject[]> =>
   parsed(await render(...values));
-
-/** Parses YAML, and fails on duplicate keys as Kustomize does. */
-function parsed(text: string): KubeObject[] {
-  return parseAllDocuments(text).map((document) => {
-    expect(document.errors).toEqual([]);
-    return document.toJS() as KubeObject;
-  });
-}
 
 const kindsOf = (all: readonly KubeObject[]): (string | undefined)[] => all.map(({ kind }) => kind);
 
@@ -476,40 +467,4 @@ describe('for Prometheus', () => {
     };
     expect(JSON.parse(dashboard.data?.['openbao.json'] ?? '')).toHaveProperty('panels');
   });
-});
-
-describe('in a cluster', () => {
-  const space = shared(() => TestNamespace.create('chart'));
-
-  test('the API server accepts all that the values can add', () =>
-    inFolder(async (folder) => {
-      const process = {
-        replicas: 2,
-        strategy: { type: 'Recreate' },
-        podDisruptionBudget: { minAvailable: 1 },
-        serviceAccount: { name: 'mine', labels: { a: 1 }, annotations: { b: true } },
-        deploymentLabels: { team: 7 },
-        deploymentAnnotations: { 'reloader.example.com/auto': true },
-        dnsPolicy: 'None',
-        dnsConfig: { nameservers: ['10.0.0.10'] },
-        hostAliases: [{ ip: '10.0.0.11', hostnames: ['api.example.com'] }],
-        extraEnv: [{ name: 'POD_NAME', value: 'x' }],
-      };
-      const values = {
-        crds: { install: false },
-        networkPolicy: { enabled: true },
-        watchNamespaces: [space().name],
-        controller: process,
-        provisioner: process,
-      };
-      const [written, made] = [join(folder, 'values.yaml'), join(folder, 'made.yaml')];
-      await writeFile(written, stringify(values));
-      const text = await render(`--values=${written}`, `--namespace=${space().name}`);
-      // A dry run does not create the ServiceAccount, so its pods would be refused.
-      const fitting = parsed(text).filter(({ kind }) => kind !== 'Pod');
-      await writeFile(made, fitting.map((object) => stringify(object)).join('---\n'));
-      expect(kindsOf(parsed(text))).toEqual(expect.arrayContaining(['PodDisruptionBudget', 'NetworkPolicy']));
-      // As Helm 4 and Flux send it.
-      await run('kubectl', ['apply', '--server-side', '--dry-run=server', `--filename=${made}`]);
-    }));
 });

@@ -9,12 +9,22 @@ export interface Job {
 }
 
 const STORES = ['minio', 'seaweedfs', 'fakeGcsServer', 'azurite'] as const;
+const CONTROL_PLANE = ['oldestApiServer', 'newestApiServer', 'etcd'] as const;
 
 /** What `make demo`, `make test` and `make e2e` use. */
 export const JOBS = {
   demo: { images: ['kindNode', NATIVE_BASE, 'openbao', 'seaweedfs'], tools: CLUSTER_TOOLS },
   test: {
-    images: ['debian', 'debianAmd64', 'debianArm64', 'openbao', 'vault', ...STORES, 'postgres'],
+    images: [
+      'debian',
+      'debianAmd64',
+      'debianArm64',
+      'openbao',
+      'vault',
+      ...STORES,
+      'postgres',
+      ...CONTROL_PLANE,
+    ],
     tools: ['crane', 'helm'],
   },
   e2e: {

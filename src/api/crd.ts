@@ -82,8 +82,8 @@ function structural(schema: z.ZodType): Json {
 }
 
 /**
- * Removes what a structural schema must not have: `additionalProperties` next to preserved fields, formats unknown to the API server, and
- * defaults inside list items, which GitOps tools would report as permanent drift.
+ * Removes what a structural schema must not have: `additionalProperties` next to preserved fields, formats and keywords unknown to the API
+ * server, and defaults inside list items, which GitOps tools would report as permanent drift.
  */
 function fit(schema: Json, inList: boolean): Json {
   const { type, description, additionalProperties, default: standard, ...others } = schema;
@@ -95,6 +95,7 @@ function fit(schema: Json, inList: boolean): Json {
     description,
     default: inList ? undefined : standard,
     ...rest,
+    readOnly: undefined,
     format: format === 'date-time' ? format : undefined,
     additionalProperties: preserves ? undefined : additionalProperties,
     items: items === undefined ? undefined : fit(items as Json, true),

@@ -41,7 +41,8 @@ export const sourceSchema = withRules(
       .optional(),
   }),
   {
-    rule: '!has(self.key) || !(has(self.before) || has(self.cluster) || has(self.namespace))',
+    // The word is reserved in CEL, and API servers before 1.32 know the field only by its escaped name.
+    rule: '!has(self.key) || !(has(self.before) || has(self.cluster) || has(self.__namespace__))',
     message: 'key already identifies the backup: leave before, cluster and namespace out',
   },
   {

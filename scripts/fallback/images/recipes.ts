@@ -56,6 +56,15 @@ function fromConda(key: 'vault' | 'seaweedfs', program: string): Recipe {
   };
 }
 
+/** The API server of conda-forge, in the version of its tag. */
+function apiServer(key: 'oldestApiServer' | 'newestApiServer'): Recipe {
+  return {
+    folder: 'kube-apiserver',
+    bases: ['debian'],
+    conda: { packages: [`kubernetes-server=${tagOf(key)}`], programs: ['kube-apiserver'] },
+  };
+}
+
 /** Images without a recipe are never built. */
 export const RECIPES: Readonly<Record<ImageKey, Recipe | undefined>> = {
   debian: { folder: 'debian', debian: { release: 'bookworm' } },
@@ -79,6 +88,9 @@ export const RECIPES: Readonly<Record<ImageKey, Recipe | undefined>> = {
     npm: { program: 'azurite-blob', source: 'azurite/dist/src/blob/main.js' },
   },
   postgres: { folder: 'postgres', bases: ['debian'] },
+  oldestApiServer: apiServer('oldestApiServer'),
+  newestApiServer: apiServer('newestApiServer'),
+  etcd: { folder: 'etcd', conda: { packages: [`etcd=${tagOf('etcd')}`], programs: ['etcd'] } },
   kindNode: {
     folder: 'kind-node',
     bases: ['debian'],

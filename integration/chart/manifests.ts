@@ -1,0 +1,42 @@
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from '@jest/globals';
+import { parse, parseAllDocuments } from 'yaml';
+import { guideExamples, merge, SMALLEST } from '../../src/api/testing/examples.ts';
+import type { KubeObject } from '../../src/kube/object.ts';
+
+const ROOT = join(import.meta.dirname, '../..');
+const PAGES = ['backups', 'external', 'production', 'rehearsals', 'restore', 'stores'];
+/** Samples with only kinds of other projects, which a server does not know without their CRDs. */
+const FOREIGN = ['docs/samples/cert-manager.yaml', 'docs/samples/gateway.yaml'];
+
+const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
+
+/** Parses YAML, and fails on duplicate keys as Kustomize does. */
+export function parsed(text: string): KubeObject[] {
+  return parseAllDocuments(text).map((document) => {
+    expect(document.errors).toEqual([]);
+    return document.toJS() as KubeObject;
+  });
+}
+
+/** Every manifest in a page. Fragments are merged into a minimal cluster. */
+function manifestsIn(page: string): KubeObject[] {
+  return [...read(page).matchAll(/^( *)```yaml\n([^]*?)^ *```$/gm)].map(([, indent = '', block = '']) => {
+    const found = parse(block.replaceAll(new RegExp(`^${indent}`, 'gm'), '')) as Record<string, unknown>;
+    const { target, backup = target && { target }, spec = { backup } } = found;
+    return found.kind === undefined ? merge(SMALLEST, { spec }) : found;
+  });
+}
+
+/** The manifests that users copy, by where they stand: the samples, the manual and the contract. */
+export function publishedManifests(): [source: string, manifests: KubeObject[]][] {
+  const samples = globSync('docs/samples/*', { cwd: ROOT, exclude: FOREIGN }).sort();
+  const files = [...samples, 'integration/e2e/operator/contract.yaml'];
+  const pages = PAGES.map((page) => `docs/${page}.md`);
+  return [
+    ...files.map((file): [string, KubeObject[]] => [file, parsed(read(file))]),
+    ...pages.map((page): [string, KubeObject[]] => [page, manifestsIn(page)]),
+    ["the contract's examples", guideExamples().map(([, manifest]) => manifest)],
+  ];
+}
