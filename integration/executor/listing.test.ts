@@ -68,8 +68,11 @@ describe('SeaweedFS with versions, after 501 backups were deleted', () => {
       harness.run(['backup', '--max-count=1'], options),
       harness.run(['check'], options),
     ]);
-    const unlisted = { exitCode: 27, stderr: expect.stringMatching(/does not list it[^]*--path-prefix/) };
-    expect([backup, check]).toMatchObject([unlisted, unlisted]);
+    const stderr = expect.stringMatching(/does not list it[^]*--path-prefix/);
+    expect([backup, check]).toMatchObject([
+      { exitCode: 30, stderr },
+      { exitCode: 27, stderr },
+    ]);
     expect(await harness.run(['verify', backup.report?.backup?.key ?? ''])).toMatchObject({ exitCode: 0 });
   });
 });
@@ -87,7 +90,7 @@ test('backups in a folder that is reached through a symbolic link are listed', a
 test('a backup into a folder that is never listed fails', async () => {
   const harness = await ExecutorHarness.on(openbao(), folder());
   expect(await harness.run(['backup', '--path-prefix=lost+found'])).toMatchObject({
-    exitCode: 27,
-    report: { backup: { key: expect.any(String) }, failure: { code: 'store-failed' } },
+    exitCode: 30,
+    report: { backup: { key: expect.any(String) }, failure: { code: 'backup-unusable' } },
   });
 });

@@ -130,6 +130,8 @@ const rehearsalSchema = z.object({
   /** Newer backups that could not be used. */
   damaged: z.array(z.string()).readonly().optional(),
   older: olderSchema.optional(),
+  /** Backups that were marked as damaged, and have passed now. */
+  repaired: z.array(z.string()).readonly().optional(),
   /** What a real restore needs and the sandbox did not try, such as audit devices. */
   notTried: z.array(z.string()).readonly().optional(),
   /** Product and version of the sandbox, such as `OpenBao 2.6.2`. */

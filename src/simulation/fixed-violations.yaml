@@ -546,3 +546,18 @@
       - { do: loseAllVolumes }
       - { do: restore, row: 2, fromCopy: false, patienceSeconds: 2 }
       - { do: createAgain }
+
+- id: reaches-health/no-condition
+  says: A copy fails for an old damaged backup on each run, and no printed command ends that.
+  history:
+    site: kubernetes
+    seed: 379
+    setup: { members: 1, retention: {}, hasCopy: true, isVersioned: true, isPrepared: true, isLarge: false }
+    steps:
+      - { do: backUp }
+      - { do: damageSnapshot, row: -1 }
+      - { do: backUp }
+      - { do: verifyAll, asRoutine: false }
+      - { do: cacheLags, kind: Pod, seconds: 2 }
+      - { do: followStatus, line: 1 }
+      - { do: backUp }

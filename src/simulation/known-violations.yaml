@@ -426,21 +426,6 @@
       - { do: createAgain }
       - { do: rotateKey, mislaysFile: true }
 
-- id: reaches-health/no-condition
-  says: A copy fails for an old damaged backup on each run, and no printed command ends that.
-  history:
-    site: kubernetes
-    seed: 379
-    setup: { members: 1, retention: {}, hasCopy: true, isVersioned: true, isPrepared: true, isLarge: false }
-    steps:
-      - { do: backUp }
-      - { do: damageSnapshot, row: -1 }
-      - { do: backUp }
-      - { do: verifyAll, asRoutine: false }
-      - { do: cacheLags, kind: Pod, seconds: 2 }
-      - { do: followStatus, line: 1 }
-      - { do: backUp }
-
 - id: ends/busy-operator
   says: With initFrom and kept disks, the operator reads its Secrets every second without end.
   history:

@@ -136,7 +136,7 @@ const backup = z.object({
     .array(
       z.object({
         target: z.string().describe('Its location.'),
-        count: count.describe('Number of backups that it had.'),
+        count: count.optional().describe('Number of backups that it had, if that is known.'),
         latest: z.string().optional().describe('Object key of the newest one.'),
         sealKeyIds: z.array(z.string()).optional().describe('IDs of the seal keys that they need.'),
       }),

@@ -51,6 +51,6 @@ export interface Operator {
   readonly tokenIssuer: TokenIssuerReader;
   readonly log: Logger;
   readonly now: () => Date;
-  /** When this process started. */
+  /** When this process became the leader. */
   readonly started: Date;
 }

@@ -123,13 +123,15 @@ export async function runOperator(env: NodeJS.ProcessEnv, log: Logger, signal: A
       { client, lease, identity: `${instance}_${randomUUID()}`, log, metrics },
       async (leading, lost) => {
         const common = { workers: WORKERS, log, metrics };
+        // A standby may have started long before the leader went away.
+        const leader = { ...operator, started: new Date() };
         await Promise.all([
           runController(
             {
               name: 'cluster',
               ...common,
               sources: [clusterSource(operator, owned)],
-              reconcile: (key, stopped) => reconcileCluster(operator, key, stopped),
+              reconcile: (key, stopped) => reconcileCluster(leader, key, stopped),
             },
             leading,
           ),
@@ -138,7 +140,7 @@ export async function runOperator(env: NodeJS.ProcessEnv, log: Logger, signal: A
               name: 'restore',
               ...common,
               sources: restoreSources(operator),
-              reconcile: (key, stopped) => reconcileRestore(operator, key, stopped),
+              reconcile: (key, stopped) => reconcileRestore(leader, key, stopped),
             },
             leading,
           ),

@@ -21,6 +21,6 @@ export async function withOlder(
   if (tried.failure !== undefined || selector.wanted !== LATEST || selector.before !== undefined)
     return tried;
   const turn = { rehearsed: rehearsal.key, previous: input.settings.verifiedLast, now: input.now() };
-  const { older, failure } = await verifyOlder(repository, turn, input);
-  return { rehearsal: { ...rehearsal, ...(older && { older }) }, failure };
+  const { failure, ...found } = await verifyOlder(repository, turn, input);
+  return { rehearsal: { ...rehearsal, ...found }, failure };
 }

@@ -110,6 +110,7 @@ function withTextLimit(report: ExecutorReport, limit: number): ExecutorReport {
         ...rehearsal,
         why: shortened(rehearsal.why),
         damaged: firstOf(rehearsal.damaged, half),
+        repaired: firstOf(rehearsal.repaired, limit),
         notTried: firstOf(
           rehearsal.notTried?.map((text) => truncate(text, half)),
           limit,

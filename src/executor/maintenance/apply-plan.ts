@@ -5,7 +5,7 @@ import type { Deletion } from '../../snapshot/retention.ts';
 import { ObjectProtected } from '../../stores/failures.ts';
 import { snapshotKeyOf } from '../repository/listing.ts';
 import type { Repository } from '../repository/repository.ts';
-import { sidecarKey, SIDECARS } from '../repository/sidecars.ts';
+import { sidecarKey } from '../repository/sidecars.ts';
 import { missingPinFailure } from './missing-pins.ts';
 import type { CheckedPlan } from './plan.ts';
 
@@ -23,7 +23,7 @@ export async function applyPlan(
   checked: CheckedPlan,
   { deleted, signal }: { readonly deleted: (key: string) => void; readonly signal: AbortSignal },
 ): Promise<void> {
-  const { plan, verified, catalogue } = checked;
+  const { plan, verified } = checked;
   const { withLostData = [] } = plan;
   await updateSidecars(repository, checked, signal);
   const refusal = missingPinFailure(plan);
@@ -35,9 +35,7 @@ export async function applyPlan(
       if (await isNewlyRestored(repository, checked, deletion, signal)) return;
       if (!(await deleteChecked(repository, deletion, needed, signal))) return;
       deleted(deletion.key);
-      const sidecars = SIDECARS.map((kind) => ({ key: snapshotKeyOf(deletion.key), kind }));
-      for (const sidecar of sidecars.filter((each) => catalogue.sidecars.has(sidecarKey(each))))
-        await repository.removeSidecar(sidecar, signal);
+      await repository.removeSidecarsOf(snapshotKeyOf(deletion.key), signal);
     } catch (error) {
       signal.throwIfAborted();
       failures.set(deletion, asFailure(error));

@@ -54,7 +54,7 @@ test.concurrent(
     const listed = store.bucket.listing('').filter(({ key }) => key < made.key);
     jest.spyOn(store.bucket, 'listing').mockReturnValue(listed);
     const done = await maintain(store, made, { policy: ONE });
-    expect(done).toMatchObject({ deleted: [], failure: { code: 'store-failed' } });
+    expect(done).toMatchObject({ deleted: [], failure: { code: 'backup-unusable', exitCode: 30 } });
     expect(done.inventory).toBeUndefined();
   },
 );

@@ -82,7 +82,7 @@ export async function runMaintenance(input: MaintenanceInput): Promise<Maintenan
       const isFine = isOnlyProtected(cause) || !isNeeded();
       if (cause.code === 'store-forbidden' && isFine)
         done.notes.push(`${name}: not permitted (${cause.message})`);
-      else if (cause instanceof Unlisted) failures.unshift(cause);
+      else if (cause instanceof Unlisted) failures.unshift(unlistedFailure(cause));
       else failures.push(retentionFailure(name, cause));
     }
   };
@@ -165,6 +165,11 @@ function describeRest(
   // A manifest without its snapshot is no backup.
   const count = deleted.filter((key) => parseObjectKey(key) !== undefined).length;
   return { inventory: { ...inventory, deleted: count }, recent: newestOf(left, now) };
+}
+
+/** The backup is stored, so the exit code is 30: with any other, a script that tries again would pile up backups. */
+function unlistedFailure(cause: Unlisted): Failure {
+  return new Failure('backup-unusable', cause.message, { hint: cause.hint, cause });
 }
 
 function retentionFailure(step: string, cause: Failure): Failure {

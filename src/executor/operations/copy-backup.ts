@@ -9,6 +9,7 @@ import type { Repository } from '../repository/repository.ts';
 import { sidecarKey } from '../repository/sidecars.ts';
 import { keyBelow } from './copy-plan.ts';
 import { copySidecars, type Ends } from './copy-sidecars.ts';
+import { endMark } from './record-finding.ts';
 
 /** What a backup is copied with. */
 export interface Transfer extends Ends {
@@ -36,8 +37,7 @@ export async function copyBackup(transfer: Transfer, backup: ListedBackup): Prom
       if (failure !== undefined) return conflict(destination, key, failure.message);
     }
     // The mark of an earlier, damaged copy. This one has just been verified.
-    const mark = { key, kind: 'damaged' } as const;
-    if (to.sidecars.has(sidecarKey(mark))) await destination.removeSidecar(mark, signal);
+    if (to.sidecars.has(sidecarKey({ key, kind: 'damaged' }))) await endMark(destination, key, signal);
     await copySidecars(transfer, backup);
     return await finish(destination, manifest);
   } catch (error) {
@@ -85,6 +85,23 @@ export function conflict(destination: Repository, key: string, difference: strin
     hint:
       'Nothing is overwritten. Run backup-executor verify on both, and delete one that fails with its manifest. ' +
       'If both pass, one was replaced, perhaps with a stolen key: keep both until you know which.',
+  });
+}
+
+/** The error for a backup whose copy has failed a verification again. */
+export function damagedCopy(destination: Repository, key: string): Failure {
+  return new Failure('object-exists', `${destination.url} has a damaged copy as ${key}`, {
+    hint: 'Nothing is overwritten. Delete that copy with its manifest: the next run copies the backup again.',
+  });
+}
+
+/** Followed as it is, a hint about a setting would change the source. */
+export function inDestination(error: unknown): never {
+  const { code, message, hint } = asFailure(error);
+  if (hint === undefined) throw error;
+  throw new Failure(code, message, {
+    hint: `${hint} This is about the destination's settings.`,
+    cause: error,
   });
 }
 

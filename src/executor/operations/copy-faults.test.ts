@@ -275,15 +275,14 @@ test('a copy notes a record of a restore that cannot be read', async () => {
   ]);
 });
 
-test.concurrent('a copy that the destination does not list fails', async () => {
-  const { to, copy } = await stores(3);
-  jest.spyOn(to.bucket, 'listing').mockReturnValue([]);
-  await expect(copy()).rejects.toMatchObject({ code: 'store-failed' });
-});
-
-test('a backup that is copied again loses the mark of its damaged copy', async () => {
-  const { to, keys, copy } = await stores(3);
-  to.bucket.put(`${keys[2]}.damaged`, Buffer.from('rotten'));
-  const { backups, failure } = await copy();
-  expect([backups.length, failure]).toEqual([3, undefined]);
-});
+test.concurrent(
+  'a copy that the destination does not list fails, and says whose settings are meant',
+  async () => {
+    const { to, copy } = await stores(3);
+    jest.spyOn(to.bucket, 'listing').mockReturnValue([]);
+    await expect(copy()).rejects.toMatchObject({
+      code: 'store-failed',
+      hint: expect.stringContaining("the destination's settings"),
+    });
+  },
+);

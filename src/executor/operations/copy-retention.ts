@@ -15,7 +15,7 @@ import { backupsWithLostData } from '../repository/lost-data.ts';
 import { findRollback } from '../repository/rollback.ts';
 import { sidecarKey } from '../repository/sidecars.ts';
 import { mayBeRunning, newerUnusable } from '../repository/unusable.ts';
-import type { Transfer } from './copy-backup.ts';
+import { inDestination, type Transfer } from './copy-backup.ts';
 import { keyBelow, type CopyPlanning } from './copy-plan.ts';
 
 /** The destination of a copy after its retention. */
@@ -98,7 +98,9 @@ async function listCompleted(
   { copied, isUnchanged }: Copied,
 ): Promise<{ readonly catalogue: Catalogue; readonly notes: readonly string[] }> {
   const { destination, from, prefix, signal } = run;
-  const catalogue = isUnchanged ? run.to : await destination.list(signal, copied.toSorted().at(-1));
+  const catalogue = isUnchanged
+    ? run.to
+    : await destination.list(signal, copied.toSorted().at(-1)).catch(inDestination);
   const made = madeIn(run, catalogue, copied);
   if (made === undefined) return { catalogue, notes: [] };
   const inSource = new Set([...from.backups, ...from.unusable].map(({ key }) => keyBelow(prefix, key)));

@@ -1,15 +1,16 @@
-import { asFailure, Failure } from '../../base/failure.ts';
+import { Failure } from '../../base/failure.ts';
 import { sameLocation } from '../../api/target-location.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import { markedSince } from '../../snapshot/restores.ts';
 import { restoresAfterUnusable } from '../maintenance/plan.ts';
 import type { Catalogue, ListedBackup } from '../repository/catalogue.ts';
 import { latestBackup } from '../repository/latest.ts';
-import { isDamage } from '../repository/object-faults.ts';
+import { isDamage, withoutKey } from '../repository/object-faults.ts';
 import { findPredecessor, predecessorBackups, unusablePredecessor } from '../repository/predecessor.ts';
 import { unusableRestore } from '../repository/rollback.ts';
 import { mayBeRunning, newerUnusable } from '../repository/unusable.ts';
-import { conflict, copyBackup, type Transfer } from './copy-backup.ts';
+import { conflict, copyBackup, damagedCopy, inDestination, type Transfer } from './copy-backup.ts';
+import { isReportedDamage, verifyMarked } from './copy-damage.ts';
 import { notesOnCopy } from './copy-notes.ts';
 import { keyBelow, wantedBackups, withCredibleTimes, type CopyPlanning } from './copy-plan.ts';
 import { previewCopy, retainCopy, type Copied, type Retained } from './copy-retention.ts';
@@ -40,7 +41,7 @@ export async function copyBackups(input: CopyInput): Promise<CopyResult> {
   const { source, destination, dryRun, signal } = input;
   const listed = await source.list(signal);
   requireBackups(input, listed);
-  const [to, prefix] = [await destination.list(signal).catch(inDestination), destination.prefix];
+  const [to, prefix] = [await listDestination(input, listed).catch(inDestination), destination.prefix];
   const afterUnusable = await restoresAfterUnusable({ repository: source, catalogue: listed, signal });
   const run = { ...input, from: withCredibleTimes(listed, to, prefix), to, prefix, afterUnusable };
   if (!dryRun) await requireTwoLocations(run);
@@ -49,12 +50,25 @@ export async function copyBackups(input: CopyInput): Promise<CopyResult> {
   const notes: string[] = [];
   const { wanted, isUnchanged } = await copyWanted(run, { skipped, copied, notes });
   const retained = await (dryRun ? previewCopy : retainCopy)(run, { wanted, copied, isUnchanged });
+  const { failed = [], reported = [] } = Object.groupBy(
+    [...skipped].sort(([a], [b]) => (a < b ? 1 : -1)),
+    ([key, failure]) => (isReportedDamage(run, key, failure) ? 'reported' : 'failed'),
+  );
+  for (const [key, { message }] of reported)
+    notes.push(`${key} is not copied, but later backups are: ${withoutKey(message, key)}`);
   return {
     ...retained,
     copied,
-    skipped: new Map([...skipped].sort(([a], [b]) => (a < b ? 1 : -1))),
+    skipped: new Map(failed),
     notes: [...notes, ...notesOnCopy(run, wanted, skipped), ...retained.notes],
   };
+}
+
+async function listDestination(input: CopyInput, from: Catalogue): Promise<Catalogue> {
+  const { destination, dryRun, log, signal } = input;
+  const to = await destination.list(signal);
+  const isChanged = !dryRun && (await verifyMarked(destination, { from, to }, { log, signal }));
+  return isChanged ? destination.list(signal) : to;
 }
 
 const INCOMPLETE = ['no-snapshot', 'no-manifest', 'archived'];
@@ -66,16 +80,6 @@ interface Done {
   readonly skipped: Map<string, Failure>;
   readonly copied: string[];
   readonly notes: string[];
-}
-
-/** Followed as it is, a hint about a setting would change the source. */
-function inDestination(error: unknown): never {
-  const { code, message, hint } = asFailure(error);
-  if (hint === undefined) throw error;
-  throw new Failure(code, message, {
-    hint: `${hint} This is about the destination's settings.`,
-    cause: error,
-  });
 }
 
 /** An empty source is more likely a wrong setting than nothing to do. */
@@ -105,13 +109,16 @@ function findUnusable(run: Run): Map<string, Failure> {
   const isBroken = ({ reason }: Catalogue['unusable'][number]): boolean =>
     reason === 'damaged' || reason === 'unreadable';
   const broken = new Map(to.unusable.filter(isBroken).map(({ key, failure }) => [key, failure.message]));
+  // A dry run has not verified them.
+  const marked = new Set(to.unusable.filter(({ mark }) => mark && !run.dryRun).map(({ key }) => key));
   const found = new Map<string, Failure>();
   for (const { key, failure } of [...from.unusable.filter(isBroken), ...newerIncomplete(run)])
     if (!own.has(keyBelow(prefix, key))) found.set(key, failure);
   for (const { key: original, sha256 } of from.backups) {
     const key = keyBelow(prefix, original);
     const difference = (own.get(key) ?? sha256) === sha256 ? broken.get(key) : 'its SHA-256 differs';
-    if (difference !== undefined) found.set(original, conflict(destination, key, difference));
+    if (marked.has(key)) found.set(original, damagedCopy(destination, key));
+    else if (difference !== undefined) found.set(original, conflict(destination, key, difference));
   }
   return new Map([...found, ...missingPredecessor(run), ...incompletePredecessor(run)]);
 }

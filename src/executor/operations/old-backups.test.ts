@@ -194,6 +194,47 @@ describe('the mark of a damaged backup', () => {
     expect(await bucket.usable()).toHaveLength(1);
   });
 
+  test('is ended and set again by credentials that may not delete, and all findings go with the backup', async () => {
+    const bucket = await Bucket.with(2);
+    const refusal = jest
+      .spyOn(bucket.store, 'delete')
+      .mockRejectedValue(new Failure('store-forbidden', 'no'));
+    for (const body of [ROTTEN, ROTTEN, SNAPSHOT, SNAPSHOT, ROTTEN, SNAPSHOT]) {
+      bucket.put(0, body);
+      await bucket.verifyAll();
+      expect(await bucket.usable()).toHaveLength(body === ROTTEN ? 1 : 2);
+    }
+    expect(bucket.lines.filter((line) => line.startsWith('warning'))).toEqual([]);
+    refusal.mockRestore();
+    await bucket.backUp({ maxCount: 1 });
+    expect(bucket.store.bucket.listing(bucket.key(0))).toEqual([]);
+  });
+
+  test('that a writer has ended counts again once the backup fails for credentials that may delete', async () => {
+    const bucket = await Bucket.with(2);
+    for (const suffix of ['damaged', 'intact-1'])
+      bucket.store.bucket.put(`${bucket.key(0)}.${suffix}`, Buffer.from('x'), NOW);
+    expect(await bucket.usable()).toHaveLength(2);
+    bucket.put(0, ROTTEN);
+    await bucket.verifyAll();
+    expect(await bucket.usable()).toHaveLength(1);
+    bucket.put(0, SNAPSHOT);
+    await bucket.verifyAll();
+    expect(bucket.store.bucket.listing(bucket.key(0))).toHaveLength(2);
+  });
+
+  test('is ended by the next rehearsal after a repair, however many others are marked', async () => {
+    const bucket = await Bucket.with(9);
+    for (let at = 0; at < 8; at += 1) bucket.put(at, ROTTEN);
+    await bucket.verifyAll();
+    bucket.store.bucket.put(bucket.key(0), SNAPSHOT, new Date('2100-01-01'));
+    const turn = { rehearsed: bucket.key(8), previous: undefined, now: NOW };
+    expect(await verifyOlder(repositoryIn(bucket.store), turn, bucket.reading)).toEqual({
+      repaired: [bucket.key(0)],
+    });
+    expect(await bucket.usable()).toEqual([bucket.key(0), bucket.key(8)]);
+  });
+
   test('keeps it from displacing a good one, and is deleted with it', async () => {
     const bucket = await Bucket.with(2);
     bucket.put(1, ROTTEN);

@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import type { ReportedOlder } from '../../api/report.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
-import type { ListedBackup } from '../repository/catalogue.ts';
+import type { ListedBackup, Unusable } from '../repository/catalogue.ts';
 import type { Repository } from '../repository/repository.ts';
 import { isFailed, markDamaged, verdictByKey, type Reading, type Verdict } from './verify-stored.ts';
 
@@ -34,27 +34,65 @@ export function nextInTurn(
   return older[Math.floor(share * older.length)];
 }
 
-/** Verifies one backup that is older than the rehearsed one. Rejects only if it is aborted. */
+/** What a rehearsal has found among the other backups. */
+export interface OlderBackups {
+  readonly older?: ReportedOlder;
+  /** Keys of the marked backups that have passed, and so lost their mark. */
+  readonly repaired?: readonly string[];
+  readonly failure?: Failure;
+}
+
+/** Marked backups that one rehearsal verifies again. */
+const MAX_MARKED = 5;
+
+/** Verifies one backup that is older than the rehearsed one, and the marked ones. Rejects only if it is aborted. */
 export async function verifyOlder(
   repository: Repository,
   turn: Turn,
   reading: Reading,
-): Promise<{ readonly older?: ReportedOlder; readonly failure?: Failure }> {
-  let verdict: Verdict;
+): Promise<OlderBackups> {
+  let found: OlderBackups = {};
   try {
-    const next = nextInTurn((await repository.list(reading.signal)).backups, turn);
-    if (next === undefined) return {};
-    reading.log(`verifying the older backup ${next.key}`);
-    verdict = await verdictByKey(repository, next.key, reading);
+    const { backups, unusable } = await repository.list(reading.signal);
+    const next = nextInTurn(backups, turn);
+    if (next !== undefined) {
+      reading.log(`verifying the older backup ${next.key}`);
+      found = resultOf(await verdictByKey(repository, next.key, reading));
+    }
+    const repaired = await verifyMarked(repository, unusable, reading);
+    return repaired.length === 0 ? found : { ...found, repaired };
   } catch (error) {
     reading.signal.throwIfAborted();
-    reading.log(`warning: no older backup was verified: ${asFailure(error).message}`);
-    return {};
+    reading.log(`warning: older backups were not verified: ${asFailure(error).message}`);
+    return found;
   }
+}
+
+/**
+ * Verifies marked backups again, first those that were stored again. One that is still damaged has been reported before.
+ * @returns keys of those that have passed
+ */
+async function verifyMarked(
+  repository: Repository,
+  unusable: readonly Unusable[],
+  reading: Reading,
+): Promise<string[]> {
+  const marked = unusable.filter(({ mark, backup }) => mark && backup?.archived !== true);
+  const order = ({ mark }: Unusable): number => Number(mark?.isStoredAgain);
+  const repaired: string[] = [];
+  for (const { key } of marked.toSorted((a, b) => order(a) - order(b)).slice(-MAX_MARKED)) {
+    reading.log(`verifying ${key}, which is marked as damaged`);
+    if ((await verdictByKey(repository, key, reading)).result === 'verified') repaired.push(key);
+  }
+  return repaired;
+}
+
+function resultOf(verdict: Verdict): OlderBackups {
   const { key, result, failure } = verdict;
   if (failure === undefined || !isFailed(verdict)) return { older: { key, result } };
   const message = `the latest backup passed, but an older one cannot be restored: ${failure.message}`;
-  const hint = 'Run backup-executor verify --all, and replace what fails with good copies if you have any.';
+  const hint =
+    'Run backup-executor verify --all, and replace what fails with good copies if you have any. The next rehearsal verifies those.';
   return { older: { key, result }, failure: new Failure(failure.code, message, { hint, cause: failure }) };
 }
 

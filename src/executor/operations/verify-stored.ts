@@ -2,8 +2,8 @@ import { asFailure, type Failure, type FailureCode } from '../../base/failure.ts
 import type { VerifiedArchive } from '../../snapshot/archive.ts';
 import { requireDescribed, type BackupManifest } from '../../snapshot/manifest.ts';
 import type { Repository } from '../repository/repository.ts';
-import { sidecarKey } from '../repository/sidecars.ts';
 import { withKey } from './open-backup.ts';
+import { endMark, startMark } from './record-finding.ts';
 
 /** How a snapshot is read. */
 export interface Reading {
@@ -99,8 +99,7 @@ export async function markDamaged(
     const fault = await readWhole(repository, manifest, reading).then(() => undefined, asFailure);
     if (fault === undefined)
       log(`warning: ${key} passed when it was read again, so it is not marked as damaged`);
-    else if (isBadContent(fault))
-      await repository.replaceSidecar({ key, kind: 'damaged' }, fault.message, signal);
+    else if (isBadContent(fault)) await startMark(repository, { key, reason: fault.message }, signal);
   } catch (error) {
     signal.throwIfAborted();
     log(`warning: ${key} could not be marked as damaged: ${asFailure(error).message}`);
@@ -108,13 +107,10 @@ export async function markDamaged(
 }
 
 async function unmark(repository: Repository, key: string, { log, signal }: Reading): Promise<void> {
-  const mark = { key, kind: 'damaged' } as const;
-  // Without the permission to list, S3 refuses a request for a missing object.
-  const isMarked = (): Promise<boolean> => repository.exists(sidecarKey(mark), signal).catch(() => false);
-  if (!(await isMarked())) return;
-  await repository.removeSidecar(mark, signal).catch(() => undefined);
-  if (await isMarked())
-    log(
-      `warning: ${key} is no longer damaged, but its mark could not be removed: delete ${sidecarKey(mark)}`,
-    );
+  try {
+    await endMark(repository, key, signal);
+  } catch (error) {
+    signal.throwIfAborted();
+    log(`warning: ${key} has passed, but a mark as damaged could not be ended: ${asFailure(error).message}`);
+  }
 }

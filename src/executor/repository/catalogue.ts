@@ -4,6 +4,7 @@ import { manifestKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
 import type { KnownBackup, RestoreRecord } from '../../snapshot/restores.ts';
 import type { ObjectInfo } from '../../stores/store.ts';
+import { markOf, type DamageMark } from './damage-marks.ts';
 import { snapshotKeyOf, type Listing } from './listing.ts';
 import { missingManifest } from './manifest-io.ts';
 import { sidecarKey } from './sidecars.ts';
@@ -27,6 +28,8 @@ export interface Unusable {
   readonly stored: Date;
   /** Its manifest, if only a mark shows that the snapshot is damaged. */
   readonly backup?: ListedBackup;
+  /** That mark. */
+  readonly mark?: DamageMark;
 }
 
 /** What a bucket has of one cluster. */
@@ -174,15 +177,16 @@ function splitMarked(
   for (const backup of backups) {
     const { key, finished } = backup;
     const stored = objects.get(key)?.modified ?? finished;
-    if (!objects.has(sidecarKey({ key, kind: 'damaged' }))) usable.push(backup);
-    else marked.push({ key, reason: 'damaged', failure: markedFailure(key), stored, backup });
+    const mark = markOf(key, objects);
+    if (mark === undefined) usable.push(backup);
+    else marked.push({ key, reason: 'damaged', failure: markedFailure(key), stored, backup, mark });
   }
   return { usable, marked };
 }
 
 function markedFailure(key: string): Failure {
   return new Failure('snapshot-unproven', `${key}: is damaged: it failed a verification`, {
-    hint: 'Replace it with a good copy if you have one. Then verify it by its key, which ends the mark.',
+    hint: 'Replace it with a good copy if you have one. The mark ends when it passes: verify it by its key, or back up and rehearse.',
   });
 }
 

@@ -1,6 +1,6 @@
 import { indexNumber, isProbeKey, parseObjectKey, pruneRecordNumber } from '../../snapshot/keys.ts';
 import type { ObjectInfo, ObjectStore } from '../../stores/store.ts';
-import { SIDECARS } from './sidecars.ts';
+import { SIDECAR_KINDS } from './sidecars.ts';
 
 /** Our objects in a cluster's folder. Foreign objects and subfolders are not kept, however large they are. */
 export interface Listing {
@@ -20,7 +20,7 @@ export interface Listing {
   readonly lastModified: Date;
 }
 
-const SUFFIX = new RegExp(`\\.(json|${SIDECARS.join('|')})$`);
+const SUFFIX = new RegExp(`\\.(json|${SIDECAR_KINDS})$`);
 
 /** The key of the snapshot that a manifest or sidecar belongs to. That of a snapshot is returned as it is. */
 export function snapshotKeyOf(key: string): string {

@@ -21,7 +21,7 @@ import type { ObjectStore, StaleUploads, StoreAccess, Upload } from '../../store
 import { readCatalogue, type Catalogue } from './catalogue.ts';
 import { readChanges, type Changes, type ListedFolder } from './changes.ts';
 import { requireStart } from './check-start.ts';
-import { listObjects, type Listing } from './listing.ts';
+import { listObjects, snapshotKeyOf, type Listing } from './listing.ts';
 import { fatesIn, type Fate } from './lost-backups.ts';
 import { ManifestIndex } from './manifest-index.ts';
 import { readManifest, writeManifest } from './manifest-io.ts';
@@ -312,6 +312,12 @@ export class Repository implements AsyncDisposable {
   /** Removes a sidecar, unless the credentials may not delete. */
   removeSidecar(sidecar: Sidecar, signal: AbortSignal): Promise<void> {
     return this.#store.delete(sidecarKey(sidecar), signal).catch(ignoreRefusal);
+  }
+
+  /** Removes the sidecars that the last listing shows of a backup, unless the credentials may not delete. */
+  async removeSidecarsOf(key: string, signal: AbortSignal): Promise<void> {
+    const own = [...this.#listed.listing.sidecars].filter((each) => snapshotKeyOf(each) === key);
+    for (const each of own) await this.#store.delete(each, signal).catch(ignoreRefusal);
   }
 
   /** Aborts our own uploads that began before a time and were never completed. */

@@ -6,17 +6,12 @@
  * - `revised`: in a copy, which keeps the first record: the one that has since taken its place in the source.
  * - `restored`: it was restored. Only the time at which the store received this mark counts.
  * - `counts`: its contents per engine, which a manifest of an earlier release lacks.
- * - `damaged`: it has failed a verification.
+ * - `damaged`: it has failed a verification. Numbered findings may follow: see `damage-marks.ts`.
  */
-export const SIDECARS = [
-  'keep',
-  'replaced',
-  'replacing',
-  'revised',
-  'restored',
-  'counts',
-  'damaged',
-] as const;
+const SIDECARS = ['keep', 'replaced', 'replacing', 'revised', 'restored', 'counts', 'damaged'] as const;
+
+/** Matches the suffix of any sidecar, without its dot. */
+export const SIDECAR_KINDS = `${SIDECARS.join('|')}|(?:intact|damaged)-\\d+`;
 
 /** The records of a restore. The first that exists counts. */
 export const RECORDS = ['revised', 'replaced', 'replacing'] as const;
@@ -24,7 +19,7 @@ export const RECORDS = ['revised', 'replaced', 'replacing'] as const;
 /** One sidecar of the backup with this key. */
 export interface Sidecar {
   readonly key: string;
-  readonly kind: (typeof SIDECARS)[number];
+  readonly kind: (typeof SIDECARS)[number] | `${'intact' | 'damaged'}-${number}`;
 }
 
 /** The key of a sidecar. */

@@ -24,6 +24,8 @@ function commandsOf({ name, reason, retentionHeld }: CopyStatus, cluster: string
   if (reason === 'CopyRetentionHeld' && retentionHeld) return [acceptCommand(cluster, retentionHeld.backup)];
   if (reason === 'PodStuck' || reason === 'CopyBehind') return [`describe job ${job}`];
   // Deleting the Job starts the next run.
-  if (reason === 'CopyFailed' || reason === 'BackupSkipped') return [`logs job/${job}`, `delete job ${job}`];
+  if (reason === 'CopyFailed') return [`logs job/${job}`, `delete job ${job}`];
+  if (reason === 'BackupSkipped')
+    return [`logs job/${job}`, `openbao backup ${cluster} --wait`, `delete job ${job}`];
   return [`edit openbaocluster ${cluster}`];
 }

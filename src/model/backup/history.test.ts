@@ -165,6 +165,14 @@ test('an earlier target with backups is remembered, until it is the target again
   expect(statusFor(moved, HERE).earlierTargets).toBeUndefined();
 });
 
+test('with credentials that may only write, an earlier target is remembered by its last backup', () => {
+  const before = { ...afterRun({ target: HERE }, run('a'), HERE), count: undefined, recent: undefined };
+  expect(before.lastSuccess).toBeDefined();
+  expect(statusFor(before, 's3://there').earlierTargets).toMatchObject([
+    { target: HERE, latest: before.lastSuccess?.key },
+  ]);
+});
+
 test('the latest backup has the same fields in lastSuccess and in recent', () => {
   const report = { backup: { ...backup('a'), rootKeyRead: true }, recent: [backup('a')] };
   const { lastSuccess, recent } = afterRun({}, run('a', { report }), HERE);

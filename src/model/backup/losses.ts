@@ -115,7 +115,7 @@ export function afterFindings(before: BackupStatus, outcome: Outcome, isCurrent:
 function afterDamage(before: BackupStatus, outcome: Outcome, isCurrent: boolean): BackupStatus {
   const { lastSuccess, damaged: known = [] } = before;
   const found = damagedIn(outcome, isCurrent ? lastSuccess : undefined);
-  const whole = passedIn(outcome);
+  const whole = [...passedIn(outcome), ...(outcome.report?.rehearsal?.repaired ?? [])];
   const damaged = [...new Set([...found, ...known])]
     .filter((key) => !whole.includes(key))
     .slice(0, MAX_DAMAGED);

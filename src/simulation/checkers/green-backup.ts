@@ -14,8 +14,10 @@ export const greenBackup: Checker = {
       observe(observation) {
         if (observation.type === 'object' && observation.by === undefined)
           noteLoss(scene, observation, vanished);
-        if (observation.type !== 'run' || !isGreen(observation.run)) return;
+        if (observation.type !== 'run') return;
         const { run } = observation;
+        checkExitCode(run, violated);
+        if (!isGreen(run)) return;
         checkOwnBackup(scene, run, violated);
         checkEngines(scene, run, violated);
         const unaccepted = [...vanished].filter(
@@ -50,6 +52,12 @@ function isGreen({ args, exitCode, notified, process }: Run): boolean {
     notified.includes('success') &&
     process.launch.owner === 'production'
   );
+}
+
+/** Scripts rely on any other code meaning that there is no new backup. */
+function checkExitCode({ args, exitCode, report }: Run, violated: Violated): void {
+  if (args[0] === 'backup' && report?.backup !== undefined && exitCode !== 0 && exitCode !== 30)
+    violated('exit-code', `${report.backup.key} is stored, but the run exits with ${exitCode}`);
 }
 
 function checkOwnBackup({ world, model }: Scene, { report, process }: Run, violated: Violated): void {

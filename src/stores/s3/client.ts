@@ -9,7 +9,7 @@ import type { StoreContext } from '../common/transport.ts';
 import { s3Credentials } from './credentials.ts';
 import { encryptionFailure, encryptionOf, type Encryption } from './encryption.ts';
 import { ignoreForbidden, s3Dialect, statusOf } from './failure.ts';
-import { watchForSeaweedFs } from './seaweedfs.ts';
+import { endsListsEarly, watchForSeaweedFs } from './seaweedfs.ts';
 
 /** A request that makes an object. */
 export interface Making<T> {
@@ -25,6 +25,8 @@ export class S3Requests extends Requests {
   readonly bucket: string;
   /** Whether a response so far has come from SeaweedFS. */
   isSeaweedFs = false;
+  /** Whether that is of a version whose lists end early. */
+  endsListsEarly = false;
   readonly #secure: boolean;
   readonly #encryption: Encryption;
 
@@ -56,7 +58,10 @@ export class S3Requests extends Requests {
     });
     for (const plugin of [tryOnce, addTargetOptions(target), signPartsWithoutContent, refuseWebPages])
       this.client.middlewareStack.use(plugin);
-    watchForSeaweedFs(this.client, () => (this.isSeaweedFs = true));
+    watchForSeaweedFs(this.client, (server) => {
+      this.isSeaweedFs = true;
+      this.endsListsEarly = endsListsEarly(server);
+    });
   }
 
   /** A part in the form that costs least: over TLS in slices, else in one piece (measured: a fifth of the CPU either way). */

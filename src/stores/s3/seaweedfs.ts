@@ -22,13 +22,20 @@ export function beforeRelatedKeys(key = '', previous = ''): string | undefined {
   return stem !== key && stem > previous ? stem : undefined;
 }
 
-/** Calls `found` for each response that names SeaweedFS as its server. */
-export function watchForSeaweedFs(client: S3Client, found: () => void): void {
+/** Whether a header `Server`, such as `SeaweedFS 30GB 4.18`, names a version with that fault, or none. */
+export function endsListsEarly(server: string): boolean {
+  const [, major = '0', minor = '0'] = /\b(\d+)\.(\d+)\b/.exec(server) ?? [];
+  return Number(major) < 4 || (Number(major) === 4 && Number(minor) < 39);
+}
+
+/** Calls `found` with the header `Server` of each response that comes from SeaweedFS. */
+export function watchForSeaweedFs(client: S3Client, found: (server: string) => void): void {
   client.middlewareStack.add(
     (next) => async (args) => {
       const result = await next(args);
       const { headers } = result.response as { readonly headers: Readonly<Record<string, string>> };
-      if (headers['server']?.startsWith('SeaweedFS') === true) found();
+      const { server = '' } = headers;
+      if (server.startsWith('SeaweedFS')) found(server);
       return result;
     },
     { step: 'deserialize', name: 'watchForSeaweedFs', priority: 'low' },

@@ -56,7 +56,7 @@ export class S3Store implements ObjectStore {
   }
 
   get listingLimit(): string | undefined {
-    return this.#requests.isSeaweedFs && this.versions.isSeen === true ? LISTING_LIMIT : undefined;
+    return this.#requests.endsListsEarly && this.versions.isSeen === true ? LISTING_LIMIT : undefined;
   }
 
   async begin(key: string, signal: AbortSignal): Promise<Upload> {

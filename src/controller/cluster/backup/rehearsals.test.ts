@@ -176,4 +176,9 @@ test('OLD-2: a damaged older backup reaches the status, and the next rehearsal g
   expect(restorable(kube)).toMatchObject({ status: 'True', reason: 'Opened' });
   const { damaged, unusable, lastSuccess } = kube.get(OpenBaoClusters, 'bao')?.status?.backup ?? {};
   expect([damaged, unusable, lastSuccess?.key]).toEqual([['team/bao/rotten.snap'], undefined, MADE.key]);
+
+  putJob(kube, 'repaired', 'rehearsal');
+  endJob(kube, 'repaired', { rehearsal: { ...OPENED.rehearsal, repaired: ['team/bao/rotten.snap'] } });
+  await kube.reconcile('bao');
+  expect(kube.get(OpenBaoClusters, 'bao')?.status?.backup?.damaged).toBeUndefined();
 });

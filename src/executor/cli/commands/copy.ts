@@ -23,7 +23,7 @@ export const copyCommand: Command = {
   details:
     'Flags, variables and --config name the source. The file of --to has the same form as --config, and is the only source of the ' +
     "destination's store, credentials and retention. What that retention would keep is copied, oldest first. Nothing is overwritten, " +
-    'and a deletion in the source deletes nothing. A damaged backup fails the run after the others were copied.',
+    'and a deletion in the source deletes nothing. A damaged backup fails the run after the others were copied, unless an earlier run has copied a later one.',
   examples: [
     {
       comment: 'Copy what the second store lacks',
@@ -89,7 +89,8 @@ function skippedFailure({ skipped }: CopyResult): Failure | undefined {
   const [key, cause] = [...skipped][0] ?? [];
   if (key === undefined || cause === undefined) return undefined;
   const more = skipped.size > 1 ? ` and ${skipped.size - 1} more` : '';
-  const fix = 'Make a new backup, and delete the damaged one with its manifest from the source.';
+  const fix =
+    'Make a new backup, or replace the damaged one in the source. Once the copy has a later backup, the next run succeeds.';
   return new Failure(cause.code, `${key}${more} could not be copied: ${withoutKey(cause.message, key)}`, {
     hint: `All others were copied. ${isDamage(cause) && cause.code !== 'object-archived' ? fix : (cause.hint ?? '')}`.trim(),
     cause,

@@ -145,6 +145,7 @@ function caveats({
   program,
   rootSealKeyId,
   older,
+  repaired = [],
   notTried = [],
   damaged = [],
 }: ReportedRehearsal): string[] {
@@ -154,6 +155,7 @@ function caveats({
       ? []
       : [`  a restore also needs the earlier seal key ${rootSealKeyId}: keep it`]),
     ...(older === undefined ? [] : [`  older backup ${older.result}: ${older.key}`]),
+    ...repaired.map((each) => `  no longer damaged: ${each}`),
     ...notTried.map((what) => `  not tried: ${what}`),
     ...damaged.filter((other) => other !== key).map((newer) => `  ${newer} is newer, and damaged`),
   ];
