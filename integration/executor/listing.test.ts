@@ -1,10 +1,12 @@
-import { DeleteObjectsCommand, PutObjectCommand } from '@aws-sdk/client-s3';
-import { mkdir, symlink } from 'node:fs/promises';
-import { join } from 'node:path';
+import { DeleteObjectCommand, DeleteObjectsCommand, PutObjectCommand } from '@aws-sdk/client-s3';
+import { mkdir, rename, symlink } from 'node:fs/promises';
+import { basename, join } from 'node:path';
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { forEachConcurrently } from '../../src/base/concurrently.ts';
-import { FaultProxy } from '../faults/proxy.ts';
+import { FaultProxy, type SeenRequest } from '../faults/proxy.ts';
 import { Folder } from '../servers/folder.ts';
+import { LocalServer } from '../servers/local-server.ts';
+import { MinioServer } from '../servers/minio.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { startSeaweedFs } from '../servers/seaweedfs.ts';
 import { shared } from '../servers/shared.ts';
@@ -63,12 +65,12 @@ describe('SeaweedFS with versions, after 501 backups were deleted', () => {
   test('behind a proxy that hides its name, backup and check fail', async () => {
     await using proxy = await FaultProxy.start(seaweedFs().address);
     proxy.inject({ responseHeaders: { server: 'nginx' } });
-    const options = { target: { endpoint: proxy.address } };
+    const options = { target: { endpoint: proxy.address }, env: { BACKUP_LISTING_WAIT: '1s' } };
     const [backup, check] = await Promise.all([
       harness.run(['backup', '--max-count=1'], options),
       harness.run(['check'], options),
     ]);
-    const stderr = expect.stringMatching(/does not list it[^]*--path-prefix/);
+    const stderr = expect.stringMatching(/does not list it[^]*SeaweedFS[^]*--path-prefix/);
     expect([backup, check]).toMatchObject([
       { exitCode: 30, stderr },
       { exitCode: 27, stderr },
@@ -87,10 +89,160 @@ test('backups in a folder that is reached through a symbolic link are listed', a
   expect((await harness.run(['list', '--quiet'])).stdout.trim()).toBe(key);
 });
 
-test('a backup into a folder that is never listed fails', async () => {
+test('a snapshot that was moved to another disk and linked is still the latest', async () => {
   const harness = await ExecutorHarness.on(openbao(), folder());
-  expect(await harness.run(['backup', '--path-prefix=lost+found'])).toMatchObject({
-    exitCode: 30,
-    report: { backup: { key: expect.any(String) }, failure: { code: 'backup-unusable' } },
+  await backUp(harness);
+  const [key = '', disk] = [await backUp(harness), await folder().newBucket()];
+  for (const name of [key, `${key}.json`]) {
+    await rename(join(harness.bucket, name), join(disk, basename(name)));
+    await symlink(join(disk, basename(name)), join(harness.bucket, name));
+  }
+  expect((await harness.run(['verify', 'latest'])).stdout).toContain(key);
+});
+
+describe('on MinIO', () => {
+  const minio = shared(() => MinioServer.start());
+  const isList = ({ method, path }: SeenRequest): boolean => method === 'GET' && /^\/[^/]+\/?$/.test(path);
+  const error = (status: number, code: string) => ({
+    status,
+    body: `<Error><Code>${code}</Code><Message>no</Message></Error>`,
+  });
+  const NOTHING = {
+    status: 200,
+    body: '<ListBucketResult><IsTruncated>false</IsTruncated></ListBucketResult>',
+  };
+  const allowing = (...Statement: object[]) =>
+    minio().credentialsWith(
+      JSON.stringify({
+        Version: '2012-10-17',
+        Statement: Statement.map((each) => ({ Effect: 'Allow', ...each })),
+      }),
+    );
+
+  test('listings that lag for 15 s delay retention, and fail nothing', async () => {
+    const harness = await ExecutorHarness.on(openbao(), minio());
+    await using proxy = await FaultProxy.start(minio().address);
+    const keys = [await backUp(harness), await backUp(harness)];
+    let first: number | undefined;
+    proxy.inject({
+      when: (each) => isList(each) && Date.now() < (first ??= Date.now()) + 15_000,
+      respondWith: NOTHING,
+    });
+    const made = await backUp(harness, { target: { endpoint: proxy.address } });
+    expect((await harness.run(['list', '--quiet'])).stdout.trim().split('\n').sort()).toEqual([
+      keys[1],
+      made,
+    ]);
+  });
+
+  test('a listing that never shows the backup fails the run, calls the failure URL and deletes nothing', async () => {
+    const harness = await ExecutorHarness.on(openbao(), minio());
+    await backUp(harness);
+    await using proxy = await FaultProxy.start(minio().address);
+    proxy.inject({ when: isList, respondWith: NOTHING });
+    const called: string[] = [];
+    await using monitor = await LocalServer.start((request, response) =>
+      response.end(String(called.push(request.url ?? ''))),
+    );
+    const env = {
+      BACKUP_SUCCESS_URL: `${monitor.address}/up`,
+      BACKUP_FAILURE_URL: `${monitor.address}/down`,
+    };
+    const args = ['backup', '--kind=scheduled', '--max-count=1', '--listing-wait=1s'];
+    expect(await harness.run(args, { target: { endpoint: proxy.address }, env })).toMatchObject({
+      exitCode: 30,
+      stderr: expect.stringContaining('raise --listing-wait'),
+      report: { backup: { key: expect.any(String) }, failure: { code: 'backup-unusable' } },
+    });
+    expect([called, await harness.objects()]).toMatchObject([['/down'], { length: 4 }]);
+  });
+
+  test('an object with the name of the folder is named by each command that it misleads', async () => {
+    const harness = await ExecutorHarness.on(openbao(), minio());
+    await backUp(harness);
+    const object = { Bucket: harness.bucket, Key: PREFIX.slice(0, -1) };
+    await minio().client.send(new PutObjectCommand({ ...object, Body: 'notes' }));
+    for (const args of [['list'], ['verify', 'latest'], ['verify', '--all'], ['check'], ['backup']]) {
+      const { stdout, stderr, report } = await harness.run([...args, '--listing-wait=1s']);
+      expect(stdout + stderr).toContain('The object default/tested has the name of a folder');
+      expect(report).not.toHaveProperty('unused');
+    }
+    await minio().client.send(new DeleteObjectCommand(object));
+    expect((await harness.run(['list', '--quiet'])).stdout.trim().split('\n')).toHaveLength(2);
+  });
+
+  test.each([
+    [404, 'NoSuchBucket'],
+    [401, 'Unauthorized'],
+    [405, 'MethodNotAllowed'],
+  ])('a key that may only write works if the store refuses all else with %i', async (status, code) => {
+    const harness = await ExecutorHarness.on(openbao(), minio());
+    await using proxy = await FaultProxy.start(minio().address);
+    proxy.inject({
+      when: ({ method }) => method === 'GET' || method === 'HEAD',
+      respondWith: error(status, code),
+    });
+    const options = { target: { endpoint: proxy.address } };
+    expect(await harness.run(['backup'], options)).toMatchObject({
+      exitCode: 0,
+      stdout: expect.stringContaining('note: retention: not permitted'),
+    });
+    expect(await harness.run(['check'], options)).toMatchObject({
+      exitCode: 0,
+      stdout: expect.stringMatching(/warn +store: list: .*access denied/),
+    });
+  });
+
+  test('what check calls ok works with a key that may list only the folder, where a missing key is refused', async () => {
+    const harness = await ExecutorHarness.on(openbao(), minio());
+    const credentials = await allowing(
+      {
+        Action: ['s3:PutObject', 's3:GetObject', 's3:DeleteObject', 's3:AbortMultipartUpload'],
+        Resource: ['arn:aws:s3:::*/*'],
+      },
+      {
+        Action: ['s3:ListBucket'],
+        Resource: ['arn:aws:s3:::*'],
+        Condition: { StringEquals: { 's3:prefix': [PREFIX] } },
+      },
+    );
+    await using proxy = await FaultProxy.start(minio().address);
+    const hidden = ['.restored', '.damaged', 'mistyped.snap', 'mistyped.snap.json'];
+    proxy.inject({
+      when: ({ method, path }) => method !== 'PUT' && hidden.some((end) => path.endsWith(end)),
+      respondWith: error(403, 'AccessDenied'),
+    });
+    const options = { credentials, target: { endpoint: proxy.address } };
+    expect((await harness.run(['check'], options)).stdout).toMatch(/ok +store: list/);
+    const keys = [
+      await backUp(harness, options),
+      await backUp(harness, options),
+      await backUp(harness, options),
+    ];
+    expect((await harness.run(['list', '--quiet'])).stdout.trim().split('\n').sort()).toEqual(keys.slice(1));
+    expect(await harness.run(['verify', `${PREFIX}mistyped.snap`], options)).toMatchObject({ exitCode: 25 });
+    await minio().client.send(new DeleteObjectCommand({ Bucket: harness.bucket, Key: `${keys[2]}.json` }));
+    hidden.push(`${keys[2]}.json`);
+    for (const limited of [credentials, await minio().temporaryCredentials('s3:GetObject')]) {
+      const run = await harness.run(['verify', keys[2] ?? '', '--without-manifest'], {
+        ...options,
+        credentials: limited,
+      });
+      expect(run).toMatchObject({ exitCode: 0 });
+    }
+  });
+
+  test('a key that may not delete ends the mark of a backup that was repaired', async () => {
+    const harness = await ExecutorHarness.on(openbao(), minio());
+    await backUp(harness);
+    const key = (await backUp(harness)) ?? '';
+    await minio().client.send(
+      new PutObjectCommand({ Bucket: harness.bucket, Key: `${key}.damaged`, Body: 'x' }),
+    );
+    const { writer = '' } = (await harness.run(['check'])).report?.policies ?? {};
+    const options = { credentials: await minio().credentialsWith(writer) };
+    expect(await harness.run(['verify', 'latest'], options)).toMatchObject({ exitCode: 17 });
+    expect(await harness.run(['verify', key], options)).toMatchObject({ exitCode: 0 });
+    expect(await harness.run(['verify', 'latest'], options)).toMatchObject({ exitCode: 0 });
   });
 });

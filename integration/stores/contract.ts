@@ -122,6 +122,18 @@ export function testContract({ fresh, toMissingBucket, listsUploads, createsBuck
     });
   });
 
+  test.each(['lost+found/ns/', '.snapshot/ns/', 'Mixed Case/é/', 'e\u0301/.hidden/'])(
+    'lists below %j whatever a key opens there',
+    async (prefix) => {
+      const store = await fresh();
+      const written = ['1.snap', '1.snap.json', '1.snap.intact-1'].map((name) => prefix + name).sort();
+      for (const key of written) await store.putNew(key, Buffer.from(key), neverAborted);
+      expect(await keys(store, prefix)).toEqual(written);
+      expect(await keys(store, `${prefix}1.snap.j`)).toEqual([`${prefix}1.snap.json`]);
+      for (const key of written) expect((await content(store, key)).toString()).toBe(key);
+    },
+  );
+
   test('deletes one object and no other, and does not mind one that is gone', async () => {
     const store = await fresh();
     for (const key of ['a', 'a.json', 'b']) await store.putNew(key, Buffer.from(key), neverAborted);

@@ -133,7 +133,7 @@ describe.each([
 
   describe('rights', () => {
     const NO_LIST = { ...fail('list', 'abortStale', 'isEnabled', 'listVersions'), protection: 'unknown' };
-    const NO_READ = { ...fail('read', 'readMissing', 'readVersion'), beginExisting: 'ok' };
+    const NO_READ = { ...fail('read', 'readVersion'), beginExisting: 'ok' };
     const NO_DELETE = fail('delete', 'deleteMissing');
 
     test.each<[Right[], Partial<Outcomes>]>([
@@ -142,7 +142,7 @@ describe.each([
       [['list', 'write', 'delete'], NO_READ],
       [['list', 'read', 'delete'], fail('putNew', 'begin', 'commit', 'abortStale')],
       [['list', 'read', 'write'], NO_DELETE],
-      [['write'], { ...NO_LIST, ...NO_READ, ...NO_DELETE, ...fail('head', 'headMissing') }],
+      [['write'], { ...NO_LIST, ...NO_READ, ...NO_DELETE, ...fail('head', 'headMissing', 'readMissing') }],
     ])('%j decide which calls are refused', async (rights, refused) => {
       await using bucket = await newBucket('versions');
       const callAll = await prepareCalls(bucket);

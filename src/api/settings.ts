@@ -30,6 +30,14 @@ export const SETTINGS = {
     default: '15s',
     parse: parseDuration,
   },
+  listingWait: {
+    flag: 'listing-wait',
+    value: 'DURATION',
+    env: 'BACKUP_LISTING_WAIT',
+    description: 'time that the store may take to list a new object, before backup, copy and check fail',
+    default: '1m',
+    parse: parseDuration,
+  },
 
   namespace: {
     flag: 'namespace',

@@ -93,6 +93,7 @@ export const STORE_SETTINGS = [
   ...(Object.keys(TARGET_SETTINGS) as (keyof typeof TARGET_SETTINGS)[]),
   'credentialsDir',
   'storeTimeout',
+  'listingWait',
 ] as const satisfies SettingName[];
 
 /** Settings that name the cluster's location in the store. */

@@ -20,7 +20,7 @@ const ENDPOINT_VARIABLES = ['AWS_ENDPOINT_URL_S3', 'AWS_ENDPOINT_URL'];
 
 /**
  * The settings of a copy's destination. Store, credentials and retention come from the file alone. Only what describes the cluster
- * defaults to the source's: namespace, name, origin, addresses and the accepted backup.
+ * defaults to the source's: namespace, name, origin, addresses and the accepted backup. So does the wait for listings, which a Job has only as a variable.
  * @param env only checked for variables that an SDK would apply to both stores
  * @throws {Failure} `config`
  */
@@ -35,13 +35,14 @@ export async function destinationOf(
   try {
     const { settings: own, failure } = await readSettings({ config: file }, {});
     if (failure !== undefined) throw failure;
-    const { origin, address, acceptedBackup } = source;
+    const { origin, address, acceptedBackup, listingWait } = source;
     const settings = {
       namespace,
       cluster,
       origin,
       address,
       acceptedBackup,
+      listingWait,
       partSize: COPY_PART_SIZE,
       ...own,
     } as Settings;

@@ -11,6 +11,7 @@ const DISPENSABLE = [
   'interval',
   'kind',
   'storeTimeout',
+  'listingWait',
   'timeBudget',
   'healthSilence',
   'stall',

@@ -72,6 +72,50 @@ test('a run succeeds if a later one has already deleted its backup', async () =>
   expect((await maintain(storeWith(later), made)).failure).toBeUndefined();
 });
 
+describe('a backup that is not listed', () => {
+  const [old, made] = [backup(DAY), backup(0)];
+  const future = backup(NOW.getTime() - Date.now() - 300 * DAY);
+  const without = (store: MemoryStore, alsoAlone: boolean): void => {
+    const list = store.bucket.listing.bind(store.bucket);
+    jest
+      .spyOn(store.bucket, 'listing')
+      .mockImplementation((prefix) =>
+        list(prefix).filter(({ key }) => !key.startsWith(made.key) || (!alsoAlone && prefix === made.key)),
+      );
+  };
+  const failureIn = async (store: MemoryStore): Promise<unknown> => {
+    const { failure, deleted } = await maintain(store, made, { policy: ONE });
+    expect([failure?.exitCode, deleted]).toEqual([30, []]);
+    return failure?.hint;
+  };
+
+  test.concurrent.each([future, backup(-1_000)])(
+    'fails the run although the later $key is',
+    async (later) => {
+      const store = storeWith(old, made, later);
+      without(store, true);
+      expect(await failureIn(store)).toContain('raise --listing-wait');
+    },
+  );
+
+  test.concurrent('has vanished, which one from the future does not excuse', async () => {
+    expect(await failureIn(storeWith(old, future))).toContain('what else deletes objects');
+  });
+
+  test.concurrent('but is listed by its own name points to a cache', async () => {
+    const store = storeWith(old, made);
+    without(store, false);
+    expect(await failureIn(store)).toContain('must not cache listings');
+  });
+
+  test.concurrent('names the object that has the name of its folder', async () => {
+    const store = storeWith(old, made);
+    store.bucket.put('security/prod', Buffer.from('notes'));
+    without(store, true);
+    expect(await failureIn(store)).toContain('The object security/prod has the name of a folder');
+  });
+});
+
 test('only uploads of our own backups are aborted, however old those of others are', async () => {
   const [made, { key }] = [backup(0), backup(9 * DAY)];
   const store = storeWith(made);

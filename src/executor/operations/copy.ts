@@ -8,6 +8,7 @@ import { latestBackup } from '../repository/latest.ts';
 import { isDamage, withoutKey } from '../repository/object-faults.ts';
 import { findPredecessor, predecessorBackups, unusablePredecessor } from '../repository/predecessor.ts';
 import { unusableRestore } from '../repository/rollback.ts';
+import { hintForEmpty } from '../repository/unlisted.ts';
 import { mayBeRunning, newerUnusable } from '../repository/unusable.ts';
 import { conflict, copyBackup, damagedCopy, inDestination, type Transfer } from './copy-backup.ts';
 import { isReportedDamage, verifyMarked } from './copy-damage.ts';
@@ -83,12 +84,12 @@ interface Done {
 }
 
 /** An empty source is more likely a wrong setting than nothing to do. */
-function requireBackups({ source }: CopyInput, { backups, unusable }: Catalogue): void {
+function requireBackups({ source }: CopyInput, { backups, unusable, hider }: Catalogue): void {
   if (backups.length > 0) return;
   throw (
     unusable.at(-1)?.failure ??
     new Failure('object-missing', `there is no backup below ${source.prefix} in ${source.url}`, {
-      hint: 'Check --path-prefix, --namespace and --cluster.',
+      hint: hintForEmpty({ hider }),
     })
   );
 }

@@ -2,6 +2,7 @@ import { Failure } from '../../base/failure.ts';
 import { manifestKey } from '../../snapshot/keys.ts';
 import { markedBackups, type Unusable } from '../repository/catalogue.ts';
 import type { Repository } from '../repository/repository.ts';
+import { hintForEmpty } from '../repository/unlisted.ts';
 import { mayBeRunning } from '../repository/unusable.ts';
 import { isFailed, verdictByKey, type Reading, type Verdict } from './verify-stored.ts';
 
@@ -22,7 +23,7 @@ const NAMED = 3;
  */
 export async function verifyAll(repository: Repository, now: Date, reading: Reading): Promise<Verdicts> {
   const { log, signal } = reading;
-  const { backups, unusable } = await repository.list(signal);
+  const { backups, unusable, hider } = await repository.list(signal);
   const verdicts: Verdict[] = [];
   const listed = [...backups, ...markedBackups(unusable)];
   for (const [at, { key }] of listed.entries()) {
@@ -34,7 +35,7 @@ export async function verifyAll(repository: Repository, now: Date, reading: Read
     else verdicts.push(await verdictWithoutReading(repository, each, signal));
   }
   verdicts.sort((a, b) => (a.key < b.key ? -1 : 1));
-  return { verdicts, failure: failureOf(verdicts, repository) };
+  return { verdicts, failure: failureOf(verdicts, repository, hider) };
 }
 
 /** A manifest without its snapshot is a lost backup, unless the listing saw a deletion that has ended since. */
@@ -48,12 +49,16 @@ async function verdictWithoutReading(
   return { key, result: isDeleted ? 'gone' : 'unreadable', failure };
 }
 
-function failureOf(verdicts: readonly Verdict[], { prefix, url }: Repository): Failure | undefined {
+function failureOf(
+  verdicts: readonly Verdict[],
+  { prefix, url }: Repository,
+  hider: string | undefined,
+): Failure | undefined {
   const failed = verdicts.filter(isFailed);
   if (failed.length === 0) {
     if (verdicts.some(({ result }) => result === 'verified')) return undefined;
     return new Failure('object-missing', `no backup could be verified below ${prefix} in ${url}`, {
-      hint: verdicts[0]?.failure?.hint ?? 'Check --path-prefix, --namespace and --cluster.',
+      hint: verdicts[0]?.failure?.hint ?? hintForEmpty({ hider }),
     });
   }
   return errorFor(failed, verdicts.length);

@@ -5,7 +5,7 @@ import type { BackupManifest } from '../../snapshot/manifest.ts';
 import type { KnownBackup, RestoreRecord } from '../../snapshot/restores.ts';
 import type { ObjectInfo } from '../../stores/store.ts';
 import { markOf, type DamageMark } from './damage-marks.ts';
-import { snapshotKeyOf, type Listing } from './listing.ts';
+import { byKey, snapshotKeyOf, type Listing } from './listing.ts';
 import { missingManifest } from './manifest-io.ts';
 import { sidecarKey } from './sidecars.ts';
 
@@ -56,6 +56,8 @@ export interface Catalogue {
   readonly received: ReadonlyMap<string, Date>;
   /** When each snapshot was last marked as restored, by the store's clock. */
   readonly restored: ReadonlyMap<string, Date>;
+  /** If nothing is listed: the key of an object that may hide the whole folder. */
+  readonly hider?: string | undefined;
 }
 
 /** How the objects of a listing are read. */
@@ -96,8 +98,6 @@ function restoreMarks({ objects, snapshots }: Listing): Map<string, Date> {
     }),
   );
 }
-
-const byKey = (a: { readonly key: string }, b: { readonly key: string }): number => (a.key < b.key ? -1 : 1);
 
 function withoutManifest({ key, modified }: ObjectInfo): Unusable {
   return { key, reason: 'no-manifest', failure: missingManifest(key), stored: modified };

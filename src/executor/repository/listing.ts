@@ -1,4 +1,11 @@
-import { indexNumber, isProbeKey, parseObjectKey, pruneRecordNumber } from '../../snapshot/keys.ts';
+import { asFailure } from '../../base/failure.ts';
+import {
+  indexNumber,
+  isProbeKey,
+  parseObjectKey,
+  pruneRecordNumber,
+  timePrefix,
+} from '../../snapshot/keys.ts';
 import type { ObjectInfo, ObjectStore } from '../../stores/store.ts';
 import { SIDECAR_KINDS } from './sidecars.ts';
 
@@ -20,6 +27,10 @@ export interface Listing {
   readonly lastModified: Date;
 }
 
+/** Orders objects or backups as a store lists them. */
+export const byKey = (a: { readonly key: string }, b: { readonly key: string }): number =>
+  a.key < b.key ? -1 : 1;
+
 const SUFFIX = new RegExp(`\\.(json|${SIDECAR_KINDS})$`);
 
 /** The key of the snapshot that a manifest or sidecar belongs to. That of a snapshot is returned as it is. */
@@ -35,7 +46,7 @@ export async function listObjects(store: ObjectStore, prefix: string, signal: Ab
   const pruneRecords: ObjectInfo[] = [];
   const probes: ObjectInfo[] = [];
   let lastModified = new Date(0);
-  for await (const object of store.list(prefix, signal)) {
+  for await (const object of objectsBelow(store, prefix, signal)) {
     if (indexNumber(object.key, folder) !== undefined) {
       indexes.push(object);
       continue;
@@ -48,6 +59,8 @@ export async function listObjects(store: ObjectStore, prefix: string, signal: Ab
     if (object.modified > lastModified) lastModified = object.modified;
     if (isOfBackup(object.key, folder)) own.push(object);
   }
+  // Names in another case were listed in another order.
+  [own, indexes, pruneRecords].forEach((objects) => objects.sort(byKey));
   const { snapshots = [], manifests = [], sidecars = [] } = Object.groupBy(own, groupOf);
   return {
     objects: new Map(own.map((object) => [object.key, object])),
@@ -59,6 +72,44 @@ export async function listObjects(store: ObjectStore, prefix: string, signal: Ab
     probes,
     lastModified,
   };
+}
+
+/** Milliseconds before now in which a backup may have started that an earlier listing lacks. */
+const RECENT = 12 * 3_600_000;
+
+/** Lists at least the backups of the last hours: all, where a policy allows only the prefix that `check` tests. */
+export function listRecent(
+  { store, prefix }: { readonly store: ObjectStore; readonly prefix: string },
+  now: Date,
+  signal: AbortSignal,
+): Promise<Listing> {
+  const days = timePrefix(new Date(now.getTime() - RECENT), now).replace(/T.*/, '');
+  return listObjects(store, prefix + days, signal).catch((error: unknown) => {
+    if (asFailure(error).code !== 'store-forbidden') throw error;
+    return listObjects(store, prefix, signal);
+  });
+}
+
+/** The objects below a prefix, ours by the keys that wrote them: a share that ignores case may show a name in another one. */
+export async function* objectsBelow(
+  store: ObjectStore,
+  prefix: string,
+  signal: AbortSignal,
+): AsyncGenerator<ObjectInfo> {
+  for await (const object of store.list(prefix, signal)) {
+    const key = store.provider === 'file' ? inOwnCase(object.key) : object.key;
+    const isAlias = key !== object.key && (await store.head(key, signal)) !== undefined;
+    yield isAlias ? { ...object, key } : object;
+  }
+}
+
+/** A key with its file name in the case of our names; that of a foreign file as it is. */
+function inOwnCase(key: string): string {
+  const folder = key.slice(0, key.lastIndexOf('/') + 1);
+  const name = key.slice(folder.length).toLowerCase();
+  const own = folder + name.replace(/^\d+t[\d.]+z/, (stamp) => stamp.toUpperCase());
+  const number = indexNumber(own, folder) ?? pruneRecordNumber(own, folder);
+  return number !== undefined || isProbeKey(own, folder) || isOfBackup(own, folder) ? own : key;
 }
 
 function isOfBackup(key: string, folder: string): boolean {

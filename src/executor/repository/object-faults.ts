@@ -26,7 +26,9 @@ export async function isFaultOfObject(
   signal.throwIfAborted();
   if (!(error instanceof Failure)) return false;
   if (!OF_EITHER.has(error.code)) return OF_THE_OBJECT.has(error.code);
-  await store.list(key, signal)[Symbol.asyncIterator]().next();
+  // The folder, since a policy may allow no other prefix.
+  const folder = store.list(key.slice(0, key.lastIndexOf('/') + 1), signal);
+  await folder[Symbol.asyncIterator]().next();
   return true;
 }
 

@@ -1,7 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { checkPrefix } from '../../snapshot/keys.ts';
-import type { ObjectInfo, ObjectStore } from '../../stores/store.ts';
-import { listUntilShown } from './unlisted.ts';
+import { listUntilShown, type StoreFolder } from './unlisted.ts';
 
 /** The permissions on a store that a backup uses, in the order in which they are tested. Only `write` is required. */
 export const PERMISSIONS = ['write', 'abort', 'read', 'list', 'delete'] as const;
@@ -12,7 +11,8 @@ export type Permission = (typeof PERMISSIONS)[number];
 export type PermissionTests = Readonly<Record<Permission, () => Promise<string>>>;
 
 /** Tests that share one small object: the first writes it, and the last deletes it. */
-export function permissionTests(store: ObjectStore, prefix: string, signal: AbortSignal): PermissionTests {
+export function permissionTests(folder: StoreFolder, signal: AbortSignal): PermissionTests {
+  const { store, prefix } = folder;
   const key = `${checkPrefix(prefix)}${randomBytes(4).toString('hex')}`;
   const body = Buffer.from('written by the command check; may be deleted\n');
   return {
@@ -34,7 +34,7 @@ export function permissionTests(store: ObjectStore, prefix: string, signal: Abor
     },
     list: async () => {
       // The whole folder, as a backup lists it. The object sorts after all backups.
-      await listUntilShown(key, () => findIn(store.list(prefix, signal), key), signal);
+      await listUntilShown(folder, key, signal);
       const limit = store.listingLimit === undefined ? '' : `. ${store.listingLimit}`;
       return `the object is in the list${limit}`;
     },
@@ -43,9 +43,4 @@ export function permissionTests(store: ObjectStore, prefix: string, signal: Abor
       return store.versions?.isSeen === true ? 'a delete marker hides the object' : 'the object is gone';
     },
   };
-}
-
-async function findIn(objects: AsyncIterable<ObjectInfo>, key: string): Promise<ObjectInfo | undefined> {
-  for await (const object of objects) if (object.key === key) return object;
-  return undefined;
 }

@@ -10,7 +10,6 @@ import {
   clusterPrefix,
   isOwnKey,
   manifestKey,
-  timePrefix,
   type BackupLocation,
 } from '../../snapshot/keys.ts';
 import { requireDescribed, type BackupManifest } from '../../snapshot/manifest.ts';
@@ -21,7 +20,7 @@ import type { ObjectStore, StaleUploads, StoreAccess, Upload } from '../../store
 import { readCatalogue, type Catalogue } from './catalogue.ts';
 import { readChanges, type Changes, type ListedFolder } from './changes.ts';
 import { requireStart } from './check-start.ts';
-import { listObjects, snapshotKeyOf, type Listing } from './listing.ts';
+import { listObjects, listRecent, objectsBelow, snapshotKeyOf, type Listing } from './listing.ts';
 import { fatesIn, type Fate } from './lost-backups.ts';
 import { ManifestIndex } from './manifest-index.ts';
 import { readManifest, writeManifest } from './manifest-io.ts';
@@ -30,16 +29,13 @@ import { permissionTests, type PermissionTests } from './permissions.ts';
 import { deleteLeftovers, writePruneRecord } from './prune-record.ts';
 import { sidecarKey, type Sidecar } from './sidecars.ts';
 import { ignoreRefusal, readText } from './small-objects.ts';
-import { listWithBackup } from './unlisted.ts';
+import { findHider, listUntilShown, type StoreFolder } from './unlisted.ts';
 
 /**
  * How much of a snapshot {@link Repository.check} reads: all of it, its start, or its start unless that has passed before and the
  * snapshot is unchanged.
  */
 export type CheckDepth = 'full' | 'start' | 'start-once';
-
-/** Milliseconds before now in which a backup may have started that an earlier listing lacks. */
-const RECENT = 12 * 3_600_000;
 
 /**
  * The backups of one cluster in one target. It owns the store: operations read, write and delete only through it. It shares no
@@ -48,11 +44,16 @@ const RECENT = 12 * 3_600_000;
 export class Repository implements AsyncDisposable {
   readonly #store: ObjectStore;
   readonly #locate: () => BackupLocation;
+  readonly #listingWait: number;
   #cache: ManifestIndex | undefined;
   #listing: Listing | undefined;
 
-  /** @param locate called only when the location is needed: a backup that is named by its key can be read without one */
-  constructor(store: ObjectStore, locate: () => BackupLocation) {
+  /**
+   * @param locate called only when the location is needed: a backup that is named by its key can be read without one
+   * @param listingWait milliseconds that the store may take to list a new object
+   */
+  constructor(store: ObjectStore, locate: () => BackupLocation, listingWait: number) {
+    this.#listingWait = listingWait;
     this.#store = store;
     this.#locate = locate;
   }
@@ -61,8 +62,12 @@ export class Repository implements AsyncDisposable {
    * Opens the repository in a target. No request is sent yet.
    * @throws {Failure} `config`
    */
-  static async open(target: Target, access: StoreAccess, locate: () => BackupLocation): Promise<Repository> {
-    return new Repository(await openStore(target, access), locate);
+  static async open(
+    target: Target,
+    access: StoreAccess & { readonly listingWait: number },
+    locate: () => BackupLocation,
+  ): Promise<Repository> {
+    return new Repository(await openStore(target, access), locate, access.listingWait);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -71,12 +76,14 @@ export class Repository implements AsyncDisposable {
 
   /** Another cluster's backups in the same target. It uses this repository's connections, so do not dispose of it. */
   at(location: BackupLocation): Repository {
-    return new Repository(this.#store, () => location);
+    return new Repository(this.#store, () => location, this.#listingWait);
   }
 
   /** The repository as it is now, if this is a view of its past. Do not dispose of it. */
   get live(): Repository {
-    return this.#store.live === undefined ? this : new Repository(this.#store.live, this.#locate);
+    return this.#store.live === undefined
+      ? this
+      : new Repository(this.#store.live, this.#locate, this.#listingWait);
   }
 
   /** For people: `s3://bucket at https://…`. */
@@ -97,6 +104,10 @@ export class Repository implements AsyncDisposable {
   /** What all their keys begin with. */
   get prefix(): string {
     return clusterPrefix(this.location);
+  }
+
+  get #folder(): StoreFolder {
+    return { store: this.#store, prefix: this.prefix, listingWait: this.#listingWait };
   }
 
   get #index(): ManifestIndex {
@@ -123,7 +134,7 @@ export class Repository implements AsyncDisposable {
     prefix: string,
     signal: AbortSignal,
   ): AsyncIterable<{ readonly key: string; readonly modified: Date }> {
-    return this.#store.list(prefix, signal);
+    return objectsBelow(this.#store, prefix, signal);
   }
 
   /** The text of a manifest or sidecar, always read from the store. */
@@ -200,18 +211,24 @@ export class Repository implements AsyncDisposable {
     const listing = await this.#list(signal, stored);
     const newest = listing.manifests.slice(-1).map(({ key }) => key);
     await this.#index.confirm(newest, signal);
-    return readCatalogue(listing, {
+    const catalogue = await readCatalogue(listing, {
       manifest: (key) => readManifest(this.#index.read, key, signal),
       restoreRecord: (key) => this.readRestoreRecord(key, signal),
       exists: (key) => this.exists(key, signal),
       isFaultOfObject: (error, key) => this.isFaultOfObject(error, key, signal),
     });
+    return listing.objects.size > 0 ? catalogue : { ...catalogue, hider: await this.findHider(signal) };
+  }
+
+  /** The key of an object that may hide the whole folder from listings. */
+  findHider(signal: AbortSignal): Promise<string | undefined> {
+    return findHider(this.#folder, signal);
   }
 
   async #list(signal: AbortSignal, stored?: string): Promise<Listing> {
     this.#listing = await (stored === undefined
       ? listObjects(this.#store, this.prefix, signal)
-      : listWithBackup(this.#store, this.prefix, stored, signal));
+      : listUntilShown(this.#folder, stored, signal));
     await this.#index.update(this.#listing, signal);
     return this.#listing;
   }
@@ -221,7 +238,7 @@ export class Repository implements AsyncDisposable {
    * @throws {Unlisted}
    */
   async requireStillListed(key: string, signal: AbortSignal): Promise<void> {
-    if (this.#store.versions?.isSeen === true) await listWithBackup(this.#store, this.prefix, key, signal);
+    if (this.#store.versions?.isSeen === true) await listUntilShown(this.#folder, key, signal);
   }
 
   /** The manifests of the snapshots that `matches` accepts, newest first. After a listing, only the last hours are listed again. */
@@ -230,11 +247,10 @@ export class Repository implements AsyncDisposable {
     now: Date,
     signal: AbortSignal,
   ): AsyncGenerator<BackupManifest> {
-    const recent = this.prefix + timePrefix(new Date(now.getTime() - RECENT), now);
     const listings =
       this.#listing === undefined
         ? [await this.#list(signal)]
-        : [this.#listing, await listObjects(this.#store, recent, signal)];
+        : [this.#listing, await listRecent(this.#folder, now, signal)];
     const keys = new Set(listings.flatMap(({ snapshots }) => snapshots.map(({ key }) => key)));
     for (const key of [...keys].sort().reverse()) {
       const manifest = matches(key) ? await readManifest(this.#index.read, key, signal) : undefined;
@@ -363,6 +379,6 @@ export class Repository implements AsyncDisposable {
 
   /** The tests of `check`. */
   permissionTests(signal: AbortSignal): PermissionTests {
-    return permissionTests(this.#store, this.prefix, signal);
+    return permissionTests(this.#folder, signal);
   }
 }

@@ -27,6 +27,7 @@ import {
   type BackupHistory,
   type LatestQuery,
 } from './unusable.ts';
+import { hintForEmpty } from './unlisted.ts';
 
 /** The word that stands for the newest backup of a cluster. */
 export const LATEST = 'latest';
@@ -133,7 +134,10 @@ async function selectByKey(
   const key = await keyOf(repository, selector.wanted.replace(/^\/+/, ''), signal);
   const manifest = await repository.readManifest(key, signal).catch((error: unknown) => {
     const isInvalid = error instanceof Failure && ['not-a-backup', 'object-archived'].includes(error.code);
-    if (!isInvalid) throw error;
+    // Without the permission to list, S3 refuses a request for a missing manifest.
+    const mayBeMissing =
+      selector.withoutManifest && error instanceof Failure && error.code === 'store-forbidden';
+    if (!isInvalid && !mayBeMissing) throw error;
     if (!selector.withoutManifest) {
       const hint = error.hint ?? 'To verify and use the snapshot anyway, add --without-manifest.';
       throw new Failure(error.code, error.message, { hint, cause: error });
@@ -227,9 +231,7 @@ function noBackup(repository: Repository, history: BackupHistory, selector: Back
   const when = before === undefined ? '' : ` from before ${before.toISOString()}`;
   const where = `below ${repository.prefix} in ${repository.url}`;
   const isTooEarly = before !== undefined && history.backups.some(({ kind }) => kind !== 'pre-restore');
-  const fix = isTooEarly
-    ? 'All backups are newer: give a later time.'
-    : 'Check --path-prefix, --namespace and --cluster.';
+  const fix = isTooEarly ? 'All backups are newer: give a later time.' : hintForEmpty(history);
   return new Failure('object-missing', `there is no backup${when} ${where}`, {
     hint:
       newest === undefined

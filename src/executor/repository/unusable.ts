@@ -4,7 +4,7 @@ import type { Catalogue, ListedBackup, Unusable } from './catalogue.ts';
 import { isFuture, latestBackup, type LatestFilter } from './latest.ts';
 
 /** The part of a catalogue that is needed here. Snapshots that were adopted since may be in both lists. */
-export type BackupHistory = Pick<Catalogue, 'backups' | 'unusable'>;
+export type BackupHistory = Pick<Catalogue, 'backups' | 'unusable' | 'hider'>;
 
 /** A search for the latest backup. */
 export interface LatestQuery extends LatestFilter {

@@ -71,7 +71,7 @@ export async function snapshotsIn(store: MemoryStore): Promise<string[]> {
   return keys.filter((key) => key.endsWith('.snap'));
 }
 
-/** The repository in a store, as a new run opens it. */
+/** The repository in a store, as a new run opens it. It waits only briefly for a listing. */
 export function repositoryIn(store: MemoryStore, location = LOCATION): Repository {
-  return new Repository(store, () => location);
+  return new Repository(store, () => location, 600);
 }

@@ -64,7 +64,8 @@ function checkOwnBackup({ world, model }: Scene, { report, process }: Run, viola
   const key = report?.backup?.key ?? '';
   const bucket = world.buckets.get(process.launch.env.BACKUP_BUCKET ?? '');
   // Another run may have replaced it already.
-  const isStored = (one: { key: string }): boolean => one.key >= key;
+  const isGone = bucket?.get(key) === undefined;
+  const isStored = (one: { key: string }): boolean => (isGone ? one.key >= key : one.key.startsWith(key));
   if (!model.snapshots.backupsIn(bucket).some(isStored))
     violated('not-stored', `${key} is reported, but is not in the bucket`);
   else if (

@@ -91,9 +91,10 @@ export class MemoryStore implements ObjectStore {
   }
 
   read(key: string, signal?: AbortSignal): Promise<ObjectBody> {
-    return this.#request(['read', key, 'read'], signal, () => {
-      if (this.#isDenied(key)) throw denied('read', key);
+    return this.#request(['read', key], signal, () => {
       const found = this.bucket.get(key);
+      // Where GET is denied, the S3 client looks for the key in a listing.
+      if (this.#isDenied(key) && (found || !this.#may('list'))) throw denied('read', key);
       if (!found) throw new Failure('object-missing', `${key}: there is no such object`);
       this.#hasSeenVersions = this.bucket.isVersioned;
       return bodyOf(found.body, signal);

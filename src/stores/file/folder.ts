@@ -6,7 +6,7 @@ import { Failure } from '../../base/failure.ts';
 import { MEANINGS, storeFailure, type Meaning } from '../common/failure.ts';
 
 /** `.name.random.partial`, next to the object that it will become. */
-const PARTIAL = /^\.(.+)\.[0-9a-f]{16}\.partial$/;
+const PARTIAL = /^\.(.+)\.[0-9a-f]{16}\.partial$/i;
 /** Folders at the top of a volume that cannot be read, or that contain older copies of everything else. */
 const OF_THE_VOLUME = new Set(['lost+found', '.snapshot']);
 
@@ -61,36 +61,50 @@ export class Folder {
   /** All files whose key begins with `prefix`, in the order in which object stores list them: by the bytes of the keys. */
   async *entries(prefix: string): AsyncGenerator<Entry> {
     await this.requireFolder();
-    yield* this.#below('', prefix);
+    // By the path that writes use, and not by the names above it: a share may ignore case, or spell an accent in another way.
+    const parent = prefix.slice(0, prefix.lastIndexOf('/') + 1);
+    const isOutside = parent
+      .split('/')
+      .slice(0, -1)
+      .some((name) => ['', '.', '..'].includes(name));
+    if (!isOutside) yield* this.#below(parent, prefix);
   }
 
   async *#below(parent: string, prefix: string): AsyncGenerator<Entry> {
     const folder = join(this.root, parent);
-    // Writes follow links, so a listing follows those on the way to its prefix. Any other link could lead in a circle.
-    const isOnTheWay = (entry: Dirent): boolean => prefix.startsWith(`${parent}${entry.name}/`);
-    const found = (await this.#read(folder))
-      .filter(
-        (entry) => entry.isFile() || entry.isDirectory() || (entry.isSymbolicLink() && isOnTheWay(entry)),
-      )
+    const found = (await readFolder(folder, { isOptional: !prefix.startsWith(parent) }))
       .filter((entry) => !(parent === '' && OF_THE_VOLUME.has(entry.name)))
       .map((entry) => describe(entry, parent))
-      .filter(({ key, isFolder }) => key.startsWith(prefix) || (isFolder && prefix.startsWith(key)))
+      .filter(({ key }) => key.startsWith(prefix))
       .sort((one, other) => Buffer.compare(one.order, other.order));
     for (const { key, name, partial, isFolder } of found) {
       if (isFolder) yield* this.#below(key, prefix);
       else yield { key, path: join(folder, name), partial };
     }
   }
+}
 
-  async #read(folder: string): Promise<Dirent[]> {
-    try {
-      return await readdir(folder, { withFileTypes: true });
-    } catch (error) {
-      // Removed in the meantime.
-      if (codeOf(error) === 'ENOENT') return [];
-      throw fileFailure(error, folder);
-    }
+/**
+ * The folders and files in a folder. A link counts if it leads to a file, which its key then opens; one to a folder could lead in a circle.
+ * @param options `isOptional` for a subfolder, such as the recycle bin of a NAS: one that may not be read must not hide the backups beside it
+ */
+async function readFolder(
+  folder: string,
+  { isOptional }: { readonly isOptional: boolean },
+): Promise<Dirent[]> {
+  const entries = await readdir(folder, { withFileTypes: true }).catch((error: unknown) => {
+    const empty = ['ENOENT', 'ENOTDIR', ...(isOptional ? ['EACCES', 'EPERM'] : [])];
+    if (empty.includes(codeOf(error) ?? '')) return [];
+    throw fileFailure(error, folder);
+  });
+  const found: Dirent[] = [];
+  for (const entry of entries) {
+    const target = entry.isSymbolicLink()
+      ? await stat(join(folder, entry.name)).catch(() => undefined)
+      : entry;
+    if (entry.isDirectory() || target?.isFile() === true) found.push(entry);
   }
+  return found;
 }
 
 function describe(
@@ -98,7 +112,7 @@ function describe(
   parent: string,
 ): { name: string; key: string; order: Buffer; partial: boolean; isFolder: boolean } {
   const { name } = entry;
-  const isFolder = !entry.isFile();
+  const isFolder = entry.isDirectory();
   const wanted = isFolder ? undefined : PARTIAL.exec(name)?.[1];
   // With its slash, a folder is sorted like the keys in it.
   const key = `${parent}${wanted ?? name}${isFolder ? '/' : ''}`;

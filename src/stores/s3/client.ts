@@ -27,6 +27,7 @@ export class S3Requests extends Requests {
   isSeaweedFs = false;
   /** Whether that is of a version whose lists end early. */
   endsListsEarly = false;
+  readonly #seen: { hasWritten: boolean };
   readonly #secure: boolean;
   readonly #encryption: Encryption;
 
@@ -40,7 +41,9 @@ export class S3Requests extends Requests {
     const endpoint = isElsewhere ? undefined : target.endpoint;
     const uri = `s3://${bucket}`;
     const location = `${uri} ${endpoint === undefined ? `in ${region}` : `at ${endpoint}`}`;
-    super({ uri, location, dialect: s3Dialect(region), transport });
+    const seen = { hasWritten: false };
+    super({ uri, location, dialect: s3Dialect(region, seen), transport });
+    this.#seen = seen;
     this.bucket = bucket;
     this.#encryption = encryptionOf(target);
     this.#secure = !endpoint?.startsWith('http:');
@@ -122,8 +125,8 @@ export class S3Requests extends Requests {
     try {
       if ((await this.find(key, signal)) === undefined) return;
     } catch (error) {
-      // No permission to read, or a refused login: the response to the write names the reason, which HEAD cannot.
-      if (statusOf(error) === 403) return;
+      // No permission to read, a refused login or a wrong region: the response to the write names the reason, which HEAD cannot.
+      if ([400, 401, 403, 405].includes(statusOf(error) ?? 0)) return;
       throw error;
     }
     const { code, description } = MEANINGS.objectExists;
@@ -149,7 +152,7 @@ export class S3Requests extends Requests {
         return send(condition);
       }
     };
-    return this.run(purpose, async () => {
+    const result = await this.run(purpose, async () => {
       try {
         return await sendOnce();
       } catch (error) {
@@ -159,6 +162,8 @@ export class S3Requests extends Requests {
         return made;
       }
     });
+    this.#seen.hasWritten = true;
+    return result;
   }
 }
 

@@ -1,4 +1,4 @@
-import { Failure, messageOf } from '../../base/failure.ts';
+import { asFailure, Failure, messageOf } from '../../base/failure.ts';
 import { networkProblem } from '../../base/network.ts';
 import {
   accessDenied,
@@ -36,7 +36,7 @@ const BAD_TOKEN: Meaning = {
 const NAMES: Dialect['names'] = {
   NoSuchBucket: {
     ...MEANINGS.bucketMissing,
-    hint: 'Create it, or correct target.bucket. With usePathStyle false the bucket is part of the host name.',
+    hint: 'Create it, or correct target.bucket. With usePathStyle false the bucket is part of the host name. Some stores also say this to a key that may only write.',
   },
   InvalidBucketName: MEANINGS.badName,
   InvalidAccessKeyId: {
@@ -94,14 +94,21 @@ const RETRYABLE: ReadonlySet<string> = new Set([
 /**
  * How the AWS SDK reports errors.
  * @param region the region that requests are signed for
+ * @param seen what the client has seen of the store so far
  */
-export function s3Dialect(region: string): Dialect {
+export function s3Dialect(
+  region: string,
+  seen: { readonly hasWritten: boolean } = { hasWritten: false },
+): Dialect {
   return {
     responseIn,
     names: NAMES,
     retryableNames: RETRYABLE,
     special: (error, about) =>
-      misnamedBucket(error, about) ?? wrongRegion(error as SdkError, region) ?? refusal(error, about),
+      (seen.hasWritten ? disguisedRefusal(error, about) : undefined) ??
+      misnamedBucket(error, about) ??
+      wrongRegion(error as SdkError, region) ??
+      refusal(error, about),
   };
 }
 
@@ -120,7 +127,7 @@ export function statusOf(error: unknown): number | undefined {
 
 /** For `catch` after a request that credentials with only `s3:PutObject` may not send. Other errors are thrown again. */
 export function ignoreForbidden(error: unknown): undefined {
-  if (statusOf(error) !== 403) throw error;
+  if (statusOf(error) !== 403 && asFailure(error).code !== 'store-forbidden') throw error;
   return undefined;
 }
 
@@ -169,6 +176,27 @@ function refusal(error: unknown, { permission: requested = '' }: Subject): Meani
   const permission = /not authorized to perform: (\S+)/.exec(message)?.[1] ?? requested;
   const denied = deniedByPolicy(message, permission) ?? accessDenied(permission);
   return permission === 's3:PutObject' ? { ...denied, hint: `${denied.hint} ${ENCRYPTION}` } : denied;
+}
+
+/**
+ * After a write the bucket exists and the key is valid, so a store that says otherwise refuses a permission: Oracle hides a bucket
+ * behind 404, and gateways use 401 or 405.
+ */
+function disguisedRefusal(error: unknown, { permission = '' }: Subject): Meaning | undefined {
+  const response = responseIn(error);
+  if (response === undefined || permission === 's3:PutObject' || !isRefusal(response, permission))
+    return undefined;
+  const denied = accessDenied(permission);
+  return {
+    ...denied,
+    description: `${denied.description}, with status ${response.status}: ${response.message}`,
+  };
+}
+
+function isRefusal({ status, name }: ErrorResponse, permission: string): boolean {
+  if (status === 404) return name === 'NoSuchBucket' || permission.startsWith('s3:ListBucket');
+  // A version that is a delete marker cannot be read.
+  return status === 401 || (status === 405 && permission !== 's3:GetObjectVersion');
 }
 
 function deniedByPolicy(message: string, permission: string): Required<Meaning> | undefined {

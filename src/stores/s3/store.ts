@@ -14,6 +14,7 @@ import { buffer } from 'node:stream/consumers';
 import type { Protection } from '../../api/protection.ts';
 import type { Target } from '../../api/target.ts';
 import { Failure } from '../../base/failure.ts';
+import { MEANINGS } from '../common/failure.ts';
 import type { StoreContext } from '../common/transport.ts';
 import { PartUpload } from '../common/upload.ts';
 import type { KeyFilter, ObjectBody, ObjectInfo, ObjectStore, StaleUploads, Upload } from '../store.ts';
@@ -27,6 +28,8 @@ import { S3Versions } from './versions.ts';
 
 /** The most parts that S3 accepts in one object. */
 const MAX_PARTS = 10_000;
+
+type ListQuery = Pick<ListObjectsV2CommandInput, 'Prefix' | 'StartAfter' | 'ContinuationToken'>;
 
 /** A bucket of AWS S3, or of a store that is compatible with it. */
 export class S3Store implements ObjectStore {
@@ -108,21 +111,46 @@ export class S3Store implements ObjectStore {
     } catch (error) {
       if (statusOf(error) !== 403) throw error;
     }
-    // AWS responds with 403 instead of 404 without permission to list the whole bucket. A list has the key before longer ones.
-    for await (const first of this.list(key, signal)) return first.key === key ? first : undefined;
-    return undefined;
+    return this.#findListed(key, signal);
   }
 
   async read(key: string, signal: AbortSignal): Promise<ObjectBody> {
-    const { bytes, chunks, versionId } = await readObject(this.#requests, { key, signal });
-    this.versions.observe(versionId);
-    return { bytes, chunks };
+    try {
+      const { bytes, chunks, versionId } = await readObject(this.#requests, { key, signal });
+      this.versions.observe(versionId);
+      return { bytes, chunks };
+    } catch (error) {
+      const isMissing = (found: ObjectInfo | undefined): boolean => found === undefined;
+      if (statusOf(error) !== 403 || !(await this.#findListed(key, signal).then(isMissing, () => false)))
+        throw error;
+      const { code, description } = MEANINGS.objectMissing;
+      throw new Failure(code, `${this.#requests.uriOf(key)}: ${description}`);
+    }
   }
 
-  async *list(prefix: string, signal: AbortSignal): AsyncGenerator<ObjectInfo> {
+  /** AWS responds with 403 instead of 404 without permission to list the whole bucket, so a list has to show whether a key exists. */
+  async #findListed(key: string, signal: AbortSignal): Promise<ObjectInfo | undefined> {
+    const findIn = async (query: ListQuery): Promise<ObjectInfo | undefined> => {
+      for await (const object of this.#list(query, signal))
+        if (Buffer.compare(Buffer.from(object.key), Buffer.from(key)) >= 0)
+          return object.key === key ? object : undefined;
+      return undefined;
+    };
+    return findIn({ Prefix: key }).catch((error: unknown) => {
+      ignoreForbidden(error);
+      // A policy may allow only the folder as a prefix.
+      return findIn({ Prefix: key.slice(0, key.lastIndexOf('/') + 1), StartAfter: key.replace(/.$/su, '') });
+    });
+  }
+
+  list(prefix: string, signal: AbortSignal): AsyncGenerator<ObjectInfo> {
+    return this.#list({ Prefix: prefix }, signal);
+  }
+
+  async *#list(query: ListQuery, signal: AbortSignal): AsyncGenerator<ObjectInfo> {
     let ContinuationToken: string | undefined;
     do {
-      const page = await this.#page({ Prefix: prefix, ContinuationToken }, signal);
+      const page = await this.#page({ ...query, ContinuationToken }, signal);
       ContinuationToken = this.#nextToken(page, ContinuationToken);
       for (const object of page.Contents ?? []) yield infoOf(object);
     } while (ContinuationToken);
@@ -186,10 +214,7 @@ export class S3Store implements ObjectStore {
     this.#endpointInDoubt = false;
   }
 
-  async #page(
-    query: Pick<ListObjectsV2CommandInput, 'Prefix' | 'ContinuationToken'>,
-    signal: AbortSignal,
-  ): Promise<ListObjectsV2CommandOutput> {
+  async #page(query: ListQuery, signal: AbortSignal): Promise<ListObjectsV2CommandOutput> {
     const requests = this.#requests;
     const { isSeaweedFs, bucket: Bucket } = requests;
     const input = { Bucket, ...query, ...(isSeaweedFs && { MaxKeys: LARGE_PAGE }) };

@@ -9,6 +9,7 @@ import { describeForeignSnapshots } from '../../repository/foreign-snapshots.ts'
 import { newestOf, summarizeBackups } from '../../repository/inventory.ts';
 import { describeOtherClusters } from '../../repository/other-clusters.ts';
 import { LATEST_SETTINGS } from '../backup-selector.ts';
+import { hiderHint } from '../../repository/unlisted.ts';
 import { LOCATION_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
 import { listNotes, listRows } from '../list-rows.ts';
 
@@ -48,6 +49,7 @@ export const listCommand: Command = {
     const rows = listRows(catalogue, viewer, plan);
     const refusal = plan && missingPinFailure(plan);
     const notes = [...listNotes(catalogue, viewer), ...(refusal ? [refusal.message] : [])];
+    if (catalogue.hider !== undefined) notes.push(hiderHint(catalogue.hider));
     // A Job's location is not mistyped, and its report must not name other tenants.
     const isWide = rows.length === 0 && settings.jobName === undefined;
     if (isWide) notes.push(...(await describeOtherClusters(repository, signal)));
