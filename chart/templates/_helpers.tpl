@@ -6,7 +6,8 @@
 {{- if .Values.fullnameOverride -}}
 {{- .Values.fullnameOverride | trunc 50 | trimSuffix "-" -}}
 {{- else -}}
-{{- $name := include "openbao-operator.name" . -}}
+{{- /* The alias of a dependency becomes the chart's name, and may be written like openbaoOperator. */ -}}
+{{- $name := include "openbao-operator.name" . | lower | replace "_" "-" -}}
 {{- if contains $name .Release.Name -}}{{- .Release.Name | trunc 50 | trimSuffix "-" -}}
 {{- else -}}{{- printf "%s-%s" .Release.Name $name | trunc 50 | trimSuffix "-" -}}{{- end -}}
 {{- end -}}
@@ -25,7 +26,7 @@ Labels of the chart's objects. On a conflict the chart's own label wins: other t
 {{- $labels := dict
   "app.kubernetes.io/version" (include "openbao-operator.labelValue" .Chart.AppVersion)
   "app.kubernetes.io/managed-by" .Release.Service -}}
-{{- merge $labels (include "openbao-operator.selector" . | fromYaml) (include "openbao-operator.texts" .Values.commonLabels | fromYaml) | toYaml -}}
+{{- merge $labels (include "openbao-operator.selector" . | fromYaml) (include "openbao-operator.checkedLabels" .Values.commonLabels | fromYaml) | toYaml -}}
 {{- end -}}
 
 {{- define "openbao-operator.selector" -}}
@@ -67,10 +68,14 @@ rejects duplicates.
 {{- toYaml $variables -}}
 {{- end -}}
 
-{{/* The Secrets to pull all images with. Some charts list them by name alone. */}}
+{{/* The Secrets to pull all images with. Some charts list them by name alone, or have a blank entry as a placeholder. */}}
 {{- define "openbao-operator.pullSecrets" -}}
 {{- $secrets := list -}}
-{{- range .Values.global.imagePullSecrets }}{{ $secrets = append $secrets (kindIs "string" . | ternary (dict "name" .) .) }}{{ end -}}
+{{- range .Values.global.imagePullSecrets -}}
+{{- $name := . -}}
+{{- if kindIs "map" . }}{{ $name = .name }}{{ end -}}
+{{- with include "openbao-operator.text" $name }}{{ $secrets = append $secrets (dict "name" .) }}{{ end -}}
+{{- end -}}
 {{- uniq $secrets | toYaml -}}
 {{- end -}}
 
@@ -79,7 +84,7 @@ Metadata of an object. Takes (dict "root" . "name" NAME), and further "labels" a
 unless given, and empty for what has none.
 */}}
 {{- define "openbao-operator.metadata" -}}
-{{- $labels := merge (include "openbao-operator.labels" .root | fromYaml) (include "openbao-operator.texts" .labels | fromYaml) -}}
+{{- $labels := merge (include "openbao-operator.labels" .root | fromYaml) (include "openbao-operator.checkedLabels" .labels | fromYaml) -}}
 {{- $metadata := dict "name" .name "labels" $labels -}}
 {{- with hasKey . "namespace" | ternary .namespace .root.Release.Namespace }}{{ $_ := set $metadata "namespace" . }}{{ end -}}
 {{- with .annotations }}{{ $_ := set $metadata "annotations" (include "openbao-operator.texts" . | fromYaml) }}{{ end -}}
@@ -138,6 +143,32 @@ The ServiceAccount of a process. Takes (list root COMPONENT). One that was not c
 {{/* A switch below `crds`, as "true" or nothing. Only `false` turns it off: a blank value must not delete clusters. Takes (list . NAME). */}}
 {{- define "openbao-operator.crds" -}}
 {{- if ne (toString (get (default dict (first .).Values.crds) (last .))) "false" }}true{{ end -}}
+{{- end -}}
+
+{{/*
+Whether to render a kind of the Prometheus operator, as "true" or nothing. Takes (list root KIND ENABLED). A cluster that lacks the kind
+would refuse the whole release. Without a cluster, which shows in that Helm knows no kinds at all, the values decide.
+*/}}
+{{- define "openbao-operator.monitors" -}}
+{{- $apis := (first .).Capabilities.APIVersions -}}
+{{- $isAsked := or (eq (toString (last .)) "true") ($apis.Has "monitoring.coreos.com/v1") -}}
+{{- $isKnown := $apis.Has (printf "monitoring.coreos.com/v1/%s" (index . 1)) -}}
+{{- if and (last .) (or $isKnown (and $isAsked (not ($apis.Has "apps/v1/Deployment")))) }}true{{ end -}}
+{{- end -}}
+
+{{/* A sentence for each such kind that is not switched off, and yet is left out. */}}
+{{- define "openbao-operator.monitorsLeftOut" -}}
+{{- $lines := list -}}
+{{- range $kind := list "ServiceMonitor" "PodMonitor" "PrometheusRule" -}}
+{{- $enabled := (default dict (get $.Values.metrics (untitle $kind))).enabled -}}
+{{- if and $enabled (not (include "openbao-operator.monitors" (list $ $kind $enabled))) -}}
+{{- $fix := $.Capabilities.APIVersions.Has "apps/v1/Deployment" | ternary
+  "the cluster lacks that kind. Install the Prometheus operator, and run helm upgrade again"
+  (printf "there is no cluster to ask for that kind. To get it, set metrics.%s.enabled=true" (untitle $kind)) -}}
+{{- $lines = append $lines (printf "The %s was left out: %s." $kind $fix) -}}
+{{- end -}}
+{{- end -}}
+{{- toYaml $lines -}}
 {{- end -}}
 
 {{/* What stops Helm, Argo CD and Flux from deleting a CRD. Each obeys only its own annotation. */}}

@@ -5,11 +5,11 @@
 serviceAccountName: {{ include "openbao-operator.account" (list $root .component) | quote }}
 # A Service called telemetry would set TELEMETRY_PORT.
 enableServiceLinks: false
-{{- if $root.Values.global.imagePullSecrets }}
-imagePullSecrets: {{- include "openbao-operator.pullSecrets" $root | nindent 2 }}
+{{- with include "openbao-operator.pullSecrets" $root | fromYamlArray }}
+imagePullSecrets: {{- toYaml . | nindent 2 }}
 {{- end }}
 securityContext: {{- toYaml $root.Values.podSecurityContext | nindent 2 }}
-nodeSelector: {{- merge (include "openbao-operator.texts" $values.nodeSelector | fromYaml) (dict "kubernetes.io/os" "linux") | toYaml | nindent 2 }}
+nodeSelector: {{- merge (include "openbao-operator.checkedLabels" $values.nodeSelector | fromYaml) (dict "kubernetes.io/os" "linux") | toYaml | nindent 2 }}
 {{- range $field := list "tolerations" "priorityClassName" "dnsPolicy" "dnsConfig" "hostAliases" }}
 {{- with index $values $field }}
 {{ $field }}: {{ toJson . }}
@@ -85,7 +85,7 @@ spec:
     matchLabels: {{- toYaml $selector | nindent 6 }}
   template:
     metadata:
-      {{- $podLabels := merge (deepCopy $part) (include "openbao-operator.podLabels" $root | fromYaml) (include "openbao-operator.texts" $values.podLabels | fromYaml) }}
+      {{- $podLabels := merge (deepCopy $part) (include "openbao-operator.podLabels" $root | fromYaml) (include "openbao-operator.checkedLabels" $values.podLabels | fromYaml) }}
       labels: {{- toYaml $podLabels | nindent 8 }}
       {{- with $values.podAnnotations }}
       annotations: {{- include "openbao-operator.texts" . | nindent 8 }}

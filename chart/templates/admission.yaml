@@ -1,3 +1,4 @@
+{{- include "openbao-operator.checkValues" . -}}
 {{- if ne (include "openbao-operator.tenancy" .) "SingleNamespace" }}
 {{- $name := printf "%s-profile" (include "openbao-operator.fullname" .) -}}
 # A CRD schema cannot check the labels of the namespace.

@@ -1,3 +1,4 @@
+{{- include "openbao-operator.checkValues" . -}}
 {{- $pullSecrets := list }}
 {{- range include "openbao-operator.pullSecrets" . | fromYamlArray }}{{ $pullSecrets = append $pullSecrets .name }}{{ end }}
 {{- $digests := list }}

@@ -1,3 +1,4 @@
+{{- include "openbao-operator.checkValues" . -}}
 {{- if ne (include "openbao-operator.tenancy" .) "SingleNamespace" }}
 {{- $name := printf "%s-emergency-login" (include "openbao-operator.fullname" .) -}}
 # The event of an emergency login names the user in its request, so that has to be the one who wrote it. A request in a new object needs

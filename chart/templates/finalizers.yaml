@@ -1,3 +1,4 @@
+{{- include "openbao-operator.checkValues" . -}}
 {{- if ne (include "openbao-operator.tenancy" .) "SingleNamespace" }}
 {{- $name := printf "%s-finalizers" (include "openbao-operator.fullname" .) -}}
 {{- $user := printf "system:serviceaccount:%s:%s" .Release.Namespace (include "openbao-operator.account" (list . "controller")) -}}

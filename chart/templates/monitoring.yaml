@@ -1,8 +1,14 @@
+{{- include "openbao-operator.checkValues" . -}}
 {{- $name := include "openbao-operator.fullname" . -}}
 {{- $component := dict "app.kubernetes.io/component" "metrics" -}}
+{{- /* Unlike other names, that of a Service has no dots, and begins with a letter. */ -}}
+{{- $service := regexReplaceAll "^[0-9]" (printf "%s-metrics" $name | replace "." "-") "bao-${0}" -}}
+{{- range include "openbao-operator.monitorsLeftOut" . | fromYamlArray -}}
+# {{ . }}
+{{ end -}}
 apiVersion: v1
 kind: Service
-metadata: {{- include "openbao-operator.metadata" (dict "root" . "name" (printf "%s-metrics" $name) "labels" $component) | nindent 2 }}
+metadata: {{- include "openbao-operator.metadata" (dict "root" . "name" $service "labels" $component) | nindent 2 }}
 spec:
   clusterIP: None
   selector:
@@ -10,7 +16,7 @@ spec:
   ports:
     - { name: metrics, port: 8080, targetPort: telemetry }
 {{- with .Values.metrics.serviceMonitor }}
-{{- if and .enabled ($.Capabilities.APIVersions.Has "monitoring.coreos.com/v1/ServiceMonitor") }}
+{{- if include "openbao-operator.monitors" (list $ "ServiceMonitor" .enabled) }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
@@ -26,7 +32,7 @@ spec:
 {{- end }}
 {{- end }}
 {{- with .Values.metrics.podMonitor }}
-{{- if and .enabled ($.Capabilities.APIVersions.Has "monitoring.coreos.com/v1/PodMonitor") }}
+{{- if include "openbao-operator.monitors" (list $ "PodMonitor" .enabled) }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
@@ -53,7 +59,7 @@ spec:
 {{- end }}
 {{- end }}
 {{- with .Values.metrics.prometheusRule }}
-{{- if and .enabled ($.Capabilities.APIVersions.Has "monitoring.coreos.com/v1/PrometheusRule") }}
+{{- if include "openbao-operator.monitors" (list $ "PrometheusRule" .enabled) }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule

@@ -1,3 +1,4 @@
+{{- include "openbao-operator.checkValues" . -}}
 {{- with .Values.networkPolicy }}
 {{- if .enabled -}}
 apiVersion: networking.k8s.io/v1

@@ -1,3 +1,4 @@
+{{- include "openbao-operator.checkValues" . -}}
 {{- $tenancy := include "openbao-operator.tenancy" . -}}
 {{- if ne $tenancy "SingleNamespace" }}
 {{- $name := include "openbao-operator.processName" (list . "provisioner") -}}

@@ -1,3 +1,4 @@
+{{- include "openbao-operator.checkValues" . -}}
 {{- $name := include "openbao-operator.fullname" . -}}
 {{- $account := include "openbao-operator.account" (list . "controller") -}}
 {{- $login := include "openbao-operator.loginAccount" . -}}

@@ -1,3 +1,4 @@
+{{- include "openbao-operator.checkValues" . -}}
 {{- /* Run by `helm test`: fails if a cluster is sealed or not ready, and names it. */}}
 {{- $name := printf "%s-test" (include "openbao-operator.fullname" .) }}
 {{- /* The pod is kept for its log. */}}

@@ -1,3 +1,4 @@
+{{- include "openbao-operator.checkValues" . -}}
 {{- /* Helm removes the operator and its permissions at once. Stop it first, so that no backup stays suspended and no finalizer remains. */}}
 {{- $name := include "openbao-operator.fullname" . }}
 {{- $hook := dict "helm.sh/hook" "pre-delete" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}

@@ -47,8 +47,15 @@ describe.each([IMAGES.oldestApiServer, IMAGES.newestApiServer].map((image) => [v
 
     test('helm install succeeds', async () => {
       expect(await server().read('/version')).toMatchObject({ gitVersion: expect.stringContaining(version) });
-      expect(await server().helm('status', 'openbao-operator', '--namespace=openbao-system')).toContain(
-        'STATUS: deployed',
+      expect(await server().helm('status', 'openbao-operator', '--namespace=openbao-system')).toMatch(
+        /STATUS: deployed[^]*The PrometheusRule was left out: the cluster lacks that kind/,
+      );
+    });
+
+    test('values that ask for alerts still upgrade where there is no Prometheus operator', async () => {
+      const values = ['serviceMonitor', 'prometheusRule'].map((name) => `--set=metrics.${name}.enabled=true`);
+      expect(await server().helm('upgrade', ...INSTALL, ...values, '--dry-run=server')).toContain(
+        'The ServiceMonitor was left out',
       );
     });
 
@@ -76,7 +83,7 @@ describe.each([IMAGES.oldestApiServer, IMAGES.newestApiServer].map((image) => [v
         crds: { install: false },
         networkPolicy: { enabled: true },
         controller: process,
-        provisioner: process,
+        provisioner: { ...process, serviceAccount: { name: 'other' } },
       }).map(([name, value]) => `--set-json=${name}=${JSON.stringify(value)}`);
       for (const tenancy of ['tenancy=Required', 'watchNamespaces={kube-public}']) {
         const text = await server().helm(

@@ -131,7 +131,8 @@ test('an upgrade with --reuse-values from any release gets the same as one witho
       await using source = await ReleasedSource.of(release, 'chart/values.yaml');
       // What Helm does then: the defaults of the new chart are not read.
       await cp(join(source.folder, 'chart/values.yaml'), join(chart, 'values.yaml'));
-      expect(await renderAs('bao', chart)).toBe(await render());
+      const inCluster = '--api-versions=apps/v1/Deployment';
+      expect(await renderAs('bao', chart, inCluster)).toBe(await render(inCluster));
     }
   }));
 

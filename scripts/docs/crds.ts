@@ -16,6 +16,7 @@ export function crdTemplate(definition: KindDefinition): string {
   const text = compactYaml({ spec });
   if (text.length > MAX_BYTES) throw new Error(`the CRD ${name} has more than ${MAX_BYTES} bytes`);
   return `{{- /* Made by "make docs" from src/api: change it there. */}}
+{{- include "openbao-operator.checkValues" . -}}
 {{- if include "openbao-operator.crds" (list . "install") }}
 apiVersion: ${String(apiVersion)}
 kind: ${String(kind)}

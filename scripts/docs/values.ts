@@ -61,14 +61,18 @@ export function valuesSchema(values: readonly Value[]): Json {
 
 function objectOf(values: readonly Value[]): Json {
   const properties = values.map(({ name, description, standard, parts }): [string, Json] => {
-    const items = ENTRIES[name];
-    const plain = { type: typeOf(standard), ...(items !== undefined && { items }) };
-    const schema = parts.length > 0 ? objectOf(parts) : plain;
+    const schema = parts.length > 0 ? objectOf(parts) : schemaOf(name, standard);
     // Other charts have their own values there.
     const open = name === 'global' && { additionalProperties: true };
     return [name, { description, ...schema, ...open }];
   });
   return { type: 'object', additionalProperties: false, properties: Object.fromEntries(properties) };
+}
+
+function schemaOf(name: string, standard: unknown): Json {
+  if (name === 'enabled' && standard === 'auto') return { anyOf: [{ type: 'boolean' }, { const: 'auto' }] };
+  const items = ENTRIES[name];
+  return { type: typeOf(standard), ...(items !== undefined && { items }) };
 }
 
 function typeOf(value: unknown): string {

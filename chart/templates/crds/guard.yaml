@@ -1,3 +1,4 @@
+{{- include "openbao-operator.checkValues" . -}}
 {{- if and (include "openbao-operator.crds" (list . "install")) (include "openbao-operator.crds" (list . "keep")) }}
 {{- $name := printf "%s-keep-crds" (include "openbao-operator.fullname" .) -}}
 # kubectl delete of the rendered chart knows no annotation, and would delete every cluster with the CRDs.
