@@ -4,6 +4,7 @@ import { text } from 'node:stream/consumers';
 import { setTimeout } from 'node:timers/promises';
 import { asFailure } from '../../src/base/failure.ts';
 import type { Right } from '../../src/simulation/store/memory-store.ts';
+import { isStoreFull } from '../../src/stores/failures.ts';
 import type { ObjectStore, ObjectVersion, Upload, Versions } from '../../src/stores/store.ts';
 import { isMarker } from '../../src/stores/versions.ts';
 import { MinioServer } from '../servers/minio.ts';
@@ -187,6 +188,7 @@ describe.each([
       const store = await bucket.open();
       expect(await callAll(store)).toEqual({ ...USUAL, putNew: 'store-failed', commit: 'store-failed' });
       expect(await keys(store)).toEqual(['there']);
+      expect(await store.putNew('more', BODY, neverAborted).catch(isStoreFull)).toBe(true);
     });
 
     test('an upload that another client has aborted cannot be committed', async () => {

@@ -34,6 +34,7 @@ export interface SnapshotProgress {
   readonly begun: number;
   /** When the first byte came; undefined before. A big database takes minutes until then, which is no stall. */
   readonly firstByte: number | undefined;
+  /** When a byte last came or, while the reader is behind, reached the store. */
   readonly lastByte: number;
   readonly bytes: number;
   /** When servers last confirmed their role. */

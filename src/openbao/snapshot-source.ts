@@ -4,7 +4,7 @@ import { leadershipOf, nodesOf } from './leader.ts';
 import type { SnapshotLimits } from './limits.ts';
 import type { ClusterAccess, Leadership, OpenBaoNode } from './node.ts';
 import { caughtUpWith, type Role } from './role.ts';
-import { readSnapshot, type SnapshotStream, type StandbyOptions } from './snapshot.ts';
+import { readSnapshot, type ReadOptions, type SnapshotStream, type StandbyOptions } from './snapshot.ts';
 import { readState, type ServerState } from './state.ts';
 
 /** Milliseconds in which a standby has to have caught up: it hears within half a second what the leader has written. */
@@ -20,7 +20,7 @@ export interface SnapshotSource {
 }
 
 /** What a snapshot is to be read from. */
-export interface SnapshotRequest {
+export interface SnapshotRequest extends Pick<ReadOptions, 'lastDelivery'> {
   readonly cluster: ClusterAccess;
   /** The active server, which gave the token. */
   readonly leader: OpenBaoNode;
@@ -51,12 +51,12 @@ export interface SourcedSnapshot extends SnapshotStream {
  * @throws {Failure} as {@link readSnapshot}
  */
 export async function openSnapshot(request: SnapshotRequest, signal: AbortSignal): Promise<SourcedSnapshot> {
-  const { leader, clusterId, sealType, token, limits, standbys, log } = request;
+  const { leader, clusterId, sealType, token, limits, lastDelivery, standbys, log } = request;
   const begun = performance.now();
   const before = { ...(await leadershipOf(leader, signal)), clusterId };
   const read = async (server: OpenBaoNode, standby?: StandbyOptions): Promise<SourcedSnapshot> => {
     const budget = Math.max(0, limits.budget - (performance.now() - begun));
-    const options = { ...limits, budget, ...(standby && { standby }) };
+    const options = { ...limits, budget, lastDelivery, ...(standby && { standby }) };
     const snapshot = await readSnapshot(server, token, options, signal);
     const source = { role: standby ? 'standby' : 'leader', address: server.address } as const;
     return { ...snapshot, source, requireRecent: (raft) => requireRecent(source, before, raft) };

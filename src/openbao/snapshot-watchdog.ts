@@ -34,6 +34,7 @@ interface Sign {
 export class SnapshotWatchdog {
   readonly #server: string;
   readonly #limits: SnapshotLimits;
+  readonly #lastDelivery: () => number;
   readonly #isFromStandby: boolean;
   readonly #broken = new AbortController();
   readonly #ended = new AbortController();
@@ -51,8 +52,15 @@ export class SnapshotWatchdog {
   /**
    * @param server its address
    * @param watched first the server itself
+   * @param lastDelivery when the reader last passed bytes on
    */
-  constructor(server: string, watched: readonly Watched[], limits: SnapshotLimits) {
+  constructor(
+    server: string,
+    watched: readonly Watched[],
+    limits: SnapshotLimits,
+    lastDelivery = (): number => 0,
+  ) {
+    this.#lastDelivery = lastDelivery;
     this.#server = server;
     this.#limits = limits;
     this.#isFromStandby = watched[0]?.role.name === 'standby';
@@ -107,6 +115,7 @@ export class SnapshotWatchdog {
     const now = performance.now();
     const bytes = this.#arrival.received;
     if (bytes > this.#bytes) this.#lastByte = now;
+    else if (this.readerIsBehind) this.#lastByte = Math.max(this.#lastByte, this.#lastDelivery());
     this.#bytes = bytes;
     const progress = {
       begun: this.#begun,

@@ -39,6 +39,8 @@ export interface StandbyOptions {
 export interface ReadOptions extends SnapshotLimits {
   /** Absent when the active server gives it. */
   readonly standby?: StandbyOptions;
+  /** When the consumer last passed bytes on, by `performance.now()`. While it does, its pauses are no stall. */
+  readonly lastDelivery?: (() => number) | undefined;
 }
 
 /**
@@ -50,12 +52,12 @@ export interface ReadOptions extends SnapshotLimits {
 export async function readSnapshot(
   server: OpenBaoNode,
   token: string,
-  { standby, ...limits }: ReadOptions,
+  { standby, lastDelivery, ...limits }: ReadOptions,
   signal: AbortSignal,
 ): Promise<SnapshotStream> {
   const leader = { server: standby?.leader ?? server, role: LEADER };
   const watched = standby ? [{ server, role: STANDBY }, leader] : [leader];
-  const watchdog = new SnapshotWatchdog(server.address, watched, limits);
+  const watchdog = new SnapshotWatchdog(server.address, watched, limits, lastDelivery);
   const stop = AbortSignal.any([signal, watchdog.broken]);
   let connection: SnapshotConnection | undefined;
   try {

@@ -10,6 +10,16 @@ export class ObjectProtected extends Failure {
   }
 }
 
+/** The store has no room for a new object, or a quota is used up. */
+export class StoreFull extends Failure {
+  readonly isFull = true;
+}
+
+/** Whether an error, or one that led to it, is a {@link StoreFull}. */
+export function isStoreFull(error: unknown): boolean {
+  return error instanceof Failure && ('isFull' in error || isStoreFull(error.cause));
+}
+
 /** The store no longer knows an upload that was not committed. Nothing of it is visible or can be resumed: start a new one. */
 export class UploadLost extends Failure {
   constructor(subject: string, details: FailureDetails = {}) {

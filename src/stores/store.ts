@@ -157,6 +157,8 @@ export interface StoreAccess {
   readonly timeout: number;
   /** Milliseconds before the first retry of a request, doubled for each further one. The default is 500. */
   readonly retryDelay?: number;
+  /** Called every few seconds while a slow network delivers a request. One part can take minutes there. */
+  readonly onDelivered?: (() => void) | undefined;
   /** Opens a read-only view of the bucket as it was just before this time. */
   readonly asOf?: Date | undefined;
 }

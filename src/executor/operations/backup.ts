@@ -109,8 +109,9 @@ async function storeBackup(input: Attempt, leader: OpenBaoNode, token: string): 
   if (clusterId === undefined) throw new Failure('server-sealed', `${leader.address}: reports no cluster id`);
   const started = input.now();
   const key = objectKey({ ...repository.location, time: started, kind, clusterId });
+  const lastDelivery = (): number => repository.lastDelivery;
   const open = (stop: AbortSignal) =>
-    openSnapshot({ ...input, leader, clusterId, sealType: seal.type, token }, stop);
+    openSnapshot({ ...input, leader, clusterId, sealType: seal.type, token, lastDelivery }, stop);
   const { archive, stored, leaderBlockedMs, source } = await uploadSnapshot({
     open,
     store: repository,

@@ -1,5 +1,6 @@
 import type { ReportedResult } from '../../api/report.ts';
 import { messageOf, type Failure } from '../../base/failure.ts';
+import { ObjectProtected } from '../../stores/failures.ts';
 import { pinFailure } from '../maintenance/missing-pins.ts';
 import { newestOf, summarizeBackups } from '../repository/inventory.ts';
 import { latestBackup } from '../repository/latest.ts';
@@ -53,7 +54,7 @@ export async function checkStore(
   const mayLackDelete = !viewer.hasRetention && passed.has('read') && passed.has('list');
   return {
     findings: mayLackDelete ? tested.map(acceptMissingDelete) : tested,
-    ...(passed.has('write') && { protection: await readProtection(repository, signal) }),
+    ...(passed.has('write') && { protection: withLock(await readProtection(repository, signal), tested) }),
     ...(passed.has('list') && (await summarize(repository, viewer, signal))),
   };
 }
@@ -64,6 +65,16 @@ function acceptMissingDelete(finding: Finding): Finding {
   const description =
     'not permitted, and not needed without retention: run prune elsewhere, with its own key';
   return { side, check, optional, ok: true, description };
+}
+
+/** Some stores lock objects by rules that their S3 API does not show, as R2 does. */
+function withLock(
+  protection: StoreCheck['protection'],
+  findings: readonly Finding[],
+): StoreCheck['protection'] {
+  const isLocked = findings.some(({ failure }) => failure instanceof ObjectProtected);
+  if (!isLocked || protection?.kind !== 'nothing') return protection;
+  return { kind: 'unknown', error: 'the store locks objects by rules that it does not show' };
 }
 
 function readProtection(repository: Repository, signal: AbortSignal): Promise<StoreCheck['protection']> {

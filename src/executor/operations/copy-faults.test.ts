@@ -286,3 +286,26 @@ test.concurrent(
     });
   },
 );
+
+test('a full destination applies its lower limits, and then catches up', async () => {
+  const { from, to, keys, copy } = await stores(4);
+  await copy();
+  const next = await addBackup(from, 0, 300);
+  Object.defineProperty(to.bucket, 'isFull', { get: () => to.bucket.listing('').length >= 8 });
+  await expect(copy({ maxCount: 5 })).rejects.toMatchObject({
+    code: 'store-failed',
+    hint: expect.stringContaining('its retention has nothing to delete'),
+  });
+  expect(await snapshotsIn(to)).toEqual(keys);
+  expect(await copy({ maxCount: 2 })).toMatchObject({ copied: [next], deleted: keys.slice(0, 3) });
+  expect(await snapshotsIn(to)).toEqual([keys[3], next]);
+});
+
+test('a full destination keeps its last backup', async () => {
+  const { from, to, keys, copy } = await stores(2);
+  await copy();
+  await addBackup(from, 0, 300);
+  to.bucket.isFull = true;
+  await expect(copy({ maxCount: 1 })).rejects.toMatchObject({ code: 'store-failed' });
+  expect(await snapshotsIn(to)).toEqual([keys[1]]);
+});

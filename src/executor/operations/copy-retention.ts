@@ -157,6 +157,27 @@ export async function retainCopy(run: Transfer & CopyPlanning, done: Copied): Pr
 }
 
 /**
+ * Applies the retention of a full destination to what it has, as `prune` would. Otherwise lower limits would never take effect there.
+ * @returns keys of the deleted backups
+ * @throws {Failure} that of the full store, if there are none
+ */
+export async function makeRoom(
+  run: Transfer & CopyPlanning & { readonly log: (line: string) => void },
+  done: Omit<Copied, 'isUnchanged'>,
+  full: unknown,
+): Promise<readonly string[]> {
+  const { code, message } = asFailure(full);
+  const { deleted, failure } = await retainCopy(run, { ...done, isUnchanged: false });
+  for (const key of deleted) run.log(`${run.destination.url} is full, so its retention has deleted ${key}`);
+  if (deleted.length > 0) return deleted;
+  const why = failure === undefined ? 'has nothing to delete' : `has failed (${failure.message})`;
+  throw new Failure(code, message, {
+    hint: `The destination is full, and its retention ${why}. Enlarge it, or lower its limits and copy again.`,
+    cause: full,
+  });
+}
+
+/**
  * Without a limit, retention releases no marker, and `latest` would warn of a hold that has ended. One is removed if the source has
  * none, and the copy's own history shows no loss either.
  * @returns notes: such a copy needs no permission to delete

@@ -2,6 +2,7 @@ import { Failure } from '../../base/failure.ts';
 import { sameLocation } from '../../api/target-location.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import { markedSince } from '../../snapshot/restores.ts';
+import { isStoreFull } from '../../stores/failures.ts';
 import { restoresAfterUnusable } from '../maintenance/plan.ts';
 import type { Catalogue, ListedBackup } from '../repository/catalogue.ts';
 import { latestBackup } from '../repository/latest.ts';
@@ -14,7 +15,7 @@ import { conflict, copyBackup, damagedCopy, inDestination, type Transfer } from 
 import { isReportedDamage, verifyMarked } from './copy-damage.ts';
 import { notesOnCopy } from './copy-notes.ts';
 import { keyBelow, wantedBackups, withCredibleTimes, type CopyPlanning } from './copy-plan.ts';
-import { previewCopy, retainCopy, type Copied, type Retained } from './copy-retention.ts';
+import { makeRoom, previewCopy, retainCopy, type Copied, type Retained } from './copy-retention.ts';
 import { copySidecars, lacksSidecars } from './copy-sidecars.ts';
 
 /** What `copy` works with. */
@@ -49,8 +50,17 @@ export async function copyBackups(input: CopyInput): Promise<CopyResult> {
   const skipped = findUnusable(run);
   const copied: string[] = [];
   const notes: string[] = [];
-  const { wanted, isUnchanged } = await copyWanted(run, { skipped, copied, notes });
-  const retained = await (dryRun ? previewCopy : retainCopy)(run, { wanted, copied, isUnchanged });
+  let outcome: Omit<Copied, 'copied'>;
+  try {
+    outcome = await copyWanted(run, { skipped, copied, notes });
+  } catch (error) {
+    if (!isStoreFull(error)) throw error;
+    const freed = await makeRoom(run, { wanted: wantedBackups(run, new Set(skipped.keys())), copied }, error);
+    const rest = await copyBackups(input);
+    return { ...rest, copied: [...copied, ...rest.copied], deleted: [...freed, ...rest.deleted] };
+  }
+  const { wanted } = outcome;
+  const retained = await (dryRun ? previewCopy : retainCopy)(run, { ...outcome, copied });
   const { failed = [], reported = [] } = Object.groupBy(
     [...skipped].sort(([a], [b]) => (a < b ? 1 : -1)),
     ([key, failure]) => (isReportedDamage(run, key, failure) ? 'reported' : 'failed'),

@@ -37,6 +37,14 @@ import { findHider, listUntilShown, type StoreFolder } from './unlisted.ts';
  */
 export type CheckDepth = 'full' | 'start' | 'start-once';
 
+/** How slow a store may be, and whether it still makes progress. */
+export interface StorePace {
+  /** Milliseconds that it may take to list a new object. */
+  readonly listingWait: number;
+  /** When it last acknowledged bytes of a slow request, by `performance.now()`. */
+  readonly lastDelivery?: number;
+}
+
 /**
  * The backups of one cluster in one target. It owns the store: operations read, write and delete only through it. It shares no
  * state with other repositories, so a process can have several.
@@ -44,16 +52,13 @@ export type CheckDepth = 'full' | 'start' | 'start-once';
 export class Repository implements AsyncDisposable {
   readonly #store: ObjectStore;
   readonly #locate: () => BackupLocation;
-  readonly #listingWait: number;
+  readonly #pace: StorePace;
   #cache: ManifestIndex | undefined;
   #listing: Listing | undefined;
 
-  /**
-   * @param locate called only when the location is needed: a backup that is named by its key can be read without one
-   * @param listingWait milliseconds that the store may take to list a new object
-   */
-  constructor(store: ObjectStore, locate: () => BackupLocation, listingWait: number) {
-    this.#listingWait = listingWait;
+  /** @param locate called only when the location is needed: a backup that is named by its key can be read without one */
+  constructor(store: ObjectStore, locate: () => BackupLocation, pace: StorePace) {
+    this.#pace = pace;
     this.#store = store;
     this.#locate = locate;
   }
@@ -64,10 +69,12 @@ export class Repository implements AsyncDisposable {
    */
   static async open(
     target: Target,
-    access: StoreAccess & { readonly listingWait: number },
+    access: StoreAccess & Pick<StorePace, 'listingWait'>,
     locate: () => BackupLocation,
   ): Promise<Repository> {
-    return new Repository(await openStore(target, access), locate, access.listingWait);
+    const pace = { listingWait: access.listingWait, lastDelivery: 0 };
+    const onDelivered = (): void => void (pace.lastDelivery = performance.now());
+    return new Repository(await openStore(target, { ...access, onDelivered }), locate, pace);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -76,14 +83,12 @@ export class Repository implements AsyncDisposable {
 
   /** Another cluster's backups in the same target. It uses this repository's connections, so do not dispose of it. */
   at(location: BackupLocation): Repository {
-    return new Repository(this.#store, () => location, this.#listingWait);
+    return new Repository(this.#store, () => location, this.#pace);
   }
 
   /** The repository as it is now, if this is a view of its past. Do not dispose of it. */
   get live(): Repository {
-    return this.#store.live === undefined
-      ? this
-      : new Repository(this.#store.live, this.#locate, this.#listingWait);
+    return this.#store.live === undefined ? this : new Repository(this.#store.live, this.#locate, this.#pace);
   }
 
   /** For people: `s3://bucket at https://…`. */
@@ -94,6 +99,11 @@ export class Repository implements AsyncDisposable {
   /** Why fewer parts are uploaded at a time than the target asks for. */
   get uploadNote(): string | undefined {
     return this.#store.parallel.because;
+  }
+
+  /** See {@link StorePace.lastDelivery}. */
+  get lastDelivery(): number {
+    return this.#pace.lastDelivery ?? 0;
   }
 
   /** Where the backups are in the bucket. */
@@ -107,7 +117,7 @@ export class Repository implements AsyncDisposable {
   }
 
   get #folder(): StoreFolder {
-    return { store: this.#store, prefix: this.prefix, listingWait: this.#listingWait };
+    return { store: this.#store, prefix: this.prefix, listingWait: this.#pace.listingWait };
   }
 
   get #index(): ManifestIndex {

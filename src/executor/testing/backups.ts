@@ -73,5 +73,5 @@ export async function snapshotsIn(store: MemoryStore): Promise<string[]> {
 
 /** The repository in a store, as a new run opens it. It waits only briefly for a listing. */
 export function repositoryIn(store: MemoryStore, location = LOCATION): Repository {
-  return new Repository(store, () => location, 600);
+  return new Repository(store, () => location, { listingWait: 600 });
 }

@@ -243,7 +243,9 @@ export class MemoryStore implements ObjectStore {
   }
 
   #needRoom(key: string): void {
-    if (this.bucket.isFull) throw new Failure('store-failed', `${key}: the store is full`);
+    // Not the class `StoreFull`: earlier releases, which this store also serves, lack it.
+    if (this.bucket.isFull)
+      throw Object.assign(new Failure('store-failed', `${key}: the store is full`), { isFull: true });
   }
 
   #needBucket(): void {

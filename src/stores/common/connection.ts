@@ -15,13 +15,14 @@ type Connection = Duplex & { readonly setTimeout: (milliseconds: number) => unkn
 /**
  * Makes each connection of an agent fail with ETIMEDOUT when no byte has been transferred for `timeout` milliseconds. A limit
  * for the whole request would fail large parts on slow networks.
+ * @param onDelivered called from time to time while the peer acknowledges what was queued
  */
-export function failWhenIdle<T extends http.Agent>(agent: T, timeout: number): T {
+export function failWhenIdle<T extends http.Agent>(agent: T, timeout: number, onDelivered?: () => void): T {
   const connect = agent.createConnection.bind(agent);
   const idleError = (): Error => Object.assign(new Error(`no data for ${timeout} ms`), { code: 'ETIMEDOUT' });
   const watch = (connection: Duplex): void => {
     connection.on('timeout', () => connection.destroy(idleError()));
-    if (connection instanceof net.Socket) extendWhileSending(connection, timeout);
+    if (connection instanceof net.Socket) extendWhileSending(connection, timeout, onDelivered);
   };
   agent.createConnection = (options, done) => {
     // Node limits connecting to a proxy, but not the TLS handshake with the server behind it.

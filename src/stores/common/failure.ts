@@ -1,5 +1,6 @@
 import { Failure, messageOf, type FailureCode, type FailureDetails } from '../../base/failure.ts';
 import { formatDuration } from '../../base/units.ts';
+import { StoreFull } from '../failures.ts';
 import { connectionProblem, type Proxies } from './proxy.ts';
 
 /** What a response means. */
@@ -8,6 +9,22 @@ export interface Meaning {
   /** Follows the name of the bucket or object. */
   readonly description: string;
   readonly hint?: string;
+  /** Whether deleting objects would make room. */
+  readonly isFull?: true;
+}
+
+/** What a store without room means, besides its own words. */
+export const FULL = {
+  isFull: true,
+  hint: 'Free some space, or enlarge the store. Retention deletes only after a new backup is stored: to apply lower limits now, run backup-executor prune.',
+} as const;
+
+/** How MinIO, Ceph and Backblaze say that. Others use status 507. */
+const NO_ROOM = /StorageFull|QuotaExceeded|storage cap exceeded/i;
+
+/** Whether a response means that the store has no room. */
+export function lacksRoom({ status, name = '', message }: ErrorResponse): boolean {
+  return status === 507 || NO_ROOM.test(`${name} ${message}`);
 }
 
 /** A failure by which callers decide what to do next, such as `ObjectProtected`. */
@@ -78,27 +95,38 @@ export function storeFailure(error: unknown, dialect: Dialect, about: Subject, n
   const lost = special ? undefined : connectionFailure(error, location, about.proxies);
   if (lost) return lost;
   const response = dialect.responseIn(error);
-  const meaning =
+  const meaning: Meaning | OwnFailure =
     special ??
     (response ? meaningOf(response, dialect, now) : { code: 'store-failed', description: messageOf(error) });
   if (typeof meaning === 'function') return new meaning(subject, { cause: error });
-  const { code, description, hint } = meaning;
-  return new Failure(code, `${subject}: ${description}`, {
-    ...(hint !== undefined && { hint }),
-    cause: error,
-  });
+  const { code, description, hint, isFull } = meaning;
+  return new (isFull ? StoreFull : Failure)(code, `${subject}: ${description}`, { hint, cause: error });
 }
 
 function meaningOf(response: ErrorResponse, { names }: Dialect, now: number): Meaning | OwnFailure {
-  const { status, name = '', message, body = '' } = response;
+  const { name = '', body = '' } = response;
   const page = webPage(body);
   if (page !== undefined)
     return { ...MEANINGS.webPage, description: `${MEANINGS.webPage.description}, "${page}"` };
-  const known = (Object.hasOwn(names, name) ? names[name] : undefined) ?? names[status] ?? STATUSES[status];
-  if (known !== undefined) return wrongClock(response, known, now) ?? known;
+  const known = (Object.hasOwn(names, name) ? names[name] : undefined) ?? byStatus(response, names);
+  return known === undefined ? quoted(response) : (wrongClock(response, known, now) ?? known);
+}
+
+/** A status alone leaves open why a login is refused, so the store's words stay. */
+function byStatus(
+  { status, message }: ErrorResponse,
+  names: Dialect['names'],
+): Meaning | OwnFailure | undefined {
+  const known = names[status] ?? STATUSES[status];
+  if (typeof known !== 'object' || known.code !== 'store-login' || message === '') return known;
+  return { ...known, description: `${known.description}: ${message}` };
+}
+
+function quoted(response: ErrorResponse): Meaning {
+  const { status, name = '', message } = response;
   const text = [name, message].filter((part) => part !== '').join(': ');
   const code = status === 403 ? 'store-forbidden' : 'store-failed';
-  return { code, description: `responded with status ${status}: ${text}` };
+  return { code, description: `responded with status ${status}: ${text}`, ...(lacksRoom(response) && FULL) };
 }
 
 /** Whether valid credentials were refused only because of this machine's clock. */
@@ -115,8 +143,11 @@ const STATUSES: Readonly<Record<number, Meaning>> = {
   401: { code: 'store-login', description: 'credentials refused' },
 };
 
+/** A refused request, which always has a fix. */
+export type Denial = Meaning & { readonly hint: string };
+
 /** The credentials are valid, but lack a permission. */
-export function accessDenied(permission: string): Required<Meaning> {
+export function accessDenied(permission: string): Denial {
   return {
     code: 'store-forbidden',
     description: `access denied (${permission})`,

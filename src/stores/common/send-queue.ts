@@ -7,8 +7,9 @@ import type { Socket } from 'node:net';
  * Node sees progress only when the kernel accepts more bytes. The kernel buffers megabytes, which take a slow network longer
  * than the timeout to deliver. Without Linux's `/proc` this does nothing.
  * @param timeout the idle timeout in milliseconds
+ * @param onDelivered called when the peer has acknowledged bytes. A queue that only grows, as on a dead line, does not count.
  */
-export function extendWhileSending(socket: Socket, timeout: number): void {
+export function extendWhileSending(socket: Socket, timeout: number, onDelivered?: () => void): void {
   let queued = 0;
   let written = 0;
   const sample = async (): Promise<void> => {
@@ -17,6 +18,7 @@ export function extendWhileSending(socket: Socket, timeout: number): void {
     const before = queued;
     queued = await unacknowledgedBytes(socket);
     if (queued !== before && socket.timeout) socket.setTimeout(socket.timeout);
+    if (queued < before && !socket.destroyed) onDelivered?.();
   };
   const timer = setInterval(() => void sample(), timeout / 4).unref();
   socket.once('close', () => clearInterval(timer));

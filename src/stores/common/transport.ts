@@ -23,6 +23,7 @@ export class Transport {
   /** Milliseconds before the first retry of a request. */
   readonly retryDelay: number;
   readonly #timeout: number;
+  readonly #onDelivered: (() => void) | undefined;
   readonly #environment: NodeJS.ProcessEnv;
   readonly #certificates: readonly string[];
   /** By protocol and proxy. */
@@ -42,6 +43,7 @@ export class Transport {
       : proxiesFor(target.proxy, 'target.proxy', environment);
     this.retryDelay = access.retryDelay ?? RETRY_DELAY;
     this.#timeout = access.timeout;
+    this.#onDelivered = access.onDelivered;
     this.#environment = environment;
   }
 
@@ -93,7 +95,7 @@ export class Transport {
     if (proxy?.startsWith('https:')) trustProxyBy(agent, this.#trust());
     // Node reads the response of a proxy from the socket's stream.
     if (proxy === undefined) reuseReadBuffer(agent);
-    return failWhenIdle(agent, this.#timeout);
+    return failWhenIdle(agent, this.#timeout, this.#onDelivered);
   }
 
   #trust(): tls.SecureContext {

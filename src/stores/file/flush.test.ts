@@ -3,6 +3,7 @@ import { mkdtempDisposable, open, readdir, type FileHandle } from 'node:fs/promi
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseTarget } from '../../api/parse-target.ts';
+import { codeOf } from './folder.ts';
 import { FileStore } from './store.ts';
 
 const { signal } = new AbortController();
@@ -20,4 +21,39 @@ test.each([41, 81])('a file of %i MiB is not stored if the disk failed in the mi
   );
   expect(flush).toHaveBeenCalledTimes(1);
   expect(await readdir(folder.path)).toEqual([]);
+});
+
+test.each([
+  ['EINVAL', 'stored'],
+  ['ENOENT', 'stored'],
+  ['ENOTSUP', 'stored'],
+  ['EIO', 'store-failed'],
+])('where syncing a folder fails with %s, a file is: %s', async (code, outcome) => {
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'flush-'));
+  await using handle = await open(folder.path);
+  using sync = jest.spyOn(Object.getPrototypeOf(handle) as FileHandle, 'sync');
+  sync.mockImplementation(async function (this: FileHandle) {
+    if ((await this.stat()).isDirectory()) throw Object.assign(new Error(code), { code });
+  });
+  const store = new FileStore(parseTarget({ provider: 'file', bucket: folder.path }), {
+    credentials: {},
+    timeout: 10_000,
+  });
+  const stored = store.putNew('ns/a', Buffer.from('x'), signal);
+  expect(await stored.then(() => 'stored', codeOf)).toBe(outcome);
+});
+
+test('a file is verified where its handle for writing cannot read, as on rclone mount', async () => {
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'flush-'));
+  await using handle = await open(folder.path);
+  const files = Object.getPrototypeOf(handle) as FileHandle;
+  using write = jest.spyOn(files, 'write');
+  using read = jest.spyOn(files, 'read');
+  const store = new FileStore(parseTarget({ provider: 'file', bucket: folder.path }), {
+    credentials: {},
+    timeout: 10_000,
+  });
+  await store.putNew('a', Buffer.from('x'), signal);
+  expect(read).toHaveBeenCalled();
+  expect(read.mock.contexts.filter((each) => write.mock.contexts.includes(each))).toHaveLength(0);
 });

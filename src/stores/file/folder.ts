@@ -3,7 +3,8 @@ import type { Dirent } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { Failure } from '../../base/failure.ts';
-import { MEANINGS, storeFailure, type Meaning } from '../common/failure.ts';
+import { FULL, MEANINGS, storeFailure, type Meaning } from '../common/failure.ts';
+import { hintOnOwner } from './owner.ts';
 
 /** `.name.random.partial`, next to the object that it will become. */
 const PARTIAL = /^\.(.+)\.[0-9a-f]{16}\.partial$/i;
@@ -119,11 +120,6 @@ function describe(
   return { name, key, order: Buffer.from(key), partial: wanted !== undefined, isFolder };
 }
 
-const FULL: Meaning = {
-  code: 'store-failed',
-  description: 'the disk is full',
-  hint: 'Free some space, or enlarge the volume. Retention deletes only after a new backup is stored: to apply lower limits now, run backup-executor prune on this folder.',
-};
 const FORBIDDEN: Meaning = {
   code: 'store-forbidden',
   description: 'permission denied',
@@ -137,8 +133,8 @@ const MEANING_OF: Readonly<Record<string, Meaning>> = {
   EISDIR: { code: 'object-missing', description: 'is a folder' },
   ENOTDIR: { code: 'store-failed', description: 'a part of the path is a file, not a folder' },
   ENAMETOOLONG: { code: 'config', description: 'the name is too long for this file system' },
-  ENOSPC: FULL,
-  EDQUOT: { ...FULL, description: 'the disk quota is exceeded' },
+  ENOSPC: { ...FULL, code: 'store-failed', description: 'the disk is full' },
+  EDQUOT: { ...FULL, code: 'store-failed', description: 'the disk quota is exceeded' },
   EACCES: FORBIDDEN,
   EPERM: FORBIDDEN,
   EROFS: {
@@ -157,6 +153,9 @@ export function codeOf(error: unknown): string | undefined {
 
 /** An error of the file system as a failure that names the path, the cause and the fix. */
 export function fileFailure(error: unknown, path: string): Failure {
-  const dialect = { responseIn: () => undefined, names: {}, special: () => MEANING_OF[codeOf(error) ?? ''] };
+  const known = MEANING_OF[codeOf(error) ?? ''];
+  const hint = known === FORBIDDEN ? hintOnOwner(path) : undefined;
+  const meaning = hint === undefined ? known : { ...FORBIDDEN, hint };
+  const dialect = { responseIn: () => undefined, names: {}, special: () => meaning };
   return storeFailure(error, dialect, { location: path, subject: path });
 }

@@ -8,6 +8,7 @@ import { MEANINGS } from '../common/failure.ts';
 import type { Part } from '../common/parts.ts';
 import type { UploadSteps } from '../common/upload.ts';
 import { codeOf, fileFailure, type Folder } from './folder.ts';
+import { inheritOwner } from './owner.ts';
 
 /** Bytes that are read at a time to verify a file. */
 const READ_SIZE = 2 ** 20;
@@ -17,6 +18,9 @@ const FLUSH_SIZE = 32 * 2 ** 20;
 
 /** How file systems report that a file can have only one name. */
 const NO_LINKS = new Set(['EPERM', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS', 'EMLINK']);
+
+/** How file systems that write names at once, such as SMB, refuse to sync a folder. */
+const NO_FOLDER_SYNC = new Set(['EINVAL', 'ENOENT', 'ENOTSUP', 'EOPNOTSUPP']);
 
 /** Writes a file under a temporary name next to its own, verifies it there, and gives it its name last. */
 export class FileUpload implements UploadSteps<unknown> {
@@ -43,8 +47,9 @@ export class FileUpload implements UploadSteps<unknown> {
       if (await exists(path)) throw alreadyExists(path);
       await makeFolders(dirname(path));
       const partial = folder.partialPathOf(key);
-      const flags = constants.O_RDWR | constants.O_CREAT | constants.O_EXCL;
-      return new FileUpload(path, partial, await open(partial, flags, 0o640));
+      const file = await open(partial, 'wx', 0o640);
+      await inheritOwner(file, partial);
+      return new FileUpload(path, partial, file);
     } catch (error) {
       throw fileFailure(error, path);
     }
@@ -109,8 +114,8 @@ export class FileUpload implements UploadSteps<unknown> {
     try {
       await this.#flushing;
       await this.#file.sync();
-      await this.#verify(bytes, signal);
       await this.#file.close();
+      await this.#verify(bytes, signal);
       signal.throwIfAborted();
       await nameOnce(this.#partial, this.#path);
       await syncNames(dirname(this.#path));
@@ -121,12 +126,14 @@ export class FileUpload implements UploadSteps<unknown> {
   }
 
   async #verify(bytes: number, signal: AbortSignal): Promise<void> {
+    // Mounts of object stores cannot read a file while it is open for writing.
+    await using file = await open(this.#partial);
     const buffer = Buffer.allocUnsafe(READ_SIZE);
     let sum = 0;
     let offset = 0;
     for (;;) {
       signal.throwIfAborted();
-      const { bytesRead } = await this.#file.read(buffer, 0, READ_SIZE, offset);
+      const { bytesRead } = await file.read(buffer, 0, READ_SIZE, offset);
       if (bytesRead === 0) break;
       sum = crc32(buffer.subarray(0, bytesRead), sum);
       offset += bytesRead;
@@ -178,9 +185,13 @@ async function makeFolders(folder: string): Promise<void> {
   // A recursive mkdir reports a read-only file system as ENOENT.
   if (await exists(folder)) return;
   await makeFolders(dirname(folder));
-  await mkdir(folder, { mode: 0o750 }).catch((error: unknown) => {
+  try {
+    await mkdir(folder, { mode: 0o750 });
+    await using made = await open(folder, constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW);
+    await inheritOwner(made, folder);
+  } catch (error) {
     if (codeOf(error) !== 'EEXIST') throw error;
-  });
+  }
   await syncNames(dirname(folder));
 }
 
@@ -188,7 +199,6 @@ async function makeFolders(folder: string): Promise<void> {
 async function syncNames(folder: string): Promise<void> {
   await using handle = await open(folder, constants.O_RDONLY);
   await handle.sync().catch((error: unknown) => {
-    // Some file systems refuse this: those that write names at once.
-    if (codeOf(error) !== 'EINVAL') throw error;
+    if (!NO_FOLDER_SYNC.has(codeOf(error) ?? '')) throw error;
   });
 }

@@ -42,9 +42,13 @@ export function identityFor(endpoint: URL, context: StoreContext, account?: stri
 
 /** Makes a client, and the clients that it impersonates with, fetch their tokens through the proxy and with the CA of the store. */
 function withTransport(client: AuthClient, transport: Transport): AuthClient {
-  client.transporter.defaults.agent = (url) => transport.loginAgentFor(url);
-  // The library creates it without our options if it reads the file itself.
-  const { sourceClient } = client as { sourceClient?: AuthClient };
+  // The library creates these without our options: the token exchange of federation always, the other if it reads the file itself.
+  const { stsCredential, sourceClient } = client as {
+    stsCredential?: Pick<AuthClient, 'transporter'>;
+    sourceClient?: AuthClient;
+  };
+  for (const { transporter } of stsCredential ? [client, stsCredential] : [client])
+    transporter.defaults.agent = (url) => transport.loginAgentFor(url);
   if (sourceClient) withTransport(sourceClient, transport);
   return client;
 }

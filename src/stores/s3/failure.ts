@@ -2,13 +2,15 @@ import { asFailure, Failure, messageOf } from '../../base/failure.ts';
 import { networkProblem } from '../../base/network.ts';
 import {
   accessDenied,
+  lacksRoom,
   MEANINGS,
+  type Denial,
   type ErrorResponse,
   type Dialect,
   type Meaning,
   type Subject,
 } from '../common/failure.ts';
-import { UploadLost } from '../failures.ts';
+import { ObjectProtected, UploadLost } from '../failures.ts';
 
 /** The parts of an SDK error that are used here. */
 interface SdkError {
@@ -63,6 +65,8 @@ const NAMES: Dialect['names'] = {
   // The response to HEAD, which has no body.
   NotFound: MEANINGS.objectMissing,
   NoSuchUpload: UploadLost,
+  // Cloudflare R2.
+  ObjectLockedByBucketPolicy: ObjectProtected,
   InvalidObjectState: {
     code: 'object-archived',
     description: 'the object is in an archive tier',
@@ -173,8 +177,9 @@ function refusal(error: unknown, { permission: requested = '' }: Subject): Meani
   const { name = '' } = error as SdkError;
   if (statusOf(error) !== 403 || !['AccessDenied', 'Unknown'].includes(name)) return undefined;
   const message = messageOf(error);
+  if (lacksRoom({ status: 403, message })) return undefined;
   const permission = /not authorized to perform: (\S+)/.exec(message)?.[1] ?? requested;
-  const denied = deniedByPolicy(message, permission) ?? accessDenied(permission);
+  const denied = deniedByPolicy(message, permission) ?? deniedWith(message, permission);
   return permission === 's3:PutObject' ? { ...denied, hint: `${denied.hint} ${ENCRYPTION}` } : denied;
 }
 
@@ -199,7 +204,21 @@ function isRefusal({ status, name }: ErrorResponse, permission: string): boolean
   return status === 401 || (status === 405 && permission !== 's3:GetObjectVersion');
 }
 
-function deniedByPolicy(message: string, permission: string): Required<Meaning> | undefined {
+/** Messages that say no more than our description. */
+const PLAIN_DENIAL = /^(Access ?Denied\.?|UnknownError|)$|not authorized to perform/i;
+
+/** Some stores give the same name to other causes, as Backblaze does to a cap on downloads. */
+function deniedWith(message: string, permission: string): Denial {
+  const denied = accessDenied(permission);
+  if (PLAIN_DENIAL.test(message)) return denied;
+  return {
+    ...denied,
+    description: `${denied.description}: ${message}`,
+    hint: `Unless that names another cause, allow ${permission} there.`,
+  };
+}
+
+function deniedByPolicy(message: string, permission: string): Denial | undefined {
   const policy = /explicit deny in (an? [\w -]+)/.exec(message)?.[1]?.trim();
   if (policy === undefined) return undefined;
   const isBucket = policy === 'a resource-based policy' && permission.startsWith('s3:');

@@ -1,5 +1,6 @@
 import { GetObjectCommand, type _Object, type GetObjectCommandOutput } from '@aws-sdk/client-s3';
 import type { Readable } from 'node:stream';
+import { Failure } from '../../base/failure.ts';
 import type { ObjectBody, ObjectInfo } from '../store.ts';
 import type { S3Requests } from './client.ts';
 
@@ -7,13 +8,15 @@ interface ObjectRead {
   readonly key: string;
   /** The default is the current version. */
   readonly versionId?: string;
+  /** Finds its size for a gateway that sends no `Content-Length`; undefined if the object is gone. */
+  readonly size: () => Promise<number | undefined>;
   readonly signal: AbortSignal;
 }
 
 /** Reads an object. In a versioned bucket, the result names the version. */
 export async function readObject(
   requests: S3Requests,
-  { key, versionId, signal }: ObjectRead,
+  { key, versionId, size, signal }: ObjectRead,
 ): Promise<ObjectBody & { readonly versionId: string | undefined }> {
   const purpose = {
     permission: versionId === undefined ? 's3:GetObject' : 's3:GetObjectVersion',
@@ -26,7 +29,7 @@ export async function readObject(
   ): Promise<GetObjectCommandOutput> =>
     requests.client.send(new GetObjectCommand({ ...object, ...range }), { abortSignal: signal });
   const first = await requests.run(purpose, () => get());
-  const bytes = first.ContentLength ?? 0;
+  const bytes = first.ContentLength ?? (await sizeBeside(first.Body as Readable, requests.uriOf(key), size));
   const chunks = requests.resume(first.Body as Readable, {
     ...purpose,
     bytes,
@@ -35,6 +38,20 @@ export async function readObject(
       (await get({ Range: `bytes=${offset}-`, IfMatch: first.ETag })).Body as Readable,
   });
   return { bytes, chunks, versionId: first.VersionId };
+}
+
+/** Without its size, an object that was cut off could pass for a whole one. */
+async function sizeBeside(body: Readable, uri: string, size: ObjectRead['size']): Promise<number> {
+  // An error that comes meanwhile is thrown when the body is read.
+  body.on('error', () => undefined);
+  try {
+    const bytes = await size();
+    if (bytes === undefined) throw new Failure('object-missing', `${uri}: was deleted while it was read`);
+    return bytes;
+  } catch (error) {
+    body.destroy();
+    throw error;
+  }
 }
 
 /** An entry of a list of objects or versions. */

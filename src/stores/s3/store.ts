@@ -107,16 +107,23 @@ export class S3Store implements ObjectStore {
   async head(key: string, signal: AbortSignal): Promise<ObjectInfo | undefined> {
     try {
       const found = await this.#requests.find(key, signal);
-      return found && infoOf({ Key: key, Size: found.ContentLength, LastModified: found.LastModified });
+      if (found === undefined) return undefined;
+      const { ContentLength: Size, LastModified } = found;
+      if (Size !== undefined) return infoOf({ Key: key, Size, LastModified });
     } catch (error) {
-      if (statusOf(error) !== 403) throw error;
+      // The response to HEAD has no body, and that to a list names the reason.
+      if (statusOf(error) !== 403 && statusOf(error) !== 400) throw error;
     }
     return this.#findListed(key, signal);
   }
 
   async read(key: string, signal: AbortSignal): Promise<ObjectBody> {
     try {
-      const { bytes, chunks, versionId } = await readObject(this.#requests, { key, signal });
+      const { bytes, chunks, versionId } = await readObject(this.#requests, {
+        key,
+        signal,
+        size: async () => (await this.head(key, signal))?.bytes,
+      });
       this.versions.observe(versionId);
       return { bytes, chunks };
     } catch (error) {

@@ -62,8 +62,8 @@ export class S3Versions implements Versions {
     return Map.groupBy(entries.reverse().sort(byAge), ({ key }) => key);
   }
 
-  async read({ key, id }: ObjectVersion, signal: AbortSignal): Promise<ObjectBody> {
-    return readObject(this.#requests, { key, versionId: id, signal });
+  async read({ key, id, bytes }: ObjectVersion, signal: AbortSignal): Promise<ObjectBody> {
+    return readObject(this.#requests, { key, versionId: id, signal, size: () => Promise.resolve(bytes) });
   }
 
   /** A lock counts only if the bucket puts it on every new object: we set none. */
