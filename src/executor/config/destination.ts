@@ -20,7 +20,8 @@ const ENDPOINT_VARIABLES = ['AWS_ENDPOINT_URL_S3', 'AWS_ENDPOINT_URL'];
 
 /**
  * The settings of a copy's destination. Store, credentials and retention come from the file alone. Only what describes the cluster
- * defaults to the source's: namespace, name, origin, addresses and the accepted backup. So does the wait for listings, which a Job has only as a variable.
+ * defaults to the source's: namespace, name, origin, addresses and the accepted backup. So does the wait for listings, which a Job has
+ * only as a variable.
  * @param env only checked for variables that an SDK would apply to both stores
  * @throws {Failure} `config`
  */

@@ -9,7 +9,7 @@ import type { Repository } from '../repository/repository.ts';
 import { sidecarKey } from '../repository/sidecars.ts';
 import { keyBelow } from './copy-plan.ts';
 import { copySidecars, type Ends } from './copy-sidecars.ts';
-import { endMark } from './record-finding.ts';
+import { endMark } from './update-mark.ts';
 
 /** What a backup is copied with. */
 export interface Transfer extends Ends {
@@ -88,10 +88,12 @@ export function conflict(destination: Repository, key: string, difference: strin
   });
 }
 
-/** The error for a backup whose copy has failed a verification again. */
-export function damagedCopy(destination: Repository, key: string): Failure {
-  return new Failure('object-exists', `${destination.url} has a damaged copy as ${key}`, {
-    hint: 'Nothing is overwritten. Delete that copy with its manifest: the next run copies the backup again.',
+/** The error for a backup whose copy is marked as damaged. A run has verified it again, and a dry run has not. */
+export function damagedCopy(destination: Repository, key: string, dryRun: boolean): Failure {
+  return new Failure('object-exists', `${destination.url} has a copy as ${key} that is marked as damaged`, {
+    hint: dryRun
+      ? 'A run verifies it again, and ends the mark if it passes.'
+      : 'Nothing is overwritten. Delete that copy with its manifest: the next run copies the backup again.',
   });
 }
 

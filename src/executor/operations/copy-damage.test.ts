@@ -53,12 +53,12 @@ describe.each([true, false])('with the permission to delete: %s', (mayDelete) =>
   });
 });
 
-test('a dry run ends no mark', async () => {
+test('a dry run ends no mark, and says that a run may', async () => {
   const { to, keys, copy } = await stores(3);
   await copy();
   mark(to, keys[1]);
   writes(to);
-  await copy({}, { dryRun: true });
+  expect((await copy({}, { dryRun: true })).skipped.get(keys[1])?.hint).toContain('A run verifies it again');
   expect(writes(to)).toEqual([]);
 });
 

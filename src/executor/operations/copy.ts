@@ -120,15 +120,14 @@ function findUnusable(run: Run): Map<string, Failure> {
   const isBroken = ({ reason }: Catalogue['unusable'][number]): boolean =>
     reason === 'damaged' || reason === 'unreadable';
   const broken = new Map(to.unusable.filter(isBroken).map(({ key, failure }) => [key, failure.message]));
-  // A dry run has not verified them.
-  const marked = new Set(to.unusable.filter(({ mark }) => mark && !run.dryRun).map(({ key }) => key));
+  const marked = new Set(to.unusable.filter(({ mark }) => mark).map(({ key }) => key));
   const found = new Map<string, Failure>();
   for (const { key, failure } of [...from.unusable.filter(isBroken), ...newerIncomplete(run)])
     if (!own.has(keyBelow(prefix, key))) found.set(key, failure);
   for (const { key: original, sha256 } of from.backups) {
     const key = keyBelow(prefix, original);
     const difference = (own.get(key) ?? sha256) === sha256 ? broken.get(key) : 'its SHA-256 differs';
-    if (marked.has(key)) found.set(original, damagedCopy(destination, key));
+    if (marked.has(key)) found.set(original, damagedCopy(destination, key, run.dryRun));
     else if (difference !== undefined) found.set(original, conflict(destination, key, difference));
   }
   return new Map([...found, ...missingPredecessor(run), ...incompletePredecessor(run)]);

@@ -3,7 +3,7 @@ import type { VerifiedArchive } from '../../snapshot/archive.ts';
 import { requireDescribed, type BackupManifest } from '../../snapshot/manifest.ts';
 import type { Repository } from '../repository/repository.ts';
 import { withKey } from './open-backup.ts';
-import { endMark, startMark } from './record-finding.ts';
+import { endMark, startMark } from './update-mark.ts';
 
 /** How a snapshot is read. */
 export interface Reading {

@@ -5,9 +5,6 @@
 import type { ObjectInfo } from '../../stores/store.ts';
 import { sidecarKey, type Sidecar } from './sidecars.ts';
 
-/** What a verification has found. */
-export type Finding = 'damaged' | 'intact';
-
 /** The mark of a damaged backup, as a listing shows it. */
 export interface DamageMark {
   /** Whether the store received the snapshot after the last finding. That proves nothing: a move of the bucket changes all times. */

@@ -23,7 +23,8 @@ export const copyCommand: Command = {
   details:
     'Flags, variables and --config name the source. The file of --to has the same form as --config, and is the only source of the ' +
     "destination's store, credentials and retention. What that retention would keep is copied, oldest first. Nothing is overwritten, " +
-    'and a deletion in the source deletes nothing. A damaged backup fails the run after the others were copied, unless an earlier run has copied a later one.',
+    'and a deletion in the source deletes nothing. A damaged backup fails the run after the others were copied, ' +
+    'unless an earlier run has copied a later one.',
   examples: [
     {
       comment: 'Copy what the second store lacks',

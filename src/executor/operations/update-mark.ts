@@ -1,5 +1,5 @@
 import { asFailure } from '../../base/failure.ts';
-import { endsDamaged, findingsAt, type Finding } from '../repository/damage-marks.ts';
+import { endsDamaged, findingsAt } from '../repository/damage-marks.ts';
 import type { Repository } from '../repository/repository.ts';
 import { sidecarKey, type Sidecar } from '../repository/sidecars.ts';
 
@@ -66,7 +66,7 @@ function exists(repository: Repository, sidecar: Sidecar, signal: AbortSignal): 
 
 interface Added {
   readonly key: string;
-  readonly finding: Finding;
+  readonly finding: 'damaged' | 'intact';
   /** How many numbers are taken. */
   readonly after: number;
   readonly text: string;
