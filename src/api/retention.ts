@@ -36,7 +36,7 @@ export function retentionProblem({ maxAge, minAge }: RetentionSpec, path = ''): 
   return ageProblem(maxAge, `${path}maxAge`) ?? ageProblem(minAge, `${path}minAge`);
 }
 
-/** Only the API server refuses months. A stored resource that has them stays readable, so that its backups go on. */
+/** Only the API server refuses months. A stored resource that has them stays readable, so that its backups continue. */
 const age = (description: string): z.ZodString =>
   withRules(duration(description), { rule: `!self.matches(r"${MONTHS.source}")`, message: NOT_MONTHS });
 

@@ -43,6 +43,16 @@ export function isRestoreOf(
   return spec?.cluster === name && (metadata.annotations?.[CLUSTER_UID] ?? uid) === uid;
 }
 
+/** Whether a cluster exists, is not being deleted, and is the one that a restore is for. */
+export function isLiveClusterOf(
+  cluster: Stored<OpenBaoCluster> | undefined,
+  restore: Stored<OpenBaoRestore>,
+): cluster is Stored<OpenBaoCluster> {
+  return (
+    cluster !== undefined && cluster.metadata.deletionTimestamp === undefined && isRestoreOf(cluster, restore)
+  );
+}
+
 /** Annotation of the restore that `spec.initFrom` creates: a digest of what it depends on. */
 export const INIT_INPUTS = 'openbao.org/init-inputs';
 

@@ -1,3 +1,4 @@
+import { folderOf } from '../base/paths.ts';
 import { parseObjectKey } from './keys.ts';
 
 /** What a person has accepted, and the history that it is compared with. */
@@ -23,7 +24,7 @@ function acceptedName({ accepted = '', newest, clusterIds }: Acceptance): string
   const { clusterId } = parseObjectKey(accepted) ?? {};
   if (clusterId !== undefined && !clusterIds.some((id) => id.startsWith(clusterId))) return undefined;
   const [name, last] = [backupName(accepted), backupName(newest)];
-  return name.startsWith(last.slice(0, last.lastIndexOf('/') + 1)) && name <= last ? name : undefined;
+  return name.startsWith(folderOf(last)) && name <= last ? name : undefined;
 }
 
 /** Whether the loss of a backup's data is accepted: the accepted backup is a later one. */

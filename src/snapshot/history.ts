@@ -1,3 +1,4 @@
+import { byKey } from '../base/paths.ts';
 import { backupName, isAccepted, type Acceptance } from './acceptance.ts';
 import { parseObjectKey } from './keys.ts';
 import type { BackupManifest } from './manifest.ts';
@@ -13,9 +14,7 @@ export function inOrder(manifests: readonly BackupManifest[], modified?: StoredT
   const stored = ({ key, finished }: BackupManifest): Date => modified?.get(key) ?? finished;
   const isLater = (one: BackupManifest, other: BackupManifest): boolean =>
     one.cluster.id === other.cluster.id && one.raft.index > other.raft.index && stored(one) > stored(other);
-  const dated = manifests.toSorted(
-    (a, b) => a.started.getTime() - b.started.getTime() || (a.key < b.key ? -1 : 1),
-  );
+  const dated = manifests.toSorted((a, b) => a.started.getTime() - b.started.getTime() || byKey(a, b));
   const history: BackupManifest[] = [];
   for (const next of dated) {
     // Backups of other clusters do not affect the order.
@@ -34,7 +33,7 @@ export function byDate(manifests: readonly BackupManifest[], modified?: StoredTi
     const stored = (modified?.get(key) ?? started).getTime();
     return started.getTime() > stored + SKEW ? stored : started.getTime();
   };
-  return manifests.toSorted((a, b) => timeOf(a) - timeOf(b) || (a.key < b.key ? -1 : 1));
+  return manifests.toSorted((a, b) => timeOf(a) - timeOf(b) || byKey(a, b));
 }
 
 /** Milliseconds by which correctly set clocks may differ. */

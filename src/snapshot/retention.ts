@@ -1,3 +1,4 @@
+import { byKey } from '../base/paths.ts';
 import { backupName, isAccepted } from './acceptance.ts';
 import { acceptanceIn, inOrder, type StoredTimes } from './history.ts';
 import { findLosses, type Hold, type Losses } from './losses.ts';
@@ -258,7 +259,7 @@ function neededRestores(
 function planOf(assessed: readonly Assessment[]): RetentionPlan {
   const keep: Kept[] = [];
   const deletions: Deletion[] = [];
-  for (const each of assessed.toSorted((a, b) => (a.key < b.key ? -1 : 1))) {
+  for (const each of assessed.toSorted(byKey)) {
     const { key, reasons, newer } = each;
     const because = explain(each);
     const periods = periodsOf(each);

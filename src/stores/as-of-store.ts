@@ -1,4 +1,5 @@
 import { Failure } from '../base/failure.ts';
+import { byKey } from '../base/paths.ts';
 import type { ObjectBody, ObjectInfo, ObjectStore, ObjectVersion, Versions } from './store.ts';
 import { versionAt } from './versions.ts';
 
@@ -80,7 +81,7 @@ export class AsOfStore implements ObjectStore {
       );
     }
     const found = [...histories.values()].flatMap((history) => versionAt(history, this.#time) ?? []);
-    const objects = new Map(found.sort((a, b) => (a.key < b.key ? -1 : 1)).map((each) => [each.key, each]));
+    const objects = new Map(found.sort(byKey).map((each) => [each.key, each]));
     this.#listings.set(prefix, objects);
     return objects;
   }

@@ -1,11 +1,10 @@
-import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { OpenBaoRestore } from '../../api/restore.ts';
 import { Failure } from '../../base/failure.ts';
 import { isRefusal } from '../../kube/failure.ts';
 import { Job } from '../../kube/kinds.ts';
 import { isOwnedBy, keyOf, type Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
-import { CLUSTER_UID, isRestoreOf, OpenBaoRestores } from '../../model/restores.ts';
+import { CLUSTER_UID, isLiveClusterOf, OpenBaoRestores } from '../../model/restores.ts';
 import type { Operator } from '../model/operator.ts';
 import { jobName } from './jobs.ts';
 
@@ -19,12 +18,6 @@ const clusterRef = ({ metadata, spec }: Restore): { readonly namespace: string; 
   name: spec?.cluster ?? '',
 });
 
-const serves = (
-  cluster: Stored<OpenBaoCluster> | undefined,
-  restore: Restore,
-): cluster is Stored<OpenBaoCluster> =>
-  cluster !== undefined && cluster.metadata.deletionTimestamp === undefined && isRestoreOf(cluster, restore);
-
 /** Records in a restore its own UID, and that of the first cluster that it finds. Copies of it keep both. */
 export async function bind(
   { client, clusters }: Operator,
@@ -33,7 +26,7 @@ export async function bind(
 ): Promise<Restore> {
   const { uid, annotations: before = {} } = restore.metadata;
   const cluster = clusters.get(keyOf(clusterRef(restore)));
-  const isNew = before[CLUSTER_UID] === undefined && serves(cluster, restore);
+  const isNew = before[CLUSTER_UID] === undefined && isLiveClusterOf(cluster, restore);
   if (before[BEGUN] !== undefined && !isNew) return restore;
   const annotations = {
     [BEGUN]: before[BEGUN] ?? uid,
@@ -51,16 +44,19 @@ export function requireOriginal({ metadata }: Restore): void {
   );
 }
 
-/** Whether the cluster that a restore is bound to has been deleted. Only the API server can tell: the cache may lack a new one. */
+/** Whether the cluster that a restore is bound to has been deleted. Only the API server knows: the cache may lack a new one. */
 export async function hasLostCluster(
   { client, clusters }: Operator,
   restore: Restore,
   signal: AbortSignal,
 ): Promise<boolean> {
   const ref = clusterRef(restore);
-  if (restore.metadata.annotations?.[CLUSTER_UID] === undefined || serves(clusters.get(keyOf(ref)), restore))
+  if (
+    restore.metadata.annotations?.[CLUSTER_UID] === undefined ||
+    isLiveClusterOf(clusters.get(keyOf(ref)), restore)
+  )
     return false;
-  return !serves(await client.get(OpenBaoClusters, ref, signal), restore);
+  return !isLiveClusterOf(await client.get(OpenBaoClusters, ref, signal), restore);
 }
 
 /** Deletes the Job that would replace the data. If the permissions have gone with the cluster, the next cluster does it. */

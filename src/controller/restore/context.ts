@@ -3,7 +3,7 @@ import { asFailure, Failure, sentence } from '../../base/failure.ts';
 import { isOwnedBy, type KubeObject, type Stored } from '../../kube/object.ts';
 import { contextOf, type ClusterContext, type ReadContext } from '../model/context.ts';
 import type { Operator } from '../model/operator.ts';
-import { isRestoreOf, OpenBaoRestores } from '../../model/restores.ts';
+import { isLiveClusterOf, OpenBaoRestores } from '../../model/restores.ts';
 
 /** A restore together with its cluster, for steps that observe: it cannot write. */
 export interface RestoreReadContext extends ReadContext {
@@ -40,11 +40,7 @@ export async function restoreContextOf(
   const { namespace } = restore.metadata;
   const name = restore.spec?.cluster ?? '';
   const cluster = operator.clusters.get(`${namespace}/${name}`);
-  if (
-    cluster === undefined ||
-    cluster.metadata.deletionTimestamp !== undefined ||
-    !isRestoreOf(cluster, restore)
-  ) {
+  if (!isLiveClusterOf(cluster, restore)) {
     const absence = `spec.cluster: OpenBaoCluster ${name} does not exist in namespace ${namespace}`;
     return { isGone: true, absence };
   }

@@ -1,4 +1,5 @@
 import type { BackupRow } from '../../api/backup-rows.ts';
+import { byKey } from '../../base/paths.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { RetentionPlan } from '../../snapshot/retention.ts';
 import { shortId } from '../../snapshot/short-id.ts';
@@ -41,14 +42,12 @@ export function listRows(catalogue: Catalogue, viewer: Successor, plan?: Retenti
     const marks = [mayBeRunning(each, viewer.now) ? 'no manifest yet' : MARKS[each.reason]];
     return { key: each.key, finished: time, kind, marks };
   });
-  return [...usable, ...unusable]
-    .sort((a, b) => (a.key < b.key ? -1 : 1))
-    .map((row) => ({
-      id: shortId(row.key),
-      ...row,
-      finished: row.finished.toISOString(),
-      marks: [...row.marks, ...(fates.get(row.key) ?? [])],
-    }));
+  return [...usable, ...unusable].sort(byKey).map((row) => ({
+    id: shortId(row.key),
+    ...row,
+    finished: row.finished.toISOString(),
+    marks: [...row.marks, ...(fates.get(row.key) ?? [])],
+  }));
 }
 
 function marker(catalogue: Catalogue, viewer: Successor): (backup: ListedBackup) => string[] {

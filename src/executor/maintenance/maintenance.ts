@@ -1,5 +1,6 @@
 import type { Inventory, ReportedBackup } from '../../api/report.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
+import { byKey } from '../../base/paths.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
 import type { RetentionPlan, RetentionPolicy } from '../../snapshot/retention.ts';
@@ -97,7 +98,7 @@ export async function runMaintenance(input: MaintenanceInput): Promise<Maintenan
     changes = repository.readChanges(now, signal);
     end = endOfAges(catalogue, now);
     const { adopted, notes } = await adoptOrphans(repository, catalogue, made, signal);
-    const backups = [...catalogue.backups, ...adopted].sort((a, b) => (a.key < b.key ? -1 : 1));
+    const backups = [...catalogue.backups, ...adopted].sort(byKey);
     catalogue = { ...catalogue, backups };
     done.adopted.push(...adopted.map(({ key }) => key));
     done.notes.push(...catalogue.invalid, ...notes);

@@ -1,32 +1,23 @@
 import type { Failure } from '../../base/failure.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import { markedSince } from '../../snapshot/restores.ts';
-import type { Catalogue } from '../repository/catalogue.ts';
+import type { Unusable } from '../repository/catalogue.ts';
 import { latestBackup } from '../repository/latest.ts';
-import type { Repository } from '../repository/repository.ts';
 import { findRollback } from '../repository/rollback.ts';
 import { sidecarKey } from '../repository/sidecars.ts';
 import { keyBelow, type CopyPlanning } from './copy-plan.ts';
-import { verdictByKey, type Reading } from './verify-stored.ts';
 
 /**
- * Verifies the marked backups of the destination that may have been repaired, and those that would otherwise be reported as a conflict.
- * Earlier releases left the mark when they copied a backup again.
- * @returns whether one has passed, and so lost its mark
+ * The marked backups of the destination that may have been repaired, and those that would otherwise be reported as a conflict. Earlier
+ * releases left the mark when they copied a backup again.
  */
-export async function verifyMarked(
-  destination: Repository,
-  { from, to }: { readonly from: Catalogue; readonly to: Catalogue },
-  reading: Reading,
-): Promise<boolean> {
-  const offered = new Set(from.backups.map(({ key }) => keyBelow(destination.prefix, key)));
-  const due = to.unusable.filter(({ key, mark }) => mark && (mark.isStoredAgain || offered.has(key)));
-  let hasPassed = false;
-  for (const { key } of due) {
-    reading.log(`verifying ${key}, which is marked as damaged in ${destination.url}`);
-    if ((await verdictByKey(destination, key, reading)).result === 'verified') hasPassed = true;
-  }
-  return hasPassed;
+export function dueMarkedInCopy({
+  from,
+  to,
+  prefix,
+}: Pick<CopyPlanning, 'from' | 'to' | 'prefix'>): Unusable[] {
+  const offered = new Set(from.backups.map(({ key }) => keyBelow(prefix, key)));
+  return to.unusable.filter(({ key, mark }) => mark && (mark.isStoredAgain || offered.has(key)));
 }
 
 /**

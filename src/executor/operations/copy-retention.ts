@@ -1,4 +1,5 @@
 import { asFailure, Failure } from '../../base/failure.ts';
+import { byKey } from '../../base/paths.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import { supersedes } from '../../snapshot/restores.ts';
 import type { Kept, RetentionPlan } from '../../snapshot/retention.ts';
@@ -74,7 +75,7 @@ function afterCopying({ from, to, prefix, now }: CopyPlanning, copied: ReadonlyS
   const added = offered.filter(({ key }) => copied.has(key));
   return {
     ...to,
-    backups: [...own, ...added].sort((a, b) => (a.key < b.key ? -1 : 1)),
+    backups: [...own, ...added].sort(byKey),
     withoutObject: to.withoutObject.filter(({ key }) => !copied.has(snapshotKeyOf(key))),
     modified: new Map([...to.modified, ...added.map(({ key, stored = now }) => [key, stored] as const)]),
     received: new Map([...to.received, ...added.map(({ key }) => [key, now] as const)]),

@@ -12,11 +12,12 @@ import { unusableRestore } from '../repository/rollback.ts';
 import { hintForEmpty } from '../repository/unlisted.ts';
 import { mayBeRunning, newerUnusable } from '../repository/unusable.ts';
 import { conflict, copyBackup, damagedCopy, inDestination, type Transfer } from './copy-backup.ts';
-import { isReportedDamage, verifyMarked } from './copy-damage.ts';
+import { dueMarkedInCopy, isReportedDamage } from './copy-damage.ts';
 import { notesOnCopy } from './copy-notes.ts';
 import { keyBelow, wantedBackups, withCredibleTimes, type CopyPlanning } from './copy-plan.ts';
 import { makeRoom, previewCopy, retainCopy, type Copied, type Retained } from './copy-retention.ts';
 import { copySidecars, lacksSidecars } from './copy-sidecars.ts';
+import { verifyMarked } from './verify-stored.ts';
 
 /** What `copy` works with. */
 export interface CopyInput
@@ -78,8 +79,10 @@ export async function copyBackups(input: CopyInput): Promise<CopyResult> {
 async function listDestination(input: CopyInput, from: Catalogue): Promise<Catalogue> {
   const { destination, dryRun, log, signal } = input;
   const to = await destination.list(signal);
-  const isChanged = !dryRun && (await verifyMarked(destination, { from, to }, { log, signal }));
-  return isChanged ? destination.list(signal) : to;
+  if (dryRun) return to;
+  const due = dueMarkedInCopy({ from, to, prefix: destination.prefix });
+  const passed = await verifyMarked(destination, due, { log, signal });
+  return passed.length > 0 ? destination.list(signal) : to;
 }
 
 const INCOMPLETE = ['no-snapshot', 'no-manifest', 'archived'];

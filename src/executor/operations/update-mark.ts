@@ -1,5 +1,5 @@
 import { asFailure } from '../../base/failure.ts';
-import { endsDamaged, findingsAt } from '../repository/damage-marks.ts';
+import { findingsAt, saysDamaged } from '../repository/damage-marks.ts';
 import type { Repository } from '../repository/repository.ts';
 import { sidecarKey, type Sidecar } from '../repository/sidecars.ts';
 
@@ -32,16 +32,15 @@ export async function startMark(
  */
 export async function endMark(repository: Repository, key: string, signal: AbortSignal): Promise<void> {
   const findings = await readFindings(repository, key, signal);
-  if (!endsDamaged(findings.flat())) return;
-  const [mark, ...later] = findings.flat();
-  if (mark === undefined) return;
+  if (!saysDamaged(findings.flat().at(-1))) return;
+  const mark = { key, kind: 'damaged' } as const;
   await repository.removeSidecar(mark, signal);
   if (await exists(repository, mark, signal)) {
     const text = 'This backup has passed a verification since it was marked as damaged.';
     return add(repository, { key, finding: 'intact', after: findings.length, text }, signal);
   }
   // From the end, so that an interruption leaves no gap.
-  for (const each of later.toReversed()) await repository.removeSidecar(each, signal);
+  for (const each of findings.slice(1).flat().reverse()) await repository.removeSidecar(each, signal);
 }
 
 /** The findings about a backup that exist at this moment, by their numbers. */

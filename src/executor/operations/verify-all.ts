@@ -1,4 +1,5 @@
 import { Failure } from '../../base/failure.ts';
+import { byKey } from '../../base/paths.ts';
 import { manifestKey } from '../../snapshot/keys.ts';
 import { markedBackups, type Unusable } from '../repository/catalogue.ts';
 import type { Repository } from '../repository/repository.ts';
@@ -34,7 +35,7 @@ export async function verifyAll(repository: Repository, now: Date, reading: Read
     if (mayBeRunning(each, now)) log(`warning: ${each.key} has no manifest yet, and is not verified`);
     else verdicts.push(await verdictWithoutReading(repository, each, signal));
   }
-  verdicts.sort((a, b) => (a.key < b.key ? -1 : 1));
+  verdicts.sort(byKey);
   return { verdicts, failure: failureOf(verdicts, repository, hider) };
 }
 

@@ -3,7 +3,14 @@ import type { ReportedOlder } from '../../api/report.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
 import type { ListedBackup, Unusable } from '../repository/catalogue.ts';
 import type { Repository } from '../repository/repository.ts';
-import { isFailed, markDamaged, verdictByKey, type Reading, type Verdict } from './verify-stored.ts';
+import {
+  isFailed,
+  markDamaged,
+  verdictByKey,
+  verifyMarked,
+  type Reading,
+  type Verdict,
+} from './verify-stored.ts';
 
 /** Whose turn it is. */
 export interface Turn {
@@ -59,7 +66,7 @@ export async function verifyOlder(
       reading.log(`verifying the older backup ${next.key}`);
       found = resultOf(await verdictByKey(repository, next.key, reading));
     }
-    const repaired = await verifyMarked(repository, unusable, reading);
+    const repaired = await verifyMarked(repository, dueMarked(unusable), reading);
     return repaired.length === 0 ? found : { ...found, repaired };
   } catch (error) {
     reading.signal.throwIfAborted();
@@ -68,23 +75,11 @@ export async function verifyOlder(
   }
 }
 
-/**
- * Verifies marked backups again, first those that were stored again. One that is still damaged has been reported before.
- * @returns keys of those that have passed
- */
-async function verifyMarked(
-  repository: Repository,
-  unusable: readonly Unusable[],
-  reading: Reading,
-): Promise<string[]> {
+/** The marked backups to verify again, preferably those that were stored again. One that is still damaged has been reported before. */
+function dueMarked(unusable: readonly Unusable[]): Unusable[] {
   const marked = unusable.filter(({ mark, backup }) => mark && backup?.archived !== true);
   const order = ({ mark }: Unusable): number => Number(mark?.isStoredAgain);
-  const repaired: string[] = [];
-  for (const { key } of marked.toSorted((a, b) => order(a) - order(b)).slice(-MAX_MARKED)) {
-    reading.log(`verifying ${key}, which is marked as damaged`);
-    if ((await verdictByKey(repository, key, reading)).result === 'verified') repaired.push(key);
-  }
-  return repaired;
+  return marked.toSorted((a, b) => order(a) - order(b)).slice(-MAX_MARKED);
 }
 
 function resultOf(verdict: Verdict): OlderBackups {

@@ -83,6 +83,24 @@ export async function verdictByKey(repository: Repository, key: string, reading:
 }
 
 /**
+ * Verifies backups again that are marked as damaged.
+ * @returns keys of those that have passed, and so lost their mark
+ * @throws {Failure} if the store itself fails
+ */
+export async function verifyMarked(
+  repository: Repository,
+  marked: readonly { readonly key: string }[],
+  reading: Reading,
+): Promise<string[]> {
+  const passed: string[] = [];
+  for (const { key } of marked) {
+    reading.log(`verifying ${key}, which is marked as damaged in ${repository.url}`);
+    if ((await verdictByKey(repository, key, reading)).result === 'verified') passed.push(key);
+  }
+  return passed;
+}
+
+/**
  * Marks a backup that has failed a verification, so that listings no longer show it as usable. It is read again first: the fault may
  * have been in transit, or the snapshot replaced since. A mark that cannot be written is a warning.
  */

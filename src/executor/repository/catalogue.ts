@@ -1,11 +1,12 @@
 import { forEachConcurrently } from '../../base/concurrently.ts';
 import { asFailure, Failure, type FailureCode } from '../../base/failure.ts';
+import { byKey } from '../../base/paths.ts';
 import { manifestKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
 import type { KnownBackup, RestoreRecord } from '../../snapshot/restores.ts';
 import type { ObjectInfo } from '../../stores/store.ts';
 import { markOf, type DamageMark } from './damage-marks.ts';
-import { byKey, snapshotKeyOf, type Listing } from './listing.ts';
+import { snapshotKeyOf, type Listing } from './listing.ts';
 import { missingManifest } from './manifest-io.ts';
 import { sidecarKey } from './sidecars.ts';
 

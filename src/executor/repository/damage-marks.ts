@@ -20,9 +20,9 @@ export function findingsAt(key: string, number: number): Sidecar[] {
   ];
 }
 
-/** Whether the last of a backup's findings, oldest first, is that it is damaged. */
-export function endsDamaged(findings: readonly Sidecar[]): boolean {
-  return findings.at(-1)?.kind.startsWith('damaged') === true;
+/** Whether a finding is that its backup is damaged. */
+export function saysDamaged(finding: Sidecar | undefined): finding is Sidecar {
+  return finding?.kind.startsWith('damaged') === true;
 }
 
 /** The mark of a backup among the objects of a listing; undefined if it has none, or that has ended. */
@@ -33,7 +33,7 @@ export function markOf(key: string, objects: ReadonlyMap<string, ObjectInfo>): D
     if (found === undefined) break;
     last = found;
   }
-  if (last === undefined || !endsDamaged([last])) return undefined;
+  if (!saysDamaged(last)) return undefined;
   const timeOf = (name: string): number => objects.get(name)?.modified.getTime() ?? 0;
   return { isStoredAgain: timeOf(key) > timeOf(sidecarKey(last)) };
 }

@@ -1,4 +1,5 @@
 import { asFailure } from '../../base/failure.ts';
+import { byKey, folderOf } from '../../base/paths.ts';
 import {
   indexNumber,
   isProbeKey,
@@ -27,10 +28,6 @@ export interface Listing {
   readonly lastModified: Date;
 }
 
-/** Orders objects or backups as a store lists them. */
-export const byKey = (a: { readonly key: string }, b: { readonly key: string }): number =>
-  a.key < b.key ? -1 : 1;
-
 const SUFFIX = new RegExp(`\\.(json|${SIDECAR_KINDS})$`);
 
 /** The key of the snapshot that a manifest or sidecar belongs to. That of a snapshot is returned as it is. */
@@ -40,7 +37,7 @@ export function snapshotKeyOf(key: string): string {
 
 /** Lists the objects whose keys begin with a prefix: a cluster's folder, or that and the start of a file name. */
 export async function listObjects(store: ObjectStore, prefix: string, signal: AbortSignal): Promise<Listing> {
-  const folder = prefix.slice(0, prefix.lastIndexOf('/') + 1);
+  const folder = folderOf(prefix);
   const own: ObjectInfo[] = [];
   const indexes: ObjectInfo[] = [];
   const pruneRecords: ObjectInfo[] = [];
@@ -105,9 +102,10 @@ export async function* objectsBelow(
 
 /** A key with its file name in the case of our names; that of a foreign file as it is. */
 function inOwnCase(key: string): string {
-  const folder = key.slice(0, key.lastIndexOf('/') + 1);
+  const folder = folderOf(key);
   const name = key.slice(folder.length).toLowerCase();
   const own = folder + name.replace(/^\d+t[\d.]+z/, (stamp) => stamp.toUpperCase());
+  if (own === key) return key;
   const number = indexNumber(own, folder) ?? pruneRecordNumber(own, folder);
   return number !== undefined || isProbeKey(own, folder) || isOfBackup(own, folder) ? own : key;
 }

@@ -1,4 +1,5 @@
 import { Failure, type FailureCode } from '../../base/failure.ts';
+import { folderOf } from '../../base/paths.ts';
 import type { ObjectStore } from '../../stores/store.ts';
 
 /** Failures that are about one object, whatever the state of the others. */
@@ -27,7 +28,7 @@ export async function isFaultOfObject(
   if (!(error instanceof Failure)) return false;
   if (!OF_EITHER.has(error.code)) return OF_THE_OBJECT.has(error.code);
   // The folder, since a policy may allow no other prefix.
-  const folder = store.list(key.slice(0, key.lastIndexOf('/') + 1), signal);
+  const folder = store.list(folderOf(key), signal);
   await folder[Symbol.asyncIterator]().next();
   return true;
 }

@@ -4,6 +4,7 @@ import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { ReportedResult } from '../../api/report.ts';
 import { SETTINGS } from '../../api/settings.ts';
 import { Failure } from '../../base/failure.ts';
+import { byKey } from '../../base/paths.ts';
 import type { CronJob, Job } from '../../kube/kinds.ts';
 import type { KubeManifest, Stored } from '../../kube/object.ts';
 import { executorIn } from '../../model/backup/job-failure.ts';
@@ -96,7 +97,7 @@ export function readList(report: ReportedResult | undefined): BackupList {
     return { key, finished: time?.toISOString() ?? '', kind, marks: [`unusable: ${reason}`] };
   });
   const rows = [...usable, ...unusable].map((row) => ({ id: shortId(row.key), ...row }));
-  return { backups: rows.sort((a, b) => (a.key < b.key ? -1 : 1)), notes: list.notes };
+  return { backups: rows.sort(byKey), notes: list.notes };
 }
 
 /**

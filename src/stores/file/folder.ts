@@ -3,6 +3,7 @@ import type { Dirent } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { Failure } from '../../base/failure.ts';
+import { folderOf } from '../../base/paths.ts';
 import { FULL, MEANINGS, storeFailure, type Meaning } from '../common/failure.ts';
 import { hintOnOwner } from './owner.ts';
 
@@ -10,6 +11,9 @@ import { hintOnOwner } from './owner.ts';
 const PARTIAL = /^\.(.+)\.[0-9a-f]{16}\.partial$/i;
 /** Folders at the top of a volume that cannot be read, or that contain older copies of everything else. */
 const OF_THE_VOLUME = new Set(['lost+found', '.snapshot']);
+
+/** Whether a part of a path leads to no file or folder of its own. */
+const isNoName = (name: string): boolean => ['', '.', '..'].includes(name);
 
 /** A file below the folder. */
 export interface Entry {
@@ -34,7 +38,7 @@ export class Folder {
    */
   pathOf(key: string): string {
     const names = key.split('/');
-    const bad = names.some((name) => name === '' || name === '.' || name === '..' || PARTIAL.test(name));
+    const bad = names.some((name) => isNoName(name) || PARTIAL.test(name));
     if (bad || key.includes('\0')) {
       throw new Failure('config', `"${key}": cannot be the name of a file in ${this.root}`);
     }
@@ -63,12 +67,8 @@ export class Folder {
   async *entries(prefix: string): AsyncGenerator<Entry> {
     await this.requireFolder();
     // By the path that writes use, and not by the names above it: a share may ignore case, or spell an accent in another way.
-    const parent = prefix.slice(0, prefix.lastIndexOf('/') + 1);
-    const isOutside = parent
-      .split('/')
-      .slice(0, -1)
-      .some((name) => ['', '.', '..'].includes(name));
-    if (!isOutside) yield* this.#below(parent, prefix);
+    const parent = folderOf(prefix);
+    if (!parent.split('/').slice(0, -1).some(isNoName)) yield* this.#below(parent, prefix);
   }
 
   async *#below(parent: string, prefix: string): AsyncGenerator<Entry> {

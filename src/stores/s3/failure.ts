@@ -204,7 +204,7 @@ function isRefusal({ status, name }: ErrorResponse, permission: string): boolean
   return status === 401 || (status === 405 && permission !== 's3:GetObjectVersion');
 }
 
-/** Messages that say no more than our description. */
+/** Messages that add nothing to our description. */
 const PLAIN_DENIAL = /^(Access ?Denied\.?|UnknownError|)$|not authorized to perform/i;
 
 /** Some stores give the same name to other causes, as Backblaze does to a cap on downloads. */

@@ -14,6 +14,7 @@ import { buffer } from 'node:stream/consumers';
 import type { Protection } from '../../api/protection.ts';
 import type { Target } from '../../api/target.ts';
 import { Failure } from '../../base/failure.ts';
+import { folderOf } from '../../base/paths.ts';
 import { MEANINGS } from '../common/failure.ts';
 import type { StoreContext } from '../common/transport.ts';
 import { PartUpload } from '../common/upload.ts';
@@ -146,7 +147,7 @@ export class S3Store implements ObjectStore {
     return findIn({ Prefix: key }).catch((error: unknown) => {
       ignoreForbidden(error);
       // A policy may allow only the folder as a prefix.
-      return findIn({ Prefix: key.slice(0, key.lastIndexOf('/') + 1), StartAfter: key.replace(/.$/su, '') });
+      return findIn({ Prefix: folderOf(key), StartAfter: key.replace(/.$/su, '') });
     });
   }
 
