@@ -11,16 +11,22 @@ type Runner = (
 const { default: circus } = createRequire(import.meta.url)('jest-circus/runner') as { default: Runner };
 
 /**
- * Jest's own runner, but a file fails if it is started again. When a worker crashes, Jest repeats its file without a word, and
- * reports only the last try. The marks are kept beside the report of the run.
+ * Jest's own runner, but a file fails if its worker has exited in it. Jest then repeats the file without a word, and reports only
+ * the last try. The marks are kept beside the report of the run.
  */
-const runOnce: Runner = (globalConfig, ...rest) => {
+const runOnce: Runner = async (globalConfig, ...rest) => {
   const [, , , file] = rest;
   const mark = join(dirname(globalConfig.outputFile), createHash('sha256').update(file).digest('hex'));
   if (existsSync(mark))
     throw new Error('Its worker crashed, by process.exit or an uncaught error. See the output above.');
-  writeFileSync(mark, '');
-  return circus(globalConfig, ...rest);
+  // Not at the start: Jest also kills a worker that has grown too large, and that one may have begun its next file.
+  const noteExit = (): void => writeFileSync(mark, '');
+  process.once('exit', noteExit);
+  try {
+    return await circus(globalConfig, ...rest);
+  } finally {
+    process.off('exit', noteExit);
+  }
 };
 
 export default runOnce;

@@ -35,13 +35,13 @@ afterEach(() => rmSync(folder, { recursive: true }));
 const read = (path: string): string => readFileSync(join(folder, path), 'utf8');
 
 /** Writes a project in which each folder is a tier. */
-function writeProject(files: Readonly<Record<string, string>>, settings: object = {}): void {
+function writeProject(files: Readonly<Record<string, string>>, settings: object = {}, overall: object = {}): void {
   const projects = [...new Set(Object.keys(files).map(dirname))].map((tier) => ({
     displayName: tier,
     roots: [`<rootDir>/${tier}`],
     ...settings,
   }));
-  const config = { ...realConfig, projects, maxWorkers: 1, cacheDirectory: join(folder, 'cache') };
+  const config = { ...realConfig, projects, maxWorkers: 1, cacheDirectory: join(folder, 'cache'), ...overall };
   for (const [path, text] of Object.entries({ ...files, 'jest.config.json': JSON.stringify(config) })) {
     mkdirSync(dirname(join(folder, path)), { recursive: true });
     writeFileSync(join(folder, path), text);
@@ -111,6 +111,20 @@ test('crashes', () => { if (isFirst) process.exit(1); });`;
     status: 1,
     stdout: expect.stringContaining('unit/crash.test.js'),
   });
+});
+
+test('a worker that Jest restarts for its memory, when it has begun the next file, has not crashed', () => {
+  // As on a busy machine: Jest reads the worker's size only when that worker is in the next file.
+  const busy = `module.exports = class {
+    onTestStart() { setImmediate(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1500)); }
+  };`;
+  const waiting = `test('waits', () => new Promise((resolve) => setTimeout(resolve, 2500)));`;
+  writeProject(
+    { 'unit/a.test.js': waiting, 'unit/b.test.js': waiting, 'unit/busy.js': busy },
+    {},
+    { workerIdleMemoryLimit: '1MB', reporters: ['<rootDir>/unit/busy.js'] },
+  );
+  expect(runTests('unit')).toMatchObject({ status: 0, count: '2 passed, 0 failed' });
 });
 
 test('the coverage of the unit tier counts source files that no test loads', () => {
