@@ -210,6 +210,14 @@ describe('the mark of a damaged backup', () => {
     expect(bucket.store.bucket.listing(bucket.key(0))).toEqual([]);
   });
 
+  test('gets no further finding from credentials that may not delete, while nothing has changed', async () => {
+    const bucket = await Bucket.with(2);
+    jest.spyOn(bucket.store, 'delete').mockRejectedValue(new Failure('store-forbidden', 'no'));
+    bucket.put(0, ROTTEN);
+    for (let run = 0; run < 3; run += 1) await bucket.verifyAll();
+    expect(bucket.store.bucket.listing(`${bucket.key(0)}.damaged`)).toHaveLength(1);
+  });
+
   test('that a writer has ended counts again once the backup fails for credentials that may delete', async () => {
     const bucket = await Bucket.with(2);
     for (const suffix of ['damaged', 'intact-1'])

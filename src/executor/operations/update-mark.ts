@@ -21,8 +21,10 @@ export async function startMark(
     },
   );
   const findings = await readFindings(repository, key, signal);
+  const last = findings.flat().at(-1);
   // Without the permission to read, there are none.
-  if (findings.length === 0 || (isRenewed && findings.length === 1)) return;
+  if (last === undefined || (isRenewed && findings.length === 1)) return;
+  if (saysDamaged(last) && !(await isStoredAfter(repository, last, signal))) return;
   await add(repository, { key, finding: 'damaged', after: findings.length, text: reason }, signal);
 }
 
@@ -41,6 +43,16 @@ export async function endMark(repository: Repository, key: string, signal: Abort
   }
   // From the end, so that an interruption leaves no gap.
   for (const each of findings.slice(1).flat().reverse()) await repository.removeSidecar(each, signal);
+}
+
+/** Whether the store received a snapshot after a finding about it. */
+async function isStoredAfter(
+  repository: Repository,
+  finding: Sidecar,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const snapshot = await repository.storedAt(finding.key, signal);
+  return Number(snapshot) > Number(await repository.storedAt(sidecarKey(finding), signal));
 }
 
 /** The findings about a backup that exist at this moment, by their numbers. */

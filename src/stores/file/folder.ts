@@ -73,7 +73,7 @@ export class Folder {
 
   async *#below(parent: string, prefix: string): AsyncGenerator<Entry> {
     const folder = join(this.root, parent);
-    const found = (await readFolder(folder, { isOptional: !prefix.startsWith(parent) }))
+    const found = (await readFolder(folder, { root: this.root, isOptional: !prefix.startsWith(parent) }))
       .filter((entry) => !(parent === '' && OF_THE_VOLUME.has(entry.name)))
       .map((entry) => describe(entry, parent))
       .filter(({ key }) => key.startsWith(prefix))
@@ -91,12 +91,12 @@ export class Folder {
  */
 async function readFolder(
   folder: string,
-  { isOptional }: { readonly isOptional: boolean },
+  { root, isOptional }: { readonly root: string; readonly isOptional: boolean },
 ): Promise<Dirent[]> {
   const entries = await readdir(folder, { withFileTypes: true }).catch((error: unknown) => {
     const empty = ['ENOENT', 'ENOTDIR', ...(isOptional ? ['EACCES', 'EPERM'] : [])];
     if (empty.includes(codeOf(error) ?? '')) return [];
-    throw fileFailure(error, folder);
+    throw fileFailure(error, folder, root);
   });
   const found: Dirent[] = [];
   for (const entry of entries) {
@@ -151,10 +151,13 @@ export function codeOf(error: unknown): string | undefined {
   return (error as NodeJS.ErrnoException | undefined)?.code;
 }
 
-/** An error of the file system as a failure that names the path, the cause and the fix. */
-export function fileFailure(error: unknown, path: string): Failure {
+/**
+ * An error of the file system as a failure that names the path, the cause and the fix.
+ * @param root the bucket, where the owner of something in it may be the cause
+ */
+export function fileFailure(error: unknown, path: string, root = path): Failure {
   const known = MEANING_OF[codeOf(error) ?? ''];
-  const hint = known === FORBIDDEN ? hintOnOwner(path) : undefined;
+  const hint = known === FORBIDDEN ? hintOnOwner(path, root) : undefined;
   const meaning = hint === undefined ? known : { ...FORBIDDEN, hint };
   const dialect = { responseIn: () => undefined, names: {}, special: () => meaning };
   return storeFailure(error, dialect, { location: path, subject: path });

@@ -17,11 +17,14 @@ export async function inheritOwner(created: FileHandle, path: string): Promise<v
   if (shared !== 0) await created.chmod(own.mode | shared).catch(() => undefined);
 }
 
-/** The fix for a path that this process may not use because another user has created it inside the process's own folder. */
-export function hintOnOwner(path: string): string | undefined {
+/**
+ * The fix for a path that this process may not use because another user has created it inside the process's own folder.
+ * @param root the bucket: what is above it may rightly belong to others
+ */
+export function hintOnOwner(path: string, root: string): string | undefined {
   const self = process.getuid?.();
   let foreign: { readonly path: string; readonly uid: number } | undefined;
-  for (let at = path; at !== dirname(at); at = dirname(at)) {
+  for (let at = path; at.length >= root.length && at !== dirname(at); at = dirname(at)) {
     const { uid } = ownerOf(at) ?? {};
     if (uid === undefined) continue;
     if (uid !== self) foreign = { path: at, uid };

@@ -62,20 +62,20 @@ export class FileStore implements ObjectStore {
   }
 
   head(key: string, signal: AbortSignal): Promise<ObjectInfo | undefined> {
-    return untilAborted(() => describe(key, this.#folder.pathOf(key)), signal);
+    return untilAborted(() => describe(key, this.#folder.pathOf(key), this.#folder), signal);
   }
 
   async read(key: string, signal: AbortSignal): Promise<ObjectBody> {
     const path = this.#folder.pathOf(key);
     const found = await this.head(key, signal);
     if (!found) throw new Failure('object-missing', `${path}: ${MEANINGS.objectMissing.description}`);
-    return { bytes: found.bytes, chunks: readWhole(path, found.bytes, signal) };
+    return { bytes: found.bytes, chunks: readWhole(this.#folder, found, signal) };
   }
 
   async *list(prefix: string, signal: AbortSignal): AsyncGenerator<ObjectInfo> {
     for await (const { key, path, partial } of this.#folder.entries(prefix)) {
       signal.throwIfAborted();
-      const object = partial ? undefined : await describe(key, path);
+      const object = partial ? undefined : await describe(key, path, this.#folder);
       if (object) yield object;
     }
   }
@@ -85,7 +85,7 @@ export class FileStore implements ObjectStore {
     await this.#folder.requireFolder();
     await untilAborted(() => rm(path, { force: true }), signal).catch((error: unknown) => {
       signal.throwIfAborted();
-      throw fileFailure(error, path);
+      throw fileFailure(error, path, this.#folder.root);
     });
   }
 
@@ -98,7 +98,7 @@ export class FileStore implements ObjectStore {
     const ended: string[] = [];
     for await (const { key, path, partial } of this.#folder.entries(prefix)) {
       signal.throwIfAborted();
-      const left = partial && only(key) ? await describe(key, path) : undefined;
+      const left = partial && only(key) ? await describe(key, path, this.#folder) : undefined;
       if (left === undefined || left.modified >= before) continue;
       await rm(path, { force: true });
       ended.push(key);
@@ -117,17 +117,22 @@ export class FileStore implements ObjectStore {
   }
 }
 
-async function describe(key: string, path: string): Promise<ObjectInfo | undefined> {
+async function describe(key: string, path: string, { root }: Folder): Promise<ObjectInfo | undefined> {
   try {
     const found = await stat(path);
     return found.isFile() ? { key, bytes: found.size, modified: found.mtime } : undefined;
   } catch (error) {
     if (codeOf(error) === 'ENOENT' || codeOf(error) === 'ENOTDIR') return undefined;
-    throw fileFailure(error, path);
+    throw fileFailure(error, path, root);
   }
 }
 
-async function* readWhole(path: string, bytes: number, signal: AbortSignal): AsyncGenerator<Buffer> {
+async function* readWhole(
+  folder: Folder,
+  { key, bytes }: ObjectInfo,
+  signal: AbortSignal,
+): AsyncGenerator<Buffer> {
+  const path = folder.pathOf(key);
   try {
     await using file = await open(path);
     let offset = 0;
@@ -141,6 +146,6 @@ async function* readWhole(path: string, bytes: number, signal: AbortSignal): Asy
     }
   } catch (error) {
     signal.throwIfAborted();
-    throw fileFailure(error, path);
+    throw fileFailure(error, path, folder.root);
   }
 }

@@ -51,7 +51,7 @@ export class FileUpload implements UploadSteps<unknown> {
       await inheritOwner(file, partial);
       return new FileUpload(path, partial, file);
     } catch (error) {
-      throw fileFailure(error, path);
+      throw fileFailure(error, path, folder.root);
     }
   }
 
