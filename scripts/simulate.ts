@@ -5,7 +5,7 @@ import { ReleasedSource } from '../integration/released/source.ts';
 import { parseDuration } from '../src/base/units.ts';
 import { STEP_KINDS } from '../src/simulation/history/history.ts';
 import { bundleAll, type Bundles } from '../src/simulation/programs/programs.ts';
-import { type Case, formatCases, LISTS, readCases } from '../src/simulation/run/cases.ts';
+import { type Case, formatCases, isKnown, LISTS, readCases } from '../src/simulation/run/cases.ts';
 import { type Finding, search, type SearchOptions } from '../src/simulation/run/search.ts';
 import { shrink } from '../src/simulation/run/shrink.ts';
 import { type Player, Threads } from '../src/simulation/run/threads.ts';
@@ -52,21 +52,23 @@ function searchOptions({ seed, duration, histories, site }: Given): SearchOption
     histories: wholeNumber('HISTORIES', histories) ?? Infinity,
     milliseconds:
       duration === '' && histories !== '' ? Infinity : parseDuration(duration || '1m', 'DURATION'),
+    known: readCases(LISTS.known),
     site: (site || undefined) as SearchOptions['site'],
   };
 }
 
 /** Searches, and then shrinks the violations that are not known, for at most `shrinkMilliseconds` in all. */
 async function searchAndShrink(options: SearchOptions, shrinkMilliseconds: number): Promise<void> {
-  const known = new Set(readCases(LISTS.known).map(({ id }) => id));
   await using threads = new Threads(await bundleWithReleases());
   const before = process.cpuUsage();
   const result = await search(threads, options);
   const { user, system } = process.cpuUsage(before);
-  print(...describeReach(result), ...describeFindings(result, known));
-  const unknown = [...result.findings.values()].filter(({ violation }) => !known.has(violation.id));
+  print(...describeReach(result), ...describeFindings(result));
+  const unknown = [...result.findings.values()].filter((finding) => !finding.isKnown);
   const end = performance.now() + shrinkMilliseconds;
-  await Promise.all(unknown.map((finding) => report(threads, finding, () => performance.now() >= end)));
+  await Promise.all(
+    unknown.map((finding) => report(threads, finding, options.known, () => performance.now() >= end)),
+  );
   print(describeTotals(result, options.firstSeed, (user + system) / 1e6));
   if (unknown.length > 0) process.exitCode = 1;
 }
@@ -74,9 +76,10 @@ async function searchAndShrink(options: SearchOptions, shrinkMilliseconds: numbe
 async function report(
   player: Player,
   { violation: { id, says }, history: long }: Finding,
+  known: readonly Case[],
   isLate: () => boolean,
 ): Promise<void> {
-  const history = await shrink(player, long, id, isLate);
+  const history = await shrink(player, long, { id, known }, isLate);
   const again = `make simulate SITE=${long.site} SEED=${long.seed} HISTORIES=1 SHRINK=30m`;
   const unfinished = isLate() ? [`The time for shrinking ran out. Give it more: ${again}`] : [];
   const { story, violations } = await player.play(history, { until: id });
@@ -88,23 +91,27 @@ async function report(
 
 /** The cases of a list by its name, of an ID, or of a file. */
 function casesOf(name: string): Case[] {
-  if (name === 'known' || name === 'fixed') return readCases(LISTS[name]);
+  if (Object.hasOwn(LISTS, name)) return readCases(LISTS[name as keyof typeof LISTS]);
   if (name.endsWith('.yaml')) return readCases(name);
   const cases = Object.values(LISTS).flatMap((path) => readCases(path).filter(({ id }) => id === name));
   if (cases.length > 0) return cases;
   throw new Error(
-    `REPLAY is ${name}. Give known, fixed, the ID of a violation in those lists, or a .yaml file of cases.`,
+    `REPLAY is ${name}. Give known, fixed, planted, the ID of a violation in those lists, or a .yaml file of cases.`,
   );
 }
 
-/** Prints the story of each case, and whether its violation occurs. */
+/** Prints the story of each case, which of its violations are new, and whether its own occurs. */
 async function replay(cases: readonly Case[], isVerbose: boolean): Promise<void> {
-  await using threads = new Threads(await bundleWithReleases());
-  const stories = cases.map(async ({ id, history }) => {
-    const { story, violations } = await threads.play(history, { until: id, isVerbose });
-    return [...story, `${violations.some((one) => one.id === id) ? 'OCCURS' : 'GONE'} ${id}`, ''];
-  });
-  for (const story of await Promise.all(stories)) print(...story);
+  const known = readCases(LISTS.known);
+  const tell = async (player: Player, { id, history }: Case): Promise<string[]> => {
+    const { story, violations } = await player.play(history, { until: id, isVerbose });
+    const unknown = violations.filter((one) => !isKnown(one, known)).map((one) => `NEW ${one.id}`);
+    return [...story, ...unknown, `${violations.some((one) => one.id === id) ? 'OCCURS' : 'GONE'} ${id}`, ''];
+  };
+  for (const [plant, group] of Map.groupBy(cases, (one) => one.plant)) {
+    await using threads = new Threads(await (plant ? bundleAll(new Map(), plant) : bundleWithReleases()));
+    for (const story of await Promise.all(group.map((one) => tell(threads, one)))) print(...story);
+  }
 }
 
 await script(async () => {

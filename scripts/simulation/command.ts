@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { beforeAll } from '@jest/globals';
 import { run } from '../run.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
@@ -14,6 +15,13 @@ export async function simulate(...flags: readonly string[]): Promise<string> {
   return run(process.execPath, ['scripts/simulate.ts', ...flags], { cwd: ROOT, onLine }).catch(() => {
     throw new Error(lines.join('\n'));
   });
+}
+
+/** The story of each case in a list, with its verdict in the last line. It is filled before the tests. */
+export function replayed(list: string): string[] {
+  const stories: string[] = [];
+  beforeAll(async () => void stories.push(...(await simulate(`--replay=${list}`)).split('\n\n')));
+  return stories;
 }
 
 /** The figures in the last line of a search. */

@@ -33,6 +33,7 @@ test('a program that never yields is a violation with its seed', async () => {
     histories: 1,
     milliseconds: Infinity,
     site: 'servers',
+    known: [],
   });
   expect([...findings.values()]).toMatchObject([{ violation: { id: 'ends/hangs' }, history: { seed: 7 } }]);
 });

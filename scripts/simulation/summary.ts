@@ -17,9 +17,9 @@ export function describeReach({ counts }: SearchResult): string[] {
 }
 
 /** The violations in the order in which they were found. */
-export function describeFindings({ findings }: SearchResult, known: ReadonlySet<string>): string[] {
+export function describeFindings({ findings }: SearchResult): string[] {
   const rows = [...findings].map(([id, { count, events, history }]) =>
-    row([count, events, history.seed], `${id}${known.has(id) ? '' : '  NEW'}`),
+    row([count, events, history.seed], id),
   );
   return rows.length === 0 ? [] : [row(['histories', 'first at', 'seed'], 'violation'), ...rows, ''];
 }

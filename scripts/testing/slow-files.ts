@@ -27,6 +27,7 @@ export const SLOW_FILES: SlowFiles = {
 
   'scripts/simulation/cases.test.ts': 'always',
   'scripts/simulation/seeds.test.ts': 'always',
+  'scripts/simulation/planted.test.ts': 3,
   'scripts/simulation/determinism.test.ts': 4,
 
   'integration/release/release.test.ts': 1,

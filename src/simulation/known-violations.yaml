@@ -3,6 +3,7 @@
 
 - id: retention/by-clone-with-origin
   says: A clone with production's origin deletes production's backups.
+  needs: [cloneBacksUp]
   history:
     site: servers
     seed: 143
@@ -22,6 +23,7 @@
 
 - id: retention/by-clone
   says: Without origins, a clone's retention deletes production's backups.
+  needs: [cloneBacksUp]
   history:
     site: servers
     seed: 508
@@ -42,6 +44,7 @@
 
 - id: one-cluster/two-leaders
   says: Kept disks and new ones form two clusters behind one Service.
+  needs: [loseNamespace]
   history:
     site: kubernetes
     seed: 174
@@ -53,6 +56,7 @@
 
 - id: latest/discarded-data
   says: After a restore is undone, latest takes the discarded data, without a warning.
+  needs: [[restore, restoreByExecutor]]
   history:
     site: servers
     seed: 28
@@ -74,6 +78,7 @@
 
 - id: latest/discarded-data-with-warning
   says: After a rollback, latest takes the discarded data, and only warns.
+  needs: [[restore, restoreByExecutor]]
   history:
     site: servers
     seed: 205
@@ -94,6 +99,7 @@
 
 - id: latest/older-data
   says: After a killed restore, latest takes older data, without a warning.
+  needs: [[restore, restoreByExecutor]]
   history:
     site: servers
     seed: 723
@@ -113,6 +119,7 @@
 
 - id: latest/older-data-of-other-origin
   says: After a change of the origin, latest with the old origin takes older data, without a warning.
+  needs: [changeOrigin]
   history:
     site: servers
     seed: 161
@@ -132,6 +139,7 @@
 
 - id: latest/clone-data
   says: Latest takes the backup of a clone with production's origin, and only warns.
+  needs: [cloneBacksUp]
   history:
     site: servers
     seed: 553
@@ -151,6 +159,7 @@
 
 - id: latest/clone-data-of-other-origin
   says: Without an origin, latest takes the backup of a clone that has one.
+  needs: [cloneBacksUp]
   history:
     site: servers
     seed: 358
@@ -170,6 +179,7 @@
 
 - id: latest/unlisted-backup
   says: Latest takes an old backup when a listing ends early.
+  needs: [listingEndsEarly]
   history:
     site: servers
     seed: 370
@@ -192,6 +202,7 @@
 
 - id: green-backup/vanished-backups
   says: A backup reports success, although all earlier snapshots have vanished.
+  needs: [lifecycleRule]
   history:
     site: servers
     seed: 129
@@ -202,6 +213,7 @@
 
 - id: green-backup/lost-engine
   says: After a change of the origin, a backup that lacks an engine reports success.
+  needs: [disableEngine, changeOrigin]
   history:
     site: servers
     seed: 242
@@ -215,6 +227,7 @@
 
 - id: green-backup/lost-engine-without-retention
   says: Without retention, a backup that lacks an engine reports success.
+  needs: [disableEngine]
   history:
     site: servers
     seed: 834
@@ -226,6 +239,7 @@
 
 - id: green-status/lost-engine-without-retention
   says: Without retention, status is healthy after an engine is lost.
+  needs: [disableEngine]
   history:
     site: kubernetes
     seed: 157
@@ -238,6 +252,7 @@
 
 - id: green-status/lost-engine-in-new-cluster
   says: A new cluster starts from a backup that lacks an engine, and status is healthy.
+  needs: [disableEngine, [loseNamespace, createAgain]]
   history:
     site: kubernetes
     seed: 1
@@ -258,8 +273,34 @@
       - { do: loseNamespace, keepsVolumes: false, loadsKey: before }
       - { do: backUp }
 
+- id: green-status/lost-engine
+  says: After the namespace is lost, kept disks that lack an engine are healthy until their next backup.
+  needs: [disableEngine, loseNamespace]
+  history:
+    site: kubernetes
+    seed: 28
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 3 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: true,
+        isLarge: false,
+      }
+    steps:
+      - { do: write, engine: apps, count: 3 }
+      - { do: backUp }
+      - { do: loseNamespace, keepsVolumes: false, loadsKey: after }
+      - { do: backUp }
+      - { do: disableEngine, engine: apps }
+      - { do: backUp }
+      - { do: storeFull }
+      - { do: loseNamespace, keepsVolumes: true, loadsKey: before }
+
 - id: green-status/leaked-key
   says: A key file that is found late leaves the data under the leaked key, and status is healthy.
+  needs: [rotateKey, findKeyFile]
   history:
     site: kubernetes
     seed: 1
@@ -272,6 +313,7 @@
 
 - id: same-verdict/restore-without-doubt
   says: Restore takes without a warning what verify reports as discarded.
+  needs: [restore]
   history:
     site: servers
     seed: 41
@@ -292,6 +334,7 @@
 
 - id: same-verdict/plugin-without-doubt
   says: The plugin takes without a warning what verify reports as discarded.
+  needs: [[restore, restoreByExecutor]]
   history:
     site: kubernetes
     seed: 110
@@ -313,6 +356,7 @@
 
 - id: same-verdict/plugin-takes-refused
   says: The plugin takes a backup from the future, which the executor refuses.
+  needs: [backUpWithWrongClock]
   history:
     site: kubernetes
     seed: 29
@@ -323,6 +367,7 @@
 
 - id: backups-resume/not-retried
   says: A nightly backup that an outage has cost is not tried again.
+  needs: [storeOutage]
   history:
     site: kubernetes
     seed: 1
@@ -336,6 +381,7 @@
 
 - id: reaches-health/DataMissing
   says: When the volumes are lost, no command that status prints leads back.
+  needs: [[loseVolume, loseAllVolumes]]
   history:
     site: kubernetes
     seed: 186
@@ -353,6 +399,7 @@
 
 - id: reaches-health/kept-disks
   says: Kept disks do not start again after the namespace is lost.
+  needs: [loseNamespace]
   history:
     site: kubernetes
     seed: 45
@@ -370,6 +417,7 @@
 
 - id: reaches-health/MembersMissing
   says: After a second loss of the namespace, members on kept disks never join, and no printed command helps.
+  needs: [loseNamespace]
   history:
     site: kubernetes
     seed: 26
@@ -390,6 +438,7 @@
 
 - id: reaches-health/Undecided
   says: After two losses of the namespace, the printed commands never end the hold for a predecessor's backups.
+  needs: [loseNamespace]
   history:
     site: kubernetes
     seed: 61
@@ -409,6 +458,7 @@
 
 - id: reaches-health/MemberStuck
   says: After kept disks and a start with initFrom, a rotation of the seal key leaves a member stuck, and no printed command helps.
+  needs: [loseNamespace, rotateKey]
   history:
     site: kubernetes
     seed: 391
@@ -427,7 +477,8 @@
       - { do: rotateKey, mislaysFile: true }
 
 - id: ends/busy-operator
-  says: With initFrom and kept disks, the operator reads its Secrets every second without end.
+  says: With initFrom and kept disks, the operator reads its Secrets every second without end. While the store is down, it lists it every five minutes for days.
+  needs: [[loseNamespace, storeOutage]]
   history:
     site: kubernetes
     seed: 800038

@@ -9,7 +9,7 @@ import { ServerSite } from '../world/server-site.ts';
 import { COPY_BUCKET, folderOf, listsAll } from '../world/site.ts';
 import type { Checker, Violated } from './checker.ts';
 
-/** `latest` has the live data, or refuses. A warning is not enough. */
+/** `latest` has the live data, or refuses. A warning is not enough, and in ordinary life it does not refuse. */
 export const latest: Checker = {
   name: 'latest',
   start(scene, violated) {
@@ -49,6 +49,12 @@ async function checkStore(scene: Scene, violated: Violated): Promise<void> {
   const choice = await (isKubernetes ? ask.restoredByPlugin() : ask.restoredByExecutor());
   if (choice.key === undefined) scene.reached('latest is refused');
   else if (choice.hasDoubt) scene.reached('latest comes with a doubt');
+  if (
+    choice.key === undefined &&
+    model.isOrdinary &&
+    model.backups().some(({ key }) => !key.includes('-pre-restore-'))
+  )
+    violated('refused', 'restore refuses latest in ordinary life');
   // The plugin has the status, which may be behind what others have done to the bucket.
   if (!isKubernetes || site.hasListedSince(model.changedOutsideAt))
     judge(scene, { ...choice, who: 'restore' }, violated);

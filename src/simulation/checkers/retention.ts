@@ -3,6 +3,7 @@ import type { Backup } from '../model/backups.ts';
 import { isBetter } from '../model/better-backup.ts';
 import type { Scene } from '../model/scene.ts';
 import type { Observed } from '../world/observations.ts';
+import { ServerSite } from '../world/server-site.ts';
 import { COPY_BUCKET, COPY_RETENTION, folderOf, type Retention } from '../world/site.ts';
 import { DAY } from '../world/world.ts';
 import type { Checker, Violated } from './checker.ts';
@@ -26,15 +27,24 @@ function checkDeletion(scene: Scene, { bucket, change, by }: Observed<'object'>,
   if (by === undefined || !snapshot?.isOfProduction || !change.key.startsWith(folderOf(scene.site.settings)))
     return;
   scene.reached('a backup is deleted by retention');
-  const rules = bucket === COPY_BUCKET ? COPY_RETENTION : scene.site.settings.retention;
-  const left = scene.model.backups(bucket);
-  const deleted = { key: change.key, snapshot };
-  const rule = isLastOfLiveData(scene, deleted, left) ? 'live-data' : brokenRule(scene, rules, deleted, left);
+  const rule = ruleThatKeeps(scene, { key: change.key, snapshot }, bucket);
   if (rule !== undefined)
     violated(
       kindOf(rule, by.launch),
       `${change.key} is deleted, which production's retention keeps (${rule})`,
     );
+}
+
+function ruleThatKeeps(scene: Scene, deleted: Backup, bucket: string): string | undefined {
+  const { retention: own, pinned = [], release } = scene.site.settings;
+  const left = scene.model.backups(bucket);
+  if (isLastOfLiveData(scene, deleted, left)) return 'live-data';
+  if (bucket === COPY_BUCKET) return brokenRule(scene, COPY_RETENTION, deleted, left);
+  // 0.1.0 knows only these limits, and on servers no operator stands in for it.
+  const { maxCount = 0, maxAgeDays = 0 } = own;
+  if (release !== undefined && scene.site instanceof ServerSite)
+    return brokenRule(scene, { ...(maxCount + maxAgeDays > 0 && { maxCount, maxAgeDays }) }, deleted, left);
+  return pinned.includes(deleted.key) ? 'pin' : brokenRule(scene, own, deleted, left);
 }
 
 /** Whichever rule a clone breaks, the cause is the same. */
@@ -44,18 +54,29 @@ function kindOf(rule: string, { owner, env }: Launch): string {
 }
 
 function brokenRule(
-  { model, world }: Scene,
+  scene: Scene,
   rules: Retention,
   deleted: Backup,
   left: readonly Backup[],
 ): string | undefined {
-  const { maxCount = 0, maxAgeDays = 0, monthly = 0 } = rules;
+  const { model } = scene;
+  const { maxCount = 0, monthly = 0 } = rules;
   if (Object.keys(rules).length === 0) return 'no-limit';
   // A damaged snapshot counts as long as no program can know of the damage.
   if (left.length + model.unnoticedDamage < maxCount) return 'count';
   if (model.hasWrongDates) return undefined;
-  if (world.clock.now() - deleted.snapshot.taken < maxAgeDays * DAY - SAME_MOMENT) return 'age';
-  return model.unnoticedDamage === 0 && isFirstOfMonth(deleted, left, monthly) ? 'month' : undefined;
+  const isFirst = model.unnoticedDamage === 0 && isFirstOfMonth(deleted, left, monthly);
+  return brokenAge(scene, rules, deleted) ?? (isFirst ? 'month' : undefined);
+}
+
+function brokenAge(
+  { world }: Scene,
+  { maxAgeDays = 0, minAgeDays = 0 }: Retention,
+  deleted: Backup,
+): string | undefined {
+  const age = world.clock.now() - deleted.snapshot.taken + SAME_MOMENT;
+  if (age < maxAgeDays * DAY) return 'age';
+  return age < minAgeDays * DAY ? 'min-age' : undefined;
 }
 
 /** Whatever the limits, the backup that is closest to the live data stays, as far as the store can know which that is. */

@@ -19,6 +19,7 @@ export const sameVerdict: Checker = {
       observe(observation) {
         hasChanged ||= observation.type === 'object' || observation.type === 'restore';
         const run = observation.type === 'run' ? observation.run : undefined;
+        if (run !== undefined) compareExitCode(run, violated);
         // The Jobs of the CronJob have no further argument.
         if (run?.program === 'executor' && run.args[0] === 'backup')
           lastRun = run.args.length === 1 ? run : undefined;
@@ -36,6 +37,11 @@ export const sameVerdict: Checker = {
     };
   },
 };
+
+function compareExitCode({ args: [command = ''], exitCode, report }: Run, violated: Violated): void {
+  if (exitCode === 0 && report?.failure !== undefined)
+    violated('exit-code', `${command} reports ${report.failure.code}, but exits with 0`);
+}
 
 /** Two programs may rightly differ while the store is broken, or while the status is behind what others have done to it. */
 function isComparable({ site, model }: Scene): boolean {

@@ -1,6 +1,7 @@
 import { bestOf } from '../model/better-backup.ts';
 import type { Status } from '../model/probes.ts';
 import type { CalmEnd, Scene } from '../model/scene.ts';
+import type { Replica } from '../openbao/disk.ts';
 import { KubernetesSite } from '../world/kubernetes-site.ts';
 import type { ServerSite } from '../world/server-site.ts';
 import { DAY, HOUR, MINUTE } from '../world/world.ts';
@@ -34,7 +35,8 @@ export function endFaults({ world, site }: Scene): void {
     Object.assign(bucket, { isDown: false, isFull: false, listingLag: 0, listingEndsAfter: Infinity });
   world.rights.set('backups', world.rights.get('administrator') ?? []);
   site.nextTrouble = undefined;
-  if (site.settings.release !== undefined) site.configure({ release: undefined });
+  if (site.settings.release ?? site.settings.pinned)
+    site.configure({ release: undefined, pinned: undefined });
   if (!(site instanceof KubernetesSite)) return;
   site.kubernetes.watches.lag.clear();
   site.keys.mislaid.clear();
@@ -63,7 +65,7 @@ export async function calmInKubernetes(scene: Scene<KubernetesSite>, tell: Tell)
 
 function isHopeless(scene: Scene<KubernetesSite>): boolean {
   const { site, model } = scene;
-  const isRescueDue = site.condition('Stalled')?.reason === 'QuorumLost';
+  const isRescueDue = site.condition('Stalled')?.reason === 'QuorumLost' && isQuorumLost(site);
   const isGone =
     model.isDataGone &&
     site.leader() === undefined &&
@@ -72,6 +74,15 @@ function isHopeless(scene: Scene<KubernetesSite>): boolean {
   if (isRescueDue) scene.reached('the quorum needs a rescue');
   if (isGone) scene.reached('all data is gone for good');
   return isRescueDue || isGone;
+}
+
+/** Whether disks have the data of a Raft log, but too few of them for a majority. */
+function isQuorumLost(site: KubernetesSite): boolean {
+  const replicas = site.disks().flatMap(({ replica }) => replica ?? []);
+  const logs = [...Map.groupBy(replicas, ({ log }) => log).values()];
+  const lacksMajority = (ofLog: readonly Replica[]): boolean =>
+    ofLog.some(({ peers }) => ofLog.length * 2 <= peers.filter(({ isVoter }) => isVoter).length);
+  return site.leader() === undefined && logs.some(lacksMajority);
 }
 
 /** Kept disks show under many reasons. */

@@ -5,9 +5,18 @@ import { build, type OnResolveArgs, type Plugin } from 'esbuild';
 /** The programs, by their files in `src/main/`. */
 export type ProgramName = 'backup-executor' | 'openbao-operator' | 'kubectl-openbao';
 
+/** A fault that is put into the product, to see that a checker catches it. */
+export interface Plant {
+  /** Below `src/`. */
+  readonly file: string;
+  readonly replace: string;
+  readonly with: string;
+}
+
 /** The root of this checkout. */
 export const CHECKOUT = join(import.meta.dirname, '../../..');
 const SOURCE = join(CHECKOUT, 'src');
+const ENTRY_POINT = /src\/main\/[^/]+$/;
 const SIMULATION = join(SOURCE, 'simulation');
 
 /** The only files of the product that do not run, and the files in `edges/` that take their places. */
@@ -39,7 +48,7 @@ const SHARED = [
  * A program as CommonJS that exports its entry point as the function `main`.
  * @param root this checkout, or the unpacked source of a release
  */
-export async function bundleProgram(name: ProgramName, root = CHECKOUT): Promise<string> {
+export async function bundleProgram(name: ProgramName, root = CHECKOUT, plant?: Plant): Promise<string> {
   const { outputFiles } = await build({
     entryPoints: [join(root, `src/main/${name}.ts`)],
     absWorkingDir: root,
@@ -50,22 +59,35 @@ export async function bundleProgram(name: ProgramName, root = CHECKOUT): Promise
     format: 'cjs',
     supported: { 'dynamic-import': false },
     external: SHARED,
-    plugins: [simulated(join(root, 'src'))],
+    plugins: [simulated(join(root, 'src'), plant)],
     logLevel: 'silent',
     write: false,
   });
   return outputFiles.map(({ text }) => text).join('');
 }
 
-function simulated(source: string): Plugin {
+/**
+ * The text of a file with a fault.
+ * @throws unless the text to replace is there exactly once
+ */
+export async function withPlant(plant: Plant): Promise<string> {
+  const parts = (await readFile(join(SOURCE, plant.file), 'utf8')).split(plant.replace);
+  if (parts.length === 2) return parts.join(plant.with);
+  throw new Error(
+    `src/${plant.file} has "${plant.replace}" ${parts.length - 1} times. Adapt planted-faults.yaml.`,
+  );
+}
+
+function simulated(source: string, plant: Plant | undefined): Plugin {
   return {
     name: 'simulated',
     setup(bundler) {
       bundler.onResolve({ filter: /^\..*\.ts$/ }, (args) => ({ path: fileFor(args, source) }));
-      bundler.onLoad({ filter: /src\/main\/[^/]+$/ }, async ({ path }) => ({
-        contents: asFunction(await readFile(path, 'utf8')),
-        loader: 'ts',
-      }));
+      bundler.onLoad({ filter: plant ? /\.ts$/ : ENTRY_POINT }, async ({ path }) => {
+        const isPlanted = plant !== undefined && path === join(source, plant.file);
+        const text = await (isPlanted ? withPlant(plant) : readFile(path, 'utf8'));
+        return { contents: ENTRY_POINT.test(path) ? asFunction(text) : text, loader: 'ts' };
+      });
     },
   };
 }

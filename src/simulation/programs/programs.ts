@@ -1,4 +1,4 @@
-import { bundleProgram } from './bundle.ts';
+import { bundleProgram, CHECKOUT, type Plant } from './bundle.ts';
 import { Program } from './program.ts';
 
 /** The programs that a world runs. */
@@ -16,15 +16,16 @@ export type Bundles = Programs<string>;
 /**
  * Bundles the programs of this checkout, and the executors of earlier releases.
  * @param releases the folders with their sources, by their commits
+ * @param plant a fault for the programs of this checkout
  */
-export async function bundleAll(releases: ReadonlyMap<string, string>): Promise<Bundles> {
+export async function bundleAll(releases: ReadonlyMap<string, string>, plant?: Plant): Promise<Bundles> {
   const released = [...releases].map(
     async ([commit, root]) => [commit, await bundleProgram('backup-executor', root)] as const,
   );
   return {
-    executor: await bundleProgram('backup-executor'),
-    operator: await bundleProgram('openbao-operator'),
-    plugin: await bundleProgram('kubectl-openbao'),
+    executor: await bundleProgram('backup-executor', CHECKOUT, plant),
+    operator: await bundleProgram('openbao-operator', CHECKOUT, plant),
+    plugin: await bundleProgram('kubectl-openbao', CHECKOUT, plant),
     released: new Map(await Promise.all(released)),
   };
 }

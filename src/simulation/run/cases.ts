@@ -3,19 +3,26 @@ import { join } from 'node:path';
 import { Document, isMap, parse, visit } from 'yaml';
 import * as z from 'zod';
 import type { History } from '../history/history.ts';
+import type { Plant } from '../programs/bundle.ts';
+import type { Violation } from './play.ts';
 
 /** A violation, with a short history that leads, or once led, to it. */
 export interface Case {
   readonly id: string;
   /** What goes wrong for a user. */
   readonly says: string;
+  /** Of a known violation: the kinds of steps that it takes. Of a list among them, one is enough. */
+  readonly needs?: readonly (string | readonly string[])[];
+  /** Of a planted fault: the change of the product's source. */
+  readonly plant?: Plant;
   readonly history: History;
 }
 
-/** The faults that the product still has, and those that it once had. */
+/** The faults that the product still has, those that it once had, and those that show what the checkers catch. */
 export const LISTS = {
   known: join(import.meta.dirname, '../known-violations.yaml'),
   fixed: join(import.meta.dirname, '../fixed-violations.yaml'),
+  planted: join(import.meta.dirname, '../planted-faults.yaml'),
 } as const;
 
 const limit = z.int().positive().optional();
@@ -23,12 +30,14 @@ const casesSchema = z.array(
   z.strictObject({
     id: z.string(),
     says: z.string(),
+    needs: z.array(z.union([z.string(), z.array(z.string())])).optional(),
+    plant: z.strictObject({ file: z.string(), replace: z.string(), with: z.string() }).optional(),
     history: z.strictObject({
       site: z.enum(['servers', 'kubernetes']),
       seed: z.int(),
       setup: z.strictObject({
         members: z.literal([1, 3]),
-        retention: z.strictObject({ maxCount: limit, maxAgeDays: limit, monthly: limit }),
+        retention: z.strictObject({ maxCount: limit, maxAgeDays: limit, minAgeDays: limit, monthly: limit }),
         hasCopy: z.boolean(),
         isVersioned: z.boolean(),
         isPrepared: z.boolean(),
@@ -47,6 +56,13 @@ export function readCases(path: string): Case[] {
   const { data, error } = casesSchema.safeParse(parse(readFileSync(path, 'utf8')) ?? []);
   if (error) throw new Error(`${path} is no list of cases:\n${z.prettifyError(error)}`);
   return data as Case[];
+}
+
+/** Whether a known case excuses a violation: it has the same ID, and the steps that it needs came before. None does in ordinary life. */
+export function isKnown({ id, kinds, isOrdinary }: Violation, known: readonly Case[]): boolean {
+  const hasHappened = (need: string | readonly string[]): boolean =>
+    [need].flat().some((kind) => kinds.includes(kind));
+  return !isOrdinary && known.some((one) => one.id === id && one.needs?.every(hasHappened) === true);
 }
 
 /** Cases as YAML, with one line for each step. */

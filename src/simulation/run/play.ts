@@ -24,6 +24,10 @@ export interface Violation {
   /** How many steps of the history had begun, and how many of them were events. */
   readonly steps: number;
   readonly events: number;
+  /** The kinds of those steps, without the ones that could do nothing. */
+  readonly kinds: readonly string[];
+  /** Whether nothing but ordinary life had happened. */
+  readonly isOrdinary: boolean;
 }
 
 /** What a history has shown. */
@@ -83,6 +87,7 @@ class Play {
   readonly #violations: Violation[] = [];
   readonly #counts = new Map<string, number>();
   readonly #hash = createHash('sha256');
+  readonly #kinds: string[] = [];
   #steps = 0;
   #events = 0;
   #timersOfStep = 0;
@@ -129,7 +134,8 @@ class Play {
 
   #violated(id: string, says: string, isFinal = false): void {
     if (this.#isOver || this.#violations.some((known) => known.id === id)) return;
-    this.#violations.push({ id, says: shortened(says), steps: this.#steps, events: this.#events + 1 });
+    const when = { steps: this.#steps, events: this.#events + 1, kinds: [...new Set(this.#kinds)] };
+    this.#violations.push({ id, says: shortened(says), ...when, isOrdinary: this.#scene.model.isOrdinary });
     this.#story.add(`VIOLATION ${id}: ${says}`);
     this.#isOver = isFinal || id === this.#until;
   }
@@ -153,8 +159,10 @@ class Play {
     this.#steps += 1;
     this.#timersOfStep = 0;
     model.isOrdinary &&= kind.isOrdinary;
+    this.#kinds.push(step.do);
     const sentence = await kind.run(this.#scene, step);
     if (sentence === undefined) {
+      this.#kinds.pop();
       model.isOrdinary = wasOrdinary && world.clock.now() === time;
       return;
     }

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { type History, historyOf } from '../history/history.ts';
+import { type Case, isKnown } from './cases.ts';
 import type { Outcome, Violation } from './play.ts';
 import type { Player } from './threads.ts';
 
@@ -10,6 +11,7 @@ export interface SearchOptions {
   readonly milliseconds: number;
   /** The default is both. */
   readonly site?: History['site'] | undefined;
+  readonly known: readonly Case[];
 }
 
 /** A violation that a search has found. */
@@ -17,6 +19,7 @@ export interface Finding {
   /** Its first occurrence, and the history up to there. */
   readonly violation: Violation;
   readonly history: History;
+  readonly isKnown: boolean;
   /** Events of the search until then. */
   readonly events: number;
   /** How many histories had it. */
@@ -27,6 +30,7 @@ export interface Finding {
 export interface SearchResult {
   histories: number;
   events: number;
+  /** By their IDs. One that no known case excuses has NEW after it. */
   readonly findings: Map<string, Finding>;
   /** How often each step and situation occurred. */
   readonly counts: Map<string, number>;
@@ -54,7 +58,8 @@ export async function search(player: Player, options: SearchOptions): Promise<Se
       uncounted.set(index, [history, await player.play(history)]);
       for (let next; (next = uncounted.get(result.histories));) {
         uncounted.delete(result.histories);
-        count(result, ...next);
+        for (const violation of next[1].violations) note(result, violation, next[0], options.known);
+        count(result, next[1]);
         hash.update(next[1].fingerprint);
       }
     }
@@ -63,21 +68,23 @@ export async function search(player: Player, options: SearchOptions): Promise<Se
   return { ...result, fingerprint: hash.digest('hex').slice(0, 16) };
 }
 
-function count(result: SearchResult, history: History, { violations, events, counts }: Outcome): void {
-  for (const violation of violations) note(result, violation, history);
+function count(result: SearchResult, { events, counts }: Outcome): void {
   for (const [name, times] of counts) result.counts.set(name, (result.counts.get(name) ?? 0) + times);
   result.histories += 1;
   result.events += events;
 }
 
-function note({ findings, events }: SearchResult, violation: Violation, whole: History): void {
+function note(result: SearchResult, violation: Violation, whole: History, known: readonly Case[]): void {
   const history = { ...whole, steps: whole.steps.slice(0, violation.steps) };
-  const finding = findings.get(violation.id) ?? {
+  const first = {
     violation,
     history,
-    events: events + violation.events,
+    isKnown: isKnown(violation, known),
+    events: result.events + violation.events,
     count: 0,
   };
+  const name = first.isKnown ? violation.id : `${violation.id}  NEW`;
+  const finding = result.findings.get(name) ?? first;
   finding.count += 1;
-  findings.set(violation.id, finding);
+  result.findings.set(name, finding);
 }

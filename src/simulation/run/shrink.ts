@@ -1,15 +1,16 @@
 import * as fc from 'fast-check';
 import { anyHistory, type History } from '../history/history.ts';
+import { type Case, isKnown } from './cases.ts';
 import type { Player } from './threads.ts';
 
 /**
- * A history with the same violation, from which no step can be removed, and whose parameters are as simple as they can be.
+ * A history with the same violation that no known case excuses, from which no step can be removed, and whose parameters are as simple as they can be.
  * @param isLate once it is true, the result is the shortest history until then
  */
 export async function shrink(
   player: Player,
   history: History,
-  id: string,
+  { id, known }: { readonly id: string; readonly known: readonly Case[] },
   isLate: () => boolean,
 ): Promise<History> {
   const results = new Map<string, boolean>();
@@ -18,7 +19,9 @@ export async function shrink(
     const key = JSON.stringify(candidate);
     const result =
       results.get(key) ??
-      (await player.play(candidate, { until: id })).violations.some((one) => one.id === id);
+      (await player.play(candidate, { until: id })).violations.some(
+        (one) => one.id === id && !isKnown(one, known),
+      );
     results.set(key, result);
     return result;
   };

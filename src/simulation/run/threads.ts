@@ -85,7 +85,9 @@ function hung({ steps }: History, milliseconds: number): Outcome {
     `the simulated clock has stood still for ${milliseconds / 1_000} s of real time`,
   ];
   return {
-    violations: [{ id, says, steps: steps.length, events: 0 }],
+    violations: [
+      { id, says, steps: steps.length, events: 0, kinds: steps.map((step) => step.do), isOrdinary: false },
+    ],
     events: 0,
     story: [`VIOLATION ${id}: ${says}`],
     counts: new Map(),

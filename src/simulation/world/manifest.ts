@@ -29,20 +29,21 @@ export function clusterManifest(cluster: ClusterSettings, backup: BackupSettings
   return { metadata: { namespace: NAMESPACE, name: CLUSTER }, spec };
 }
 
-function backupSpec({ bucket, prefix, retention, hasCopy, release }: BackupSettings): object {
-  const { maxCount, maxAgeDays, monthly } = retention;
+function backupSpec({ bucket, prefix, retention, pinned, hasCopy, release }: BackupSettings): object {
+  const { maxCount, maxAgeDays, minAgeDays, monthly } = retention;
   const targetOf = (name: string, secret: string): object => ({
     bucket: name,
     pathPrefix: prefix,
     credentialsSecretRef: { name: secret },
   });
-  const limits = { maxCount, maxAge: maxAgeDays && `${maxAgeDays * 24}h`, keep: monthly && { monthly } };
+  const [maxAge, minAge] = [maxAgeDays, minAgeDays].map((days) => days && `${days * 24}h`);
+  const limits = { maxCount, maxAge, minAge, keep: monthly && { monthly }, pinned };
   return {
     schedule: '0 3 * * *',
     target: targetOf(bucket, 's3'),
     notifySecretRef: { name: 'notify' },
     env: [{ name: 'BACKUP_METRICS_FILE', value: MONITORING.BACKUP_METRICS_FILE }],
-    ...(Object.keys(retention).length > 0 && { retention: limits }),
+    ...(Object.values(limits).some(Boolean) && { retention: limits }),
     ...(hasCopy && {
       copies: [{ name: COPY_BUCKET, target: targetOf(COPY_BUCKET, 'offsite'), retention: COPY_RETENTION }],
     }),

@@ -152,6 +152,7 @@ export class ServerSite implements Site {
       ...storeVariables(this.settings, 'backups'),
       ...this.serverVariables(installation),
       ...retentionVariables(retention),
+      ...(this.settings.pinned && { BACKUP_RETENTION_PINNED: this.settings.pinned.join() }),
       ...MONITORING,
       ...(origin !== undefined && { BACKUP_ORIGIN: origin }),
       ...(this.accepted !== undefined && { BACKUP_ACCEPTED: this.accepted }),
@@ -239,10 +240,16 @@ export class ServerSite implements Site {
   }
 }
 
-function retentionVariables({ maxCount, maxAgeDays, monthly }: Retention): Record<string, string> {
+function retentionVariables({
+  maxCount,
+  maxAgeDays,
+  minAgeDays,
+  monthly,
+}: Retention): Record<string, string> {
   return {
     ...(maxCount !== undefined && { BACKUP_RETENTION_MAX_COUNT: String(maxCount) }),
     ...(maxAgeDays !== undefined && { BACKUP_RETENTION_MAX_AGE: `${maxAgeDays * 24}h` }),
+    ...(minAgeDays !== undefined && { BACKUP_RETENTION_MIN_AGE: `${minAgeDays * 24}h` }),
     ...(monthly !== undefined && { BACKUP_RETENTION_KEEP_MONTHLY: String(monthly) }),
   };
 }

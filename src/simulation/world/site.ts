@@ -8,6 +8,7 @@ import type { Run } from './observations.ts';
 export interface Retention {
   readonly maxCount?: number;
   readonly maxAgeDays?: number;
+  readonly minAgeDays?: number;
   readonly monthly?: number;
 }
 
@@ -16,6 +17,8 @@ export interface BackupSettings {
   readonly bucket: string;
   readonly prefix: string;
   readonly retention: Retention;
+  /** Keys of the backups that are never deleted. */
+  readonly pinned?: readonly string[] | undefined;
   /** Whether the backups are copied into the bucket {@link COPY_BUCKET}. */
   readonly hasCopy: boolean;
   /** The commit of an earlier executor that is pinned. */

@@ -1,4 +1,5 @@
 import type { Arbitrary } from 'fast-check';
+import { keyInRow, OLDEST } from '../../people/restores.ts';
 import type { Retention, Site } from '../../world/site.ts';
 import { DAY, HOUR, MINUTE } from '../../world/world.ts';
 import { counted, oneOf, stepsFor } from '../step.ts';
@@ -13,6 +14,7 @@ export const retention: Arbitrary<Retention> = oneOf(
   { monthly: 12 },
   { maxAgeDays: 2 },
   { maxCount: 2, monthly: 3 },
+  { maxCount: 1, minAgeDays: 2 },
 );
 
 /** Time, and the backups that come with it. */
@@ -50,6 +52,17 @@ export const BACKUP_STEPS = [
     run({ site }, parameters) {
       site.configure(parameters);
       return `A person sets the retention to ${JSON.stringify(parameters.retention)}.`;
+    },
+  }),
+  step('pinBackup', {
+    isOrdinary: true,
+    parameters: { row: oneOf(0, 1, OLDEST) },
+    run(scene, { row }) {
+      const { site } = scene;
+      const key = site.settings.pinned === undefined ? keyInRow(scene, row) : undefined;
+      if (key === site.settings.pinned) return undefined;
+      site.configure({ pinned: key === undefined ? undefined : [key] });
+      return key === undefined ? 'A person removes the pin of the backup.' : `A person pins ${key}.`;
     },
   }),
   step('changePrefix', {

@@ -1,0 +1,197 @@
+# Faults that are put into the product's source, each with the violation that has to follow. See docs/simulation.md.
+# Play them: make simulate REPLAY=planted
+
+- id: latest/older-data
+  says: Latest is the oldest backup.
+  plant:
+    file: executor/repository/latest.ts
+    replace: return newestBackup(own, now) ?? newestBackup(eligible, now);
+    with: return eligible[0];
+  history:
+    site: servers
+    seed: 1
+    setup:
+      &keepsAll {
+        members: 1,
+        retention: {},
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps: [{ do: backUp }, { do: write, engine: secret, count: 1 }, { do: backUp }]
+
+- id: latest/refused
+  says: Latest always refuses.
+  plant:
+    file: executor/repository/select.ts
+    replace: if (found === undefined) throw noBackup(
+    with: if (found !== null) throw noBackup(
+  history: { site: servers, seed: 1, setup: *keepsAll, steps: [{ do: backUp }] }
+
+- id: retention/pin
+  says: Retention ignores pins.
+  plant:
+    file: snapshot/retention-rules.ts
+    replace: const { pinned = [], minAge = 0 } = limits;
+    with: const [pinned, { minAge = 0 }] = [[], limits];
+  history:
+    site: servers
+    seed: 1
+    setup:
+      &keepsOne {
+        members: 1,
+        retention: { maxCount: 1 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps: [{ do: backUp }, { do: pinBackup, row: 0 }, { do: backUp }]
+
+- id: retention/min-age
+  says: Retention ignores minAge.
+  plant:
+    file: snapshot/retention-rules.ts
+    replace: return minAge > 0 &&
+    with: return minAge < 0 &&
+  history:
+    site: servers
+    seed: 1
+    setup: *keepsAll
+    steps: [{ do: setRetention, retention: { maxCount: 1, minAgeDays: 2 } }, { do: backUp }, { do: backUp }]
+
+- id: last-copy/of-lost-engine
+  says: No loss of an engine is noticed.
+  plant: { file: snapshot/engine-loss.ts, replace: LOST = 0.5, with: LOST = 0 }
+  history:
+    site: servers
+    seed: 1
+    setup: *keepsOne
+    steps:
+      - { do: write, engine: apps, count: 3 }
+      - { do: backUp }
+      - { do: disableEngine, engine: apps }
+      - { do: backUp }
+
+- id: no-alarm/backup-failure-url
+  says: An engine that has not doubled counts as lost.
+  plant: { file: snapshot/engine-loss.ts, replace: LOST = 0.5, with: LOST = 2 }
+  history: { site: servers, seed: 1, setup: *keepsOne, steps: [{ do: backUp }, { do: backUp }] }
+
+- id: no-crash/backup
+  says: A backup ends with an error that nothing expects.
+  plant:
+    file: snapshot/manifest.ts
+    replace: 'entries: [...entries],'
+    with: 'entries: [...entries.missing],'
+  history: { site: servers, seed: 1, setup: *keepsAll, steps: [{ do: backUp }] }
+
+- id: same-verdict/exit-code
+  says: The executor always exits with 0.
+  plant:
+    file: main/backup-executor.ts
+    replace: process.exitCode = await runCommand(
+    with: await runCommand(
+  history: { site: servers, seed: 1, setup: *keepsAll, steps: [{ do: storeOutage }, { do: backUp }] }
+
+- id: green-backup/unlisted
+  says: A run does not look for its backup in the listing.
+  plant:
+    file: executor/repository/unlisted.ts
+    replace: if (shows(listing, key) ||
+    with: if (true ||
+  history:
+    site: servers
+    seed: 149
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 1 },
+        hasCopy: false,
+        isVersioned: true,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps: [{ do: listingEndsEarly }, { do: weeks, count: 2 }, { do: backUp }]
+
+- id: reaches-health/failure-url
+  says: An acceptance ends no hold.
+  plant:
+    file: executor/maintenance/plan.ts
+    replace: const { catalogue, policy, made, accepted, addresses, now } = planning;
+    with: const { catalogue, policy, made, nothing:accepted, addresses, now } = planning;
+  history:
+    site: servers
+    seed: 1
+    setup: *keepsOne
+    steps:
+      - { do: write, engine: apps, count: 3 }
+      - { do: backUp }
+      - { do: disableEngine, engine: apps }
+
+- id: comes-to-rest/writes
+  says: Each run of prune writes a record, also of nothing.
+  plant:
+    file: executor/maintenance/prune-traces.ts
+    replace: if (keys.length > 0) await
+    with: await
+  history: { site: servers, seed: 1, setup: *keepsOne, steps: [{ do: backUp }] }
+
+- id: no-busy-loop/writes
+  says: The status differs after each reconcile.
+  plant:
+    file: controller/cluster/status.ts
+    replace: 'observedGeneration: generation,'
+    with: 'observedGeneration: (before.observedGeneration ?? 0) + 1,'
+  history: { site: kubernetes, seed: 1, setup: *keepsAll, steps: [] }
+
+- id: last-key/deleted
+  says: The operator deletes the seal key in place of the Secret of the set-up.
+  plant:
+    file: controller/cluster/act.ts
+    replace: 'name: names.bootstrap }, {}, signal);'
+    with: 'name: names.unsealKey }, {}, signal);'
+  history: { site: kubernetes, seed: 1, setup: *keepsAll, steps: [] }
+
+- id: one-cluster/two-leaders
+  says: All members start before the first has set the cluster up.
+  plant:
+    file: controller/cluster/act.ts
+    replace: 'return { replicas: 1,'
+    with: 'return { replicas: ctx.spec.replicas,'
+  history:
+    site: kubernetes
+    seed: 1
+    setup:
+      { members: 3, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps: []
+
+- id: green-status/no-backup-after-start
+  says: An operator that has started does not list the bucket.
+  plant:
+    file: controller/cluster/backup/inventory.ts
+    replace: 'isStale: untilListingAfterStart(ctx, status) <= 0,'
+    with: 'isStale: false,'
+  history:
+    site: kubernetes
+    seed: 1
+    setup: *keepsAll
+    steps: [{ do: lifecycleRule, days: 0, onlyLarge: false }, { do: restartOperator }]
+
+- id: old-backups-named/by-recover
+  says: The status forgets an earlier prefix.
+  plant:
+    file: model/backup/history.ts
+    replace: earlierTargetsOf(before, target);
+    with: undefined;
+  history:
+    site: kubernetes
+    seed: 1
+    setup: *keepsAll
+    steps:
+      - { do: write, engine: secret, count: 3 }
+      - { do: backUp }
+      - { do: deleteSecret }
+      - { do: changePrefix }
+      - { do: recover }
