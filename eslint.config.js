@@ -11,17 +11,18 @@ const ROOMS = {
   base: [],
   api: ['base'],
   snapshot: ['base', 'api'],
+  history: ['base', 'api', 'snapshot'],
   stores: ['base', 'api'],
   openbao: ['base', 'api'],
   sandbox: ['base', 'api', 'snapshot', 'openbao'],
   recovery: ['base', 'api', 'openbao'],
-  executor: ['base', 'api', 'recovery', 'snapshot', 'stores', 'openbao', 'sandbox'],
+  executor: ['base', 'api', 'recovery', 'snapshot', 'history', 'stores', 'openbao', 'sandbox'],
   telemetry: ['base'],
   kube: ['base', 'api', 'telemetry'],
-  model: ['base', 'api', 'snapshot', 'kube'],
-  controller: ['base', 'api', 'snapshot', 'openbao', 'kube', 'model', 'telemetry'],
+  model: ['base', 'api', 'snapshot', 'history', 'kube'],
+  controller: ['base', 'api', 'snapshot', 'history', 'openbao', 'kube', 'model', 'telemetry'],
   provisioner: ['base', 'api', 'kube', 'telemetry'],
-  kubectl: ['base', 'api', 'recovery', 'snapshot', 'openbao', 'kube', 'model', 'telemetry'],
+  kubectl: ['base', 'api', 'recovery', 'snapshot', 'history', 'openbao', 'kube', 'model', 'telemetry'],
 };
 
 /** The folders inside a room. Each may import those before it; tests may import all. */

@@ -4,7 +4,7 @@
 - id: latest/older-data
   says: Latest is the oldest backup.
   plant:
-    file: executor/repository/latest.ts
+    file: history/latest.ts
     replace: return newestBackup(own, now) ?? newestBackup(eligible, now);
     with: return eligible[0];
   history:
@@ -32,7 +32,7 @@
 - id: retention/pin
   says: Retention ignores pins.
   plant:
-    file: snapshot/retention-rules.ts
+    file: history/retention-rules.ts
     replace: const { pinned = [], minAge = 0 } = limits;
     with: const [pinned, { minAge = 0 }] = [[], limits];
   history:
@@ -52,7 +52,7 @@
 - id: retention/min-age
   says: Retention ignores minAge.
   plant:
-    file: snapshot/retention-rules.ts
+    file: history/retention-rules.ts
     replace: return minAge > 0 &&
     with: return minAge < 0 &&
   history:
@@ -63,7 +63,7 @@
 
 - id: last-copy/of-lost-engine
   says: No loss of an engine is noticed.
-  plant: { file: snapshot/engine-loss.ts, replace: LOST = 0.5, with: LOST = 0 }
+  plant: { file: history/engine-loss.ts, replace: LOST = 0.5, with: LOST = 0 }
   history:
     site: servers
     seed: 1
@@ -76,7 +76,7 @@
 
 - id: no-alarm/backup-failure-url
   says: An engine that has not doubled counts as lost.
-  plant: { file: snapshot/engine-loss.ts, replace: LOST = 0.5, with: LOST = 2 }
+  plant: { file: history/engine-loss.ts, replace: LOST = 0.5, with: LOST = 2 }
   history: { site: servers, seed: 1, setup: *keepsOne, steps: [{ do: backUp }, { do: backUp }] }
 
 - id: no-crash/backup

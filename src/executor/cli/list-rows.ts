@@ -1,10 +1,11 @@
 import type { BackupRow } from '../../api/backup-rows.ts';
 import { byKey } from '../../base/paths.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
-import type { RetentionPlan } from '../../snapshot/retention.ts';
+import type { RetentionPlan } from '../../history/retention.ts';
 import { shortId } from '../../snapshot/short-id.ts';
-import type { Catalogue, ListedBackup, Unusable } from '../repository/catalogue.ts';
-import { findMisdated, isFuture, latestBackup, misdatedMessage } from '../repository/latest.ts';
+import type { ListedBackup } from '../../history/backup.ts';
+import type { Catalogue, Unusable } from '../repository/catalogue.ts';
+import { findMisdated, isFuture, latestBackup, misdatedMessage } from '../../history/latest.ts';
 import { backupsWithLostData, lostDataNote } from '../repository/lost-data.ts';
 import { predecessorBackups, type Successor } from '../repository/predecessor.ts';
 import { discardedNote, unusablePredecessorNote } from '../repository/predecessor-messages.ts';

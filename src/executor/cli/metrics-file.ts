@@ -9,7 +9,7 @@ import { SETTINGS, type Settings } from '../../api/settings.ts';
 import { Failure, FAILURES } from '../../base/failure.ts';
 import { parseDuration } from '../../base/units.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
-import { hasLimit } from '../../snapshot/retention-limits.ts';
+import { hasLimit } from '../../history/retention-limits.ts';
 import { policyOf } from '../config/retention.ts';
 import { LATEST } from '../repository/select.ts';
 import { isToleratedDrop, lossMetrics } from './loss-metrics.ts';

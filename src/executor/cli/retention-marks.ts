@@ -1,5 +1,5 @@
-import type { RetentionPlan } from '../../snapshot/retention.ts';
-import { labelsOf } from '../../snapshot/retention-reasons.ts';
+import type { RetentionPlan } from '../../history/retention.ts';
+import { labelsOf } from '../../history/retention-reasons.ts';
 
 /** For `list`: why each backup is kept, or that the next run deletes it. */
 export function retentionMarks(plan: RetentionPlan | undefined): ReadonlyMap<string, readonly string[]> {

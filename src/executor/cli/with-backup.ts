@@ -1,7 +1,7 @@
 import { asFailure, Failure } from '../../base/failure.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
-import { latestBackup } from '../repository/latest.ts';
+import { latestBackup } from '../../history/latest.ts';
 import { isDamage } from '../repository/object-faults.ts';
 import { rolledBackNote } from '../repository/rollback.ts';
 import type { Repository } from '../repository/repository.ts';

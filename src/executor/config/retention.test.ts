@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { retentionSchema } from '../../api/retention.ts';
 import { retentionSettings } from '../../api/retention-settings.ts';
-import { limitsOf } from '../../snapshot/retention-limits.ts';
+import { limitsOf } from '../../history/retention-limits.ts';
 import { policyOf } from './retention.ts';
 import { readSettings, type GivenFlags } from './settings.ts';
 

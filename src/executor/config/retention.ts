@@ -2,9 +2,9 @@ import { PERIODS } from '../../api/retention.ts';
 import { SETTINGS, type Settings } from '../../api/settings.ts';
 import { Failure } from '../../base/failure.ts';
 import { parseDuration } from '../../base/units.ts';
-import type { RetentionPolicy } from '../../snapshot/retention.ts';
-import type { Calendar } from '../../snapshot/retention-calendar.ts';
-import { isCalendarOnly, limitsOf } from '../../snapshot/retention-limits.ts';
+import type { RetentionPolicy } from '../../history/retention.ts';
+import type { Calendar } from '../../history/retention-calendar.ts';
+import { isCalendarOnly, limitsOf } from '../../history/retention-limits.ts';
 
 const ABANDONED_AFTER = parseDuration(SETTINGS.abandonedAfter.default, '--abandoned-after');
 

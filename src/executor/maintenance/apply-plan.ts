@@ -1,7 +1,7 @@
 import { forEachConcurrently } from '../../base/concurrently.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
 import { manifestKey } from '../../snapshot/keys.ts';
-import type { Deletion } from '../../snapshot/retention.ts';
+import type { Deletion } from '../../history/retention.ts';
 import { ObjectProtected } from '../../stores/failures.ts';
 import { snapshotKeyOf } from '../repository/listing.ts';
 import type { Repository } from '../repository/repository.ts';

@@ -7,7 +7,7 @@ import { pack, snapshotFiles } from '../../snapshot/testing/generate.ts';
 import { ObjectProtected } from '../../stores/failures.ts';
 import { runMaintenance, type MaintenanceResult, type MaintenanceInput } from './maintenance.ts';
 import { newestOf } from '../repository/inventory.ts';
-import { latestBackup } from '../repository/latest.ts';
+import { latestBackup } from '../../history/latest.ts';
 import { ago, backup, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
 
 const HOUR = 3_600_000;

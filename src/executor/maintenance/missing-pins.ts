@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import { Failure } from '../../base/failure.ts';
-import type { RetentionPlan } from '../../snapshot/retention.ts';
-import { unmatchedPins } from '../../snapshot/retention-rules.ts';
+import type { RetentionPlan } from '../../history/retention.ts';
+import { unmatchedPins } from '../../history/retention-rules.ts';
 import { isShortId } from '../../snapshot/short-id.ts';
 
 /** The error for a pin that names no backup, with the backups next to it in time; undefined if all pins exist. */

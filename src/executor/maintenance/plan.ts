@@ -1,9 +1,9 @@
 import type { BackupManifest } from '../../snapshot/manifest.ts';
-import { isLegacy, type RestoreRecord } from '../../snapshot/restores.ts';
-import { planRetention, type RetentionPlan, type RetentionPolicy } from '../../snapshot/retention.ts';
-import { hasLimit } from '../../snapshot/retention-limits.ts';
+import { isLegacy, type RestoreRecord } from '../../history/restores.ts';
+import { planRetention, type RetentionPlan, type RetentionPolicy } from '../../history/retention.ts';
+import { hasLimit } from '../../history/retention-limits.ts';
 import { endOfAges, markedBackups, type Catalogue } from '../repository/catalogue.ts';
-import { latestBackup, newestBackup } from '../repository/latest.ts';
+import { latestBackup, newestBackup } from '../../history/latest.ts';
 import type { Repository } from '../repository/repository.ts';
 import { RECORDS, sidecarKey } from '../repository/sidecars.ts';
 import { PlanChecks } from './plan-checks.ts';

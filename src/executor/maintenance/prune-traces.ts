@@ -1,5 +1,5 @@
 import { messageOf } from '../../base/failure.ts';
-import type { RetentionPlan } from '../../snapshot/retention.ts';
+import type { RetentionPlan } from '../../history/retention.ts';
 import type { Repository } from '../repository/repository.ts';
 
 /**

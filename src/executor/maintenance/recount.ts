@@ -4,7 +4,7 @@ import {
   requireDescribed,
   type BackupManifest,
 } from '../../snapshot/manifest.ts';
-import { isLegacy, type KnownBackup } from '../../snapshot/restores.ts';
+import { isLegacy, type KnownBackup } from '../../history/restores.ts';
 import type { Repository } from '../repository/repository.ts';
 
 /** Snapshots that one run reads to count them. Later runs continue with the rest. */

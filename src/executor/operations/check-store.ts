@@ -3,7 +3,7 @@ import { messageOf, type Failure } from '../../base/failure.ts';
 import { ObjectProtected } from '../../stores/failures.ts';
 import { pinFailure } from '../maintenance/missing-pins.ts';
 import { newestOf, summarizeBackups } from '../repository/inventory.ts';
-import { latestBackup } from '../repository/latest.ts';
+import { latestBackup } from '../../history/latest.ts';
 import { PERMISSIONS, type Permission } from '../repository/permissions.ts';
 import type { Successor } from '../repository/predecessor.ts';
 import { discardedNote } from '../repository/predecessor-messages.ts';

@@ -3,7 +3,7 @@ import { parseJson } from '../../base/json.ts';
 import { manifestKey } from '../../snapshot/keys.ts';
 import { requireDescribed, type BackupManifest } from '../../snapshot/manifest.ts';
 import { verifyStream } from '../../snapshot/verify-stream.ts';
-import type { ListedBackup } from '../repository/catalogue.ts';
+import type { ListedBackup } from '../../history/backup.ts';
 import { isDamage, withoutKey } from '../repository/object-faults.ts';
 import type { Repository } from '../repository/repository.ts';
 import { sidecarKey } from '../repository/sidecars.ts';

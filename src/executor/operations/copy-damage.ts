@@ -1,8 +1,8 @@
 import type { Failure } from '../../base/failure.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
-import { markedSince } from '../../snapshot/restores.ts';
+import { markedSince } from '../../history/restores.ts';
 import type { Unusable } from '../repository/catalogue.ts';
-import { latestBackup } from '../repository/latest.ts';
+import { latestBackup } from '../../history/latest.ts';
 import { findRollback } from '../repository/rollback.ts';
 import { sidecarKey } from '../repository/sidecars.ts';
 import { keyBelow, type CopyPlanning } from './copy-plan.ts';

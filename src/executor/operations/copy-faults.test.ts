@@ -1,7 +1,7 @@
 import { expect, jest, test } from '@jest/globals';
 import { Failure } from '../../base/failure.ts';
 import type { MemoryStore } from '../../simulation/store/memory-store.ts';
-import type { Limits } from '../../snapshot/retention-limits.ts';
+import type { Limits } from '../../history/retention-limits.ts';
 import { previewPlan } from '../maintenance/plan.ts';
 import { addBackup, ago, repositoryIn, snapshotsIn } from '../testing/backups.ts';
 import { HOUR, signal, stores, warningsIn, writes } from '../testing/copies.ts';

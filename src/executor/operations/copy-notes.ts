@@ -1,6 +1,6 @@
 import type { Failure } from '../../base/failure.ts';
-import type { ListedBackup } from '../repository/catalogue.ts';
-import { latestBackup } from '../repository/latest.ts';
+import type { ListedBackup } from '../../history/backup.ts';
+import { latestBackup } from '../../history/latest.ts';
 import { findRollback, unreadableRecordNote } from '../repository/rollback.ts';
 import { futureBackups } from '../repository/unusable.ts';
 import { keyBelow, type CopyPlanning } from './copy-plan.ts';

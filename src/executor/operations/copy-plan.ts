@@ -1,9 +1,10 @@
 import { posix } from 'node:path';
-import { markedSince, type RestoreRecord } from '../../snapshot/restores.ts';
-import type { RetentionPolicy } from '../../snapshot/retention.ts';
-import { wantedInCopy } from '../../snapshot/retention-copy.ts';
-import { endOfAges, markedBackups, type Catalogue, type ListedBackup } from '../repository/catalogue.ts';
-import { latestBackup, newestBackup } from '../repository/latest.ts';
+import { markedSince, type RestoreRecord } from '../../history/restores.ts';
+import type { RetentionPolicy } from '../../history/retention.ts';
+import { wantedInCopy } from '../../history/retention-copy.ts';
+import type { ListedBackup } from '../../history/backup.ts';
+import { endOfAges, markedBackups, type Catalogue } from '../repository/catalogue.ts';
+import { latestBackup, newestBackup } from '../../history/latest.ts';
 import { findRollback } from '../repository/rollback.ts';
 
 /** What decides which backups a destination should have. */

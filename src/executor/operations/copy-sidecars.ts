@@ -1,8 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import { asFailure } from '../../base/failure.ts';
-import { markedSince, supersedes } from '../../snapshot/restores.ts';
-import type { Catalogue, ListedBackup } from '../repository/catalogue.ts';
-import { latestBackup } from '../repository/latest.ts';
+import { markedSince, supersedes } from '../../history/restores.ts';
+import type { ListedBackup } from '../../history/backup.ts';
+import type { Catalogue } from '../repository/catalogue.ts';
+import { latestBackup } from '../../history/latest.ts';
 import { isDamage } from '../repository/object-faults.ts';
 import type { Repository } from '../repository/repository.ts';
 import { RECORDS, sidecarKey } from '../repository/sidecars.ts';

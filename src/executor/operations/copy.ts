@@ -1,11 +1,12 @@
 import { Failure } from '../../base/failure.ts';
 import { sameLocation } from '../../api/target-location.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
-import { markedSince } from '../../snapshot/restores.ts';
+import { markedSince } from '../../history/restores.ts';
 import { isStoreFull } from '../../stores/failures.ts';
 import { restoresAfterUnusable } from '../maintenance/plan.ts';
-import type { Catalogue, ListedBackup } from '../repository/catalogue.ts';
-import { latestBackup } from '../repository/latest.ts';
+import type { ListedBackup } from '../../history/backup.ts';
+import type { Catalogue } from '../repository/catalogue.ts';
+import { latestBackup } from '../../history/latest.ts';
 import { isDamage, withoutKey } from '../repository/object-faults.ts';
 import { findPredecessor, predecessorBackups, unusablePredecessor } from '../repository/predecessor.ts';
 import { unusableRestore } from '../repository/rollback.ts';

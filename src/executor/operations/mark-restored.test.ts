@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { MemoryStore } from '../../simulation/store/memory-store.ts';
 import { manifestKey } from '../../snapshot/keys.ts';
-import { markedSince } from '../../snapshot/restores.ts';
+import { markedSince } from '../../history/restores.ts';
 import { applyPlan } from '../maintenance/apply-plan.ts';
 import { planFor } from '../maintenance/plan.ts';
 import { selectBackup } from '../repository/select.ts';

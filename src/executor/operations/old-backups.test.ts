@@ -2,7 +2,7 @@ import { describe, expect, jest, test } from '@jest/globals';
 import { Failure } from '../../base/failure.ts';
 import { manifestKey } from '../../snapshot/keys.ts';
 import { describeArchive, type BackupManifest } from '../../snapshot/manifest.ts';
-import type { Limits } from '../../snapshot/retention-limits.ts';
+import type { Limits } from '../../history/retention-limits.ts';
 import { pack, snapshotFiles } from '../../snapshot/testing/generate.ts';
 import { readState } from '../../snapshot/testing/read-state.ts';
 import { runMaintenance, type MaintenanceResult } from '../maintenance/maintenance.ts';

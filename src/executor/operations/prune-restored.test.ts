@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { MemoryStore } from '../../simulation/store/memory-store.ts';
 import { manifestKey, objectKey } from '../../snapshot/keys.ts';
-import { planRetention } from '../../snapshot/retention.ts';
+import { planRetention } from '../../history/retention.ts';
 import { previewPlan } from '../maintenance/plan.ts';
 import { findRollback, unusableRestore } from '../repository/rollback.ts';
 import { ago, backup, LOCATION, NOW, repositoryIn, storeWith } from '../testing/backups.ts';

@@ -1,5 +1,5 @@
 import { asFailure } from '../../base/failure.ts';
-import type { RetentionPlan } from '../../snapshot/retention.ts';
+import type { RetentionPlan } from '../../history/retention.ts';
 import { applyPlan, isOnlyProtected } from '../maintenance/apply-plan.ts';
 import { planFor, type Planning } from '../maintenance/plan.ts';
 import { recordPrune, sweepLeftovers } from '../maintenance/prune-traces.ts';

@@ -1,6 +1,6 @@
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
-import { isFromElsewhere, serverOf, sharesServer, type RestoreRecord } from '../../snapshot/restores.ts';
+import { isFromElsewhere, serverOf, sharesServer, type RestoreRecord } from '../../history/restores.ts';
 import type { Repository } from '../repository/repository.ts';
 
 /** The cluster whose data a restore has replaced. */

@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 import { expect, test } from '@jest/globals';
-import type { ListedBackup } from '../repository/catalogue.ts';
+import type { ListedBackup } from '../../history/backup.ts';
 import { backup } from '../testing/backups.ts';
 import { rollbackOf } from './recover-discarded.ts';
 

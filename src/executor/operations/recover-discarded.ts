@@ -1,9 +1,9 @@
 import { posix } from 'node:path';
-import { backupName } from '../../snapshot/acceptance.ts';
+import { backupName } from '../../history/acceptance.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
-import { isFromElsewhere, restoresSince, type RestoreRecord } from '../../snapshot/restores.ts';
-import type { ListedBackup } from '../repository/catalogue.ts';
-import { byFinish } from '../repository/latest.ts';
+import { isFromElsewhere, restoresSince, type RestoreRecord } from '../../history/restores.ts';
+import type { ListedBackup } from '../../history/backup.ts';
+import { byFinish } from '../../history/latest.ts';
 
 /** A restore that has discarded the data of a backup. */
 export interface Rollback {

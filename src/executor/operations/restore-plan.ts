@@ -2,7 +2,7 @@ import type { RestoreStep } from '../../api/restore.ts';
 import { formatBytes, formatDuration } from '../../base/units.ts';
 import type { VerifiedArchive } from '../../snapshot/archive.ts';
 import type { BackupFacts } from '../../snapshot/facts.ts';
-import { isFromElsewhere } from '../../snapshot/restores.ts';
+import { isFromElsewhere } from '../../history/restores.ts';
 import type { SelectedBackup } from '../repository/select.ts';
 
 /** The active server of the cluster whose data is replaced. */

@@ -1,5 +1,5 @@
 import { Failure } from '../../base/failure.ts';
-import { backupName } from '../../snapshot/acceptance.ts';
+import { backupName } from '../../history/acceptance.ts';
 import type { Recorded } from './record-restore.ts';
 import type { RestorePlan } from './restore-plan.ts';
 

@@ -1,7 +1,8 @@
 import { posix } from 'node:path';
 import type { ReportedOlder } from '../../api/report.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
-import type { ListedBackup, Unusable } from '../repository/catalogue.ts';
+import type { ListedBackup } from '../../history/backup.ts';
+import type { Unusable } from '../repository/catalogue.ts';
 import type { Repository } from '../repository/repository.ts';
 import {
   isFailed,

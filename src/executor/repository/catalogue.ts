@@ -3,20 +3,13 @@ import { asFailure, Failure, type FailureCode } from '../../base/failure.ts';
 import { byKey } from '../../base/paths.ts';
 import { manifestKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
-import type { KnownBackup, RestoreRecord } from '../../snapshot/restores.ts';
+import type { ListedBackup } from '../../history/backup.ts';
+import type { RestoreRecord } from '../../history/restores.ts';
 import type { ObjectInfo } from '../../stores/store.ts';
 import { markOf, type DamageMark } from './damage-marks.ts';
 import { snapshotKeyOf, type Listing } from './listing.ts';
 import { missingManifest } from './manifest-io.ts';
 import { sidecarKey } from './sidecars.ts';
-
-/** A backup in a catalogue. Its `key` is where it was found. */
-export type ListedBackup = KnownBackup & {
-  /** When the store received the snapshot, by the store's clock. For a copy, when the first store did. */
-  readonly stored?: Date | undefined;
-  /** Whether the store lists the snapshot in an archive tier. A temporary copy of it may be readable. */
-  readonly archived?: boolean | undefined;
-};
 
 /** Something that is named like a backup and cannot be restored as it is. */
 export interface Unusable {

@@ -2,7 +2,7 @@ import type { Inventory, ReportedBackup } from '../../api/report.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
 import type { Catalogue } from './catalogue.ts';
 import type { Changes } from './changes.ts';
-import { newestBackup } from './latest.ts';
+import { newestBackup } from '../../history/latest.ts';
 import { findPredecessor, type Successor } from './predecessor.ts';
 import { neededSealKeys } from './seal-keys.ts';
 import { findUnusable } from './unusable.ts';

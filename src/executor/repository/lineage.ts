@@ -1,7 +1,7 @@
-import { acceptsBackup } from '../../snapshot/acceptance.ts';
-import { isFromElsewhere, serverOf } from '../../snapshot/restores.ts';
-import type { ListedBackup } from './catalogue.ts';
-import { byFinish } from './latest.ts';
+import { acceptsBackup } from '../../history/acceptance.ts';
+import { isFromElsewhere, serverOf } from '../../history/restores.ts';
+import type { ListedBackup } from '../../history/backup.ts';
+import { byFinish } from '../../history/latest.ts';
 
 /** A cluster as its backups name it. A rebuilt cluster has a new ID, and a restore gives it the ID from the backup. */
 export interface ClusterIdentity {

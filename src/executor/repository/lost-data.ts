@@ -1,8 +1,9 @@
-import { isAccepted } from '../../snapshot/acceptance.ts';
-import { acceptanceIn } from '../../snapshot/history.ts';
+import { isAccepted } from '../../history/acceptance.ts';
+import { acceptanceIn } from '../../history/order.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
-import type { Catalogue, ListedBackup } from './catalogue.ts';
+import type { ListedBackup } from '../../history/backup.ts';
+import type { Catalogue } from './catalogue.ts';
 import { sidecarKey } from './sidecars.ts';
 
 /** The backups before `latest` that retention has marked because they have data which it lacks, newest first. */

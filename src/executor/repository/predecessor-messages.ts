@@ -1,5 +1,6 @@
-import type { Catalogue, ListedBackup } from './catalogue.ts';
-import { byFinish, latestBackup } from './latest.ts';
+import type { ListedBackup } from '../../history/backup.ts';
+import type { Catalogue } from './catalogue.ts';
+import { byFinish, latestBackup } from '../../history/latest.ts';
 import { doubtsAbout, unusablePredecessor, type Successor } from './predecessor.ts';
 import { findReplacement } from './rollback.ts';
 

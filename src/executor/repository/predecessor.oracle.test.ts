@@ -3,8 +3,8 @@ import { forAll, oracleTimeout, type Random } from '../../base/testing/oracle.ts
 import { objectKey, type BackupKind } from '../../snapshot/keys.ts';
 import { aManifest } from '../../snapshot/testing/manifest.ts';
 import { ago, LOCATION, NOW } from '../testing/backups.ts';
-import type { ListedBackup } from './catalogue.ts';
-import { latestBackup } from './latest.ts';
+import type { ListedBackup } from '../../history/backup.ts';
+import { latestBackup } from '../../history/latest.ts';
 import { doubtsAbout, findPredecessor } from './predecessor.ts';
 
 /** One cluster name over time. It knows what the bucket does not: which data a person wants. */

@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import { objectKey, type BackupKind } from '../../snapshot/keys.ts';
 import { aManifest } from '../../snapshot/testing/manifest.ts';
 import { ago, LOCATION } from '../testing/backups.ts';
-import type { ListedBackup } from './catalogue.ts';
+import type { ListedBackup } from '../../history/backup.ts';
 import { doubtsAbout } from './predecessor.ts';
 import { findRollback, rolledBackNote } from './rollback.ts';
 

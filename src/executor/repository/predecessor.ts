@@ -1,8 +1,9 @@
 import type { Inventory } from '../../api/report.ts';
-import { acceptsBackup, backupName } from '../../snapshot/acceptance.ts';
+import { acceptsBackup, backupName } from '../../history/acceptance.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
-import type { Catalogue, ListedBackup, Unusable } from './catalogue.ts';
-import { latestBackup, newestBackup } from './latest.ts';
+import type { ListedBackup } from '../../history/backup.ts';
+import type { Catalogue, Unusable } from './catalogue.ts';
+import { latestBackup, newestBackup } from '../../history/latest.ts';
 import { decisionsIn, lineageOf } from './lineage.ts';
 
 /** The cluster whose predecessor is searched. */

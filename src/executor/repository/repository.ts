@@ -13,7 +13,7 @@ import {
   type BackupLocation,
 } from '../../snapshot/keys.ts';
 import { requireDescribed, type BackupManifest } from '../../snapshot/manifest.ts';
-import { restoreRecordSchema, supersedes, type RestoreRecord } from '../../snapshot/restores.ts';
+import { restoreRecordSchema, supersedes, type RestoreRecord } from '../../history/restores.ts';
 import { verifyStream } from '../../snapshot/verify-stream.ts';
 import { openStore } from '../../stores/open.ts';
 import type { ObjectStore, StaleUploads, StoreAccess, Upload } from '../../stores/store.ts';

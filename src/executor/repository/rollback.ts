@@ -1,5 +1,5 @@
 /** Restores of an older backup of the same cluster, after which the latest backup has discarded data. */
-import { backupName } from '../../snapshot/acceptance.ts';
+import { backupName } from '../../history/acceptance.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
 import {
@@ -9,9 +9,10 @@ import {
   serverOf,
   sharesServer,
   type RestoreRecord,
-} from '../../snapshot/restores.ts';
-import type { Catalogue, ListedBackup, Unusable } from './catalogue.ts';
-import { byFinish } from './latest.ts';
+} from '../../history/restores.ts';
+import type { ListedBackup } from '../../history/backup.ts';
+import type { Catalogue, Unusable } from './catalogue.ts';
+import { byFinish } from '../../history/latest.ts';
 import { decisionsIn, lineageOf } from './lineage.ts';
 import { RECORDS, sidecarKey } from './sidecars.ts';
 

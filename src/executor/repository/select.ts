@@ -1,9 +1,10 @@
 import { Failure } from '../../base/failure.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
-import type { Catalogue, ListedBackup, Unusable } from './catalogue.ts';
+import type { ListedBackup } from '../../history/backup.ts';
+import type { Catalogue, Unusable } from './catalogue.ts';
 import { keyOf } from './find-by-id.ts';
-import { findMisdated, latestBackup, misdatedMessage } from './latest.ts';
+import { findMisdated, latestBackup, misdatedMessage } from '../../history/latest.ts';
 import { overwrittenMessage } from './lost-backups.ts';
 import { lostDataNote } from './lost-data.ts';
 import { missingManifest } from './manifest-io.ts';

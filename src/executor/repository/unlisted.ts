@@ -3,7 +3,7 @@ import { sleep } from '../../base/time.ts';
 import { formatDuration } from '../../base/units.ts';
 import { manifestKey, parseObjectKey } from '../../snapshot/keys.ts';
 import type { ObjectStore } from '../../stores/store.ts';
-import { isFuture } from './latest.ts';
+import { isFuture } from '../../history/latest.ts';
 import { listObjects, type Listing } from './listing.ts';
 
 /** The store has accepted an object, but does not list it. Whatever relies on a listing would miss backups. */

@@ -1,7 +1,8 @@
 import { Failure } from '../../base/failure.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
-import type { Catalogue, ListedBackup, Unusable } from './catalogue.ts';
-import { isFuture, latestBackup, type LatestFilter } from './latest.ts';
+import type { ListedBackup } from '../../history/backup.ts';
+import type { Catalogue, Unusable } from './catalogue.ts';
+import { isFuture, latestBackup, type LatestFilter } from '../../history/latest.ts';
 
 /** The part of a catalogue that is needed here. Snapshots that were adopted since may be in both lists. */
 export type BackupHistory = Pick<Catalogue, 'backups' | 'unusable' | 'hider'>;

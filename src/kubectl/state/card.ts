@@ -10,7 +10,7 @@ import type { Target } from '../../api/target.ts';
 import { Failure } from '../../base/failure.ts';
 import { parseJson } from '../../base/json.ts';
 import { pluginSettings } from '../../model/seal-plugin.ts';
-import { backupName } from '../../snapshot/acceptance.ts';
+import { backupName } from '../../history/acceptance.ts';
 import { findCopy, usingCopy } from '../../model/backup/copies.ts';
 import { ACCEPTED, type BackupMade, type BackupStatus } from '../../model/backup/history.ts';
 import { targetUrl } from '../../model/backup/target.ts';

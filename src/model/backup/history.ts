@@ -1,7 +1,7 @@
 import type { ClusterStatus } from '../../api/cluster/status.ts';
 import type { ReportedBackup, ReportedResult } from '../../api/report.ts';
 import { shellWord } from '../../base/shell.ts';
-import { acceptsBackup } from '../../snapshot/acceptance.ts';
+import { acceptsBackup } from '../../history/acceptance.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import { omittedBackups } from './cut-report.ts';
 import { earlierTargetsOf } from './earlier-targets.ts';

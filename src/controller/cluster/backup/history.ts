@@ -20,7 +20,7 @@ import {
 } from '../../../model/backup/losses.ts';
 import { timesOf } from '../../../model/backup/schedule.ts';
 import { targetUrl } from '../../../model/backup/target.ts';
-import { hasLimit, limitsOf } from '../../../snapshot/retention-limits.ts';
+import { hasLimit, limitsOf } from '../../../history/retention-limits.ts';
 import { isOverlapped, outcomesOf } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { lossEvents, predecessorEvents, runEvents } from './events.ts';

@@ -6,7 +6,7 @@ import type { Stored } from '../../../kube/object.ts';
 import { problemOf } from '../../../model/backup/job-outcome.ts';
 import { versionOf } from '../../../model/image-version.ts';
 import { LOADED, type SealKeys } from '../../../model/seal-keys.ts';
-import { backupName } from '../../../snapshot/acceptance.ts';
+import { backupName } from '../../../history/acceptance.ts';
 import { describeMisfit } from '../../../snapshot/describe-fit.ts';
 import { fitOf } from '../../../snapshot/fit.ts';
 import { storageHint } from '../../manifests/network-policies.ts';

@@ -1,7 +1,7 @@
 import { describePolicies, describeProtection } from '../../../api/describe-protection.ts';
 import type { Inventory, ReportedFinding } from '../../../api/report.ts';
 import type { Failure } from '../../../base/failure.ts';
-import { hasLimit } from '../../../snapshot/retention-limits.ts';
+import { hasLimit } from '../../../history/retention-limits.ts';
 import { locationOf, openRepository, targetOf } from '../../config/repository.ts';
 import { policyOf } from '../../config/retention.ts';
 import { loginCredentials } from '../../config/server-login.ts';

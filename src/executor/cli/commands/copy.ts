@@ -6,7 +6,7 @@ import { destinationOf } from '../../config/destination.ts';
 import { openRepository } from '../../config/repository.ts';
 import { policyOf } from '../../config/retention.ts';
 import { copyBackups, type CopyResult } from '../../operations/copy.ts';
-import { latestBackup } from '../../repository/latest.ts';
+import { latestBackup } from '../../../history/latest.ts';
 import { isDamage, withoutKey } from '../../repository/object-faults.ts';
 import { garbageCollector, limitYoungGeneration } from '../collect-garbage.ts';
 import { LOCATION_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';

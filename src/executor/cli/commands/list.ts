@@ -1,6 +1,6 @@
 import { backupTable } from '../../../api/backup-rows.ts';
 import { RETENTION_SETTING_NAMES } from '../../../api/retention-settings.ts';
-import { hasLimit } from '../../../snapshot/retention-limits.ts';
+import { hasLimit } from '../../../history/retention-limits.ts';
 import { openRepository } from '../../config/repository.ts';
 import { policyOf } from '../../config/retention.ts';
 import { missingPinFailure } from '../../maintenance/missing-pins.ts';

@@ -1,6 +1,6 @@
-import { parseEngineList } from './engine-list.ts';
+import { parseEngineList } from '../snapshot/engine-list.ts';
 import { LOST, REGAINED } from './engine-loss.ts';
-import type { BackupManifest } from './manifest.ts';
+import type { BackupManifest } from '../snapshot/manifest.ts';
 import {
   comparableContents,
   isFromElsewhere,

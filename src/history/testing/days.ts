@@ -1,7 +1,7 @@
-import type { BackupManifest } from '../manifest.ts';
+import type { BackupManifest } from '../../snapshot/manifest.ts';
 import type { KnownBackup, RestoreRecord } from '../restores.ts';
 import { planRetention, type RetentionPlan } from '../retention.ts';
-import { aManifest } from './manifest.ts';
+import { aManifest } from '../../snapshot/testing/manifest.ts';
 
 /** Milliseconds. */
 export const DAY = 24 * 3_600_000;

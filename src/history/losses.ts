@@ -1,8 +1,8 @@
 import { findDisputedRewinds, findUnrecordedRestores } from './possible-losses.ts';
 import { findEngineLosses } from './engine-loss.ts';
 import { isAccepted } from './acceptance.ts';
-import { acceptanceIn, sinceAccepted, type StoredTimes } from './history.ts';
-import type { BackupManifest } from './manifest.ts';
+import { acceptanceIn, sinceAccepted, type StoredTimes } from './order.ts';
+import type { BackupManifest } from '../snapshot/manifest.ts';
 import { withoutOtherServers } from './restores.ts';
 import { findClusterLoss, type SuspectedDataLoss } from './cluster-loss.ts';
 

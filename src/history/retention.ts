@@ -1,8 +1,8 @@
 import { byKey } from '../base/paths.ts';
 import { backupName, isAccepted } from './acceptance.ts';
-import { acceptanceIn, inOrder, type StoredTimes } from './history.ts';
+import { acceptanceIn, inOrder, type StoredTimes } from './order.ts';
 import { findLosses, type Hold, type Losses } from './losses.ts';
-import type { BackupManifest } from './manifest.ts';
+import type { BackupManifest } from '../snapshot/manifest.ts';
 import {
   disregardedRestore,
   isFromElsewhere,

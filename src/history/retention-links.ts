@@ -1,5 +1,5 @@
 import type { Losses } from './losses.ts';
-import type { BackupManifest } from './manifest.ts';
+import type { BackupManifest } from '../snapshot/manifest.ts';
 import { countLeading } from './surpass.ts';
 
 /** The guard against lost data, and what it has found. */

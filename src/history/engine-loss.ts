@@ -1,6 +1,6 @@
 import { backupName } from './acceptance.ts';
-import { MAX_LISTED_ENGINES, parseEngineList, type EngineCounts } from './engine-list.ts';
-import type { BackupManifest } from './manifest.ts';
+import { MAX_LISTED_ENGINES, parseEngineList, type EngineCounts } from '../snapshot/engine-list.ts';
+import type { BackupManifest } from '../snapshot/manifest.ts';
 import { comparableContents, restoresDataOf, wasReplaced, type KnownBackup } from './restores.ts';
 
 /** A secrets engine has vanished or lost most of its data. */

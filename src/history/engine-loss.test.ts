@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { formatEngineList } from './engine-list.ts';
-import type { BackupManifest } from './manifest.ts';
+import { formatEngineList } from '../snapshot/engine-list.ts';
+import type { BackupManifest } from '../snapshot/manifest.ts';
 import { planRetention } from './retention.ts';
 import {
   attempt,
@@ -14,7 +14,7 @@ import {
   times,
   type Day,
 } from './testing/days.ts';
-import { aManifest } from './testing/manifest.ts';
+import { aManifest } from '../snapshot/testing/manifest.ts';
 
 const kv = (secrets: number, versions = secrets): string =>
   `kv:${5 + secrets + versions}:${secrets}:${versions}`;

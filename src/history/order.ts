@@ -1,7 +1,7 @@
 import { byKey } from '../base/paths.ts';
 import { backupName, isAccepted, type Acceptance } from './acceptance.ts';
-import { parseObjectKey } from './keys.ts';
-import type { BackupManifest } from './manifest.ts';
+import { parseObjectKey } from '../snapshot/keys.ts';
+import type { BackupManifest } from '../snapshot/manifest.ts';
 
 /** When the store received each snapshot, by its own clock. */
 export type StoredTimes = ReadonlyMap<string, Date>;

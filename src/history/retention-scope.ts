@@ -1,7 +1,7 @@
 import { isAccepted } from './acceptance.ts';
-import { acceptanceIn, sinceAccepted, type StoredTimes } from './history.ts';
-import { parseObjectKey } from './keys.ts';
-import type { BackupManifest } from './manifest.ts';
+import { acceptanceIn, sinceAccepted, type StoredTimes } from './order.ts';
+import { parseObjectKey } from '../snapshot/keys.ts';
+import type { BackupManifest } from '../snapshot/manifest.ts';
 import { isLegacy, type KnownBackup } from './restores.ts';
 import type { Candidate } from './retention-limits.ts';
 import type { Assessment } from './retention-reasons.ts';

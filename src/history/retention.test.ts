@@ -1,8 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
-import { inOrder } from './history.ts';
-import type { BackupManifest } from './manifest.ts';
+import { inOrder } from './order.ts';
+import type { BackupManifest } from '../snapshot/manifest.ts';
 import { planRetention, type RetentionPlan, type RetentionPolicy, type StoredBackups } from './retention.ts';
-import { aManifest } from './testing/manifest.ts';
+import { aManifest } from '../snapshot/testing/manifest.ts';
 
 const HOUR = 3_600_000;
 const DAY = 24 * HOUR;

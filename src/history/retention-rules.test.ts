@@ -1,13 +1,13 @@
 import { describe, expect, test } from '@jest/globals';
-import { objectKey } from './keys.ts';
+import { objectKey } from '../snapshot/keys.ts';
 import type { KnownBackup } from './restores.ts';
 import { planRetention, type RetentionPlan, type StoredBackups } from './retention.ts';
 import { firstOfPeriods } from './retention-calendar.ts';
 import { wantedInCopy } from './retention-copy.ts';
 import type { Limits } from './retention-limits.ts';
-import { shortId } from './short-id.ts';
+import { shortId } from '../snapshot/short-id.ts';
 import { contentsOf, DAY } from './testing/days.ts';
-import { aManifest } from './testing/manifest.ts';
+import { aManifest } from '../snapshot/testing/manifest.ts';
 
 const LOCATION = { pathPrefix: 'all', namespace: 'ns', cluster: 'bao', clusterId: aManifest().cluster.id };
 

@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
-import { inOrder, sinceAccepted } from './history.ts';
-import type { BackupManifest } from './manifest.ts';
+import { inOrder, sinceAccepted } from './order.ts';
+import type { BackupManifest } from '../snapshot/manifest.ts';
 import { findClusterLoss, type SuspectedDataLoss } from './cluster-loss.ts';
-import { aManifest } from './testing/manifest.ts';
+import { aManifest } from '../snapshot/testing/manifest.ts';
 
 const DAY = 24 * 3_600_000;
 

@@ -2,8 +2,8 @@ import { posix } from 'node:path';
 import * as z from 'zod';
 import { trimSlashes } from '../base/paths.ts';
 import { withoutPassword, withPlainScheme } from '../base/urls.ts';
-import { SKEW, type StoredTimes } from './history.ts';
-import type { BackupManifest } from './manifest.ts';
+import { SKEW, type StoredTimes } from './order.ts';
+import type { BackupManifest } from '../snapshot/manifest.ts';
 
 /** What `restore` writes next to the last backup of the data that it has replaced. */
 export const restoreRecordSchema = z.object({

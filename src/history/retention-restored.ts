@@ -1,5 +1,5 @@
 import { backupName } from './acceptance.ts';
-import type { StoredTimes } from './history.ts';
+import type { StoredTimes } from './order.ts';
 import { markedSince, restoresSince, type KnownBackup, type RestoreRecord } from './restores.ts';
 import type { Rule } from './retention-reasons.ts';
 

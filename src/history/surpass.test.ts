@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
 import { forAll, oracleTimeout } from '../base/testing/oracle.ts';
-import type { BackupManifest } from './manifest.ts';
+import type { BackupManifest } from '../snapshot/manifest.ts';
 import { countSurpassing, surpasses } from './surpass.ts';
-import { aManifest } from './testing/manifest.ts';
+import { aManifest } from '../snapshot/testing/manifest.ts';
 
 /** The rule as decision 7 states it. */
 function isNewer(one: BackupManifest, other: BackupManifest): boolean {

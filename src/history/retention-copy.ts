@@ -1,4 +1,4 @@
-import type { StoredTimes } from './history.ts';
+import type { StoredTimes } from './order.ts';
 import type { KnownBackup } from './restores.ts';
 import { planRetention, type RetentionPolicy } from './retention.ts';
 

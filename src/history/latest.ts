@@ -1,7 +1,7 @@
-import { SKEW } from '../../snapshot/history.ts';
-import { ADOPTED } from '../../snapshot/manifest.ts';
-import { countSurpassing } from '../../snapshot/surpass.ts';
-import type { ListedBackup } from './catalogue.ts';
+import { SKEW } from './order.ts';
+import { ADOPTED } from '../snapshot/manifest.ts';
+import { countSurpassing } from './surpass.ts';
+import type { ListedBackup } from './backup.ts';
 
 /** Whether a time is further ahead than clock skew explains. */
 export function isFuture(time: Date, now: Date): boolean {

@@ -1,4 +1,4 @@
-import type { BackupManifest } from './manifest.ts';
+import type { BackupManifest } from '../snapshot/manifest.ts';
 
 type RaftPosition = BackupManifest['raft'];
 

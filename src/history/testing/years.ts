@@ -1,9 +1,9 @@
 import type { Random } from '../../base/testing/oracle.ts';
-import { objectKey, type BackupKind } from '../keys.ts';
+import { objectKey, type BackupKind } from '../../snapshot/keys.ts';
 import type { KnownBackup } from '../restores.ts';
 import { planRetention, type RetentionPlan, type RetentionPolicy } from '../retention.ts';
 import { contentsOf, DAY } from './days.ts';
-import { aManifest } from './manifest.ts';
+import { aManifest } from '../../snapshot/testing/manifest.ts';
 
 /** Milliseconds. */
 export const HOUR = DAY / 24;

@@ -1,10 +1,10 @@
 import { expect, test } from '@jest/globals';
 import { forAll, oracleTimeout, type Random } from '../base/testing/oracle.ts';
-import { objectKey, type BackupKind } from './keys.ts';
-import type { BackupManifest } from './manifest.ts';
+import { objectKey, type BackupKind } from '../snapshot/keys.ts';
+import type { BackupManifest } from '../snapshot/manifest.ts';
 import type { KnownBackup, RestoreRecord } from './restores.ts';
 import { planRetention, type RetentionPlan, type RetentionPolicy } from './retention.ts';
-import { aManifest } from './testing/manifest.ts';
+import { aManifest } from '../snapshot/testing/manifest.ts';
 
 const DAY = 24 * 3_600_000;
 

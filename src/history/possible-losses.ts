@@ -1,4 +1,4 @@
-import { byDate, sinceAccepted, type StoredTimes } from './history.ts';
+import { byDate, sinceAccepted, type StoredTimes } from './order.ts';
 import { restoresDataOf, wasReplaced, withoutOtherServers, type KnownBackup, type Step } from './restores.ts';
 import { differenceOf, type SuspectedDataLoss } from './cluster-loss.ts';
 
