@@ -54,7 +54,7 @@ export default {
       displayName: 'integration',
       roots: ['<rootDir>/integration'],
       // Jest would take backups for its own snapshots, and delete them with --updateSnapshot.
-      testPathIgnorePatterns: ['/node_modules/', '<rootDir>/integration/e2e/', '/released/.*/store/'],
+      testPathIgnorePatterns: ['/node_modules/', '<rootDir>/integration/e2e/', '/released/.*/(store|copy)/'],
       globalSetup: '<rootDir>/integration/setup.mts',
       globalTeardown: '<rootDir>/integration/teardown.mts',
       setupFilesAfterEnv: ['<rootDir>/integration/setup-file.ts'],

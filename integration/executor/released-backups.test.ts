@@ -42,6 +42,22 @@ async function greetingOf(openbao: OpenBaoServer, password: string): Promise<unk
   return (JSON.parse(secret.body.toString()) as { data: { value: string } }).data.value;
 }
 
+async function copyStore(commit: string, name = 'store'): Promise<Folder> {
+  const folder = await Folder.start();
+  await cp(join(import.meta.dirname, '../released', commit, name), folder.address, { recursive: true });
+  return folder;
+}
+
+/** Runs today's executor where a released one kept its backups. */
+function runIn(
+  folder: Folder,
+  args: readonly string[],
+  env: Readonly<Record<string, string>> = {},
+): Promise<Run> {
+  const target = targetEnv(folder.target(folder.address, { pathPrefix: 'clusters/one' }));
+  return runExecutor({ args, env: { ...target, BACKUP_NAMESPACE: 'vault', BACKUP_CLUSTER: 'bao', ...env } });
+}
+
 describe.each(STORES)('release $commit', ({ commit, openbao, password, kinds, pruned }) => {
   const released = join(import.meta.dirname, '../released', commit);
 
@@ -51,26 +67,9 @@ describe.each(STORES)('release $commit', ({ commit, openbao, password, kinds, pr
     .sort()
     .map((name) => `${FOLDER}/${name}`);
 
-  async function copyStore(): Promise<Folder> {
-    const folder = await Folder.start();
-    await cp(join(released, 'store'), folder.address, { recursive: true });
-    return folder;
-  }
+  const store = shared(() => copyStore(commit));
 
-  const store = shared(copyStore);
-
-  /** Runs today's executor where the released one kept its backups. */
-  function run(
-    args: readonly string[],
-    env: Readonly<Record<string, string>> = {},
-    folder = store(),
-  ): Promise<Run> {
-    const target = targetEnv(folder.target(folder.address, { pathPrefix: 'clusters/one' }));
-    return runExecutor({
-      args,
-      env: { ...target, BACKUP_NAMESPACE: 'vault', BACKUP_CLUSTER: 'bao', ...env },
-    });
-  }
+  const run = (args: readonly string[], env = {}): Promise<Run> => runIn(store(), args, env);
 
   test('its backups are listed', async () => {
     const { stdout } = await run(['list', '--output=json']);
@@ -104,10 +103,38 @@ describe.each(STORES)('release $commit', ({ commit, openbao, password, kinds, pr
     'with %s retention deletes the same backups as the release did',
     async (limit, given) => {
       // The restores above leave a record, for which retention keeps a backup.
-      await using untouched = await copyStore();
-      const { report } = await run(['prune', '--dry-run', limit], {}, untouched);
+      await using untouched = await copyStore(commit);
+      const { report } = await runIn(untouched, ['prune', '--dry-run', limit]);
       const deleted = (report?.delete as { key: string }[]).map(({ key }) => keys.indexOf(key) + 1);
       expect(deleted).toEqual(given);
     },
   );
 });
+
+describe.each(['store', 'copy'])(
+  'the %s of release f4e0ad1, after two restores and a lost engine',
+  (name) => {
+    const store = shared(() => copyStore('f4e0ad1', name));
+    const [withEngine, live, discarded] = ['56.342Z', '58.206Z', '58.900Z'].map(
+      (time) => `${FOLDER}/20261227T0928${time}-scheduled-453573d4.snap`,
+    );
+
+    test('each backup is verified', async () => {
+      const { exitCode, stdout } = await runIn(store(), ['verify', '--all', '--output=json']);
+      expect([exitCode, new Set(stdout.match(/\d+T[\d.]+Z-[\w-]+\.snap/g)).size]).toEqual([0, 8]);
+    });
+
+    test('the newest backup is known to have discarded data', async () => {
+      const { report } = await runIn(store(), ['verify', 'latest']);
+      expect(report?.verified).toMatchObject({ key: discarded, discarded: { restored: live } });
+    });
+
+    test('retention keeps the restored backup, and the last one with the engine', async () => {
+      const { report } = await runIn(store(), ['prune', '--dry-run', '--max-count=1']);
+      expect(report?.held).toMatchObject({ reason: 'EntriesLost', lastGood: withEngine });
+      expect((report?.keep as { key: string }[]).map(({ key }) => key)).toEqual(
+        expect.arrayContaining([withEngine, live, discarded]),
+      );
+    });
+  },
+);

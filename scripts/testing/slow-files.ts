@@ -64,6 +64,7 @@ export const SLOW_FILES: SlowFiles = {
   'integration/openbao/restore.test.ts': 2,
   'integration/openbao/leader.test.ts': 3,
   'integration/simulation/openbao/fake.test.ts': 4,
+  'integration/simulation/openbao/raft-logs.test.ts': 3,
   'integration/servers/servers.test.ts': 4,
   'integration/vault/vault.test.ts': 3,
   'integration/monitoring/alerts.test.ts': 2,

@@ -1,12 +1,12 @@
 import { parseEngineList } from '../snapshot/engine-list.ts';
 import { LOST, REGAINED } from './engine-loss.ts';
 import type { BackupManifest } from '../snapshot/manifest.ts';
+import { isOtherLog } from './raft-log.ts';
 import {
   comparableContents,
   isFromElsewhere,
   isLegacy,
   restoresDataOf,
-  serverOf,
   type KnownBackup,
   type Step,
 } from './restores.ts';
@@ -101,7 +101,10 @@ export function differenceOf(
     };
   }
   if (next.raft.index < good.raft.index) {
-    const message = `${next.key}: has Raft index ${next.raft.index}, but the older ${lastGood} has ${good.raft.index}${cloneHint(good, next)}`;
+    const servers = isOtherLog(good, next)
+      ? '. They are of other servers: check that neither is a clone'
+      : '';
+    const message = `${next.key}: has Raft index ${next.raft.index}, but the older ${lastGood} has ${good.raft.index}${servers}`;
     return { reason: 'LogWentBack', message, lastGood };
   }
   const contents = comparableContents(next, good);
@@ -109,13 +112,6 @@ export function differenceOf(
   if (left >= had * share) return undefined;
   const message = `${next.key}: has ${left} entries, but the older ${lastGood} has ${had}`;
   return { reason: 'EntriesLost', message, lastGood };
-}
-
-/** Without an origin, a clone of the cluster may write to the same location, and its log may be ahead. */
-function cloneHint(good: BackupManifest, next: BackupManifest): string {
-  const [older, newer] = [serverOf(good), serverOf(next)];
-  if (next.origin !== undefined || older === undefined || newer === undefined || older === newer) return '';
-  return `. The older one is from ${older}, the newer from ${newer}: check that neither is a clone`;
 }
 
 /** Issued certificates are left out if both backups count them: a tidy is no loss. */

@@ -70,9 +70,13 @@ test("a clone without an origin keeps the last backup of the cluster's own serve
   expect(run(Array.from({ length: 9 }, (_, at) => from(`host-${at}`, 'a:9'))).kept).toEqual([5, 6, 7, 8]);
 });
 
-test('a log that went back names the servers if they differ', () => {
-  const ahead = { ...(from('clone', 'a:9') as object), raft: { index: 99, term: 1 } };
-  expect(run([ahead, from('here', 'a:9')]).held?.message).toContain('from clone, the newer from here');
+test('a log that went back is said to be of other servers if the snapshots show that', () => {
+  const at = (index: number, member: string) => ({
+    ...(from(member, 'a:9') as object),
+    raft: { index, term: 1, members: [member], membersIndex: 0 },
+  });
+  expect(run([at(99, 'clone'), at(1, 'here')]).held?.message).toContain('check that neither is a clone');
+  expect(run([at(99, 'here'), at(1, 'here')]).held?.message).not.toContain('clone');
 });
 
 test('failed restores do not displace the backup that undoes a real one', () => {

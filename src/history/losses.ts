@@ -1,5 +1,6 @@
 import { findDisputedRewinds, findUnrecordedRestores } from './possible-losses.ts';
 import { findEngineLosses } from './engine-loss.ts';
+import { describeOtherServers, findOtherServers } from './breaks.ts';
 import { isAccepted } from './acceptance.ts';
 import { acceptanceIn, sinceAccepted, type StoredTimes } from './order.ts';
 import type { BackupManifest } from '../snapshot/manifest.ts';
@@ -45,7 +46,7 @@ export function findLosses(ordered: readonly BackupManifest[], options: LossOpti
   const open = sinceAccepted(history, accepted, options.modified);
   const lists = failedChecks.size === 0 ? [open] : [open.filter((each) => !failedChecks.has(each.key)), open];
   const views = lists.map(withoutOtherServers);
-  const total = views.map(findClusterLoss).find((found) => found !== undefined);
+  const total = views.map(findClusterLoss).find((found) => found !== undefined) ?? otherServersIn(open, key);
   const own = views.map((view) => view.filter(({ cluster }) => cluster.id === verified.cluster.id));
   const engines = own.flatMap(findEngineLosses);
   const possible = [...findDisputedRewinds(ordered, options), ...own.flatMap(findUnrecordedRestores)];
@@ -70,6 +71,13 @@ export function findLosses(ordered: readonly BackupManifest[], options: LossOpti
       ...misdatedAcceptance(history, open),
     ]),
   };
+}
+
+function otherServersIn(open: readonly BackupManifest[], newest: string): SuspectedDataLoss | undefined {
+  const { key } = findOtherServers(open) ?? {};
+  return key === undefined
+    ? undefined
+    : { reason: 'OtherCluster', message: describeOtherServers(newest, key), lastGood: key };
 }
 
 /** The accepted backup, if a wrong clock has put keys on the wrong side of it. Once it is deleted, only its key is left to go by. */

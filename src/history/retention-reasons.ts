@@ -27,6 +27,7 @@ const KEEP_REASONS = {
   ShowsLoss: 'it shows when data was lost or accepted',
   OtherServer:
     'it is the last one from a server that --address does not name, which may be a clone of this cluster',
+  NewServers: 'the newest backup has no server in common with the one before it, so this run deletes nothing',
   Restored: 'it was restored, and no backup has been made since',
   MayBeRestored: 'the record of a restore cannot be read, and no backup has been made since',
   ShowsRestore: 'it shows that older data was replaced on purpose',

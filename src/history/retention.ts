@@ -1,20 +1,15 @@
 import { byKey } from '../base/paths.ts';
-import { backupName, isAccepted } from './acceptance.ts';
-import { acceptanceIn, inOrder, type StoredTimes } from './order.ts';
+import { backupName } from './acceptance.ts';
+import { inOrder, type StoredTimes } from './order.ts';
 import { findLosses, type Hold, type Losses } from './losses.ts';
 import type { BackupManifest } from '../snapshot/manifest.ts';
-import {
-  disregardedRestore,
-  isFromElsewhere,
-  serverOf,
-  withAllAddresses,
-  type KnownBackup,
-} from './restores.ts';
+import { disregardedRestore, withAllAddresses, type KnownBackup } from './restores.ts';
 import { applyLimits, hasLimit, type Limits } from './retention-limits.ts';
 import { neededLinks, type Guard } from './retention-links.ts';
 import { explain, periodsOf, type Assessment, type KeepReason, type Rule } from './retention-reasons.ts';
 import { restoredSinceLastBackup, type StoredRecords } from './retention-restored.ts';
 import { applyRules, unmatchedPins } from './retention-rules.ts';
+import { isFirstOfNewServers, lastOfOtherServers } from './retention-servers.ts';
 import { splitByScope } from './retention-scope.ts';
 
 /** Which backups are deleted. */
@@ -119,12 +114,15 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
   const losses = lossesIn(ordered);
   const { held, isTotal, withData, evidence } = losses;
   const ofOtherServers = lastOfOtherServers(history, verified, stored);
+  const hasNewServers = isFirstOfNewServers(history, verified, stored);
+  const unwanted = unwantedOf(assessed);
   const guarded = addReasons(assessed, [
     ['Held', () => isTotal],
     ['Verified', (key) => key === verified.key],
     ['LostData', (key) => withData.has(key)],
     ['ShowsLoss', (key) => evidence.has(key)],
     ['OtherServer', (key) => ofOtherServers.has(key)],
+    ['NewServers', (key) => hasNewServers && unwanted.has(key)],
     ...restoredSinceLastBackup(ordered, doubtful, stored),
   ]);
   // These rules come last: they depend on what the others keep.
@@ -215,30 +213,6 @@ function orderOf(
 ): BackupManifest[] {
   const others = manifests.filter(({ key, origin }) => origin === verified.origin && key !== verified.key);
   return inOrder([...others.map((each) => withAllAddresses(each, addresses)), verified], modified);
-}
-
-/** Bounds what is kept where addresses change all the time. */
-const MAX_OTHER_SERVERS = 3;
-
-/**
- * Keys of the last backups from servers that are not known to be the cluster's, unless a later one is accepted. Without an origin,
- * only the address distinguishes a cluster from a clone that was given the same configuration.
- */
-function lastOfOtherServers(
-  history: readonly BackupManifest[],
-  verified: BackupManifest,
-  { addresses = [], accepted }: StoredBackups,
-): Set<string> {
-  const server = serverOf(verified);
-  if (verified.origin !== undefined || server === undefined) return new Set();
-  const own = [server, ...addresses];
-  const others = history.filter(
-    (each) =>
-      each.kind !== 'pre-restore' && each.cluster.id === verified.cluster.id && isFromElsewhere(each, own),
-  );
-  const acceptance = acceptanceIn(history, accepted);
-  const last = [...new Map(others.map((each) => [serverOf(each), each.key])).values()].sort();
-  return new Set(last.slice(-MAX_OTHER_SERVERS).filter((key) => !isAccepted(key, acceptance)));
 }
 
 /** Keys of the pre-restore backups that have no reason yet, and without which the next run would mistake a restore for a loss. */

@@ -561,3 +561,61 @@
       - { do: cacheLags, kind: Pod, seconds: 2 }
       - { do: followStatus, line: 1 }
       - { do: backUp }
+
+- id: retention/by-clone-with-origin
+  says: A clone with production's origin deletes production's backups.
+  history:
+    site: servers
+    seed: 143
+    setup:
+      {
+        members: 1,
+        retention: { maxAgeDays: 2 },
+        hasCopy: false,
+        isVersioned: true,
+        isPrepared: true,
+        isLarge: false,
+      }
+    steps:
+      - { do: backUp }
+      - { do: clone, ownOrigin: false, retention: { maxCount: 1 } }
+      - { do: cloneBacksUp }
+
+- id: retention/by-clone
+  says: Without origins, a clone's retention deletes production's backups.
+  history:
+    site: servers
+    seed: 508
+    setup:
+      {
+        members: 1,
+        retention: { maxAgeDays: 2 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: nights, count: 1 }
+      - { do: backUp }
+      - { do: clone, ownOrigin: false, retention: { maxCount: 1 } }
+      - { do: cloneBacksUp }
+
+- id: latest/clone-data
+  says: Latest takes the backup of a clone with production's origin, and only warns.
+  history:
+    site: servers
+    seed: 553
+    setup:
+      {
+        members: 3,
+        retention: { maxCount: 3 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: true,
+        isLarge: false,
+      }
+    steps:
+      - { do: backUp }
+      - { do: clone, ownOrigin: false, retention: {} }
+      - { do: cloneBacksUp }

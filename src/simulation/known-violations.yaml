@@ -1,47 +1,6 @@
 # The open faults of the product, each with a short history. See docs/simulation.md.
 # Play one: make simulate REPLAY=retention/month
 
-- id: retention/by-clone-with-origin
-  says: A clone with production's origin deletes production's backups.
-  needs: [cloneBacksUp]
-  history:
-    site: servers
-    seed: 143
-    setup:
-      {
-        members: 1,
-        retention: { maxAgeDays: 2 },
-        hasCopy: false,
-        isVersioned: true,
-        isPrepared: true,
-        isLarge: false,
-      }
-    steps:
-      - { do: backUp }
-      - { do: clone, ownOrigin: false, retention: { maxCount: 1 } }
-      - { do: cloneBacksUp }
-
-- id: retention/by-clone
-  says: Without origins, a clone's retention deletes production's backups.
-  needs: [cloneBacksUp]
-  history:
-    site: servers
-    seed: 508
-    setup:
-      {
-        members: 1,
-        retention: { maxAgeDays: 2 },
-        hasCopy: false,
-        isVersioned: false,
-        isPrepared: false,
-        isLarge: false,
-      }
-    steps:
-      - { do: nights, count: 1 }
-      - { do: backUp }
-      - { do: clone, ownOrigin: false, retention: { maxCount: 1 } }
-      - { do: cloneBacksUp }
-
 - id: one-cluster/two-leaders
   says: Kept disks and new ones form two clusters behind one Service.
   needs: [loseNamespace]
@@ -137,26 +96,6 @@
       - { do: changeOrigin, onWorkstation: old }
       - { do: write, engine: apps, count: 1 }
 
-- id: latest/clone-data
-  says: Latest takes the backup of a clone with production's origin, and only warns.
-  needs: [cloneBacksUp]
-  history:
-    site: servers
-    seed: 553
-    setup:
-      {
-        members: 3,
-        retention: { maxCount: 3 },
-        hasCopy: false,
-        isVersioned: false,
-        isPrepared: true,
-        isLarge: false,
-      }
-    steps:
-      - { do: backUp }
-      - { do: clone, ownOrigin: false, retention: {} }
-      - { do: cloneBacksUp }
-
 - id: latest/clone-data-of-other-origin
   says: Without an origin, latest takes the backup of a clone that has one.
   needs: [cloneBacksUp]
@@ -176,6 +115,45 @@
       - { do: backUp }
       - { do: clone, ownOrigin: true, retention: { maxCount: 3 } }
       - { do: cloneBacksUp }
+
+- id: latest/older-data
+  says: After servers are built again, a backup from a clock that is behind makes latest take their empty data.
+  needs: [rebuildServers, backUpWithWrongClock]
+  history:
+    site: servers
+    seed: 537953788
+    setup:
+      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: write, engine: secret, count: 1 }
+      - { do: timersTogether, latencies: [1, 2] }
+      - { do: rebuildServers, sameAddresses: true }
+      - { do: backUp }
+      - { do: backUpWithWrongClock, hours: -3 }
+
+- id: last-copy/of-lost-engine
+  says: An engine that is lost and enabled again between two backups of 0.1.0 is not noticed.
+  needs: [pinExecutor, disableEngine]
+  history:
+    site: servers
+    seed: 1
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 3 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: pinExecutor, release: 0 }
+      - { do: write, engine: apps, count: 3 }
+      - { do: backUp }
+      - { do: disableEngine, engine: apps }
+      - { do: write, engine: apps, count: 3 }
+      - { do: backUp }
+      - { do: backUp }
 
 - id: latest/unlisted-backup
   says: Latest takes an old backup when a listing ends early.

@@ -59,6 +59,7 @@ describe('a valid snapshot', () => {
         { name: 'SHA256SUMS.sealed', bytes: 191, sha256: expect.stringMatching(/^8bc2b98d/) },
       ],
       raft: { index: 39, term: 3 },
+      membersIndex: 1,
       members: [{ id: 'n1', address: '127.0.0.1:18231', voter: true }],
       sealKeyId: 'k1',
     });

@@ -18,6 +18,7 @@ const metaSchema = z.object({
   Index: z.int().min(1),
   Term: z.int().min(1),
   Size: z.int().min(0),
+  ConfigurationIndex: z.int().min(0).optional().catch(undefined),
   Configuration: z.object({
     Servers: z.array(z.object({ Suffrage: z.int(), ID: z.string(), Address: z.string() })).nullable(),
   }),
@@ -60,6 +61,8 @@ export interface VerifiedContents extends StateSummary {
   /** The last entry of the Raft log in the snapshot. */
   readonly raft: { readonly index: number; readonly term: number };
   readonly members: readonly RaftMember[];
+  /** The entry of the log that last changed them. */
+  readonly membersIndex?: number | undefined;
   /** The seal key that signed the checksums, if the seal names it. A restore needs `rootKeyId` too. */
   readonly sealKeyId?: string;
 }
@@ -169,7 +172,10 @@ function requireSums(list: string, files: readonly ArchiveFile[]): void {
     );
 }
 
-function readMeta(text: string, stateBytes: number): Pick<VerifiedContents, 'raft' | 'members'> {
+function readMeta(
+  text: string,
+  stateBytes: number,
+): Pick<VerifiedContents, 'raft' | 'members' | 'membersIndex'> {
   const { data: meta } = metaSchema.safeParse(parseJson(text));
   if (!meta) throw invalidSnapshot('has a meta.json that does not describe a Raft snapshot');
   if (meta.Size !== stateBytes) {
@@ -177,6 +183,7 @@ function readMeta(text: string, stateBytes: number): Pick<VerifiedContents, 'raf
   }
   return {
     raft: { index: meta.Index, term: meta.Term },
+    membersIndex: meta.ConfigurationIndex,
     members: (meta.Configuration.Servers ?? []).map(({ ID, Address, Suffrage }) => ({
       id: ID,
       address: Address,

@@ -22,8 +22,15 @@ export const manifestSchema = z.object({
   sha256,
   /** The files in the archive, in their order. */
   entries: z.array(z.object({ name: z.string(), bytes: count, sha256 })),
-  /** The last entry of the Raft log that the snapshot contains. */
-  raft: z.object({ index: count, term: count }),
+  raft: z.object({
+    /** The last entry of the Raft log that the snapshot contains. */
+    index: count,
+    term: count,
+    /** The servers of that log, each as `ID@address`; absent in backups of earlier releases. */
+    members: z.array(z.string()).readonly().optional().catch(undefined),
+    /** The entry that last changed them. */
+    membersIndex: count.optional().catch(undefined),
+  }),
   /** What OpenBao had stored: absent in backups of earlier releases. */
   contents: z
     .object({
@@ -111,12 +118,23 @@ export function describeArchive(
   archive: VerifiedArchive,
   sealType: string,
 ): Pick<BackupManifest, 'bytes' | 'sha256' | 'entries' | 'raft' | 'contents' | 'seal'> {
-  const { bytes, sha256, entries, raft, contents, engines = [], sealKeyId, rootKeyId } = archive;
+  const {
+    bytes,
+    sha256,
+    entries,
+    raft,
+    members,
+    membersIndex,
+    contents,
+    engines = [],
+    sealKeyId,
+    rootKeyId,
+  } = archive;
   return {
     bytes,
     sha256,
     entries: [...entries],
-    raft,
+    raft: { ...raft, members: members.map(({ id, address }) => `${id}@${address}`), membersIndex },
     contents: contents && {
       entries: contents.entries,
       // Earlier releases find no engines in sealable namespaces, and fail a rehearsal that finds fewer than this.

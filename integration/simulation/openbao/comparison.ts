@@ -95,6 +95,11 @@ export class Comparison {
     }
   }
 
+  /** The snapshots that were taken so far, of the real servers and of the fake. */
+  get snapshots(): Readonly<Record<'real' | 'fake', Client['snapshots']>> {
+    return { real: this.#client.snapshots, fake: this.fake.client.snapshots };
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#real[Symbol.asyncDispose]();
   }

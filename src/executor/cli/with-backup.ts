@@ -5,7 +5,7 @@ import { latestBackup } from '../../history/latest.ts';
 import { isDamage } from '../repository/object-faults.ts';
 import { rolledBackNote } from '../repository/rollback.ts';
 import type { Repository } from '../repository/repository.ts';
-import { olderHint, type SelectedBackup } from '../repository/select.ts';
+import { olderHint, type BackupSelector, type SelectedBackup } from '../repository/select.ts';
 import type { SnapshotReader } from '../repository/snapshot-reader.ts';
 import { openSource, selectFrom, type BackupSource } from './backup-source.ts';
 import type { CommandInput, CommandResult } from './command.ts';
@@ -17,6 +17,7 @@ import type { CommandInput, CommandResult } from './command.ts';
 export async function withBackup(
   input: CommandInput,
   use: (backup: SelectedBackup, reader: SnapshotReader, source: BackupSource) => Promise<CommandResult>,
+  { refusal }: Pick<BackupSelector, 'refusal'> = {},
 ): Promise<CommandResult> {
   await using source = await openSource(input);
   const { selector, repository } = source;
@@ -27,7 +28,7 @@ export async function withBackup(
   };
   let key = selector.wanted;
   try {
-    const backup = await selectFrom({ ...source, selector: { ...selector, warn } }, input.signal);
+    const backup = await selectFrom({ ...source, selector: { ...selector, warn, refusal } }, input.signal);
     ({ key } = backup);
     const result = await use(backup, source.reader, source);
     return notes.length === 0 ? result : { ...result, data: { ...result.data, notes } };

@@ -2,6 +2,7 @@ import type { RestoreStep } from '../../api/restore.ts';
 import { formatBytes, formatDuration } from '../../base/units.ts';
 import type { VerifiedArchive } from '../../snapshot/archive.ts';
 import type { BackupFacts } from '../../snapshot/facts.ts';
+import { isOfOperator } from '../../history/retention-servers.ts';
 import { isFromElsewhere } from '../../history/restores.ts';
 import type { SelectedBackup } from '../repository/select.ts';
 
@@ -51,13 +52,13 @@ export function describePlan(
   ].join('\n');
 }
 
-/** Warns if a backup with the target's cluster ID may be of a clone. Without an origin, only the address shows that. */
+/** Warns if a backup with the target's cluster ID may be of a clone. Only the address shows that here. */
 export function cloneWarning(
   { target, backup }: RestorePlan,
   addresses: readonly string[],
 ): string | undefined {
   const { key, manifest } = backup;
-  if (manifest === undefined || manifest.origin !== undefined || manifest.cluster.id !== target.clusterId)
+  if (manifest === undefined || isOfOperator(manifest) || manifest.cluster.id !== target.clusterId)
     return undefined;
   if (!isFromElsewhere(manifest, addresses)) return undefined;
   return `${key} was read from ${manifest.source?.address ?? ''}, which --address does not name. If that is a clone of this cluster, more is lost than its age suggests`;

@@ -3,6 +3,7 @@ import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
 import type { ListedBackup } from '../../history/backup.ts';
 import type { Catalogue, Unusable } from './catalogue.ts';
+import { describeDoubt, doubtsOn, type Doubt } from '../../history/verdict.ts';
 import { keyOf } from './find-by-id.ts';
 import { findMisdated, latestBackup, misdatedMessage } from '../../history/latest.ts';
 import { overwrittenMessage } from './lost-backups.ts';
@@ -54,6 +55,8 @@ export interface BackupSelector extends LatestQuery {
   readonly ignorePredecessor?: boolean;
   /** Receives warnings that do not prevent the selection. */
   readonly warn?: (warning: string) => void;
+  /** The error for a doubt about `latest`, for a command that replaces data. Without it, a doubt is a warning. */
+  readonly refusal?: ((key: string, doubt: Doubt) => Failure) | undefined;
 }
 
 /** One step back in the history of a cluster. */
@@ -181,7 +184,15 @@ function selectLatest(repository: Repository, history: BackupHistory, selector: 
   requireDecided(history, found.manifest, selector);
   requireOrder(history, found.manifest, selector);
   warnOfOthers(history, found, selector);
+  reportDoubts(history, found.manifest, selector);
   return found;
+}
+
+function reportDoubts({ backups }: BackupHistory, latest: ListedBackup, selector: BackupSelector): void {
+  for (const doubt of doubtsOn(latest, backups, selector.accepted)) {
+    if (selector.refusal !== undefined) throw selector.refusal(latest.key, doubt);
+    selector.warn?.(describeDoubt(latest.key, doubt));
+  }
 }
 
 function warnOfData(

@@ -36,15 +36,19 @@ function checkDeletion(scene: Scene, { bucket, change, by }: Observed<'object'>,
 }
 
 function ruleThatKeeps(scene: Scene, deleted: Backup, bucket: string): string | undefined {
-  const { retention: own, pinned = [], release } = scene.site.settings;
+  const { retention: own, pinned = [] } = scene.site.settings;
   const left = scene.model.backups(bucket);
   if (isLastOfLiveData(scene, deleted, left)) return 'live-data';
   if (bucket === COPY_BUCKET) return brokenRule(scene, COPY_RETENTION, deleted, left);
-  // 0.1.0 knows only these limits, and on servers no operator stands in for it.
   const { maxCount = 0, maxAgeDays = 0 } = own;
-  if (release !== undefined && scene.site instanceof ServerSite)
+  if (knowsOnlyLimits(scene))
     return brokenRule(scene, { ...(maxCount + maxAgeDays > 0 && { maxCount, maxAgeDays }) }, deleted, left);
   return pinned.includes(deleted.key) ? 'pin' : brokenRule(scene, own, deleted, left);
+}
+
+/** 0.1.0 knows only count and age, and on servers no operator stands in for it. */
+function knowsOnlyLimits({ site }: Scene): boolean {
+  return site instanceof ServerSite && ['862b518', 'c0d98c8'].includes(site.settings.release ?? '');
 }
 
 /** Whichever rule a clone breaks, the cause is the same. */

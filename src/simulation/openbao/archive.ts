@@ -21,7 +21,7 @@ const BLOCK = 512;
  * @param nonce of the seal, so that no two snapshots have the same bytes
  */
 export function writeArchive(
-  { entries, index, term, peers }: Replica,
+  { entries, index, term, peers, peersIndex = 1 }: Replica,
   signedBy: SealKey,
   nonce: Buffer,
 ): Buffer {
@@ -38,6 +38,7 @@ export function writeArchive(
     Index: index,
     Term: term,
     Configuration: { Servers: servers },
+    ConfigurationIndex: peersIndex,
     Size: content.length,
   };
   const files = [

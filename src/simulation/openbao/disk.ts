@@ -21,6 +21,8 @@ export interface Replica {
   readonly index: number;
   readonly term: number;
   readonly peers: readonly Peer[];
+  /** The entry that last changed them; absent if it is the first. */
+  readonly peersIndex?: number;
   /** Names the initialization that began this log. Unlike the cluster ID, a restore keeps it. */
   readonly log?: string;
   /** Counts the snapshots that were restored in this log. */

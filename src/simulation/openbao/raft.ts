@@ -56,7 +56,8 @@ export class Raft {
   commit(leader: Server, changes: Partial<Replica>): void {
     const before = leader.disk.replica;
     if (before === undefined) return;
-    const replica = { ...before, index: before.index + 1, ...changes };
+    const index = before.index + 1;
+    const replica = { ...before, index, ...(changes.peers && { peersIndex: index }), ...changes };
     for (const server of this.servers) if (server.leader === leader) server.receive(replica);
     if (changes.peers !== undefined) this.changed();
   }

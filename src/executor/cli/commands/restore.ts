@@ -24,6 +24,7 @@ import {
 } from '../command.ts';
 import { flagWords } from '../flag-words.ts';
 import { restoreAndRecord } from '../../operations/track-restore.ts';
+import { refuseLatest } from '../refuse-latest.ts';
 import { obtainConsent } from '../restore-consent.ts';
 import { cloneWarning, describePlan, type RestorePlan } from '../../operations/restore-plan.ts';
 import { planRestore, requirePermission, type RestoreInput } from '../../operations/restore.ts';
@@ -80,7 +81,7 @@ export const restoreCommand: Command = {
     credentials();
     const timeout = parseDuration(typeof options.wait === 'string' ? options.wait : DEFAULT_WAIT, '--wait');
     const force = options.force === true;
-    return await withBackup(input, async (backup, repository, source) => {
+    const use: Parameters<typeof withBackup>[1] = async (backup, repository, source) => {
       await using resources = new AsyncDisposableStack();
       const destination = await destinationOf(input, source, backup.key, resources);
       const facts = await factsOf(source, backup, signal);
@@ -115,7 +116,8 @@ export const restoreCommand: Command = {
         undo,
       };
       return resultOf(plan, await restoreAndRecord(restore, plan, tracking), preRestoreBackup, undo);
-    });
+    };
+    return await withBackup(input, use, { refusal: (key, doubt) => refuseLatest(input, key, doubt) });
   },
 };
 

@@ -75,7 +75,7 @@ export const BACKUP_STEPS = [
   }),
   step('pinExecutor', {
     weight: 1,
-    parameters: { release: oneOf(0, 1, 2) },
+    parameters: { release: oneOf(0, 1, 2, 2, 3) },
     run({ site, world }, { release: index }) {
       const release = world.releases[index];
       if (release === site.settings.release) return undefined;
