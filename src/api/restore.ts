@@ -81,7 +81,12 @@ export const restoreStatusSchema = z.object({
     ),
   phaseTime: time.optional().describe('When the current phase began.'),
   message: z.string().optional().describe('Current step, or the result and what to do next.'),
-  warning: z.string().optional().describe('Why the selected backup may not be the one that you meant.'),
+  warning: z
+    .string()
+    .optional()
+    .describe(
+      'Why the selected backup may not be the one that you meant. Only earlier operators set it: such a restore now fails.',
+    ),
   waitingForUser: z
     .boolean()
     .optional()

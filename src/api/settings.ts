@@ -4,7 +4,7 @@ import { RUN_SETTINGS } from './run-settings.ts';
 import { OPENBAO_SETTINGS } from './server-settings.ts';
 import type { Setting } from './setting.ts';
 import { TARGET_SETTINGS } from './target-settings.ts';
-import { plainName, text } from './setting-parsers.ts';
+import { plainName, text, trueOrFalse } from './setting-parsers.ts';
 
 export type { Setting };
 
@@ -72,6 +72,13 @@ export const SETTINGS = {
     description: 'scheduled, manual, pre-upgrade or pre-restore',
     default: 'manual, or scheduled for a Job of the CronJob',
     parse: text,
+  },
+  test: {
+    flag: 'test',
+    env: 'BACKUP_RESTORE_TEST',
+    group: 'Location',
+    description: "the servers are not the cluster's own, so the store gets no record of this restore",
+    parse: trueOrFalse,
   },
   jobName: {
     flag: 'job-name',

@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 import * as z from 'zod';
 import { trimSlashes } from '../base/paths.ts';
 import { withoutPassword, withPlainScheme } from '../base/urls.ts';
-import { SKEW, type StoredTimes } from './order.ts';
+import { SKEW } from './order.ts';
 import type { BackupManifest } from '../snapshot/manifest.ts';
 
 /** What `restore` writes next to the last backup of the data that it has replaced. */
@@ -74,17 +74,6 @@ export function restoresSince(history: readonly ReceivedBackup[], position: numb
     )
     .sort((a, b) => a.time - b.time)
     .flatMap(({ record }) => record ?? []);
-}
-
-/**
- * Keys of the backups that were marked as restored after the store received another one. Unlike {@link restoresSince}, this depends on no
- * other backup, no server's name and no machine's clock.
- */
-export function markedSince(
-  restored: StoredTimes,
-  { finished, stored = finished }: ReceivedBackup,
-): string[] {
-  return [...restored].filter(([, time]) => time > stored).map(([key]) => key);
 }
 
 /** Whether both the store's clock and the Raft log put a pre-restore backup after an ordinary one. The restoring machine's clock may be behind. */

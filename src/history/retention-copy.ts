@@ -1,3 +1,4 @@
+import type { Restore } from './history.ts';
 import type { StoredTimes } from './order.ts';
 import type { KnownBackup } from './restores.ts';
 import { planRetention, type RetentionPolicy } from './retention.ts';
@@ -6,6 +7,7 @@ import { planRetention, type RetentionPolicy } from './retention.ts';
 export interface SourceAndCopy {
   readonly source: readonly KnownBackup[];
   readonly copy: readonly KnownBackup[];
+  readonly restores?: readonly Restore[];
   /** The latest backup of the cluster, from either list. Without it, all are wanted. */
   readonly latest: KnownBackup | undefined;
   /** When each backup was first stored. A copy's manifest records that, so its own retention will decide the same. */
@@ -16,11 +18,11 @@ export interface SourceAndCopy {
 
 /** The backups of the source that the copy lacks, and that its retention would keep if it had them all. */
 export function wantedInCopy(lists: SourceAndCopy, policy: RetentionPolicy, now: Date): KnownBackup[] {
-  const { source, copy, latest: verified, modified, accepted, addresses } = lists;
+  const { source, copy, restores = [], latest: verified, modified, accepted, addresses } = lists;
   const present = new Set(copy.map(({ key }) => key));
   // The source comes last: it may have the record of a restore that the copy still lacks.
   const manifests = [...new Map([...copy, ...source].map((each) => [each.key, each])).values()];
-  const stored = { verified, manifests, modified, accepted, addresses, withoutObject: [] };
+  const stored = { verified, manifests, restores, modified, accepted, addresses, withoutObject: [] };
   const kept = new Set(planRetention(stored, policy, now).keep.map(({ key }) => key));
   return source.filter(({ key }) => kept.has(key) && !present.has(key));
 }

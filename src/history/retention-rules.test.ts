@@ -165,8 +165,10 @@ test('a restored backup stays until the next backup', () => {
     ['2026-07-02', { raft: { index: 91, term: 1 } }],
   );
   const backups = [...MONTHS, saved as KnownBackup];
-  expect(kept(backups, { maxCount: 1 }, { verified: MONTHS.at(-1) })).toContain(0);
-  expect(kept([...backups, next as KnownBackup], { maxCount: 1 })).not.toContain(0);
+  const time = new Date('2026-07-01T12:00Z');
+  const restores = [{ record: '', restored: keyAt(0), time, received: time }];
+  expect(kept(backups, { maxCount: 1 }, { verified: MONTHS.at(-1), restores })).toContain(0);
+  expect(kept([...backups, next as KnownBackup], { maxCount: 1 }, { restores })).not.toContain(0);
 });
 
 describe('pinned', () => {

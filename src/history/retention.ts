@@ -1,5 +1,6 @@
 import { byKey } from '../base/paths.ts';
 import { backupName } from './acceptance.ts';
+import { openRestores, restoredKey, type Restore } from './history.ts';
 import { inOrder, type StoredTimes } from './order.ts';
 import { findLosses, type Hold, type Losses } from './losses.ts';
 import type { BackupManifest } from '../snapshot/manifest.ts';
@@ -7,7 +8,6 @@ import { disregardedRestore, withAllAddresses, type KnownBackup } from './restor
 import { applyLimits, hasLimit, type Limits } from './retention-limits.ts';
 import { neededLinks, type Guard } from './retention-links.ts';
 import { explain, periodsOf, type Assessment, type KeepReason, type Rule } from './retention-reasons.ts';
-import { restoredSinceLastBackup, type StoredRecords } from './retention-restored.ts';
 import { applyRules, unmatchedPins } from './retention-rules.ts';
 import { isFirstOfNewServers, lastOfOtherServers } from './retention-servers.ts';
 import { splitByScope } from './retention-scope.ts';
@@ -19,7 +19,7 @@ export interface RetentionPolicy extends Limits {
 }
 
 /** The backups of a cluster that exist. */
-export interface StoredBackups extends StoredRecords {
+export interface StoredBackups {
   /** The backup that this run has verified. Only older ones of its cluster and origin are deleted. */
   readonly verified: BackupManifest | undefined;
   readonly manifests: readonly KnownBackup[];
@@ -29,6 +29,9 @@ export interface StoredBackups extends StoredRecords {
   readonly damaged?: ReadonlySet<string>;
   /** Backups whose manifest is in an archive tier. `isMarked` if an earlier run found data in them that newer ones lack. */
   readonly archived?: readonly { readonly key: string; readonly isMarked: boolean }[];
+  readonly restores?: readonly Restore[];
+  /** When the store received each snapshot. For a copy, when the first store did. */
+  readonly modified?: StoredTimes | undefined;
   /** Manifests without their snapshot, and when they were stored. */
   readonly withoutObject: readonly { readonly key: string; readonly modified: Date }[];
   /** Key of a backup that a person has accepted. Losses up to it do not count. */
@@ -123,7 +126,7 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
     ['ShowsLoss', (key) => evidence.has(key)],
     ['OtherServer', (key) => ofOtherServers.has(key)],
     ['NewServers', (key) => hasNewServers && unwanted.has(key)],
-    ...restoredSinceLastBackup(ordered, doubtful, stored),
+    ...rulesOfRestores(ordered, doubtful, stored),
   ]);
   // These rules come last: they depend on what the others keep.
   const restores = neededRestores(guarded, ordered, lossesIn);
@@ -132,6 +135,25 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
   const plan = { ...pins, ...planOf(linked) };
   if (held === undefined) return plan;
   return { held: withCause(held, history, plan), holdsAll: isTotal, withLostData: [...withData], ...plan };
+}
+
+/** Keeps the backups that were restored after the last good ordinary one: until the next, no other may have the live data. */
+function rulesOfRestores(
+  ordered: readonly BackupManifest[],
+  doubtful: ReadonlyMap<string, unknown>,
+  { restores = [], manifests, archived = [], modified }: StoredBackups,
+): Rule[] {
+  const good = ordered.findLast(({ key, kind }) => kind !== 'pre-restore' && !doubtful.has(key));
+  const open = openRestores({ restores }, good && { ...good, stored: modified?.get(good.key) });
+  const keys = new Set(open.map((restore) => restoredKey([...manifests, ...archived], restore)));
+  return [
+    ['Restored', (key) => keys.has(key)],
+    ['MayBeRestored', () => keys.has(undefined)],
+    [
+      'ShowsRestore',
+      (key) => key !== good?.key && !keys.has(key) && open.some(({ beside }) => beside === key),
+    ],
+  ];
 }
 
 /** The backups that must neither hide a loss nor be needed to see one. */

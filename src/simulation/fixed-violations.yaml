@@ -619,3 +619,83 @@
       - { do: backUp }
       - { do: clone, ownOrigin: false, retention: {} }
       - { do: cloneBacksUp }
+
+- id: latest/discarded-data
+  says: After a restore is undone, latest takes the discarded data, without a warning.
+  history:
+    site: servers
+    seed: 28
+    setup:
+      {
+        members: 3,
+        retention: { maxCount: 1 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: true,
+        isLarge: false,
+      }
+    steps:
+      - { do: write, engine: secret, count: 1 }
+      - { do: backUp }
+      - { do: disableEngine, engine: secret }
+      - { do: restore, row: 2, onTerminal: true, fromCopy: false, diesAfter: 0 }
+      - { do: restore, row: 4, onTerminal: false, fromCopy: false, diesAfter: 0 }
+
+- id: latest/discarded-data-with-warning
+  says: After a rollback, latest takes the discarded data, and only warns.
+  history:
+    site: servers
+    seed: 205
+    setup:
+      {
+        members: 3,
+        retention: { monthly: 12 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: true,
+        isLarge: false,
+      }
+    steps:
+      - { do: timersTogether, latencies: [18, 34] }
+      - { do: write, engine: apps, count: 1 }
+      - { do: backUp }
+      - { do: restore, row: 1, onTerminal: false, fromCopy: false, diesAfter: 4 }
+
+- id: same-verdict/restore-without-doubt
+  says: Restore takes without a warning what verify reports as discarded.
+  history:
+    site: servers
+    seed: 41
+    setup:
+      {
+        members: 3,
+        retention: { maxAgeDays: 2 },
+        hasCopy: true,
+        isVersioned: true,
+        isPrepared: true,
+        isLarge: false,
+      }
+    steps:
+      - { do: backUp }
+      - { do: backUp }
+      - { do: backUp }
+      - { do: restore, row: 2, onTerminal: false, fromCopy: false, diesAfter: 6 }
+
+- id: latest/older-data
+  says: After a killed restore, latest takes older data, without a warning.
+  history:
+    site: servers
+    seed: 723
+    setup:
+      {
+        members: 1,
+        retention: { maxAgeDays: 2 },
+        hasCopy: false,
+        isVersioned: true,
+        isPrepared: true,
+        isLarge: false,
+      }
+    steps:
+      - { do: backUp }
+      - { do: write, engine: secret, count: 1 }
+      - { do: restore, row: 2, onTerminal: true, fromCopy: false, diesAfter: 6 }

@@ -135,16 +135,38 @@ export function pruneRecordNumber(key: string, prefix: string): number | undefin
   return digits !== undefined && key === pruneRecordKey(prefix, Number(digits)) ? Number(digits) : undefined;
 }
 
+/** The key of the record that a restore begins with. `random` has eight hex digits. */
+export function startedKey(prefix: string, time: Date, random: string): string {
+  return `${prefix}restore-${stampOf(time)}-${random}.started`;
+}
+
+/** The key of the record that ends the restore with this first one. */
+export function endedKey(started: string): string {
+  return started.replace(/\.started$/, '.ended');
+}
+
+/** The time in the key of a record of a restore; undefined for any other key. */
+export function restoreTime(key: string): Date | undefined {
+  const [, stamp] = /(?:^|\/)restore-(\d{8}T\d{6}\.\d{3}Z)-[0-9a-f]{8}\.(?:started|ended)$/.exec(key) ?? [];
+  const time = Date.parse(stamp?.replace(/^(.{4})(..)(..)T(..)(..)/, '$1-$2-$3T$4:$5:') ?? '');
+  return Number.isNaN(time) ? undefined : new Date(time);
+}
+
+/** Whether a key is that of a record of a restore, directly below a cluster's prefix. */
+export function isRecordKey(key: string, prefix: string): boolean {
+  return key.startsWith(prefix) && !key.includes('/', prefix.length) && restoreTime(key) !== undefined;
+}
+
 /** Whether a key is that of an object of `check`. */
 export function isProbeKey(key: string, prefix: string): boolean {
   const check = checkPrefix(prefix);
   return key.startsWith(check) && /^[0-9a-f]{8}(-upload)?$/.test(key.slice(check.length));
 }
 
-/** Whether a key is that of a snapshot, a manifest, an index, or an object of `check` or `prune`, directly below a cluster's prefix. */
+/** Whether a key is that of a snapshot, a manifest, an index, or an object of `check`, `prune` or `restore`, directly below a cluster's prefix. */
 export function isOwnKey(key: string, prefix: string): boolean {
   if ((indexNumber(key, prefix) ?? pruneRecordNumber(key, prefix)) !== undefined) return true;
-  if (isProbeKey(key, prefix)) return true;
+  if (isProbeKey(key, prefix) || isRecordKey(key, prefix)) return true;
   const parts = parseObjectKey(key.replace(/\.json$/, ''));
   return parts !== undefined && clusterPrefix(parts) === prefix;
 }

@@ -17,22 +17,24 @@ const earlier = (status: object = {}, cluster = 'bao'): object => ({
   status: { phase: 'Completed', key: `second/${OLDER}`, startTime: '2026-12-17T09:00:00Z', ...status },
 });
 
-test('latest is restored with a warning if the store has the record of a later restore', () => {
+test('latest is refused if the store has the record of a later restore', () => {
   expect(afterCheck({ discarded: { restored: OLDER } })).toMatchObject({
-    phase: 'Preparing',
-    key: LATEST,
-    warning: `the latest backup, ${LATEST}, may have data that was discarded: ${OLDER} was restored after it`,
+    phase: 'Failed',
+    failureCode: 'config',
+    message: expect.stringContaining(
+      `${LATEST}, may have data that was discarded: ${OLDER} was restored after it`,
+    ),
   });
-  expect(afterCheck({ discarded: {} }).warning).toContain('another backup was restored');
+  expect(afterCheck({ discarded: {} }).message).toContain('another backup was restored');
 });
 
 test('also after a restore from a copy, of which the store has no record', () => {
-  expect(afterCheck({}, {}, earlier()).warning).toContain(
+  expect(afterCheck({}, {}, earlier()).message).toContain(
     `second/${OLDER} of copy offsite was restored after it`,
   );
 });
 
-test('the result repeats the warning', () => {
+test('the result repeats the warning of an earlier operator', () => {
   const { restore } = aContext({ status: { phase: 'Settling', key: LATEST, warning: 'it is old' } });
   const seen = { restore, elapsed: 0, job: { job: {}, outcome: {} }, hasAccess: true, isVerified: true };
   expect(decide(seen as unknown as Observed).progress).toMatchObject({
@@ -53,10 +55,9 @@ test.each<[string, object, object[]]>([
     {},
     [earlier({ key: `second/${LATEST}`, startTime: '2026-12-17T10:00:00Z' }), earlier()],
   ],
-])('there is no warning if %s', (_why, source, restores) => {
+])('latest is taken if %s', (_why, source, restores) => {
   expect(afterCheck({}, source, ...restores)).toMatchObject({
     phase: 'Preparing',
     key: LATEST,
-    warning: undefined,
   });
 });

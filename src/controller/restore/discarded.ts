@@ -4,7 +4,7 @@ import type { Stored } from '../../kube/object.ts';
 import { restoreAfter } from '../../model/restores.ts';
 import type { Observed } from './observed.ts';
 
-/** Why the latest backup may not be the one that is meant: after a restore of another one, it has the discarded data. */
+/** Why the latest backup is not restored: after a restore of another one, it has the discarded data. */
 export function whyDiscarded(seen: Observed): string | undefined {
   const verified = verifiedLatest(seen);
   if (verified === undefined) return undefined;
@@ -13,7 +13,8 @@ export function whyDiscarded(seen: Observed): string | undefined {
     describe(laterRestore(seen, key)) ?? (discarded && (discarded.restored ?? 'another backup'));
   return (
     restored &&
-    `the latest backup, ${key}, may have data that was discarded: ${restored} was restored after it`
+    `the latest backup, ${key}, may have data that was discarded: ${restored} was restored after it. ` +
+      'Name the one that you want in source.key of a new OpenBaoRestore'
   );
 }
 

@@ -225,9 +225,15 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
       keep: (seen) => ({ ...verifiedBackup(seen), failureCode: 'restore-refused' }),
     },
     {
+      when: (seen) => seen.due === 'check' && whyDiscarded(seen) !== undefined,
+      next: 'Failed',
+      message: (seen) => whyDiscarded(seen) ?? '',
+      keep: () => ({ failureCode: 'config' }),
+    },
+    {
       when: ({ due }) => due === 'check',
       message: (seen) => `${reportOf(seen)?.verified?.key ?? ''} is verified`,
-      keep: (seen) => ({ ...verifiedBackup(seen), warning: whyDiscarded(seen) }),
+      keep: verifiedBackup,
     },
     {
       when: ({ due }) => due === 'isolation',

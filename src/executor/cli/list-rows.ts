@@ -9,7 +9,7 @@ import { findMisdated, isFuture, latestBackup, misdatedMessage } from '../../his
 import { backupsWithLostData, lostDataNote } from '../repository/lost-data.ts';
 import { predecessorBackups, type Successor } from '../repository/predecessor.ts';
 import { discardedNote, unusablePredecessorNote } from '../repository/predecessor-messages.ts';
-import { rolledBackNote, unknownRestoreNote } from '../repository/rollback.ts';
+import { describeDoubts, judge } from '../../history/verdict.ts';
 import { findUnusable, futureBackups, mayBeRunning } from '../repository/unusable.ts';
 import { retentionMarks } from './retention-marks.ts';
 
@@ -94,14 +94,14 @@ function notesOnClusters(backups: readonly ListedBackup[], viewer: Successor): s
 }
 
 function notesOnLatest(catalogue: Catalogue, viewer: Successor): string[] {
-  const latest = latestBackup(catalogue.backups, viewer.now, viewer);
+  const verdict = judge(catalogue, viewer);
+  const { latest } = verdict;
   if (latest === undefined) return [];
   const misdated = findMisdated(catalogue.backups, latest);
   return [
     misdated && misdatedMessage(latest, misdated),
     lostDataNote(catalogue, latest, viewer.accepted),
-    rolledBackNote(catalogue.backups, latest),
-    unknownRestoreNote(catalogue, latest),
+    ...describeDoubts(verdict),
     unusablePredecessorNote(catalogue, latest, viewer.accepted),
   ].filter((note) => note !== undefined);
 }

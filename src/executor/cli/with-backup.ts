@@ -3,9 +3,8 @@ import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
 import { latestBackup } from '../../history/latest.ts';
 import { isDamage } from '../repository/object-faults.ts';
-import { rolledBackNote } from '../repository/rollback.ts';
 import type { Repository } from '../repository/repository.ts';
-import { olderHint, type BackupSelector, type SelectedBackup } from '../repository/select.ts';
+import { notesOnOffered, olderHint, type BackupSelector, type SelectedBackup } from '../repository/select.ts';
 import type { SnapshotReader } from '../repository/snapshot-reader.ts';
 import { openSource, selectFrom, type BackupSource } from './backup-source.ts';
 import type { CommandInput, CommandResult } from './command.ts';
@@ -36,7 +35,7 @@ export async function withBackup(
     const older =
       isDamage(error) && repository !== undefined ? await findOlder(repository, key, input) : undefined;
     if (older === undefined) throw error;
-    if (older.warning !== undefined) warn(older.warning);
+    older.warnings.forEach(warn);
     const { code, message, hint } = asFailure(error);
     const withKey = message.includes(key) ? message : `${key}: ${message}`;
     throw new Failure(code, withKey, { hint: olderHint(older.manifest, hint), cause: error });
@@ -48,7 +47,7 @@ async function findOlder(
   repository: Repository,
   key: string,
   { now, signal }: CommandInput,
-): Promise<{ readonly manifest: BackupManifest; readonly warning: string | undefined } | undefined> {
+): Promise<{ readonly manifest: BackupManifest; readonly warnings: string[] } | undefined> {
   const parts = parseObjectKey(key);
   if (parts === undefined) return undefined;
   const catalogue = await repository
@@ -60,6 +59,5 @@ async function findOlder(
     older.filter(({ cluster }) => cluster.id.startsWith(parts.clusterId)),
     now(),
   );
-  // A restore by its key does not warn.
-  return manifest && { manifest, warning: rolledBackNote(older, manifest) };
+  return catalogue && manifest && { manifest, warnings: notesOnOffered(catalogue, manifest, { now: now() }) };
 }

@@ -1,6 +1,7 @@
 import { forEachConcurrently } from '../../base/concurrently.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
-import { manifestKey } from '../../snapshot/keys.ts';
+import { isAfter, timeOfRestore } from '../../history/history.ts';
+import { endedKey, manifestKey, parseObjectKey, restoreTime } from '../../snapshot/keys.ts';
 import type { Deletion } from '../../history/retention.ts';
 import { ObjectProtected } from '../../stores/failures.ts';
 import { snapshotKeyOf } from '../repository/listing.ts';
@@ -30,21 +31,44 @@ export async function applyPlan(
   if (refusal !== undefined) throw refusal;
   const needed = [...(verified === undefined ? [] : [verified]), ...withLostData];
   const failures = new Map<Deletion, Failure>();
+  const gone = new Set<string>();
   await forEachConcurrently(plan.delete, async (deletion) => {
     try {
       if (await isNewlyRestored(repository, checked, deletion, signal)) return;
       if (!(await deleteChecked(repository, deletion, needed, signal))) return;
       deleted(deletion.key);
+      gone.add(deletion.key);
       await repository.removeSidecarsOf(snapshotKeyOf(deletion.key), signal);
     } catch (error) {
       signal.throwIfAborted();
       failures.set(deletion, asFailure(error));
     }
   });
+  await removeOldRecords(repository, checked, gone, signal);
   throwFirst(
     plan.delete.flatMap((deletion) => failures.get(deletion) ?? []),
     plan.delete.length,
   );
+}
+
+/** A record stays while a backup exists that its restore may have discarded. */
+async function removeOldRecords(
+  repository: Repository,
+  { catalogue }: CheckedPlan,
+  gone: ReadonlySet<string>,
+  signal: AbortSignal,
+): Promise<void> {
+  if (gone.size === 0) return;
+  const left = catalogue.backups.filter(({ key }) => !gone.has(key));
+  const [oldest] = [...catalogue.modified.keys()].filter((key) => !gone.has(key)).sort();
+  const limit = parseObjectKey(oldest ?? '')?.time ?? new Date(0);
+  const isOld = (key: string): boolean => {
+    const restore = catalogue.restores.find(({ record }) => key === record || key === endedKey(record));
+    if (restore === undefined) return Number(restoreTime(key)) < limit.getTime();
+    return timeOfRestore(restore) < limit.getTime() && !left.some((backup) => isAfter(restore, backup));
+  };
+  // The start goes first: without its end, a restore that was refused would count.
+  for (const key of catalogue.records.filter(isOld).reverse()) await repository.remove(key, signal);
 }
 
 /** Whether a backup was restored after the listing. */

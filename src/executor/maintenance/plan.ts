@@ -1,11 +1,11 @@
 import type { BackupManifest } from '../../snapshot/manifest.ts';
-import { isLegacy, type RestoreRecord } from '../../history/restores.ts';
+import { isLegacy } from '../../history/restores.ts';
 import { planRetention, type RetentionPlan, type RetentionPolicy } from '../../history/retention.ts';
 import { hasLimit } from '../../history/retention-limits.ts';
 import { endOfAges, markedBackups, type Catalogue } from '../repository/catalogue.ts';
 import { latestBackup, newestBackup } from '../../history/latest.ts';
 import type { Repository } from '../repository/repository.ts';
-import { RECORDS, sidecarKey } from '../repository/sidecars.ts';
+import { sidecarKey } from '../repository/sidecars.ts';
 import { PlanChecks } from './plan-checks.ts';
 import { Recounter } from './recount.ts';
 
@@ -58,7 +58,7 @@ export async function previewPlan(planning: Planning): Promise<RetentionPlan> {
   const recounter = new Recounter(planning.repository, planning.signal);
   await recounter.load(planning.catalogue.backups);
   const manifests = recounter.apply(planning.catalogue.backups);
-  return planOnce(planning, manifests, new Map(), await restoresAfterUnusable(planning)).plan;
+  return planOnce(planning, manifests, new Map()).plan;
 }
 
 /** Before a plan may delete a backup, those that replace it are checked. One that fails is set aside, and the plan is made again. */
@@ -68,10 +68,9 @@ async function planWithChecks(planning: Planning): Promise<CheckedPlan> {
   const failedChecks = checks.failed;
   const recounter = new Recounter(repository, signal);
   await recounter.load(catalogue.backups);
-  const afterUnusable = await restoresAfterUnusable(planning);
   for (;;) {
     const manifests = recounter.apply(catalogue.backups);
-    const { plan, verified } = planOnce(planning, manifests, failedChecks, afterUnusable);
+    const { plan, verified } = planOnce(planning, manifests, failedChecks);
     if (verified !== undefined && hasLimit(policy)) {
       const older = olderThan(verified, manifests).filter(({ key }) => !failedChecks.has(key));
       if (await recounter.count(toRecount(plan, verified, older))) continue;
@@ -83,42 +82,13 @@ async function planWithChecks(planning: Planning): Promise<CheckedPlan> {
   }
 }
 
-/** The records that the catalogue lacks, since their backups are unusable. They may name the only backup of the live data. */
-export async function restoresAfterUnusable({
-  repository,
-  catalogue,
-  signal,
-}: Pick<Planning, 'repository' | 'catalogue' | 'signal'>): Promise<Map<string, RestoreRecord>> {
-  const found = new Map<string, RestoreRecord>();
-  for (const { key, backup } of catalogue.unusable) {
-    const record = !backup && (await repository.readRestoreRecord(key, signal));
-    if (record) found.set(key, record);
-  }
-  return found;
-}
-
-/** Keys of the backups whose record of a restore is listed, but damaged or unreadable. It may name any backup. */
-function withUnreadableRecord(
-  { backups, unusable, sidecars }: Catalogue,
-  afterUnusable: ReadonlyMap<string, RestoreRecord>,
-): string[] {
-  const unread = [
-    ...backups.filter(({ replacedBy }) => !replacedBy),
-    ...unusable.filter(({ key, backup }) => !backup?.replacedBy && !afterUnusable.has(key)),
-  ];
-  return unread
-    .map(({ key }) => key)
-    .filter((key) => RECORDS.some((kind) => sidecars.has(sidecarKey({ key, kind }))));
-}
-
 function planOnce(
   planning: Planning,
   usable: readonly BackupManifest[],
   failedChecks: ReadonlyMap<string, string>,
-  afterUnusable: ReadonlyMap<string, RestoreRecord>,
 ): { readonly plan: RetentionPlan; readonly verified: BackupManifest | undefined } {
   const { catalogue, policy, made, accepted, addresses, now } = planning;
-  const { withoutObject, modified, received, restored } = catalogue;
+  const { withoutObject, modified, received, restores } = catalogue;
   const archived = catalogue.archived.map(({ key }) => ({ key, isMarked: isMarked(key, planning) }));
   const verified = made ?? newestOfOrigin(usable, planning, failedChecks);
   const marked = markedBackups(catalogue.unusable);
@@ -130,12 +100,10 @@ function planOnce(
     damaged,
     archived,
     withoutObject,
-    afterUnusable,
-    withUnreadableRecord: withUnreadableRecord(catalogue, afterUnusable),
     accepted,
     modified,
     received,
-    restored,
+    restores,
     addresses,
   };
   return { plan: planRetention(stored, policy, endOfAges(catalogue, now)), verified };

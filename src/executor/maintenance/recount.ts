@@ -6,6 +6,7 @@ import {
 } from '../../snapshot/manifest.ts';
 import { isLegacy, type KnownBackup } from '../../history/restores.ts';
 import type { Repository } from '../repository/repository.ts';
+import { sidecarKey } from '../repository/sidecars.ts';
 
 /** Snapshots that one run reads to count them. Later runs continue with the rest. */
 const MAX_READS = 10;
@@ -28,8 +29,8 @@ export class Recounter {
   async load(backups: readonly BackupManifest[]): Promise<void> {
     for (const { key } of backups) {
       const sidecar = { key, kind: 'counts' } as const;
-      const contents = await this.#repository.readSidecar(
-        sidecar,
+      const contents = await this.#repository.readJson(
+        sidecarKey(sidecar),
         manifestSchema.shape.contents,
         this.#signal,
       );

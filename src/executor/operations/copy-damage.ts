@@ -1,9 +1,8 @@
 import type { Failure } from '../../base/failure.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
-import { markedSince } from '../../history/restores.ts';
+import { restoredSince } from '../../history/history.ts';
 import type { Unusable } from '../repository/catalogue.ts';
 import { latestBackup } from '../../history/latest.ts';
-import { findRollback } from '../repository/rollback.ts';
 import { sidecarKey } from '../repository/sidecars.ts';
 import { keyBelow, type CopyPlanning } from './copy-plan.ts';
 
@@ -37,6 +36,5 @@ export function isReportedDamage(planning: CopyPlanning, key: string, { code }: 
 function hasOwnData({ from, now, origin }: CopyPlanning, key: string): boolean {
   if (from.sidecars.has(sidecarKey({ key, kind: 'keep' }))) return true;
   const latest = latestBackup(from.backups, now, { origin });
-  if (latest === undefined) return false;
-  return markedSince(from.restored, latest).includes(key) || findRollback(from.backups, latest)?.key === key;
+  return latest !== undefined && restoredSince(from, latest, [{ key }]).has(key);
 }

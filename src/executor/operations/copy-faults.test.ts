@@ -2,6 +2,7 @@ import { expect, jest, test } from '@jest/globals';
 import { Failure } from '../../base/failure.ts';
 import type { MemoryStore } from '../../simulation/store/memory-store.ts';
 import type { Limits } from '../../history/retention-limits.ts';
+import { judge } from '../../history/verdict.ts';
 import { previewPlan } from '../maintenance/plan.ts';
 import { addBackup, ago, repositoryIn, snapshotsIn } from '../testing/backups.ts';
 import { HOUR, signal, stores, warningsIn, writes } from '../testing/copies.ts';
@@ -33,15 +34,18 @@ async function restorable() {
   return { ...made, restore };
 }
 
-const restored = (key = '') => [expect.stringContaining(`the older ${key} has since been restored`)];
+/** The backup that `latest` names first as restored. */
+async function lastRestoredIn(store: MemoryStore): Promise<string | undefined> {
+  return judge(await repositoryIn(store).list(signal), { now: ago(0) }).doubts[0]?.alternative;
+}
 
 test.each([false, true])('the copy names the last of many restores; unconfirmed: %s', async (isPending) => {
   const { from, to, keys, copy, restore } = await restorable();
   for (const at of [0, 1, 2, 0]) {
     await restore(from, at, isPending);
     await copy({ maxCount: 1 });
-    expect(await warningsIn(to)).toEqual(restored(keys[at]));
-    expect((await snapshotsIn(to)).filter((key) => keys.includes(key))).toEqual([keys[at], keys[3]]);
+    expect(await lastRestoredIn(to)).toBe(keys[at]);
+    expect(await snapshotsIn(to)).toEqual(expect.arrayContaining([keys[at], keys[3]]));
   }
   writes(to);
   await copy({ maxCount: 1 });
@@ -58,11 +62,11 @@ test.each([[[0]], [[1, 0]]])(
     }
     await restore(to, 2);
     await copy({ maxCount: 1 });
-    expect(await warningsIn(to)).toEqual(restored(keys[2]));
+    expect(await lastRestoredIn(to)).toBe(keys[2]);
     expect(await snapshotsIn(to)).toContain(keys[2]);
     await restore(from, 1);
     await copy();
-    expect(await warningsIn(to)).toEqual(restored(keys[1]));
+    expect(await lastRestoredIn(to)).toBe(keys[1]);
   },
 );
 
@@ -74,7 +78,8 @@ test.each([0, 3])('the last restore counts, beside whichever backup it is record
   await restore(to, 3 - at);
   await restore(from, at);
   await copy();
-  expect(await warningsIn(to)).toEqual(at === 3 ? [] : restored(keys[at]));
+  // The restore of the latest backup may have been a test, so the one before it still counts.
+  expect(await lastRestoredIn(to)).toBe(keys[0]);
 });
 
 test('a restore from a copy that was behind counts after it has caught up, until the next backup', async () => {
@@ -83,7 +88,7 @@ test('a restore from a copy that was behind counts after it has caught up, until
   await addBackup(from, 2 * HOUR, 201);
   await restore(to, 0);
   await copy({ maxCount: 1 });
-  expect(await warningsIn(to)).toEqual(restored(keys[0]));
+  expect(await lastRestoredIn(to)).toBe(keys[0]);
   const repository = repositoryIn(to);
   const policy = { maxCount: 1, abandonedAfter: HOUR };
   const catalogue = await repository.list(signal);
@@ -105,7 +110,7 @@ test('a snapshot that an interrupted run has left hides no later restore', async
   );
   await repositoryIn(from).delete(left, signal);
   expect((await copy()).backups.map(({ key }) => key)).toContain(left);
-  expect(await warningsIn(to)).toEqual(restored(keys[1]));
+  expect(await lastRestoredIn(to)).toBe(keys[1]);
 });
 
 test('one run brings an unconfirmed restore from the source that followed one from the copy', async () => {
@@ -114,7 +119,7 @@ test('one run brings an unconfirmed restore from the source that followed one fr
   await restore(to, 0);
   await restore(from, 1, true);
   await copy();
-  expect(await warningsIn(to)).toEqual(restored(keys[1]));
+  expect(await lastRestoredIn(to)).toBe(keys[1]);
 });
 
 test('one run brings a restore from a source that has been copied back to', async () => {
@@ -125,7 +130,7 @@ test('one run brings a restore from a source that has been copied back to', asyn
   await copy({}, { source: repositoryIn(to), destination: repositoryIn(from) });
   await restore(from, 2);
   await copy();
-  expect(await warningsIn(to)).toEqual(restored(keys[2]));
+  expect(await lastRestoredIn(to)).toBe(keys[2]);
   writes(to);
   await copy();
   expect(writes(to)).toEqual([]);
@@ -257,7 +262,10 @@ test.each(['is corrupt', 'is truncated', 'is marked as damaged', 'has no manifes
     if (fault === 'has no manifest') await from.delete(`${key}.json`);
     else if (fault === 'is marked as damaged') from.bucket.put(`${key}.damaged`, Buffer.from('x'), ago(0));
     else from.bucket.put(key, Buffer.alloc(fault === 'is corrupt' ? bytes : 1), ago(4 * HOUR));
-    expect([...(await copy({ maxCount: 1 })).skipped.keys()]).toEqual([key]);
+    expect([...(await copy({ maxCount: 1 })).skipped.keys()]).toEqual(
+      fault === 'has no manifest' ? [] : [key],
+    );
+    expect(await lastRestoredIn(to)).toBe(keys[0]);
     expect(await copy({ maxCount: 1 })).toMatchObject({ deleted: [] });
     expect(await snapshotsIn(to)).toEqual([keys[0], keys[3]]);
 

@@ -1,7 +1,6 @@
 import type { Failure } from '../../base/failure.ts';
 import type { ListedBackup } from '../../history/backup.ts';
-import { latestBackup } from '../../history/latest.ts';
-import { findRollback, unreadableRecordNote } from '../repository/rollback.ts';
+import { describeDoubt, judge } from '../../history/verdict.ts';
 import { futureBackups } from '../repository/unusable.ts';
 import { keyBelow, type CopyPlanning } from './copy-plan.ts';
 import type { Ends } from './copy-sidecars.ts';
@@ -11,12 +10,7 @@ type Skipped = ReadonlyMap<string, Failure>;
 
 /** What a user must know before relying on a copy, although the run itself has not failed. */
 export function notesOnCopy(run: Run, wanted: readonly ListedBackup[], skipped: Skipped): string[] {
-  return [
-    ...unwantedNote(run, wanted, skipped),
-    ...unreadableRestoreNote(run),
-    ...missingRestoredNote(run),
-    ...futureNote(run),
-  ];
+  return [...unwantedNote(run, wanted, skipped), ...restoreNotes(run), ...futureNote(run)];
 }
 
 /** A copy with `--as-of` is meant to bring backups back, but the destination's retention may not want them. */
@@ -38,25 +32,17 @@ function unwantedNote(
   ];
 }
 
-/** The restored backup is not known then, and so is not copied unless the destination's retention wants it anyway. */
-function unreadableRestoreNote({ from, now, origin }: Run): string[] {
-  const latest = latestBackup(from.backups, now, { origin });
-  const note = latest && unreadableRecordNote(from, latest);
-  return note === undefined
-    ? []
-    : [`${note}. The copy may lack the restored backup: make a new backup, and copy again`];
-}
-
-/** Until the next backup, only the restored one has the live data. */
-function missingRestoredNote({ from, to, prefix, now, origin }: Run): string[] {
-  const latest = latestBackup(from.backups, now, { origin });
-  const restored = latest && findRollback(from.backups, latest)?.key;
-  if (restored === undefined) return [];
-  const keys = [...from.backups, ...to.backups].map(({ key }) => keyBelow(prefix, key));
-  if (keys.includes(keyBelow(prefix, restored))) return [];
-  return [
-    `${restored} was restored after the latest backup, and neither store has it: make a new backup, and copy again`,
-  ];
+/** Until the next backup, only a restored one has the live data. */
+function restoreNotes({ from, to, prefix, now, origin }: Run): string[] {
+  const { latest, doubts } = judge(from, { now, origin });
+  const keys = new Set([...from.backups, ...to.backups].map(({ key }) => keyBelow(prefix, key)));
+  const advice = 'make a new backup, and copy again';
+  return doubts.flatMap((doubt) => {
+    if (doubt.reason === 'UnreadableRecord')
+      return `${describeDoubt(latest?.key ?? '', doubt)}. The copy may lack the restored backup: ${advice}`;
+    if (doubt.reason !== 'Restored' || keys.has(keyBelow(prefix, doubt.alternative))) return [];
+    return `${doubt.alternative} was restored after the latest backup, and neither store has it: ${advice}`;
+  });
 }
 
 function futureNote({ from, now }: Run): string[] {

@@ -1,18 +1,14 @@
 import { posix } from 'node:path';
-import { markedSince, type RestoreRecord } from '../../history/restores.ts';
 import type { RetentionPolicy } from '../../history/retention.ts';
 import { wantedInCopy } from '../../history/retention-copy.ts';
 import type { ListedBackup } from '../../history/backup.ts';
-import { endOfAges, markedBackups, type Catalogue } from '../repository/catalogue.ts';
+import { endOfAges, type Catalogue } from '../repository/catalogue.ts';
 import { latestBackup, newestBackup } from '../../history/latest.ts';
-import { findRollback } from '../repository/rollback.ts';
 
 /** What decides which backups a destination should have. */
 export interface CopyPlanning {
   readonly from: Catalogue;
   readonly to: Catalogue;
-  /** The restores that followed unusable backups of the source, by the keys of those. */
-  readonly afterUnusable?: ReadonlyMap<string, RestoreRecord>;
   /** What the keys in the destination begin with. */
   readonly prefix: string;
   /** The retention of the destination. */
@@ -44,18 +40,6 @@ export function withCredibleTimes(from: Catalogue, to: Catalogue, prefix: string
   return { ...from, backups };
 }
 
-/** The backups that were restored since the latest, by records that the destination does not get: their own backups cannot be copied. */
-function restoredAfterSkipped(
-  { from, prefix, afterUnusable = new Map<string, RestoreRecord>() }: CopyPlanning,
-  skipped: ReadonlySet<string>,
-  latest: ListedBackup | undefined,
-): string[] {
-  const damaged = [...from.backups.filter(({ key }) => skipped.has(key)), ...markedBackups(from.unusable)];
-  return [...damaged.map(({ key, replacedBy }) => [key, replacedBy] as const), ...afterUnusable]
-    .filter(([key]) => keyBelow(prefix, key) >= (latest?.key ?? ''))
-    .flatMap(([, record]) => (record ? keyBelow(prefix, record.key) : []));
-}
-
 /**
  * The source's backups that the destination's retention would keep, whether or not it has them, in the order in which the source received them. Retention is
  * planned over both lists, so nothing is copied only to be deleted.
@@ -71,13 +55,10 @@ export function wantedBackups(planning: CopyPlanning, skipped: ReadonlySet<strin
   const latest = latestBackup(all, now, { origin }) ?? newestBackup(all, now);
   const modified = new Map(all.map(({ key, stored, finished }) => [key, stored ?? finished]));
   const end = endOfAges(from.lastModified > to.lastModified ? from : to, now);
-  const lists = { source: renamed, copy: others, latest, modified, accepted, addresses };
+  // The times of one store say nothing about the backups of the other.
+  const restores = [...from.restores, ...to.restores.map((each) => ({ ...each, copied: true }))];
+  const lists = { source: renamed, copy: others, restores, latest, modified, accepted, addresses };
   const kept = new Set(wantedInCopy(lists, policy, end).map(({ key }) => key));
-  // Until the next backup, a restored one is the only backup of the live data.
-  for (const key of latest ? markedSince(from.restored, latest) : []) kept.add(keyBelow(prefix, key));
-  const rollback = latest && findRollback(all, latest);
-  if (rollback !== undefined) kept.add(rollback.key);
-  for (const key of restoredAfterSkipped(planning, skipped, latest)) kept.add(key);
   const timeOf = ({ stored, finished }: ListedBackup): number => (stored ?? finished).getTime();
   return offered.filter(({ key }) => kept.has(keyBelow(prefix, key))).sort((a, b) => timeOf(a) - timeOf(b));
 }

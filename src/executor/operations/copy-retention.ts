@@ -14,7 +14,6 @@ import { endOfAges, type Catalogue } from '../repository/catalogue.ts';
 import { latestBackup } from '../../history/latest.ts';
 import { snapshotKeyOf } from '../repository/listing.ts';
 import { backupsWithLostData } from '../repository/lost-data.ts';
-import { findRollback } from '../repository/rollback.ts';
 import { sidecarKey } from '../repository/sidecars.ts';
 import { mayBeRunning, newerUnusable } from '../repository/unusable.ts';
 import { inDestination, type Transfer } from './copy-backup.ts';
@@ -52,7 +51,7 @@ export async function previewCopy(
   const made = madeIn(run, catalogue, copied);
   const plan = await previewPlan({ ...run, repository, catalogue, ...(made && { made }) });
   const refusal = missingPinFailure(plan);
-  const kept = wantedKeys(run, catalogue, wanted);
+  const kept = wantedKeys(run, wanted);
   const deleted = refusal ? [] : plan.delete.map(({ key }) => key).filter((key) => !kept.has(key));
   const { held, holdsAll } = plan;
   return {
@@ -76,6 +75,7 @@ function afterCopying({ from, to, prefix, now }: CopyPlanning, copied: ReadonlyS
   const added = offered.filter(({ key }) => copied.has(key));
   return {
     ...to,
+    restores: [...to.restores, ...from.restores],
     backups: [...own, ...added].sort(byKey),
     withoutObject: to.withoutObject.filter(({ key }) => !copied.has(snapshotKeyOf(key))),
     modified: new Map([...to.modified, ...added.map(({ key, stored = now }) => [key, stored] as const)]),
@@ -247,18 +247,9 @@ function unusableFailure(run: Transfer & CopyPlanning, catalogue: Catalogue): Fa
   });
 }
 
-/** Keys of the restored backup, and of those that the next run would bring back. */
-function wantedKeys(
-  { prefix, now, origin }: CopyPlanning,
-  catalogue: Catalogue,
-  wanted: readonly ListedBackup[],
-): Set<string> {
-  const keys = new Set(wanted.map(({ key }) => keyBelow(prefix, key)));
-  // The source may no longer have it, and until the next backup no other has the live data.
-  const latest = latestBackup(catalogue.backups, now, { origin });
-  const rollback = latest && findRollback(catalogue.backups, latest);
-  if (rollback !== undefined) keys.add(rollback.key);
-  return keys;
+/** Keys of the backups that the next run would bring back. */
+function wantedKeys({ prefix }: CopyPlanning, wanted: readonly ListedBackup[]): Set<string> {
+  return new Set(wanted.map(({ key }) => keyBelow(prefix, key)));
 }
 
 /** A plan that removes none of the {@link wantedKeys}, nor a marker that the next run would bring back. */
@@ -267,8 +258,8 @@ function withoutWanted(
   checked: CheckedPlan,
   wanted: readonly ListedBackup[],
 ): CheckedPlan {
-  const { plan, released, catalogue } = checked;
-  const keys = wantedKeys(run, catalogue, wanted);
+  const { plan, released } = checked;
+  const keys = wantedKeys(run, wanted);
   const sidecars = sourceSidecars(run);
   return {
     ...checked,

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { asFailure } from '../../base/failure.ts';
-import { markedSince, supersedes } from '../../history/restores.ts';
+import { restoredSince } from '../../history/history.ts';
+import { supersedes } from '../../history/restores.ts';
 import type { ListedBackup } from '../../history/backup.ts';
 import type { Catalogue } from '../repository/catalogue.ts';
 import { latestBackup } from '../../history/latest.ts';
@@ -57,7 +58,7 @@ function lacksMark({ destination, from, to, now, origin }: Ends, { key }: Listed
   const inSource = new Set(from.backups.map((each) => keyBelow(prefix, each.key)));
   const others = to.backups.filter((each) => !inSource.has(each.key));
   const latest = latestBackup([...from.backups, ...others], now, { origin });
-  return latest === undefined || markedSince(from.restored, latest).includes(key);
+  return restoredSince(from, latest, from.backups).has(key);
 }
 
 /** A sidecar may have been removed or archived since the listing. */

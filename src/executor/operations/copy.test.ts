@@ -258,7 +258,7 @@ test('the warning about discarded data outlasts pre-restore backups, tests and a
   });
   expect(await warnings()).toHaveLength(2);
   await restore(1, 1, 'http://live');
-  expect(await warnings()).toEqual([]);
+  expect(await warnings()).toHaveLength(2);
 });
 
 const REBUILT = { id: 'bbbbbbbb-0000-0000-0000-000000000000', name: 'rebuilt' };
@@ -268,7 +268,7 @@ test('a time between a restore and the next backup selects discarded data with a
   const { id: clusterId } = (await repositoryIn(from).readManifest(keys[0], signal))?.cluster ?? {};
   const key = await addBackup(from, 4 * HOUR, 200, { kind: 'pre-restore' });
   const record = { key: keys[0], raftIndex: 100, clusterId, addresses: ['http://live'], proven: true };
-  from.bucket.put(`${key}.replaced`, Buffer.from(JSON.stringify(record)));
+  from.bucket.put(`${key}.replaced`, Buffer.from(JSON.stringify(record)), ago(4 * HOUR));
   await addBackup(from, 2 * HOUR, 201);
   await copy();
   for (const store of [from, to]) {
@@ -308,7 +308,7 @@ async function rolledBack() {
   const key = await addBackup(from, 4 * HOUR, 200, { kind: 'pre-restore' });
   // The key that the backup has in another store.
   const record = { key: `first/${keys[0]}`, raftIndex: 100, clusterId, addresses: [], proven: true };
-  from.bucket.put(`${key}.replaced`, Buffer.from(JSON.stringify(record)));
+  from.bucket.put(`${key}.replaced`, Buffer.from(JSON.stringify(record)), ago(4 * HOUR));
   return { ...made, key };
 }
 
@@ -316,7 +316,7 @@ test('a copy has the restored backup until the next one, and its warning names t
   const { from, to, keys, copy } = await rolledBack();
   expect((await copy({ maxCount: 1 })).copied).toContain(keys[0]);
   expect(await copy({ maxCount: 1 })).toMatchObject({ copied: [], deleted: [] });
-  expect(await warningsIn(to)).toEqual([expect.stringContaining(`the older ${keys[0]} has`)]);
+  expect(await warningsIn(to)).toEqual([expect.stringContaining(`: ${keys[0]} has`)]);
   await addBackup(from, HOUR, 201);
   expect((await copy({ maxCount: 1 })).deleted).toContain(keys[0]);
 });
@@ -339,12 +339,13 @@ test('a damaged manifest that is left in the copy is not blamed on the source', 
 });
 
 test('a restore whose pre-restore backup is incomplete is pointed out until the next backup', async () => {
-  const { from, keys, key, copy } = await rolledBack();
+  const { from, to, keys, key, copy } = await rolledBack();
   await from.delete(key);
-  expect(await warningsIn(from)).toEqual([
-    `${keys[1]} may have data that was discarded: a restore followed the unusable ${key}`,
-  ]);
-  expect((await copy()).skipped.get(key)?.code).toBe('object-missing');
+  await copy();
+  for (const store of [from, to])
+    expect(await warningsIn(store)).toEqual([
+      `${keys[1]} may have data that was discarded: ${keys[0]} has since been restored`,
+    ]);
   await addBackup(from, HOUR, 201);
   expect(await warningsIn(from)).toEqual([]);
   expect((await copy()).skipped.size).toBe(0);
@@ -352,24 +353,27 @@ test('a restore whose pre-restore backup is incomplete is pointed out until the 
 
 test('a restore whose record cannot be read is pointed out in both stores until the next backup', async () => {
   const { from, to, keys, key, copy } = await rolledBack();
-  from.bucket.put(`${key}.replaced`, Buffer.alloc(0));
+  from.bucket.put(`${key}.replaced`, Buffer.alloc(0), ago(4 * HOUR));
   await copy();
   for (const store of [from, to]) {
     expect(await warningsIn(store)).toEqual([
-      `${keys[1]} may have data that was discarded: a restore followed, and its record ${key}.replaced cannot be read`,
+      expect.stringMatching(
+        `^${keys[1]} may have data that was discarded: a restore followed, and its record .* cannot be read`,
+      ),
     ]);
   }
   await addBackup(from, HOUR, 201);
   expect(await warningsIn(from)).toEqual([]);
 });
 
-test('a recent pre-restore backup without a manifest fails the run once its restore is recorded', async () => {
-  const { from, copy } = await stores(1);
+test('a recent pre-restore backup without a manifest hides no restore from the copy', async () => {
+  const { from, to, copy } = await stores(1);
   const key = await addBackup(from, 60_000, 200, { kind: 'pre-restore' });
   await from.delete(`${key}.json`);
   expect((await copy()).skipped.size).toBe(0);
   from.bucket.put(`${key}.replaced`, Buffer.from('{}'));
-  expect([...(await copy()).skipped.keys()]).toEqual([key]);
+  await copy();
+  expect(await warningsIn(to)).toEqual([expect.stringContaining('a restore followed')]);
 });
 
 test('the last backup of an earlier cluster is to be kept if all of them are damaged', async () => {
@@ -408,7 +412,7 @@ test.each([true, false])('a copy without limits ends a hold only if the data is 
     const key = await addBackup(from, 4 * HOUR, 102, { ...lost, kind: 'pre-restore' });
     const addresses = ['http://live'];
     const record = { key: keys[0], raftIndex: 100, clusterId, addresses, proven: true };
-    from.bucket.put(`${key}.replaced`, Buffer.from(JSON.stringify(record)));
+    from.bucket.put(`${key}.replaced`, Buffer.from(JSON.stringify(record)), ago(4 * HOUR));
   }
   await from.delete(`${keys[0]}.keep`);
   await addBackup(from, HOUR, 200, isBack ? {} : lost);

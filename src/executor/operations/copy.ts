@@ -1,21 +1,21 @@
+import { randomBytes } from 'node:crypto';
 import { Failure } from '../../base/failure.ts';
 import { sameLocation } from '../../api/target-location.ts';
-import { parseObjectKey } from '../../snapshot/keys.ts';
-import { markedSince } from '../../history/restores.ts';
+import { checkPrefix, parseObjectKey } from '../../snapshot/keys.ts';
+import { restoredSince } from '../../history/history.ts';
 import { isStoreFull } from '../../stores/failures.ts';
-import { restoresAfterUnusable } from '../maintenance/plan.ts';
 import type { ListedBackup } from '../../history/backup.ts';
 import type { Catalogue } from '../repository/catalogue.ts';
 import { latestBackup } from '../../history/latest.ts';
 import { isDamage, withoutKey } from '../repository/object-faults.ts';
 import { findPredecessor, predecessorBackups, unusablePredecessor } from '../repository/predecessor.ts';
-import { unusableRestore } from '../repository/rollback.ts';
 import { hintForEmpty } from '../repository/unlisted.ts';
 import { mayBeRunning, newerUnusable } from '../repository/unusable.ts';
 import { conflict, copyBackup, damagedCopy, inDestination, type Transfer } from './copy-backup.ts';
 import { dueMarkedInCopy, isReportedDamage } from './copy-damage.ts';
 import { notesOnCopy } from './copy-notes.ts';
 import { keyBelow, wantedBackups, withCredibleTimes, type CopyPlanning } from './copy-plan.ts';
+import { copyRecords } from './copy-records.ts';
 import { makeRoom, previewCopy, retainCopy, type Copied, type Retained } from './copy-retention.ts';
 import { copySidecars, lacksSidecars } from './copy-sidecars.ts';
 import { verifyMarked } from './verify-stored.ts';
@@ -46,8 +46,7 @@ export async function copyBackups(input: CopyInput): Promise<CopyResult> {
   const listed = await source.list(signal);
   requireBackups(input, listed);
   const [to, prefix] = [await listDestination(input, listed).catch(inDestination), destination.prefix];
-  const afterUnusable = await restoresAfterUnusable({ repository: source, catalogue: listed, signal });
-  const run = { ...input, from: withCredibleTimes(listed, to, prefix), to, prefix, afterUnusable };
+  const run = { ...input, from: withCredibleTimes(listed, to, prefix), to, prefix };
   if (!dryRun) await requireTwoLocations(run);
   const skipped = findUnusable(run);
   const copied: string[] = [];
@@ -114,7 +113,14 @@ async function requireTwoLocations({ source, destination, from, to, prefix, sign
   const shared = from.backups.findLast(({ key }) => own.has(keyBelow(prefix, key)));
   if (shared === undefined) return;
   if (own.get(keyBelow(prefix, shared.key))?.firstStored?.getTime() !== shared.firstStored?.getTime()) return;
-  if (await destination.isSameAs(source.live, signal)) throw sameLocation();
+  const name = randomBytes(4).toString('hex');
+  const probe = checkPrefix(prefix) + name;
+  await destination.add(probe, 'written by the command copy; may be deleted', signal);
+  try {
+    if (await source.live.exists(checkPrefix(source.prefix) + name, signal)) throw sameLocation();
+  } finally {
+    await destination.remove(probe, signal);
+  }
 }
 
 /** The backups that the listings alone rule out: unusable in the source and not copied before, or in conflict with the destination. */
@@ -137,15 +143,13 @@ function findUnusable(run: Run): Map<string, Failure> {
   return new Map([...found, ...missingPredecessor(run), ...incompletePredecessor(run)]);
 }
 
-/** Backups that are incomplete or archived, and would be the latest, were restored after it or record that. In the copy, nothing would show that they are missing. */
+/** Backups that are incomplete or archived, and would be the latest or were restored after it. In the copy, nothing would show that they are missing. */
 function newerIncomplete({ from, to, prefix, now, origin }: Run): Catalogue['unusable'] {
   const archived = new Set(to.archived.map(({ key }) => key));
   const latest = latestBackup(from.backups, now, { origin });
-  const restore = latest && unusableRestore(from, latest);
-  // A restore is recorded after the manifest was written, so that backup is no longer running.
   const newer = newerUnusable(from, latest, { now, origin }).filter((each) => !mayBeRunning(each, now));
-  const marked = new Set(latest && markedSince(from.restored, latest));
-  return [...newer, ...(restore ? [restore] : []), ...from.unusable.filter(({ key }) => marked.has(key))]
+  const marked = restoredSince(from, latest, from.unusable);
+  return [...newer, ...from.unusable.filter(({ key }) => marked.has(key))]
     .filter(({ key }) => !archived.has(keyBelow(prefix, key)))
     .filter(({ reason }) => INCOMPLETE.includes(reason));
 }
@@ -192,12 +196,13 @@ async function copyWanted(run: Run, done: Done): Promise<Omit<Copied, 'copied'>>
   const leftOut = new Set(done.skipped.keys());
   const isPresent = ({ key }: ListedBackup): boolean => present.has(keyBelow(prefix, key));
   const offered = run.from.backups.filter(({ key }) => !leftOut.has(key));
+  const hasNewRecords = !dryRun && (await copyRecords(run, wantedBackups(run, leftOut)));
   const outdated = offered.filter((each) => isPresent(each) && lacksSidecars(run, each));
   for (const backup of dryRun ? [] : outdated) done.notes.push(...(await copySidecars(run, backup)));
   // Retention deletes no snapshot without a manifest, so one that an interrupted run has left is completed, wanted or not.
   const orphans = new Set(to.orphans.map(({ key }) => key));
   const begun = offered.filter(({ key }) => orphans.has(keyBelow(prefix, key)));
-  let isUnchanged = outdated.length === 0;
+  let isUnchanged = outdated.length === 0 && !hasNewRecords;
   for (;;) {
     const wanted = wantedBackups(run, leftOut);
     const before = leftOut.size;

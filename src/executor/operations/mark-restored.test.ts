@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { MemoryStore } from '../../simulation/store/memory-store.ts';
 import { manifestKey } from '../../snapshot/keys.ts';
-import { markedSince } from '../../history/restores.ts';
+import { judge } from '../../history/verdict.ts';
 import { applyPlan } from '../maintenance/apply-plan.ts';
 import { planFor } from '../maintenance/plan.ts';
 import { selectBackup } from '../repository/select.ts';
@@ -66,21 +66,21 @@ test('latest warns of a marked backup, unless it is the latest itself or a backu
   mark(from, keys[0], 4 * HOUR);
   expect(await warningsIn(from)).toEqual([expect.stringContaining(`${keys[0]} has since been restored`)]);
   const selector = { wanted: 'latest', withoutManifest: false, now: NOW };
-  const { discarded } = await selectBackup(repositoryIn(from), selector, signal);
-  expect(discarded).toEqual({ restored: keys[0] });
+  const { doubts } = await selectBackup(repositoryIn(from), selector, signal);
+  expect(doubts).toEqual([{ reason: 'Restored', alternative: keys[0] }]);
 
   await addBackup(from, 3 * HOUR, 200);
   expect(await warningsIn(from)).toEqual([]);
 });
 
-test.each<[string, object, number, boolean]>([
-  ['a later one', {}, 3 * HOUR, false],
-  ['an earlier one', { time: ago(5 * HOUR) }, 5 * HOUR, true],
-  ['an earlier one whose mark was copied later', { time: ago(5 * HOUR) }, 3 * HOUR, true],
-  ['an earlier one from a clock that was ahead', {}, 5 * HOUR, true],
-  ['a later one that is unconfirmed', { proven: false }, 3 * HOUR, true],
-  ['a later test', { addresses: ['http://scratch'] }, 3 * HOUR, true],
-])('the warning of a marked restore beside the record of %s', async (_, more, age, warns) => {
+test.each<[string, object, number]>([
+  ['a later one', {}, 3 * HOUR],
+  ['an earlier one', { time: ago(5 * HOUR) }, 5 * HOUR],
+  ['an earlier one whose mark was copied later', { time: ago(5 * HOUR) }, 3 * HOUR],
+  ['an earlier one from a clock that was ahead', {}, 5 * HOUR],
+  ['a later one that is unconfirmed', { proven: false }, 3 * HOUR],
+  ['a later test', { addresses: ['http://scratch'] }, 3 * HOUR],
+])('a marked restore counts beside the record of %s', async (_, more, age) => {
   const { from, keys } = await stores(2);
   keys[2] = await addBackup(from, 5.5 * HOUR, 102, { source: { role: 'leader', address: 'http://live' } });
   const { raft, cluster } = (await repositoryIn(from).readManifest(keys[2], signal)) ?? {};
@@ -90,7 +90,7 @@ test.each<[string, object, number, boolean]>([
   mark(from, keys[2], age);
   mark(from, keys[0], 4 * HOUR);
   const warning = expect.stringContaining(`${keys[0]} has since been restored`);
-  expect(await warningsIn(from)).toEqual(warns ? [warning] : []);
+  expect(await warningsIn(from)).toEqual([warning]);
 });
 
 test('a copy gets a marked backup with its mark, and writes that once', async () => {
@@ -129,10 +129,8 @@ test('a mark is copied although another origin has made a backup since', async (
   mark(from, keys[0], 4 * HOUR);
   await addBackup(from, 3 * HOUR, 200, { origin: 'staging' });
   await copy({}, { origin: 'production' });
-  const { restored, backups } = await repositoryIn(to).list(signal);
-  expect(backups.filter(({ key }) => key === own).flatMap((each) => markedSince(restored, each))).toEqual([
-    keys[0],
-  ]);
+  const verdict = judge(await repositoryIn(to).list(signal), { now: NOW, origin: 'production' });
+  expect(verdict).toMatchObject({ latest: { key: own }, doubts: [{ alternative: keys[0] }] });
 });
 
 test('a copy reports a restored backup that has no manifest', async () => {

@@ -3,7 +3,7 @@ import type { MemoryStore } from '../../simulation/store/memory-store.ts';
 import { manifestKey, objectKey } from '../../snapshot/keys.ts';
 import { planRetention } from '../../history/retention.ts';
 import { previewPlan } from '../maintenance/plan.ts';
-import { findRollback, unusableRestore } from '../repository/rollback.ts';
+import { judge } from '../../history/verdict.ts';
 import { ago, backup, LOCATION, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
 
 const { signal } = new AbortController();
@@ -11,6 +11,10 @@ const policy = { maxCount: 1, abandonedAfter: 0 };
 
 function recordOf({ key, cluster }: ReturnType<typeof backup>) {
   return { key, raftIndex: 1, clusterId: cluster.id, addresses: ['here'], proven: true };
+}
+
+async function alternativesIn(store: MemoryStore): Promise<unknown[]> {
+  return judge(await repositoryIn(store).list(signal), { now: NOW }).doubts.map((doubt) => doubt.alternative);
 }
 
 async function deletedIn(store: MemoryStore): Promise<string[]> {
@@ -38,7 +42,7 @@ test.each([
     if (fault !== 'has no manifest')
       store.bucket.put(manifestKey(key), Buffer.from(JSON.stringify({ ...made, key, kind })), made.started);
     expect(await deletedIn(store)).toEqual([other.key]);
-    expect(unusableRestore(await repositoryIn(store).list(signal), latest)?.key).toBe(key);
+    expect(await alternativesIn(store)).toEqual([restored.key]);
 
     store.bucket.put(next.key, Buffer.from('snap'), next.finished);
     store.bucket.put(manifestKey(next.key), Buffer.from(JSON.stringify(next)), next.finished);
@@ -60,7 +64,13 @@ test.each(['failedChecks', 'damaged'] as const)(
     ];
     const faults = { failedChecks: new Map([[next.key, 'is damaged']]), damaged: new Set([next.key]) };
     const plan = planRetention(
-      { verified, manifests, withoutObject: [], [fault]: faults[fault] },
+      {
+        verified,
+        manifests,
+        restores: [{ record: '', restored: restored.key, time: made.finished, received: made.finished }],
+        withoutObject: [],
+        [fault]: faults[fault],
+      },
       policy,
       NOW,
     );
@@ -98,8 +108,8 @@ test.each([
       [verified.key, ago(age)],
       [made.key, ago(240_000)],
     ]);
-    const marks = new Map([[restored.key, ago(239_000)]]);
-    const stored = { verified, manifests, modified, restored: marks, withoutObject: [] };
+    const restores = [{ record: '', restored: restored.key, time: made.finished, received: ago(239_000) }];
+    const stored = { verified, manifests, modified, restores, withoutObject: [] };
     const plan = planRetention(stored, policy, NOW);
     return plan.delete.map(({ key }) => key);
   };
@@ -110,7 +120,7 @@ test.each([
 test.each([
   { when: 'with the same Raft index', ahead: 0, received: 1, isAfter: true },
   { when: 'with a higher Raft index', ahead: 1, received: 1, isAfter: true },
-  { when: 'with a lower Raft index', ahead: -1, received: 1, isAfter: false },
+  { when: 'with a lower Raft index', ahead: -1, received: 1, isAfter: true },
   { when: 'before the latest', ahead: 0, received: 25, isAfter: false },
 ])(
   'a restore by a clock that is behind, whose backup is stored $when',
@@ -135,8 +145,7 @@ test.each([
     store.bucket.put(manifestKey(key), Buffer.from(JSON.stringify({ ...made, key, kind, raft })), stored);
     store.bucket.put(`${key}.replaced`, Buffer.from(JSON.stringify(record)), stored);
 
-    const { backups } = await repositoryIn(store).list(signal);
-    expect(findRollback(backups, latest)?.key).toBe(isAfter ? restored.key : undefined);
+    expect(await alternativesIn(store)).toEqual(isAfter ? [restored.key] : []);
     expect((await deletedIn(store)).includes(restored.key)).toBe(!isAfter);
   },
 );

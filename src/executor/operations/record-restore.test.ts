@@ -1,8 +1,9 @@
 import { expect, test } from '@jest/globals';
 import { manifestKey, objectKey } from '../../snapshot/keys.ts';
-import { findRollback } from '../repository/rollback.ts';
+import { judge } from '../../history/verdict.ts';
 import { backup, LOCATION, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
 import { recordRestore, warningsOf } from './record-restore.ts';
+import { startRecord } from './restore-records.ts';
 
 const { signal } = new AbortController();
 
@@ -98,11 +99,8 @@ test.each([
   expect(warningsOf(recorded)).toEqual(expected.map((text) => expect.stringContaining(text)));
 });
 
-test("a restore warns unless the cluster's own store has its record", () => {
+test('a restore from a copy warns that the first store has no record', () => {
   expect(warningsOf({ key: 'backup', isInCopy: false })).toEqual([]);
-  expect(warningsOf({})).toEqual([
-    expect.stringContaining("the cluster's store has no record of this restore"),
-  ]);
   expect(warningsOf({ key: 'backup', isInCopy: true })).toEqual([
     expect.stringContaining('the first store has no record'),
   ]);
@@ -117,8 +115,8 @@ test.each([
   ['here A backup, scratch C backup, here B skip, scratch C skip', 'B'],
   ['here B backup, scratch A backup', 'B'],
   ['here B backup, scratch A backup, scratch C backup', 'B'],
-  ['here A backup, scratch C empty, here C skip', undefined],
-  ['alias A backup, here C skip', undefined],
+  ['here A backup, scratch C empty, here C skip', 'A'],
+  ['alias A backup, here C skip', 'A'],
 ])('a test restore hides no rollback: after %s, that is to %s', async (steps, expected) => {
   const madeBy = (address: string, age: number) => ({
     ...backup(age),
@@ -139,6 +137,7 @@ test.each([
       store.bucket.put(manifestKey(key), Buffer.from(JSON.stringify(manifest)), made.finished);
     }
     const restored = ordinary[name as keyof typeof ordinary];
+    await startRecord(repositoryIn(store), { restored: restored.key, time: made.finished }, signal);
     await recordRestore(
       repositoryIn(store),
       { origin: undefined, clusterId: cluster.id, time: made.finished },
@@ -152,6 +151,6 @@ test.each([
       signal,
     );
   }
-  const { backups } = await repositoryIn(store).list(signal);
-  expect(findRollback(backups, ordinary.C)?.key).toBe(expected && ordinary[expected as 'A' | 'B'].key);
+  const { doubts } = judge(await repositoryIn(store).list(signal), { now: NOW });
+  expect(doubts.map((doubt) => doubt.alternative)).toContain(ordinary[expected as 'A' | 'B'].key);
 });

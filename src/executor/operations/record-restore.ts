@@ -26,15 +26,13 @@ export interface Recorded {
   readonly isUnrelated?: boolean;
   /** Whether the store is a copy. The first store then has no record. */
   readonly isInCopy?: boolean;
-  /** Whether the restored backup itself has a mark. */
-  readonly isMarked?: boolean;
 }
 
 type Details = Pick<Recorded, 'problem'> & Pick<RestoreRecord, 'repeated'>;
 
 /**
- * Records a restore next to the last backup of the replaced data, or else next to the newest backup. `latest` and retention then know
- * which backup has the live data. To excuse a loss, it has to be next to a pre-restore backup, unless the cluster ID has changed.
+ * Records a restore next to the last backup of the replaced data, or else next to the newest backup.
+ * To excuse a loss, it has to be next to a pre-restore backup, unless the cluster ID has changed.
  */
 export async function recordRestore(
   repository: Repository,
@@ -71,17 +69,17 @@ export async function recordRestore(
   };
 }
 
-/** What a person has to know about the record of a restore. */
-export function warningsOf({ key, problem, isInCopy, isMarked }: Recorded): string[] {
-  const warnings = problem === undefined ? [] : [`retention may mistake this restore for a loss: ${problem}`];
-  if (key !== undefined && isInCopy !== true) return warnings;
-  if (key === undefined && isMarked === true)
-    return [...warnings, 'Make a backup now: until then, latest may select the replaced data'];
-  const store = key === undefined ? "the cluster's store" : 'this store is a copy, and the first store';
+/** The advice where the cluster's store does not know of a restore. */
+export const BACK_UP_NOW =
+  'Make a backup now: until then, latest there may select the replaced data, and retention may delete the restored backup';
+
+/** What a person has to know about the mark of a restore. */
+export function warningsOf({ problem, isInCopy }: Recorded): string[] {
   return [
-    ...warnings,
-    `${store} has no record of this restore. Make a backup now: until then, latest there may select the replaced data, and ` +
-      'retention may delete the restored backup',
+    ...(problem === undefined ? [] : [`retention may mistake this restore for a loss: ${problem}`]),
+    ...(isInCopy === true
+      ? [`this store is a copy, and the first store has no record of this restore. ${BACK_UP_NOW}`]
+      : []),
   ];
 }
 

@@ -4,11 +4,12 @@ import { byKey } from '../../base/paths.ts';
 import { manifestKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
 import type { ListedBackup } from '../../history/backup.ts';
-import type { RestoreRecord } from '../../history/restores.ts';
+import type { History } from '../../history/history.ts';
 import type { ObjectInfo } from '../../stores/store.ts';
 import { markOf, type DamageMark } from './damage-marks.ts';
 import { snapshotKeyOf, type Listing } from './listing.ts';
 import { missingManifest } from './manifest-io.ts';
+import { readRestores, type RecordSource } from './read-restores.ts';
 import { sidecarKey } from './sidecars.ts';
 
 /** Something that is named like a backup and cannot be restored as it is. */
@@ -27,7 +28,7 @@ export interface Unusable {
 }
 
 /** What a bucket has of one cluster. */
-export interface Catalogue {
+export interface Catalogue extends History {
   /** Backups: an object with a manifest that fits its size. The oldest key comes first. */
   readonly backups: readonly ListedBackup[];
   /** Snapshots without a manifest: their run was killed before it could write one, or is about to. */
@@ -40,6 +41,8 @@ export interface Catalogue {
   readonly archived: readonly ObjectInfo[];
   /** Everything that is named like a backup and is not in `backups`. The oldest key comes first. */
   readonly unusable: readonly Unusable[];
+  /** Keys of the records of restores, also of those that have changed nothing. */
+  readonly records: readonly string[];
   /** Keys of the sidecars. */
   readonly sidecars: ReadonlySet<string>;
   /** When the store last received an object of this cluster, by its own clock. */
@@ -55,9 +58,8 @@ export interface Catalogue {
 }
 
 /** How the objects of a listing are read. */
-export interface CatalogueSource {
+export interface CatalogueSource extends RecordSource {
   readonly manifest: (key: string) => Promise<BackupManifest | undefined>;
-  readonly restoreRecord: (key: string) => Promise<RestoreRecord | undefined>;
   readonly exists: (key: string) => Promise<boolean>;
   readonly isFaultOfObject: (error: unknown, key: string) => Promise<boolean>;
 }
@@ -81,7 +83,11 @@ export async function readCatalogue(listing: Listing, source: CatalogueSource): 
   const archivedKeys = new Set(failed.filter(({ reason }) => reason === 'archived').map(({ key }) => key));
   const archived = whole.filter(({ key }) => archivedKeys.has(key));
   const times = { lastModified, modified, received, restored: restoreMarks(listing) };
-  return { backups, orphans, withoutObject, invalid, archived, unusable, sidecars, ...times };
+  const past = {
+    restores: await readRestores(listing, source),
+    records: listing.records.map(({ key }) => key),
+  };
+  return { backups, orphans, withoutObject, invalid, archived, unusable, sidecars, ...past, ...times };
 }
 
 function restoreMarks({ objects, snapshots }: Listing): Map<string, Date> {

@@ -3,8 +3,10 @@ import { byKey, folderOf } from '../../base/paths.ts';
 import {
   indexNumber,
   isProbeKey,
+  isRecordKey,
   parseObjectKey,
   pruneRecordNumber,
+  restoreTime,
   timePrefix,
 } from '../../snapshot/keys.ts';
 import type { ObjectInfo, ObjectStore } from '../../stores/store.ts';
@@ -12,12 +14,14 @@ import { SIDECAR_KINDS } from './sidecars.ts';
 
 /** Our objects in a cluster's folder. Foreign objects and subfolders are not kept, however large they are. */
 export interface Listing {
-  /** Snapshots, manifests and sidecars, by their own keys. */
+  /** Snapshots, manifests, sidecars and records, by their own keys. */
   readonly objects: ReadonlyMap<string, ObjectInfo>;
   readonly snapshots: readonly ObjectInfo[];
   readonly manifests: readonly ObjectInfo[];
   /** Keys of the sidecars. */
   readonly sidecars: ReadonlySet<string>;
+  /** The records of restores. */
+  readonly records: readonly ObjectInfo[];
   /** The manifest indexes, oldest first. */
   readonly indexes: readonly ObjectInfo[];
   /** The records of `prune`, oldest first. */
@@ -54,21 +58,17 @@ export async function listObjects(store: ObjectStore, prefix: string, signal: Ab
     }
     if (isProbeKey(object.key, folder)) probes.push(object);
     if (object.modified > lastModified) lastModified = object.modified;
-    if (isOfBackup(object.key, folder)) own.push(object);
+    if (isOfHistory(object.key, folder)) own.push(object);
   }
   // Names in another case were listed in another order.
   [own, indexes, pruneRecords].forEach((objects) => objects.sort(byKey));
-  const { snapshots = [], manifests = [], sidecars = [] } = Object.groupBy(own, groupOf);
-  return {
-    objects: new Map(own.map((object) => [object.key, object])),
-    snapshots,
-    manifests,
-    sidecars: new Set(sidecars.map(({ key }) => key)),
-    indexes,
-    pruneRecords,
-    probes,
-    lastModified,
-  };
+  return { ...grouped(own), indexes, pruneRecords, probes, lastModified };
+}
+
+function grouped(own: readonly ObjectInfo[]): Pick<Listing, 'objects' | ReturnType<typeof groupOf>> {
+  const { snapshots = [], manifests = [], sidecars = [], records = [] } = Object.groupBy(own, groupOf);
+  const objects = new Map(own.map((object) => [object.key, object]));
+  return { objects, snapshots, manifests, sidecars: new Set(sidecars.map(({ key }) => key)), records };
 }
 
 /** Milliseconds before now in which a backup may have started that an earlier listing lacks. */
@@ -104,17 +104,19 @@ export async function* objectsBelow(
 function inOwnCase(key: string): string {
   const folder = folderOf(key);
   const name = key.slice(folder.length).toLowerCase();
-  const own = folder + name.replace(/^\d+t[\d.]+z/, (stamp) => stamp.toUpperCase());
+  const own = folder + name.replace(/(?<=^|^restore-)\d+t[\d.]+z/, (stamp) => stamp.toUpperCase());
   if (own === key) return key;
   const number = indexNumber(own, folder) ?? pruneRecordNumber(own, folder);
-  return number !== undefined || isProbeKey(own, folder) || isOfBackup(own, folder) ? own : key;
+  return number !== undefined || isProbeKey(own, folder) || isOfHistory(own, folder) ? own : key;
 }
 
-function isOfBackup(key: string, folder: string): boolean {
+function isOfHistory(key: string, folder: string): boolean {
+  if (isRecordKey(key, folder)) return true;
   return !key.includes('/', folder.length) && parseObjectKey(snapshotKeyOf(key)) !== undefined;
 }
 
-function groupOf({ key }: ObjectInfo): 'snapshots' | 'manifests' | 'sidecars' {
+function groupOf({ key }: ObjectInfo): 'snapshots' | 'manifests' | 'sidecars' | 'records' {
+  if (restoreTime(key) !== undefined) return 'records';
   if (key.endsWith('.snap')) return 'snapshots';
   return key.endsWith('.json') ? 'manifests' : 'sidecars';
 }

@@ -2,7 +2,6 @@ import type { ListedBackup } from '../../history/backup.ts';
 import type { Catalogue } from './catalogue.ts';
 import { byFinish, latestBackup } from '../../history/latest.ts';
 import { doubtsAbout, unusablePredecessor, type Successor } from './predecessor.ts';
-import { findReplacement } from './rollback.ts';
 
 /** Earlier clusters that a message names. It has to fit into a report. */
 const NAMED_CLUSTERS = 4;
@@ -29,14 +28,11 @@ export function ambiguousMessage(
 /** Why `latest` refuses a backup whose data was discarded, for people. */
 export function discardedMessage(
   selected: ListedBackup,
-  backups: readonly ListedBackup[],
   predecessors: readonly ListedBackup[],
   { now, before }: { readonly now: Date; readonly before?: Date | undefined },
 ): string {
   const { key } = selected;
-  const id = before === undefined ? findReplacement(backups, selected)?.clusterId : undefined;
-  const restored = predecessors.filter(({ cluster }) => id === undefined || cluster.id === id);
-  const earlier = latestBackup(restored, now, { before });
+  const earlier = latestBackup(predecessors, now, { before });
   const other = earlier === undefined ? '' : `. The latest backup of that one is ${earlier.key}`;
   return `latest would be ${key}, whose data a restore has since replaced with that of another cluster${other}`;
 }
@@ -48,7 +44,7 @@ export function discardedNote(backups: readonly ListedBackup[], viewer: Successo
   if (latest === undefined) return undefined;
   const { predecessors, isDiscarded } = doubtsAbout(latest, backups, { accepted });
   if (!isDiscarded) return undefined;
-  return `${discardedMessage(latest, backups, predecessors, { now })}. Restore a backup by its key, or make a new one`;
+  return `${discardedMessage(latest, predecessors, { now })}. Restore a backup by its key, or make a new one`;
 }
 
 /** Points out an {@link unusablePredecessor}. Without its manifests it is not known whether a person has decided against it, so `latest` only warns. */

@@ -4,7 +4,6 @@ import { aManifest } from '../../snapshot/testing/manifest.ts';
 import { ago, LOCATION } from '../testing/backups.ts';
 import type { ListedBackup } from '../../history/backup.ts';
 import { doubtsAbout } from './predecessor.ts';
-import { findRollback, rolledBackNote } from './rollback.ts';
 
 const [FIRST, REBUILT] = ['11111111', '22222222'];
 const timeAt = (hour: number): Date => ago((100 - hour) * 3_600_000);
@@ -25,33 +24,6 @@ function replaced(backup: ListedBackup, by: ListedBackup, hour: number, address 
   const record = { key, raftIndex: raft.index, clusterId: cluster.id, addresses: [address], proven: true };
   return { ...backup, replacedBy: { ...record, time: timeAt(hour).toISOString() } };
 }
-
-describe('after restores of the same cluster', () => {
-  const [a, b, latest] = [madeAt(1, 'scheduled'), madeAt(2, 'scheduled'), madeAt(3, 'scheduled')];
-  const [p1, p2, p3] = [madeAt(4, 'pre-restore'), madeAt(6, 'pre-restore'), madeAt(8, 'pre-restore')];
-  const twice = [a, b, latest, replaced(p1, a, 5), replaced(p2, b, 7)];
-
-  test('latest still warns if only the second of two is undone', () => {
-    expect(rolledBackNote([...twice, replaced(p3, p2, 9)], latest)).toContain(
-      `${p2.key}, which has older data, has since been restored`,
-    );
-    expect(findRollback([a, b, latest, replaced(p1, a, 5), replaced(p2, p2, 7)], latest)?.key).toBe(p2.key);
-  });
-
-  test('latest does not warn if the first is undone, or was a test', () => {
-    expect(findRollback([...twice, replaced(p3, p1, 9)], latest)).toBeUndefined();
-    const tested = [a, b, latest, replaced(p1, a, 5, 'scratch'), replaced(p2, p2, 7)];
-    expect(findRollback(tested, latest)?.addresses).toEqual(['scratch']);
-  });
-
-  test('latest warns of an older backup with a higher Raft index, but not of one with the same', () => {
-    const after = (index: number): string | undefined => {
-      const older = madeAt(1, 'scheduled', { index });
-      return findRollback([older, latest, replaced(p1, older, 5)], latest)?.key;
-    };
-    expect([after(99), after(latest.raft.index)]).toEqual([a.key, undefined]);
-  });
-});
 
 describe('a restore that is recorded beside an earlier backup', () => {
   const [full, empty] = [madeAt(1, 'scheduled'), madeAt(2, 'scheduled', { id: REBUILT })];

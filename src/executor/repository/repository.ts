@@ -1,17 +1,10 @@
-import { randomBytes } from 'node:crypto';
 import type * as z from 'zod';
 import type { Protection } from '../../api/protection.ts';
 import type { Target } from '../../api/target.ts';
 import { asFailure, type Failure } from '../../base/failure.ts';
 import { parseJson } from '../../base/json.ts';
 import type { VerifiedArchive } from '../../snapshot/archive.ts';
-import {
-  checkPrefix,
-  clusterPrefix,
-  isOwnKey,
-  manifestKey,
-  type BackupLocation,
-} from '../../snapshot/keys.ts';
+import { clusterPrefix, isOwnKey, manifestKey, type BackupLocation } from '../../snapshot/keys.ts';
 import { requireDescribed, type BackupManifest } from '../../snapshot/manifest.ts';
 import { restoreRecordSchema, supersedes, type RestoreRecord } from '../../history/restores.ts';
 import { verifyStream } from '../../snapshot/verify-stream.ts';
@@ -152,18 +145,6 @@ export class Repository implements AsyncDisposable {
     return readText(this.#store, key, signal);
   }
 
-  /** Whether another repository has the same location, whatever its address: an object that is written here appears there. */
-  async isSameAs(other: Repository, signal: AbortSignal): Promise<boolean> {
-    const name = randomBytes(4).toString('hex');
-    const key = checkPrefix(this.prefix) + name;
-    await this.#store.putNew(key, Buffer.from('written by the command copy; may be deleted\n'), signal);
-    try {
-      return await other.exists(checkPrefix(other.prefix) + name, signal);
-    } finally {
-      await this.#store.delete(key, signal).catch(ignoreRefusal);
-    }
-  }
-
   /** Whether an object exists at this moment. */
   async exists(key: string, signal: AbortSignal): Promise<boolean> {
     return (await this.#store.head(key, signal)) !== undefined;
@@ -223,6 +204,7 @@ export class Repository implements AsyncDisposable {
     await this.#index.confirm(newest, signal);
     const catalogue = await readCatalogue(listing, {
       manifest: (key) => readManifest(this.#index.read, key, signal),
+      json: (key, schema) => this.readJson(key, schema, signal),
       restoreRecord: (key) => this.readRestoreRecord(key, signal),
       exists: (key) => this.exists(key, signal),
       isFaultOfObject: (error, key) => this.isFaultOfObject(error, key, signal),
@@ -302,10 +284,9 @@ export class Repository implements AsyncDisposable {
     this.#index.forget(manifestKey(key));
   }
 
-  /** The JSON in a sidecar; undefined if the last listing lacks it, or it is archived or invalid. */
-  async readSidecar<T>(sidecar: Sidecar, schema: z.ZodType<T>, signal: AbortSignal): Promise<T | undefined> {
-    const key = sidecarKey(sidecar);
-    if (this.#listing?.sidecars.has(key) !== true) return undefined;
+  /** The JSON in a sidecar or record; undefined if the last listing lacks it, or it is archived or invalid. */
+  async readJson<T>(key: string, schema: z.ZodType<T>, signal: AbortSignal): Promise<T | undefined> {
+    if (this.#listing?.objects.has(key) !== true) return undefined;
     try {
       return schema.safeParse(parseJson(await this.#index.read(key, signal))).data;
     } catch (error) {
@@ -316,34 +297,45 @@ export class Repository implements AsyncDisposable {
 
   /** The record of the restore that followed a backup: the final one, or else the one from when the server accepted the snapshot. */
   async readRestoreRecord(key: string, signal: AbortSignal): Promise<RestoreRecord | undefined> {
-    const read = (kind: Sidecar['kind']) => this.readSidecar({ key, kind }, restoreRecordSchema, signal);
+    const read = (kind: Sidecar['kind']) =>
+      this.readJson(sidecarKey({ key, kind }), restoreRecordSchema, signal);
     const [revised, replaced] = [await read('revised'), await read('replaced')];
     // A restore from a copy writes `replaced` there, also after `revised`.
     if (revised !== undefined && supersedes(revised, replaced)) return revised;
     return replaced ?? read('replacing');
   }
 
+  /** Writes a small object that does not exist yet. */
+  add(key: string, text: string, signal: AbortSignal): Promise<void> {
+    return this.#store.putNew(key, Buffer.from(`${text}\n`), signal);
+  }
+
+  /** Removes a small object, unless the credentials may not delete. */
+  remove(key: string, signal: AbortSignal): Promise<void> {
+    return this.#store.delete(key, signal).catch(ignoreRefusal);
+  }
+
   /** Writes a sidecar, unless it exists or the credentials may not write. */
   addSidecar(sidecar: Sidecar, text: string, signal: AbortSignal): Promise<void> {
-    return this.#store.putNew(sidecarKey(sidecar), Buffer.from(`${text}\n`), signal).catch(ignoreRefusal);
+    return this.add(sidecarKey(sidecar), text, signal).catch(ignoreRefusal);
   }
 
   /** Writes a sidecar in place of an existing one. */
   async replaceSidecar(sidecar: Sidecar, text: string, signal: AbortSignal): Promise<void> {
     const key = sidecarKey(sidecar);
     if (await this.exists(key, signal)) await this.#store.delete(key, signal);
-    await this.#store.putNew(key, Buffer.from(`${text}\n`), signal);
+    await this.add(key, text, signal);
   }
 
   /** Removes a sidecar, unless the credentials may not delete. */
   removeSidecar(sidecar: Sidecar, signal: AbortSignal): Promise<void> {
-    return this.#store.delete(sidecarKey(sidecar), signal).catch(ignoreRefusal);
+    return this.remove(sidecarKey(sidecar), signal);
   }
 
   /** Removes the sidecars that the last listing shows of a backup, unless the credentials may not delete. */
   async removeSidecarsOf(key: string, signal: AbortSignal): Promise<void> {
     const own = [...this.#listed.listing.sidecars].filter((each) => snapshotKeyOf(each) === key);
-    for (const each of own) await this.#store.delete(each, signal).catch(ignoreRefusal);
+    for (const each of own) await this.remove(each, signal);
   }
 
   /** Aborts our own uploads that began before a time and were never completed. */

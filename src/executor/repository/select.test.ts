@@ -180,7 +180,7 @@ test('a backup that was stored last and has the highest index is not skipped bec
   expect(await outcome(store)).toMatch(new RegExp(`two backups: ${first.key} .* ${behind.key}`));
 });
 
-test('latest warns after a restore of an older backup, until that is undone or backed up', async () => {
+test('latest warns after a restore of an older backup, until the next backup', async () => {
   const at = (index: number): BackupManifest => ({ ...backup((9 - index) * HOUR), raft: { index, term: 1 } });
   const saved = (index: number): BackupManifest => ({ ...at(index), kind: 'pre-restore' });
   const [good, bad] = [at(1), at(2)];
@@ -197,7 +197,7 @@ test('latest warns after a restore of an older backup, until that is undone or b
   expect(await warnings(saved(3), good)).toEqual([
     expect.stringMatching(`^${bad.key} .*discarded.*${good.key}`),
   ]);
-  expect(await warnings(saved(4), saved(3))).toEqual([]);
+  expect(await warnings(saved(4), saved(3))).toEqual([expect.stringContaining(`${saved(3).key} has since`)]);
   expect(await warnings(saved(3), bad)).toEqual([]);
   expect(await warnings(at(3))).toEqual([]);
 });
@@ -217,10 +217,11 @@ test.each(['the same', 'a later'])(
       const addresses = [latest.source?.address ?? 'a'];
       const record = { key, raftIndex: raft.index, clusterId: cluster.id, addresses, proven: true };
       store.bucket.put(`${last.key}.replaced`, Buffer.from(JSON.stringify(record)), last.finished);
-      return (await selectBackup(repositoryIn(store), { ...selector, before }, signal)).discarded;
+      return (await selectBackup(repositoryIn(store), { ...selector, before }, signal)).doubts?.[0]
+        ?.alternative;
     };
-    expect(await discarded(good)).toEqual({ restored: good.key });
-    expect(await discarded(newer)).toEqual({ restored: newer.key });
+    expect(await discarded(good)).toBe(good.key);
+    expect(await discarded(newer)).toBe(newer.key);
     expect(await discarded(latest)).toBeUndefined();
     expect(await discarded(newer, newer.started)).toBeUndefined();
   },

@@ -3,7 +3,8 @@ import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
 import type { ListedBackup } from '../../history/backup.ts';
 import type { Catalogue, Unusable } from './catalogue.ts';
-import { describeDoubt, doubtsOn, type Doubt } from '../../history/verdict.ts';
+import { describeDoubts, judge, type Doubt, type LatestQuery, type Verdict } from '../../history/verdict.ts';
+import { isAfter, type History } from '../../history/history.ts';
 import { keyOf } from './find-by-id.ts';
 import { findMisdated, latestBackup, misdatedMessage } from '../../history/latest.ts';
 import { overwrittenMessage } from './lost-backups.ts';
@@ -12,23 +13,8 @@ import { missingManifest } from './manifest-io.ts';
 import { withoutKey } from './object-faults.ts';
 import { doubtsAbout, type Doubts } from './predecessor.ts';
 import { ambiguousMessage, discardedMessage, unusablePredecessorNote } from './predecessor-messages.ts';
-import {
-  findDiscarded,
-  findReplacement,
-  replacedNote,
-  rolledBackNoteAt,
-  unknownRestoreNote,
-  unusableRestore,
-  type Discarded,
-} from './rollback.ts';
 import type { Repository } from './repository.ts';
-import {
-  futureBackups,
-  mayBeRunning,
-  newerUnusable,
-  type BackupHistory,
-  type LatestQuery,
-} from './unusable.ts';
+import { futureBackups, mayBeRunning, newerUnusable, type BackupHistory } from './unusable.ts';
 import { hintForEmpty } from './unlisted.ts';
 
 /** The word that stands for the newest backup of a cluster. */
@@ -40,7 +26,7 @@ export interface SelectedBackup {
   /** Absent only when `withoutManifest` allowed it. */
   readonly manifest?: BackupManifest;
   /** Only for `latest`. */
-  readonly discarded?: Discarded;
+  readonly doubts?: readonly Doubt[];
 }
 
 /** Which backup to use. */
@@ -49,8 +35,6 @@ export interface BackupSelector extends LatestQuery {
   readonly wanted: string;
   /** Also accept an object whose manifest is missing or invalid. */
   readonly withoutManifest: boolean;
-  /** The setting `acceptedBackup`. */
-  readonly accepted?: string | undefined;
   /** Only warn of a predecessor's backups: for a command that tests the backups of the current cluster. */
   readonly ignorePredecessor?: boolean;
   /** Receives warnings that do not prevent the selection. */
@@ -78,13 +62,13 @@ export async function selectBackup(
 ): Promise<SelectedBackup> {
   if (selector.wanted !== LATEST) return selectByKey(repository, selector, signal);
   const history = await listForLatest(repository, selector, signal);
-  const { manifest, skipped } = selectLatest(repository, history, selector);
-  warnOfData(history, manifest, selector);
+  const { manifest, skipped, doubts } = selectLatest(repository, history, selector);
+  const lost = lostDataNote(history, manifest, selector.accepted);
+  if (lost !== undefined) selector.warn?.(lost);
   const { overwritten } = await repository.readChanges(selector.now, signal);
   if (overwritten !== undefined) selector.warn?.(overwrittenMessage(overwritten));
   const [newer] = skipped;
-  const discarded = findDiscarded(history, manifest, selector.before);
-  if (newer === undefined) return { key: manifest.key, manifest, ...(discarded && { discarded }) };
+  if (newer === undefined) return { key: manifest.key, manifest, doubts };
   const { message, hint } = newer.failure;
   const code = newer.reason === 'unreadable' ? 'store-forbidden' : newer.failure.code;
   throw new Failure(
@@ -123,6 +107,20 @@ export async function* backupsToTry(
     backups = backups.filter((backup) => backup.key !== key);
     next = stepBack({ backups, unusable: history.unusable }, { ...selector, before: started });
   }
+}
+
+/** What speaks against a backup that an error offers: a restore by its key does not warn. */
+export function notesOnOffered(
+  { backups, restores }: History,
+  offered: ListedBackup,
+  { now }: { readonly now: Date },
+): string[] {
+  const next = backups.find(
+    ({ key, kind, cluster }) =>
+      key > offered.key && kind !== 'pre-restore' && cluster.id === offered.cluster.id,
+  );
+  const before = restores.filter((restore) => next === undefined || !isAfter(restore, next));
+  return describeDoubts(judge({ backups: [offered], restores: before }, { now }));
 }
 
 /** Adds the offer of an older backup to the hint for an unusable one. */
@@ -178,48 +176,28 @@ function stepBack(history: BackupHistory, query: LatestQuery): Candidate | undef
   return { manifest, skipped };
 }
 
-function selectLatest(repository: Repository, history: BackupHistory, selector: BackupSelector): Candidate {
+function selectLatest(
+  repository: Repository,
+  history: Catalogue,
+  selector: BackupSelector,
+): Candidate & Pick<Verdict, 'doubts'> {
   const found = stepBack(history, selector);
   if (found === undefined) throw noBackup(repository, history, selector);
+  const verdict = judge(history, selector);
+  reportDoubts(verdict, selector);
   requireDecided(history, found.manifest, selector);
   requireOrder(history, found.manifest, selector);
   warnOfOthers(history, found, selector);
-  reportDoubts(history, found.manifest, selector);
-  return found;
+  return { ...found, doubts: verdict.doubts };
 }
 
-function reportDoubts({ backups }: BackupHistory, latest: ListedBackup, selector: BackupSelector): void {
-  for (const doubt of doubtsOn(latest, backups, selector.accepted)) {
-    if (selector.refusal !== undefined) throw selector.refusal(latest.key, doubt);
-    selector.warn?.(describeDoubt(latest.key, doubt));
-  }
-}
-
-function warnOfData(
-  catalogue: Catalogue,
-  latest: ListedBackup,
-  { accepted, before, warn }: BackupSelector,
-): void {
-  const lost = lostDataNote(catalogue, latest, accepted);
-  // With a predecessor or discarded data, `requireDecided` has reported the restore.
-  const { predecessors, isDiscarded } = doubtsAbout(latest, catalogue.backups, { accepted, before });
-  const isDecided = before === undefined && !isDiscarded && predecessors.length === 0;
-  const replaced = isDecided ? replacedNote(catalogue.backups, latest, accepted) : undefined;
-  const rolledBack = rolledBackNoteAt(catalogue.backups, latest, before);
-  for (const note of [lost, rolledBack, replaced]) if (note !== undefined) warn?.(note);
-  if (before === undefined) warnOfUnknownRestore(catalogue, latest, warn);
-}
-
-function warnOfUnknownRestore(
-  catalogue: Catalogue,
-  latest: ListedBackup,
-  warn: BackupSelector['warn'],
-): void {
-  const note = unknownRestoreNote(catalogue, latest);
-  if (note !== undefined) warn?.(note);
-  const restore = unusableRestore(catalogue, latest);
-  if (restore !== undefined)
-    warn?.(`${latest.key} may have data that was discarded: a restore followed the unusable ${restore.key}`);
+function reportDoubts(verdict: Verdict, { refusal, warn }: BackupSelector): void {
+  const {
+    latest,
+    doubts: [first],
+  } = verdict;
+  if (latest && first && refusal) throw refusal(latest.key, first);
+  for (const note of describeDoubts(verdict)) warn?.(note);
 }
 
 function warnOfOthers(history: BackupHistory, found: Candidate, selector: BackupSelector): void {
@@ -253,37 +231,21 @@ function noBackup(repository: Repository, history: BackupHistory, selector: Back
 }
 
 /** A cluster that was created again makes backups of its empty data before the old data is restored. */
-function requireDecided(history: BackupHistory, selected: ListedBackup, selector: BackupSelector): void {
+function requireDecided(history: Catalogue, selected: ListedBackup, selector: BackupSelector): void {
   const doubts = doubtsAbout(selected, history.backups, selector);
-  const failure = undecided(selected, doubts, history, selector);
+  const failure = undecided(selected, doubts, selector);
   if (failure === undefined) return;
   for (const backups of Map.groupBy(doubts.predecessors, ({ cluster }) => cluster.id).values()) {
     const earlier = latestBackup(backups, selector.now, { before: selector.before });
     if (earlier !== undefined) warnOfOffered(history, earlier, selector);
   }
   if (selector.ignorePredecessor) return selector.warn?.(failure.message);
-  const note = noteOnRefused(history, selected, doubts, selector);
-  if (note !== undefined) selector.warn?.(note);
   throw failure;
 }
 
-/** The error itself names a restore only if it is known to have discarded the data. */
-function noteOnRefused(
-  { backups }: BackupHistory,
-  selected: ListedBackup,
-  { isDiscarded, predecessors }: Doubts,
-  { before, accepted }: BackupSelector,
-): string | undefined {
-  const rolledBack = rolledBackNoteAt(backups, selected, before);
-  if (before !== undefined || isDiscarded) return rolledBack;
-  const replaced = replacedNote(backups, selected, accepted, predecessors);
-  return findReplacement(backups, selected) === undefined ? (rolledBack ?? replaced) : replaced;
-}
-
 /** An error offers this backup, and a restore by its key does not warn. */
-function warnOfOffered(history: BackupHistory, offered: ListedBackup, selector: BackupSelector): void {
-  const rolledBack = rolledBackNoteAt(history.backups, offered, selector.before);
-  if (rolledBack !== undefined) selector.warn?.(rolledBack);
+function warnOfOffered(history: Catalogue, offered: ListedBackup, selector: BackupSelector): void {
+  for (const note of notesOnOffered(history, offered, selector)) selector.warn?.(note);
   const newer = newerUnusable(history, offered, selector).find(
     ({ key }) => parseObjectKey(key)?.clusterId === parseObjectKey(offered.key)?.clusterId,
   );
@@ -296,13 +258,12 @@ function warnOfOffered(history: BackupHistory, offered: ListedBackup, selector: 
 function undecided(
   selected: ListedBackup,
   { predecessors, isDiscarded }: Doubts,
-  { backups }: BackupHistory,
   { now, before }: BackupSelector,
 ): Failure | undefined {
   const { key } = selected;
   const hint = 'Name the key of the one that you want (source.key of an OpenBaoRestore).';
   if (isDiscarded)
-    return new Failure('config', discardedMessage(selected, backups, predecessors, { now, before }), {
+    return new Failure('config', discardedMessage(selected, predecessors, { now, before }), {
       hint,
     });
   const message = ambiguousMessage(selected, predecessors, { now, before });

@@ -2,15 +2,11 @@ import { Failure } from '../../base/failure.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { ListedBackup } from '../../history/backup.ts';
 import type { Catalogue, Unusable } from './catalogue.ts';
+import type { LatestQuery } from '../../history/verdict.ts';
 import { isFuture, latestBackup, type LatestFilter } from '../../history/latest.ts';
 
 /** The part of a catalogue that is needed here. Snapshots that were adopted since may be in both lists. */
 export type BackupHistory = Pick<Catalogue, 'backups' | 'unusable' | 'hider'>;
-
-/** A search for the latest backup. */
-export interface LatestQuery extends LatestFilter {
-  readonly now: Date;
-}
 
 /** Milliseconds after an upload in which its run may still verify it and write the manifest. */
 const MANIFEST_DUE = 15 * 60_000;

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { BackupMade } from '../../model/backup/history.ts';
-import { chooseBackup, discardedWarning } from '../state/choose-backup.ts';
+import { chooseBackup, requireNotDiscarded } from '../state/choose-backup.ts';
 import { describeRestore } from '../render/restore.ts';
 import { requireLogin, untilRestored } from './restore.ts';
 
@@ -39,17 +39,19 @@ test('never takes what was saved before a restore, unless it is named', () => {
   expect(chooseBackup({ status: after }, { backup: replaced.key }).known).toBe(replaced);
 });
 
-test('warns of the latest backup after a restore of another one, and offers that', () => {
+test('refuses the latest backup after a restore of another one, and offers that', () => {
   const key = 'prod/bao/20261218T030000.000Z-scheduled-0123abcd.snap';
   const restoreAt = (startTime: string) => {
     const spec = { cluster: 'bao', source: { copy: 'offsite' } };
     const restore = { metadata: { name: 'undo' }, spec, status: { key: older.key, startTime } };
-    return discardedWarning({ metadata: { name: 'bao' } } as never, { source: { key }, known: undefined }, [
+    requireNotDiscarded({ metadata: { name: 'bao' } } as never, { source: { key }, known: undefined }, [
       restore as never,
     ]);
   };
-  expect(restoreAt('2026-12-18T09:00:00Z')).toContain(`--backup=${older.key} --copy=offsite`);
-  expect(restoreAt('2026-12-18T02:00:00Z')).toBeUndefined();
+  expect(() => restoreAt('2026-12-18T09:00:00Z')).toThrow(
+    expect.objectContaining({ hint: expect.stringContaining(`--backup=${older.key} --copy=offsite`) }),
+  );
+  expect(() => restoreAt('2026-12-18T02:00:00Z')).not.toThrow();
 });
 
 test('refuses a key together with a time, which would have no effect', () => {

@@ -17,7 +17,7 @@ import type { Progress } from '../jobs/wait-for-job.ts';
 import { describeRestore } from '../render/restore.ts';
 import {
   chooseBackup,
-  discardedWarning,
+  requireNotDiscarded,
   type BackupSelector,
   type SelectedBackup,
 } from '../state/choose-backup.ts';
@@ -74,11 +74,9 @@ export function restoreCommand({ connect, output, process, log, signal }: Contex
           { log, signal, copy: options.copy },
         ));
       const selected = chooseBackup(cluster, { ...options, backup });
+      if ([backup, options.before, options.asOf, options.copy].every((flag) => flag === undefined))
+        requireNotDiscarded(cluster, selected, await listIfAllowed(access, OpenBaoRestores, []));
       log(describeRestore(cluster, selected, new Date()));
-      if ([backup, options.before, options.asOf, options.copy].every((flag) => flag === undefined)) {
-        const warning = discardedWarning(cluster, selected, await listIfAllowed(access, OpenBaoRestores, []));
-        if (warning !== undefined) log(warning);
-      }
       if (options.yes !== true) await confirm(restoreQuestion(cluster), process, signal);
       const created = await createRestore(access, cluster, selected, { ...options, signal });
       log(`\nOpenBaoRestore ${created.metadata.name}: created`);

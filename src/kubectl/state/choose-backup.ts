@@ -61,18 +61,25 @@ export function chooseBackup(
   });
 }
 
-/** A warning if another backup was restored after the latest one. The operator checks that only if the OpenBaoRestore has no key. */
-export function discardedWarning(
+/**
+ * Refuses the latest backup if another was restored after it. The operator checks that only if the OpenBaoRestore has no key.
+ * @throws {Failure} `config`, with both backups
+ */
+export function requireNotDiscarded(
   { metadata, status }: Pick<Stored<OpenBaoCluster>, 'metadata' | 'status'>,
   { source, known }: SelectedBackup,
   restores: readonly Stored<OpenBaoRestore>[],
-): string | undefined {
+): void {
   const key = source.key ?? (known ?? regularBackups(status?.backup ?? {})[0])?.key ?? '';
   const later = restoreAfter(key, restores, { cluster: metadata.name });
-  return (
-    later &&
-    `warning: this backup may have data that was discarded: OpenBaoRestore ${later.metadata.name} has restored another one since. ` +
-      `To use that one, add ${flagsOf(later)}`
+  if (later === undefined) return;
+  const cause = `OpenBaoRestore ${later.metadata.name} has restored another one since`;
+  throw new Failure(
+    'config',
+    `nothing was restored, because the latest backup may have data that was discarded: ${cause}`,
+    {
+      hint: `Choose a backup:\n  --backup=${shellWord(key)}\n      the latest\n  ${flagsOf(later)}\n      restored after it`,
+    },
   );
 }
 

@@ -80,13 +80,27 @@ function judge(
   const { key, hasDoubt, who, bucket } = choice;
   const backups = scene.model.backups(bucket);
   const chosen = backups.find((backup) => backup.key === key);
-  const wrong = chosen && wrongChoice(scene.model, chosen.snapshot, backups);
-  if (chosen === undefined || wrong === undefined || isUnknowable(scene, wrong)) return;
+  const wrong =
+    chosen &&
+    wrongChoice(
+      scene.model,
+      chosen.snapshot,
+      backups.filter((each) => mayBeLatest(scene, each)),
+    );
+  if (chosen === undefined || wrong === undefined || isUnknowable(scene, chosen, wrong)) return;
   const cause = causeOf(scene, chosen, wrong);
   const warned = hasDoubt && cause === 'discarded-data' ? '-with-warning' : '';
   violated(
     `${cause}${warned}`,
     `${who} takes ${chosen.key} ${hasDoubt ? 'with' : 'without'} a warning, but ${wrong.better.key} has the live data`,
+  );
+}
+
+/** A pre-restore backup need not be taken, unless it was restored. The manual's script for a restore relies on that. */
+function mayBeLatest({ model }: Scene, { key, snapshot }: Backup): boolean {
+  return (
+    !key.includes('-pre-restore-') ||
+    model.lastRestore?.secrets.symmetricDifference(snapshot.secrets).size === 0
   );
 }
 
@@ -98,9 +112,9 @@ function causeOf({ site }: Scene, chosen: Backup, { kind, better }: WrongChoice)
   return isOtherOrigin && kind !== 'discarded-data' ? `${kind}-of-other-origin` : kind;
 }
 
-/** No program can know of a restore that could not be recorded, nor of a backup that a lagging listing lacks. */
-function isUnknowable({ model, site }: Scene, { kind }: WrongChoice): boolean {
-  return (
-    site.bucket.listingLag > 0 || (kind === 'discarded-data' && model.lastRestore?.isRecordable === false)
-  );
+/** No program can know of a restore that could not be recorded, of a backup that a lagging listing lacks, or of a clone without its members. */
+function isUnknowable({ model, site }: Scene, chosen: Backup, { kind, better }: WrongChoice): boolean {
+  if (site.bucket.listingLag > 0) return true;
+  if (kind === 'clone-data') return chosen.snapshot.isOfRelease || better.snapshot.isOfRelease;
+  return kind === 'discarded-data' && model.lastRestore?.isRecordable === false;
 }

@@ -27,6 +27,9 @@ function checkDeletion(scene: Scene, { bucket, change, by }: Observed<'object'>,
   if (by === undefined || !snapshot?.isOfProduction || !change.key.startsWith(folderOf(scene.site.settings)))
     return;
   scene.reached('a backup is deleted by retention');
+  // A manifest without members gives no clone away.
+  if (by.launch.owner === 'clone' && (snapshot.isOfRelease || scene.site.settings.release !== undefined))
+    return;
   const rule = ruleThatKeeps(scene, { key: change.key, snapshot }, bucket);
   if (rule !== undefined)
     violated(

@@ -19,8 +19,12 @@ export class Model {
   isDataGone = false;
   /** The backups, or `latest`, that a person has ordered restored into the present cluster. */
   orders: string[] = [];
-  /** When data was last restored into production, and whether its store could have learned of that. */
-  lastRestore: { readonly time: number; readonly isRecordable: boolean } | undefined;
+  /** Whether the ordered restore reads the copy. The first store cannot know of that. */
+  isOrderFromCopy = false;
+  /** When data was last restored into production, which secrets, and whether its store could have learned of that. */
+  lastRestore:
+    | { readonly time: number; readonly secrets: ReadonlySet<string>; readonly isRecordable: boolean }
+    | undefined;
   /** When a person last accepted the present state. */
   acceptedAt = 0;
   /** Whether disks have outlived their namespace. */
@@ -127,6 +131,7 @@ export class Model {
       this.snapshots.add(archive, {
         taken: now,
         origin,
+        isOfRelease: this.#site.settings.release !== undefined && by.launch.owner !== 'person',
         isOfProduction,
         isOfEmptySuccessor: this.isDataGone,
       });
@@ -149,15 +154,16 @@ export class Model {
   #replaceData(secrets: ReadonlySet<string>): void {
     this.#setLive(secrets);
     // A restore that a person has ordered ends the wish for other data. One by `initFrom` does not.
-    if (this.orders.shift() !== undefined) this.lost.clear();
+    if (this.orders.shift() === undefined) this.isOrderFromCopy = false;
+    else this.lost.clear();
     this.isDataGone = false;
-    this.lastRestore = { time: this.#world.clock.now(), isRecordable: this.#isStoreWritable() };
+    this.lastRestore = { time: this.#world.clock.now(), secrets, isRecordable: this.#isStoreWritable() };
   }
 
   #isStoreWritable(): boolean {
     const { bucket, settings } = this.#site;
     const isOpen = !bucket.isDown && !bucket.isFull && this.#world.mayBackups('write', 'list');
-    return isOpen && settings.release === undefined;
+    return isOpen && settings.release === undefined && !this.isOrderFromCopy;
   }
 }
 

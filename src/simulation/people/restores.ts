@@ -3,7 +3,7 @@ import type { Launch } from '../machine/process.ts';
 import type { Scene } from '../model/scene.ts';
 import type { KubernetesSite } from '../world/kubernetes-site.ts';
 import type { Run } from '../world/observations.ts';
-import { CLUSTER } from '../world/site.ts';
+import { CLUSTER, COPY_BUCKET } from '../world/site.ts';
 import { MINUTE } from '../world/world.ts';
 
 /** What a person types at the questions of `backup-executor restore`. */
@@ -18,6 +18,7 @@ export async function restoreByExecutor(
   const { world, site, model } = scene;
   const others = model.orders;
   model.orders = [backup];
+  model.isOrderFromCopy = launch.env?.BACKUP_BUCKET === COPY_BUCKET;
   const run = await world.finish(site.startExecutor(['restore', backup], launch));
   // A server applies a snapshot even if its sender has died.
   await world.clock.run(10_000);
@@ -37,8 +38,9 @@ export async function restoreByPlugin(
 ): Promise<Run> {
   const { site, model } = scene;
   const stop = site.kubernetes.api.onChange(({ kind, before, manager }) => {
-    if (kind === OpenBaoRestores.kind && before === undefined && manager === 'kubectl-openbao')
-      model.orders.push(flags.join(' '));
+    if (kind !== OpenBaoRestores.kind || before !== undefined || manager !== 'kubectl-openbao') return;
+    model.orders.push(flags.join(' '));
+    model.isOrderFromCopy = flags.includes(`--copy=${COPY_BUCKET}`);
   });
   const run = await site.plugin(['restore', CLUSTER, ...flags, '--wait'], {}, patience);
   stop();

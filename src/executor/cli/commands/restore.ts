@@ -42,7 +42,7 @@ export const restoreCommand: Command = {
     'current data first. Give the addresses of all servers: it waits for each, and names the standbys that you have to restart. ' +
     'Afterwards tokens and policies are those of the backup.',
   argument: BACKUP_ARGUMENT,
-  settings: [...SERVER_SETTINGS, ...STORE_SETTINGS, ...LOCATION_SETTINGS, ...LATEST_SETTINGS],
+  settings: [...SERVER_SETTINGS, ...STORE_SETTINGS, ...LOCATION_SETTINGS, ...LATEST_SETTINGS, 'test'],
   options: [
     BEFORE,
     {
@@ -113,9 +113,14 @@ export const restoreCommand: Command = {
         repository: destination,
         origin: settings.origin,
         time: input.now(),
+        now: input.now,
+        isTest: settings.test === true,
         undo,
       };
-      return resultOf(plan, await restoreAndRecord(restore, plan, tracking), preRestoreBackup, undo);
+      const result = resultOf(plan, await restoreAndRecord(restore, plan, tracking), preRestoreBackup, undo);
+      return settings.test === true
+        ? result
+        : { ...result, text: `${result.text}\n  next: ${backupAdvice(input, plan)}` };
     };
     return await withBackup(input, use, { refusal: (key, doubt) => refuseLatest(input, key, doubt) });
   },
@@ -138,6 +143,13 @@ async function destinationOf(
 function undoCommand(key: string, { flags }: CommandInput, addresses: readonly string[]): string {
   const words = flagWords({ ...flags, address: addresses.join() });
   return `backup-executor restore ${[shellWord(key), ...words].join(' ')}`;
+}
+
+/** The flags are repeated only if they lead to the cluster's own store as it is now. */
+function backupAdvice({ flags = {}, options }: CommandInput, { backup }: RestorePlan): string {
+  const isOwnStore = backup.manifest !== undefined && backup.manifest.firstStored === undefined;
+  const words = isOwnStore && options.asOf === undefined ? flagWords(flags) : [];
+  return `back up, so that latest has this data: ${['backup-executor backup', ...words].join(' ')}`;
 }
 
 function warningsOf(plan: RestorePlan, { cluster }: RestoreInput): string[] {

@@ -42,7 +42,8 @@ export const verifyCommand: Command = {
 
 function verifyOne(input: CommandInput): Promise<CommandResult> {
   return withBackup(input, async (backup, reader, source) => {
-    const { key, manifest, discarded } = backup;
+    const { key, manifest, doubts = [] } = backup;
+    const discarded = doubts.find(({ reason }) => reason !== 'OtherServers');
     const { repository } = source;
     const isStored = manifest !== undefined && reader === repository;
     const archive = isStored
@@ -61,7 +62,7 @@ function verifyOne(input: CommandInput): Promise<CommandResult> {
       started: manifest?.started.toISOString(),
       openbaoVersion: version,
       ...side,
-      ...(discarded && { discarded }),
+      ...(discarded && { discarded: { restored: discarded.alternative } }),
     };
     return {
       data: { verified: { key, bytes, sha256, raftIndex: raft.index, sealKeyId, rootSealKeyId, ...made } },

@@ -12,11 +12,15 @@ const step = stepsFor<ServerSite>();
 
 /** Restores a backup of production into other servers, and returns whether that worked. */
 async function restoreInto(scene: Scene<ServerSite>, target: Installation, row: number): Promise<boolean> {
+  // The person who makes a clone forgets the flag.
+  const flags = target.owner === 'scratch' ? ['--test'] : [];
   const { world, site } = scene;
   const key = keyInRow(scene, row);
   if (key === undefined) return false;
   await world.clock.run(15_000);
-  const run = await world.finish(site.startExecutor(['restore', key], { env: site.serverVariables(target) }));
+  const run = await world.finish(
+    site.startExecutor(['restore', key, ...flags], { env: site.serverVariables(target) }),
+  );
   return run.exitCode === 0;
 }
 

@@ -1,0 +1,42 @@
+import { expect, test } from '@jest/globals';
+import { MinioServer } from '../servers/minio.ts';
+import { OpenBaoServer } from '../servers/openbao.ts';
+import { shared } from '../servers/shared.ts';
+import { ExecutorHarness } from './harness.ts';
+
+const openbao = shared(() => OpenBaoServer.start());
+const minio = shared(() => MinioServer.start());
+
+test('after a rollback, latest is not restored until the next backup, and a test leaves no trace', async () => {
+  const harness = await ExecutorHarness.on(openbao(), minio());
+  const backUp = async (): Promise<string> => (await harness.run(['backup'])).report?.backup?.key ?? '';
+  const restore = async (...args: string[]) =>
+    harness.run(['restore', ...args], { token: await openbao().adminToken() });
+  const [good, bad] = [await backUp(), await backUp()];
+  await using spare = await OpenBaoServer.start({ sealKey: openbao().sealKey });
+  const before = await harness.objects();
+  const tested = await harness
+    .with(spare)
+    .run(['restore', good, '--test'], { token: await spare.adminToken() });
+  expect([tested.exitCode, await harness.objects()]).toEqual([0, before]);
+
+  const refusedLogin = await harness.run(['restore', good], { token: 's.wrong' });
+  expect(refusedLogin.exitCode).not.toBe(0);
+  expect(await restore('--dry-run')).toMatchObject({ exitCode: 0, report: { verified: { key: bad } } });
+
+  expect((await restore(good)).stdout).toContain(
+    'next: back up, so that latest has this data: backup-executor backup',
+  );
+  const { exitCode, report } = await restore('latest');
+  expect([exitCode, report?.failure?.hint]).toEqual([
+    2,
+    expect.stringMatching(`backup-executor restore ${bad}.*\n +backup-executor restore ${good}`),
+  ]);
+  expect(await harness.run(['verify'])).toMatchObject({
+    exitCode: 0,
+    report: { verified: { key: bad, discarded: { restored: good } } },
+  });
+
+  const next = await backUp();
+  expect(await restore('--dry-run')).toMatchObject({ exitCode: 0, report: { verified: { key: next } } });
+});

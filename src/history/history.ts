@@ -1,0 +1,85 @@
+import { posix } from 'node:path';
+import type { ListedBackup } from './backup.ts';
+import { SKEW } from './order.ts';
+
+/** A restore that has, or may have, replaced the cluster's data. */
+export interface Restore {
+  /** Key of the record or mark that shows it. */
+  readonly record: string;
+  /** Key of the restored backup, or the path of its file; absent if the record cannot be read. */
+  readonly restored?: string | undefined;
+  readonly sha256?: string | undefined;
+  /** When it ended, or else began. Absent if only the store's time is known. */
+  readonly time?: Date | undefined;
+  /** When the store received the record, by its own clock. */
+  readonly received: Date;
+  /** Whether the record came from another store. */
+  readonly copied?: boolean | undefined;
+  /** For the mark of an earlier release: key of the backup that it goes with. */
+  readonly beside?: string | undefined;
+}
+
+/** What a store shows of one cluster's past. */
+export interface History {
+  readonly backups: readonly ListedBackup[];
+  /** Oldest first. */
+  readonly restores: readonly Restore[];
+}
+
+/** Milliseconds by which stores round their times. */
+const ROUNDING = 1_000;
+
+/** Nothing happened after the store received it. This corrects a clock that was ahead. */
+const capped = (time: Date, received: Date): number =>
+  Math.min(time.getTime(), received.getTime() + ROUNDING);
+
+/** When a restore happened, in milliseconds since 1970. */
+export function timeOfRestore({ time, received }: Restore): number {
+  return capped(time ?? received, received);
+}
+
+/** When a backup began, on the scale of {@link timeOfRestore}. */
+export function startOfBackup({ started, stored = started }: ListedBackup): number {
+  return capped(started, stored);
+}
+
+/** Whether a restore came after the start of a backup, by their own times or by the store's. The backup then says nothing of its result. */
+export function isAfter(restore: Restore, backup: ListedBackup): boolean {
+  const { finished, stored = finished, firstStored } = backup;
+  const delay = restore.received.getTime() - stored.getTime();
+  if (restore.time === undefined) return delay > 0;
+  // In a copy, and after a move of the bucket, the store's times are those of the copying.
+  const isFirstHand =
+    firstStored === undefined && restore.copied !== true && stored.getTime() <= finished.getTime() + SKEW;
+  return timeOfRestore(restore) >= startOfBackup(backup) || (isFirstHand && delay > ROUNDING);
+}
+
+/** The restores that a backup has not closed; all without one. Each counts, since a later one may have been a test. */
+export function openRestores(
+  { restores }: Pick<History, 'restores'>,
+  backup: ListedBackup | undefined,
+): Restore[] {
+  return restores.filter((restore) => backup === undefined || isAfter(restore, backup));
+}
+
+/** The key that the backup of a restore has here, by its name or else by its bytes: a copy has another prefix, and a file any name. */
+export function restoredKey(
+  backups: readonly { readonly key: string; readonly sha256?: string }[],
+  { restored, sha256 }: Restore,
+): string | undefined {
+  if (restored === undefined) return undefined;
+  const name = posix.basename(restored);
+  const named = backups.find(({ key }) => posix.basename(key) === name);
+  return (
+    (named ?? backups.findLast((each) => sha256 !== undefined && each.sha256 === sha256))?.key ?? restored
+  );
+}
+
+/** Keys of those of these backups that were restored since one of the history. Until the next, no other may have the live data. */
+export function restoredSince(
+  history: Pick<History, 'restores'>,
+  backup: ListedBackup | undefined,
+  among: Parameters<typeof restoredKey>[0],
+): Set<string> {
+  return new Set(openRestores(history, backup).flatMap((restore) => restoredKey(among, restore) ?? []));
+}
