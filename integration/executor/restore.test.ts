@@ -53,10 +53,12 @@ test('a restore that does not settle is recorded, says how to undo it, and later
   expect(run.stdout).toContain(`its data is replaced. To undo: backup-executor restore ${saved}`);
   for (let more = 0; more < 3; more += 1) await harness.run(['backup', '--kind=pre-restore']);
   expect(await harness.run(['backup', '--max-count=1'])).toMatchObject({ exitCode: 0 });
-  expect(await keys()).toEqual(expect.arrayContaining([saved, `${saved}.replacing`]));
+  expect(await keys()).toEqual(
+    expect.arrayContaining([saved, expect.stringMatching(/restore-.*\.started$/)]),
+  );
 });
 
-test('a restore that cannot be recorded still keeps its backup from prune, and latest warns', async () => {
+test('a restore with another origin keeps its backup from prune, and latest warns', async () => {
   const harness = await ExecutorHarness.on(openbao(), minio());
   const snapshots = async (): Promise<string[]> =>
     (await harness.objects()).map(({ key }) => key).filter((key) => key.endsWith('.snap'));
@@ -64,7 +66,7 @@ test('a restore that cannot be recorded still keeps its backup from prune, and l
   const [restored = '', , latest] = await snapshots();
   const token = await openbao().adminToken();
   const run = await harness.run(['restore', restored, '--origin=another'], { token });
-  expect(run).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('it is not recorded') });
+  expect(run).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('has not taken over') });
 
   expect(await harness.run(['prune', '--max-count=1'])).toMatchObject({ exitCode: 0 });
   expect(await snapshots()).toEqual([restored, latest]);
@@ -187,6 +189,7 @@ test('a restore on a terminal backs up first, and names exactly the standbys tha
   expect(/to undo: .*/.exec(stdout)?.[0]).toContain(`--address=${three.addresses.join()}`);
   expect(stdout.includes('unsealed and up to date')).toBe(stale.length === 0);
   expect(stdout.includes('Restart these standbys')).toBe(stale.length > 0);
-  expect((await harness.objects()).map(({ key }) => key)).toContain(`${saved?.key}.replaced`);
-  expect((await harness.objects()).map(({ key }) => key)).not.toContain(`${saved?.key}.replacing`);
+  // Its pre-restore backup shows the cluster's own servers.
+  expect(run.stdout).toContain('next: back up');
+  expect(run.stdout).not.toContain('has not taken over');
 });

@@ -7,6 +7,7 @@ import { Folder } from '../servers/folder.ts';
 import type { ExecutorReport } from '../../src/api/report.ts';
 import { retentionSettings } from '../../src/api/retention-settings.ts';
 import { parseEngineList } from '../../src/snapshot/engine-list.ts';
+import { acceptedKey } from '../../src/snapshot/keys.ts';
 import { parseManifest, type BackupManifest } from '../../src/snapshot/manifest.ts';
 import { AzuriteServer } from '../servers/azurite.ts';
 import { FakeGcsServer } from '../servers/fake-gcs.ts';
@@ -173,7 +174,12 @@ describe('retention', () => {
       inventory: { count: 2, deleted: 1 },
     });
     await harness.run(['prune', '--max-count=1', `--accepted-backup=${keyOf(last)}`]);
-    expect(await keysOf(harness)).toEqual([keyOf(last), `${keyOf(last)}.json`, PRUNE_RECORD]);
+    expect(await keysOf(harness)).toEqual([
+      keyOf(last),
+      `${keyOf(last)}.json`,
+      acceptedKey(keyOf(last)),
+      PRUNE_RECORD,
+    ]);
   });
 
   test('backups of an earlier release are counted again: cubbyholes are no loss, and an emptied engine is one', async () => {

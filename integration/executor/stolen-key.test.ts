@@ -121,7 +121,9 @@ test('KEY-1, KEY-2: after the key of backups has ruined a locked bucket, the ale
 
   // The backup of the replaced data and the record of the restore are in the live bucket.
   const undo = (await keysOf(harness)).find((key) => /pre-restore.*\.snap$/.test(key)) ?? '';
-  expect(await keysOf(harness)).toContain(`${undo}.replaced`);
+  expect(await keysOf(harness)).toEqual(
+    expect.arrayContaining([undo, expect.stringMatching(/restore-.*\.ended$/)]),
+  );
   expect(restore.stdout).toContain(`to undo: backup-executor restore ${undo}`);
   expect(restore.stdout).not.toMatch(/to undo: .*--as-of/);
 });

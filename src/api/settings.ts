@@ -80,6 +80,14 @@ export const SETTINGS = {
     description: "the servers are not the cluster's own, so the store gets no record of this restore",
     parse: trueOrFalse,
   },
+  takeOver: {
+    flag: 'take-over',
+    env: 'BACKUP_TAKE_OVER',
+    group: 'Location',
+    description:
+      "the servers are the cluster's own from now on, so their next backup is compared with the restored one",
+    parse: trueOrFalse,
+  },
   jobName: {
     flag: 'job-name',
     value: 'NAME',

@@ -2,7 +2,7 @@ import { folderOf } from '../base/paths.ts';
 import { parseObjectKey } from '../snapshot/keys.ts';
 
 /** What a person has accepted, and the history that it is compared with. */
-export interface Acceptance {
+export interface AcceptedIn {
   /** The key in `--accepted-backup` or in the annotation `openbao.org/accepted-backup`. */
   readonly accepted?: string | undefined;
   /** Key of the newest backup of the cluster. */
@@ -20,7 +20,7 @@ export function backupName(key: string): string {
  * The name of the accepted backup, which may have been deleted since. A key with another namespace, name or cluster ID, or one
  * after the newest backup, accepts nothing: a typo must not disable the comparison for good.
  */
-function acceptedName({ accepted = '', newest, clusterIds }: Acceptance): string | undefined {
+function acceptedName({ accepted = '', newest, clusterIds }: AcceptedIn): string | undefined {
   const { clusterId } = parseObjectKey(accepted) ?? {};
   if (clusterId !== undefined && !clusterIds.some((id) => id.startsWith(clusterId))) return undefined;
   const [name, last] = [backupName(accepted), backupName(newest)];
@@ -28,7 +28,7 @@ function acceptedName({ accepted = '', newest, clusterIds }: Acceptance): string
 }
 
 /** Whether the loss of a backup's data is accepted: the accepted backup is a later one. */
-export function isAccepted(key: string, acceptance: Acceptance): boolean {
+export function isAccepted(key: string, acceptance: AcceptedIn): boolean {
   return backupName(key) < (acceptedName(acceptance) ?? '');
 }
 

@@ -1,21 +1,159 @@
-import type { BackupManifest } from '../snapshot/manifest.ts';
-import { isOtherLog } from './raft-log.ts';
+/** All open breaks of a cluster: those that its backups show, and those that only their marks still do. */
+import { parseObjectKey } from '../snapshot/keys.ts';
+import { isAccepted } from './acceptance.ts';
+import { isOrdinary, type ListedBackup } from './backup.ts';
+import type { Break, StoredBreak } from './break.ts';
+import { breakOfLoss, findLosses, isBack, isUndone, type Loss } from './content-breaks.ts';
+import { wasTest } from './earlier-releases.ts';
+import type { BreakMark, History } from './history.ts';
+import { findIdentityBreaks } from './identity-breaks.ts';
+import {
+  after,
+  lineOf,
+  restoresBefore,
+  sinceTakeOver,
+  type Line,
+  type Step,
+  type Viewpoint,
+} from './line.ts';
+import { acceptanceIn } from './order.ts';
+import { continues } from './raft-log.ts';
 
-/**
- * The last backup that has the cluster ID of the newest, but is of other servers: one of the two is of a clone, or the servers were
- * built again. Each kept backup is compared, so thinning cannot invent a break, and a clone's own backups do not hide one.
- * @param open the backups of one origin since the last accepted one, oldest first, up to the newest
- */
-export function findOtherServers(open: readonly BackupManifest[]): BackupManifest | undefined {
-  const newest = open.at(-1);
-  if (newest === undefined || newest.kind === 'pre-restore') return undefined;
-  return open.findLast(
-    (each) =>
-      each.kind !== 'pre-restore' && each.cluster.id === newest.cluster.id && isOtherLog(each, newest),
+/** The breaks that are open at a backup. Those of the whole cluster come first, and then the largest loss. */
+export function findBreaks(history: History, newest: ListedBackup, view: Viewpoint): Break[] {
+  const line = lineOf(history, newest, view);
+  const identity = findIdentityBreaks(history, line, newest);
+  const steps = stepsOfCluster(history, line, newest);
+  const losses = findLosses(steps);
+  const stored = history.marks.flatMap((mark) =>
+    storedBreaks(mark, { history, line, steps, losses, newest }),
+  );
+  const open = losses.filter((loss) => !isUndone(loss, steps)).sort((a, b) => b.size - a.size);
+  const shown = withoutExplained(
+    open.map((loss) => breakOfLoss(loss, steps)),
+    losses.map((loss) => loss.found),
+  );
+  const found = [...identity, ...shown];
+  const kept = new Set(found.flatMap(({ withData }) => withData));
+  return [...found, ...stored.filter(({ lastGood }) => !kept.has(lastGood))].sort(
+    (a, b) => Number(b.keepsAll) - Number(a.keepsAll),
   );
 }
 
-/** Why two backups are a break, for people. */
-export function describeOtherServers(newest: string, other: string): string {
-  return `${newest}: is of other servers than ${other}. One of them is of a clone, or the servers were built again`;
+/** A loss of the whole has ended with those of its engines, however they came back. */
+function withoutExplained(open: readonly Break[], all: readonly Break[]): Break[] {
+  const hasEngine = (breaks: readonly Break[], { firstBad }: Break): boolean =>
+    breaks.some((each) => each.firstBad === firstBad && each.engine !== undefined);
+  return open.filter((each) => each.kind !== 'EntriesLost' || hasEngine(open, each) || !hasEngine(all, each));
+}
+
+/** The steps whose contents can be compared: those of the present cluster ID, without the pre-restore backups of other servers. */
+function stepsOfCluster({ restores }: History, { steps }: Line, newest: ListedBackup): Step[] {
+  const { id } = (
+    isOrdinary(newest) ? newest : (steps.findLast(({ backup }) => isOrdinary(backup))?.backup ?? newest)
+  ).cluster;
+  const own: Step[] = [];
+  let takeOver: Step['takeOver'];
+  const first = steps.find(({ backup }) => isOrdinary(backup) && backup.cluster.id === id)?.backup;
+  for (const { backup, takeOver: next } of steps) {
+    takeOver = next ?? takeOver;
+    if (backup.cluster.id !== id || !isOfServers(restores, backup, own.at(-1)?.backup, first)) continue;
+    own.push({ backup, takeOver });
+    takeOver = undefined;
+  }
+  return own;
+}
+
+/** A pre-restore backup has to fit the backup before it, or else the first ordinary one. */
+function isOfServers(
+  restores: History['restores'],
+  backup: ListedBackup,
+  previous: ListedBackup | undefined,
+  first: ListedBackup | undefined,
+): boolean {
+  const other = previous ?? first;
+  if (isOrdinary(backup) || other === undefined) return true;
+  const fits = other === previous ? continues(other, backup) : continues(backup, other);
+  return fits && !restores.some((each) => each.beside === backup.key && wasTest(each, other));
+}
+
+interface Found {
+  readonly history: History;
+  readonly line: Line;
+  readonly steps: readonly Step[];
+  readonly losses: readonly Loss[];
+  readonly newest: ListedBackup;
+}
+
+/** The breaks in a mark that are still open. Without its content, it is of an earlier release: the backups may show what it meant. */
+function storedBreaks({ key, breaks }: BreakMark, found: Found): Break[] {
+  const { history, losses, newest } = found;
+  if (
+    key === newest.key ||
+    (breaks === undefined && losses.some((loss) => loss.found.withData.includes(key)))
+  )
+    return [];
+  const isListed = history.backups.some((each) => each.key === key);
+  const all = (breaks ?? [{ kind: 'EntriesLost', keepsAll: false }]).map((each) =>
+    breakIn(key, each, newest),
+  );
+  return withoutExplained(
+    all.filter((each) => (isListed ? isOpen(each, found) : isOpenWithoutManifest(each, found))),
+    all,
+  );
+}
+
+function breakIn(
+  lastGood: string,
+  { kind, firstBad, keepsAll, engine }: StoredBreak,
+  newest: ListedBackup,
+): Break {
+  const what = kind === 'EntriesLost' ? 'lacks data of' : 'does not continue';
+  return {
+    kind,
+    message: `${firstBad ?? newest.key}: ${what} the older ${lastGood}`,
+    lastGood,
+    firstBad,
+    keepsAll,
+    withData: [lastGood],
+    engine,
+  };
+}
+
+function isOpen(stored: Break, { line, steps }: Found): boolean {
+  const isGood = ({ backup }: Step): boolean => backup.key === stored.lastGood;
+  if (stored.kind !== 'EntriesLost') return sinceTakeOver(line.steps).slice(0, -1).some(isGood);
+  const at = steps.findIndex(isGood);
+  const good = steps[at]?.backup;
+  if (good === undefined || at === steps.length - 1) return false;
+  // After a slow loss, the backups before the first bad one still have the engine.
+  const before = steps.findLastIndex(({ backup }) => backup.key <= (stored.firstBad ?? ''));
+  return !isBack(stored, good, steps.slice(Math.max(at, before) + 1));
+}
+
+/** A backup that is archived or damaged is known by its key alone. */
+function isOpenWithoutManifest({ lastGood }: Break, { line, newest }: Found): boolean {
+  if (lastGood > newest.key || parseObjectKey(lastGood)?.clusterId !== parseObjectKey(newest.key)?.clusterId)
+    return false;
+  const isRestored = line.steps.some(
+    ({ backup, takeOver }) =>
+      backup.key > lastGood && takeOver?.key !== undefined && restoresBefore(takeOver, after(lastGood)),
+  );
+  return !isRestored && !isAccepted(lastGood, acceptanceIn(line.whole, line.accepted));
+}
+
+/**
+ * Whether the last backup of an origin shows that a restore goes into the cluster's own servers: it is a pre-restore backup of
+ * servers with this ID, and there is no break of identity up to it.
+ */
+export function showsTakeOver(
+  history: History,
+  origin: string | undefined,
+  clusterId: string | undefined,
+  view: Viewpoint,
+): boolean {
+  const last = history.backups.findLast((each) => each.origin === origin);
+  if (last === undefined || isOrdinary(last) || last.cluster.id !== clusterId) return false;
+  const asOrdinary = { ...last, kind: 'manual' } as const;
+  return findIdentityBreaks(history, lineOf(history, asOrdinary, view), asOrdinary).length === 0;
 }

@@ -1,6 +1,7 @@
 import { posix } from 'node:path';
 import type { ListedBackup } from './backup.ts';
-import { SKEW } from './order.ts';
+import { isFirstHand } from './order.ts';
+import type { StoredBreak } from './break.ts';
 
 /** A restore that has, or may have, replaced the cluster's data. */
 export interface Restore {
@@ -13,17 +14,47 @@ export interface Restore {
   readonly time?: Date | undefined;
   /** When the store received the record, by its own clock. */
   readonly received: Date;
+  readonly origin?: string | undefined;
+  /** Whether its servers continue the cluster. That counts once `clusterId` confirms the restore. */
+  readonly takesOver?: boolean | undefined;
+  /** ID of the cluster afterwards, if the run saw that the old data is gone. */
+  readonly clusterId?: string | undefined;
+  /** For the mark of an earlier release: the servers that received it. */
+  readonly addresses?: readonly string[] | undefined;
   /** Whether the record came from another store. */
   readonly copied?: boolean | undefined;
   /** For the mark of an earlier release: key of the backup that it goes with. */
   readonly beside?: string | undefined;
 }
 
-/** What a store shows of one cluster's past. */
-export interface History {
-  readonly backups: readonly ListedBackup[];
+/** A backup that a person has declared right. No break before it is open. */
+export interface Acceptance {
+  readonly key: string;
+  readonly origin?: string | undefined;
+}
+
+/** The mark `.keep`, beside the last backup before a break. */
+export interface BreakMark {
+  readonly key: string;
+  /** Absent in a mark of an earlier release, and in one that cannot be read. */
+  readonly breaks?: readonly StoredBreak[] | undefined;
+}
+
+/** What a store shows of one cluster besides its backups. */
+export interface Past {
   /** Oldest first. */
   readonly restores: readonly Restore[];
+  readonly acceptances: readonly Acceptance[];
+  readonly marks: readonly BreakMark[];
+}
+
+/** A past in which nothing has happened. */
+export const EMPTY_PAST: Past = { restores: [], acceptances: [], marks: [] };
+
+/** All that the rules in this folder judge by. */
+export interface History extends Past {
+  /** The oldest key comes first. */
+  readonly backups: readonly ListedBackup[];
 }
 
 /** Milliseconds by which stores round their times. */
@@ -48,10 +79,8 @@ export function isAfter(restore: Restore, backup: ListedBackup): boolean {
   const { finished, stored = finished, firstStored } = backup;
   const delay = restore.received.getTime() - stored.getTime();
   if (restore.time === undefined) return delay > 0;
-  // In a copy, and after a move of the bucket, the store's times are those of the copying.
-  const isFirstHand =
-    firstStored === undefined && restore.copied !== true && stored.getTime() <= finished.getTime() + SKEW;
-  return timeOfRestore(restore) >= startOfBackup(backup) || (isFirstHand && delay > ROUNDING);
+  const isComparable = firstStored === undefined && restore.copied !== true && isFirstHand(finished, stored);
+  return timeOfRestore(restore) >= startOfBackup(backup) || (isComparable && delay > ROUNDING);
 }
 
 /** The restores that a backup has not closed; all without one. Each counts, since a later one may have been a test. */

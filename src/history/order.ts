@@ -1,5 +1,5 @@
 import { byKey } from '../base/paths.ts';
-import { backupName, isAccepted, type Acceptance } from './acceptance.ts';
+import { backupName, isAccepted, type AcceptedIn } from './acceptance.ts';
 import { parseObjectKey } from '../snapshot/keys.ts';
 import type { BackupManifest } from '../snapshot/manifest.ts';
 
@@ -10,12 +10,15 @@ export type StoredTimes = ReadonlyMap<string, Date>;
  * Backups in the order in which they were made. Their own dates decide, unless both the Raft log and the store's clock contradict
  * them. None of the three is reliable alone: clocks are wrong, restores reset the log, and copies are stored in any order.
  */
-export function inOrder(manifests: readonly BackupManifest[], modified?: StoredTimes): BackupManifest[] {
+export function inOrder<T extends BackupManifest>(manifests: readonly T[], modified?: StoredTimes): T[] {
   const stored = ({ key, finished }: BackupManifest): Date => modified?.get(key) ?? finished;
   const isLater = (one: BackupManifest, other: BackupManifest): boolean =>
-    one.cluster.id === other.cluster.id && one.raft.index > other.raft.index && stored(one) > stored(other);
+    one.cluster.id === other.cluster.id &&
+    one.raft.index > other.raft.index &&
+    stored(one) > stored(other) &&
+    isFirstHand(other.finished, stored(other));
   const dated = manifests.toSorted((a, b) => a.started.getTime() - b.started.getTime() || byKey(a, b));
-  const history: BackupManifest[] = [];
+  const history: T[] = [];
   for (const next of dated) {
     // Backups of other clusters do not affect the order.
     const earlier = history.findLastIndex(
@@ -27,30 +30,26 @@ export function inOrder(manifests: readonly BackupManifest[], modified?: StoredT
   return history;
 }
 
-/** Backups by their own dates. A backup was not made after the store received it, which is also true of copies. */
-export function byDate(manifests: readonly BackupManifest[], modified?: StoredTimes): BackupManifest[] {
-  const timeOf = ({ key, started }: BackupManifest): number => {
-    const stored = (modified?.get(key) ?? started).getTime();
-    return started.getTime() > stored + SKEW ? stored : started.getTime();
-  };
-  return manifests.toSorted((a, b) => timeOf(a) - timeOf(b) || byKey(a, b));
+/** Whether a store's time is that of a backup. After a move of the bucket it is that of the move. */
+export function isFirstHand(finished: Date, stored: Date): boolean {
+  return stored.getTime() <= finished.getTime() + SKEW;
 }
 
 /** Milliseconds by which correctly set clocks may differ. */
 export const SKEW = 10 * 60_000;
 
 /** What a person has accepted of a history, which has its oldest backup first. */
-export function acceptanceIn(history: readonly BackupManifest[], accepted: string | undefined): Acceptance {
+export function acceptanceIn(history: readonly BackupManifest[], accepted: string | undefined): AcceptedIn {
   const clusterIds = [...new Set(history.map(({ cluster }) => cluster.id))];
   return { accepted, newest: history.at(-1)?.key ?? '', clusterIds };
 }
 
 /** The part of a history from the accepted backup on. That backup may have been deleted since. */
-export function sinceAccepted(
-  history: readonly BackupManifest[],
+export function sinceAccepted<T extends BackupManifest>(
+  history: readonly T[],
   accepted = '',
   modified?: StoredTimes,
-): readonly BackupManifest[] {
+): readonly T[] {
   const at = history.findIndex(({ key }) => backupName(key) === backupName(accepted));
   if (at >= 0) return history.slice(at);
   const acceptance = acceptanceIn(history, accepted);

@@ -24,3 +24,12 @@ export function sharesNoMember({ raft: one }: Logged, { raft: other }: Logged): 
     other.members !== undefined && one.members?.some((member) => other.members?.includes(member)) === false
   );
 }
+
+/** Whether a backup can be a later one of the same servers as another. */
+export function continues(previous: BackupManifest, next: BackupManifest): boolean {
+  return (
+    previous.cluster.id === next.cluster.id &&
+    next.raft.index >= previous.raft.index &&
+    !isOtherLog(previous, next)
+  );
+}

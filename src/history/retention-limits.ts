@@ -1,7 +1,7 @@
 import { retentionProblem, type RetentionSpec } from '../api/retention.ts';
 import { formatDuration, parseDuration } from '../base/units.ts';
 import type { BackupKind } from '../snapshot/keys.ts';
-import type { KnownBackup } from './restores.ts';
+import type { ListedBackup } from './backup.ts';
 import type { Calendar } from './retention-calendar.ts';
 import type { Assessment } from './retention-reasons.ts';
 import { countLeading, countSurpassing, surpasses } from './surpass.ts';
@@ -35,7 +35,7 @@ export interface Candidate {
   readonly key: string;
   readonly kind: BackupKind;
   readonly started: Date;
-  readonly manifest?: KnownBackup;
+  readonly manifest?: ListedBackup;
   /** Whether it is a pre-restore backup that may be the only copy of replaced data. Only `maxAge` deletes it. */
   readonly mayBeOnlyCopy: boolean;
 }

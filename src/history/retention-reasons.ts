@@ -12,7 +12,7 @@ const KEEP_REASONS = {
   NoLimit: 'no limit is set',
   Newest: 'no other backup is newer',
   WithinLimits: 'is within the limits',
-  ReplacedData: 'may be the only copy of data that a restore has replaced, and no later backup is accepted',
+  ReplacedData: 'may be the only copy of data that a restore has replaced',
   Pinned: 'it is pinned',
   Yearly: 'it is the first backup of',
   Monthly: 'it is the first backup of',
@@ -31,7 +31,6 @@ const KEEP_REASONS = {
   Restored: 'it was restored, and no backup has been made since',
   MayBeRestored: 'the record of a restore cannot be read, and no backup has been made since',
   ShowsRestore: 'it shows that older data was replaced on purpose',
-  ShowsNoLoss: 'it shows that the older backups differ from the newer ones without a loss',
 } as const;
 
 /** A reason to keep a backup. */

@@ -1,18 +1,19 @@
 import { describe, expect, test } from '@jest/globals';
 import { objectKey } from '../snapshot/keys.ts';
-import type { KnownBackup } from './restores.ts';
-import { planRetention, type RetentionPlan, type StoredBackups } from './retention.ts';
+import { type RetentionPlan } from './retention.ts';
 import { firstOfPeriods } from './retention-calendar.ts';
+import { EMPTY_PAST } from './history.ts';
 import { wantedInCopy } from './retention-copy.ts';
 import type { Limits } from './retention-limits.ts';
 import { shortId } from '../snapshot/short-id.ts';
 import { contentsOf, DAY } from './testing/days.ts';
 import { aManifest } from '../snapshot/testing/manifest.ts';
+import { type MarkedBackup, planWithMarks, type GivenBackups } from './testing/past.ts';
 
 const LOCATION = { pathPrefix: 'all', namespace: 'ns', cluster: 'bao', clusterId: aManifest().cluster.id };
 
 /** Backups with these dates, in the order in which they were made. */
-function made(...dates: readonly (string | readonly [string, Partial<KnownBackup>])[]): KnownBackup[] {
+function made(...dates: readonly (string | readonly [string, Partial<MarkedBackup>])[]): MarkedBackup[] {
   return dates.map((each, index) => {
     const [date, { kind = 'scheduled', ...changes }] = typeof each === 'string' ? [each, {}] : each;
     const time = new Date(date);
@@ -23,27 +24,27 @@ function made(...dates: readonly (string | readonly [string, Partial<KnownBackup
 
 /** The plan of the run that has made the last backup. */
 function plan(
-  manifests: readonly KnownBackup[],
+  manifests: readonly MarkedBackup[],
   limits: Limits,
-  more: Partial<StoredBackups> = {},
+  more: Partial<GivenBackups> = {},
 ): RetentionPlan {
-  const verified = manifests.at(-1) as KnownBackup;
+  const verified = manifests.at(-1) as MarkedBackup;
   const { modified = new Map(manifests.map(({ key, finished }) => [key, finished])) } = more;
   const now = new Date(Math.min(verified.finished.getTime(), modified.get(verified.key)?.getTime() ?? 0));
   const stored = { verified, manifests, modified, withoutObject: [], ...more };
-  return planRetention(stored, { ...limits, abandonedAfter: DAY }, now);
+  return planWithMarks(stored, { ...limits, abandonedAfter: DAY }, now);
 }
 
 /** The positions of the backups that are kept. */
-function kept(manifests: readonly KnownBackup[], limits: Limits, more?: Partial<StoredBackups>): number[] {
+function kept(manifests: readonly MarkedBackup[], limits: Limits, more?: Partial<GivenBackups>): number[] {
   const keys = plan(manifests, limits, more).keep.map(({ key }) => key);
   return [...manifests.keys()].filter((at) => keys.includes(manifests[at]?.key ?? ''));
 }
 
 const storedAt = (
-  manifests: readonly KnownBackup[],
+  manifests: readonly MarkedBackup[],
   ...dates: string[]
-): Pick<StoredBackups, 'modified'> => ({
+): Pick<GivenBackups, 'modified'> => ({
   modified: new Map(
     manifests.map(({ key, finished }, at) => [key, dates[at] ? new Date(dates[at]) : finished]),
   ),
@@ -164,11 +165,11 @@ test('a restored backup stays until the next backup', () => {
     ['2026-07-01', { kind: 'pre-restore', replacedBy, raft: { index: 90, term: 1 } }],
     ['2026-07-02', { raft: { index: 91, term: 1 } }],
   );
-  const backups = [...MONTHS, saved as KnownBackup];
+  const backups = [...MONTHS, saved as MarkedBackup];
   const time = new Date('2026-07-01T12:00Z');
   const restores = [{ record: '', restored: keyAt(0), time, received: time }];
   expect(kept(backups, { maxCount: 1 }, { verified: MONTHS.at(-1), restores })).toContain(0);
-  expect(kept([...backups, next as KnownBackup], { maxCount: 1 }, { restores })).not.toContain(0);
+  expect(kept([...backups, next as MarkedBackup], { maxCount: 1 }, { restores })).not.toContain(0);
 });
 
 describe('pinned', () => {
@@ -199,16 +200,16 @@ describe('pinned', () => {
 
 describe('in a thinned history', () => {
   const limits = { keep: { monthly: 12 } };
-  const has = (engines: string, entries?: number): Partial<KnownBackup> => ({
+  const has = (engines: string, entries?: number): Partial<MarkedBackup> => ({
     contents: { ...contentsOf(engines), ...(entries && { entries }) },
   });
 
   /** Prunes after each backup, and returns the last plan and the positions that are left. */
-  function thin(backups: readonly KnownBackup[], accepted?: string): [RetentionPlan['held'], number[]] {
-    let left: KnownBackup[] = [];
+  function thin(backups: readonly MarkedBackup[], accepted?: string): [RetentionPlan['held'], number[]] {
+    let left: MarkedBackup[] = [];
     for (const backup of backups) {
       const all = [...left, backup];
-      left = kept(all, limits, { accepted }).map((at) => all[at] as KnownBackup);
+      left = kept(all, limits, { accepted }).map((at) => all[at] as MarkedBackup);
     }
     return [plan(left, limits, { accepted }).held, left.map(({ raft }) => raft.index)];
   }
@@ -225,13 +226,17 @@ describe('in a thinned history', () => {
     expect(thin(backups, backups[3]?.key)).toEqual([undefined, [0, 3, 4]]);
   });
 
-  test('entries that went slowly are not mistaken for a loss', () => {
+  test('entries that go slowly are reported at the same backup, whether or not those between are kept', () => {
     const backups = made(
-      ...[1_000, 900, 700, 600, 450, 400, 400].map(
-        (entries, day) => [`2026-01-0${day + 1}`, has('a:9', entries)] as const,
+      ...[1_000, 900, 700, 600, 450].map(
+        (entries, day) => [`2026-01-0${day + 1}`, has(`a:${entries}`)] as const,
       ),
     );
-    expect(thin(backups)).toEqual([undefined, [0, 3, 6]]);
+    expect(thin(backups.slice(0, -1))).toEqual([undefined, [0, 3]]);
+    expect([thin(backups)[0]?.lastGood, plan(backups, limits).held?.lastGood]).toEqual([
+      backups[0]?.key,
+      backups[0]?.key,
+    ]);
   });
 
   test('a loss that a restore has undone does not return', () => {
@@ -251,12 +256,16 @@ describe('in a thinned history', () => {
       ['2026-01-12', has('a:9 b:90')],
       ['2026-01-13', has('a:9 b:90')],
     );
-    expect(thin(backups)).toEqual([undefined, [0, 1, 3, 5]]);
+    expect(thin(backups)).toEqual([undefined, [0, 3, 5]]);
   });
 });
 
 test('a copy wants only what it lacks and would keep', () => {
   const lists = { source: MONTHS.slice(1), copy: MONTHS.slice(0, 1), latest: MONTHS[6], ...storedAt(MONTHS) };
-  const wanted = wantedInCopy(lists, { keep: { monthly: 3 }, abandonedAfter: DAY }, new Date('2026-06-11'));
+  const wanted = wantedInCopy(
+    { ...lists, past: EMPTY_PAST },
+    { keep: { monthly: 3 }, abandonedAfter: DAY },
+    new Date('2026-06-11'),
+  );
   expect(wanted.map(({ key }) => key)).toEqual([2, 4, 6].map(keyAt));
 });

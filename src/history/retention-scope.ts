@@ -1,8 +1,7 @@
-import { isAccepted } from './acceptance.ts';
-import { acceptanceIn, sinceAccepted, type StoredTimes } from './order.ts';
 import { parseObjectKey } from '../snapshot/keys.ts';
 import type { BackupManifest } from '../snapshot/manifest.ts';
-import { isLegacy, type KnownBackup } from './restores.ts';
+import type { ListedBackup } from './backup.ts';
+import { isLegacy } from './earlier-releases.ts';
 import type { Candidate } from './retention-limits.ts';
 import type { Assessment } from './retention-reasons.ts';
 import type { Timed } from './retention-rules.ts';
@@ -12,12 +11,10 @@ export interface Scope {
   readonly verified: BackupManifest;
   /** The backups of its origin, oldest first, up to itself. */
   readonly history: readonly BackupManifest[];
-  readonly manifests: readonly KnownBackup[];
+  readonly manifests: readonly ListedBackup[];
   readonly archived: readonly { readonly key: string }[];
   readonly failedChecks: ReadonlyMap<string, string>;
   readonly damaged?: ReadonlySet<string>;
-  readonly accepted?: string | undefined;
-  readonly modified?: StoredTimes | undefined;
 }
 
 type Found = Omit<Candidate, 'mayBeOnlyCopy'>;
@@ -48,11 +45,11 @@ export function splitByScope(scope: Scope): {
     if (candidate) candidates.push(candidate);
     else exempt.push({ key, reasons: ['Archived'] });
   }
-  return { candidates: markOnlyCopies(candidates, scope), exempt, timeline: timelineOf(candidates, scope) };
+  return { candidates: candidates.map(withOnlyCopy), exempt, timeline: timelineOf(candidates, scope) };
 }
 
 /** A damaged backup is judged like an archived one: by its date, and it displaces no readable one. */
-function candidateOf(manifest: KnownBackup, { damaged }: Scope): Found {
+function candidateOf(manifest: ListedBackup, { damaged }: Scope): Found {
   const { key, kind, started } = manifest;
   return { key, kind, started, ...(damaged?.has(key) !== true && { manifest }) };
 }
@@ -72,18 +69,15 @@ function timelineOf(candidates: readonly Found[], scope: Scope): Timed[] {
 }
 
 /**
- * Nothing in the bucket shows reliably which pre-restore backup has data that no other has: records can be missing, addresses
- * differ, and data is written between two restores. So each counts as the only copy until a person accepts a later backup.
- * Those of earlier releases keep the limit that they were made under.
+ * Nothing in the bucket shows reliably which pre-restore backup has data that no other has: records can be missing, and data is written
+ * between two restores. So each counts as the only copy. Those of 0.1.0 keep the limit that they were made under.
  */
-function markOnlyCopies(found: readonly Found[], { history, accepted, modified }: Scope): Candidate[] {
-  const open = new Set(sinceAccepted(history, accepted, modified).map(({ key }) => key));
-  const acceptance = acceptanceIn(history, accepted);
-  const isNeeded = ({ key, manifest }: Found): boolean =>
-    manifest === undefined
-      ? !isAccepted(key, acceptance)
-      : open.has(key) && (manifest.replacedBy !== undefined || !isLegacy(manifest));
-  return found.map((each) => ({ ...each, mayBeOnlyCopy: each.kind === 'pre-restore' && isNeeded(each) }));
+function withOnlyCopy(found: Found): Candidate {
+  const { kind, manifest } = found;
+  return {
+    ...found,
+    mayBeOnlyCopy: kind === 'pre-restore' && (manifest === undefined || !isLegacy(manifest)),
+  };
 }
 
 const ADVICE = '. Delete it manually if it is no longer needed';

@@ -3,7 +3,7 @@ import type { BackupManifest } from '../snapshot/manifest.ts';
 import { isAccepted } from './acceptance.ts';
 import { acceptanceIn } from './order.ts';
 import { sharesNoMember } from './raft-log.ts';
-import { isFromElsewhere, serverOf } from './restores.ts';
+import { serverOf, isFromElsewhere } from './addresses.ts';
 
 interface Run {
   /** The addresses of the cluster's servers, as far as this run knows them. */

@@ -2,22 +2,23 @@ import { expect, test } from '@jest/globals';
 import { forAll, oracleTimeout, type Random } from '../base/testing/oracle.ts';
 import { objectKey, type BackupKind } from '../snapshot/keys.ts';
 import type { BackupManifest } from '../snapshot/manifest.ts';
-import type { KnownBackup, RestoreRecord } from './restores.ts';
-import { planRetention, type RetentionPlan, type RetentionPolicy } from './retention.ts';
+import { type RetentionPlan, type RetentionPolicy } from './retention.ts';
+import type { BreakMark } from './history.ts';
 import { aManifest } from '../snapshot/testing/manifest.ts';
+import { type MarkedBackup, type RestoreMark, marksAfter, planWithMarks } from './testing/past.ts';
 
 const DAY = 24 * 3_600_000;
 
 const LOCATION = { pathPrefix: '', namespace: 'ns', cluster: 'bao', clusterId: aManifest().cluster.id };
 const SCRATCH = { id: 'ffffffff', name: '' };
 
-function recordOf({ key, raft, cluster }: BackupManifest): RestoreRecord {
+function recordOf({ key, raft, cluster }: BackupManifest): RestoreMark {
   return { key, raftIndex: raft.index, clusterId: cluster.id, addresses: [], proven: true };
 }
 
 /** A backup with what really happened. */
 interface Made {
-  manifest: KnownBackup;
+  manifest: MarkedBackup;
   readonly engines: ReadonlyMap<string, number>;
   readonly stored: Date;
 }
@@ -27,7 +28,7 @@ class World {
   backups: Made[] = [];
   /** Keys of the last backups before an engine lost most of its data, until a person accepts or restores. */
   readonly precious = new Set<string>();
-  /** Start times of the pre-restore backups with data that a restore has replaced, by key, until a person accepts. */
+  /** Start times of the pre-restore backups with data that a restore has replaced, by key. */
   readonly #replaced = new Map<string, number>();
   readonly policy: RetentionPolicy;
   readonly #random: Random;
@@ -35,6 +36,7 @@ class World {
   #time = Date.UTC(2027, 0, 1);
   #index = 1;
   #accepted: string | undefined;
+  #marks: BreakMark[] = [];
   #last: Made | undefined;
   #lastPlan: RetentionPlan | undefined;
 
@@ -84,8 +86,15 @@ class World {
   #retain(verified: BackupManifest): void {
     const manifests = this.backups.map(({ manifest }) => manifest);
     const modified = new Map(this.backups.map(({ manifest, stored }) => [manifest.key, stored]));
-    const stored = { verified, manifests, modified, withoutObject: [], accepted: this.#accepted };
-    const plan = planRetention(
+    const stored = {
+      verified,
+      manifests,
+      modified,
+      withoutObject: [],
+      accepted: this.#accepted,
+      marks: this.#marks,
+    };
+    const plan = planWithMarks(
       stored,
       this.policy,
       new Date(Math.min(this.#time, verified.started.getTime())),
@@ -93,6 +102,7 @@ class World {
     const kept = new Set(plan.keep.map(({ key }) => key));
     this.backups = this.backups.filter(({ manifest }) => kept.has(manifest.key));
     this.#lastPlan = plan;
+    this.#marks = marksAfter(plan, this.#marks);
     const { maxAge = Infinity } = this.policy;
     const undo = [...this.#replaced].filter(([, time]) => this.#time - time <= maxAge).map(([key]) => key);
     const lost = [verified.key, ...this.precious, ...undo].filter((key) => !kept.has(key));
@@ -108,7 +118,6 @@ class World {
     if (this.held === undefined) return;
     this.#accepted = this.held.key;
     this.precious.clear();
-    this.#replaced.clear();
   }
 
   /** A restore that is refused after its pre-restore backup was made. */

@@ -1,18 +1,19 @@
 import { describe, expect, test } from '@jest/globals';
 import { inOrder } from './order.ts';
 import type { BackupManifest } from '../snapshot/manifest.ts';
-import { planRetention, type RetentionPlan, type RetentionPolicy, type StoredBackups } from './retention.ts';
+import { type RetentionPlan, type RetentionPolicy } from './retention.ts';
 import { aManifest } from '../snapshot/testing/manifest.ts';
+import { planWithMarks, type GivenBackups } from './testing/past.ts';
 
 const HOUR = 3_600_000;
 const DAY = 24 * HOUR;
 const NOW = new Date('2026-12-18T03:00:00Z');
 const CLUSTER = aManifest().cluster;
 
-function planOf(stored: Partial<StoredBackups>, policy: Partial<RetentionPolicy>): RetentionPlan {
+function planOf(stored: Partial<GivenBackups>, policy: Partial<RetentionPolicy>): RetentionPlan {
   const verified = inOrder(stored.manifests ?? []).at(-1);
   const empty = { verified, manifests: [], withoutObject: [] };
-  return planRetention({ ...empty, ...stored }, { abandonedAfter: DAY, ...policy }, NOW);
+  return planWithMarks({ ...empty, ...stored }, { abandonedAfter: DAY, ...policy }, NOW);
 }
 
 /** A backup by its place in the Raft log and its age in days; its key is `<index>@<age>`. */
@@ -60,7 +61,9 @@ test('backups before upgrades and restores have their own counts, and one of eac
   const before = (kind: BackupManifest['kind']): BackupManifest[] =>
     [1, 2, 3, 4].map((age) => backup(100 - age, age, { kind, key: `${kind}-${age}` }));
   const manifests = [...before('pre-upgrade'), ...before('pre-restore'), backup(10, 20), backup(9, 21)];
-  expect(deleted(manifests, { maxCount: 1 })).toEqual(['9@21', 'pre-restore-4', 'pre-upgrade-4']);
+  // With 0.1.0, a pre-restore backup is all that shows a restore.
+  expect(deleted(manifests, { maxCount: 1 })).toEqual(['9@21', 'pre-upgrade-4']);
+  expect(deleted([...manifests, backup(101, 0)], { maxCount: 1 })).toContain('pre-restore-4');
   expect(deleted(manifests, { maxAge: HOUR })).not.toContain('pre-upgrade-1');
   expect(deleted(manifests, { maxAge: HOUR })).toContain('pre-upgrade-2');
 });
@@ -97,7 +100,7 @@ test('a rebuilt cluster leaves the backups of its predecessor alone, and gives t
   expect(plan.delete).toEqual([]);
   expect(plan.keep).toContainEqual({
     key: 'old-1',
-    reasons: ['OtherCluster'],
+    reasons: ['OtherCluster', 'Held', 'LostData'],
     because:
       'belongs to another cluster that had this name (old). Delete it manually if it is no longer needed',
   });

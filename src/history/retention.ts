@@ -1,16 +1,16 @@
 import { byKey } from '../base/paths.ts';
-import { backupName } from './acceptance.ts';
-import { openRestores, restoredKey, type Restore } from './history.ts';
-import { inOrder, type StoredTimes } from './order.ts';
-import { findLosses, type Hold, type Losses } from './losses.ts';
 import type { BackupManifest } from '../snapshot/manifest.ts';
-import { disregardedRestore, withAllAddresses, type KnownBackup } from './restores.ts';
+import { isOrdinary, type ListedBackup } from './backup.ts';
+import type { Break } from './break.ts';
+import type { History, Past } from './history.ts';
+import { lineOf } from './line.ts';
+import { inOrder, type StoredTimes } from './order.ts';
+import { holdingBreaks, holdOf, rulesOfDecisions, rulesOfRestores, type Hold } from './retention-holds.ts';
 import { applyLimits, hasLimit, type Limits } from './retention-limits.ts';
-import { neededLinks, type Guard } from './retention-links.ts';
 import { explain, periodsOf, type Assessment, type KeepReason, type Rule } from './retention-reasons.ts';
 import { applyRules, unmatchedPins } from './retention-rules.ts';
-import { isFirstOfNewServers, lastOfOtherServers } from './retention-servers.ts';
 import { splitByScope } from './retention-scope.ts';
+import { isFirstOfNewServers, lastOfOtherServers } from './retention-servers.ts';
 
 /** Which backups are deleted. */
 export interface RetentionPolicy extends Limits {
@@ -22,14 +22,14 @@ export interface RetentionPolicy extends Limits {
 export interface StoredBackups {
   /** The backup that this run has verified. Only older ones of its cluster and origin are deleted. */
   readonly verified: BackupManifest | undefined;
-  readonly manifests: readonly KnownBackup[];
+  readonly manifests: readonly ListedBackup[];
   /** Backups that failed a check in this run, with the cause. They are kept, and displace no other. */
   readonly failedChecks?: ReadonlyMap<string, string>;
   /** Keys of the manifests whose snapshot is marked as damaged. The limits apply to them, but they displace no other. */
   readonly damaged?: ReadonlySet<string>;
-  /** Backups whose manifest is in an archive tier. `isMarked` if an earlier run found data in them that newer ones lack. */
-  readonly archived?: readonly { readonly key: string; readonly isMarked: boolean }[];
-  readonly restores?: readonly Restore[];
+  /** Backups whose manifest is in an archive tier. */
+  readonly archived?: readonly { readonly key: string }[];
+  readonly past: Past;
   /** When the store received each snapshot. For a copy, when the first store did. */
   readonly modified?: StoredTimes | undefined;
   /** Manifests without their snapshot, and when they were stored. */
@@ -66,6 +66,8 @@ export interface Deletion extends Decision {
 export interface RetentionPlan {
   /** Why more is kept than the limits allow. */
   readonly held?: Hold;
+  /** All breaks that hold it. */
+  readonly breaks?: readonly Break[];
   /** Whether the hold keeps all backups, and not just those in `withLostData`. */
   readonly holdsAll?: boolean;
   /** Keys of the backups that have data which newer ones lack. */
@@ -87,81 +89,86 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
     }));
     return planOf([...leftovers, ...all]);
   }
-  const ordered = orderOf(stored, verified);
-  const history = ordered.slice(0, ordered.indexOf(verified) + 1);
+  const { modified, past, damaged = new Set() } = stored;
+  const backups = [...manifests.filter(({ key }) => key !== verified.key), verified]
+    .map((each): ListedBackup => ({ ...each, stored: modified?.get(each.key) }))
+    .sort(byKey);
+  const history = { ...past, backups };
+  const newest = backups.find(({ key }) => key === verified.key) ?? verified;
+  const ordered = inOrder(
+    backups.filter(({ origin }) => origin === newest.origin),
+    modified,
+  );
+  const older = ordered.slice(0, ordered.indexOf(newest) + 1);
   const { candidates, exempt, timeline } = splitByScope({
     ...stored,
-    verified,
-    history,
+    verified: newest,
+    history: older,
     archived,
     failedChecks,
   });
   const limited = [...exempt, ...applyLimits(candidates, policy, now)];
-  const { modified } = stored;
-  const ruled = applyRules(limited, policy, {
-    backups: timeline,
-    damaged: stored.damaged,
-    modified,
-    received: stored.received,
-    now,
-  });
+  const ruled = applyRules(limited, policy, { ...stored, backups: timeline, now });
   const missingPins = missingPinsOf(policy, ruled, modified);
-  const pins = missingPins.length > 0 && { missingPins };
   const assessed = addReasons([...leftovers, ...ruled], [['PinMissing', () => missingPins.length > 0]]);
-  if (!hasLimit(policy)) return { ...pins, ...planOf(assessed) };
+  const doubtful = new Set([...failedChecks.keys(), ...damaged]);
+  const breaks = holdingBreaks(history, newest, stored, doubtful);
+  const good = ordered.findLast((each) => isOrdinary(each) && !doubtful.has(each.key));
+  const guarded = hasLimit(policy)
+    ? withGuards(assessed, { history, newest, older, good, breaks }, stored, policy)
+    : assessed;
+  return {
+    ...describeHold(breaks, newest),
+    ...(missingPins.length > 0 && { missingPins }),
+    ...planOf(guarded),
+  };
+}
 
-  const marked = archived.filter(({ isMarked }) => isMarked).map(({ key }) => key);
-  const doubtful = doubtfulOf(stored);
-  const lossesIn = (backups: readonly BackupManifest[]): Losses =>
-    findLosses(backups, { ...stored, verified, failedChecks: doubtful, marked });
-  const losses = lossesIn(ordered);
-  const { held, isTotal, withData, evidence } = losses;
-  const ofOtherServers = lastOfOtherServers(history, verified, stored);
-  const hasNewServers = isFirstOfNewServers(history, verified, stored);
-  const unwanted = unwantedOf(assessed);
+function describeHold(breaks: readonly Break[], newest: ListedBackup): Partial<RetentionPlan> {
+  const held = holdOf(breaks, newest);
+  const withLostData = [...new Set(breaks.flatMap(({ withData }) => withData))];
+  return held === undefined
+    ? {}
+    : { held, breaks, holdsAll: breaks.some(({ keepsAll }) => keepsAll), withLostData };
+}
+
+/** What retention has worked out about the verified backup. */
+interface Judged {
+  readonly history: History;
+  readonly newest: ListedBackup;
+  /** The backups of its origin, oldest first, up to itself. */
+  readonly older: readonly ListedBackup[];
+  /** The last ordinary backup of that origin that is not in doubt. */
+  readonly good: ListedBackup | undefined;
+  readonly breaks: readonly Break[];
+}
+
+/** Adds the reasons that no limit overrides. */
+function withGuards(
+  assessed: readonly Assessment[],
+  judged: Judged,
+  stored: StoredBackups,
+  policy: Limits,
+): Assessment[] {
+  const { history, newest, older, good, breaks } = judged;
+  const line = lineOf(history, newest, stored);
+  const run = { ...stored, accepted: line.accepted };
+  const [ofOtherServers, hasNewServers] = [
+    lastOfOtherServers(older, newest, run),
+    isFirstOfNewServers(older, newest, run),
+  ];
+  const [unwanted, withData] = [unwantedOf(assessed), new Set(breaks.flatMap((each) => each.withData))];
   const guarded = addReasons(assessed, [
-    ['Held', () => isTotal],
-    ['Verified', (key) => key === verified.key],
+    ['Held', () => breaks[0]?.keepsAll === true],
+    ['Verified', (key) => key === newest.key],
     ['LostData', (key) => withData.has(key)],
-    ['ShowsLoss', (key) => evidence.has(key)],
+    ['ShowsLoss', (key) => breaks.some(({ evidence }) => evidence === key)],
     ['OtherServer', (key) => ofOtherServers.has(key)],
     ['NewServers', (key) => hasNewServers && unwanted.has(key)],
-    ...rulesOfRestores(ordered, doubtful, stored),
+    ...rulesOfRestores(history, good, [...history.backups, ...(stored.archived ?? [])]),
   ]);
   // These rules come last: they depend on what the others keep.
-  const restores = neededRestores(guarded, ordered, lossesIn);
-  const decided = addReasons(guarded, [['ShowsRestore', (key) => restores.has(key)]]);
-  const linked = isThinned(policy) ? withLinks(decided, { ordered, losses, lossesIn }, stored) : decided;
-  const plan = { ...pins, ...planOf(linked) };
-  if (held === undefined) return plan;
-  return { held: withCause(held, history, plan), holdsAll: isTotal, withLostData: [...withData], ...plan };
-}
-
-/** Keeps the backups that were restored after the last good ordinary one: until the next, no other may have the live data. */
-function rulesOfRestores(
-  ordered: readonly BackupManifest[],
-  doubtful: ReadonlyMap<string, unknown>,
-  { restores = [], manifests, archived = [], modified }: StoredBackups,
-): Rule[] {
-  const good = ordered.findLast(({ key, kind }) => kind !== 'pre-restore' && !doubtful.has(key));
-  const open = openRestores({ restores }, good && { ...good, stored: modified?.get(good.key) });
-  const keys = new Set(open.map((restore) => restoredKey([...manifests, ...archived], restore)));
-  return [
-    ['Restored', (key) => keys.has(key)],
-    ['MayBeRestored', () => keys.has(undefined)],
-    [
-      'ShowsRestore',
-      (key) => key !== good?.key && !keys.has(key) && open.some(({ beside }) => beside === key),
-    ],
-  ];
-}
-
-/** The backups that must neither hide a loss nor be needed to see one. */
-function doubtfulOf({ failedChecks, damaged }: StoredBackups): ReadonlyMap<string, string> {
-  return new Map([
-    ...(failedChecks ?? []),
-    ...[...(damaged ?? [])].map((key) => [key, 'is damaged'] as const),
-  ]);
+  return addReasons(guarded, rulesOfDecisions(history, line, unwantedOf(guarded), isThinned(policy)));
 }
 
 /** @param modified has all snapshots, also the unusable ones */
@@ -179,38 +186,8 @@ function isThinned({ keep, pinned = [] }: Limits): boolean {
   return keep !== undefined || pinned.length > 0;
 }
 
-/** Keeps what later runs need to judge a thinned history as this run has judged the whole one. */
-function withLinks(
-  assessed: readonly Assessment[],
-  guard: Guard,
-  { accepted = '' }: StoredBackups,
-): Assessment[] {
-  const unwanted = unwantedOf(assessed);
-  // Without the accepted backup, only the store's times show what it covers, and a copy has other times.
-  const oldest = guard.ordered.find(({ key }) => !unwanted.has(key))?.key ?? '';
-  const isBoundary = (key: string): boolean => key > oldest && backupName(key) === backupName(accepted);
-  const bounded = addReasons(assessed, [['ShowsLoss', (key) => unwanted.has(key) && isBoundary(key)]]);
-  const links = neededLinks(guard, unwantedOf(bounded));
-  return addReasons(bounded, [['ShowsNoLoss', (key) => links.has(key)]]);
-}
-
 function unwantedOf(assessed: readonly Assessment[]): Set<string> {
   return new Set(assessed.filter(({ reasons }) => reasons.length === 0).map(({ key }) => key));
-}
-
-/** Adds to a hold why a restore since its last good backup neither ends nor excuses it. */
-function withCause(held: Hold, history: readonly KnownBackup[], plan: RetentionPlan): Hold {
-  const deleted = new Set(plan.delete.map(({ key }) => key));
-  const left = history.filter(({ key }) => !deleted.has(key));
-  const cause = disregardedRestore(
-    left.slice(
-      Math.max(
-        0,
-        left.findIndex(({ key }) => key === held.lastGood),
-      ),
-    ),
-  );
-  return cause === undefined ? held : { ...held, message: `${held.message}. ${cause}` };
 }
 
 function addReasons(assessed: readonly Assessment[], rules: readonly Rule[]): Assessment[] {
@@ -226,30 +203,6 @@ function assessLeftovers({ withoutObject }: StoredBackups, policy: RetentionPoli
       ? { key, reasons: [], exceeds: 'its snapshot no longer exists' }
       : { key, reasons: ['SnapshotPending'] },
   );
-}
-
-/** The backups of the verified one's origin, oldest first. */
-function orderOf(
-  { manifests, modified, addresses = [] }: StoredBackups,
-  verified: BackupManifest,
-): BackupManifest[] {
-  const others = manifests.filter(({ key, origin }) => origin === verified.origin && key !== verified.key);
-  return inOrder([...others.map((each) => withAllAddresses(each, addresses)), verified], modified);
-}
-
-/** Keys of the pre-restore backups that have no reason yet, and without which the next run would mistake a restore for a loss. */
-function neededRestores(
-  assessed: readonly Assessment[],
-  ordered: readonly BackupManifest[],
-  lossesIn: (backups: readonly BackupManifest[]) => Losses,
-): Set<string> {
-  const unwanted = unwantedOf(assessed);
-  let left = ordered.filter(({ key, kind }) => kind === 'pre-restore' || !unwanted.has(key));
-  for (const backup of left.filter(({ key }) => unwanted.has(key))) {
-    const without = left.filter((each) => each !== backup);
-    if (lossesIn(without).withData.isSubsetOf(lossesIn(left).withData)) left = without;
-  }
-  return unwanted.intersection(new Set(left.map(({ key }) => key)));
 }
 
 function planOf(assessed: readonly Assessment[]): RetentionPlan {

@@ -1,20 +1,28 @@
 /** Which backup `latest` is, and what speaks against it. Every command reads this verdict, and none works it out again. */
-import type { ListedBackup } from './backup.ts';
-import { describeOtherServers, findOtherServers } from './breaks.ts';
+import { isOrdinary, type ListedBackup } from './backup.ts';
+import type { Break } from './break.ts';
+import { findBreaks } from './breaks.ts';
+import { wasTest, withoutLegacyCounts } from './earlier-releases.ts';
 import { isAfter, openRestores, restoredKey, timeOfRestore, type History, type Restore } from './history.ts';
-import { latestBackup, type LatestFilter } from './latest.ts';
-import { inOrder, sinceAccepted } from './order.ts';
+import { predecessorsOn } from './identity-breaks.ts';
+import { byFinish, latestBackup, type LatestFilter } from './latest.ts';
+import { lineOf, type Viewpoint } from './line.ts';
+import { isOtherLog } from './raft-log.ts';
 
-/** A reason why the latest backup may not have the live data. `alternative` is the key of the backup that may have it instead. */
-export type Doubt =
-  | { readonly reason: 'Restored' | 'OtherServers'; readonly alternative: string }
-  | { readonly reason: 'UnreadableRecord'; readonly record: string; readonly alternative?: undefined };
+/** A reason why the latest backup may not have the live data. */
+export interface Doubt {
+  readonly reason: Break['kind'] | 'Restored' | 'UnreadableRecord' | 'OtherOrigin';
+  /** Key of the backup that may have it instead; absent if that is not known. */
+  readonly alternative?: string | undefined;
+  /** Set if a restore has since given the servers another cluster ID. */
+  readonly isReplaced?: boolean;
+  /** For people. It names both backups. */
+  readonly message: string;
+}
 
 /** A search for the latest backup. */
-export interface LatestQuery extends LatestFilter {
+export interface LatestQuery extends LatestFilter, Viewpoint {
   readonly now: Date;
-  /** The setting `acceptedBackup`. */
-  readonly accepted?: string | undefined;
 }
 
 /** What `latest` means. */
@@ -23,20 +31,47 @@ export interface Verdict {
   readonly latest: ListedBackup | undefined;
   /** A restore of `latest` is refused for any of them. Other commands report them. */
   readonly doubts: readonly Doubt[];
+  readonly breaks: readonly Break[];
+  /** The backups of earlier clusters with the same name that no person has decided against. */
+  readonly predecessors: readonly ListedBackup[];
 }
 
 /** Finds the latest backup, and the doubts about it. */
 export function judge(history: History, query: LatestQuery): Verdict {
   const latest = latestBackup(history.backups, query.now, query);
-  if (latest === undefined) return { latest, doubts: [] };
-  const restores = restoresAgainst(history, latest, query);
+  if (latest === undefined) return { latest, doubts: [], breaks: [], predecessors: [] };
+  const { before, accepted } = query;
+  const backups = history.backups.filter(({ started }) => before === undefined || started < before);
+  const past = { ...history, backups: backups.map(withoutLegacyCounts) };
+  const chosen = isChosenLater(history, latest, query)
+    ? { ...query, accepted: latest.key }
+    : { ...query, accepted };
+  const breaks = findBreaks(past, withoutLegacyCounts(latest), chosen);
+  const doubts = [
+    ...doubtsOfRestores(history, latest, restoresAgainst(history, latest, query)),
+    ...breaks.map((each) => doubtOfBreak(each, latest)),
+    ...doubtsOfOrigins({ ...history, backups }, latest, chosen),
+  ];
   return {
     latest,
-    doubts: [...doubtsOfRestores(history, latest, restores), ...doubtsOfServers(history, latest, query)],
+    doubts,
+    breaks,
+    predecessors: predecessorsOn(lineOf({ ...history, backups }, latest, chosen), latest),
   };
 }
 
-/** With `before`: those up to that time, and those that have since gone back behind the backup, until the next one is made. */
+/** With `before`: whether a person has since accepted the servers of this backup. It is then no empty successor and no clone. */
+function isChosenLater(history: History, latest: ListedBackup, query: LatestQuery): boolean {
+  const first = query.before && lineOf(history, latest, query).steps[0]?.backup;
+  return (
+    first !== undefined &&
+    first.started > latest.started &&
+    first.cluster.id === latest.cluster.id &&
+    !isOtherLog(first, latest)
+  );
+}
+
+/** With `before`: those up to that time, those of another cluster, and those that have gone back behind the backup since the newest. */
 function restoresAgainst(
   history: History,
   latest: ListedBackup,
@@ -47,42 +82,89 @@ function restoresAgainst(
   const newest = latestBackup(history.backups, query.now, query) ?? latest;
   const isBehind = (restore: Restore): boolean => (restoredKey(history.backups, restore) ?? '') < latest.key;
   return open.filter(
-    (each) => timeOfRestore(each) < before.getTime() || (isAfter(each, newest) && isBehind(each)),
+    (each) =>
+      timeOfRestore(each) < before.getTime() ||
+      replacesCluster(each, latest) ||
+      (isAfter(each, newest) && isBehind(each)),
   );
+}
+
+function replacesCluster({ clusterId }: Restore, { cluster }: ListedBackup): boolean {
+  return clusterId !== undefined && clusterId !== cluster.id;
 }
 
 /** The last restore comes first. */
-function doubtsOfRestores({ backups }: History, latest: ListedBackup, restores: readonly Restore[]): Doubt[] {
-  const others = new Map(restores.toReversed().map((restore) => [restoredKey(backups, restore), restore]));
-  others.delete(latest.key);
-  return [...others].map(([alternative, { record }]) =>
-    alternative === undefined ? { reason: 'UnreadableRecord', record } : { reason: 'Restored', alternative },
+export function doubtsOfRestores(
+  { backups }: Pick<History, 'backups'>,
+  latest: ListedBackup,
+  restores: readonly Restore[],
+): Doubt[] {
+  const { key } = latest;
+  const last = restores.findLast((each) => !wasTest(each, latest));
+  const others = Map.groupBy(restores.toReversed(), (restore) => restoredKey(backups, restore));
+  others.delete(key);
+  const start = `${key} may have data that was discarded`;
+  return [...others].map(([alternative, [restore]]) =>
+    alternative === undefined
+      ? {
+          reason: 'UnreadableRecord',
+          message: `${start}: a restore followed, and its record ${restore?.record ?? ''} cannot be read`,
+        }
+      : {
+          reason: 'Restored',
+          alternative,
+          message: `${start}: ${alternative} has since been restored`,
+          ...(last !== undefined &&
+            restore === last &&
+            replacesCluster(last, latest) && { isReplaced: true }),
+        },
   );
 }
 
-function doubtsOfServers({ backups }: History, latest: ListedBackup, { accepted }: LatestQuery): Doubt[] {
-  const own = backups.filter(({ origin }) => origin === latest.origin);
-  const stored = new Map(own.map(({ key, finished, stored: time = finished }) => [key, time]));
-  const earlier = inOrder(own, stored).filter(
-    ({ finished, key }) => key !== latest.key && finished <= latest.finished,
+function doubtOfBreak({ kind, message, lastGood, firstBad }: Break, { key }: ListedBackup): Doubt {
+  return { reason: kind, alternative: lastGood === key ? firstBad : lastGood, message };
+}
+
+/**
+ * With the origin that was asked for: another has a newer backup that may be of the same servers, so the origin may have changed.
+ * Without it: another has backups of other servers, unless those of `latest` have since been accepted, or have taken over.
+ */
+function doubtsOfOrigins(history: History, latest: ListedBackup, query: LatestQuery): Doubt[] {
+  const others = history.backups.filter(
+    (each) => isOrdinary(each) && each.origin !== latest.origin && each.cluster.id === latest.cluster.id,
   );
-  const other = findOtherServers(sinceAccepted([...earlier, latest], accepted, stored));
-  return other === undefined ? [] : [{ reason: 'OtherServers', alternative: other.key }];
+  const isAsked = query.origin !== undefined && query.origin === latest.origin;
+  const other = isAsked
+    ? others.findLast(
+        (each) =>
+          (byFinish(each, latest) > 0 ||
+            (each.raft.index > latest.raft.index && Number(each.stored) > Number(latest.stored))) &&
+          !isOtherLog(each, latest),
+      )
+    : others.findLast((each) => isOtherLog(each, latest) && !isSuperseded(history, each, latest, query));
+  if (other === undefined) return [];
+  const [theirs, which] = [
+    other.origin ?? 'none',
+    isAsked ? 'is newer, and may be of the same servers' : 'is of other servers',
+  ];
+  return [
+    {
+      reason: 'OtherOrigin',
+      alternative: other.key,
+      message: `${latest.key} has the origin ${latest.origin ?? 'none'}, but ${other.key}, whose origin is ${theirs}, ${which}`,
+    },
+  ];
 }
 
-/** A doubt about the backup with this key, for people. */
-export function describeDoubt(key: string, doubt: Doubt): string {
-  switch (doubt.reason) {
-    case 'Restored':
-      return `${key} may have data that was discarded: ${doubt.alternative} has since been restored`;
-    case 'UnreadableRecord':
-      return `${key} may have data that was discarded: a restore followed, and its record ${doubt.record} cannot be read`;
-    case 'OtherServers':
-      return describeOtherServers(key, doubt.alternative);
-  }
-}
-
-/** The doubts of a verdict, for people. */
-export function describeDoubts({ latest, doubts }: Verdict): string[] {
-  return doubts.map((doubt) => describeDoubt(latest?.key ?? '', doubt));
+function isSuperseded(
+  history: History,
+  other: ListedBackup,
+  latest: ListedBackup,
+  query: LatestQuery,
+): boolean {
+  const { whole, steps } = lineOf(history, latest, query);
+  const decided =
+    steps.findLast(({ takeOver }) => takeOver !== undefined) ??
+    (steps.length < whole.length ? steps[0] : undefined);
+  return decided !== undefined && decided.backup.started > other.started;
 }

@@ -699,3 +699,91 @@
       - { do: backUp }
       - { do: write, engine: secret, count: 1 }
       - { do: restore, row: 2, onTerminal: true, fromCopy: false, diesAfter: 6 }
+
+- id: latest/older-data-of-other-origin
+  says: After a change of the origin, latest with the old origin takes older data, without a warning.
+  history:
+    site: servers
+    seed: 161
+    setup:
+      {
+        members: 1,
+        retention: { monthly: 12 },
+        hasCopy: true,
+        isVersioned: true,
+        isPrepared: true,
+        isLarge: false,
+      }
+    steps:
+      - { do: backUp }
+      - { do: changeOrigin, onWorkstation: old }
+      - { do: write, engine: apps, count: 1 }
+
+- id: latest/clone-data-of-other-origin
+  says: Without an origin, latest takes the backup of a clone that has one.
+  history:
+    site: servers
+    seed: 358
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 2, monthly: 3 },
+        hasCopy: true,
+        isVersioned: true,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: backUp }
+      - { do: clone, ownOrigin: true, retention: { maxCount: 3 } }
+      - { do: cloneBacksUp }
+
+- id: latest/older-data
+  says: After servers are built again, a backup from a clock that is behind makes latest take their empty data.
+  history:
+    site: servers
+    seed: 537953788
+    setup:
+      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: write, engine: secret, count: 1 }
+      - { do: timersTogether, latencies: [1, 2] }
+      - { do: rebuildServers, sameAddresses: true }
+      - { do: backUp }
+      - { do: backUpWithWrongClock, hours: -3 }
+
+- id: green-backup/lost-engine
+  says: After a change of the origin, a backup that lacks an engine reports success.
+  history:
+    site: servers
+    seed: 242
+    setup: { members: 3, retention: {}, hasCopy: false, isVersioned: true, isPrepared: false, isLarge: false }
+    steps:
+      - { do: write, engine: apps, count: 12 }
+      - { do: backUpAndDie, writes: 3 }
+      - { do: setRetention, retention: { maxCount: 2, monthly: 3 } }
+      - { do: disableEngine, engine: apps }
+      - { do: changeOrigin, onWorkstation: old }
+
+- id: green-backup/lost-engine-without-retention
+  says: Without retention, a backup that lacks an engine reports success.
+  history:
+    site: servers
+    seed: 834
+    setup: { members: 1, retention: {}, hasCopy: true, isVersioned: false, isPrepared: true, isLarge: false }
+    steps:
+      - { do: write, engine: secret, count: 1 }
+      - { do: backUp }
+      - { do: disableEngine, engine: secret }
+
+- id: green-status/lost-engine-without-retention
+  says: Without retention, status is healthy after an engine is lost.
+  history:
+    site: kubernetes
+    seed: 157
+    setup: { members: 3, retention: {}, hasCopy: false, isVersioned: false, isPrepared: true, isLarge: true }
+    steps:
+      - { do: write, engine: apps, count: 12 }
+      - { do: backUp }
+      - { do: disableEngine, engine: apps }
+      - { do: backUp }

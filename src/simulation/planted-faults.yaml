@@ -63,7 +63,7 @@
 
 - id: last-copy/of-lost-engine
   says: No loss of an engine is noticed.
-  plant: { file: history/engine-loss.ts, replace: LOST = 0.5, with: LOST = 0 }
+  plant: { file: history/content-breaks.ts, replace: LOST = 0.5, with: LOST = 0 }
   history:
     site: servers
     seed: 1
@@ -76,7 +76,7 @@
 
 - id: no-alarm/backup-failure-url
   says: An engine that has not doubled counts as lost.
-  plant: { file: history/engine-loss.ts, replace: LOST = 0.5, with: LOST = 2 }
+  plant: { file: history/content-breaks.ts, replace: LOST = 0.5, with: LOST = 2 }
   history: { site: servers, seed: 1, setup: *keepsOne, steps: [{ do: backUp }, { do: backUp }] }
 
 - id: no-crash/backup
@@ -118,9 +118,9 @@
 - id: reaches-health/failure-url
   says: An acceptance ends no hold.
   plant:
-    file: executor/maintenance/plan.ts
-    replace: const { catalogue, policy, made, accepted, addresses, now } = planning;
-    with: const { catalogue, policy, made, nothing:accepted, addresses, now } = planning;
+    file: history/line.ts
+    replace: const { key, open } = parts.reduce(
+    with: const { key, open } = [Object.fromEntries([['open', whole]])].reduce(
   history:
     site: servers
     seed: 1

@@ -63,14 +63,6 @@ export function objectKey(parts: KeyParts): string {
 
 const stampOf = (time: Date): string => time.toISOString().replace(/[-:]/g, '');
 
-/** What the file names of all backups begin with that started between two times. */
-export function timePrefix(from: Date, to: Date): string {
-  const [first, last] = [stampOf(from), stampOf(to)];
-  let length = first.length;
-  while (!last.startsWith(first.slice(0, length))) length -= 1;
-  return first.slice(0, length);
-}
-
 /** The parts of a key; undefined for one that {@link objectKey} does not make, such as a manifest or a foreign object. */
 export function parseObjectKey(key: string): KeyParts | undefined {
   const segments = key.split('/');
@@ -152,9 +144,24 @@ export function restoreTime(key: string): Date | undefined {
   return Number.isNaN(time) ? undefined : new Date(time);
 }
 
-/** Whether a key is that of a record of a restore, directly below a cluster's prefix. */
+/** The key of the record that a backup is accepted. */
+export function acceptedKey(backup: string): string {
+  return backup.replace(/[^/]+$/, 'accepted-$&.json');
+}
+
+/** The key of the backup that a record accepts; undefined for any other key. */
+export function acceptedBackup(record: string): string | undefined {
+  const backup = record.replace(/(?<=^|\/)accepted-([^/]+)\.json$/, '$1');
+  return backup !== record && parseObjectKey(backup) !== undefined ? backup : undefined;
+}
+
+/** Whether a key is that of a record of a restore or an acceptance, directly below a cluster's prefix. */
 export function isRecordKey(key: string, prefix: string): boolean {
-  return key.startsWith(prefix) && !key.includes('/', prefix.length) && restoreTime(key) !== undefined;
+  return (
+    key.startsWith(prefix) &&
+    !key.includes('/', prefix.length) &&
+    (restoreTime(key) ?? acceptedBackup(key)) !== undefined
+  );
 }
 
 /** Whether a key is that of an object of `check`. */

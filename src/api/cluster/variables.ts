@@ -12,6 +12,7 @@ const KNOWN = [
   'origin',
   'jobName',
   'acceptedBackup',
+  'takeOver',
   'timeBudget',
   'reportFile',
 ] as const satisfies SettingName[];

@@ -37,6 +37,8 @@ export interface ExecutorInput {
   readonly origin?: string;
   /** Key of a backup that the user has accepted despite a suspected data loss. */
   readonly accepted?: string | undefined;
+  /** Whether the restore goes into the cluster's own servers. It is a variable, since earlier executors refuse unknown flags. */
+  readonly takesOver?: true;
   /** ServiceAccount of the pod; that of the cluster's backups when left out. */
   readonly account?: string;
   /** Whether the pod needs no OpenBao: it then gets neither its addresses nor a login. */
@@ -255,6 +257,7 @@ function environment(input: ExecutorInput): Env[] {
     origin,
     ...retentionSettings(retention),
     acceptedBackup: accepted,
+    takeOver: input.takesOver,
     timeBudget: withoutDays(backup.timeout),
     reportFile: '/dev/termination-log',
   };

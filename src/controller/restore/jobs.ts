@@ -75,7 +75,7 @@ export function restoreJob(
   const force = ctx.wanted.force || skipsSignature ? ['--force'] : [];
   const options = serversOf(ctx).restoreOptions(ctx.wanted);
   const spec = executorJob(
-    { ...sourceOf(ctx, login), needsPermit: true },
+    { ...sourceOf(ctx, login), needsPermit: true, takesOver: true },
     'restore',
     keyArgument(key),
     ...asOfFlags(ctx.wanted.source),

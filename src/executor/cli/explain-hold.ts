@@ -1,6 +1,6 @@
 import { SETTINGS, type Settings } from '../../api/settings.ts';
 import { shellWord } from '../../base/shell.ts';
-import type { Hold } from '../../history/losses.ts';
+import type { Hold } from '../../history/retention-holds.ts';
 
 /**
  * Explains why retention is held, and how to accept the loss in the environment of this run.

@@ -17,7 +17,7 @@ test('a backup with lost data is marked until the loss is accepted', async () =>
   const store = storeWith(good, latest);
   store.bucket.put(`${good.key}.keep`, Buffer.from('kept'));
   expect(await list(store)).toContain(`${good.key}  (has data that newer ones lack)`);
-  expect(await list(store)).toContain('retention is held');
+  expect(await list(store)).toContain('lacks data of the older');
   expect(await list(store, latest.key)).not.toContain('lack');
 });
 
@@ -35,7 +35,7 @@ test('latest is reported as refused if a restore has replaced its data, without 
   const record = { key: 'other', raftIndex: 1, clusterId: 'f'.repeat(12), addresses: [], proven: true };
   store.bucket.put(`${only.key}.replaced`, Buffer.from(JSON.stringify(record)), only.finished);
   expect(await list(store, only.key)).toContain(
-    `latest would be ${only.key}, whose data a restore has since replaced`,
+    `${only.key} may have data that was discarded: other has since been restored`,
   );
   expect(await list(store)).not.toContain('--accepted-backup');
 });

@@ -5,11 +5,9 @@ import type { RetentionPlan } from '../../history/retention.ts';
 import { shortId } from '../../snapshot/short-id.ts';
 import type { ListedBackup } from '../../history/backup.ts';
 import type { Catalogue, Unusable } from '../repository/catalogue.ts';
-import { findMisdated, isFuture, latestBackup, misdatedMessage } from '../../history/latest.ts';
-import { backupsWithLostData, lostDataNote } from '../repository/lost-data.ts';
-import { predecessorBackups, type Successor } from '../repository/predecessor.ts';
-import { discardedNote, unusablePredecessorNote } from '../repository/predecessor-messages.ts';
-import { describeDoubts, judge } from '../../history/verdict.ts';
+import { findMisdated, isFuture, misdatedMessage } from '../../history/latest.ts';
+import { unusablePredecessorNote } from '../repository/predecessor.ts';
+import { judge, type LatestQuery } from '../../history/verdict.ts';
 import { findUnusable, futureBackups, mayBeRunning } from '../repository/unusable.ts';
 import { retentionMarks } from './retention-marks.ts';
 
@@ -23,7 +21,7 @@ const MARKS: Readonly<Record<Unusable['reason'], string>> = {
 };
 
 /** One row for everything that is named like a backup, oldest first. With a plan, each has its reason. */
-export function listRows(catalogue: Catalogue, viewer: Successor, plan?: RetentionPlan): BackupRow[] {
+export function listRows(catalogue: Catalogue, viewer: LatestQuery, plan?: RetentionPlan): BackupRow[] {
   const marksOf = marker(catalogue, viewer);
   const fates = retentionMarks(plan);
   const usable = catalogue.backups.map((backup) => {
@@ -51,24 +49,24 @@ export function listRows(catalogue: Catalogue, viewer: Successor, plan?: Retenti
   }));
 }
 
-function marker(catalogue: Catalogue, viewer: Successor): (backup: ListedBackup) => string[] {
-  const latest = latestBackup(catalogue.backups, viewer.now, viewer);
+function marker(catalogue: Catalogue, viewer: LatestQuery): (backup: ListedBackup) => string[] {
+  const { latest, breaks, predecessors } = judge(catalogue, viewer);
   const isAmbiguous = latest !== undefined && findMisdated(catalogue.backups, latest) !== undefined;
   const plainMark = isAmbiguous ? 'latest by date' : 'latest';
   const latestMark = findUnusable(catalogue, viewer) === undefined ? plainMark : 'latest usable';
-  const withLostData = new Set(latest && backupsWithLostData(catalogue, latest, viewer.accepted));
-  const earlier = new Set(predecessorBackups(catalogue.backups, viewer));
+  const withLostData = new Set(breaks.flatMap(({ withData }) => withData));
+  const earlier = new Set(predecessors);
   return (backup) => [
     ...(backup === latest ? [latestMark] : []),
     ...(backup.archived === true ? [MARKS.archived] : []),
-    ...(withLostData.has(backup) ? ['has data that newer ones lack'] : []),
+    ...(withLostData.has(backup.key) && !earlier.has(backup) ? ['has data that newer ones lack'] : []),
     ...(earlier.has(backup) ? ['earlier cluster'] : []),
     ...(isFuture(backup.finished, viewer.now) ? [MARKS.future] : []),
   ];
 }
 
 /** What the marks of {@link listRows} mean in each case. */
-export function listNotes(catalogue: Catalogue, viewer: Successor): string[] {
+export function listNotes(catalogue: Catalogue, viewer: LatestQuery): string[] {
   const { backups, orphans, withoutObject, invalid } = catalogue;
   return [
     ...orphans.map(({ key }) => `${key} has no manifest yet; the next backup run verifies it and writes one`),
@@ -78,30 +76,22 @@ export function listNotes(catalogue: Catalogue, viewer: Successor): string[] {
     ...invalid,
     ...notesOnLatest(catalogue, viewer),
     ...futureBackups(backups, viewer.now).map(({ failure }) => failure.message),
-    ...notesOnClusters(backups, viewer),
   ];
 }
 
-function notesOnClusters(backups: readonly ListedBackup[], viewer: Successor): string[] {
-  const discarded = discardedNote(backups, viewer);
-  if (discarded !== undefined) return [discarded];
-  const earlier = predecessorBackups(backups, viewer).length;
-  if (earlier === 0) return [];
-  return [
-    `${earlier} backup(s) are of an earlier cluster with this name, so latest is ambiguous. Restore one by its key, ` +
-      'or keep the new data: set --accepted-backup to the key of its latest backup',
-  ];
-}
-
-function notesOnLatest(catalogue: Catalogue, viewer: Successor): string[] {
-  const verdict = judge(catalogue, viewer);
-  const { latest } = verdict;
+function notesOnLatest(catalogue: Catalogue, viewer: LatestQuery): string[] {
+  const { latest, doubts, predecessors } = judge(catalogue, viewer);
   if (latest === undefined) return [];
   const misdated = findMisdated(catalogue.backups, latest);
+  const ofPredecessors =
+    `${predecessors.length} backup(s) are of an earlier cluster with this name, so latest is ambiguous. Restore one by its key, ` +
+    'or keep the new data: set --accepted-backup to the key of its latest backup';
   return [
     misdated && misdatedMessage(latest, misdated),
-    lostDataNote(catalogue, latest, viewer.accepted),
-    ...describeDoubts(verdict),
+    ...doubts.map(({ reason, message }) =>
+      reason === 'OtherCluster' && predecessors.length > 0 ? undefined : message,
+    ),
     unusablePredecessorNote(catalogue, latest, viewer.accepted),
+    predecessors.length > 0 ? ofPredecessors : undefined,
   ].filter((note) => note !== undefined);
 }

@@ -59,5 +59,5 @@ async function findOlder(
     older.filter(({ cluster }) => cluster.id.startsWith(parts.clusterId)),
     now(),
   );
-  return catalogue && manifest && { manifest, warnings: notesOnOffered(catalogue, manifest, { now: now() }) };
+  return catalogue && manifest && { manifest, warnings: notesOnOffered(catalogue, manifest) };
 }

@@ -1,4 +1,5 @@
 import { Failure, messageOf } from '../../base/failure.ts';
+import { isOtherLog } from '../../history/raft-log.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import { ADOPTED, describeArchive, type BackupManifest } from '../../snapshot/manifest.ts';
 import type { ObjectInfo } from '../../stores/store.ts';
@@ -28,11 +29,8 @@ export async function adoptOrphans(
   const notes: string[] = [];
   for (const orphan of orphans) {
     try {
-      // After a disaster it may be the last snapshot of the lost cluster, which must not be attributed to its successor.
-      const before = backups.findLast(
-        ({ key, cluster }) => key < orphan.key && cluster.id === made.cluster.id,
-      );
-      const manifest = { ...(await describe(repository, orphan, made, signal)), origin: before?.origin };
+      const described = await describe(repository, orphan, made, signal);
+      const manifest = { ...described, origin: originOf(described, [...backups, made]) };
       await repository.writeManifest(manifest);
       adopted.push(manifest);
     } catch (error) {
@@ -41,6 +39,25 @@ export async function adoptOrphans(
     }
   }
   return { adopted, notes };
+}
+
+/** The origin of an adopted snapshot that cannot be attributed. No run has it, so none deletes that backup. */
+const UNKNOWN_ORIGIN = 'unknown';
+
+/**
+ * The origin of the backups around a snapshot that may be of its Raft log, if they agree. It may be of a clone, or the last snapshot of
+ * a lost cluster, which must not be attributed to its successor.
+ */
+function originOf(snapshot: BackupManifest, backups: readonly BackupManifest[]): string | undefined {
+  const fitting = backups.filter(
+    (each) => each.cluster.id === snapshot.cluster.id && !isOtherLog(each, snapshot),
+  );
+  const around = [
+    fitting.findLast(({ key }) => key < snapshot.key),
+    fitting.find(({ key }) => key > snapshot.key),
+  ];
+  const [origin, ...others] = new Set(around.flatMap((each) => (each ? [each.origin] : [])));
+  return fitting.length > 0 && others.length === 0 ? origin : UNKNOWN_ORIGIN;
 }
 
 async function describe(

@@ -1,19 +1,17 @@
 import { forEachConcurrently } from '../../base/concurrently.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
-import { isAfter, timeOfRestore } from '../../history/history.ts';
-import { endedKey, manifestKey, parseObjectKey, restoreTime } from '../../snapshot/keys.ts';
+import { manifestKey } from '../../snapshot/keys.ts';
 import type { Deletion } from '../../history/retention.ts';
 import { ObjectProtected } from '../../stores/failures.ts';
 import { snapshotKeyOf } from '../repository/listing.ts';
 import type { Repository } from '../repository/repository.ts';
 import { sidecarKey } from '../repository/sidecars.ts';
+import { removeOldRecords, storeFindings } from './store-findings.ts';
 import { missingPinFailure } from './missing-pins.ts';
 import type { CheckedPlan } from './plan.ts';
 
-const KEEP_TEXT = 'This backup has data that newer ones lack. Retention keeps it until the loss is accepted.';
-
 /**
- * Marks the backups with lost data, and carries out the deletions of a plan, several at a time. If one fails, the others still happen.
+ * Stores what the plan has found, and carries out the deletions of a plan, several at a time. If one fails, the others still happen.
  *
  * The plan may be hours old, so each deletion checks its precondition again.
  * @throws {Failure} `store-forbidden` when deleting is not permitted, `retention-failed` when some could not be deleted or a pin
@@ -26,7 +24,7 @@ export async function applyPlan(
 ): Promise<void> {
   const { plan, verified } = checked;
   const { withLostData = [] } = plan;
-  await updateSidecars(repository, checked, signal);
+  await storeFindings(repository, checked, signal);
   const refusal = missingPinFailure(plan);
   if (refusal !== undefined) throw refusal;
   const needed = [...(verified === undefined ? [] : [verified]), ...withLostData];
@@ -49,26 +47,6 @@ export async function applyPlan(
     plan.delete.flatMap((deletion) => failures.get(deletion) ?? []),
     plan.delete.length,
   );
-}
-
-/** A record stays while a backup exists that its restore may have discarded. */
-async function removeOldRecords(
-  repository: Repository,
-  { catalogue }: CheckedPlan,
-  gone: ReadonlySet<string>,
-  signal: AbortSignal,
-): Promise<void> {
-  if (gone.size === 0) return;
-  const left = catalogue.backups.filter(({ key }) => !gone.has(key));
-  const [oldest] = [...catalogue.modified.keys()].filter((key) => !gone.has(key)).sort();
-  const limit = parseObjectKey(oldest ?? '')?.time ?? new Date(0);
-  const isOld = (key: string): boolean => {
-    const restore = catalogue.restores.find(({ record }) => key === record || key === endedKey(record));
-    if (restore === undefined) return Number(restoreTime(key)) < limit.getTime();
-    return timeOfRestore(restore) < limit.getTime() && !left.some((backup) => isAfter(restore, backup));
-  };
-  // The start goes first: without its end, a restore that was refused would count.
-  for (const key of catalogue.records.filter(isOld).reverse()) await repository.remove(key, signal);
 }
 
 /** Whether a backup was restored after the listing. */
@@ -111,20 +89,6 @@ async function deleteChecked(
   }
   await repository.delete(key, signal);
   return true;
-}
-
-async function updateSidecars(
-  repository: Repository,
-  { plan, catalogue, released, recounted }: CheckedPlan,
-  signal: AbortSignal,
-): Promise<void> {
-  for (const key of plan.withLostData ?? []) {
-    const marker = { key, kind: 'keep' } as const;
-    if (!catalogue.sidecars.has(sidecarKey(marker))) await repository.addSidecar(marker, KEEP_TEXT, signal);
-  }
-  for (const key of released) await repository.removeSidecar({ key, kind: 'keep' }, signal);
-  for (const { key } of plan.keep.filter((each) => recounted.has(each.key)))
-    await repository.addSidecar({ key, kind: 'counts' }, JSON.stringify(recounted.get(key)), signal);
 }
 
 function throwFirst(failures: readonly Failure[], planned: number): void {

@@ -279,7 +279,7 @@ test('of the newest backups the first is one of the given origin, and names it',
   expect(newestOf([own, other], NOW, 'new')[0]?.key).toBe(other.key);
 });
 
-test('the last snapshot of a lost cluster is adopted as its own, and not as one of the cluster that was rebuilt', async () => {
+test('the last snapshot of a lost cluster is adopted without a guess, and not as one of the cluster that was rebuilt', async () => {
   const last = { ...backup(2 * HOUR), origin: 'lost' };
   const made = { ...backup(0), origin: 'rebuilt', leaderSeconds: 3 };
   const store = storeWith(last, made);
@@ -287,7 +287,7 @@ test('the last snapshot of a lost cluster is adopted as its own, and not as one 
   store.bucket.put(orphan, Buffer.concat([...pack(snapshotFiles({ stateBytes: 9 }), 1)]), ago(HOUR));
   expect((await maintain(store, made)).adopted).toEqual([orphan]);
   const adopted = await repositoryIn(store).readManifest(orphan, new AbortController().signal);
-  expect(adopted).toMatchObject({ origin: 'lost', started: ago(HOUR), seal: { keyId: 'k1' } });
+  expect(adopted).toMatchObject({ origin: 'unknown', started: ago(HOUR), seal: { keyId: 'k1' } });
   expect(adopted).not.toHaveProperty('leaderSeconds');
 });
 

@@ -156,13 +156,11 @@ function describeRest(
   const gone = new Set(deleted);
   const left = catalogue.backups.filter(({ key }) => !gone.has(key));
   const unusable = catalogue.unusable.filter(({ key }) => !gone.has(key) && !gone.has(`${key}.json`));
-  const inventory = summarizeBackups(left, now, {
-    unusable,
-    changes,
-    origin: made.origin,
-    clusterId: made.cluster.id,
-    accepted,
-  });
+  const inventory = summarizeBackups(
+    { ...catalogue, backups: left, unusable },
+    { now, origin: made.origin, accepted },
+    { made, changes },
+  );
   // A manifest without its snapshot is no backup.
   const count = deleted.filter((key) => parseObjectKey(key) !== undefined).length;
   return { inventory: { ...inventory, deleted: count }, recent: newestOf(left, now) };

@@ -183,8 +183,8 @@ test('the last backup with an engine is read to its end before the one before it
 test('archived backups are in the inventory', async () => {
   const { store, keys } = await fill(same(3));
   archive(store, keys.slice(0, 2));
-  const { backups, unusable } = await repositoryIn(store).list(signal);
-  expect(summarizeBackups(backups, NOW, { unusable }).count).toBe(3);
+  const catalogue = await repositoryIn(store).list(signal);
+  expect(summarizeBackups(catalogue, { now: NOW }).count).toBe(3);
 });
 
 test('nothing is deleted once the last backup with an engine has disappeared', async () => {
@@ -212,8 +212,8 @@ test('the inventory points out a predecessor and a newer backup that is unusable
   const earlier = { ...all[0], origin: 'earlier', cluster: { id: 'other', name: '' } };
   store.bucket.put(manifestKey(keys[0] ?? ''), Buffer.from(JSON.stringify(earlier)));
   store.bucket.put(keys[2] ?? '', Buffer.from('cut'), NOW);
-  const { backups, unusable } = await repositoryIn(store).list(signal);
-  expect(summarizeBackups(backups, NOW, { unusable })).toMatchObject({
+  const catalogue = await repositoryIn(store).list(signal);
+  expect(summarizeBackups(catalogue, { now: NOW })).toMatchObject({
     unusable: keys[2],
     predecessor: { newest: keys[0] },
   });

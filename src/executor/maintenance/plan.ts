@@ -1,11 +1,11 @@
 import type { BackupManifest } from '../../snapshot/manifest.ts';
-import { isLegacy } from '../../history/restores.ts';
+import { isLegacy } from '../../history/earlier-releases.ts';
 import { planRetention, type RetentionPlan, type RetentionPolicy } from '../../history/retention.ts';
+import { newlyAccepted } from '../../history/line.ts';
 import { hasLimit } from '../../history/retention-limits.ts';
 import { endOfAges, markedBackups, type Catalogue } from '../repository/catalogue.ts';
 import { latestBackup, newestBackup } from '../../history/latest.ts';
 import type { Repository } from '../repository/repository.ts';
-import { sidecarKey } from '../repository/sidecars.ts';
 import { PlanChecks } from './plan-checks.ts';
 import { Recounter } from './recount.ts';
 
@@ -36,6 +36,8 @@ export interface CheckedPlan {
   readonly recounted: ReadonlyMap<string, BackupManifest['contents']>;
   /** Keys of the marked backups whose loss was accepted or restored. */
   readonly released: readonly string[];
+  /** The backup that the settings accept, if the store does not know that yet. */
+  readonly accepted: BackupManifest | undefined;
   /** Messages about the backups that failed their check. */
   readonly notes: readonly string[];
 }
@@ -71,14 +73,22 @@ async function planWithChecks(planning: Planning): Promise<CheckedPlan> {
   for (;;) {
     const manifests = recounter.apply(catalogue.backups);
     const { plan, verified } = planOnce(planning, manifests, failedChecks);
-    if (verified !== undefined && hasLimit(policy)) {
+    if (verified !== undefined) {
       const older = olderThan(verified, manifests).filter(({ key }) => !failedChecks.has(key));
       if (await recounter.count(toRecount(plan, verified, older))) continue;
-      if (!(await checks.pass(plan, verified, older))) continue;
+      if (hasLimit(policy) && !(await checks.pass(plan, verified, older))) continue;
     }
     const notes = [...failedChecks].map(([key, problem]) => `${key}: does not count as a backup: ${problem}`);
-    const released = releasedBy(plan, planning);
-    return { plan, catalogue, verified: verified?.key, recounted: recounter.fresh, released, notes };
+    const [released, accepted] = [releasedBy(plan, planning), newlyAccepted(catalogue, planning.accepted)];
+    return {
+      plan,
+      catalogue,
+      accepted,
+      verified: verified?.key,
+      recounted: recounter.fresh,
+      released,
+      notes,
+    };
   }
 }
 
@@ -88,8 +98,7 @@ function planOnce(
   failedChecks: ReadonlyMap<string, string>,
 ): { readonly plan: RetentionPlan; readonly verified: BackupManifest | undefined } {
   const { catalogue, policy, made, accepted, addresses, now } = planning;
-  const { withoutObject, modified, received, restores } = catalogue;
-  const archived = catalogue.archived.map(({ key }) => ({ key, isMarked: isMarked(key, planning) }));
+  const { withoutObject, modified, received, archived } = catalogue;
   const verified = made ?? newestOfOrigin(usable, planning, failedChecks);
   const marked = markedBackups(catalogue.unusable);
   const [manifests, damaged] = [[...usable, ...marked], new Set(marked.map(({ key }) => key))];
@@ -103,28 +112,20 @@ function planOnce(
     accepted,
     modified,
     received,
-    restores,
+    past: catalogue,
     addresses,
   };
   return { plan: planRetention(stored, policy, endOfAges(catalogue, now)), verified };
 }
 
-/** Whether an earlier run has found data in a backup that newer ones lack. */
-function isMarked(key: string, { catalogue, policy }: Planning): boolean {
-  return hasLimit(policy) && catalogue.sidecars.has(sidecarKey({ key, kind: 'keep' }));
-}
-
 /** Only a run that made a backup has seen the whole history, and only that of its own origin. */
-function releasedBy(plan: RetentionPlan, planning: Planning): string[] {
-  const { catalogue, made } = planning;
+function releasedBy(plan: RetentionPlan, { catalogue, made }: Planning): string[] {
   if (made === undefined) return [];
-  return catalogue.backups
-    .filter(
-      ({ key, origin, started }) =>
-        isMarked(key, planning) && origin === made.origin && started <= made.started,
-    )
-    .map(({ key }) => key)
-    .filter((key) => !plan.withLostData?.includes(key));
+  const marked = new Set(catalogue.marks.map(({ key }) => key)).difference(new Set(plan.withLostData));
+  // A run that has overtaken this one may have marked its backup.
+  const isOlder = ({ origin, started }: BackupManifest): boolean =>
+    origin === made.origin && started < made.started;
+  return catalogue.backups.filter((each) => marked.has(each.key) && isOlder(each)).map(({ key }) => key);
 }
 
 function newestOfOrigin(

@@ -4,7 +4,8 @@ import {
   requireDescribed,
   type BackupManifest,
 } from '../../snapshot/manifest.ts';
-import { isLegacy, type KnownBackup } from '../../history/restores.ts';
+import type { ListedBackup } from '../../history/backup.ts';
+import { isLegacy } from '../../history/earlier-releases.ts';
 import type { Repository } from '../repository/repository.ts';
 import { sidecarKey } from '../repository/sidecars.ts';
 
@@ -39,7 +40,7 @@ export class Recounter {
   }
 
   /** The backups with the best counts that are known. */
-  apply(backups: readonly KnownBackup[]): KnownBackup[] {
+  apply(backups: readonly ListedBackup[]): ListedBackup[] {
     return backups.map((backup) => {
       const contents = this.#known.get(backup.key);
       return contents ? { ...backup, contents, legacyContents: backup.contents } : backup;
@@ -47,7 +48,7 @@ export class Recounter {
   }
 
   /** Counts those of the backups that need it. Returns whether any count has changed. */
-  async count(backups: readonly KnownBackup[]): Promise<boolean> {
+  async count(backups: readonly ListedBackup[]): Promise<boolean> {
     const before = this.fresh.size;
     for (const backup of backups.filter((each) => isLegacy(each) && each.contents !== undefined)) {
       if (this.#known.has(backup.key) || this.#reads >= MAX_READS) continue;

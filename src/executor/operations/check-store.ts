@@ -3,24 +3,22 @@ import { messageOf, type Failure } from '../../base/failure.ts';
 import { ObjectProtected } from '../../stores/failures.ts';
 import { pinFailure } from '../maintenance/missing-pins.ts';
 import { newestOf, summarizeBackups } from '../repository/inventory.ts';
-import { latestBackup } from '../../history/latest.ts';
 import { PERMISSIONS, type Permission } from '../repository/permissions.ts';
-import type { Successor } from '../repository/predecessor.ts';
-import { discardedNote } from '../repository/predecessor-messages.ts';
+import { judge, type LatestQuery } from '../../history/verdict.ts';
 import type { Repository } from '../repository/repository.ts';
 import { runCheck, type Finding } from './finding.ts';
 
 /** The findings about the store, and its backups. */
 export interface StoreCheck extends Pick<ReportedResult, 'inventory' | 'recent' | 'latest' | 'protection'> {
   readonly findings: readonly Finding[];
-  /** Why `latest` is refused, if a restore has replaced its data. */
-  readonly discarded?: string | undefined;
+  /** Why a restore of `latest` is refused, besides a predecessor. */
+  readonly doubts?: readonly string[];
   /** The error that backups will end with, if a pin names no backup. */
   readonly missingPin?: Failure | undefined;
 }
 
 /** The cluster that a check is for. */
-export interface CheckedCluster extends Successor {
+export interface CheckedCluster extends LatestQuery {
   /** Whether its backups have retention limits, and so have to delete. */
   readonly hasRetention: boolean;
   readonly pinned?: readonly string[] | undefined;
@@ -105,12 +103,14 @@ async function summarize(
 ): Promise<Omit<StoreCheck, 'findings'>> {
   const { now, origin, pinned = [] } = viewer;
   try {
-    const { backups, unusable, modified } = await repository.list(signal);
+    const catalogue = await repository.list(signal);
+    const { backups, modified } = catalogue;
+    const { latest, doubts } = judge(catalogue, viewer);
     const changes = await repository.readChanges(now, signal);
     return {
-      inventory: summarizeBackups(backups, now, { ...viewer, unusable, changes }),
-      latest: latestBackup(backups, now, { origin })?.key,
-      discarded: discardedNote(backups, viewer),
+      inventory: summarizeBackups(catalogue, viewer, { changes }),
+      latest: latest?.key,
+      doubts: doubts.filter(({ reason }) => reason !== 'OtherCluster').map(({ message }) => message),
       recent: newestOf(backups, now, origin),
       missingPin: pinFailure(pinned, [...modified.keys()]),
     };

@@ -6,7 +6,7 @@ import { judge } from '../../history/verdict.ts';
 import { previewPlan } from '../maintenance/plan.ts';
 import { addBackup, ago, repositoryIn, snapshotsIn } from '../testing/backups.ts';
 import { HOUR, signal, stores, warningsIn, writes } from '../testing/copies.ts';
-import { recordRestore } from './record-restore.ts';
+import { recordRestore } from '../testing/restores.ts';
 
 /** Four backups and a pre-restore backup, and a function that records a restore in either store. */
 async function restorable() {
@@ -16,20 +16,12 @@ async function restorable() {
   await addBackup(from, 4 * HOUR, 200, { kind: 'pre-restore' });
   let count = 0;
   const restore = async (store: MemoryStore, at: number, isPending = false): Promise<void> => {
-    const record = {
-      key: keys[at] ?? '',
-      raftIndex: 100 + at,
-      clusterId,
-      addresses: ['http://live'],
-      proven: !isPending,
-    };
     const time = ago(HOUR - (count += 1));
-    await recordRestore(
-      repositoryIn(store),
-      { origin: undefined, clusterId, time, isPending },
-      record,
-      signal,
-    );
+    await recordRestore(store, {
+      restored: keys[at] ?? '',
+      time,
+      clusterId: isPending ? undefined : clusterId,
+    });
   };
   return { ...made, restore };
 }
@@ -136,7 +128,7 @@ test('one run brings a restore from a source that has been copied back to', asyn
   expect(writes(to)).toEqual([]);
 });
 
-test('a copy that may not delete gets a second record, and a note about a third', async () => {
+test('a copy that may not delete gets each record', async () => {
   const { from, to, keys, copy, restore } = await restorable();
   jest.spyOn(to, 'delete').mockRejectedValue(new Failure('store-forbidden', 'no'));
   const notes = [];
@@ -144,7 +136,7 @@ test('a copy that may not delete gets a second record, and a note about a third'
     await restore(from, at);
     notes.push((await copy()).notes);
   }
-  expect(notes).toEqual([[], [], [expect.stringContaining(`an earlier restore than that of ${keys[2]}`)]]);
+  expect([notes.flat(), await lastRestoredIn(to)]).toEqual([[], keys[2]]);
 });
 
 test.each(['.snap', '.keep', '.json'])(

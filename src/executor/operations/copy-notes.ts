@@ -1,6 +1,6 @@
 import type { Failure } from '../../base/failure.ts';
 import type { ListedBackup } from '../../history/backup.ts';
-import { describeDoubt, judge } from '../../history/verdict.ts';
+import { judge } from '../../history/verdict.ts';
 import { futureBackups } from '../repository/unusable.ts';
 import { keyBelow, type CopyPlanning } from './copy-plan.ts';
 import type { Ends } from './copy-sidecars.ts';
@@ -34,14 +34,14 @@ function unwantedNote(
 
 /** Until the next backup, only a restored one has the live data. */
 function restoreNotes({ from, to, prefix, now, origin }: Run): string[] {
-  const { latest, doubts } = judge(from, { now, origin });
+  const { doubts } = judge(from, { now, origin });
   const keys = new Set([...from.backups, ...to.backups].map(({ key }) => keyBelow(prefix, key)));
   const advice = 'make a new backup, and copy again';
-  return doubts.flatMap((doubt) => {
+  return doubts.flatMap(({ alternative = '', ...doubt }) => {
     if (doubt.reason === 'UnreadableRecord')
-      return `${describeDoubt(latest?.key ?? '', doubt)}. The copy may lack the restored backup: ${advice}`;
-    if (doubt.reason !== 'Restored' || keys.has(keyBelow(prefix, doubt.alternative))) return [];
-    return `${doubt.alternative} was restored after the latest backup, and neither store has it: ${advice}`;
+      return `${doubt.message}. The copy may lack the restored backup: ${advice}`;
+    if (doubt.reason !== 'Restored' || keys.has(keyBelow(prefix, alternative))) return [];
+    return `${alternative} was restored after the latest backup, and neither store has it: ${advice}`;
   });
 }
 

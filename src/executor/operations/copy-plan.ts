@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
 import type { RetentionPolicy } from '../../history/retention.ts';
+import { timeOfRestore, type Past } from '../../history/history.ts';
 import { wantedInCopy } from '../../history/retention-copy.ts';
 import type { ListedBackup } from '../../history/backup.ts';
 import { endOfAges, type Catalogue } from '../repository/catalogue.ts';
@@ -40,6 +41,20 @@ export function withCredibleTimes(from: Catalogue, to: Catalogue, prefix: string
   return { ...from, backups };
 }
 
+/** What the destination knows once it has the records and marks of the source. */
+export function pastOfBoth({ from, to, prefix }: CopyPlanning): Past {
+  const moved = <T extends { readonly key: string }>(items: readonly T[]): T[] =>
+    items.map((each) => ({ ...each, key: keyBelow(prefix, each.key) }));
+  return {
+    // The times of one store say nothing about the backups of the other.
+    restores: [...from.restores, ...to.restores.map((each) => ({ ...each, copied: true }))].sort(
+      (a, b) => timeOfRestore(a) - timeOfRestore(b),
+    ),
+    acceptances: [...moved(from.acceptances), ...to.acceptances],
+    marks: [...moved(from.marks), ...to.marks],
+  };
+}
+
 /**
  * The source's backups that the destination's retention would keep, whether or not it has them, in the order in which the source received them. Retention is
  * planned over both lists, so nothing is copied only to be deleted.
@@ -55,9 +70,15 @@ export function wantedBackups(planning: CopyPlanning, skipped: ReadonlySet<strin
   const latest = latestBackup(all, now, { origin }) ?? newestBackup(all, now);
   const modified = new Map(all.map(({ key, stored, finished }) => [key, stored ?? finished]));
   const end = endOfAges(from.lastModified > to.lastModified ? from : to, now);
-  // The times of one store say nothing about the backups of the other.
-  const restores = [...from.restores, ...to.restores.map((each) => ({ ...each, copied: true }))];
-  const lists = { source: renamed, copy: others, restores, latest, modified, accepted, addresses };
+  const lists = {
+    source: renamed,
+    copy: others,
+    past: pastOfBoth(planning),
+    latest,
+    modified,
+    accepted,
+    addresses,
+  };
   const kept = new Set(wantedInCopy(lists, policy, end).map(({ key }) => key));
   const timeOf = ({ stored, finished }: ListedBackup): number => (stored ?? finished).getTime();
   return offered.filter(({ key }) => kept.has(keyBelow(prefix, key))).sort((a, b) => timeOf(a) - timeOf(b));

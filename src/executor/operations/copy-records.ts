@@ -3,46 +3,61 @@ import { posix } from 'node:path';
 import type { ListedBackup } from '../../history/backup.ts';
 import { isAfter, startOfBackup, timeOfRestore, type Restore } from '../../history/history.ts';
 import { latestBackup } from '../../history/latest.ts';
-import type { Started } from '../../history/records.ts';
-import { startedKey } from '../../snapshot/keys.ts';
+import { acceptedKey, endedKey, startedKey } from '../../snapshot/keys.ts';
 import { ignoreRefusal } from '../repository/small-objects.ts';
 import { keyBelow } from './copy-plan.ts';
-import type { Ends } from './copy-sidecars.ts';
+import { ignoreGone, type Ends } from './copy-sidecars.ts';
 
 /**
- * Gives the destination the restores that the source knows, before any backup: a run that is interrupted must not leave a backup
- * without the restore that has discarded it. Those that only marks show become records there.
+ * Gives the destination the restores and acceptances that the source knows, before any backup: a run that is interrupted must not leave a
+ * backup without the restore that has discarded it. Restores that only marks show become records there.
  * @param wanted the backups that the destination is to have
  * @returns whether it wrote anything
  */
 export async function copyRecords(ends: Ends, wanted: readonly ListedBackup[]): Promise<boolean> {
-  const { destination, from, to, now, origin, signal } = ends;
-  const latest = latestBackup(from.backups, now, { origin });
+  const { source, destination, from, to, signal } = ends;
+  const { prefix } = destination;
+  const texts = new Map<string, string | undefined>(startsToCopy(ends, wanted));
+  for (const { key, origin } of from.acceptances)
+    texts.set(acceptedKey(keyBelow(prefix, key)), JSON.stringify({ origin }));
   const present = new Set(to.records);
+  const endings = new Set([...present, ...texts.keys()].map(endedKey));
+  for (const record of from.records.filter((key) => key.endsWith('.ended'))) {
+    const key = keyBelow(prefix, record);
+    if (endings.has(key) && !present.has(key))
+      texts.set(key, await source.readText(record, signal).catch(ignoreGone));
+  }
+  const missing = [...texts].filter(([key]) => !present.has(key));
+  for (const [key, text] of missing)
+    if (text !== undefined) await destination.add(key, text.trimEnd(), signal).catch(ignoreRefusal);
+  return missing.length > 0;
+}
+
+/** The records of the restores that are open, or that followed a backup of the destination: it would delete any other. */
+function startsToCopy(
+  { destination, from, to, now, origin }: Ends,
+  wanted: readonly ListedBackup[],
+): [string, string][] {
+  const latest = latestBackup(from.backups, now, { origin });
   const oldest = [...to.backups, ...wanted].reduce(
     (time, each) => Math.min(time, each.started.getTime()),
     Infinity,
   );
-  let hasWritten = false;
-  for (const restore of from.restores) {
+  return from.restores.flatMap((restore) => {
     const isOpen = latest === undefined || isAfter(restore, latest);
-    const key = keyIn(destination.prefix, restore);
-    if (present.has(key) || !(isOpen || (restore.beside === undefined && timeOfRestore(restore) >= oldest)))
-      continue;
+    if (!isOpen && (restore.time === undefined || timeOfRestore(restore) < oldest)) return [];
     // The store's own time does not travel, so what it has shown goes into the record.
     const time = new Date(Math.max(timeOfRestore(restore), isOpen && latest ? startOfBackup(latest) : 0));
-    await destination.add(key, JSON.stringify(recordOf(restore, time)), signal).catch(ignoreRefusal);
-    hasWritten = true;
-  }
-  return hasWritten;
-}
-
-function recordOf({ restored, sha256 }: Restore, time: Date): Started {
-  return { restored, sha256, time, copied: true };
+    const { restored, sha256, origin: own, takesOver, clusterId, addresses } = restore;
+    const record = { restored, sha256, time, origin: own, takesOver, clusterId, addresses, copied: true };
+    return [[keyIn(destination.prefix, restore), JSON.stringify(record)] as [string, string]];
+  });
 }
 
 function keyIn(prefix: string, restore: Restore): string {
   if (restore.beside === undefined) return keyBelow(prefix, restore.record);
-  const digest = createHash('sha256').update(posix.basename(restore.record)).digest('hex');
+  const digest = createHash('sha256')
+    .update(`${posix.basename(restore.record)} ${restore.restored ?? ''}`)
+    .digest('hex');
   return startedKey(prefix, restore.time ?? restore.received, digest.slice(0, 8));
 }

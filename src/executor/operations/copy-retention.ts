@@ -1,9 +1,7 @@
 import { asFailure, Failure } from '../../base/failure.ts';
 import { byKey } from '../../base/paths.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
-import { supersedes } from '../../history/restores.ts';
 import type { Kept, RetentionPlan } from '../../history/retention.ts';
-import { hasLimit } from '../../history/retention-limits.ts';
 import { adoptOrphans } from '../maintenance/adopt-orphans.ts';
 import { applyPlan, isOnlyProtected } from '../maintenance/apply-plan.ts';
 import { missingPinFailure } from '../maintenance/missing-pins.ts';
@@ -13,11 +11,10 @@ import type { ListedBackup } from '../../history/backup.ts';
 import { endOfAges, type Catalogue } from '../repository/catalogue.ts';
 import { latestBackup } from '../../history/latest.ts';
 import { snapshotKeyOf } from '../repository/listing.ts';
-import { backupsWithLostData } from '../repository/lost-data.ts';
 import { sidecarKey } from '../repository/sidecars.ts';
 import { mayBeRunning, newerUnusable } from '../repository/unusable.ts';
 import { inDestination, type Transfer } from './copy-backup.ts';
-import { keyBelow, type CopyPlanning } from './copy-plan.ts';
+import { keyBelow, pastOfBoth, type CopyPlanning } from './copy-plan.ts';
 
 /** The destination of a copy after its retention. */
 export interface Retained {
@@ -65,18 +62,14 @@ export async function previewCopy(
 }
 
 /** The destination with the backups and the records of restores that a run would add. */
-function afterCopying({ from, to, prefix, now }: CopyPlanning, copied: ReadonlySet<string>): Catalogue {
+function afterCopying(run: CopyPlanning, copied: ReadonlySet<string>): Catalogue {
+  const { from, to, prefix, now } = run;
   const offered = from.backups.map((each) => ({ ...each, key: keyBelow(prefix, each.key) }));
-  const records = new Map(offered.map(({ key, replacedBy }) => [key, replacedBy]));
-  const own = to.backups.map((each) => {
-    const replacedBy = records.get(each.key);
-    return replacedBy && supersedes(replacedBy, each.replacedBy) ? { ...each, replacedBy } : each;
-  });
   const added = offered.filter(({ key }) => copied.has(key));
   return {
     ...to,
-    restores: [...to.restores, ...from.restores],
-    backups: [...own, ...added].sort(byKey),
+    ...pastOfBoth(run),
+    backups: [...to.backups, ...added].sort(byKey),
     withoutObject: to.withoutObject.filter(({ key }) => !copied.has(snapshotKeyOf(key))),
     modified: new Map([...to.modified, ...added.map(({ key, stored = now }) => [key, stored] as const)]),
     received: new Map([...to.received, ...added.map(({ key }) => [key, now] as const)]),
@@ -138,7 +131,6 @@ export async function retainCopy(run: Transfer & CopyPlanning, done: Copied): Pr
     if (isOnlyProtected(cause)) notes.push(`retention: not permitted (${cause.message})`);
     else failure = retentionFailure(cause);
   }
-  notes.push(...(await releaseMarkers(run, catalogue, made)));
   notes.push(...(await updateIndex(repository, checked.catalogue, deleted, signal)));
   const before = new Date(endOfAges(catalogue, now).getTime() - policy.abandonedAfter);
   await repository.abortStaleUploads(before, signal).catch((error: unknown) => {
@@ -177,35 +169,6 @@ export async function makeRoom(
     hint: `The destination is full, and its retention ${why}. Enlarge it, or lower its limits and copy again.`,
     cause: full,
   });
-}
-
-/**
- * Without a limit, retention releases no marker, and `latest` would warn of a hold that has ended. One is removed if the source has
- * none, and the copy's own history shows no loss either.
- * @returns notes: such a copy needs no permission to delete
- */
-async function releaseMarkers(
-  run: Transfer & CopyPlanning,
-  catalogue: Catalogue,
-  made: ListedBackup | undefined,
-): Promise<string[]> {
-  const { destination: repository, signal } = run;
-  if (made === undefined || hasLimit(run.policy)) return [];
-  const inSource = sourceSidecars(run);
-  const ended = backupsWithLostData(catalogue, made, undefined).filter(
-    ({ key }) => !inSource.has(sidecarKey({ key, kind: 'keep' })),
-  );
-  if (ended.length === 0) return [];
-  const policy = { ...run.policy, maxCount: catalogue.backups.length };
-  try {
-    const { held, withLostData = [] } = await previewPlan({ ...run, repository, catalogue, policy, made });
-    if (held !== undefined || withLostData.length > 0) return [];
-    for (const { key } of ended) await repository.removeSidecar({ key, kind: 'keep' }, signal);
-    return [];
-  } catch (error) {
-    signal.throwIfAborted();
-    return [`a hold has ended, but latest in the copy still warns of it: ${asFailure(error).message}`];
-  }
 }
 
 /** The sidecars of the source, by the keys that they have in the destination. */

@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { buffer, json } from 'node:stream/consumers';
 import { MemoryStore } from '../../simulation/store/memory-store.ts';
+import { acceptedKey } from '../../snapshot/keys.ts';
 import { selectBackup } from '../repository/select.ts';
 import { addBackup, ago, emptyStore, LOCATION, NOW, repositoryIn, snapshotsIn } from '../testing/backups.ts';
 import { HOUR, signal, stores, warningsIn, writes } from '../testing/copies.ts';
@@ -110,17 +111,18 @@ test('the retention of the copy is held if the log went back, in whatever order 
   expect(await latestIn(to)).toBe(rewound);
 });
 
-test('the record of a restore follows its backup, also a second one, without overwriting the first', async () => {
-  const { from, to, keys, copy } = await stores(1);
+test('each restore that 0.2.0 has marked becomes a record in the copy', async () => {
+  const { from, to, keys, copy } = await stores(2);
   const key = await addBackup(from, HOUR, 200, { kind: 'pre-restore' });
   await copy();
-  for (const clusterId of ['first', 'second']) {
-    const record = { key: keys[0], raftIndex: 100, clusterId, addresses: [], proven: true };
+  for (const restored of keys) {
+    const record = { key: restored, clusterId: 'first', addresses: [], proven: true };
     from.bucket.put(`${key}.replaced`, Buffer.from(JSON.stringify(record)));
     await copy();
-    expect((await repositoryIn(to).list(signal)).backups.at(-1)?.replacedBy).toEqual(record);
   }
-  expect(await json((await to.read(`${key}.replaced`)).chunks)).toMatchObject({ clusterId: 'first' });
+  const { restores } = await repositoryIn(to).list(signal);
+  expect(restores.map(({ restored }) => restored).sort()).toEqual(keys);
+  expect(restores).toMatchObject(keys.map(() => ({ takesOver: true, clusterId: 'first' })));
 });
 
 test('a destination that is the source under another address is refused before its retention deletes anything', async () => {
@@ -229,6 +231,9 @@ test('a copy that gets only the backups of a rebuilt cluster fails until one is 
   expect((await copy()).copied).toEqual([keys[0]]);
   await from.delete(`${keys[0]}.json`);
   expect((await copy()).skipped.size).toBe(0);
+  // The copy has stored the acceptance, until that record is deleted.
+  expect(await latestIn(to)).toBe(rebuilt);
+  await to.delete(acceptedKey(rebuilt));
   await expect(latestIn(to)).rejects.toThrow('latest can mean two backups');
 });
 
@@ -417,5 +422,7 @@ test.each([true, false])('a copy without limits ends a hold only if the data is 
   await from.delete(`${keys[0]}.keep`);
   await addBackup(from, HOUR, 200, isBack ? {} : lost);
   expect((await copy()).deleted).toEqual([]);
-  expect(await warningsIn(to)).toEqual(isBack ? [] : [expect.stringContaining('retention is held')]);
+  expect(await warningsIn(to)).toEqual(
+    isBack ? [] : [expect.stringContaining(`the older ${keys[0]} has 100`)],
+  );
 });

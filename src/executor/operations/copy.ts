@@ -8,7 +8,8 @@ import type { ListedBackup } from '../../history/backup.ts';
 import type { Catalogue } from '../repository/catalogue.ts';
 import { latestBackup } from '../../history/latest.ts';
 import { isDamage, withoutKey } from '../repository/object-faults.ts';
-import { findPredecessor, predecessorBackups, unusablePredecessor } from '../repository/predecessor.ts';
+import { judge } from '../../history/verdict.ts';
+import { summarizePredecessors, unusablePredecessor } from '../repository/predecessor.ts';
 import { hintForEmpty } from '../repository/unlisted.ts';
 import { mayBeRunning, newerUnusable } from '../repository/unusable.ts';
 import { conflict, copyBackup, damagedCopy, inDestination, type Transfer } from './copy-backup.ts';
@@ -168,7 +169,7 @@ function missingPredecessor(run: Run): [string, Failure][] {
 /** A rebuilt cluster's backup is no substitute for the last one of an earlier cluster, until a person has decided. */
 function incompletePredecessor(run: Run): [string, Failure][] {
   const { from, to, prefix, now, origin, accepted } = run;
-  const earlier = latestBackup(predecessorBackups(from.backups, { now, origin, accepted }), now);
+  const earlier = latestBackup(judge(from, { now, origin, accepted }).predecessors, now);
   if (earlier === undefined) return [];
   const id = parseObjectKey(earlier.key)?.clusterId;
   const present = new Set([...to.backups, ...to.archived].map(({ key }) => key));
@@ -198,7 +199,7 @@ async function copyWanted(run: Run, done: Done): Promise<Omit<Copied, 'copied'>>
   const offered = run.from.backups.filter(({ key }) => !leftOut.has(key));
   const hasNewRecords = !dryRun && (await copyRecords(run, wantedBackups(run, leftOut)));
   const outdated = offered.filter((each) => isPresent(each) && lacksSidecars(run, each));
-  for (const backup of dryRun ? [] : outdated) done.notes.push(...(await copySidecars(run, backup)));
+  for (const backup of dryRun ? [] : outdated) await copySidecars(run, backup);
   // Retention deletes no snapshot without a manifest, so one that an interrupted run has left is completed, wanted or not.
   const orphans = new Set(to.orphans.map(({ key }) => key));
   const begun = offered.filter(({ key }) => orphans.has(keyBelow(prefix, key)));
@@ -241,7 +242,7 @@ function withAdvice(
   skipped: Done['skipped'],
 ): Failure {
   const { from, now, origin, accepted } = run;
-  const own = predecessorBackups(from.backups, { now, origin, accepted }).filter(
+  const own = judge(from, { now, origin, accepted }).predecessors.filter(
     (each) => each.cluster.id === cluster.id,
   );
   const left = own.filter((each) => !skipped.has(each.key));
@@ -250,5 +251,5 @@ function withAdvice(
 }
 
 function isLastOfPredecessor({ from, now, origin, accepted }: Run, key: string): boolean {
-  return findPredecessor(from.backups, { now, origin, accepted })?.newest === key;
+  return summarizePredecessors(judge(from, { now, origin, accepted }).predecessors, now)?.newest === key;
 }

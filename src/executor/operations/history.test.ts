@@ -12,7 +12,8 @@ import { LATEST, selectBackup, type BackupSelector } from '../repository/select.
 import { readSmall } from '../repository/small-objects.ts';
 import { ago, backup, emptyStore, LOCATION, NOW, repositoryIn } from '../testing/backups.ts';
 import { prune, type PruneResult } from './prune.ts';
-import { recordRestore } from './record-restore.ts';
+import { markRestored } from './mark-restored.ts';
+import { startRecord } from './restore-records.ts';
 
 const HOUR = 3_600_000;
 const PREFIX = clusterPrefix(LOCATION);
@@ -70,10 +71,9 @@ class Bucket {
     const { key } = await selectBackup(repository, selector, signal);
     await repository.verify(key, { signal });
     await repository.read(key, signal);
-    const clusterId = this.at(0).cluster.id;
-    const record = { key, raftIndex: 10, clusterId, addresses: [], proven: true };
-    // No backup has this origin, so all of them are searched.
-    await recordRestore(repository, { origin: 'new', clusterId, time: NOW }, record, signal);
+    const { end } = await startRecord(repository, { restored: key, time: NOW }, signal);
+    await markRestored(repository, key, signal);
+    await end({ time: NOW, applied: true }, signal);
     return key;
   }
 

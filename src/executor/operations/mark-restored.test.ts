@@ -67,7 +67,7 @@ test('latest warns of a marked backup, unless it is the latest itself or a backu
   expect(await warningsIn(from)).toEqual([expect.stringContaining(`${keys[0]} has since been restored`)]);
   const selector = { wanted: 'latest', withoutManifest: false, now: NOW };
   const { doubts } = await selectBackup(repositoryIn(from), selector, signal);
-  expect(doubts).toEqual([{ reason: 'Restored', alternative: keys[0] }]);
+  expect(doubts).toMatchObject([{ reason: 'Restored', alternative: keys[0] }]);
 
   await addBackup(from, 3 * HOUR, 200);
   expect(await warningsIn(from)).toEqual([]);
@@ -130,7 +130,10 @@ test('a mark is copied although another origin has made a backup since', async (
   await addBackup(from, 3 * HOUR, 200, { origin: 'staging' });
   await copy({}, { origin: 'production' });
   const verdict = judge(await repositoryIn(to).list(signal), { now: NOW, origin: 'production' });
-  expect(verdict).toMatchObject({ latest: { key: own }, doubts: [{ alternative: keys[0] }] });
+  expect(verdict).toMatchObject({
+    latest: { key: own },
+    doubts: [{ alternative: keys[0] }, { reason: 'OtherOrigin' }],
+  });
 });
 
 test('a copy reports a restored backup that has no manifest', async () => {

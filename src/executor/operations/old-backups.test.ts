@@ -7,6 +7,7 @@ import { pack, snapshotFiles } from '../../snapshot/testing/generate.ts';
 import { readState } from '../../snapshot/testing/read-state.ts';
 import { runMaintenance, type MaintenanceResult } from '../maintenance/maintenance.ts';
 import { summarizeBackups } from '../repository/inventory.ts';
+import { neededSealKeys } from '../repository/seal-keys.ts';
 import { LATEST, selectBackup } from '../repository/select.ts';
 import { backup, emptyStore, NOW, repositoryIn } from '../testing/backups.ts';
 import { verifyAll } from './verify-all.ts';
@@ -100,8 +101,8 @@ describe('verify --all', () => {
     const repository = repositoryIn(bucket.store);
     const latest = selectBackup(repository, { wanted: LATEST, now: NOW, withoutManifest: false }, signal);
     await expect(latest).rejects.toThrow(/is damaged: it failed a verification/);
-    const { backups, unusable } = await repository.list(signal);
-    expect(summarizeBackups(backups, NOW, { unusable })).toMatchObject({ count: 4, unusable: bucket.key(3) });
+    const catalogue = await repository.list(signal);
+    expect(summarizeBackups(catalogue, { now: NOW })).toMatchObject({ count: 4, unusable: bucket.key(3) });
 
     for (const at of [1, 3]) bucket.put(at, SNAPSHOT);
     expect(await bucket.verifyAll()).toEqual([Array(4).fill('verified'), undefined]);
@@ -294,7 +295,7 @@ test('OLD-3: the inventory has every seal key that a backup needs', () => {
     {},
   ];
   const backups = seals.map((ids, at) => ({ ...backup((3 - at) * HOUR), seal: { type: 'static', ...ids } }));
-  expect(summarizeBackups(backups, NOW).sealKeys).toEqual([
+  expect(neededSealKeys(backups).sealKeys).toEqual([
     { id: 'old', count: 2, until: '2026-12-18T01:00:00.000Z' },
     { id: 'new', count: 2, until: '2026-12-18T02:00:00.000Z' },
   ]);

@@ -1,10 +1,10 @@
 import { expect, test } from '@jest/globals';
 import type { MemoryStore } from '../../simulation/store/memory-store.ts';
 import { manifestKey, objectKey } from '../../snapshot/keys.ts';
-import { planRetention } from '../../history/retention.ts';
 import { previewPlan } from '../maintenance/plan.ts';
 import { judge } from '../../history/verdict.ts';
 import { ago, backup, LOCATION, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
+import { planWithMarks } from '../../history/testing/past.ts';
 
 const { signal } = new AbortController();
 const policy = { maxCount: 1, abandonedAfter: 0 };
@@ -63,7 +63,7 @@ test.each(['failedChecks', 'damaged'] as const)(
       next,
     ];
     const faults = { failedChecks: new Map([[next.key, 'is damaged']]), damaged: new Set([next.key]) };
-    const plan = planRetention(
+    const plan = planWithMarks(
       {
         verified,
         manifests,
@@ -110,7 +110,7 @@ test.each([
     ]);
     const restores = [{ record: '', restored: restored.key, time: made.finished, received: ago(239_000) }];
     const stored = { verified, manifests, modified, restores, withoutObject: [] };
-    const plan = planRetention(stored, policy, NOW);
+    const plan = planWithMarks(stored, policy, NOW);
     return plan.delete.map(({ key }) => key);
   };
   expect(deleted(300_000)).toEqual([other.key]);

@@ -2,7 +2,10 @@ import { Failure } from '../../base/failure.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
 import type { Catalogue } from '../repository/catalogue.ts';
-import { backupsWithLostData } from '../repository/lost-data.ts';
+import { isOrdinary, type ListedBackup } from '../../history/backup.ts';
+import { isAfter, type History } from '../../history/history.ts';
+import { judge } from '../../history/verdict.ts';
+import { wasTest } from '../../history/earlier-releases.ts';
 import { withoutKey } from '../repository/object-faults.ts';
 import type { Repository } from '../repository/repository.ts';
 import { backupsToTry, LATEST, type BackupSelector, type Candidate } from '../repository/select.ts';
@@ -52,13 +55,15 @@ function warnOfOlderUnusable(
 
 function keptForData(
   catalogue: Catalogue | undefined,
-  { before, accepted }: BackupSelector,
+  selector: BackupSelector,
   latest: BackupManifest | undefined,
 ): BackupManifest[] {
-  if (catalogue === undefined || before !== undefined || latest === undefined) return [];
-  const kept = backupsWithLostData(catalogue, latest, accepted);
+  if (catalogue === undefined || selector.before !== undefined || latest === undefined) return [];
+  const keys = new Set(judge(catalogue, selector).breaks.flatMap(({ withData }) => withData));
   // Never continue with the backups of a predecessor.
-  return kept.filter(({ cluster }) => cluster.id === latest.cluster.id);
+  return catalogue.backups
+    .filter(({ key, cluster }) => keys.has(key) && cluster.id === latest.cluster.id)
+    .reverse();
 }
 
 /** Key of the newest pre-restore backup of an origin. `latest` and `--before` never select those. */
@@ -69,13 +74,23 @@ export async function findPreRestore(
   mayHave: (backup: BackupManifest) => boolean = () => true,
 ): Promise<string | undefined> {
   if (wanted !== LATEST) return undefined;
-  const { backups } = await repository.list(signal);
-  const saved = backups.filter(
+  const history = await repository.list(signal);
+  const saved = history.backups.filter(
     (each) =>
       each.kind === 'pre-restore' && (origin === undefined || each.origin === origin) && mayHave(each),
   );
   // Of several restores in a row, only the first has replaced data of its own.
-  return (saved.findLast(({ replacedBy }) => replacedBy?.repeated !== true) ?? saved.at(-1))?.key;
+  return (saved.findLast((each) => !followsRestore(history, each)) ?? saved.at(-1))?.key;
+}
+
+/** Whether a restore came between a backup and the last ordinary one before it. */
+function followsRestore({ backups, restores }: History, backup: ListedBackup): boolean {
+  const last = backups.findLast(
+    (each) => isOrdinary(each) && each.origin === backup.origin && each.key < backup.key,
+  );
+  return restores.some(
+    (each) => (last === undefined || isAfter(each, last)) && !isAfter(each, backup) && !wasTest(each, backup),
+  );
 }
 
 async function readFallback(

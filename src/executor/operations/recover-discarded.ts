@@ -1,9 +1,14 @@
 import { posix } from 'node:path';
 import { backupName } from '../../history/acceptance.ts';
+import { wasTest } from '../../history/earlier-releases.ts';
+import {
+  openRestores,
+  restoredKey,
+  timeOfRestore,
+  type History,
+  type Restore,
+} from '../../history/history.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
-import { isFromElsewhere, restoresSince, type RestoreRecord } from '../../history/restores.ts';
-import type { ListedBackup } from '../../history/backup.ts';
-import { byFinish } from '../../history/latest.ts';
 
 /** A restore that has discarded the data of a backup. */
 export interface Rollback {
@@ -13,47 +18,48 @@ export interface Rollback {
   readonly sharedUntil?: Date | undefined;
 }
 
+type Known = Pick<History, 'backups' | 'restores'>;
+
 /** The restore that has discarded the data of a backup, however many backups have followed. */
-export function rollbackOf(backups: readonly ListedBackup[], key: string): Rollback | undefined {
-  const ordered = backups.toSorted(byFinish);
-  const backup = ordered.find((each) => each.key === key);
+export function rollbackOf(history: Known, key: string): Rollback | undefined {
+  const backup = history.backups.find((each) => each.key === key);
   if (backup === undefined) return undefined;
-  const isOwn = ({ addresses }: RestoreRecord): boolean => !isFromElsewhere(backup, addresses);
-  const later = restoresSince(ordered, ordered.indexOf(backup)).filter(isOwn);
-  const record = discarding(ordered, key, later);
-  if (record === undefined) return undefined;
-  const restored = keyBeside(ordered, key, record);
-  if (restored === undefined) return { key: record.key };
-  const between = since(ordered, restored).filter((each) => isOwn(each) && !later.includes(each));
-  const continues = discarding(ordered, restored, between) === undefined;
+  const own = {
+    ...history,
+    restores: history.restores.filter((each) => each.restored !== undefined && !wasTest(each, backup)),
+  };
+  const later = openRestores(own, backup);
+  const restore = discarding(own, key, later);
+  if (restore === undefined) return undefined;
+  const restored = keyBeside(own, key, restore);
+  if (restored === undefined) return { key: restore.restored ?? '' };
+  const between = since(own, restored).filter((each) => !later.includes(each));
+  const continues = discarding(own, restored, between) === undefined;
   return { key: restored, sharedUntil: continues ? parseObjectKey(restored)?.time : undefined };
 }
 
 /** The restore that has discarded a backup. A restore of a newer backup returns to that one's history, so only those before it count. */
-function discarding(
-  ordered: readonly ListedBackup[],
-  key: string,
-  records: readonly RestoreRecord[],
-): RestoreRecord | undefined {
-  const last = records.at(-1);
+function discarding(history: Known, key: string, restores: readonly Restore[]): Restore | undefined {
+  const last = restores.at(-1);
   if (last === undefined) return undefined;
-  const restored = keyBeside(ordered, key, last);
+  const restored = keyBeside(history, key, last);
   if (restored === undefined || backupName(restored) < backupName(key)) return last;
-  const undone = new Set([last, ...since(ordered, restored)]);
-  const rest = records.filter((each) => !undone.has(each));
-  return discarding(ordered, key, rest);
+  const undone = new Set([last, ...since(history, restored)]);
+  return discarding(
+    history,
+    key,
+    restores.filter((each) => !undone.has(each)),
+  );
 }
 
 /** The restores after a backup, which retention may have deleted. */
-function since(ordered: readonly ListedBackup[], key: string): RestoreRecord[] {
-  const at = ordered.findIndex((each) => backupName(each.key) >= backupName(key));
-  return at === -1 ? [] : restoresSince(ordered, at);
+function since({ restores }: Known, key: string): Restore[] {
+  return restores.filter((each) => timeOfRestore(each) >= (parseObjectKey(key)?.time.getTime() ?? Infinity));
 }
 
 /** The key of a restored backup in the location of `key`. The name of any other file or backup says nothing about its data. */
-function keyBeside(ordered: readonly ListedBackup[], key: string, record: RestoreRecord): string | undefined {
-  const listed = ordered.find((each) => posix.basename(each.key) === posix.basename(record.key));
-  if (listed !== undefined) return listed.key;
-  const isHere = posix.dirname(backupName(record.key)) === posix.dirname(backupName(key));
-  return isHere && parseObjectKey(record.key) !== undefined ? record.key : undefined;
+function keyBeside({ backups }: Known, key: string, restore: Restore): string | undefined {
+  const restored = restoredKey(backups, restore) ?? '';
+  const isHere = posix.dirname(backupName(restored)) === posix.dirname(backupName(key));
+  return isHere && parseObjectKey(restored) !== undefined ? restored : undefined;
 }

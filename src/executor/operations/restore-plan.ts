@@ -3,7 +3,7 @@ import { formatBytes, formatDuration } from '../../base/units.ts';
 import type { VerifiedArchive } from '../../snapshot/archive.ts';
 import type { BackupFacts } from '../../snapshot/facts.ts';
 import { isOfOperator } from '../../history/retention-servers.ts';
-import { isFromElsewhere } from '../../history/restores.ts';
+import { isFromElsewhere } from '../../history/addresses.ts';
 import type { SelectedBackup } from '../repository/select.ts';
 
 /** The active server of the cluster whose data is replaced. */

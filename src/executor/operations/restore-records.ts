@@ -1,10 +1,37 @@
 import { randomBytes } from 'node:crypto';
+import { isOrdinary } from '../../history/backup.ts';
+import { showsTakeOver } from '../../history/breaks.ts';
+import { EMPTY_PAST, openRestores, type History } from '../../history/history.ts';
 import type { Ended, Started } from '../../history/records.ts';
 import { endedKey, startedKey } from '../../snapshot/keys.ts';
 import type { Repository } from '../repository/repository.ts';
 
-/** Ends the record of a restore. Never rejects: without its end, the restore counts from its start. */
-export type EndRecord = (ended: Ended, signal: AbortSignal) => Promise<void>;
+/** The last backup of the data that a restore replaces. */
+export interface LastBackup {
+  /** Absent if there is none. */
+  readonly key?: string | undefined;
+  /** Whether an earlier restore followed it, so that it lacks the data that is replaced now. */
+  readonly isStale?: boolean;
+}
+
+/** A restore whose start is recorded. */
+export interface Recording {
+  readonly takesOver: boolean;
+  readonly replaced: LastBackup;
+  /** Whether the store is a copy. The first store then has no record. */
+  readonly isInCopy: boolean;
+  /** Records its end. Never rejects: without it, the restore counts from its start, and does not take over. */
+  readonly end: (ended: Ended, signal: AbortSignal) => Promise<void>;
+}
+
+/** The servers of a restore, and the setting `acceptedBackup`. */
+interface Target {
+  readonly clusterId?: string | undefined;
+  readonly accepted?: string | undefined;
+}
+
+/** Milliseconds for reading the history, which must leave time for the record. */
+const LISTING_TIMEOUT = 10_000;
 
 /**
  * Records that a backup is about to be restored.
@@ -14,27 +41,31 @@ export async function startRecord(
   repository: Repository,
   started: Started,
   signal: AbortSignal,
-): Promise<EndRecord> {
-  const newest = await newestStart(repository, started.time, signal);
-  const later = (time: Date): Date => (newest !== undefined && newest > time ? newest : time);
-  const time = later(started.time);
+  target: Target = {},
+): Promise<Recording> {
+  // Credentials that may write need not list or read.
+  const history: History = await repository
+    .list(AbortSignal.timeout(LISTING_TIMEOUT))
+    .catch(() => ({ ...EMPTY_PAST, backups: [] }));
+  const { backups } = history;
+  const later = (time: Date): Date =>
+    new Date(Math.max(time.getTime(), backups.at(-1)?.started.getTime() ?? 0));
+  const [time, takesOver] = [
+    later(started.time),
+    started.takesOver === true || showsTakeOver(history, started.origin, target.clusterId, target),
+  ];
   const key = startedKey(repository.prefix, time, randomBytes(4).toString('hex'));
-  await repository.add(key, JSON.stringify({ ...started, time }), signal);
-  return (ended, stop) =>
-    repository
-      .add(endedKey(key), JSON.stringify({ ...ended, time: later(ended.time) }), stop)
-      .catch(() => undefined);
-}
-
-/** Credentials that may write need not list or read. */
-async function newestStart(
-  repository: Repository,
-  now: Date,
-  signal: AbortSignal,
-): Promise<Date | undefined> {
-  const first = await repository
-    .newestFirst(() => true, now, signal)
-    .next()
-    .catch(() => undefined);
-  return first?.done === false ? first.value.started : undefined;
+  await repository.add(key, JSON.stringify({ ...started, time, takesOver }), signal);
+  const last = backups.findLast(
+    ({ origin, cluster }) => origin === started.origin && cluster.id === target.clusterId,
+  );
+  return {
+    takesOver,
+    replaced: { key: last?.key, isStale: openRestores(history, last).length > 0 },
+    isInCopy: backups.findLast(isOrdinary)?.firstStored !== undefined,
+    end: (ended, stop) =>
+      repository
+        .add(endedKey(key), JSON.stringify({ ...ended, time: later(ended.time) }), stop)
+        .catch(() => undefined),
+  };
 }

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { Failure } from '../../base/failure.ts';
 import { backup, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
-import { recordRestore } from './record-restore.ts';
+import { startRecord } from './restore-records.ts';
 import { withUndo } from './undo-hint.ts';
 
 const { signal } = new AbortController();
@@ -19,15 +19,12 @@ test('a backup from before an earlier restore is not offered as the undo', async
   const saved = { ...backup(8), kind: 'pre-restore' as const };
   const store = storeWith(saved);
   const clusterId = saved.cluster.id;
-  const record = { key: 'restored', raftIndex: 1, clusterId, addresses: ['here'], proven: false };
-  const replaced = { origin: undefined, clusterId, time: NOW, isPending: true };
-  const hint = async (): Promise<string | undefined> =>
-    withUndo(
-      unsettled('is down'),
-      undefined,
-      await recordRestore(repositoryIn(store), replaced, record, signal),
-      PLAN,
-    ).hint;
+  const hint = async (): Promise<string | undefined> => {
+    const { replaced } = await startRecord(repositoryIn(store), { restored: 'restored', time: NOW }, signal, {
+      clusterId,
+    });
+    return withUndo(unsettled('is down'), undefined, replaced, PLAN).hint;
+  };
   expect(await hint()).toContain(`To undo: restore ${saved.key}`);
   const second = await hint();
   expect(second).toContain('was not backed up');

@@ -1,7 +1,7 @@
 import { Failure } from '../../base/failure.ts';
 import { backupName } from '../../history/acceptance.ts';
-import type { Recorded } from './record-restore.ts';
 import type { RestorePlan } from './restore-plan.ts';
+import type { LastBackup } from './restore-records.ts';
 
 type Restored = Pick<RestorePlan, 'backup' | 'steps'>;
 
@@ -15,10 +15,10 @@ const IF_SEALED =
 export function withUndo(
   failure: Failure,
   command: string | undefined,
-  recorded: Recorded,
+  last: LastBackup,
   { backup, steps }: Restored,
 ): Failure {
-  const replaced = `OpenBao has accepted the snapshot, so its data is replaced. ${howToUndo(command, recorded, backup.key)}`;
+  const replaced = `OpenBao has accepted the snapshot, so its data is replaced. ${howToUndo(command, last, backup.key)}`;
   // Sealed servers are expected then, and the steps say how they are unsealed.
   if (steps.kinds.length > 0) return withHint(failure, replaced, '\n');
   return withHint(failure, /\bsealed\b/.test(failure.message) ? `${replaced}\n${IF_SEALED}` : replaced);
@@ -33,16 +33,11 @@ export function withPossibleUndo(
   return withHint(failure, howToUndo(command, {}, backup.key));
 }
 
-function howToUndo(
-  command: string | undefined,
-  { key, isStale, isUnrelated }: Recorded,
-  restored: string,
-): string {
+function howToUndo(command: string | undefined, { key, isStale }: LastBackup, restored: string): string {
   if (command !== undefined) return `To undo: ${command}`;
   if (key !== undefined && backupName(key) === backupName(restored))
     return 'The replaced data was not backed up: the last backup is the one that was restored.';
-  if (key === undefined || isUnrelated === true)
-    return 'To undo: restore the last backup from before this restore';
+  if (key === undefined) return 'To undo: restore the last backup from before this restore';
   return isStale === true
     ? `The replaced data was not backed up: the last backup, ${key}, is from before an earlier restore.`
     : `To undo: restore ${key}`;

@@ -9,7 +9,7 @@ import type { ObjectInfo } from '../../stores/store.ts';
 import { markOf, type DamageMark } from './damage-marks.ts';
 import { snapshotKeyOf, type Listing } from './listing.ts';
 import { missingManifest } from './manifest-io.ts';
-import { readRestores, type RecordSource } from './read-restores.ts';
+import { readPast, type ReadJson } from './read-past.ts';
 import { sidecarKey } from './sidecars.ts';
 
 /** Something that is named like a backup and cannot be restored as it is. */
@@ -41,7 +41,7 @@ export interface Catalogue extends History {
   readonly archived: readonly ObjectInfo[];
   /** Everything that is named like a backup and is not in `backups`. The oldest key comes first. */
   readonly unusable: readonly Unusable[];
-  /** Keys of the records of restores, also of those that have changed nothing. */
+  /** Keys of the records of acceptances and restores, also of those that have changed nothing. */
   readonly records: readonly string[];
   /** Keys of the sidecars. */
   readonly sidecars: ReadonlySet<string>;
@@ -58,7 +58,8 @@ export interface Catalogue extends History {
 }
 
 /** How the objects of a listing are read. */
-export interface CatalogueSource extends RecordSource {
+export interface CatalogueSource {
+  readonly json: ReadJson;
   readonly manifest: (key: string) => Promise<BackupManifest | undefined>;
   readonly exists: (key: string) => Promise<boolean>;
   readonly isFaultOfObject: (error: unknown, key: string) => Promise<boolean>;
@@ -84,7 +85,7 @@ export async function readCatalogue(listing: Listing, source: CatalogueSource): 
   const archived = whole.filter(({ key }) => archivedKeys.has(key));
   const times = { lastModified, modified, received, restored: restoreMarks(listing) };
   const past = {
-    restores: await readRestores(listing, source),
+    ...(await readPast(listing, read.backups, source.json)),
     records: listing.records.map(({ key }) => key),
   };
   return { backups, orphans, withoutObject, invalid, archived, unusable, sidecars, ...past, ...times };
@@ -163,8 +164,7 @@ async function readBackup(snapshot: ObjectInfo, source: CatalogueSource): Promis
   // The order and the age of backups must not depend on when they were copied.
   const { firstStored = modified } = manifest;
   const stored = firstStored < modified ? firstStored : modified;
-  const replacedBy = await source.restoreRecord(key);
-  return { ...manifest, stored, archived, ...(replacedBy && { replacedBy }) };
+  return { ...manifest, stored, archived };
 }
 
 /** Separates the backups that have failed a verification. A mark counts until one passes: file times change when a bucket is moved. */

@@ -3,29 +3,35 @@ import type { BackupManifest } from '../../snapshot/manifest.ts';
 import type { Catalogue } from './catalogue.ts';
 import type { Changes } from './changes.ts';
 import { newestBackup } from '../../history/latest.ts';
-import { findPredecessor, type Successor } from './predecessor.ts';
+import { predecessorsOn } from '../../history/identity-breaks.ts';
+import { lineOf } from '../../history/line.ts';
+import { judge, type LatestQuery } from '../../history/verdict.ts';
+import { summarizePredecessors } from './predecessor.ts';
 import { neededSealKeys } from './seal-keys.ts';
 import { findUnusable } from './unusable.ts';
 
-/** The cluster that an inventory is for, and the unusable backups of the catalogue. */
-export interface InventoryOptions extends Omit<Successor, 'now'> {
-  readonly unusable?: Catalogue['unusable'];
+/** What a run knows besides the catalogue. */
+export interface InventoryOptions {
+  /** The backup that it has made, which shows the live cluster. Otherwise the latest does. */
+  readonly made?: BackupManifest;
   readonly changes?: Changes | undefined;
 }
 
 /** Counts backups, and points out a newer one that is unusable and those of a predecessor. */
 export function summarizeBackups(
-  backups: readonly BackupManifest[],
-  now: Date,
-  options: InventoryOptions = {},
+  catalogue: Catalogue,
+  query: LatestQuery,
+  { made, changes }: InventoryOptions = {},
 ): Inventory {
-  const unusable = findUnusable(
-    { backups, unusable: options.unusable ?? [] },
-    { now, origin: options.origin },
-  );
-  const predecessor = findPredecessor(backups, { ...options, now });
+  const [{ backups }, { now }] = [catalogue, query];
+  const unusable = findUnusable(catalogue, query);
+  const own = backups.find(({ key }) => key === made?.key) ?? made;
+  const earlier = own
+    ? predecessorsOn(lineOf(catalogue, own, query), own)
+    : judge(catalogue, query).predecessors;
+  const predecessor = summarizePredecessors(earlier, now);
   // Archived backups, and those that are marked as damaged, have not vanished.
-  const others = (options.unusable ?? []).filter(({ reason, backup }) => reason === 'archived' || backup);
+  const others = catalogue.unusable.filter(({ reason, backup }) => reason === 'archived' || backup);
   const newest = newestBackup(backups, now);
   const oldest = backups.reduce<BackupManifest | undefined>(
     (first, each) => (first === undefined || each.key < first.key ? each : first),
@@ -39,7 +45,7 @@ export function summarizeBackups(
     ...(unusable === undefined ? {} : { unusable }),
     ...(predecessor === undefined ? {} : { predecessor }),
     ...neededSealKeys(backups),
-    ...options.changes,
+    ...changes,
   };
 }
 

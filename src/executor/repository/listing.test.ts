@@ -28,9 +28,7 @@ test('commands need no other list than that of the folder, which check tests', a
     if (prefix !== repository.prefix) throw new Failure('store-forbidden', 'access denied');
     return list(prefix);
   });
-  await repository.list(signal);
-  const found = await Array.fromAsync(repository.newestFirst(() => true, NOW, signal));
-  expect(found.map(({ key }) => key)).toEqual([newer.key, older.key]);
+  expect((await repository.list(signal)).backups.map(({ key }) => key)).toEqual([older.key, newer.key]);
   expect(await repository.isFaultOfObject(new Failure('store-failed', 'bad block'), older.key, signal)).toBe(
     true,
   );

@@ -1,4 +1,3 @@
-import { asFailure } from '../../base/failure.ts';
 import { byKey, folderOf } from '../../base/paths.ts';
 import {
   indexNumber,
@@ -6,8 +5,6 @@ import {
   isRecordKey,
   parseObjectKey,
   pruneRecordNumber,
-  restoreTime,
-  timePrefix,
 } from '../../snapshot/keys.ts';
 import type { ObjectInfo, ObjectStore } from '../../stores/store.ts';
 import { SIDECAR_KINDS } from './sidecars.ts';
@@ -20,7 +17,7 @@ export interface Listing {
   readonly manifests: readonly ObjectInfo[];
   /** Keys of the sidecars. */
   readonly sidecars: ReadonlySet<string>;
-  /** The records of restores. */
+  /** The records of restores and acceptances. */
   readonly records: readonly ObjectInfo[];
   /** The manifest indexes, oldest first. */
   readonly indexes: readonly ObjectInfo[];
@@ -71,22 +68,6 @@ function grouped(own: readonly ObjectInfo[]): Pick<Listing, 'objects' | ReturnTy
   return { objects, snapshots, manifests, sidecars: new Set(sidecars.map(({ key }) => key)), records };
 }
 
-/** Milliseconds before now in which a backup may have started that an earlier listing lacks. */
-const RECENT = 12 * 3_600_000;
-
-/** Lists at least the backups of the last hours: all, where a policy allows only the prefix that `check` tests. */
-export function listRecent(
-  { store, prefix }: { readonly store: ObjectStore; readonly prefix: string },
-  now: Date,
-  signal: AbortSignal,
-): Promise<Listing> {
-  const days = timePrefix(new Date(now.getTime() - RECENT), now).replace(/T.*/, '');
-  return listObjects(store, prefix + days, signal).catch((error: unknown) => {
-    if (asFailure(error).code !== 'store-forbidden') throw error;
-    return listObjects(store, prefix, signal);
-  });
-}
-
 /** The objects below a prefix, ours by the keys that wrote them: a share that ignores case may show a name in another one. */
 export async function* objectsBelow(
   store: ObjectStore,
@@ -104,7 +85,7 @@ export async function* objectsBelow(
 function inOwnCase(key: string): string {
   const folder = folderOf(key);
   const name = key.slice(folder.length).toLowerCase();
-  const own = folder + name.replace(/(?<=^|^restore-)\d+t[\d.]+z/, (stamp) => stamp.toUpperCase());
+  const own = folder + name.replace(/(?<=^|^restore-|^accepted-)\d+t[\d.]+z/, (stamp) => stamp.toUpperCase());
   if (own === key) return key;
   const number = indexNumber(own, folder) ?? pruneRecordNumber(own, folder);
   return number !== undefined || isProbeKey(own, folder) || isOfHistory(own, folder) ? own : key;
@@ -116,7 +97,7 @@ function isOfHistory(key: string, folder: string): boolean {
 }
 
 function groupOf({ key }: ObjectInfo): 'snapshots' | 'manifests' | 'sidecars' | 'records' {
-  if (restoreTime(key) !== undefined) return 'records';
+  if (isRecordKey(key, folderOf(key))) return 'records';
   if (key.endsWith('.snap')) return 'snapshots';
   return key.endsWith('.json') ? 'manifests' : 'sidecars';
 }

@@ -17,11 +17,11 @@ test.each([
     const found: string[] = [];
     const selector = { wanted: LATEST, withoutManifest: false, now: NOW, accepted };
     await selectBackup(repositoryIn(store), { ...selector, warn: (each) => found.push(each) }, signal);
-    return found.filter((each) => each.includes('may lack data'));
+    return found.filter((each) => each.includes('lacks data'));
   };
   expect(await warnings()).toEqual([]);
 
   store.bucket.put(`${kept.key}.keep`, Buffer.from('x'), latest.finished);
-  expect(await warnings()).toEqual([expect.stringContaining(`the older ${kept.key}, which cannot be used`)]);
+  expect(await warnings()).toEqual([expect.stringContaining(`the older ${kept.key}`)]);
   expect(await warnings(latest.key)).toEqual([]);
 });

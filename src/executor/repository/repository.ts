@@ -6,14 +6,13 @@ import { parseJson } from '../../base/json.ts';
 import type { VerifiedArchive } from '../../snapshot/archive.ts';
 import { clusterPrefix, isOwnKey, manifestKey, type BackupLocation } from '../../snapshot/keys.ts';
 import { requireDescribed, type BackupManifest } from '../../snapshot/manifest.ts';
-import { restoreRecordSchema, supersedes, type RestoreRecord } from '../../history/restores.ts';
 import { verifyStream } from '../../snapshot/verify-stream.ts';
 import { openStore } from '../../stores/open.ts';
 import type { ObjectStore, StaleUploads, StoreAccess, Upload } from '../../stores/store.ts';
 import { readCatalogue, type Catalogue } from './catalogue.ts';
 import { readChanges, type Changes, type ListedFolder } from './changes.ts';
 import { requireStart } from './check-start.ts';
-import { listObjects, listRecent, objectsBelow, snapshotKeyOf, type Listing } from './listing.ts';
+import { listObjects, objectsBelow, snapshotKeyOf, type Listing } from './listing.ts';
 import { fatesIn, type Fate } from './lost-backups.ts';
 import { ManifestIndex } from './manifest-index.ts';
 import { readManifest, writeManifest } from './manifest-io.ts';
@@ -205,7 +204,6 @@ export class Repository implements AsyncDisposable {
     const catalogue = await readCatalogue(listing, {
       manifest: (key) => readManifest(this.#index.read, key, signal),
       json: (key, schema) => this.readJson(key, schema, signal),
-      restoreRecord: (key) => this.readRestoreRecord(key, signal),
       exists: (key) => this.exists(key, signal),
       isFaultOfObject: (error, key) => this.isFaultOfObject(error, key, signal),
     });
@@ -231,23 +229,6 @@ export class Repository implements AsyncDisposable {
    */
   async requireStillListed(key: string, signal: AbortSignal): Promise<void> {
     if (this.#store.versions?.isSeen === true) await listUntilShown(this.#folder, key, signal);
-  }
-
-  /** The manifests of the snapshots that `matches` accepts, newest first. After a listing, only the last hours are listed again. */
-  async *newestFirst(
-    matches: (key: string) => boolean,
-    now: Date,
-    signal: AbortSignal,
-  ): AsyncGenerator<BackupManifest> {
-    const listings =
-      this.#listing === undefined
-        ? [await this.#list(signal)]
-        : [this.#listing, await listRecent(this.#folder, now, signal)];
-    const keys = new Set(listings.flatMap(({ snapshots }) => snapshots.map(({ key }) => key)));
-    for (const key of [...keys].sort().reverse()) {
-      const manifest = matches(key) ? await readManifest(this.#index.read, key, signal) : undefined;
-      if (manifest !== undefined) yield manifest;
-    }
   }
 
   /**
@@ -293,16 +274,6 @@ export class Repository implements AsyncDisposable {
       if (await this.isFaultOfObject(error, key, signal)) return undefined;
       throw error;
     }
-  }
-
-  /** The record of the restore that followed a backup: the final one, or else the one from when the server accepted the snapshot. */
-  async readRestoreRecord(key: string, signal: AbortSignal): Promise<RestoreRecord | undefined> {
-    const read = (kind: Sidecar['kind']) =>
-      this.readJson(sidecarKey({ key, kind }), restoreRecordSchema, signal);
-    const [revised, replaced] = [await read('revised'), await read('replaced')];
-    // A restore from a copy writes `replaced` there, also after `revised`.
-    if (revised !== undefined && supersedes(revised, replaced)) return revised;
-    return replaced ?? read('replacing');
   }
 
   /** Writes a small object that does not exist yet. */

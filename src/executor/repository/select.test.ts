@@ -4,8 +4,9 @@ import type { MemoryStore } from '../../simulation/store/memory-store.ts';
 import { manifestKey, objectKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
 import { backupsToTry, selectBackup, LATEST, type BackupSelector } from './select.ts';
-import { findPredecessor } from './predecessor.ts';
-import { recordRestore } from '../operations/record-restore.ts';
+import { historyOf, type MarkedBackup } from '../../history/testing/past.ts';
+import { judge, type LatestQuery } from '../../history/verdict.ts';
+import { summarizePredecessors } from './predecessor.ts';
 import { ago, backup, NOW, LOCATION, repositoryIn, storeWith } from '../testing/backups.ts';
 import { findUnusable } from './unusable.ts';
 
@@ -139,9 +140,7 @@ test('latest warns if retention keeps an older backup for its data', async () =>
   const warn = jest.fn();
   expect(await outcome(store, { warn })).toBe(latest.key);
   await outcome(store, { warn, accepted: latest.key });
-  expect(warn.mock.calls).toEqual([
-    [expect.stringContaining(`may lack data that the older ${good.key} has`)],
-  ]);
+  expect(warn.mock.calls).toEqual([[expect.stringContaining(`lacks data of the older ${good.key}`)]]);
 });
 
 test('archived backups are known by their keys, and selecting one fails as archived', async () => {
@@ -227,6 +226,15 @@ test.each(['the same', 'a later'])(
   },
 );
 
+const findPredecessor = (backups: readonly MarkedBackup[], query: LatestQuery) =>
+  summarizePredecessors(judge(historyOf(backups), query).predecessors, query.now);
+
+/** The mark of 0.2.0 for a restore right after a backup. */
+function markReplaced({ bucket }: MemoryStore, last: BackupManifest, { key, cluster }: BackupManifest): void {
+  const mark = { key, clusterId: cluster.id, addresses: [], proven: true };
+  bucket.put(`${last.key}.replaced`, Buffer.from(JSON.stringify(mark)), last.finished);
+}
+
 describe('a cluster that was created again', () => {
   const made = (
     hours: number,
@@ -297,15 +305,9 @@ describe('a cluster that was created again', () => {
   test('never gets discarded data by a time, also after retention has deleted the old backups', async () => {
     const restored = made(1, 'new', 'a');
     const store = storeWith(empty, restored);
-    const record = { key: lost.key, raftIndex: 1, clusterId: lost.cluster.id, addresses: [], proven: true };
-    await recordRestore(
-      repositoryIn(store),
-      { origin: 'new', clusterId: empty.cluster.id, time: NOW },
-      record,
-      signal,
-    );
+    markReplaced(store, empty, lost);
     expect(await outcome(store, { origin: 'new', before: ago(1.5 * HOUR) })).toMatch(
-      /a restore has since replaced.*\(config\)/,
+      /has since been restored, which is of another cluster \(config\)/,
     );
     expect(await outcome(store, { origin: 'new' })).toBe(restored.key);
   });
@@ -318,13 +320,7 @@ describe('a cluster that was created again', () => {
       [before, between],
       [between, before],
     ] as const) {
-      const record = { key: to.key, raftIndex: 1, clusterId: to.cluster.id, addresses: [], proven: true };
-      await recordRestore(
-        repositoryIn(store),
-        { origin: 'old', clusterId: from.cluster.id, time: NOW },
-        record,
-        signal,
-      );
+      markReplaced(store, from, to);
     }
     expect(await outcome(store, { origin: 'old' })).toMatch('two backups');
     expect(await outcome(store, { origin: 'old', before: ago(4 * HOUR) })).toBe(lost.key);
@@ -346,16 +342,23 @@ describe('a cluster that was created again', () => {
     expect(found).toMatchObject({ count: 3, newest: empty.key, clusters: 2 });
   });
 
-  test('has a predecessor until it has been restored', async () => {
+  test('has a predecessor until a restore has taken over', async () => {
     const successor = { now: NOW, origin: 'new' };
     const finished = lost.finished.toISOString();
     expect(findPredecessor(all, successor)).toEqual({ count: 2, newest: lost.key, finished });
-    expect(findPredecessor(all, { ...successor, clusterId: lost.cluster.id })).toBeUndefined();
     const restored = made(2, 'new', 'a');
-    expect(findPredecessor([...all, restored], successor)).toBeUndefined();
-    expect(await outcome(storeWith(...all, restored), { origin: 'new' })).toBe(restored.key);
+    expect(findPredecessor([...all, restored], successor)).toMatchObject({ newest: empty.key });
+    const taken = all.map((each) =>
+      each === empty
+        ? { ...each, replacedBy: { key: lost.key, clusterId: lost.cluster.id, addresses: [], proven: true } }
+        : each,
+    );
+    expect(findPredecessor([...taken, restored], successor)).toBeUndefined();
+    const store = storeWith(...all, restored);
+    markReplaced(store, empty, lost);
+    expect(await outcome(store, { origin: 'new' })).toBe(restored.key);
     // After the next disaster, the empty backups of the second cluster raise no question.
-    const again = [...all, restored, made(1, 'third', 'a')];
+    const again = [...taken, restored, made(1, 'third', 'a')];
     expect(findPredecessor(again, { now: NOW, origin: 'third' })).toBeUndefined();
   });
 
@@ -378,11 +381,9 @@ describe('a cluster that was created again', () => {
     expect(await outcome(store, { accepted: empty.key })).toBe(empty.key);
 
     const restored = { ...made(2, '', 'a'), origin: undefined };
-    expect(await outcome(storeWith(first, second, restored))).toBe(restored.key);
+    expect(await outcome(storeWith(first, second, restored))).toContain('two backups');
     const pruned = storeWith(second, restored);
-    const replaced = { origin: undefined, clusterId: empty.cluster.id, time: NOW };
-    const record = { key: lost.key, raftIndex: 1, clusterId: lost.cluster.id, addresses: [], proven: true };
-    await recordRestore(repositoryIn(pruned), replaced, record, signal);
+    markReplaced(pruned, second, lost);
     expect(await outcome(pruned)).toBe(restored.key);
   });
 
@@ -394,8 +395,7 @@ describe('a cluster that was created again', () => {
     });
     const before = [on(3, 'b', 'https://b'), on(2, 'a', 'https://a')];
     expect(await outcome(storeWith(...before, on(1, 'b', 'https://b')))).toContain('two backups');
-    const restored = on(1, 'b', 'https://a');
-    expect(await outcome(storeWith(...before, restored))).toBe(restored.key);
+    expect(await outcome(storeWith(...before, on(1, 'b', 'https://a')))).toContain('two backups');
   });
 
   describe('and restores into a scratch server', () => {

@@ -3,22 +3,28 @@ import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
 import type { ListedBackup } from '../../history/backup.ts';
 import type { Catalogue, Unusable } from './catalogue.ts';
-import { describeDoubts, judge, type Doubt, type LatestQuery, type Verdict } from '../../history/verdict.ts';
-import { isAfter, type History } from '../../history/history.ts';
+import {
+  doubtsOfRestores,
+  judge,
+  type Doubt,
+  type LatestQuery,
+  type Verdict,
+} from '../../history/verdict.ts';
+import { isAfter, openRestores, type History } from '../../history/history.ts';
 import { keyOf } from './find-by-id.ts';
 import { findMisdated, latestBackup, misdatedMessage } from '../../history/latest.ts';
 import { overwrittenMessage } from './lost-backups.ts';
-import { lostDataNote } from './lost-data.ts';
 import { missingManifest } from './manifest-io.ts';
 import { withoutKey } from './object-faults.ts';
-import { doubtsAbout, type Doubts } from './predecessor.ts';
-import { ambiguousMessage, discardedMessage, unusablePredecessorNote } from './predecessor-messages.ts';
+import { ambiguousMessage, latestOfEach, unusablePredecessorNote } from './predecessor.ts';
 import type { Repository } from './repository.ts';
 import { futureBackups, mayBeRunning, newerUnusable, type BackupHistory } from './unusable.ts';
 import { hintForEmpty } from './unlisted.ts';
 
 /** The word that stands for the newest backup of a cluster. */
 export const LATEST = 'latest';
+
+const NAME_ONE = 'Name the key of the one that you want (source.key of an OpenBaoRestore).';
 
 /** A backup that a selector has found. */
 export interface SelectedBackup {
@@ -63,8 +69,6 @@ export async function selectBackup(
   if (selector.wanted !== LATEST) return selectByKey(repository, selector, signal);
   const history = await listForLatest(repository, selector, signal);
   const { manifest, skipped, doubts } = selectLatest(repository, history, selector);
-  const lost = lostDataNote(history, manifest, selector.accepted);
-  if (lost !== undefined) selector.warn?.(lost);
   const { overwritten } = await repository.readChanges(selector.now, signal);
   if (overwritten !== undefined) selector.warn?.(overwrittenMessage(overwritten));
   const [newer] = skipped;
@@ -110,17 +114,15 @@ export async function* backupsToTry(
 }
 
 /** What speaks against a backup that an error offers: a restore by its key does not warn. */
-export function notesOnOffered(
-  { backups, restores }: History,
-  offered: ListedBackup,
-  { now }: { readonly now: Date },
-): string[] {
-  const next = backups.find(
+export function notesOnOffered(history: History, offered: ListedBackup): string[] {
+  const next = history.backups.find(
     ({ key, kind, cluster }) =>
       key > offered.key && kind !== 'pre-restore' && cluster.id === offered.cluster.id,
   );
-  const before = restores.filter((restore) => next === undefined || !isAfter(restore, next));
-  return describeDoubts(judge({ backups: [offered], restores: before }, { now }));
+  const restores = openRestores(history, offered).filter(
+    (each) => next === undefined || !isAfter(each, next),
+  );
+  return doubtsOfRestores(history, offered, restores).map(({ message }) => message);
 }
 
 /** Adds the offer of an older backup to the hint for an unusable one. */
@@ -184,23 +186,22 @@ function selectLatest(
   const found = stepBack(history, selector);
   if (found === undefined) throw noBackup(repository, history, selector);
   const verdict = judge(history, selector);
+  requireDecided(history, verdict, selector);
+  requireNotReplaced(verdict, selector);
   reportDoubts(verdict, selector);
-  requireDecided(history, found.manifest, selector);
   requireOrder(history, found.manifest, selector);
   warnOfOthers(history, found, selector);
   return { ...found, doubts: verdict.doubts };
 }
 
-function reportDoubts(verdict: Verdict, { refusal, warn }: BackupSelector): void {
-  const {
-    latest,
-    doubts: [first],
-  } = verdict;
+function reportDoubts({ latest, doubts, predecessors }: Verdict, { refusal, warn }: BackupSelector): void {
+  const [first] = doubts;
   if (latest && first && refusal) throw refusal(latest.key, first);
-  for (const note of describeDoubts(verdict)) warn?.(note);
+  for (const { reason, message } of doubts)
+    if (reason !== 'OtherCluster' || predecessors.length === 0) warn?.(message);
 }
 
-function warnOfOthers(history: BackupHistory, found: Candidate, selector: BackupSelector): void {
+function warnOfOthers(history: Catalogue, found: Candidate, selector: BackupSelector): void {
   const { now, warn = () => undefined } = selector;
   const note = unusablePredecessorNote(history, found.manifest, selector.accepted);
   if (note !== undefined) warn(note);
@@ -230,22 +231,36 @@ function noBackup(repository: Repository, history: BackupHistory, selector: Back
   });
 }
 
-/** A cluster that was created again makes backups of its empty data before the old data is restored. */
-function requireDecided(history: Catalogue, selected: ListedBackup, selector: BackupSelector): void {
-  const doubts = doubtsAbout(selected, history.backups, selector);
-  const failure = undecided(selected, doubts, selector);
-  if (failure === undefined) return;
-  for (const backups of Map.groupBy(doubts.predecessors, ({ cluster }) => cluster.id).values()) {
-    const earlier = latestBackup(backups, selector.now, { before: selector.before });
-    if (earlier !== undefined) warnOfOffered(history, earlier, selector);
-  }
-  if (selector.ignorePredecessor) return selector.warn?.(failure.message);
-  throw failure;
+/** A cluster that was created again makes backups of its empty data before the old data is restored. No command takes those in silence. */
+function requireDecided(
+  history: Catalogue,
+  { latest, predecessors, doubts }: Verdict,
+  selector: BackupSelector,
+): void {
+  const earlier = latestOfEach(predecessors, selector);
+  if (latest === undefined || earlier.length === 0) return;
+  for (const offered of earlier) warnOfOffered(history, offered, selector);
+  const message = ambiguousMessage(latest, earlier);
+  if (selector.ignorePredecessor) return selector.warn?.(message);
+  const restored = doubts.find(({ reason }) => reason === 'Restored');
+  if (restored !== undefined) selector.warn?.(restored.message);
+  const accept =
+    ' If the earlier data is no longer needed, set --accepted-backup (the annotation ' +
+    `openbao.org/accepted-backup of the OpenBaoCluster) to ${latest.key}.`;
+  const hint = NAME_ONE + (restored ? '' : accept);
+  throw new Failure('config', message, { hint });
+}
+
+/** The data of a cluster that a restore has replaced with another's is most likely that of an empty successor. */
+function requireNotReplaced({ doubts }: Verdict, { ignorePredecessor, refusal }: BackupSelector): void {
+  const { message } = doubts.find(({ isReplaced }) => isReplaced) ?? {};
+  if (message !== undefined && ignorePredecessor !== true && refusal === undefined)
+    throw new Failure('config', `${message}, which is of another cluster`, { hint: NAME_ONE });
 }
 
 /** An error offers this backup, and a restore by its key does not warn. */
 function warnOfOffered(history: Catalogue, offered: ListedBackup, selector: BackupSelector): void {
-  for (const note of notesOnOffered(history, offered, selector)) selector.warn?.(note);
+  for (const note of notesOnOffered(history, offered)) selector.warn?.(note);
   const newer = newerUnusable(history, offered, selector).find(
     ({ key }) => parseObjectKey(key)?.clusterId === parseObjectKey(offered.key)?.clusterId,
   );
@@ -253,26 +268,6 @@ function warnOfOffered(history: Catalogue, offered: ListedBackup, selector: Back
   selector.warn?.(
     `the earlier cluster has a newer backup than ${offered.key}, which cannot be used: ${newer.failure.message}`,
   );
-}
-
-function undecided(
-  selected: ListedBackup,
-  { predecessors, isDiscarded }: Doubts,
-  { now, before }: BackupSelector,
-): Failure | undefined {
-  const { key } = selected;
-  const hint = 'Name the key of the one that you want (source.key of an OpenBaoRestore).';
-  if (isDiscarded)
-    return new Failure('config', discardedMessage(selected, predecessors, { now, before }), {
-      hint,
-    });
-  const message = ambiguousMessage(selected, predecessors, { now, before });
-  if (message === undefined) return undefined;
-  return new Failure('config', message, {
-    hint:
-      `${hint} If the earlier data is no longer needed, set --accepted-backup (the annotation ` +
-      `openbao.org/accepted-backup of the OpenBaoCluster) to ${key}.`,
-  });
 }
 
 function requireOrder({ backups }: BackupHistory, selected: ListedBackup, { before }: BackupSelector): void {

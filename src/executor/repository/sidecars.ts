@@ -1,9 +1,7 @@
 /**
  * Small objects next to a backup, named by these suffixes.
- * - `keep`: it has data that newer ones lack. A listing shows this even after a lifecycle rule has archived the manifest.
- * - `replaced`: a restore has replaced its data.
- * - `replacing`: the server has accepted a restore, and the run has not seen the cluster come back.
- * - `revised`: in a copy, which keeps the first record: the one that has since taken its place in the source.
+ * - `keep`: it is the last good one before a break. A listing shows this even after a lifecycle rule has archived the manifest.
+ * - `replaced`, `replacing`, `revised`: 0.2.0 has recorded a restore that followed it.
  * - `restored`: it was restored. Only the time at which the store received this mark counts.
  * - `counts`: its contents per engine, which a manifest of an earlier release lacks.
  * - `damaged`: it has failed a verification. Numbered findings may follow: see `damage-marks.ts`.
@@ -13,7 +11,7 @@ const SIDECARS = ['keep', 'replaced', 'replacing', 'revised', 'restored', 'count
 /** Matches the suffix of any sidecar, without its dot. */
 export const SIDECAR_KINDS = `${SIDECARS.join('|')}|(?:intact|damaged)-\\d+`;
 
-/** The records of a restore. The first that exists counts. */
+/** The marks by which 0.2.0 records a restore. */
 export const RECORDS = ['revised', 'replaced', 'replacing'] as const;
 
 /** One sidecar of the backup with this key. */

@@ -1,7 +1,8 @@
+import type { BreakMark } from '../history.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
-import type { KnownBackup, RestoreRecord } from '../restores.ts';
-import { planRetention, type RetentionPlan } from '../retention.ts';
+import { type RetentionPlan } from '../retention.ts';
 import { aManifest } from '../../snapshot/testing/manifest.ts';
+import { type MarkedBackup, type RestoreMark, marksAfter, planWithMarks } from './past.ts';
 
 /** Milliseconds. */
 export const DAY = 24 * 3_600_000;
@@ -9,7 +10,7 @@ export const DAY = 24 * 3_600_000;
 export const keyOf = (day: number): string => `ns/bao/${String(day).padStart(2, '0')}`;
 
 /** A backup with these engines and 36 other entries, or with other changes. */
-export type Day = string | Partial<KnownBackup>;
+export type Day = string | Partial<MarkedBackup>;
 
 /** The counts of a backup with these engines. */
 export function contentsOf(engines: string, certificates = 0): NonNullable<BackupManifest['contents']> {
@@ -32,6 +33,7 @@ export function run(
   { maxAge = 0, addresses = [] as string[] } = {},
 ): { kept: number[]; held: RetentionPlan['held'] } {
   let manifests: BackupManifest[] = [];
+  let marks: BreakMark[] = [];
   let held: RetentionPlan['held'];
   for (const [day, each] of days.entries()) {
     const started = new Date(day * DAY);
@@ -49,11 +51,12 @@ export function run(
       manifests,
       withoutObject: [],
       addresses,
+      marks,
       accepted: accepted === undefined ? '' : keyOf(accepted),
     };
-    const plan = planRetention(stored, { maxCount: 2, maxAge, abandonedAfter: DAY }, started);
+    const plan = planWithMarks(stored, { maxCount: 2, maxAge, abandonedAfter: DAY }, started);
     manifests = manifests.filter(({ key }) => plan.keep.some((kept) => kept.key === key));
-    ({ held } = plan);
+    [held, marks] = [plan.held, marksAfter(plan, marks)];
   }
   return { kept: manifests.map(({ raft }) => raft.index), held };
 }
@@ -62,7 +65,7 @@ export function run(
 export const times = (count: number, day: Day): Day[] => Array<Day>(count).fill(day);
 
 /** A pre-restore backup whose restore failed, or was not recorded. */
-export const attempt = (engines: string): Partial<KnownBackup> => ({
+export const attempt = (engines: string): Partial<MarkedBackup> => ({
   kind: 'pre-restore',
   contents: contentsOf(engines),
 });
@@ -70,8 +73,8 @@ export const attempt = (engines: string): Partial<KnownBackup> => ({
 export const restore = (
   engines: string,
   day: number,
-  more: Partial<RestoreRecord> = {},
-): Partial<KnownBackup> => ({
+  more: Partial<RestoreMark> = {},
+): Partial<MarkedBackup> => ({
   ...attempt(engines),
   replacedBy: {
     key: keyOf(day),

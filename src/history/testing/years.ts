@@ -1,9 +1,9 @@
 import type { Random } from '../../base/testing/oracle.ts';
 import { objectKey, type BackupKind } from '../../snapshot/keys.ts';
-import type { KnownBackup } from '../restores.ts';
-import { planRetention, type RetentionPlan, type RetentionPolicy } from '../retention.ts';
+import { type RetentionPlan, type RetentionPolicy } from '../retention.ts';
 import { contentsOf, DAY } from './days.ts';
 import { aManifest } from '../../snapshot/testing/manifest.ts';
+import { type MarkedBackup, planWithMarks } from './past.ts';
 
 /** Milliseconds. */
 export const HOUR = DAY / 24;
@@ -12,7 +12,7 @@ const LOCATION = { pathPrefix: '', namespace: 'default', cluster: 'bao', cluster
 
 /** A backup, with the real time and that of the store in milliseconds. */
 export interface Simulated {
-  manifest: KnownBackup;
+  manifest: MarkedBackup;
   readonly time: number;
   readonly stored: Date;
   readonly entries: number;
@@ -72,7 +72,7 @@ export class Years {
     const verified = manifests.at(-1);
     const lastModified = backups.reduce((last, { stored }) => Math.max(last, stored.getTime()), 0);
     const now = new Date(Math.min(lastModified, verified?.finished.getTime() ?? 0));
-    return planRetention(
+    return planWithMarks(
       { verified, manifests, modified, withoutObject: [], accepted: this.accepted },
       this.#policy,
       now,

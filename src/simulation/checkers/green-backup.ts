@@ -18,7 +18,7 @@ export const greenBackup: Checker = {
         const { run } = observation;
         checkExitCode(run, violated);
         if (!isGreen(run)) return;
-        checkOwnBackup(scene, run, violated);
+        if (scene.site.settings.release === undefined) checkOwnBackup(scene, run, violated);
         checkEngines(scene, run, violated);
         const unaccepted = [...vanished].filter(
           ([, time]) => time > model.acceptedAt && time < run.process.started,

@@ -1,6 +1,7 @@
 import { secretsIn } from '../openbao/kv.ts';
 import type { Scene } from '../model/scene.ts';
 import type { Observed } from '../world/observations.ts';
+import { isFirstRelease } from '../world/site.ts';
 import { type Checker, some, type Violated } from './checker.ts';
 
 /** The last copy of an acknowledged write is never deleted or replaced, unless a person has confirmed that. */
@@ -33,9 +34,10 @@ function checkDeletion({ model, site }: Scene, { change, by }: Observed<'object'
     ...site.disks().map(({ replica }) => secretsIn(replica?.entries ?? new Map())),
   ];
   const gone = [...snapshot.secrets].filter((secret) => !copies.some((secrets) => secrets.has(secret)));
+  const hasEngines = ![snapshot.release, site.settings.release].some(isFirstRelease);
   const [live, lost] = [
     gone.filter((secret) => model.live.has(secret)),
-    gone.filter((secret) => model.lost.has(secret)),
+    gone.filter((secret) => hasEngines && model.lost.has(secret)),
   ];
   const cause =
     by?.launch.owner === 'clone' ? '-by-clone' : site.settings.release === undefined ? '' : '-by-release';

@@ -115,6 +115,6 @@ function causeOf({ site }: Scene, chosen: Backup, { kind, better }: WrongChoice)
 /** No program can know of a restore that could not be recorded, of a backup that a lagging listing lacks, or of a clone without its members. */
 function isUnknowable({ model, site }: Scene, chosen: Backup, { kind, better }: WrongChoice): boolean {
   if (site.bucket.listingLag > 0) return true;
-  if (kind === 'clone-data') return chosen.snapshot.isOfRelease || better.snapshot.isOfRelease;
+  if (kind === 'clone-data') return (chosen.snapshot.release ?? better.snapshot.release) !== undefined;
   return kind === 'discarded-data' && model.lastRestore?.isRecordable === false;
 }

@@ -4,7 +4,7 @@ import { isBetter } from '../model/better-backup.ts';
 import type { Scene } from '../model/scene.ts';
 import type { Observed } from '../world/observations.ts';
 import { ServerSite } from '../world/server-site.ts';
-import { COPY_BUCKET, COPY_RETENTION, folderOf, type Retention } from '../world/site.ts';
+import { COPY_BUCKET, COPY_RETENTION, folderOf, isFirstRelease, type Retention } from '../world/site.ts';
 import { DAY } from '../world/world.ts';
 import type { Checker, Violated } from './checker.ts';
 
@@ -28,8 +28,7 @@ function checkDeletion(scene: Scene, { bucket, change, by }: Observed<'object'>,
     return;
   scene.reached('a backup is deleted by retention');
   // A manifest without members gives no clone away.
-  if (by.launch.owner === 'clone' && (snapshot.isOfRelease || scene.site.settings.release !== undefined))
-    return;
+  if (by.launch.owner === 'clone' && (snapshot.release ?? scene.site.settings.release) !== undefined) return;
   const rule = ruleThatKeeps(scene, { key: change.key, snapshot }, bucket);
   if (rule !== undefined)
     violated(
@@ -51,7 +50,7 @@ function ruleThatKeeps(scene: Scene, deleted: Backup, bucket: string): string | 
 
 /** 0.1.0 knows only count and age, and on servers no operator stands in for it. */
 function knowsOnlyLimits({ site }: Scene): boolean {
-  return site instanceof ServerSite && ['862b518', 'c0d98c8'].includes(site.settings.release ?? '');
+  return site instanceof ServerSite && isFirstRelease(site.settings.release);
 }
 
 /** Whichever rule a clone breaks, the cause is the same. */

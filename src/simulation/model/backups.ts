@@ -14,8 +14,8 @@ export interface Snapshot {
   readonly secrets: ReadonlySet<string>;
   /** The seal key that its data needs. */
   readonly sealKey: SealKey;
-  /** Whether an earlier executor has stored it. Its manifest then names no members. */
-  readonly isOfRelease: boolean;
+  /** The commit of the earlier executor that has stored it. Its manifest then names no members. */
+  readonly release: string | undefined;
   /** The origin that its backup was made with. */
   readonly origin: string | undefined;
 }

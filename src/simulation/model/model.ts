@@ -131,7 +131,7 @@ export class Model {
       this.snapshots.add(archive, {
         taken: now,
         origin,
-        isOfRelease: this.#site.settings.release !== undefined && by.launch.owner !== 'person',
+        release: by.launch.owner === 'person' ? undefined : this.#site.settings.release,
         isOfProduction,
         isOfEmptySuccessor: this.isDataGone,
       });

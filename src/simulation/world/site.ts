@@ -41,6 +41,11 @@ export const MONITORING = {
   BACKUP_METRICS_FILE: '/tmp/backup.prom',
 } as const;
 
+/** Whether a commit is one of 0.1.0, which knows no engines, and no other rules than count and age. */
+export function isFirstRelease(commit: string | undefined): boolean {
+  return commit === '862b518' || commit === 'c0d98c8';
+}
+
 /** The folder of production's backups. */
 export function folderOf({ prefix }: Pick<BackupSettings, 'prefix'>): string {
   return `${prefix}/${NAMESPACE}/${CLUSTER}/`;

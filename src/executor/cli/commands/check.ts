@@ -69,7 +69,7 @@ export const checkCommand: Command = {
       },
       text: [
         ...lines,
-        ...describeInventory(inventory, latest, ofStore.discarded),
+        ...describeInventory(inventory, latest, ofStore.doubts),
         ...describeChanges(inventory),
         ...describeProtection(protection),
         ...describePolicies(access),
@@ -94,16 +94,15 @@ function reportFinding({ side, check, ok, optional, description, failure }: Find
 function describeInventory(
   inventory: Inventory | undefined,
   latest: string | undefined,
-  discarded: string | undefined,
+  doubts: readonly string[] = [],
 ): string[] {
   if (inventory === undefined) return [];
   const { count, unusable } = inventory;
   if (count === 0 && unusable === undefined) return ['', 'The bucket has no backup of this cluster.'];
   return [
     '',
-    ...(discarded === undefined
-      ? describeLatest(inventory, latest)
-      : [`The bucket has ${count} backup(s), but ${discarded}.`]),
+    ...describeLatest(inventory, latest),
+    ...doubts.map((doubt) => `A restore of latest is refused: ${doubt}.`),
     ...(unusable === undefined ? [] : [`${unusable} is newer, and cannot be used.`]),
   ];
 }

@@ -56,7 +56,7 @@ export const listCommand: Command = {
     notes.push(...(await describeForeignSnapshots(repository, isWide, signal)));
     return {
       data: {
-        inventory: summarizeBackups(backups, now(), { ...viewer, unusable: catalogue.unusable, changes }),
+        inventory: summarizeBackups(catalogue, viewer, { changes }),
         recent: newestOf(backups, now(), settings.origin),
         ...(settings.quiet !== true && { backups }),
         unusable: catalogue.unusable.map(({ key, reason }) => ({ key, reason })),

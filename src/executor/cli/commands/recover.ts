@@ -182,7 +182,7 @@ async function searchSource(input: CommandInput, path: string): Promise<Found> {
   const isNamed = selector.wanted !== LATEST;
   const findRolledBack: SearchInput['findRolledBack'] = async ({ key }) => {
     try {
-      return repository && rollbackOf((await repository.list(signal)).backups, key);
+      return repository && rollbackOf(await repository.list(signal), key);
     } catch (error) {
       // A named backup needs no permission to list the bucket.
       if (isNamed && !signal.aborted) return undefined;

@@ -106,9 +106,7 @@ async function readInventory(
   if (repository === undefined) return undefined;
   const { now, origin, accepted } = selector;
   const catalogue = await repository.list(signal).catch(() => undefined);
-  return (
-    catalogue && summarizeBackups(catalogue.backups, now, { unusable: catalogue.unusable, origin, accepted })
-  );
+  return catalogue && summarizeBackups(catalogue, { now, origin, accepted });
 }
 
 const LEVELS = [

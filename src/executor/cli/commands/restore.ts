@@ -1,4 +1,6 @@
 import process from 'node:process';
+import type { Settings } from '../../../api/settings.ts';
+import { Failure } from '../../../base/failure.ts';
 import { confirm, type Question } from '../../../base/prompt.ts';
 import { shellWord } from '../../../base/shell.ts';
 import { parseDuration } from '../../../base/units.ts';
@@ -23,7 +25,7 @@ import {
   type CommandResult,
 } from '../command.ts';
 import { flagWords } from '../flag-words.ts';
-import { restoreAndRecord } from '../../operations/track-restore.ts';
+import { restoreAndRecord, type Tracking } from '../../operations/track-restore.ts';
 import { refuseLatest } from '../refuse-latest.ts';
 import { obtainConsent } from '../restore-consent.ts';
 import { cloneWarning, describePlan, type RestorePlan } from '../../operations/restore-plan.ts';
@@ -42,7 +44,14 @@ export const restoreCommand: Command = {
     'current data first. Give the addresses of all servers: it waits for each, and names the standbys that you have to restart. ' +
     'Afterwards tokens and policies are those of the backup.',
   argument: BACKUP_ARGUMENT,
-  settings: [...SERVER_SETTINGS, ...STORE_SETTINGS, ...LOCATION_SETTINGS, ...LATEST_SETTINGS, 'test'],
+  settings: [
+    ...SERVER_SETTINGS,
+    ...STORE_SETTINGS,
+    ...LOCATION_SETTINGS,
+    ...LATEST_SETTINGS,
+    'test',
+    'takeOver',
+  ],
   options: [
     BEFORE,
     {
@@ -80,7 +89,7 @@ export const restoreCommand: Command = {
     // Fail early if credentials are missing.
     credentials();
     const timeout = parseDuration(typeof options.wait === 'string' ? options.wait : DEFAULT_WAIT, '--wait');
-    const force = options.force === true;
+    const [force, stated] = [options.force === true, statedBy(settings)];
     const use: Parameters<typeof withBackup>[1] = async (backup, repository, source) => {
       await using resources = new AsyncDisposableStack();
       const destination = await destinationOf(input, source, backup.key, resources);
@@ -110,17 +119,14 @@ export const restoreCommand: Command = {
         : undefined;
       const undo = preRestoreBackup && undoCommand(preRestoreBackup, input, cluster.addresses);
       const tracking = {
-        repository: destination,
-        origin: settings.origin,
-        time: input.now(),
+        ...stated,
+        repository: stated.isTest ? undefined : destination,
         now: input.now,
-        isTest: settings.test === true,
         undo,
       };
-      const result = resultOf(plan, await restoreAndRecord(restore, plan, tracking), preRestoreBackup, undo);
-      return settings.test === true
-        ? result
-        : { ...result, text: `${result.text}\n  next: ${backupAdvice(input, plan)}` };
+      const { cluster: restored, hasTakenOver } = await restoreAndRecord(restore, plan, tracking);
+      const result = resultOf(plan, restored, preRestoreBackup, undo);
+      return { ...result, text: [result.text, ...nextSteps(input, plan, hasTakenOver)].join('\n') };
     };
     return await withBackup(input, use, { refusal: (key, doubt) => refuseLatest(input, key, doubt) });
   },
@@ -145,11 +151,36 @@ function undoCommand(key: string, { flags }: CommandInput, addresses: readonly s
   return `backup-executor restore ${[shellWord(key), ...words].join(' ')}`;
 }
 
+/** What the settings say about the servers. */
+function statedBy({
+  test,
+  takeOver,
+  origin,
+  acceptedBackup,
+}: Settings): Pick<Tracking, 'isTest' | 'takesOver' | 'origin' | 'accepted'> {
+  if (test === true && takeOver === true) {
+    throw new Failure('config', '--test and --take-over contradict each other', {
+      hint: "Give --take-over if these servers are the cluster's from now on, and --test if they are not.",
+    });
+  }
+  return { isTest: test === true, takesOver: takeOver === true, origin, accepted: acceptedBackup };
+}
+
 /** The flags are repeated only if they lead to the cluster's own store as it is now. */
-function backupAdvice({ flags = {}, options }: CommandInput, { backup }: RestorePlan): string {
+function nextSteps(
+  { flags = {}, options, settings }: CommandInput,
+  { backup }: RestorePlan,
+  hasTakenOver: boolean,
+): string[] {
+  if (settings.test === true) return [];
   const isOwnStore = backup.manifest !== undefined && backup.manifest.firstStored === undefined;
-  const words = isOwnStore && options.asOf === undefined ? flagWords(flags) : [];
-  return `back up, so that latest has this data: ${['backup-executor backup', ...words].join(' ')}`;
+  const words = isOwnStore && options.asOf === undefined ? flagWords({ ...flags, takeOver: undefined }) : [];
+  return [
+    `  next: back up, so that latest has this data: ${['backup-executor backup', ...words].join(' ')}`,
+    ...(hasTakenOver
+      ? []
+      : ['  If that backup holds retention, accept it: this restore has not taken over.']),
+  ];
 }
 
 function warningsOf(plan: RestorePlan, { cluster }: RestoreInput): string[] {

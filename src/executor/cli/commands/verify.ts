@@ -43,7 +43,7 @@ export const verifyCommand: Command = {
 function verifyOne(input: CommandInput): Promise<CommandResult> {
   return withBackup(input, async (backup, reader, source) => {
     const { key, manifest, doubts = [] } = backup;
-    const discarded = doubts.find(({ reason }) => reason !== 'OtherServers');
+    const discarded = doubts.find(({ reason }) => reason === 'Restored' || reason === 'UnreadableRecord');
     const { repository } = source;
     const isStored = manifest !== undefined && reader === repository;
     const archive = isStored

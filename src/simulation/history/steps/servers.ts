@@ -24,6 +24,19 @@ async function restoreInto(scene: Scene<ServerSite>, target: Installation, row: 
   return run.exitCode === 0;
 }
 
+function describeRestore(
+  backup: string,
+  how: Record<'fromCopy' | 'onTerminal' | 'takesOver', boolean> & { diesAfter: number },
+): string {
+  const parts = [
+    how.fromCopy && 'from the copy',
+    how.onTerminal && 'on a terminal',
+    how.takesOver && 'with --take-over',
+    how.diesAfter > 0 && `killed after ${counted(how.diesAfter, 'write')}`,
+  ];
+  return `${['A person restores ' + backup, ...parts.filter(Boolean)].join(', ')}.`;
+}
+
 /** What happens to servers without Kubernetes. */
 export const SERVER_STEPS = [
   step('weeks', {
@@ -78,20 +91,20 @@ export const SERVER_STEPS = [
       row: oneOf(-1, 0, 1, 2, 4),
       onTerminal: fc.boolean(),
       fromCopy: oneOf(false, false, true),
+      takesOver: fc.boolean(),
       diesAfter: oneOf(0, 0, 0, 1, 2, 3, 4, 6),
     },
-    async run(scene, { row, onTerminal, fromCopy, diesAfter }) {
+    async run(scene, parameters) {
+      const { row, onTerminal, fromCopy, takesOver, diesAfter } = parameters;
       const bucket = fromCopy ? COPY_BUCKET : scene.site.settings.bucket;
       const backup = row < 0 ? 'latest' : keyInRow(scene, row, bucket);
       if (backup === undefined || scene.model.backups(bucket).length === 0) return undefined;
-      const launch = { env: { BACKUP_BUCKET: bucket }, answers: onTerminal ? CONSENT : undefined };
+      const launch = {
+        env: { BACKUP_BUCKET: bucket, ...(takesOver && { BACKUP_TAKE_OVER: 'true' }) },
+        answers: onTerminal ? CONSENT : undefined,
+      };
       await restoreByExecutor(scene, backup, { ...launch, diesAfterWrites: diesAfter || undefined });
-      const how = [
-        fromCopy && 'from the copy',
-        onTerminal && 'on a terminal',
-        diesAfter > 0 && `killed after ${counted(diesAfter, 'write')}`,
-      ];
-      return `${['A person restores ' + backup, ...how.filter(Boolean)].join(', ')}.`;
+      return describeRestore(backup, parameters);
     },
   }),
   step('testRestore', {

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
-import { inOrder, sinceAccepted } from './order.ts';
+import { findBreaks } from './breaks.ts';
+import { historyOf, type MarkedBackup } from './testing/past.ts';
 import type { BackupManifest } from '../snapshot/manifest.ts';
-import { findClusterLoss, type SuspectedDataLoss } from './cluster-loss.ts';
 import { aManifest } from '../snapshot/testing/manifest.ts';
 
 const DAY = 24 * 3_600_000;
@@ -22,14 +22,20 @@ function backup(day: number, text: string): BackupManifest {
   });
 }
 
+/** The first break of the whole cluster. */
+function findClusterLoss(backups: readonly MarkedBackup[], accepted?: string) {
+  const [found] = findBreaks(historyOf(backups), backups.at(-1) as MarkedBackup, { accepted });
+  return found && { ...found, reason: found.kind };
+}
+
 /** What is found in the backups of successive days, with the day of the key. */
 function found(days: readonly string[], accepted?: string): string | undefined {
   const history = days.map((text, day) => backup(day, text));
-  const loss = findClusterLoss(sinceAccepted(history, accepted));
+  const loss = findClusterLoss(history, accepted);
   return loss && `${loss.reason} ${history.at(-1)?.key}`;
 }
 
-const NEWEST: Readonly<Record<string, SuspectedDataLoss['reason']>> = {
+const NEWEST: Readonly<Record<string, keyof typeof SINCE>> = {
   'a cluster that was wiped and filled again': 'OtherCluster',
   'an old backup that was restored into new servers': 'LogWentBack',
   'a secret engine that was deleted': 'EntriesLost',
@@ -60,6 +66,12 @@ test('a message names the first such backup and the last good one, so that it st
 test.each([
   ['a log that has grown past its old end has not brought the data back', ['A 700', 'A 310', 'A 710']],
   ['nor has one with half of the entries', ['A 700', 'A 710 40', 'A 720 60']],
+  ['another cluster that 0.1.0 has backed up', ['A 700 old', 'B 40 old', 'B 50', 'B 60']],
+  ['a restore of another cluster that has no record', ['B 40', 'B 41 pre-restore', 'A 300', 'A 310']],
+  [
+    'the latest backup, restored after an older one without a record',
+    ['A 700', 'A 310', 'A 320 pre-restore', 'A 701'],
+  ],
   ['nor have new entries', ['A 700', 'A 710 40', 'A 720 95']],
   ['a cluster that comes back from an older backup', ['A 500', 'A 700', 'B 40', 'A 510']],
 ])('%s', (_what, days) => {
@@ -70,11 +82,9 @@ test.each([
   ['backups of one cluster', ['A 5', 'A 5', 'A 9 60', 'A 10 90']],
   ['a restore into the same cluster, whose log continues', ['A 700', 'A 701 60']],
   ['a deliberate restore of a backup with less data', ['A 700', 'A 705 pre-restore', 'A 706 20', 'A 707 20']],
-  ['a deliberate restore of another cluster', ['B 40', 'B 41 pre-restore', 'A 300', 'A 310']],
   ['new servers with the latest backup', ['A 700', 'B 40 pre-restore', 'A 701', 'A 702']],
-  ['the latest backup, restored after an older one', ['A 700', 'A 310', 'A 320 pre-restore', 'A 701']],
   ['entries that a restore has brought back', ['A 700', 'A 710 40 pre-restore', 'A 720 95']],
-  ['what earlier releases have seen', ['A 700 old', 'B 40 old', 'B 50', 'B 60']],
+  ['a log that went back for 0.1.0', ['A 700 old', 'A 40 old']],
   ['an earlier release before this one', ['A 700 old', 'A 710 3']],
 ])('nothing is found in %s', (_what, days) => {
   expect(found(days)).toBeUndefined();
@@ -87,9 +97,11 @@ test.each(['ns/bao/999', 'ns/other/003', 'zzz'])('%s accepts nothing: it is none
 test('a clock that was wrong for a time is no loss: the times of the store give the order', () => {
   // The second of four backups, by their names, was made last but one, by a clock that was days behind.
   const backups = ['A 100', 'A 130', 'A 110', 'A 120', 'A 140'].map((text, day) => backup(day, text));
-  const taken = [1, 4, 2, 3, 5].map((day, at) => [backups[at]?.key ?? '', new Date(day * DAY)] as const);
-  expect(findClusterLoss(inOrder(backups, new Map(taken)))).toBeUndefined();
-  expect(findClusterLoss(inOrder(backups))?.reason).toBe('LogWentBack');
+  const storedOn = (days: number[]) =>
+    backups.map((each, at) => ({ ...each, stored: new Date(Date.UTC(2026, 0, 1) + (days[at] ?? 0) * DAY) }));
+  expect(findClusterLoss(storedOn([0, 3.5, 2, 3, 4]))).toBeUndefined();
+  // The times of a move of the bucket say nothing.
+  expect(findClusterLoss(storedOn([10, 13.5, 12, 13, 14]))?.reason).toBe('LogWentBack');
 });
 
 test('a key from before the bucket was copied to another prefix still accepts', () => {

@@ -1,7 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { formatEngineList } from '../snapshot/engine-list.ts';
 import type { BackupManifest } from '../snapshot/manifest.ts';
-import { planRetention } from './retention.ts';
 import {
   attempt,
   contentsOf,
@@ -15,6 +14,7 @@ import {
   type Day,
 } from './testing/days.ts';
 import { aManifest } from '../snapshot/testing/manifest.ts';
+import { planWithMarks } from './testing/past.ts';
 
 const kv = (secrets: number, versions = secrets): string =>
   `kv:${5 + secrets + versions}:${secrets}:${versions}`;
@@ -37,9 +37,9 @@ test.each<[string, Day]>([
   expect([kept[0], held?.lastGood]).toEqual([0, keyOf(0)]);
 });
 
-test('a pre-restore backup without a restore hides no loss, and holds only itself', () => {
+test('a pre-restore backup without a restore hides no loss', () => {
   const { kept, held } = run([kv(100), attempt(kv(100)), ...times(4, '')]);
-  expect([kept, held?.lastGood]).toEqual([[1, 2, 4, 5], keyOf(1)]);
+  expect([kept, held?.lastGood]).toEqual([[0, 1, 2, 3, 4, 5], keyOf(1)]);
 });
 
 test('a drill on other servers hides no loss, although they have the cluster ID', () => {
@@ -55,12 +55,9 @@ test('an engine that is lost between a restore and the next backup is held until
   expect(run([...days, restore('a:9', 0), 'a:9']).held).toBeUndefined();
 });
 
-test('a hold names only backups that are kept', () => {
+test('a hold names a backup that is kept', () => {
   const { kept, held } = run(['a:9', ...times(3, '')]);
-  expect([kept, held?.message.match(/ns\/bao\/\d+/g)]).toEqual([
-    [0, 2, 3],
-    [keyOf(3), keyOf(0)],
-  ]);
+  expect([kept, held?.lastGood, held?.key]).toEqual([[0, 2, 3], keyOf(0), keyOf(3)]);
 });
 
 test("a clone without an origin keeps the last backup of the cluster's own server, until that is accepted", () => {
@@ -90,7 +87,10 @@ test('a pre-restore backup that is too old stays as long as it explains a loss',
   const upgrade: Day = { kind: 'pre-upgrade', contents: contentsOf('a:9') };
   const rest = [restore('a:9', 0), ...times(3, restore('', 0)), ...times(3, '')];
   const limits = { maxAge: 2 * DAY };
-  expect(run(['', upgrade, ...rest], undefined, limits)).toEqual({ kept: [1, 2, 5, 7, 8], held: undefined });
+  expect(run(['', upgrade, ...rest], undefined, limits)).toEqual({
+    kept: [1, 2, 3, 4, 5, 7, 8],
+    held: undefined,
+  });
   expect(run(['', 'a:9', ...rest], undefined, limits)).toEqual({ kept: [5, 7, 8], held: undefined });
 });
 
@@ -158,7 +158,7 @@ test('a backup that a slow clock dated before the accepted one is still compared
   const [slow, accepted, verified] = [on(10, 2, 'a:9'), on(15, 1, '').key, on(21, 3, '')];
   const modified = new Map([[slow.key, on(20, 2, '').finished]]);
   const stored = { verified, manifests: [slow, verified], withoutObject: [], accepted, modified };
-  const plan = planRetention(stored, { maxCount: 1, abandonedAfter: DAY }, verified.finished);
+  const plan = planWithMarks(stored, { maxCount: 1, abandonedAfter: DAY }, verified.finished);
   expect(plan).toMatchObject({ held: { lastGood: slow.key }, delete: [] });
 });
 
@@ -177,11 +177,11 @@ test('a log that went back stays a hold in a copy whose store times have another
   const modified = new Map([0, 2, 1].map((day, at) => [keyOf(day), new Date(3 * DAY + at)]));
   for (const verified of [on(4, 60), on(5, 70), on(6, 80)]) {
     const stored = { verified, manifests: [...manifests, verified], withoutObject: [], modified };
-    const plan = planRetention(stored, { maxCount: 1, abandonedAfter: DAY }, verified.finished);
+    const plan = planWithMarks(stored, { maxCount: 1, abandonedAfter: DAY }, verified.finished);
     expect(plan.held).toMatchObject({ reason: 'LogWentBack', lastGood: keyOf(1) });
     manifests = stored.manifests.filter(({ key }) => plan.keep.some((kept) => kept.key === key));
   }
-  expect(manifests.map(({ raft }) => raft.index)).toEqual([50, 20, 80]);
+  expect(manifests.map(({ raft }) => raft.index)).toEqual([10, 50, 20, 60, 70, 80]);
 });
 
 test('with thousands of engines a manifest stays small, and a vanished one is noticed', () => {

@@ -1,15 +1,19 @@
 import { expect, test } from '@jest/globals';
-import { forAll, oracleTimeout, type Random } from '../../base/testing/oracle.ts';
-import { objectKey, type BackupKind } from '../../snapshot/keys.ts';
-import { aManifest } from '../../snapshot/testing/manifest.ts';
-import { ago, LOCATION, NOW } from '../testing/backups.ts';
-import type { ListedBackup } from '../../history/backup.ts';
-import { latestBackup } from '../../history/latest.ts';
-import { doubtsAbout, findPredecessor } from './predecessor.ts';
+import { forAll, oracleTimeout, type Random } from '../base/testing/oracle.ts';
+import { objectKey, type BackupKind } from '../snapshot/keys.ts';
+import { aManifest } from '../snapshot/testing/manifest.ts';
+import type { ListedBackup } from './backup.ts';
+import type { Restore } from './history.ts';
+import { historyOf } from './testing/past.ts';
+import { judge } from './verdict.ts';
+
+const NOW = new Date('2026-12-18T03:00:00Z');
+const LOCATION = { pathPrefix: '', namespace: 'security', cluster: 'prod' };
 
 /** One cluster name over time. It knows what the bucket does not: which data a person wants. */
 class Life {
   readonly backups: ListedBackup[] = [];
+  readonly restores: Restore[] = [];
   readonly #random: Random;
   readonly #origins: 'none' | 'same' | 'new';
   #clock = 0;
@@ -32,7 +36,7 @@ class Life {
   }
 
   backUp(kind: BackupKind = 'scheduled'): ListedBackup {
-    const time = ago((1_000 - ++this.#clock) * 60_000);
+    const time = this.#tick();
     const key = objectKey({ ...LOCATION, time, kind, clusterId: this.id });
     const [cluster, raft] = [
       { id: this.id, name: '' },
@@ -41,6 +45,10 @@ class Life {
     const made = aManifest({ key, kind, cluster, raft, origin: this.origin, started: time, finished: time });
     this.backups.push(made);
     return made;
+  }
+
+  #tick(): Date {
+    return new Date(NOW.getTime() - (1_000 - ++this.#clock) * 60_000);
   }
 
   rebuild(): void {
@@ -54,18 +62,23 @@ class Life {
     [this.wanted, this.isEvident] = [this.id, true];
   }
 
-  /** Restores another cluster's data, with or without a pre-restore backup and a record, and backs it up. */
+  /** Restores another cluster's data, with or without a pre-restore backup and a take-over, and backs it up. */
   restore(): void {
     const others = this.backups.filter(({ cluster, kind }) => cluster.id !== this.id && kind === 'scheduled');
     if (others.length === 0) return;
     const { key, cluster } = this.#random.pick(others);
     if (this.#random.chance()) this.backUp('pre-restore');
-    const last = this.backups.at(-1);
-    if (last?.cluster.id === this.id && this.#random.chance()) {
-      const replacedBy = { key, raftIndex: 1, clusterId: cluster.id, addresses: [], proven: true };
-      this.backups.splice(-1, 1, { ...last, replacedBy });
-    }
-    this.isEvident = last?.cluster.id !== cluster.id;
+    const [time, takesOver] = [this.#tick(), this.#random.chance()];
+    this.restores.push({
+      record: '',
+      restored: key,
+      time,
+      received: time,
+      origin: this.origin,
+      takesOver,
+      clusterId: cluster.id,
+    });
+    this.isEvident = takesOver;
     this.id = this.wanted = cluster.id;
     this.backUp();
   }
@@ -78,16 +91,17 @@ test(
       const life = new Life(random);
       for (let step = 0; step < 12; step++) {
         life[random.pick(['backUp', 'backUp', 'rebuild', 'rebuild', 'accept', 'restore'] as const)]();
-        const { backups, origin, accepted } = life;
-        const latest = latestBackup(backups, NOW, { origin }) as ListedBackup;
-        const { predecessors, isDiscarded } = doubtsAbout(latest, backups, { accepted });
-        const isRefused = isDiscarded || predecessors.length > 0;
-        if (latest.cluster.id !== life.wanted)
+        const { backups, restores, origin, accepted } = life;
+        const { latest, doubts, predecessors } = judge(historyOf(backups, { restores }), {
+          now: NOW,
+          origin,
+          accepted,
+        });
+        if (latest?.cluster.id !== life.wanted)
           expect(predecessors.map(({ cluster }) => cluster.id)).toContain(life.wanted);
-        if (life.isEvident) expect(isRefused).toBe(false);
-        if (latest.cluster.id !== life.id) continue;
-        const reported = findPredecessor(backups, { now: NOW, origin, accepted, clusterId: life.id });
-        expect(reported !== undefined).toBe(isRefused);
+        if (life.isEvident) expect(doubts).toEqual([]);
+        // The status reports the predecessors.
+        expect(predecessors.length > 0).toBe(doubts.some(({ reason }) => reason === 'OtherCluster'));
       }
     });
   },

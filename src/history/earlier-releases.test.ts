@@ -22,15 +22,13 @@ describe.each<[string, Day]>([
     ['failed restores', attempt('')],
   ])('is not displaced by %s', (_later, later) => {
     const { kept, held } = run(daysWith(later));
-    const hasRecord = (day: Day): boolean => typeof day !== 'string' && day.replacedBy !== undefined;
-    // Without a record the engine counts as lost, and day 6 shows which later restore did not bring it back.
-    const evidence = !hasRecord(first) && hasRecord(later) ? [6] : [];
-    expect(kept).toEqual([1, 2, 3, 4, 5, ...evidence, 7, 8]);
-    expect(held === undefined).toBe(hasRecord(first));
+    expect(kept).toEqual([1, 2, 3, 4, 5, 7, 8]);
+    // Without a confirmed restore the engine counts as lost.
+    expect(held === undefined).toBe(typeof first !== 'string' && first.replacedBy?.proven === true);
   });
 
-  test('is subject to the limit of three once a later backup is accepted', () => {
-    expect(run(daysWith(restore('', 0)), 8).kept).toEqual([3, 4, 5, 7, 8]);
+  test('stays when a later backup is accepted', () => {
+    expect(run(daysWith(restore('', 0)), 8).kept).toEqual([1, 2, 3, 4, 5, 7, 8]);
   });
 });
 
@@ -40,13 +38,9 @@ test('a restore into the leader is no drill if the standby that sends backups is
   expect(run(days, undefined, { addresses: ['standby'] }).held).toBeDefined();
 });
 
-test.each<[Day, string]>([
-  [attempt(''), `No restore is recorded after ${keyOf(2)}`],
-  [restore('', 0, { proven: false }), `after ${keyOf(2)} was not confirmed`],
-  [
-    restore('', 0, { addresses: ['alias'] }),
-    'counts as a test: it went to alias, but backups come from here',
-  ],
-])('a hold names why a restore did not end it: %#', (day, cause) => {
-  expect(run(['a:9', '', day, refilled]).held?.message).toContain(cause);
-});
+test.each([attempt(''), restore('', 0, { proven: false }), restore('', 0, { addresses: ['alias'] })])(
+  'a restore that is not recorded, not confirmed or into other servers ends no hold: %#',
+  (day) => {
+    expect(run(['a:9', '', day, refilled]).held?.lastGood).toBe(keyOf(0));
+  },
+);

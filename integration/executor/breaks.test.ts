@@ -1,0 +1,75 @@
+import { expect, test } from '@jest/globals';
+import type { ReportedResult } from '../../src/api/report.ts';
+import { MinioServer } from '../servers/minio.ts';
+import { OpenBaoServer } from '../servers/openbao.ts';
+import { shared } from '../servers/shared.ts';
+import { ExecutorHarness } from './harness.ts';
+
+const minio = shared(() => MinioServer.start());
+
+async function withEngine(openbao: OpenBaoServer, secrets: number): Promise<void> {
+  await openbao.request('POST', 'sys/mounts/apps', { type: 'kv' });
+  for (let at = 0; at < secrets; at += 1) await openbao.request('POST', `apps/${at}`, { at });
+}
+
+const backUp = async (harness: ExecutorHarness, ...flags: string[]): Promise<ReportedResult> =>
+  (await harness.run(['backup', '--origin=production', ...flags])).report ?? {};
+
+const restore = async (harness: ExecutorHarness, ...args: string[]) =>
+  harness.run(['restore', ...args, '--origin=production'], { token: await harness.openbao.adminToken() });
+
+test.concurrent(
+  "RET-3: a clone with production's configuration deletes nothing, until its servers take over",
+  async () => {
+    await using resources = new AsyncDisposableStack();
+    const first = resources.use(await OpenBaoServer.start());
+    // The servers of tests all have the same names, so this clone differs by having three.
+    const second = resources.use(await OpenBaoServer.start({ sealKey: first.sealKey, nodes: 3 }));
+    await withEngine(first, 60);
+    const production = await ExecutorHarness.on(first, minio());
+    const clone = production.with(second);
+    await backUp(production);
+    const { key = '' } = (await backUp(production)).backup ?? {};
+
+    expect((await restore(clone, key, '--test')).exitCode).toBe(0);
+    const held = await backUp(clone, '--max-count=1');
+    expect(held).toMatchObject({
+      held: { reason: 'OtherCluster', lastGood: key },
+      inventory: { count: 3, deleted: 0 },
+    });
+    const { exitCode, report } = await restore(production, 'latest', '--dry-run');
+    expect([exitCode, report?.failure?.hint]).toEqual([
+      2,
+      expect.stringMatching(`restore ${held.backup?.key}.*\n.*restore ${key}`),
+    ]);
+
+    // The clone now has the tokens of production.
+    const again = await clone.run(['restore', key, '--origin=production', '--take-over'], {
+      token: await first.adminToken(),
+    });
+    expect(again.exitCode).toBe(0);
+    const taken = await backUp(clone, '--max-count=1');
+    expect([taken.held, taken.inventory?.count]).toEqual([undefined, 1]);
+  },
+);
+
+test.concurrent(
+  'without retention a lost engine is reported, and its acceptance outlasts the setting',
+  async () => {
+    await using openbao = await OpenBaoServer.start();
+    await withEngine(openbao, 3);
+    const harness = await ExecutorHarness.on(openbao, minio());
+    const { key: lastGood = '' } = (await backUp(harness)).backup ?? {};
+    await openbao.request('DELETE', 'sys/mounts/apps');
+    const { held } = await backUp(harness);
+    expect(held).toMatchObject({ reason: 'EntriesLost', lastGood });
+    expect((await harness.run(['list', '--output=text'])).stdout).toContain(
+      `${lastGood}  (has data that newer ones lack)`,
+    );
+    expect((await restore(harness, 'latest', '--dry-run')).exitCode).toBe(2);
+
+    expect((await backUp(harness, `--accepted-backup=${held?.key}`)).held).toBeUndefined();
+    expect((await backUp(harness)).held).toBeUndefined();
+    expect((await restore(harness, 'latest', '--dry-run')).exitCode).toBe(0);
+  },
+);

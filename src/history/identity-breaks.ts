@@ -1,0 +1,136 @@
+/** Breaks after which the backups are of another cluster, or of other servers. */
+import { isOrdinary, type ListedBackup } from './backup.ts';
+import type { Break } from './break.ts';
+import type { History } from './history.ts';
+import { sinceTakeOver, type Line } from './line.ts';
+import { isOtherLog } from './raft-log.ts';
+
+/** The first break of each kind since the last acceptance or take-over. Only those end one: a log that grows brings nothing back. */
+export function findIdentityBreaks(history: History, line: Line, newest: ListedBackup): Break[] {
+  const steps = sinceTakeOver(line.steps);
+  const ordinary = steps.map(({ backup }) => backup).filter(isOrdinary);
+  const own = isOrdinary(newest) ? newest : ordinary.at(-1);
+  if (own === undefined) return [];
+  const found = [
+    ...breakAfterTakeOver(steps[0]?.takeOver, ordinary[0]),
+    ...breaksBetween(ordinary, own),
+    // Each kept backup is compared, so a clone that has grown does not hide behind its own backups.
+    ...ordinary
+      .flatMap((each) => (each.started <= own.started ? (otherIdentity(each, own, own) ?? []) : []))
+      .reverse(),
+    ...sharedFolder(history, line, own, ordinary[0] ?? own),
+  ];
+  return [
+    ...Map.groupBy(found, ({ kind, isOfPredecessor }) => `${kind} ${isOfPredecessor === true}`).values(),
+  ].flatMap((group) => group.slice(0, 1));
+}
+
+function breakOf(kind: Break['kind'], lastGood: string, firstBad: string, message: string): Break {
+  return {
+    kind,
+    message: `${firstBad}: ${message}`,
+    lastGood,
+    firstBad,
+    keepsAll: true,
+    withData: [lastGood],
+  };
+}
+
+function breakAfterTakeOver(
+  takeOver: Line['steps'][number]['takeOver'],
+  first: ListedBackup | undefined,
+): Break[] {
+  const { key, clusterId } = takeOver ?? {};
+  if (key === undefined || first === undefined || first.cluster.id === clusterId) return [];
+  return [breakOf('OtherCluster', key, first.key, `is of another cluster than ${key}, which was restored`)];
+}
+
+function breaksBetween(ordinary: readonly ListedBackup[], own: ListedBackup): Break[] {
+  const found: Break[] = [];
+  /** The backup that is furthest in the log of the present cluster ID. */
+  let furthest: ListedBackup | undefined;
+  for (const [at, next] of ordinary.entries()) {
+    const previous = ordinary[at - 1];
+    const each =
+      (furthest && logWentBack(furthest, next)) ?? (previous && otherIdentity(previous, next, own));
+    if (each !== undefined) found.push(each);
+    if (
+      furthest?.cluster.id !== next.cluster.id ||
+      furthest.origin !== next.origin ||
+      next.raft.index >= furthest.raft.index
+    )
+      furthest = next;
+  }
+  return found;
+}
+
+/** A new origin states that the servers may be others, so between two origins only the cluster ID counts. */
+function otherIdentity(earlier: ListedBackup, later: ListedBackup, own: ListedBackup): Break | undefined {
+  if (earlier.cluster.id !== later.cluster.id) {
+    const found = breakOf(
+      'OtherCluster',
+      earlier.key,
+      later.key,
+      `is of another cluster than ${earlier.key}`,
+    );
+    return earlier.origin === own.origin
+      ? found
+      : { ...found, isOfPredecessor: true, keepsAll: false, withData: [] };
+  }
+  if (earlier.origin !== later.origin || !isOtherLog(earlier, later)) return undefined;
+  const message = `is of other servers than ${earlier.key}. One of them is of a clone, or the servers were built again`;
+  return breakOf('OtherServers', earlier.key, later.key, message);
+}
+
+/** Between two origins, it shows a cluster that has come back on an older volume. */
+function logWentBack(earlier: ListedBackup, later: ListedBackup): Break | undefined {
+  const [had, has] = [earlier.raft.index, later.raft.index];
+  const isConcurrent = later.started < earlier.finished && earlier.started < later.finished;
+  if (has >= had || isConcurrent || earlier.cluster.id !== later.cluster.id || !isComparable(earlier, later))
+    return undefined;
+  const servers = isOtherLog(earlier, later)
+    ? '. They are of other servers: check that neither is a clone'
+    : '';
+  return breakOf(
+    'LogWentBack',
+    earlier.key,
+    later.key,
+    `has Raft index ${has}, but the older ${earlier.key} has ${had}${servers}`,
+  );
+}
+
+/** Where the release that made the later backup saw no break, there is none now. */
+function isComparable(earlier: ListedBackup, later: ListedBackup): boolean {
+  if (earlier.origin === later.origin) return later.contents !== undefined;
+  return later.raft.members !== undefined && !isOtherLog(earlier, later);
+}
+
+function sharedFolder(
+  { backups }: History,
+  { whole }: Line,
+  own: ListedBackup,
+  first: ListedBackup,
+): Break[] {
+  const origins = new Set(whole.map(({ origin }) => origin));
+  const other = backups.findLast(
+    (each) =>
+      isOrdinary(each) &&
+      !origins.has(each.origin) &&
+      each.cluster.id !== own.cluster.id &&
+      each.started > first.started,
+  );
+  if (other === undefined) return [];
+  const message =
+    'is of another cluster, which backs up into the same folder. Give one of the two another prefix';
+  return [{ ...breakOf('SharedFolder', own.key, other.key, message), withData: [] }];
+}
+
+/** The backups of other cluster IDs on a line that no person has decided against. */
+export function predecessorsOn({ whole, steps }: Line, { cluster }: ListedBackup): ListedBackup[] {
+  const open = sinceTakeOver(steps);
+  const ordinary = open.map(({ backup }) => backup).filter(isOrdinary);
+  const ids = new Set([open[0]?.takeOver?.clusterId, ...ordinary.map((each) => each.cluster.id)]);
+  return whole.filter(
+    (each) => isOrdinary(each) && each.cluster.id !== cluster.id && ids.has(each.cluster.id),
+  );
+}

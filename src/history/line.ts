@@ -1,0 +1,147 @@
+/** The backups that lead to one backup, and the decisions of people between them. Breaks are found along this line. */
+import { posix } from 'node:path';
+import { backupName } from './acceptance.ts';
+import { isOrdinary, type ListedBackup } from './backup.ts';
+import { impliesRestore, interrupts, wasTest } from './earlier-releases.ts';
+import { isAfter, restoredKey, type History, type Restore } from './history.ts';
+import { inOrder, sinceAccepted } from './order.ts';
+
+/** A restore whose servers continue the cluster. What it restored is the new baseline. */
+export interface TakeOver {
+  /** Key of the restored backup, if it is known. */
+  readonly key?: string | undefined;
+  /** That backup, if the store still has it. */
+  readonly restored?: ListedBackup | undefined;
+  /** Absent if it is only known that a restore was tried. That excuses lost data, but says nothing of who the cluster is. */
+  readonly clusterId?: string | undefined;
+}
+
+/** A backup in a line. */
+export interface Step {
+  readonly backup: ListedBackup;
+  /** The last one since the step before. */
+  readonly takeOver?: TakeOver | undefined;
+}
+
+/** What a command knows besides the store. */
+export interface Viewpoint {
+  /** The setting `acceptedBackup`. */
+  readonly accepted?: string | undefined;
+  /** The addresses of the cluster's servers. */
+  readonly addresses?: readonly string[] | undefined;
+}
+
+/** The line of a backup. */
+export interface Line {
+  /** All backups of its origin, after those of the origins that it has succeeded. Oldest first. */
+  readonly whole: readonly ListedBackup[];
+  /** The last backup of these that a person has accepted. It may have been deleted since. */
+  readonly accepted: string | undefined;
+  /** The part from there on. */
+  readonly steps: readonly Step[];
+}
+
+/** The line that a backup is on. It includes later backups of that origin: a wrong clock must not hide any. */
+export function lineOf(history: History, newest: ListedBackup, view: Viewpoint): Line {
+  const backups = [...history.backups.filter(({ key }) => key !== newest.key), newest];
+  const stored = new Map(backups.map(({ key, finished, stored: time = finished }) => [key, time]));
+  const whole = withPredecessors(inOrder(backups, stored), newest.origin);
+  const origins = new Set(whole.map(({ origin }) => origin));
+  const stated = history.acceptances.filter(({ origin }) => origins.has(origin)).map(({ key }) => key);
+  const parts = [view.accepted, ...stated].map((key) => ({ key, open: sinceAccepted(whole, key, stored) }));
+  const { key, open } = parts.reduce((last, each) => (each.open.length < last.open.length ? each : last));
+  const takeOvers = takeOversIn(open, history, { ...view, newest });
+  return { whole, accepted: key, steps: open.map((backup, at) => ({ backup, takeOver: takeOvers.get(at) })) };
+}
+
+/** An origin succeeds that of the backup before its first one, unless that origin has gone on beside it. */
+function withPredecessors(ordered: readonly ListedBackup[], origin: string | undefined): ListedBackup[] {
+  const own = ordered.filter((each) => each.origin === origin);
+  const start = ordered.indexOf(own.find(isOrdinary) ?? (own.at(-1) as ListedBackup));
+  const others = ordered.slice(0, start).filter((each) => each.origin !== origin);
+  const alive = new Set(
+    ordered
+      .slice(start)
+      .filter(isOrdinary)
+      .map((each) => each.origin),
+  );
+  const before = others.findLast((each) => isOrdinary(each) && !alive.has(each.origin));
+  if (before === undefined) return own;
+  return [
+    ...withPredecessors(
+      others.filter((each) => !alive.has(each.origin)),
+      before.origin,
+    ),
+    ...own,
+  ];
+}
+
+/** By the position of the first backup that follows each. */
+function takeOversIn(
+  open: readonly ListedBackup[],
+  { backups, restores }: History,
+  { newest, addresses }: Viewpoint & { readonly newest: ListedBackup },
+): Map<number, TakeOver> {
+  const found = new Map(
+    open.flatMap((each, at) => (impliesRestore(each) ? [[at + 1, impliedTakeOver(open, at)] as const] : [])),
+  );
+  for (const restore of restores.filter((each) => isConfirmedTakeOver(each) && !isAfter(each, newest))) {
+    const at = open.findLastIndex((each) => isAfter(restore, each)) + 1;
+    const next = open.slice(at).find(isOrdinary) ?? open[at];
+    if (next === undefined || next.origin !== restore.origin || wasTest(restore, next, addresses)) continue;
+    if (
+      interrupts(
+        open.find(({ key }) => key === restore.beside),
+        open.slice(0, at).findLast(isOrdinary),
+        next,
+      )
+    )
+      continue;
+    const key = restoredKey(backups, restore);
+    found.set(at, { key, restored: backups.find((each) => each.key === key), clusterId: restore.clusterId });
+  }
+  // What came before the accepted backup no longer matters.
+  found.delete(0);
+  return found;
+}
+
+/** Without a record, only a cluster ID that returns shows whose data was restored. */
+function impliedTakeOver(open: readonly ListedBackup[], at: number): TakeOver {
+  const ids = open
+    .slice(0, at)
+    .filter(isOrdinary)
+    .map(({ cluster }) => cluster.id);
+  const id = open.slice(at).find(isOrdinary)?.cluster.id ?? '';
+  return ids.includes(id) && ids.at(-1) !== id ? { clusterId: id } : {};
+}
+
+function isConfirmedTakeOver({ takesOver, clusterId }: Restore): boolean {
+  return takesOver === true && clusterId !== undefined;
+}
+
+/** Whether a take-over may have restored a backup from before the one with this key. That of a file may be of any time. */
+export function restoresBefore({ key = '', restored }: TakeOver, limit: string): boolean {
+  return (
+    (restored === undefined && !/\d/.test(posix.basename(key).charAt(0))) ||
+    posix.basename(key) < posix.basename(limit)
+  );
+}
+
+/** A key that sorts right after a backup's. */
+export const after = (key: string): string => `${key}~`;
+
+/** The steps from the last take-over on. Nothing before it says who the cluster is. */
+export function sinceTakeOver(steps: readonly Step[]): readonly Step[] {
+  return steps.slice(
+    Math.max(
+      0,
+      steps.findLastIndex(({ takeOver }) => takeOver?.clusterId !== undefined),
+    ),
+  );
+}
+
+/** The backup that the setting `acceptedBackup` names, if the store does not know yet that it is accepted. */
+export function newlyAccepted({ backups, acceptances }: History, accepted = ''): ListedBackup | undefined {
+  const isNamed = ({ key }: { readonly key: string }): boolean => backupName(key) === backupName(accepted);
+  return acceptances.some(isNamed) ? undefined : backups.find(isNamed);
+}

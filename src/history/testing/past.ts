@@ -1,0 +1,46 @@
+import type { ListedBackup } from '../backup.ts';
+import { withMarks, type Replaced } from '../earlier-releases.ts';
+import { EMPTY_PAST, timeOfRestore, type BreakMark, type History, type Past } from '../history.ts';
+import { planRetention, type RetentionPlan, type RetentionPolicy, type StoredBackups } from '../retention.ts';
+
+/** The mark by which 0.2.0 records a restore. */
+export type RestoreMark = Replaced & { readonly raftIndex?: number; readonly repeated?: boolean };
+
+/** A backup, with the mark of the restore that followed it. */
+export type MarkedBackup = ListedBackup & { readonly replacedBy?: RestoreMark | undefined };
+
+/** The history of some backups, with the restores of their marks. */
+export function historyOf(backups: readonly MarkedBackup[], past: Partial<Past> = {}): History {
+  const marks = backups.map((backup) => {
+    const { key, replacedBy: content, finished, stored = finished } = backup;
+    const received = content?.time === undefined ? stored : new Date(content.time);
+    return { key, backup, replaced: content ? [{ key: `${key}.replaced`, received, content }] : [] };
+  });
+  const restores = withMarks(past.restores ?? [], marks).sort((a, b) => timeOfRestore(a) - timeOfRestore(b));
+  return { ...EMPTY_PAST, ...past, restores, backups };
+}
+
+/** What a test gives {@link planWithMarks}. */
+export type GivenBackups = Omit<StoredBackups, 'past' | 'manifests'> &
+  Partial<Past> & { readonly manifests: readonly MarkedBackup[] };
+
+/** Plans retention for backups that carry their marks. */
+export function planWithMarks(given: GivenBackups, policy: RetentionPolicy, now: Date): RetentionPlan {
+  const { manifests, modified, restores = [], acceptances = [], marks = [] } = given;
+  const stored = manifests.map((each) => ({ ...each, stored: modified?.get(each.key) }));
+  return planRetention({ ...given, past: historyOf(stored, { restores, acceptances, marks }) }, policy, now);
+}
+
+/** The marks that a store has after a plan was carried out. Each is written once. */
+export function marksAfter(
+  { breaks = [], withLostData = [] }: RetentionPlan,
+  before: readonly BreakMark[],
+): BreakMark[] {
+  return withLostData.map(
+    (key) =>
+      before.find((mark) => mark.key === key) ?? {
+        key,
+        breaks: breaks.filter(({ withData }) => withData.includes(key)),
+      },
+  );
+}
