@@ -49,7 +49,8 @@ test.concurrent(
     });
     expect(again.exitCode).toBe(0);
     const taken = await backUp(clone, '--max-count=1');
-    expect([taken.held, taken.inventory?.count]).toEqual([undefined, 1]);
+    // The last backup of the other servers stays until a later one is accepted.
+    expect([taken.held, taken.inventory?.count]).toEqual([undefined, 2]);
   },
 );
 

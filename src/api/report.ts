@@ -93,6 +93,20 @@ const heldSchema = z.object({
   lastGood: z.string().optional(),
 });
 
+const doubtSchema = z.object({
+  /** A reason of `history/verdict.ts`, or `Unusable` or `Misdated`. Later executors may have more. */
+  reason: z.string(),
+  /** Key of the backup that may have the live data instead. */
+  alternative: z.string().optional(),
+});
+
+const verdictSchema = z.object({
+  /** Key of the backup that `latest` means. */
+  latest: z.string(),
+  /** The first reason for which a restore of it is refused. */
+  doubt: doubtSchema.optional(),
+});
+
 const serverSchema = z.object({
   product: productSchema,
   version: z.string(),
@@ -195,6 +209,8 @@ const resultSchema = z.looseObject({
   server: serverSchema.optional().catch(undefined),
   /** What the bucket has of the cluster. */
   inventory: inventorySchema.optional().catch(undefined),
+  /** What `latest` means in the bucket. Missing if it has no usable backup, and from older executors. */
+  verdict: verdictSchema.optional().catch(undefined),
   /** Why retention deletes nothing until a person accepts what it has seen. */
   held: heldSchema.optional().catch(undefined),
   /** The newest backups, newest first. */
@@ -213,6 +229,8 @@ const resultSchema = z.looseObject({
     })
     // For `latest`: a later restore may have discarded its data. `restored` is the backup of that restore, if it is known.
     .extend({ discarded: z.object({ restored: z.string().optional() }).optional() })
+    // For `latest`: why a restore of it is refused. Missing from older executors.
+    .extend({ doubt: doubtSchema.optional() })
     .optional()
     .catch(undefined),
   /** For a failed `verify latest`: set if the location has no trace of any backup. Missing from older executors. */
@@ -230,6 +248,10 @@ export type ReportedFailure = Readonly<z.output<typeof failureSchema>>;
 export type ReportedBackup = Readonly<z.output<typeof backupSchema>>;
 /** Why retention is held. */
 export type ReportedHold = Readonly<z.output<typeof heldSchema>>;
+/** What `latest` means, in a report. */
+export type ReportedVerdict = Readonly<z.output<typeof verdictSchema>>;
+/** Why a restore of `latest` is refused, in a report. */
+export type ReportedDoubt = Readonly<z.output<typeof doubtSchema>>;
 /** A server in a report. */
 export type ReportedServer = Readonly<z.output<typeof serverSchema>>;
 /** A rehearsal in a report. */

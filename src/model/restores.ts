@@ -34,6 +34,9 @@ export function hasBegun({ status }: Pick<OpenBaoRestore, 'status'>): boolean {
 /** Annotation of a restore: the UID of the only cluster whose data it may replace. It is absent until that cluster exists. */
 export const CLUSTER_UID = 'openbao.org/cluster-uid';
 
+/** Annotation of a restore: its `source.key` was shown as the latest backup, and is restored only if it still is that, without a doubt. */
+export const AS_LATEST = 'openbao.org/as-latest';
+
 /** Whether a restore is for a cluster, and not for an earlier one with its name. */
 export function isRestoreOf(
   cluster: Stored<OpenBaoCluster>,

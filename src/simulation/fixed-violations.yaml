@@ -787,3 +787,80 @@
       - { do: backUp }
       - { do: disableEngine, engine: apps }
       - { do: backUp }
+
+- id: green-status/lost-engine-in-new-cluster
+  says: A new cluster starts from a backup that lacks an engine, and status is healthy.
+  history:
+    site: kubernetes
+    seed: 1
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 3 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: true,
+        isLarge: false,
+      }
+    steps:
+      - { do: write, engine: apps, count: 3 }
+      - { do: backUp }
+      - { do: disableEngine, engine: apps }
+      - { do: backUp }
+      - { do: loseNamespace, keepsVolumes: false, loadsKey: before }
+      - { do: backUp }
+
+- id: green-status/lost-engine
+  says: After the namespace is lost, kept disks that lack an engine are healthy until their next backup.
+  history:
+    site: kubernetes
+    seed: 28
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 3 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: true,
+        isLarge: false,
+      }
+    steps:
+      - { do: write, engine: apps, count: 3 }
+      - { do: backUp }
+      - { do: loseNamespace, keepsVolumes: false, loadsKey: after }
+      - { do: backUp }
+      - { do: disableEngine, engine: apps }
+      - { do: backUp }
+      - { do: storeFull }
+      - { do: loseNamespace, keepsVolumes: true, loadsKey: before }
+
+- id: same-verdict/plugin-without-doubt
+  says: The plugin takes without a warning what verify reports as discarded.
+  history:
+    site: kubernetes
+    seed: 110
+    setup:
+      {
+        members: 1,
+        retention: { maxAgeDays: 2 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: true,
+        isLarge: false,
+      }
+    steps:
+      - { do: backUp }
+      - { do: storeOutage }
+      - { do: storeOutage }
+      - { do: restoreByExecutor, row: 1, onTerminal: true }
+      - { do: wait, minutes: 75 }
+
+- id: same-verdict/plugin-takes-refused
+  says: The plugin takes a backup from the future, which the executor refuses.
+  history:
+    site: kubernetes
+    seed: 29
+    setup:
+      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: backUpWithWrongClock, hours: 3 }

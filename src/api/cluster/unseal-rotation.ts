@@ -28,6 +28,13 @@ export const rotationStatusSchema = z.object({
   from: z.string().describe('ID of the old key.'),
   to: z.string().describe('ID of the new key.'),
   started: z.iso.datetime().describe('When the rotation started.'),
+  rehearsal: z
+    .object({
+      time: z.iso.datetime().describe('When it ended.'),
+      level: z.int().min(0).max(4).describe('How far it came.'),
+    })
+    .optional()
+    .describe('The final rehearsal, if it has passed.'),
   message: z.string().describe('What the rotation does or waits for, or its result.'),
 });
 

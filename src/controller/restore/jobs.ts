@@ -16,6 +16,7 @@ import { executorJob, type ExecutorInput } from '../manifests/executor-pod.ts';
 import { targetUrl, TARGET } from '../../model/backup/target.ts';
 import { labelsOf } from '../../model/names.ts';
 import type { RestoreContext } from './context.ts';
+import { asksForLatest } from './doubts.ts';
 import type { Purpose } from './observed.ts';
 import { serversOf } from './servers.ts';
 import { tokenRef } from './token.ts';
@@ -30,7 +31,9 @@ export function jobName({ restore }: Pick<RestoreContext, 'restore'>, purpose: P
 
 /** The Job that finds the backup, and verifies it again. It has no access to OpenBao. */
 export function checkJob(ctx: RestoreContext): KubeManifest<Job> {
-  const spec = executorJob(sourceOf(ctx, {}), ...verifyArguments(ctx, namedSource(ctx)));
+  const { source, field } = namedSource(ctx);
+  const named = { field, source: asksForLatest(ctx) ? { ...source, key: undefined } : source };
+  const spec = executorJob(sourceOf(ctx, {}), ...verifyArguments(ctx, named));
   return jobOf(ctx, 'check', { spec });
 }
 

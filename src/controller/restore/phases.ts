@@ -3,7 +3,7 @@ import { sentence, withoutStop } from '../../base/failure.ts';
 import type { Outcome } from '../../model/backup/job-outcome.ts';
 import type { Phase } from '../../model/restores.ts';
 import { adminTokenHint } from '../openbao/admin-token.ts';
-import { whyDiscarded } from './discarded.ts';
+import { whyRefused } from './doubts.ts';
 import { fitIn, whyUnfit } from './fit.ts';
 import type { Observed, Purpose } from './observed.ts';
 
@@ -225,9 +225,9 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
       keep: (seen) => ({ ...verifiedBackup(seen), failureCode: 'restore-refused' }),
     },
     {
-      when: (seen) => seen.due === 'check' && whyDiscarded(seen) !== undefined,
+      when: (seen) => seen.due === 'check' && whyRefused(seen) !== undefined,
       next: 'Failed',
-      message: (seen) => whyDiscarded(seen) ?? '',
+      message: (seen) => whyRefused(seen) ?? '',
       keep: () => ({ failureCode: 'config' }),
     },
     {

@@ -46,6 +46,7 @@ const ESSENTIAL = [
   'held',
   'server',
   'inventory',
+  'verdict',
   'recent',
 ];
 

@@ -1,4 +1,4 @@
-import type { Inventory, ReportedBackup } from '../../api/report.ts';
+import type { Inventory, ReportedBackup, ReportedVerdict } from '../../api/report.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
 import { byKey } from '../../base/paths.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
@@ -7,7 +7,7 @@ import type { RetentionPlan, RetentionPolicy } from '../../history/retention.ts'
 import { hasLimit } from '../../history/retention-limits.ts';
 import { endOfAges, type Catalogue } from '../repository/catalogue.ts';
 import type { Changes } from '../repository/changes.ts';
-import { newestOf, summarizeBackups } from '../repository/inventory.ts';
+import { newestOf, summarizeBackups, verdictOn } from '../repository/inventory.ts';
 import type { Repository } from '../repository/repository.ts';
 import { Unlisted } from '../repository/unlisted.ts';
 import { adoptOrphans } from './adopt-orphans.ts';
@@ -44,6 +44,7 @@ export interface MaintenanceResult extends Pick<RetentionPlan, 'holdsAll'> {
   readonly held?: RetentionPlan['held'];
   /** Absent when the credentials may not list. */
   readonly inventory?: Inventory;
+  readonly verdict?: ReportedVerdict | undefined;
   /** The newest backups; absent like the inventory. */
   readonly recent?: readonly ReportedBackup[];
   /** Missing permissions and invalid objects. These are no failures. */
@@ -150,20 +151,26 @@ function failuresOfRules({ made, invalidRules }: MaintenanceInput): Failure[] {
 function describeRest(
   catalogue: Catalogue,
   deleted: readonly string[],
-  { made, accepted, now }: MaintenanceInput,
+  { made, accepted, addresses, now }: MaintenanceInput,
   changes: Changes | undefined,
-): Pick<MaintenanceResult, 'inventory' | 'recent'> {
+): Pick<MaintenanceResult, 'inventory' | 'verdict' | 'recent'> {
   const gone = new Set(deleted);
   const left = catalogue.backups.filter(({ key }) => !gone.has(key));
   const unusable = catalogue.unusable.filter(({ key }) => !gone.has(key) && !gone.has(`${key}.json`));
-  const inventory = summarizeBackups(
+  const [rest, query] = [
     { ...catalogue, backups: left, unusable },
-    { now, origin: made.origin, accepted },
-    { made, changes },
-  );
+    { now, origin: made.origin, accepted, addresses },
+  ];
+  const inventory = summarizeBackups(rest, query, { made, changes });
+  // If this machine's clock is ahead, a restore on another one finds this backup in the future.
+  const verdict = verdictOn(rest, { ...query, now: endOfAges(catalogue, now) });
   // A manifest without its snapshot is no backup.
   const count = deleted.filter((key) => parseObjectKey(key) !== undefined).length;
-  return { inventory: { ...inventory, deleted: count }, recent: newestOf(left, now) };
+  return {
+    inventory: { ...inventory, deleted: count },
+    verdict,
+    recent: newestOf(left, now),
+  };
 }
 
 /** The backup is stored, so the exit code is 30: with any other, a script that tries again would pile up backups. */

@@ -1,8 +1,8 @@
-import type { ReportedResult } from '../../api/report.ts';
+import type { ReportedResult, ReportedVerdict } from '../../api/report.ts';
 import { messageOf, type Failure } from '../../base/failure.ts';
 import { ObjectProtected } from '../../stores/failures.ts';
 import { pinFailure } from '../maintenance/missing-pins.ts';
-import { newestOf, summarizeBackups } from '../repository/inventory.ts';
+import { newestOf, summarizeBackups, verdictOn } from '../repository/inventory.ts';
 import { PERMISSIONS, type Permission } from '../repository/permissions.ts';
 import { judge, type LatestQuery } from '../../history/verdict.ts';
 import type { Repository } from '../repository/repository.ts';
@@ -11,6 +11,7 @@ import { runCheck, type Finding } from './finding.ts';
 /** The findings about the store, and its backups. */
 export interface StoreCheck extends Pick<ReportedResult, 'inventory' | 'recent' | 'latest' | 'protection'> {
   readonly findings: readonly Finding[];
+  readonly verdict?: ReportedVerdict | undefined;
   /** Why a restore of `latest` is refused, besides a predecessor. */
   readonly doubts?: readonly string[];
   /** The error that backups will end with, if a pin names no backup. */
@@ -110,6 +111,7 @@ async function summarize(
     return {
       inventory: summarizeBackups(catalogue, viewer, { changes }),
       latest: latest?.key,
+      verdict: verdictOn(catalogue, viewer),
       doubts: doubts.filter(({ reason }) => reason !== 'OtherCluster').map(({ message }) => message),
       recent: newestOf(backups, now, origin),
       missingPin: pinFailure(pinned, [...modified.keys()]),

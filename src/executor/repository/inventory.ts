@@ -1,10 +1,11 @@
-import type { Inventory, ReportedBackup } from '../../api/report.ts';
+import type { Inventory, ReportedBackup, ReportedHold, ReportedVerdict } from '../../api/report.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
 import type { Catalogue } from './catalogue.ts';
 import type { Changes } from './changes.ts';
-import { newestBackup } from '../../history/latest.ts';
+import { findMisdated, newestBackup } from '../../history/latest.ts';
 import { predecessorsOn } from '../../history/identity-breaks.ts';
 import { lineOf } from '../../history/line.ts';
+import { holdOf } from '../../history/retention-holds.ts';
 import { judge, type LatestQuery } from '../../history/verdict.ts';
 import { summarizePredecessors } from './predecessor.ts';
 import { neededSealKeys } from './seal-keys.ts';
@@ -47,6 +48,25 @@ export function summarizeBackups(
     ...neededSealKeys(backups),
     ...changes,
   };
+}
+
+/** What `latest` means, with every reason for which `restore` refuses it. Other programs show this, and judge nothing themselves. */
+export function verdictOn(catalogue: Catalogue, query: LatestQuery): ReportedVerdict | undefined {
+  const { latest, doubts } = judge(catalogue, query);
+  if (latest === undefined) return undefined;
+  const [unusable, misdated] = [findUnusable(catalogue, query), findMisdated(catalogue.backups, latest)];
+  const [doubt] = [
+    ...doubts.map(({ reason, alternative }) => ({ reason, alternative })),
+    ...(unusable === undefined ? [] : [{ reason: 'Unusable', alternative: unusable }]),
+    ...(misdated === undefined ? [] : [{ reason: 'Misdated', alternative: misdated.key }]),
+  ];
+  return { latest: latest.key, doubt };
+}
+
+/** A lost engine that a listing shows, unless a restore of another backup has followed. A new cluster knows it from no run of its own. */
+export function listedHold(catalogue: Catalogue, query: LatestQuery): ReportedHold | undefined {
+  const { latest, doubts, breaks } = judge(catalogue, query);
+  return latest && doubts[0]?.reason === 'EntriesLost' ? holdOf(breaks, latest) : undefined;
 }
 
 /** Backups that a report names. A termination message may have room for fewer. */

@@ -28,7 +28,8 @@ test.each([
     { source: { before: '2026-12-01T00:00:00.000Z' }, known: undefined },
   ],
 ])('takes %s', (_what, selector, choice) => {
-  expect(chooseBackup({ status }, selector)).toEqual(choice);
+  const isLatest = Object.keys(selector).length === 0 || undefined;
+  expect(chooseBackup({ status }, selector)).toEqual({ ...choice, isLatest });
 });
 
 test('never takes what was saved before a restore, unless it is named', () => {
@@ -131,10 +132,26 @@ test('a time does not select a damaged backup', () => {
 });
 
 test("takes the predecessor's latest backup while the cluster has none of its own", () => {
-  expect(chooseBackup({ status: { backup: { predecessor } } }, {}).source).toEqual({
-    key: predecessor.backup,
+  const verdict = { latest: predecessor.backup };
+  expect(chooseBackup({ status: { backup: { predecessor, verdict } } }, {})).toMatchObject({
+    source: { key: predecessor.backup },
+    isLatest: true,
   });
+  expect(chooseBackup({ status: { backup: { predecessor } } }, {}).source).toEqual({});
 });
+
+test.each(['Restored', 'Unusable', 'OfALaterRelease'])(
+  "refuses the latest backup for the executor's doubt %s, and offers both",
+  (reason) => {
+    const verdict = { latest: newest.key, doubt: { reason, alternative: older.key } };
+    expect(() => chooseBackup({ status: { backup: { verdict } } }, {})).toThrow(
+      expect.objectContaining({
+        code: 'config',
+        hint: expect.stringMatching(`--backup=${older.key}[^]*--backup=${newest.key}`),
+      }),
+    );
+  },
+);
 
 test.each([
   ['an empty bucket', { count: 0, recent: [] }, {}],
@@ -192,7 +209,7 @@ test.each([
   );
 });
 
-test('a backup of the data that a restore has discarded is not named as the latest, and has a warning', () => {
+test('a backup of the data that a restore has discarded is checked again by the Job, and has a warning', () => {
   const lastSuccess = { ...newest, key: 'prod/bao/20261218T030000.000Z-manual-1b7b7721.snap' };
   const clusterWith = (clusterId: string) => ({
     metadata: { name: 'bao', namespace: 'prod' },
@@ -200,7 +217,7 @@ test('a backup of the data that a restore has discarded is not named as the late
   });
   expect(chooseBackup(clusterWith('1b7b7721-0000'), {}).source).toEqual({ key: lastSuccess.key });
   const restored = clusterWith('6d5487ce-0000');
-  expect(chooseBackup(restored, {}).source).toEqual({});
+  expect(chooseBackup(restored, {}).isLatest).toBe(true);
   const selected = chooseBackup(restored, { before: '2026-12-19' });
   expect(describeRestore(restored as never, selected, new Date())).toMatch(/^Warning .*another cluster ID/m);
 });

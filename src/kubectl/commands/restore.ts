@@ -7,7 +7,7 @@ import { confirm, type Question } from '../../base/prompt.ts';
 import { sleep } from '../../base/time.ts';
 import type { Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
-import { CLUSTER_UID, hasEnded, OpenBaoRestores } from '../../model/restores.ts';
+import { AS_LATEST, CLUSTER_UID, hasEnded, OpenBaoRestores } from '../../model/restores.ts';
 import { kubectlCommand, type Access } from '../connection/access.ts';
 import { createStamped, stampOf } from '../jobs/ad-hoc-job.ts';
 import { warnIfInterrupted } from '../jobs/interrupted.ts';
@@ -122,7 +122,7 @@ function restoreQuestion({ metadata: { name } }: Stored<OpenBaoCluster>): Questi
 async function createRestore(
   { client }: Pick<Access, 'client'>,
   { metadata }: Stored<OpenBaoCluster>,
-  { source }: SelectedBackup,
+  { source, isLatest }: SelectedBackup,
   { tokenSecret, signal }: Login & { readonly signal: AbortSignal },
 ): Promise<Stored<OpenBaoRestore>> {
   const { name, namespace, uid } = metadata;
@@ -139,7 +139,7 @@ async function createRestore(
     metadata: {
       name: `${name.slice(0, 40)}-${stampOf(new Date())}`,
       namespace,
-      annotations: { [CLUSTER_UID]: uid },
+      annotations: { [CLUSTER_UID]: uid, ...(isLatest && { [AS_LATEST]: 'true' }) },
     } as unknown as Stored<OpenBaoRestore>['metadata'],
     spec: { cluster: name, source, ...(tokenSecret && { tokenSecretRef: { name: tokenSecret } }) },
   };

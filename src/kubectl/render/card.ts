@@ -1,5 +1,6 @@
 import { formatDuration } from '../../base/units.ts';
 import { describeSealKeys } from '../../model/backup/needed-seal-keys.ts';
+import { describeDoubt } from '../../model/backup/doubts.ts';
 import type { RehearsalStatus } from '../../model/backup/rehearsals.ts';
 import type { Card, CardSeal } from '../state/card.ts';
 import { kubernetesStepOf, stepsOf } from './card-steps.ts';
@@ -28,7 +29,8 @@ function linesOf(card: Card, now: Date, gap: readonly string[]): string[] {
           : wrap(line, LABEL, at === 0 ? label : ''),
       );
   const olderKeys = olderKeysIn(card);
-  const doubt = card.mayBeEmpty === true ? MAY_BE_EMPTY : undefined;
+  const doubt =
+    card.mayBeEmpty === true ? MAY_BE_EMPTY : card.doubt && `WARNING: it ${describeDoubt(card.doubt)}.`;
   const back = kubernetesStepOf(card);
   return [
     `RECOVERY CARD of the OpenBao cluster ${cluster}`.padEnd(WIDTH - 10) + now.toISOString().slice(0, 10),

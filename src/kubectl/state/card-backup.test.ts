@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { BackupMade } from '../../model/backup/history.ts';
-import { backupForCard } from './card-backup.ts';
+import { backupForCard as chooseFor } from './card-backup.ts';
 import { wasPassedOver } from './may-be-empty.ts';
 
 const made = (day: number, kind: BackupMade['kind'], id: string): BackupMade =>
@@ -10,13 +10,27 @@ const made = (day: number, kind: BackupMade['kind'], id: string): BackupMade =>
     time: `2026-12-${day}T03:00:00Z`,
   }) as BackupMade;
 
-test('after the restore of an earlier cluster, the card has a backup of its data or none', () => {
+const CREATED = '2026-12-14T00:00:00Z';
+const choose = (status: object, created = CREATED, ...restores: object[]) =>
+  chooseFor({ metadata: { name: 'bao', creationTimestamp: created }, status } as never, restores as never);
+const backupForCard = (status: object, created?: string) => choose(status, created)?.made;
+
+test('after a restore, the card has the restored backup, or the latest with a warning', () => {
   const lastSuccess = made(13, 'pre-restore', 'cccccccc');
   const [empty, restored] = [made(12, 'manual', 'bbbbbbbb'), made(11, 'manual', 'aaaaaaaa')];
-  const among = (...recent: BackupMade[]): BackupMade | undefined =>
-    backupForCard({ clusterId: 'aaaaaaaa-0000', backup: { lastSuccess, recent } });
-  expect(among(lastSuccess, empty, restored)).toBe(restored);
-  expect(among(lastSuccess, empty)).toBeUndefined();
+  const doubt = { reason: 'Restored', alternative: restored.key };
+  const restore = {
+    spec: { cluster: 'bao' },
+    status: { key: restored.key, startTime: '2026-12-13T04:00:00Z' },
+  };
+  const byOperator = (...recent: BackupMade[]) =>
+    choose({ backup: { lastSuccess, recent } }, CREATED, restore);
+  const byVerdict = (...recent: BackupMade[]) =>
+    choose({ backup: { lastSuccess, recent, verdict: { latest: empty.key, doubt } } });
+  for (const among of [byOperator, byVerdict]) {
+    expect(among(lastSuccess, empty, restored)).toEqual({ made: restored });
+    expect(among(lastSuccess, empty)).toEqual({ made: empty, doubt });
+  }
 });
 
 test('after a start from the backup before an empty cluster, the card has that backup and its seal key', () => {

@@ -1,25 +1,48 @@
+import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { ClusterStatus } from '../../api/cluster/status.ts';
-import { isOfCluster, wasReplaced, type BackupMade } from '../../model/backup/history.ts';
-import { isOfOtherCluster } from './may-be-empty.ts';
+import type { ReportedDoubt } from '../../api/report.ts';
+import type { OpenBaoRestore } from '../../api/restore.ts';
+import { backupName } from '../../history/acceptance.ts';
+import type { Stored } from '../../kube/object.ts';
+import type { BackupMade } from '../../model/backup/history.ts';
+import { restoreAfter } from '../../model/restores.ts';
 
-/**
- * The latest backup. Those with data that a restore has replaced, or that `initFrom` has passed over, do not count.
- * @param created when the OpenBaoCluster was created
- */
+/** The backup on a card, and what speaks against it. */
+export interface CardBackup {
+  readonly made: BackupMade;
+  readonly doubt?: ReportedDoubt | undefined;
+}
+
+/** The latest backup by the executor's verdict, or the one that was restored after it if the status describes that one. */
 export function backupForCard(
-  { backup = {}, clusterId, initFrom }: ClusterStatus,
-  created = '',
-): BackupMade | undefined {
-  const { lastSuccess, recent = [] } = backup;
-  const usable = [lastSuccess, ...recent]
-    .filter((made) => made !== undefined)
-    .filter(({ key }) => !wasReplaced(backup, clusterId) || isOfCluster(key, clusterId))
-    .filter(({ kind }) => kind !== 'pre-restore');
-  const made =
-    startedWith(usable, initFrom?.backup, created) ??
-    usable.find(({ key }) => !isOfOtherCluster(key, clusterId)) ??
-    usable[0];
-  return made && withSealKeys(made, initFrom);
+  cluster: Stored<OpenBaoCluster>,
+  restores: readonly Stored<OpenBaoRestore>[],
+): CardBackup | undefined {
+  const { backup: { verdict, lastSuccess, recent = [] } = {}, initFrom } = cluster.status ?? {};
+  const known = [lastSuccess, ...recent].filter((made) => made !== undefined);
+  const latest = known.find(({ key, kind }) => (verdict ? key === verdict.latest : kind !== 'pre-restore'));
+  if (latest === undefined) return undefined;
+  const doubt = restoredSince(latest, cluster, restores) ?? verdict?.doubt;
+  const restored =
+    doubt?.reason === 'Restored'
+      ? known.find(({ key }) => backupName(key) === backupName(doubt.alternative ?? ''))
+      : undefined;
+  return restored
+    ? { made: withSealKeys(restored, initFrom) }
+    : { made: withSealKeys(latest, initFrom), doubt };
+}
+
+/** The operator's own restores count at once: the verdict has them only from the next listing on, and never one from a copy. */
+function restoredSince(
+  latest: BackupMade,
+  { metadata, status }: Stored<OpenBaoCluster>,
+  restores: readonly Stored<OpenBaoRestore>[],
+): ReportedDoubt | undefined {
+  const first =
+    Date.parse(latest.time) < Date.parse(metadata.creationTimestamp) ? status?.initFrom?.backup : undefined;
+  const alternative =
+    restoreAfter(latest.key, restores, { cluster: metadata.name })?.status?.key ?? first ?? latest.key;
+  return backupName(alternative) === backupName(latest.key) ? undefined : { reason: 'Restored', alternative };
 }
 
 /** A listing has the seal keys of the latest backup only. */
@@ -27,14 +50,4 @@ function withSealKeys(made: BackupMade, initFrom: ClusterStatus['initFrom']): Ba
   if (made.sealKeyId !== undefined || made.key !== initFrom?.backup) return made;
   const [sealKeyId, rootSealKeyId] = initFrom.sealKeyIds ?? [];
   return { ...made, sealKeyId, rootSealKeyId };
-}
-
-/** The backup that `initFrom` has restored, until the cluster has made one of its own. */
-function startedWith(
-  backups: readonly BackupMade[],
-  restored: string | undefined,
-  created: string,
-): BackupMade | undefined {
-  const areEarlier = backups.every(({ time }) => Date.parse(time) < Date.parse(created));
-  return areEarlier ? backups.find(({ key }) => key === restored) : undefined;
 }

@@ -16,6 +16,8 @@ import { ACCEPTED, type BackupMade, type BackupStatus } from '../../model/backup
 import { targetUrl } from '../../model/backup/target.ts';
 import { executorIn } from '../../model/backup/job-failure.ts';
 import { isPartOf, namesOf } from '../../model/names.ts';
+import type { ReportedDoubt } from '../../api/report.ts';
+import { OpenBaoRestores } from '../../model/restores.ts';
 import type { RehearsalStatus } from '../../model/backup/rehearsals.ts';
 import { digestOf, keyIn, retiredKeysIn } from '../../model/seal-keys.ts';
 import { imageIn } from '../../model/server-pod.ts';
@@ -24,7 +26,7 @@ import type { Stored } from '../../kube/object.ts';
 import { kubectlCommand, type Access, type Reader } from '../connection/access.ts';
 import { Redactor, redactSealOptions } from '../redaction/redact.ts';
 import { MEMBER_PODS } from './cluster-state.ts';
-import { backupForCard } from './card-backup.ts';
+import { backupForCard, type CardBackup } from './card-backup.ts';
 import { findBackupCronJob } from './cron-jobs.ts';
 import { listIfAllowed, readSecretIfAllowed } from './if-allowed.ts';
 import { mayBeOfEmptyCluster, wasPassedOver } from './may-be-empty.ts';
@@ -49,6 +51,8 @@ export interface Card {
   readonly credentials: { readonly secret: string | undefined; readonly keys: readonly string[] };
   /** The latest verified backup. */
   readonly backup: Pick<BackupMade, 'key' | 'time' | 'bytes' | 'sha256'>;
+  /** Why it may not have the live data. */
+  readonly doubt?: ReportedDoubt | undefined;
   /** Whether an earlier cluster with this name may have the real data. */
   readonly mayBeEmpty?: boolean;
   readonly seal: CardSeal;
@@ -89,11 +93,12 @@ export async function readCard(
   const { namespace, name } = cluster.metadata;
   const { version, clusterId, backup: history = {} } = cluster.status ?? {};
   const spec = specOf(cluster, version);
-  const backup = copy === undefined ? latestIn(cluster, access) : latestInCopy(spec, history, copy);
+  const { made: backup, doubt } =
+    copy === undefined ? await latestIn(cluster, access) : { made: latestInCopy(spec, history, copy) };
   const { key, time, bytes, sha256 } = backup;
   const { target, copies } = usingCopy(spec.backup as BackupSpec, copy, '--copy');
   const openbao = await openbaoImage(access, cluster, spec);
-  const { rehearsal, sealKeys, moreSealKeys } = history;
+  const { sealKeys, moreSealKeys } = history;
   return {
     namespace,
     cluster: name,
@@ -108,12 +113,21 @@ export async function readCard(
     settings: { ...settingsFor(target), namespace, cluster: name, ...acceptedIn(cluster) },
     credentials: await credentialsOf(access, namespace, target),
     backup: { key, time, bytes, sha256 },
+    doubt,
     mayBeEmpty: [mayBeOfEmptyCluster(history, key), wasPassedOver(cluster.status, key)].includes(true),
     seal: await sealOf(access, { cluster, spec, openbao, backup }),
     ...(sealKeys && { needed: { sealKeys, moreSealKeys } }),
     images: { openbao, executor },
-    rehearsal: rehearsal?.time === undefined ? undefined : rehearsal,
+    rehearsal: lastRehearsal(cluster),
   };
+}
+
+/** A rotation of the seal key rehearses a backup, also in a cluster without scheduled rehearsals. */
+function lastRehearsal({ status }: Stored<OpenBaoCluster>): Card['rehearsal'] {
+  const all = [status?.backup?.rehearsal, status?.sealKeyRotation?.rehearsal].filter(
+    (each) => each?.time !== undefined,
+  );
+  return all.toSorted((a, b) => Date.parse(a?.time ?? '') - Date.parse(b?.time ?? '')).at(-1);
 }
 
 /** Without it, `latest` would ask again about the backups of a predecessor. */
@@ -122,11 +136,9 @@ function acceptedIn({ metadata }: Stored<OpenBaoCluster>): Record<string, string
   return accepted === undefined ? {} : { [SETTINGS.acceptedBackup.flag]: accepted };
 }
 
-function latestIn(
-  { metadata: { name: cluster, creationTimestamp }, status = {} }: Stored<OpenBaoCluster>,
-  access: Access<Reader>,
-): BackupMade {
-  const latest = backupForCard(status, creationTimestamp);
+async function latestIn(resource: Stored<OpenBaoCluster>, access: Access<Reader>): Promise<CardBackup> {
+  const cluster = resource.metadata.name;
+  const latest = backupForCard(resource, await listIfAllowed(access, OpenBaoRestores, []));
   if (latest !== undefined) return latest;
   throw new Failure(
     'config',

@@ -11,6 +11,7 @@ import {
   regularBackups,
   type BackupMade,
 } from '../../model/backup/history.ts';
+import { describeDoubt } from '../../model/backup/doubts.ts';
 import { REPORT_LOST } from '../../model/backup/job-outcome.ts';
 import { restoreAfter } from '../../model/restores.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
@@ -35,6 +36,8 @@ export interface SelectedBackup {
     readonly asOf?: string;
     readonly copy?: string;
   };
+  /** Set if `source.key` stands for the latest backup. The restore's Job then checks that it still is. */
+  readonly isLatest?: true;
   /** Without `source.key` it is only the likely match: the executor chooses. */
   readonly known: BackupMade | undefined;
 }
@@ -53,8 +56,7 @@ export function chooseBackup(
   const status = cluster.status?.backup ?? {};
   const { backup, before, asOf } = selector;
   if (asOf !== undefined && (backup === undefined || before === undefined)) return inPast(selector, asOf);
-  if (backup === undefined)
-    return before === undefined ? latest(status, cluster) : latestBefore(before, status);
+  if (backup === undefined) return before === undefined ? latest(status) : latestBefore(before, status);
   if (before === undefined) return byKey(backup, status);
   throw new Failure('config', '--before: has no effect with --backup, which names one backup', {
     hint: 'Remove one of them.',
@@ -114,26 +116,30 @@ function inCopy(
   return { source: { ...chooseBackup({}, { backup, before, asOf }).source, copy }, known: undefined };
 }
 
-function byKey(key: string, { recent = [] }: BackupStatus): SelectedBackup {
-  return { source: { key }, known: recent.find((made) => made.key === key) };
+function byKey(key: string, { lastSuccess, recent = [] }: BackupStatus): SelectedBackup {
+  return { source: { key }, known: [...recent, lastSuccess].find((made) => made?.key === key) };
 }
 
-function latest(status: BackupStatus, cluster: Pick<OpenBaoCluster, 'status'>): SelectedBackup {
-  const { lastSuccess, predecessor } = status;
+function latest(status: BackupStatus): SelectedBackup {
   const doubt = doubtAboutLatest(status);
   if (doubt !== undefined) throw ambiguous(doubt, status);
-  if (predecessor !== undefined) return latestOfPredecessor(predecessor.backup, status);
-  if (
-    lastSuccess !== undefined &&
-    lastSuccess.kind !== 'pre-restore' &&
-    !hasOtherData(lastSuccess.key, cluster)
-  ) {
-    return { source: { key: requireUndamaged(lastSuccess.key, status) }, known: lastSuccess };
-  }
+  const { verdict, predecessor, lastSuccess } = status;
+  const isPlain = predecessor === undefined && lastSuccess?.kind !== 'pre-restore';
+  const key = verdict?.latest ?? (isPlain ? lastSuccess?.key : undefined);
+  return key === undefined
+    ? leftToExecutor(status)
+    : { ...byKey(requireUndamaged(key, status), status), isLatest: true };
+}
+
+/** An executor before 0.3.0 reports no verdict, so its Job chooses. */
+function leftToExecutor(status: BackupStatus): SelectedBackup {
+  const { predecessor, lastSuccess } = status;
+  if (predecessor !== undefined && (lastSuccess !== undefined || hasSeveralPredecessors(status)))
+    throw ambiguous('the bucket also has backups of an earlier cluster with this name', status);
   const [newest] = regularBackups(status);
   if (newest === undefined) requireBackups(status);
   else requireUndamaged(newest.key, status);
-  return { source: {}, known: undefined };
+  return { source: {}, known: predecessor && newest };
 }
 
 /** Whether a backup is of another OpenBao than the cluster's present data, as those from before a restore may be. */
@@ -142,29 +148,17 @@ export function hasOtherData(key: string, { status }: Pick<OpenBaoCluster, 'stat
   return clusterId !== undefined && status?.clusterId?.startsWith(clusterId) === false;
 }
 
-/** Why `lastSuccess` may not be the backup that the user means by "the latest". */
+/** What the executor has found against the latest backup, or why its verdict may be out of date. */
 function doubtAboutLatest(status: BackupStatus): string | undefined {
-  const { retentionHeld, unusable, lastSuccess } = status;
+  const { verdict, retentionHeld, unusable, lastSuccess } = status;
   if (retentionHeld !== undefined) return `the latest backup may have lost data: ${retentionHeld.message}`;
+  if (verdict?.doubt !== undefined)
+    return `the latest backup, ${verdict.latest}, ${describeDoubt(verdict.doubt)}`;
   if (isReportLost(status))
     return 'the report of the last run was lost: the latest backup may be missing below, or may have lost data';
   return unusable?.reason === 'BackupDamaged' && lastSuccess !== undefined
     ? `the latest backup, ${unusable.backup}, is damaged`
     : undefined;
-}
-
-/** Until the new cluster has a backup of its own, a single predecessor is the only candidate. */
-function latestOfPredecessor(key: string, status: BackupStatus): SelectedBackup {
-  if (hasSeveralPredecessors(status))
-    throw ambiguous('the bucket has backups of several earlier clusters with this name', status);
-  const { lastSuccess, recent = [] } = status;
-  if (lastSuccess === undefined && recent.length > 0) {
-    requireUndamaged(key, status);
-    // Only the executor can see whether that backup had lost data.
-    return { source: {}, known: regularBackups(status)[0] };
-  }
-  if ((lastSuccess?.key ?? key) === key) return byKey(requireUndamaged(key, status), status);
-  throw ambiguous('the bucket also has backups of an earlier cluster with this name', status);
 }
 
 function isReportLost(status: BackupStatus): boolean {
@@ -204,11 +198,13 @@ function requireUndamaged(key: string, status: BackupStatus): string {
 
 /** A refusal that lists the backups to choose from. */
 function ambiguous(reason: string, status: BackupStatus): Failure {
-  const { lastSuccess, predecessor, retentionHeld } = status;
+  const { verdict, lastSuccess, predecessor, retentionHeld } = status;
   const keys = [
     retentionHeld?.lastGood,
+    verdict?.doubt?.alternative,
     predecessor?.backup,
     retentionHeld?.backup,
+    verdict?.latest,
     lastSuccess?.key,
     ...regularBackups(status).map(({ key }) => key),
   ].filter((key) => key !== undefined);

@@ -137,7 +137,10 @@ function listedIn(before: BackupStatus, report: ReportedResult, origin: string):
   const predecessor = predecessorIn(report);
   // The run that made it has reported more about it.
   const isNew = own !== undefined && own.key !== before.lastSuccess?.key;
-  return { ...(isNew && { lastSuccess: madeOf(own) }), ...(predecessor && { predecessor }) };
+  // Until the cluster has made a backup, no run of its own reports what earlier ones have lost.
+  const inherited = own === undefined &&
+    report.verdict !== undefined && { retentionHeld: retentionHeldIn(report) };
+  return { ...(isNew && { lastSuccess: madeOf(own) }), ...(predecessor && { predecessor }), ...inherited };
 }
 
 /** The status without some backups. If `lastSuccess` is one, the backup of the same OpenBao before it takes its place. */
@@ -263,6 +266,7 @@ function found(before: BackupStatus, { report, target, ended }: Outcome): Backup
       bytes: report.inventory.bytes,
       ...sealKeyFields(report.inventory),
       listedTime: ended.toISOString(),
+      verdict: report.verdict,
     }),
     recent: recent.filter(({ key }) => before.damaged?.includes(key) !== true).slice(0, RECENT),
     target,

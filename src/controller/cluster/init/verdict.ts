@@ -6,6 +6,7 @@ import type { Stored } from '../../../kube/object.ts';
 import { problemOf } from '../../../model/backup/job-outcome.ts';
 import { versionOf } from '../../../model/image-version.ts';
 import { LOADED, type SealKeys } from '../../../model/seal-keys.ts';
+import { describeDoubt, doubtIn } from '../../../model/backup/doubts.ts';
 import { backupName } from '../../../history/acceptance.ts';
 import { describeMisfit } from '../../../snapshot/describe-fit.ts';
 import { fitOf } from '../../../snapshot/fit.ts';
@@ -47,7 +48,7 @@ export function verdictOf(ctx: ReadContext, searches: readonly Search[], keys: S
     ? relevant.map((latest) => lastBackupObstacle(ctx, backup, latest))
     : [
         ...relevant.map((own) => ownFolderObstacle(ctx, backup, own, mayFail(ctx, first, own))),
-        discardedObstacle(ctx, backup),
+        doubtObstacle(ctx, backup),
         ...relevant.map((other) => discardedElsewhere(ctx, first, other)),
       ];
   const doubt = doubts.find((each) => each !== undefined);
@@ -68,13 +69,12 @@ function withoutFailedCopies(ctx: ReadContext, first: Search, others: readonly S
   });
 }
 
-/** After the restore of an older backup, the latest one has the data that was discarded, until the next backup. */
-function discardedObstacle(ctx: ReadContext, { key, discarded }: FoundBackup): Verdict | undefined {
-  if (discarded === undefined) return undefined;
-  const { restored } = discarded;
-  const message =
-    `${key} may have data that was discarded: ${restored ?? 'another backup'} was restored after it. ` +
-    `Name one of the two. To start with the restored one: ${chooseCommand(ctx, restored ?? 'KEY')}`;
+/** The latest backup may have discarded data, or lack some that an earlier one has. */
+function doubtObstacle(ctx: ReadContext, backup: FoundBackup): Verdict | undefined {
+  const doubt = doubtIn(backup);
+  if (doubt === undefined) return undefined;
+  const which = doubt.reason === 'Restored' ? 'the restored one' : 'the second';
+  const message = `${backup.key} ${describeDoubt(doubt)}. Name one of the two. To start with ${which}: ${chooseCommand(ctx, doubt.alternative ?? 'KEY')}`;
   return { reason: 'SourceUnusable', message };
 }
 

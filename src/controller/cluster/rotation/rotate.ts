@@ -119,7 +119,7 @@ async function handleRequest(
 /** Stores the next phase, if there is one. */
 async function record(
   ctx: ClusterContext,
-  { next, message, requeueAfter = RETRY_INTERVAL }: Step,
+  { next, message, rehearsal, requeueAfter = RETRY_INTERVAL }: Step,
 ): Promise<RotationProgress> {
   const secret = await ctx.secrets.get(ctx.names.unsealKey);
   const before = secret && rotationIn(ctx.spec, secret);
@@ -128,7 +128,7 @@ async function record(
   const since = ctx.operator.now().toISOString();
   // The time that a restore took does not count.
   const started = before.phase === 'AwaitingRestore' ? since : before.started;
-  const rotation = { ...before, phase: next, since, started, message };
+  const rotation = { ...before, phase: next, since, started, message, ...(rehearsal && { rehearsal }) };
   await writeRotation(ctx, secret, rotation);
   ctx.operator.log.info(
     { cluster: ctx.names.cluster, ...rotation },
@@ -137,7 +137,17 @@ async function record(
   return progressOf(rotation, 500);
 }
 
-function progressOf({ phase, from, to, started, message }: Rotation, requeueAfter: number): RotationProgress {
-  const status = { phase, from, to, started, message: message ?? BEGINNING[phase] ?? '' };
+function progressOf(
+  { phase, from, to, started, rehearsal, message }: Rotation,
+  requeueAfter: number,
+): RotationProgress {
+  const status = {
+    phase,
+    from,
+    to,
+    started,
+    ...(rehearsal && { rehearsal }),
+    message: message ?? BEGINNING[phase] ?? '',
+  };
   return isFinal(phase) ? { status } : { status, requeueAfter };
 }

@@ -17,6 +17,7 @@ export interface Step {
   readonly next?: Rotation['phase'];
   /** What it waits for, or the result of the whole rotation. */
   readonly message?: string | undefined;
+  readonly rehearsal?: Rotation['rehearsal'];
   /** Milliseconds after which to try again, if that is known. */
   readonly requeueAfter?: number;
 }
@@ -86,7 +87,11 @@ function resultOf(
   const rehearsal = report?.rehearsal;
   const why = failure ? sentence(failure) : whyNotConclusive(rehearsal, started);
   return why === undefined
-    ? { next: 'Completed', message: `${done}, and ${rehearsal?.key ?? ''} was rehearsed with it` }
+    ? {
+        next: 'Completed',
+        message: `${done}, and ${rehearsal?.key ?? ''} was rehearsed with it`,
+        rehearsal: rehearsal && { time: rehearsal.finished, level: rehearsal.level },
+      }
     : { next: 'Failed', message: `${done}, but Job ${job} could not rehearse a backup with it: ${why}` };
 }
 

@@ -119,6 +119,7 @@ function dataOf({ manifest, stored }: BackupResult, done: MaintenanceResult): Re
       openbaoVersion: manifest.openbao.version,
     },
     held: done.held,
+    verdict: done.verdict,
     inventory: done.inventory,
     recent: done.recent,
     retention: { deleted: done.deleted.length, adopted: done.adopted.length, swept: done.swept.length },

@@ -63,6 +63,7 @@ export const checkCommand: Command = {
         inventory,
         recent,
         latest,
+        verdict: ofStore.verdict,
         findings: reported,
         protection,
         ...access,

@@ -6,7 +6,7 @@ import { policyOf } from '../../config/retention.ts';
 import { missingPinFailure } from '../../maintenance/missing-pins.ts';
 import { previewPlan } from '../../maintenance/plan.ts';
 import { describeForeignSnapshots } from '../../repository/foreign-snapshots.ts';
-import { newestOf, summarizeBackups } from '../../repository/inventory.ts';
+import { listedHold, newestOf, summarizeBackups, verdictOn } from '../../repository/inventory.ts';
 import { describeOtherClusters } from '../../repository/other-clusters.ts';
 import { LATEST_SETTINGS } from '../backup-selector.ts';
 import { hiderHint } from '../../repository/unlisted.ts';
@@ -57,6 +57,8 @@ export const listCommand: Command = {
     return {
       data: {
         inventory: summarizeBackups(catalogue, viewer, { changes }),
+        verdict: verdictOn(catalogue, viewer),
+        held: listedHold(catalogue, viewer),
         recent: newestOf(backups, now(), settings.origin),
         ...(settings.quiet !== true && { backups }),
         unusable: catalogue.unusable.map(({ key, reason }) => ({ key, reason })),

@@ -62,6 +62,7 @@ function verifyOne(input: CommandInput): Promise<CommandResult> {
       started: manifest?.started.toISOString(),
       openbaoVersion: version,
       ...side,
+      ...(doubts[0] && { doubt: { reason: doubts[0].reason, alternative: doubts[0].alternative } }),
       ...(discarded && { discarded: { restored: discarded.alternative } }),
     };
     return {

@@ -1,6 +1,8 @@
 import { expect, test } from '@jest/globals';
 import type { Observed } from './observed.ts';
 import { decide } from './decide.ts';
+import { AS_LATEST } from '../../model/restores.ts';
+import { checkJob } from './jobs.ts';
 import { aContext } from './testing/restores.ts';
 
 const keyOf = (day: number): string => `team/bao/202612${day}T030000.000Z-scheduled-0123abcd.snap`;
@@ -60,4 +62,32 @@ test.each<[string, object, object[]]>([
     phase: 'Preparing',
     key: LATEST,
   });
+});
+
+test.each(['EntriesLost', 'OtherServers', 'OfALaterRelease'])(
+  'latest is refused for the doubt %s',
+  (reason) => {
+    expect(afterCheck({ doubt: { reason, alternative: OLDER } })).toMatchObject({
+      phase: 'Failed',
+      message: expect.stringContaining(OLDER),
+    });
+  },
+);
+
+test.each([
+  [LATEST, 'Preparing'],
+  [OLDER, 'Failed'],
+])('with %s shown as the latest, the Job asks for latest again: %s', (key, phase) => {
+  const context = aContext({ status: { phase: 'Preparing' }, wanted: { source: { key } } });
+  const restore = {
+    ...context.restore,
+    metadata: { ...context.restore.metadata, annotations: { [AS_LATEST]: 'true' } },
+  };
+  expect(checkJob({ ...context, restore }).spec?.template.spec?.containers[0]?.args?.slice(0, 2)).toEqual([
+    'verify',
+    'latest',
+  ]);
+  const job = { job: {}, outcome: { report: { verified: { key: LATEST } } } };
+  const seen = { restore, wanted: context.wanted, elapsed: 0, due: 'check', job };
+  expect(decide(seen as unknown as Observed).progress.phase).toBe(phase);
 });
