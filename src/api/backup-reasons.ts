@@ -110,9 +110,12 @@ export const BACKUP_CONDITIONS = {
       'Whether old backups are kept although `retention` would delete them, usually since the latest one has other data. ' +
       '[Check it, then accept it](../runbooks/retention-held.md).',
     reasons: {
-      OtherCluster: 'The latest backup is from another OpenBao cluster than the one before it.',
+      OtherCluster:
+        'The latest backup is from another OpenBao cluster, or other servers, than one before it.',
       LogWentBack: 'The data of the latest backup is older than that of the one before it.',
       EntriesLost: 'The latest backup has lost a secrets engine, most of one, or most of all entries.',
+      SnapshotsMissing:
+        'Backups that retention keeps have lost their snapshots. Their manifests stay as evidence.',
       ExecutorTooOld:
         'The executor does not know `keep`, `minAge` and `pinned`, and deletes nothing. Remove or update `executorImage`.',
       AgeNotValid:

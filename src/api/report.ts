@@ -83,7 +83,7 @@ const inventorySchema = z.object({
 });
 
 const heldSchema = z.object({
-  /** `OtherCluster`, `LogWentBack` or `EntriesLost`. */
+  /** `OtherCluster`, `LogWentBack`, `EntriesLost` or `SnapshotsMissing`. */
   reason: z.string(),
   /** What was seen, without how to accept it. */
   message: z.string(),

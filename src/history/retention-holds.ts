@@ -7,12 +7,12 @@ import { openRestores, restoredKey, type History } from './history.ts';
 import type { Line, Viewpoint } from './line.ts';
 import type { Rule } from './retention-reasons.ts';
 
-/** Why retention keeps more than its limits allow: the first open break. */
+/** Why retention keeps more than its limits allow: the first open break, or else missing snapshots. */
 export interface Hold {
-  readonly reason: 'OtherCluster' | 'LogWentBack' | 'EntriesLost';
+  readonly reason: 'OtherCluster' | 'LogWentBack' | 'EntriesLost' | 'SnapshotsMissing';
   readonly message: string;
-  /** Key of the last backup that has the data. */
-  readonly lastGood: string;
+  /** Key of the last backup that has the data; absent if snapshots are missing. */
+  readonly lastGood?: string;
   /** The newest backup. Accepting it accepts all earlier losses. */
   readonly key: string;
 }

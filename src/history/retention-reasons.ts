@@ -9,6 +9,7 @@ const KEEP_REASONS = {
   AfterVerified: 'is dated after the backup that was verified in this run',
   Archived: 'is archived, and its key does not show that it is an older backup of this cluster',
   SnapshotPending: 'its snapshot may still be on its way',
+  SnapshotMissing: 'it shows that a snapshot is missing which retention keeps',
   NoLimit: 'no limit is set',
   Newest: 'no other backup is newer',
   WithinLimits: 'is within the limits',

@@ -3,10 +3,11 @@ import type { BackupManifest } from '../snapshot/manifest.ts';
 import { isOrdinary, type ListedBackup } from './backup.ts';
 import type { Break } from './break.ts';
 import type { History, Past } from './history.ts';
-import { lineOf } from './line.ts';
+import { lineOf, type Line } from './line.ts';
 import { inOrder, type StoredTimes } from './order.ts';
 import { holdingBreaks, holdOf, rulesOfDecisions, rulesOfRestores, type Hold } from './retention-holds.ts';
 import { applyLimits, hasLimit, type Limits } from './retention-limits.ts';
+import { assessLeftovers, expectedBackups, holdOfMissing, type Leftover } from './retention-missing.ts';
 import { explain, periodsOf, type Assessment, type KeepReason, type Rule } from './retention-reasons.ts';
 import { applyRules, unmatchedPins } from './retention-rules.ts';
 import { splitByScope } from './retention-scope.ts';
@@ -32,8 +33,7 @@ export interface StoredBackups {
   readonly past: Past;
   /** When the store received each snapshot. For a copy, when the first store did. */
   readonly modified?: StoredTimes | undefined;
-  /** Manifests without their snapshot, and when they were stored. */
-  readonly withoutObject: readonly { readonly key: string; readonly modified: Date }[];
+  readonly withoutObject: readonly Leftover[];
   /** Key of a backup that a person has accepted. Losses up to it do not count. */
   readonly accepted?: string | undefined;
   /** When the store received each snapshot, by the listing alone. In `modified`, the manifest of a copy gives the time of the first store. */
@@ -80,48 +80,109 @@ export interface RetentionPlan {
 
 /** Gives each backup its reasons to be kept. One that has none is deleted. */
 export function planRetention(stored: StoredBackups, policy: RetentionPolicy, now: Date): RetentionPlan {
-  const { verified, manifests, archived = [], failedChecks = new Map<string, string>() } = stored;
-  const leftovers = assessLeftovers(stored, policy, now);
+  const { verified, manifests, archived = [], withoutObject, modified } = stored;
+  const grace = { now, abandonedAfter: policy.abandonedAfter };
   if (verified === undefined) {
-    const all = [...manifests, ...archived].map(({ key }): Assessment => ({
+    const all = [...manifests, ...archived, ...withoutObject].map(({ key }): Assessment => ({
       key,
       reasons: ['NoneVerified'],
     }));
-    return planOf([...leftovers, ...all]);
+    return planOf(all);
   }
-  const { modified, past, damaged = new Set() } = stored;
-  const backups = [...manifests.filter(({ key }) => key !== verified.key), verified]
-    .map((each): ListedBackup => ({ ...each, stored: modified?.get(each.key) }))
-    .sort(byKey);
-  const history = { ...past, backups };
-  const newest = backups.find(({ key }) => key === verified.key) ?? verified;
-  const ordered = inOrder(
-    backups.filter(({ origin }) => origin === newest.origin),
-    modified,
-  );
-  const older = ordered.slice(0, ordered.indexOf(newest) + 1);
-  const { candidates, exempt, timeline } = splitByScope({
-    ...stored,
-    verified: newest,
-    history: older,
-    archived,
-    failedChecks,
-  });
-  const limited = [...exempt, ...applyLimits(candidates, policy, now)];
-  const ruled = applyRules(limited, policy, { ...stored, backups: timeline, now });
+  const judged = judgeRun(stored, verified);
+  const { newest, line, breaks } = judged;
+  const ruled = byRules(stored, newest, policy, now);
+  const missing = findMissing(expectedBackups(withoutObject, line, grace), { stored, newest, policy, now });
   const missingPins = missingPinsOf(policy, ruled, modified);
-  const assessed = addReasons([...leftovers, ...ruled], [['PinMissing', () => missingPins.length > 0]]);
-  const doubtful = new Set([...failedChecks.keys(), ...damaged]);
-  const breaks = holdingBreaks(history, newest, stored, doubtful);
-  const good = ordered.findLast((each) => isOrdinary(each) && !doubtful.has(each.key));
-  const guarded = hasLimit(policy)
-    ? withGuards(assessed, { history, newest, older, good, breaks }, stored, policy)
-    : assessed;
+  const assessed = addReasons(
+    [...assessLeftovers(withoutObject, missing, grace), ...ruled],
+    [['PinMissing', () => missingPins.length > 0]],
+  );
+  const guarded = hasLimit(policy) ? withGuards(assessed, judged, stored, policy) : assessed;
+  const held = holdOfMissing(missing, newest);
   return {
+    ...(held && { held, holdsAll: false }),
     ...describeHold(breaks, newest),
     ...(missingPins.length > 0 && { missingPins }),
     ...planOf(guarded),
   };
+}
+
+function judgeRun(stored: StoredBackups, verified: BackupManifest): Judged {
+  const { manifests, modified, past, failedChecks = new Map<string, string>(), damaged = [] } = stored;
+  const newest: ListedBackup = { ...verified, stored: modified?.get(verified.key) };
+  const others = manifests
+    .filter(({ key }) => key !== verified.key)
+    .map((each): ListedBackup => ({ ...each, stored: modified?.get(each.key) }));
+  const history = { ...past, backups: [...others, newest].sort(byKey) };
+  const ordered = orderOf(history.backups, newest, modified);
+  const doubtful = new Set([...failedChecks.keys(), ...damaged]);
+  return {
+    history,
+    newest,
+    line: lineOf(history, newest, stored),
+    older: ordered.slice(0, ordered.indexOf(newest) + 1),
+    good: ordered.findLast((each) => isOrdinary(each) && !doubtful.has(each.key)),
+    breaks: holdingBreaks(history, newest, stored, doubtful),
+  };
+}
+
+/** The backups of the verified one's origin, oldest first. */
+function orderOf(
+  backups: readonly ListedBackup[],
+  verified: ListedBackup,
+  modified: StoredTimes | undefined,
+): ListedBackup[] {
+  const others = backups.filter(({ key, origin }) => origin === verified.origin && key !== verified.key);
+  return inOrder([...others, verified], modified);
+}
+
+/** What limits, calendar, `minAge` and pins say of each backup. */
+function byRules(stored: StoredBackups, verified: ListedBackup, policy: Limits, now: Date): Assessment[] {
+  const { archived = [], failedChecks = new Map<string, string>() } = stored;
+  const ordered = orderOf(stored.manifests, verified, stored.modified);
+  const history = ordered.slice(0, ordered.indexOf(verified) + 1);
+  const { candidates, exempt, timeline } = splitByScope({
+    ...stored,
+    verified,
+    history,
+    archived,
+    failedChecks,
+  });
+  return applyRules([...exempt, ...applyLimits(candidates, policy, now)], policy, {
+    ...stored,
+    backups: timeline,
+    now,
+  });
+}
+
+/** Keys of those of these backups without a snapshot that the rules would keep. Like damaged ones, they displace no other. */
+function findMissing(
+  expected: readonly ListedBackup[],
+  {
+    stored,
+    newest,
+    policy,
+    now,
+  }: {
+    readonly stored: StoredBackups;
+    readonly newest: ListedBackup;
+    readonly policy: Limits;
+    readonly now: Date;
+  },
+): string[] {
+  if (expected.length === 0) return [];
+  const keys = new Set(expected.map(({ key }) => key));
+  const all = {
+    ...stored,
+    manifests: [...stored.manifests, ...expected],
+    damaged: keys.union(stored.damaged ?? new Set<string>()),
+  };
+  // A later run may be deleting a backup of its own.
+  const isKept = ({ reasons }: Assessment): boolean => reasons.some((reason) => reason !== 'AfterVerified');
+  return byRules(all, newest, policy, now).flatMap((each) =>
+    keys.has(each.key) && isKept(each) ? each.key : [],
+  );
 }
 
 function describeHold(breaks: readonly Break[], newest: ListedBackup): Partial<RetentionPlan> {
@@ -136,6 +197,7 @@ function describeHold(breaks: readonly Break[], newest: ListedBackup): Partial<R
 interface Judged {
   readonly history: History;
   readonly newest: ListedBackup;
+  readonly line: Line;
   /** The backups of its origin, oldest first, up to itself. */
   readonly older: readonly ListedBackup[];
   /** The last ordinary backup of that origin that is not in doubt. */
@@ -150,8 +212,7 @@ function withGuards(
   stored: StoredBackups,
   policy: Limits,
 ): Assessment[] {
-  const { history, newest, older, good, breaks } = judged;
-  const line = lineOf(history, newest, stored);
+  const { history, newest, line, older, good, breaks } = judged;
   const run = { ...stored, accepted: line.accepted };
   const [ofOtherServers, hasNewServers] = [
     lastOfOtherServers(older, newest, run),
@@ -195,14 +256,6 @@ function addReasons(assessed: readonly Assessment[], rules: readonly Rule[]): As
     const more = rules.filter(([, applies]) => applies(each.key)).map(([reason]) => reason);
     return { ...each, reasons: [...each.reasons, ...more] };
   });
-}
-
-function assessLeftovers({ withoutObject }: StoredBackups, policy: RetentionPolicy, now: Date): Assessment[] {
-  return withoutObject.map(({ key, modified }) =>
-    now.getTime() - modified.getTime() > policy.abandonedAfter
-      ? { key, reasons: [], exceeds: 'its snapshot no longer exists' }
-      : { key, reasons: ['SnapshotPending'] },
-  );
 }
 
 function planOf(assessed: readonly Assessment[]): RetentionPlan {

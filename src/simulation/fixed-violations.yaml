@@ -864,3 +864,35 @@
       { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: backUpWithWrongClock, hours: 3 }
+
+- id: green-backup/vanished-backups
+  says: A backup reports success, although all earlier snapshots have vanished.
+  history:
+    site: servers
+    seed: 129
+    setup: { members: 3, retention: {}, hasCopy: true, isVersioned: true, isPrepared: true, isLarge: false }
+    steps:
+      - { do: backUp }
+      - { do: lifecycleRule, days: 0, onlyLarge: true }
+
+- id: latest/unlisted-backup
+  says: Latest takes an old backup when a listing ends early.
+  history:
+    site: servers
+    seed: 370
+    setup:
+      {
+        members: 3,
+        retention: { maxCount: 3 },
+        hasCopy: false,
+        isVersioned: true,
+        isPrepared: true,
+        isLarge: true,
+      }
+    steps:
+      - { do: backUpAndDie, writes: 5 }
+      - { do: listingEndsEarly }
+      - { do: backUp }
+      - { do: backUp }
+      - { do: write, engine: secret, count: 12 }
+      - { do: weeks, count: 2 }

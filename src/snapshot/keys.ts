@@ -164,6 +164,11 @@ export function isRecordKey(key: string, prefix: string): boolean {
   );
 }
 
+/** The key of the note that a backup is missing from the listing. */
+export function unlistedKey(prefix: string): string {
+  return `${prefix}unlisted.json`;
+}
+
 /** Whether a key is that of an object of `check`. */
 export function isProbeKey(key: string, prefix: string): boolean {
   const check = checkPrefix(prefix);
@@ -173,7 +178,7 @@ export function isProbeKey(key: string, prefix: string): boolean {
 /** Whether a key is that of a snapshot, a manifest, an index, or an object of `check`, `prune` or `restore`, directly below a cluster's prefix. */
 export function isOwnKey(key: string, prefix: string): boolean {
   if ((indexNumber(key, prefix) ?? pruneRecordNumber(key, prefix)) !== undefined) return true;
-  if (isProbeKey(key, prefix) || isRecordKey(key, prefix)) return true;
+  if (isProbeKey(key, prefix) || isRecordKey(key, prefix) || key === unlistedKey(prefix)) return true;
   const parts = parseObjectKey(key.replace(/\.json$/, ''));
   return parts !== undefined && clusterPrefix(parts) === prefix;
 }

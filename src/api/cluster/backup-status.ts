@@ -210,7 +210,7 @@ export const backupStatusSchema = z.object({
   copies: z.array(copy).optional().describe('Copies in other stores.'),
   retentionHeld: z
     .object({
-      reason: z.string().describe('OtherCluster, LogWentBack or EntriesLost.'),
+      reason: z.string().describe('OtherCluster, LogWentBack, EntriesLost or SnapshotsMissing.'),
       message: z.string().describe('What differs from the backup before it.'),
       backup: z.string().describe('Object key of the latest backup, to be accepted or investigated.'),
       lastGood: z.string().optional().describe('Object key of the last backup that has the lost data.'),

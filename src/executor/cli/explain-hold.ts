@@ -15,13 +15,24 @@ export function explainHold({ message, key, lastGood }: Hold, settings: Settings
       : config !== undefined
         ? `write into ${config}: ${flag}: ${key}`
         : `add ${shellWord(`--${flag}=${key}`)}, or set ${env}, from now on`;
+  const steps =
+    lastGood === undefined
+      ? [
+          'Backups are missing: something else than retention has deleted them.',
+          `  ${message}`,
+          '  If the bucket keeps versions, --as-of reads them',
+          `  If they are no longer needed, ${how}`,
+        ]
+      : [
+          holdsAll
+            ? 'Retention is held: no backup is deleted, since an older one may be the good one.'
+            : 'Retention is held: the last backup with lost data is kept beyond the limits.',
+          `  ${message}`,
+          `  If data is missing, restore or recover it from ${lastGood}`,
+          `  If the newest backup is right, ${how}`,
+        ];
   return [
-    holdsAll
-      ? 'Retention is held: no backup is deleted, since an older one may be the good one.'
-      : 'Retention is held: the last backup with lost data is kept beyond the limits.',
-    `  ${message}`,
-    `  If data is missing, restore or recover it from ${lastGood}`,
-    `  If the newest backup is right, ${how}`,
+    ...steps,
     ...(acceptedBackup === undefined
       ? []
       : [`  ${flag} is ${acceptedBackup} now, which does not cover this.`]),

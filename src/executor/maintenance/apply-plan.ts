@@ -1,12 +1,13 @@
 import { forEachConcurrently } from '../../base/concurrently.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
-import { manifestKey } from '../../snapshot/keys.ts';
+import { manifestKey, parseObjectKey } from '../../snapshot/keys.ts';
 import type { Deletion } from '../../history/retention.ts';
 import { ObjectProtected } from '../../stores/failures.ts';
 import { snapshotKeyOf } from '../repository/listing.ts';
 import type { Repository } from '../repository/repository.ts';
 import { sidecarKey } from '../repository/sidecars.ts';
 import { removeOldRecords, storeFindings } from './store-findings.ts';
+import { LONGEST_RUN } from '../repository/unusable.ts';
 import { missingPinFailure } from './missing-pins.ts';
 import type { CheckedPlan } from './plan.ts';
 
@@ -22,18 +23,16 @@ export async function applyPlan(
   checked: CheckedPlan,
   { deleted, signal }: { readonly deleted: (key: string) => void; readonly signal: AbortSignal },
 ): Promise<void> {
-  const { plan, verified } = checked;
-  const { withLostData = [] } = plan;
+  const { plan } = checked;
   await storeFindings(repository, checked, signal);
   const refusal = missingPinFailure(plan);
   if (refusal !== undefined) throw refusal;
-  const needed = [...(verified === undefined ? [] : [verified]), ...withLostData];
   const failures = new Map<Deletion, Failure>();
   const gone = new Set<string>();
   await forEachConcurrently(plan.delete, async (deletion) => {
     try {
       if (await isNewlyRestored(repository, checked, deletion, signal)) return;
-      if (!(await deleteChecked(repository, deletion, needed, signal))) return;
+      if (!(await deleteChecked(repository, deletion, checked, signal))) return;
       deleted(deletion.key);
       gone.add(deletion.key);
       await repository.removeSidecarsOf(snapshotKeyOf(deletion.key), signal);
@@ -65,30 +64,57 @@ async function isNewlyRestored(
 
 /**
  * Deletes a backup if those that replace it still exist, or a manifest if it still lacks its snapshot.
- * @param needed keys of the verified backup and of those with lost data
  * @returns whether it was deleted
  * @throws {Failure} `retention-failed` when one of them is gone: this backup might be the last with its data
  */
 async function deleteChecked(
   repository: Repository,
   { key, newer }: Deletion,
-  needed: readonly string[],
+  { verified, plan: { withLostData = [] } }: CheckedPlan,
   signal: AbortSignal,
 ): Promise<boolean> {
-  if (newer === undefined) {
-    if (await repository.exists(snapshotKeyOf(key), signal)) return false;
-    await repository.deleteManifest(snapshotKeyOf(key), signal);
-    return true;
-  }
-  for (const backup of new Set([newer, ...needed])) {
-    for (const object of [backup, manifestKey(backup)]) {
-      if (await repository.exists(object, signal)) continue;
-      const role = backup === newer ? 'is newer' : 'replaces it';
-      throw new Failure('retention-failed', `${key} was kept: ${object}, which ${role}, is gone`);
-    }
+  if (newer === undefined) return deleteLeftover(repository, snapshotKeyOf(key), signal);
+  for (const backup of new Set([newer, verified ?? newer, ...withLostData])) {
+    const gone = await missingPartOf(repository, backup, signal);
+    if (gone === undefined) continue;
+    if (!withLostData.includes(backup) && (await isOvertaken(repository, backup, signal))) return false;
+    throw new Failure(
+      'retention-failed',
+      `${key} was kept: ${gone}, which ${backup === newer ? 'is newer' : 'replaces it'}, is gone`,
+    );
   }
   await repository.delete(key, signal);
   return true;
+}
+
+async function deleteLeftover(repository: Repository, key: string, signal: AbortSignal): Promise<boolean> {
+  if (await repository.exists(key, signal)) return false;
+  await repository.deleteManifest(key, signal);
+  return true;
+}
+
+async function missingPartOf(
+  repository: Repository,
+  key: string,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  for (const object of [key, manifestKey(key)]) if (!(await repository.exists(object, signal))) return object;
+  return undefined;
+}
+
+/** Whether a backup that is gone has a later one of its cluster. The run that made that one has deleted it, and deletes the rest too. */
+async function isOvertaken(repository: Repository, gone: string, signal: AbortSignal): Promise<boolean> {
+  for await (const { key } of repository.objectsBelow(repository.prefix, signal))
+    if (key.endsWith('.json') && followsClosely(snapshotKeyOf(key), gone)) return true;
+  return false;
+}
+
+/** A backup that is much later is dated in the future, and was there before. */
+function followsClosely(key: string, earlierKey: string): boolean {
+  const [later, earlier] = [parseObjectKey(key), parseObjectKey(earlierKey)];
+  if (later === undefined || earlier === undefined || key === earlierKey) return false;
+  const delay = later.time.getTime() - earlier.time.getTime();
+  return later.clusterId === earlier.clusterId && delay >= 0 && delay < LONGEST_RUN;
 }
 
 function throwFirst(failures: readonly Failure[], planned: number): void {

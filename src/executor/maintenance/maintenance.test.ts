@@ -132,7 +132,7 @@ test('of a manifest without its object nothing else is deleted, and only when no
   await store.delete(gone.key);
   store.bucket.put(manifestKey(coming.key), Buffer.from(JSON.stringify(coming)), ago(HOUR));
   const deletion = jest.spyOn(store, 'delete');
-  expect((await maintain(store, made)).deleted).toEqual([manifestKey(gone.key)]);
+  expect((await maintain(store, made, { policy: ONE })).deleted).toEqual([manifestKey(gone.key)]);
   expect(deletion.mock.calls.map(([key]) => key)).toEqual([manifestKey(gone.key)]);
 });
 
@@ -249,7 +249,7 @@ test.each<[string, MaintenanceInput['policy'], boolean]>([
   await store.delete(gone.key);
   const hint = 'Allow s3:DeleteObject there.';
   jest.spyOn(store, 'delete').mockRejectedValue(new Failure('store-forbidden', 'access denied', { hint }));
-  const { failure, notes } = await maintain(store, made, { policy });
+  const { failure, notes } = await maintain(store, made, { policy, accepted: old.key });
   const message = 'retention: 2 of 2 old backups could not be deleted: access denied';
   if (fails) expect(failure).toMatchObject({ code: 'retention-failed', message, hint });
   else

@@ -10,6 +10,7 @@ import type { Changes } from '../repository/changes.ts';
 import { newestOf, summarizeBackups, verdictOn } from '../repository/inventory.ts';
 import type { Repository } from '../repository/repository.ts';
 import { Unlisted } from '../repository/unlisted.ts';
+import { noteUnlisted } from '../repository/unlisted-note.ts';
 import { adoptOrphans } from './adopt-orphans.ts';
 import { applyPlan, isOnlyProtected } from './apply-plan.ts';
 import { requireReadable, requireUsable, UnusableBackup } from './own-backup.ts';
@@ -116,6 +117,7 @@ export async function runMaintenance(input: MaintenanceInput): Promise<Maintenan
   await requireReadable(made, signal);
   await step('retention', retain, isGrowing);
   if (done.deleted.length > 0) await step('listing', () => repository.requireStillListed(made.key, signal));
+  if (failures[0]?.cause instanceof Unlisted) await noteUnlisted(repository, made.key, signal);
   if (catalogue !== undefined)
     done.notes.push(...(await updateIndex(repository, catalogue, done.deleted, signal)));
   await step('abandoned uploads', async () => {

@@ -4,6 +4,7 @@ import { byKey } from '../../base/paths.ts';
 import { manifestKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
 import type { ListedBackup } from '../../history/backup.ts';
+import type { Leftover } from '../../history/retention-missing.ts';
 import type { History } from '../../history/history.ts';
 import type { ObjectInfo } from '../../stores/store.ts';
 import { markOf, type DamageMark } from './damage-marks.ts';
@@ -34,7 +35,7 @@ export interface Catalogue extends History {
   /** Snapshots without a manifest: their run was killed before it could write one, or is about to. */
   readonly orphans: readonly ObjectInfo[];
   /** Manifests without their snapshot: its deletion was interrupted, or it has not been copied here yet. */
-  readonly withoutObject: readonly ObjectInfo[];
+  readonly withoutObject: readonly Leftover[];
   /** Messages about backups whose manifest is invalid or unreadable. They are left alone. */
   readonly invalid: readonly string[];
   /** Snapshots whose manifest is in an archive tier. Only their keys are known: time, kind, and the start of the cluster ID. */
@@ -70,7 +71,10 @@ export async function readCatalogue(listing: Listing, source: CatalogueSource): 
   const { objects, snapshots, manifests, sidecars, lastModified } = listing;
   const orphans = snapshots.filter(({ key }) => !objects.has(manifestKey(key)));
   const whole = snapshots.filter(({ key }) => objects.has(manifestKey(key)));
-  const withoutObject = manifests.filter(({ key }) => !objects.has(snapshotKeyOf(key)));
+  const withoutObject = await readLeftovers(
+    manifests.filter(({ key }) => !objects.has(snapshotKeyOf(key))),
+    source,
+  );
   const received = new Map(snapshots.map((object) => [object.key, object.modified]));
   const modified = new Map(received);
   const read = await readBackups(whole, source);
@@ -104,7 +108,19 @@ function withoutManifest({ key, modified }: ObjectInfo): Unusable {
   return { key, reason: 'no-manifest', failure: missingManifest(key), stored: modified };
 }
 
-function withoutSnapshot(manifest: ObjectInfo): Unusable {
+async function readLeftovers(manifests: readonly ObjectInfo[], source: CatalogueSource): Promise<Leftover[]> {
+  const leftovers: Leftover[] = [];
+  await forEachConcurrently(manifests, async ({ key, modified }) => {
+    const manifest = await source.manifest(snapshotKeyOf(key)).catch(async (error: unknown) => {
+      if (!(await source.isFaultOfObject(error, key))) throw error;
+      return undefined;
+    });
+    leftovers.push({ key, modified, manifest });
+  });
+  return leftovers.sort(byKey);
+}
+
+function withoutSnapshot(manifest: Leftover): Unusable {
   const key = snapshotKeyOf(manifest.key);
   const failure = new Failure('object-missing', `${key}: has a manifest, but the snapshot is missing`, {
     hint: 'It was deleted, or has not been copied here yet.',

@@ -19,6 +19,7 @@ import { withoutKey } from './object-faults.ts';
 import { ambiguousMessage, latestOfEach, unusablePredecessorNote } from './predecessor.ts';
 import type { Repository } from './repository.ts';
 import { futureBackups, mayBeRunning, newerUnusable, type BackupHistory } from './unusable.ts';
+import { requireWholeListing } from './unlisted-note.ts';
 import { hintForEmpty } from './unlisted.ts';
 
 /** The word that stands for the newest backup of a cluster. */
@@ -69,6 +70,7 @@ export async function selectBackup(
   if (selector.wanted !== LATEST) return selectByKey(repository, selector, signal);
   const history = await listForLatest(repository, selector, signal);
   const { manifest, skipped, doubts } = selectLatest(repository, history, selector);
+  await requireWholeListing(repository, history, { selected: manifest.key, before: selector.before }, signal);
   const { overwritten } = await repository.readChanges(selector.now, signal);
   if (overwritten !== undefined) selector.warn?.(overwrittenMessage(overwritten));
   const [newer] = skipped;

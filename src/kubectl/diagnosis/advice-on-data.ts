@@ -71,18 +71,32 @@ export function adviceOnRetention(
   { kubectl, names: { cluster } }: Subject,
 ): Advice[] {
   if (held?.status !== 'True') return [];
-  const { message, backup, lastGood } = status?.backup?.retentionHeld ?? {};
+  const { message = held.reason, backup, lastGood } = status?.backup?.retentionHeld ?? {};
   if (backup === undefined) return [{ says: withoutCommands(held.message), commands: [] }];
+  const accept = acceptCommand(cluster, backup);
+  const { says, commands } =
+    held.reason === 'SnapshotsMissing'
+      ? adviceOnMissingBackups(message)
+      : adviceOnLostData(message, lastGood, cluster);
+  return [{ says, commands: [...commands, accept].map(kubectl) }];
+}
+
+function adviceOnMissingBackups(message: string): Advice {
+  const fix =
+    'Find out what deletes them, such as a lifecycle rule. Run the command if they are no longer needed.';
+  return { says: `Backups are missing: ${message}. ${fix}`, commands: [] };
+}
+
+function adviceOnLostData(message: string, lastGood: string | undefined, cluster: string): Advice {
   const source = lastGood === undefined ? '--before=TIME' : `--backup=${shellWord(lastGood)}`;
   const says =
-    `Retention is held: ${message ?? held.reason}. If data was lost, recover a folder or an engine, or restore everything, from ` +
+    `Retention is held: ${message}. If data was lost, recover a folder or an engine, or restore everything, from ` +
     `${lastGood ?? 'a backup before the loss'}. Run the last command only if the present data is right: it lets retention delete the old data.`;
   const commands = [
     `openbao recover PATH/ ${cluster} --recursive ${source}`,
     `openbao restore ${cluster} ${source}`,
-    acceptCommand(cluster, backup),
   ];
-  return [{ says, commands: commands.map(kubectl) }];
+  return { says, commands };
 }
 
 /** Advice on backups of an earlier cluster with the same name. */

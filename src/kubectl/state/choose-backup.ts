@@ -109,8 +109,7 @@ function inCopy(
 ): SelectedBackup {
   findCopy(shownSpecOf(cluster).backup, copy, '--copy');
   const status = cluster.status?.backup ?? {};
-  const held = (status.retentionHeld ?? status.copies?.find(({ name }) => name === copy)?.retentionHeld)
-    ?.message;
+  const held = (lossIn(status) ?? status.copies?.find(({ name }) => name === copy)?.retentionHeld)?.message;
   if (held !== undefined && [backup, before, asOf].every((given) => given === undefined))
     throw ambiguous(`the latest backup may have lost data: ${held}`, status);
   return { source: { ...chooseBackup({}, { backup, before, asOf }).source, copy }, known: undefined };
@@ -150,8 +149,9 @@ export function hasOtherData(key: string, { status }: Pick<OpenBaoCluster, 'stat
 
 /** What the executor has found against the latest backup, or why its verdict may be out of date. */
 function doubtAboutLatest(status: BackupStatus): string | undefined {
-  const { verdict, retentionHeld, unusable, lastSuccess } = status;
-  if (retentionHeld !== undefined) return `the latest backup may have lost data: ${retentionHeld.message}`;
+  const { verdict, unusable, lastSuccess } = status;
+  const held = lossIn(status);
+  if (held !== undefined) return `the latest backup may have lost data: ${held.message}`;
   if (verdict?.doubt !== undefined)
     return `the latest backup, ${verdict.latest}, ${describeDoubt(verdict.doubt)}`;
   if (isReportLost(status))
@@ -159,6 +159,11 @@ function doubtAboutLatest(status: BackupStatus): string | undefined {
   return unusable?.reason === 'BackupDamaged' && lastSuccess !== undefined
     ? `the latest backup, ${unusable.backup}, is damaged`
     : undefined;
+}
+
+/** Older backups that are missing say nothing against the latest. */
+function lossIn({ retentionHeld }: BackupStatus): BackupStatus['retentionHeld'] {
+  return retentionHeld?.reason === 'SnapshotsMissing' ? undefined : retentionHeld;
 }
 
 function isReportLost(status: BackupStatus): boolean {
@@ -236,13 +241,13 @@ function factsAbout(key: string, status: BackupStatus): string[] {
 
 /** The warnings that the status has about restoring a backup. */
 export function warningsAbout(key: string, status: BackupStatus = {}): string[] {
-  const { predecessor, retentionHeld } = status;
+  const { predecessor } = status;
   const made = Date.parse(byKey(key, status).known?.time ?? '');
   const isOfSuccessor =
     predecessor !== undefined && key !== predecessor.backup && made > Date.parse(predecessor.time);
   return [
     ...(isDamaged(key, status) ? ['a rehearsal found it damaged'] : []),
-    ...(key === retentionHeld?.backup ? ['it may lack data that earlier backups have'] : []),
+    ...(key === lossIn(status)?.backup ? ['it may lack data that earlier backups have'] : []),
     ...(isOfSuccessor ? ['it was made after the cluster was created again'] : []),
     ...lastPredecessorWarnings(key, status),
     ...unusableWarnings(key, status),

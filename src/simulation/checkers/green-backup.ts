@@ -38,10 +38,8 @@ function noteLoss(scene: Scene, { bucket, change }: Observed<'object'>, vanished
   if (bucket !== site.settings.bucket) return;
   if (change.now === undefined && model.snapshots.in(change.before?.body))
     vanished.set(change.key, world.clock.now());
-  // A loss counts only as long as a manifest from that time or later is left as evidence.
-  const objects = site.bucket.objects(folderOf(site.settings));
-  const newest = objects.findLast(({ key }) => key.endsWith('.snap.json'))?.key ?? '';
-  for (const key of vanished.keys()) if (key > newest) vanished.delete(key);
+  // A backup that vanishes whole leaves no evidence.
+  for (const key of vanished.keys()) if (site.bucket.get(`${key}.json`) === undefined) vanished.delete(key);
 }
 
 /** Without a URL there is no success for anybody to see, as after a backup by hand in Kubernetes. */

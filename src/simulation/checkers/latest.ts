@@ -104,17 +104,22 @@ function mayBeLatest({ model }: Scene, { key, snapshot }: Backup): boolean {
   );
 }
 
+function isUnlisted(site: Scene['site'], { key }: Backup): boolean {
+  const [listed, manifest] = [site.bucket.listing(folderOf(site.settings)), `${key}.json`];
+  return site.bucket.get(manifest) !== undefined && !listed.some((each) => each.key === manifest);
+}
+
 function causeOf({ site }: Scene, chosen: Backup, { kind, better }: WrongChoice): string {
-  const listed = site.bucket.listing(folderOf(site.settings));
-  const manifest = `${better.key}.json`;
-  if (site.bucket.get(manifest) && !listed.some(({ key }) => key === manifest)) return 'unlisted-backup';
+  if (isUnlisted(site, better)) return 'unlisted-backup';
   const isOtherOrigin = chosen.snapshot.origin !== better.snapshot.origin && site instanceof ServerSite;
   return isOtherOrigin && kind !== 'discarded-data' ? `${kind}-of-other-origin` : kind;
 }
 
-/** No program can know of a restore that could not be recorded, of a backup that a lagging listing lacks, or of a clone without its members. */
+/** No program can know of a restore that could not be recorded, of an unlisted backup that no run has noticed, or of a clone without its members. */
 function isUnknowable({ model, site }: Scene, chosen: Backup, { kind, better }: WrongChoice): boolean {
   if (site.bucket.listingLag > 0) return true;
+  if (isUnlisted(site, better))
+    return !model.backups().some(({ key }) => key > chosen.key && model.unlisted.has(key));
   if (kind === 'clone-data') return (chosen.snapshot.release ?? better.snapshot.release) !== undefined;
   return kind === 'discarded-data' && model.lastRestore?.isRecordable === false;
 }

@@ -1,7 +1,7 @@
 import { KILLED } from '../machine/process.ts';
 import type { Disk } from '../openbao/disk.ts';
 import { secretsIn } from '../openbao/kv.ts';
-import type { Observation } from '../world/observations.ts';
+import type { Observation, Run } from '../world/observations.ts';
 import { folderOf, type Site } from '../world/site.ts';
 import type { World } from '../world/world.ts';
 import { type Backup, Snapshots } from './backups.ts';
@@ -35,6 +35,8 @@ export class Model {
   hasWrongDates = false;
   /** Snapshots that were damaged, by their keys, and whether a verification has read them since. */
   readonly damaged = new Map<string, { isFound: boolean }>();
+  /** Keys of the backups whose run has reported that the store does not list them. */
+  readonly unlisted = new Set<string>();
   /** The IDs of seal keys that were replaced because they had leaked. */
   readonly leakedKeys = new Set<string>();
   /** When a bucket last changed without a report to the operator. */
@@ -139,7 +141,15 @@ export class Model {
       this.#replaceData(secretsIn(observation.restore.now));
     } else if (isUnreported(observation)) {
       this.changedOutsideAt = now;
+    } else if (observation.type === 'run') {
+      this.#noteUnlisted(observation.run);
     }
+  }
+
+  #noteUnlisted({ report }: Run): void {
+    // Credentials that may not delete cannot replace the note of an earlier run.
+    if (report?.backup && report.failure?.code === 'backup-unusable' && this.#world.mayBackups('delete'))
+      this.unlisted.add(report.backup.key);
   }
 
   #setLive(secrets: ReadonlySet<string>): void {

@@ -181,7 +181,10 @@ export function retentionFinding(
     lastGood === undefined
       ? 'No old backup is deleted until you accept this one'
       : `${lastGood} has the data from before, and is kept until you accept this one`;
-  const what = `${message}. ${kept}. If its data is right, run`;
+  const what =
+    reason === 'SnapshotsMissing'
+      ? `${message}. If those backups are no longer needed, run`
+      : `${message}. ${kept}. If its data is right, run`;
   const command = `kubectl ${acceptCommand(cluster, backup, `--namespace=${namespace}`)}`;
   return [
     { type, status: 'True', reason: reason as Finding['reason'], message: withCommands(what, [command]) },

@@ -1,0 +1,55 @@
+/** A run whose backup the store does not list writes its key to a fixed name, which needs no listing to be found. */
+import * as z from 'zod';
+import { asFailure, Failure } from '../../base/failure.ts';
+import { parseJson } from '../../base/json.ts';
+import { manifestKey, parseObjectKey, unlistedKey } from '../../snapshot/keys.ts';
+import type { Catalogue } from './catalogue.ts';
+import type { Repository } from './repository.ts';
+
+const noteSchema = z.object({ name: z.string() });
+
+/** Notes a backup that is stored but not listed. Never rejects: the run fails anyway. */
+export async function noteUnlisted(repository: Repository, key: string, signal: AbortSignal): Promise<void> {
+  const note = unlistedKey(repository.prefix);
+  const name = key.slice(repository.prefix.length);
+  // Credentials that may not delete leave the first note, which is true as long as the listing ends before it.
+  await repository
+    .remove(note, signal)
+    .then(() => repository.add(note, JSON.stringify({ name }), signal))
+    .catch(() => undefined);
+}
+
+/**
+ * Checks that no run has noted a backup that exists, is newer than the selected one, and is missing from the listing.
+ * @throws {Failure} `store-failed`, naming both
+ */
+export async function requireWholeListing(
+  repository: Repository,
+  { modified, orphans }: Catalogue,
+  { selected, before }: { readonly selected: string; readonly before?: Date | undefined },
+  signal: AbortSignal,
+): Promise<void> {
+  const key = await notedKey(repository, signal);
+  if (
+    key === undefined ||
+    key <= selected ||
+    (before !== undefined && Number(parseObjectKey(key)?.time) >= before.getTime())
+  )
+    return;
+  const isListed = modified.has(key) && orphans.every((each) => each.key !== key);
+  if (isListed || !(await repository.exists(manifestKey(key), signal))) return;
+  throw new Failure('store-failed', `${key} is newer than ${selected}, but the store does not list it`, {
+    hint: 'Name one of the two by its key. backup-executor check names the cause.',
+  });
+}
+
+async function notedKey(repository: Repository, signal: AbortSignal): Promise<string | undefined> {
+  const text = await repository.readText(unlistedKey(repository.prefix), signal).catch((error: unknown) => {
+    // Where a policy allows to list only the folder, S3 refuses the request for a missing object.
+    if (!['object-missing', 'store-forbidden', 'object-archived'].includes(asFailure(error).code))
+      throw error;
+    return '';
+  });
+  const key = repository.prefix + (noteSchema.safeParse(parseJson(text)).data?.name ?? '');
+  return parseObjectKey(key) && key;
+}
