@@ -80,11 +80,14 @@ describe('a report that is too long', () => {
   const fit = (data: ReportedResult, failure?: Failure): string =>
     fitReport(reportOf('backup', { data, text: '' }, failure));
 
-  test('loses older entries of recent, and nothing else', () => {
+  test('loses older entries of recent, details that it has twice, and nothing else', () => {
     const data: ReportedResult = { ...reports('production', 'a note')[0], held: undefined };
     const { recent = [], ...rest } = readReport(fit(data)) ?? {};
     expect({ held: undefined, ...rest, recent: data.recent }).toMatchObject(data);
-    expect(recent).toEqual(data.recent?.slice(0, recent.length));
+    expect(recent).toEqual([
+      { ...data.backup, source: undefined },
+      ...(data.recent ?? []).slice(1, recent.length),
+    ]);
     expect(recent.length).toBeGreaterThan(1);
     expect(recent.length).toBeLessThan(5);
   });

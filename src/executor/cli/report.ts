@@ -76,7 +76,10 @@ const fits = (report: ExecutorReport): boolean => sizeOf(report) <= MAX_REPORT;
 
 /** The fullest version of a report that fits. */
 function shrink(report: ExecutorReport): ExecutorReport | undefined {
-  const { recent } = report;
+  // The operator reads the details of the run's own backup from `backup`.
+  const recent = report.recent?.map((each) =>
+    each.key === report.backup?.key ? { ...each, source: undefined, leaderSeconds: undefined } : each,
+  );
   const fewer =
     recent?.map((_backup, dropped) => ({ ...report, recent: recent.slice(0, recent.length - dropped) })) ??
     [];
