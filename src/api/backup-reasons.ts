@@ -130,7 +130,7 @@ export const BACKUP_CONDITIONS = {
     reasons: {
       Vanished: 'Backups are gone or unreadable: see the [runbook](../runbooks/backup-vanished.md).',
       Overwritten: 'Backups were overwritten: see the [runbook](../runbooks/backup-vanished.md).',
-      NoRecentLoss: 'The last loss was noticed more than 24 hours ago.',
+      NoRecentLoss: 'The last loss was noticed more than 24 hours ago, or in an earlier target.',
       NotWanted: '`spec.backup` was removed.',
     },
   },

@@ -896,3 +896,39 @@
       - { do: backUp }
       - { do: write, engine: secret, count: 12 }
       - { do: weeks, count: 2 }
+
+- id: same-verdict/plugin-takes-refused
+  says: A run whose clock is behind reports its own backup as the latest, without a doubt.
+  history:
+    site: kubernetes
+    seed: 1
+    setup:
+      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: backUp }
+      - { do: backUpWithWrongClock, hours: -3 }
+
+- id: green-status/lost-engine-without-retention
+  says: A lost engine is forgotten when the bucket is moved.
+  history:
+    site: kubernetes
+    seed: 1
+    setup:
+      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: write, engine: secret, count: 3 }
+      - { do: backUp }
+      - { do: disableEngine, engine: secret }
+      - { do: backUp }
+      - { do: moveBucket }
+
+- id: reaches-health/Overwritten
+  says: An overwrite stays reported without end after the bucket was moved.
+  history:
+    site: kubernetes
+    seed: 1
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: true, isPrepared: false, isLarge: false }
+    steps:
+      - { do: damageSnapshot, row: 0 }
+      - { do: backUp }
+      - { do: moveBucket }

@@ -118,8 +118,8 @@
       - { do: loseNamespace, keepsVolumes: false, loadsKey: after }
 
 - id: reaches-health/MemberStuck
-  says: After kept disks and a start with initFrom, a rotation of the seal key leaves a member stuck, and no printed command helps.
-  needs: [loseNamespace, rotateKey]
+  says: After kept disks and a start with initFrom, a rotation of the seal key or an upgrade leaves a member stuck, and no printed command helps.
+  needs: [loseNamespace, [rotateKey, upgrade]]
   history:
     site: kubernetes
     seed: 391
@@ -146,3 +146,42 @@
     setup: { members: 3, retention: {}, hasCopy: false, isVersioned: false, isPrepared: true, isLarge: false }
     steps:
       - { do: loseNamespace, keepsVolumes: true, loadsKey: after }
+
+- id: one-cluster/old-disks
+  says: After a start with initFrom, the kept disks of the other members replace the restored data.
+  needs: [loseNamespace]
+  history:
+    site: kubernetes
+    seed: 1
+    setup:
+      { members: 3, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: write, engine: apps, count: 3 }
+      - { do: loseNamespace, keepsVolumes: true, loadsKey: after }
+      - { do: createAgain }
+
+- id: no-busy-loop/writes
+  says: While its cache still has a cluster that was created again, the operator writes all its objects in a loop.
+  needs: [cacheLags, [createAgain, loseNamespace]]
+  history:
+    site: kubernetes
+    seed: 1
+    setup:
+      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: loseAllVolumes }
+      - { do: cacheLags, kind: OpenBaoCluster, seconds: 15 }
+      - { do: createAgain }
+
+- id: ends/busy-program
+  says: While the store is down, the operator runs one inventory Job after another for days.
+  needs: [storeOutage]
+  history:
+    site: kubernetes
+    seed: 1
+    setup:
+      { members: 3, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: storeOutage }
+      - { do: nights, count: 1 }
+      - { do: nights, count: 1 }

@@ -164,8 +164,8 @@ function describeRest(
     { now, origin: made.origin, accepted, addresses },
   ];
   const inventory = summarizeBackups(rest, query, { made, changes });
-  // If this machine's clock is ahead, a restore on another one finds this backup in the future.
-  const verdict = verdictOn(rest, { ...query, now: endOfAges(catalogue, now) });
+  // A restore runs on another machine, so the verdict goes by the store's clock and not by this one's.
+  const verdict = verdictOn(rest, { ...query, now: catalogue.lastModified });
   // A manifest without its snapshot is no backup.
   const count = deleted.filter((key) => parseObjectKey(key) !== undefined).length;
   return {

@@ -137,10 +137,10 @@ function listedIn(before: BackupStatus, report: ReportedResult, origin: string):
   const predecessor = predecessorIn(report);
   // The run that made it has reported more about it.
   const isNew = own !== undefined && own.key !== before.lastSuccess?.key;
-  // Until the cluster has made a backup, no run of its own reports what earlier ones have lost.
-  const inherited = own === undefined &&
-    report.verdict !== undefined && { retentionHeld: retentionHeldIn(report) };
-  return { ...(isNew && { lastSuccess: madeOf(own) }), ...(predecessor && { predecessor }), ...inherited };
+  // A listing reports only lost engines, so it does not end a hold that the cluster's own run has found.
+  const isJudged = report.verdict !== undefined && (own === undefined || report.held !== undefined);
+  const held = isJudged && { retentionHeld: retentionHeldIn(report) };
+  return { ...(isNew && { lastSuccess: madeOf(own) }), ...(predecessor && { predecessor }), ...held };
 }
 
 /** The status without some backups. If `lastSuccess` is one, the backup of the same OpenBao before it takes its place. */

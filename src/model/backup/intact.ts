@@ -1,3 +1,4 @@
+import type { Condition } from '../../api/condition.ts';
 import type { Inventory } from '../../api/report.ts';
 import type { Finding } from '../../kube/conditions.ts';
 import type { ClusterNames } from '../names.ts';
@@ -124,9 +125,16 @@ export function intactFinding(
   { lastLoss }: BackupStatus,
   names: Pick<ClusterNames, 'namespace' | 'cluster'>,
   now: Date,
+  known: readonly Pick<Condition, 'type'>[] = [],
 ): Finding[] {
   const type = BACKUPS_INTACT;
-  if (lastLoss === undefined) return [];
+  if (lastLoss === undefined) {
+    // The status forgets a loss when the target changes.
+    const message = 'no backup has vanished or changed in this target';
+    return known.some((one) => one.type === type)
+      ? [{ type, status: 'True', reason: 'NoRecentLoss', message }]
+      : [];
+  }
   const { time, count, overwritten, asOf } = lastLoss;
   if (!isRecent(lastLoss, now))
     return [

@@ -1,11 +1,12 @@
+import { secretsIn } from '../openbao/kv.ts';
 import { KubernetesSite, SERVICE } from '../world/kubernetes-site.ts';
-import type { Checker } from './checker.ts';
+import { type Checker, some } from './checker.ts';
 
-/** There are never two clusters behind one Service. */
+/** There are never two clusters behind one Service, and data that a restore has replaced does not return. */
 export const oneCluster: Checker = {
   name: 'one-cluster',
   isFinal: true,
-  start({ site }, violated) {
+  start({ site, model }, violated) {
     if (!(site instanceof KubernetesSite)) return {};
     const check = (): void => {
       const leaders = new Set(
@@ -20,6 +21,19 @@ export const oneCluster: Checker = {
     site.kubernetes.api.onChange(({ kind }) => {
       if (kind === 'Pod' || kind === 'Service') check();
     });
-    return { afterStep: check };
+    let replaced = new Set<string>();
+    return {
+      observe(observation) {
+        if (observation.type === 'restore' && site.isProduction(observation.restore.leader))
+          replaced = new Set(model.live.keys()).difference(secretsIn(observation.restore.now));
+      },
+      afterStep() {
+        check();
+        const served = secretsIn(site.leader()?.replica?.entries ?? new Map());
+        const back = [...replaced.intersection(served).difference(model.live)];
+        if (back.length > 0)
+          violated('old-disks', `a restore has replaced ${some(back)}, but the cluster serves that again`);
+      },
+    };
   },
 };

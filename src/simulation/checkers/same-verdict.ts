@@ -25,7 +25,9 @@ export const sameVerdict: Checker = {
           lastRun = run.args.length === 1 ? run : undefined;
       },
       async afterStep() {
-        if (site instanceof KubernetesSite && lastRun !== undefined) compareHealth(site, lastRun, violated);
+        // The metrics file of an earlier release has that release's faults.
+        if (site instanceof KubernetesSite && lastRun !== undefined && site.settings.release === undefined)
+          compareHealth(site, lastRun, violated);
         lastRun = undefined;
         if (!hasChanged || !isComparable(scene)) return;
         hasChanged = false;

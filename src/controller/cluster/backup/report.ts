@@ -78,6 +78,7 @@ export function backupReport(
   const { spec, stuck, backups, inventories, rehearsals } = observed;
   const { status, events, triedLogin } = plan;
   const { sealKeys, checkedLogin, refused } = around;
+  const { conditions, initFrom } = cluster.status ?? {};
   const hint = storageHint(ctx.spec);
   const ready = readyFinding(spec, status, {
     secrets: observed.secrets.problem,
@@ -92,7 +93,7 @@ export function backupReport(
     stuck: stuck.backup,
     storageHint: hint,
     cronJob: names.backup,
-    startedWith: cluster.status?.initFrom?.backup,
+    startedWith: initFrom?.backup,
     sealKeys,
     now: operator.now(),
   };
@@ -101,8 +102,8 @@ export function backupReport(
     ready,
     healthFinding(spec, status, health),
     ...heldFindings(ctx, observed, status),
-    ...predecessorFinding(status, names, cluster.status?.conditions),
-    ...intactFinding(status, names, operator.now()),
+    ...predecessorFinding(status, names, conditions),
+    ...intactFinding(status, names, operator.now(), conditions),
     ...rehearsalFindings(ctx, observed, status, sealKeys),
     ...copiedFindings(ctx, status.copies),
     ...refusedFindings(refused),
