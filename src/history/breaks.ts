@@ -143,17 +143,19 @@ function isOpenWithoutManifest({ lastGood }: Break, { line, newest }: Found): bo
 }
 
 /**
- * Whether the last backup of an origin shows that a restore goes into the cluster's own servers: it is a pre-restore backup of
+ * The last backup of an origin, if it shows that a restore goes into the cluster's own servers: it is a pre-restore backup of
  * servers with this ID, and there is no break of identity up to it.
  */
-export function showsTakeOver(
+export function backupShowingTakeOver(
   history: History,
   origin: string | undefined,
   clusterId: string | undefined,
   view: Viewpoint,
-): boolean {
+): ListedBackup | undefined {
   const last = history.backups.findLast((each) => each.origin === origin);
-  if (last === undefined || isOrdinary(last) || last.cluster.id !== clusterId) return false;
+  if (last === undefined || isOrdinary(last) || last.cluster.id !== clusterId) return undefined;
   const asOrdinary = { ...last, kind: 'manual' } as const;
-  return findIdentityBreaks(history, lineOf(history, asOrdinary, view), asOrdinary).length === 0;
+  return findIdentityBreaks(history, lineOf(history, asOrdinary, view), asOrdinary).length === 0
+    ? last
+    : undefined;
 }

@@ -17,6 +17,8 @@ export interface Restore {
   readonly origin?: string | undefined;
   /** Whether its servers continue the cluster. That counts once `clusterId` confirms the restore. */
   readonly takesOver?: boolean | undefined;
+  /** If the take-over was not stated: the name of the pre-restore backup that shows it. It holds only for that backup's servers. */
+  readonly shownBy?: string | undefined;
   /** ID of the cluster afterwards, if the run saw that the old data is gone. */
   readonly clusterId?: string | undefined;
   /** For the mark of an earlier release: the servers that received it. */

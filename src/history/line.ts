@@ -5,6 +5,7 @@ import { isOrdinary, type ListedBackup } from './backup.ts';
 import { impliesRestore, interrupts, wasTest } from './earlier-releases.ts';
 import { isAfter, restoredKey, type History, type Restore } from './history.ts';
 import { inOrder, sinceAccepted } from './order.ts';
+import { isOtherLog } from './raft-log.ts';
 
 /** A restore whose servers continue the cluster. What it restored is the new baseline. */
 export interface TakeOver {
@@ -88,7 +89,7 @@ function takeOversIn(
   for (const restore of restores.filter((each) => isConfirmedTakeOver(each) && !isAfter(each, newest))) {
     const at = open.findLastIndex((each) => isAfter(restore, each)) + 1;
     const next = open.slice(at).find(isOrdinary) ?? open[at];
-    if (next === undefined || next.origin !== restore.origin || wasTest(restore, next, addresses)) continue;
+    if (next === undefined || !isOfRestoredServers(next, restore, backups, addresses)) continue;
     if (
       interrupts(
         open.find(({ key }) => key === restore.beside),
@@ -103,6 +104,18 @@ function takeOversIn(
   // What came before the accepted backup no longer matters.
   found.delete(0);
   return found;
+}
+
+/** Whether the first backup after a restore may be of the servers that received it. A clone's may come first. */
+function isOfRestoredServers(
+  next: ListedBackup,
+  restore: Restore,
+  backups: readonly ListedBackup[],
+  addresses: Viewpoint['addresses'],
+): boolean {
+  const shown = backups.find(({ key }) => posix.basename(key) === restore.shownBy);
+  if (shown !== undefined && isOtherLog(shown, next)) return false;
+  return next.origin === restore.origin && !wasTest(restore, next, addresses);
 }
 
 /** Without a record, only a cluster ID that returns shows whose data was restored. */

@@ -15,6 +15,8 @@ export const startedSchema = z.object({
   origin: z.string().optional(),
   /** Whether the servers continue the cluster. */
   takesOver: z.boolean().optional(),
+  /** If that was not stated: the name of the pre-restore backup that shows it. */
+  shownBy: line.optional(),
   /** Set by `copy`, from the end of the restore or the mark of an earlier release. */
   clusterId: z.string().optional(),
   addresses: z.array(z.string()).readonly().optional(),

@@ -141,7 +141,9 @@ function doubtsOfOrigins(history: History, latest: ListedBackup, query: LatestQu
             (each.raft.index > latest.raft.index && Number(each.stored) > Number(latest.stored))) &&
           !isOtherLog(each, latest),
       )
-    : others.findLast((each) => isOtherLog(each, latest) && !isSuperseded(history, each, latest, query));
+    : others.findLast(
+        (each) => isOfOtherServers(each, latest) && !isSuperseded(history, each, latest, query),
+      );
   if (other === undefined) return [];
   const [theirs, which] = [
     other.origin ?? 'none',
@@ -154,6 +156,12 @@ function doubtsOfOrigins(history: History, latest: ListedBackup, query: LatestQu
       message: `${latest.key} has the origin ${latest.origin ?? 'none'}, but ${other.key}, whose origin is ${theirs}, ${which}`,
     },
   ];
+}
+
+/** Servers that were replaced hide a clone's members, but not that its index is behind. */
+function isOfOtherServers(other: ListedBackup, latest: ListedBackup): boolean {
+  const isBehind = other.finished <= latest.started && latest.raft.index < other.raft.index;
+  return isOtherLog(other, latest) || (isBehind && latest.raft.members !== undefined);
 }
 
 function isSuperseded(

@@ -932,3 +932,133 @@
       - { do: damageSnapshot, row: 0 }
       - { do: backUp }
       - { do: moveBucket }
+
+- id: green-backup/lost-engine
+  says: An engine that is lost right after the last backup of 862b518, whose manifest has no counts, is not reported.
+  history:
+    site: servers
+    seed: 544308882
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 3 },
+        hasCopy: false,
+        isVersioned: true,
+        isPrepared: false,
+        isLarge: true,
+      }
+    steps:
+      - { do: nights, count: 1 }
+      - { do: pinExecutor, release: 0 }
+      - { do: nights, count: 1 }
+      - { do: write, engine: apps, count: 1 }
+      - { do: nights, count: 1 }
+      - { do: write, engine: apps, count: 1 }
+      - { do: disableEngine, engine: apps }
+
+- id: latest/clone-data-of-other-origin
+  says: A clone whose index is behind becomes the latest once production has only backups with a replaced server.
+  history:
+    site: servers
+    seed: 544308570
+    setup:
+      {
+        members: 3,
+        retention: { maxAgeDays: 2 },
+        hasCopy: true,
+        isVersioned: true,
+        isPrepared: false,
+        isLarge: true,
+      }
+    steps:
+      - { do: backUp }
+      - { do: clone, ownOrigin: true, retention: {} }
+      - { do: cloneBacksUp }
+      - { do: accept }
+      - { do: write, engine: secret, count: 3 }
+      - { do: replaceServer }
+      - { do: repairStore }
+      - { do: recover }
+      - { do: write, engine: apps, count: 1 }
+      - { do: wait, minutes: 180 }
+      - { do: damageSnapshot, row: -1 }
+      - { do: backUp }
+      - { do: repairStore }
+      - { do: cloneBacksUp }
+      - { do: wait, minutes: 75 }
+      - { do: damageSnapshot, row: 1 }
+      - { do: verifyAll, asRoutine: false }
+      - { do: backUp }
+      - { do: cloneBacksUp }
+
+- id: latest/clone-data
+  says: The first backup after a rollback is that of a clone, and counts as that of the restored servers.
+  history:
+    site: servers
+    seed: 544309107
+    setup:
+      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: weeks, count: 2 }
+      - { do: restore, row: 1, onTerminal: true, fromCopy: false, takesOver: false, diesAfter: 0 }
+      - { do: clone, ownOrigin: false, retention: { maxAgeDays: 2 } }
+      - { do: cloneBacksUp }
+
+- id: green-backup/unlisted
+  says: What a run stores after its listing pushes its backup out of the listing.
+  history:
+    site: servers
+    seed: 544309041
+    setup: { members: 1, retention: {}, hasCopy: true, isVersioned: true, isPrepared: false, isLarge: true }
+    steps:
+      - { do: write, engine: secret, count: 12 }
+      - { do: pinExecutor, release: 1 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: write, engine: apps, count: 12 }
+      - { do: backUp }
+      - { do: cloneBacksUp }
+      - { do: backUp }
+      - { do: setRetention, retention: { monthly: 12 } }
+      - { do: write, engine: apps, count: 3 }
+      - { do: repairStore }
+      - { do: copy, diesAfter: 2 }
+      - { do: backUp }
+      - { do: pinBackup, row: -1 }
+      - { do: accept }
+      - { do: recover }
+      - { do: write, engine: apps, count: 12 }
+      - { do: listingEndsEarly }
+      - { do: pinExecutor, release: 3 }
+      - { do: weeks, count: 5 }
+      - { do: backUp }
+      - { do: copy, diesAfter: 2 }
+      - { do: pinBackup, row: -1 }
+      - { do: setRetention, retention: {} }
+      - { do: accept }
+      - { do: listingEndsEarly }
+      - { do: cloneBacksUp }
+      - { do: weeks, count: 5 }
+
+- id: latest/unlisted-backup
+  says: A run that is killed while it replaces the note of an unlisted backup leaves none.
+  history:
+    site: servers
+    seed: 544308674
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 2, monthly: 3 },
+        hasCopy: false,
+        isVersioned: true,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: nights, count: 1 }
+      - { do: backUpAndDie, writes: 4 }
+      - { do: listingEndsEarly }
+      - { do: backUpAndDie, writes: 4 }
+      - { do: write, engine: apps, count: 12 }
+      - { do: write, engine: apps, count: 3 }
+      - { do: backUp }
+      - { do: backUpAndDie, writes: 5 }

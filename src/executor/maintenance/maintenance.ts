@@ -116,10 +116,11 @@ export async function runMaintenance(input: MaintenanceInput): Promise<Maintenan
   };
   await requireReadable(made, signal);
   await step('retention', retain, isGrowing);
-  if (done.deleted.length > 0) await step('listing', () => repository.requireStillListed(made.key, signal));
-  if (failures[0]?.cause instanceof Unlisted) await noteUnlisted(repository, made.key, signal);
-  if (catalogue !== undefined)
+  if (catalogue !== undefined) {
     done.notes.push(...(await updateIndex(repository, catalogue, done.deleted, signal)));
+    await step('listing', () => repository.requireStillListed(made.key, signal));
+  }
+  if (failures[0]?.cause instanceof Unlisted) await noteUnlisted(repository, made.key, signal);
   await step('abandoned uploads', async () => {
     const before = new Date(end.getTime() - policy.abandonedAfter);
     const { ended, finished } = await repository.abortStaleUploads(before, signal);

@@ -5,14 +5,14 @@ import {
   type BackupManifest,
 } from '../../snapshot/manifest.ts';
 import type { ListedBackup } from '../../history/backup.ts';
-import { isLegacy } from '../../history/earlier-releases.ts';
+import { canBeRecounted } from '../../history/earlier-releases.ts';
 import type { Repository } from '../repository/repository.ts';
 import { sidecarKey } from '../repository/sidecars.ts';
 
 /** Snapshots that one run reads to count them. Later runs continue with the rest. */
 const MAX_READS = 10;
 
-/** Counts backups of earlier releases again: their manifests list no engines, and include cubbyholes. */
+/** Counts backups of earlier releases again: their manifests list no engines, and include cubbyholes or have no counts at all. */
 export class Recounter {
   /** The counts that were read from snapshots and are not stored yet, by key. */
   readonly fresh = new Map<string, BackupManifest['contents']>();
@@ -43,14 +43,14 @@ export class Recounter {
   apply(backups: readonly ListedBackup[]): ListedBackup[] {
     return backups.map((backup) => {
       const contents = this.#known.get(backup.key);
-      return contents ? { ...backup, contents, legacyContents: backup.contents } : backup;
+      return contents ? { ...backup, contents, legacyContents: backup.contents ?? contents } : backup;
     });
   }
 
   /** Counts those of the backups that need it. Returns whether any count has changed. */
   async count(backups: readonly ListedBackup[]): Promise<boolean> {
     const before = this.fresh.size;
-    for (const backup of backups.filter((each) => isLegacy(each) && each.contents !== undefined)) {
+    for (const backup of backups.filter(canBeRecounted)) {
       if (this.#known.has(backup.key) || this.#reads >= MAX_READS) continue;
       this.#reads += 1;
       const contents = await this.#read(backup);

@@ -48,8 +48,18 @@ function startsToCopy(
     if (!isOpen && (restore.time === undefined || timeOfRestore(restore) < oldest)) return [];
     // The store's own time does not travel, so what it has shown goes into the record.
     const time = new Date(Math.max(timeOfRestore(restore), isOpen && latest ? startOfBackup(latest) : 0));
-    const { restored, sha256, origin: own, takesOver, clusterId, addresses } = restore;
-    const record = { restored, sha256, time, origin: own, takesOver, clusterId, addresses, copied: true };
+    const { restored, sha256, origin: own, takesOver, shownBy, clusterId, addresses } = restore;
+    const record = {
+      restored,
+      sha256,
+      time,
+      origin: own,
+      takesOver,
+      shownBy,
+      clusterId,
+      addresses,
+      copied: true,
+    };
     return [[keyIn(destination.prefix, restore), JSON.stringify(record)] as [string, string]];
   });
 }

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
+import { posix } from 'node:path';
 import { isOrdinary } from '../../history/backup.ts';
-import { showsTakeOver } from '../../history/breaks.ts';
+import { backupShowingTakeOver } from '../../history/breaks.ts';
 import { EMPTY_PAST, openRestores, type History } from '../../history/history.ts';
 import type { Ended, Started } from '../../history/records.ts';
 import { endedKey, startedKey } from '../../snapshot/keys.ts';
@@ -50,12 +51,17 @@ export async function startRecord(
   const { backups } = history;
   const later = (time: Date): Date =>
     new Date(Math.max(time.getTime(), backups.at(-1)?.started.getTime() ?? 0));
-  const [time, takesOver] = [
-    later(started.time),
-    started.takesOver === true || showsTakeOver(history, started.origin, target.clusterId, target),
-  ];
+  const isStated = started.takesOver === true;
+  const shown = isStated
+    ? undefined
+    : backupShowingTakeOver(history, started.origin, target.clusterId, target);
+  const [time, takesOver] = [later(started.time), isStated || shown !== undefined];
   const key = startedKey(repository.prefix, time, randomBytes(4).toString('hex'));
-  await repository.add(key, JSON.stringify({ ...started, time, takesOver }), signal);
+  await repository.add(
+    key,
+    JSON.stringify({ ...started, time, takesOver, shownBy: shown && posix.basename(shown.key) }),
+    signal,
+  );
   const last = backups.findLast(
     ({ origin, cluster }) => origin === started.origin && cluster.id === target.clusterId,
   );

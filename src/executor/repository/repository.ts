@@ -224,7 +224,7 @@ export class Repository implements AsyncDisposable {
   }
 
   /**
-   * Checks that a backup is still listed after deletions. Delete markers can end a listing early.
+   * Checks that a backup is still listed at the end of its run. With delete markers, any change can end a listing earlier.
    * @throws {Unlisted}
    */
   async requireStillListed(key: string, signal: AbortSignal): Promise<void> {

@@ -12,11 +12,23 @@ const noteSchema = z.object({ name: z.string() });
 export async function noteUnlisted(repository: Repository, key: string, signal: AbortSignal): Promise<void> {
   const note = unlistedKey(repository.prefix);
   const name = key.slice(repository.prefix.length);
-  // Credentials that may not delete leave the first note, which is true as long as the listing ends before it.
-  await repository
-    .remove(note, signal)
-    .then(() => repository.add(note, JSON.stringify({ name }), signal))
-    .catch(() => undefined);
+  try {
+    // A run that is killed between the two requests leaves no note.
+    if (await isNoteStillTrue(repository, signal)) return;
+    await repository.remove(note, signal);
+    await repository.add(note, JSON.stringify({ name }), signal);
+  } catch {
+    // Credentials that may not delete leave the first note.
+  }
+}
+
+/** Whether the noted backup exists, and the listing still ends before it. */
+async function isNoteStillTrue(repository: Repository, signal: AbortSignal): Promise<boolean> {
+  const noted = await notedKey(repository, signal);
+  if (noted === undefined) return false;
+  for await (const { key } of repository.objectsBelow(repository.prefix, signal))
+    if (key > noted && key.endsWith('.snap.json')) return false;
+  return repository.exists(manifestKey(noted), signal);
 }
 
 /**

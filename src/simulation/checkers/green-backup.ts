@@ -14,6 +14,7 @@ export const greenBackup: Checker = {
       observe(observation) {
         if (observation.type === 'object' && observation.by === undefined)
           noteLoss(scene, observation, vanished);
+        if (observation.type === 'object') forgetExpired(scene, observation, vanished);
         if (observation.type !== 'run') return;
         const { run } = observation;
         checkExitCode(run, violated);
@@ -40,6 +41,12 @@ function noteLoss(scene: Scene, { bucket, change }: Observed<'object'>, vanished
     vanished.set(change.key, world.clock.now());
   // A backup that vanishes whole leaves no evidence.
   for (const key of vanished.keys()) if (site.bucket.get(`${key}.json`) === undefined) vanished.delete(key);
+}
+
+/** Retention deletes the manifest of a backup that has exceeded its limits. A later change of the limits does not bring it back. */
+function forgetExpired({ site }: Scene, { change }: Observed<'object'>, vanished: Map<string, number>): void {
+  if (change.now !== undefined || Object.keys(site.settings.retention).length === 0) return;
+  for (const key of vanished.keys()) if (change.key === `${key}.json`) vanished.delete(key);
 }
 
 /** Without a URL there is no success for anybody to see, as after a backup by hand in Kubernetes. */

@@ -120,6 +120,21 @@ function isUnknowable({ model, site }: Scene, chosen: Backup, { kind, better }: 
   if (site.bucket.listingLag > 0) return true;
   if (isUnlisted(site, better))
     return !model.backups().some(({ key }) => key > chosen.key && model.unlisted.has(key));
-  if (kind === 'clone-data') return (chosen.snapshot.release ?? better.snapshot.release) !== undefined;
+  if (kind === 'clone-data')
+    return (chosen.snapshot.release ?? better.snapshot.release) !== undefined || awaitsTakeOver(model);
   return kind === 'discarded-data' && model.lastRestore?.isRecordable === false;
+}
+
+/** After `--take-over` the servers may be any, so the first backups are taken for theirs. */
+function awaitsTakeOver(model: Scene['model']): boolean {
+  const { takenOverAt } = model;
+  return (
+    takenOverAt !== undefined &&
+    !model
+      .backups()
+      .some(
+        ({ key, snapshot }) =>
+          snapshot.isOfProduction && snapshot.taken > takenOverAt && !key.includes('-pre-restore-'),
+      )
+  );
 }

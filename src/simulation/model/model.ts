@@ -35,6 +35,8 @@ export class Model {
   hasWrongDates = false;
   /** Snapshots that were damaged, by their keys, and whether a verification has read them since. */
   readonly damaged = new Map<string, { isFound: boolean }>();
+  /** When a person last stated that the servers of a restore take over. */
+  takenOverAt: number | undefined;
   /** Keys of the backups whose run has reported that the store does not list them. */
   readonly unlisted = new Set<string>();
   /** The IDs of seal keys that were replaced because they had leaked. */
@@ -143,6 +145,7 @@ export class Model {
       this.changedOutsideAt = now;
     } else if (observation.type === 'run') {
       this.#noteUnlisted(observation.run);
+      if (observation.run.process.launch.env.BACKUP_TAKE_OVER !== undefined) this.takenOverAt = now;
     }
   }
 
