@@ -154,7 +154,8 @@ describe('on MinIO', () => {
       stderr: expect.stringContaining('raise --listing-wait'),
       report: { backup: { key: expect.any(String) }, failure: { code: 'backup-unusable' } },
     });
-    expect([called, await harness.objects()]).toMatchObject([['/down'], { length: 4 }]);
+    // Two backups, and the note of the unlisted one.
+    expect([called, await harness.objects()]).toMatchObject([['/down'], { length: 5 }]);
   });
 
   test('an object with the name of the folder is named by each command that it misleads', async () => {

@@ -122,9 +122,9 @@ export function isLegacy({ contents, legacyContents }: ListedBackup): boolean {
   return contents?.engines === undefined || legacyContents !== undefined;
 }
 
-/** Whether reading a backup gives counts that its manifest lacks. A manifest with members lacks them only if counting has failed. */
+/** Whether reading a backup gives counts that its manifest lacks. One with members has none only if counting has failed. */
 export function canBeRecounted(backup: ListedBackup): boolean {
-  return isLegacy(backup) && backup.raft.members === undefined;
+  return backup.contents === undefined ? backup.raft.members === undefined : isLegacy(backup);
 }
 
 /** Whether a restore counts as having followed a backup, although there is no record: 0.1.0 leaves none. */
