@@ -20,7 +20,7 @@ export function backupName(key: string): string {
  * The name of the accepted backup, which may have been deleted since. A key with another namespace, name or cluster ID, or one
  * after the newest backup, accepts nothing: a typo must not disable the comparison for good.
  */
-function acceptedName({ accepted = '', newest, clusterIds }: AcceptedIn): string | undefined {
+export function acceptedName({ accepted = '', newest, clusterIds }: AcceptedIn): string | undefined {
   const { clusterId } = parseObjectKey(accepted) ?? {};
   if (clusterId !== undefined && !clusterIds.some((id) => id.startsWith(clusterId))) return undefined;
   const [name, last] = [backupName(accepted), backupName(newest)];

@@ -1,5 +1,6 @@
 import { byKey } from '../base/paths.ts';
-import { backupName, isAccepted, type AcceptedIn } from './acceptance.ts';
+import { acceptedName, backupName, isAccepted, type AcceptedIn } from './acceptance.ts';
+import { isOtherLog } from './raft-log.ts';
 import { parseObjectKey } from '../snapshot/keys.ts';
 import type { BackupManifest } from '../snapshot/manifest.ts';
 
@@ -16,7 +17,8 @@ export function inOrder<T extends BackupManifest>(manifests: readonly T[], modif
     one.cluster.id === other.cluster.id &&
     one.raft.index > other.raft.index &&
     stored(one) > stored(other) &&
-    isFirstHand(other.finished, stored(other));
+    isFirstHand(other.finished, stored(other)) &&
+    !isOtherLog(one, other);
   const dated = manifests.toSorted((a, b) => a.started.getTime() - b.started.getTime() || byKey(a, b));
   const history: T[] = [];
   for (const next of dated) {
@@ -51,11 +53,26 @@ export function sinceAccepted<T extends BackupManifest>(
   modified?: StoredTimes,
 ): readonly T[] {
   const at = history.findIndex(({ key }) => backupName(key) === backupName(accepted));
-  if (at >= 0) return history.slice(at);
+  if (at >= 0) return withoutFutureOfOthers(history.slice(at), accepted, modified);
   const acceptance = acceptanceIn(history, accepted);
   // A clock that was behind gives a later backup an earlier key.
   const limit = (parseObjectKey(accepted)?.time.getTime() ?? Infinity) + SKEW;
   const isCovered = ({ key, finished }: BackupManifest): boolean =>
     isAccepted(key, acceptance) && (modified?.get(key) ?? finished).getTime() <= limit;
-  return history.slice(history.findIndex((each) => !isCovered(each)));
+  const open = history.slice(history.findIndex((each) => !isCovered(each)));
+  return acceptedName(acceptance) !== undefined ? withoutFutureOfOthers(open, accepted, modified) : open;
+}
+
+/** Leaves out the backups of other clusters that were stored before the accepted one, although a clock that was ahead dates them later. */
+function withoutFutureOfOthers<T extends BackupManifest>(
+  open: readonly T[],
+  accepted: string,
+  modified?: StoredTimes,
+): T[] {
+  const { clusterId = '', time = new Date(0) } = parseObjectKey(accepted) ?? {};
+  return open.filter(({ key, cluster, started }) => {
+    const stored = modified?.get(key) ?? started;
+    const isAhead = started.getTime() > stored.getTime() + SKEW;
+    return !isAhead || stored >= time || cluster.id.startsWith(clusterId);
+  });
 }

@@ -177,6 +177,8 @@ function findMissing(
     ...stored,
     manifests: [...stored.manifests, ...expected],
     damaged: keys.union(stored.damaged ?? new Set<string>()),
+    // Without a time of arrival, each would count as the first of its period.
+    received: new Map([...(stored.received ?? []), ...expected.map(({ key }) => [key, now] as const)]),
   };
   // A later run may be deleting a backup of its own.
   const isKept = ({ reasons }: Assessment): boolean => reasons.some((reason) => reason !== 'AfterVerified');

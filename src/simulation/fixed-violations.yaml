@@ -1062,3 +1062,77 @@
       - { do: write, engine: apps, count: 3 }
       - { do: backUp }
       - { do: backUpAndDie, writes: 5 }
+
+- id: reaches-health/failure-url
+  says: A backup of an empty cluster that is dated in the future cannot be accepted away.
+  history:
+    site: servers
+    seed: 546634872
+    setup:
+      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: write, engine: secret, count: 1 }
+      - { do: backUp }
+      - { do: rebuildServers, sameAddresses: false }
+      - { do: backUpWithWrongClock, hours: 3 }
+
+- id: retention/month
+  says: After a move of the bucket, a clone with a lower index takes the place of the first backup of a month.
+  history:
+    site: servers
+    seed: 546634579
+    setup:
+      {
+        members: 1,
+        retention: { maxAgeDays: 2 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: backUp }
+      - { do: clone, ownOrigin: false, retention: { maxCount: 3 } }
+      - { do: write, engine: apps, count: 12 }
+      - { do: nights, count: 3 }
+      - { do: cloneBacksUp }
+      - { do: setRetention, retention: { monthly: 12 } }
+      - { do: moveBucket }
+
+- id: no-alarm/backup-failure-url
+  says: With a calendar, a backup that another run is deleting is reported as missing.
+  history:
+    site: servers
+    seed: 546634911
+    setup:
+      { members: 3, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: backUp }
+      - { do: timersTogether, latencies: [1, 5, 32, 7] }
+      - { do: setRetention, retention: { maxCount: 1, minAgeDays: 2 } }
+      - { do: backUp }
+      - { do: setRetention, retention: { monthly: 12 } }
+      - { do: timersTogether, latencies: [22, 35] }
+
+- id: latest/unlisted-backup
+  says: The plugin offers an older backup after a run that did not find its own in the listing.
+  history:
+    site: kubernetes
+    seed: 546009646
+    setup:
+      {
+        members: 1,
+        retention: { monthly: 12 },
+        hasCopy: true,
+        isVersioned: true,
+        isPrepared: true,
+        isLarge: false,
+      }
+    steps:
+      - { do: backUp }
+      - { do: listingEndsEarly }
+      - { do: repairStore }
+      - { do: backUp }
+      - { do: repairStore }
+      - { do: write, engine: apps, count: 1 }
+      - { do: backUp }

@@ -185,3 +185,47 @@
       - { do: storeOutage }
       - { do: nights, count: 1 }
       - { do: nights, count: 1 }
+
+- id: comes-to-rest/writes
+  says: After all snapshots have vanished, a run with nothing to do writes the index once more.
+  needs: [lifecycleRule]
+  history:
+    site: servers
+    seed: 546634964
+    setup:
+      {
+        members: 3,
+        retention: { maxCount: 3 },
+        hasCopy: true,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: moveBucket }
+      - { do: nights, count: 1 }
+      - { do: backUp }
+      - { do: write, engine: secret, count: 12 }
+      - { do: clone, ownOrigin: true, retention: { maxAgeDays: 2 } }
+      - { do: backUp }
+      - { do: nights, count: 3 }
+      - { do: lifecycleRule, days: 0, onlyLarge: true }
+      - { do: moveBucket }
+      - { do: rebuildServers, sameAddresses: true }
+
+- id: last-copy/no-disk
+  says: After kept disks and a start with initFrom, scaling down leaves no disk with the live data.
+  needs: [loseNamespace, createAgain, scale]
+  history:
+    site: kubernetes
+    seed: 546009755
+    setup:
+      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: scale }
+      - { do: loseNamespace, keepsVolumes: true, loadsKey: after }
+      - { do: createAgain }
+      - { do: write, engine: apps, count: 3 }
+      - { do: loseNamespace, keepsVolumes: true, loadsKey: after }
+      - { do: write, engine: apps, count: 3 }
+      - { do: scale }

@@ -183,6 +183,11 @@ const lost = { time: newest.time, job: 'job', code: 'report-lost', message: '' }
 test.each([
   ['the report of a backup was lost', { lastFailure: lost, lastAttemptTime: lost.time }, 'was lost'],
   ['the report of a listing was lost', { targetFailure: lost }, 'was lost'],
+  [
+    'a newer one is not listed',
+    { lastFailure: { ...lost, code: 'backup-unusable' }, lastAttemptTime: lost.time },
+    'cannot use',
+  ],
   ['a newer one is damaged', { unusable: { reason: 'BackupDamaged', backup: 'x' } }, 'x, is damaged'],
 ])('takes no backup for the latest if %s', (_what, more, message) => {
   expect(() => chooseBackup(withStatus(more), {})).toThrow(message);

@@ -149,13 +149,19 @@ export function hasOtherData(key: string, { status }: Pick<OpenBaoCluster, 'stat
 
 /** What the executor has found against the latest backup, or why its verdict may be out of date. */
 function doubtAboutLatest(status: BackupStatus): string | undefined {
-  const { verdict, unusable, lastSuccess } = status;
+  const { verdict } = status;
   const held = lossIn(status);
   if (held !== undefined) return `the latest backup may have lost data: ${held.message}`;
   if (verdict?.doubt !== undefined)
     return `the latest backup, ${verdict.latest}, ${describeDoubt(verdict.doubt)}`;
   if (isReportLost(status))
     return 'the report of the last run was lost: the latest backup may be missing below, or may have lost data';
+  if (failedRuns(status).cause === 'backup-unusable')
+    return `the last run stored a backup that latest cannot use: ${status.lastFailure?.message}`;
+  return damageOfLatest(status);
+}
+
+function damageOfLatest({ unusable, lastSuccess }: BackupStatus): string | undefined {
   return unusable?.reason === 'BackupDamaged' && lastSuccess !== undefined
     ? `the latest backup, ${unusable.backup}, is damaged`
     : undefined;

@@ -1,6 +1,7 @@
 import type { Scene } from '../model/scene.ts';
 import type { Observed, Run } from '../world/observations.ts';
 import { folderOf, listsAll } from '../world/site.ts';
+import { DAY, MINUTE } from '../world/world.ts';
 import { type Checker, some, type Violated } from './checker.ts';
 
 /** A backup that reports success can be found and restored, and nothing is wrong that it could have seen. */
@@ -37,8 +38,15 @@ export const greenBackup: Checker = {
 function noteLoss(scene: Scene, { bucket, change }: Observed<'object'>, vanished: Map<string, number>): void {
   const { model, world, site } = scene;
   if (bucket !== site.settings.bucket) return;
-  if (change.now === undefined && model.snapshots.in(change.before?.body))
-    vanished.set(change.key, world.clock.now());
+  const snapshot = change.now === undefined ? model.snapshots.in(change.before?.body) : undefined;
+  if (snapshot !== undefined) {
+    // For a day, a manifest that was moved here looks like one whose snapshot is still being copied.
+    const arrived = site.bucket.get(`${change.key}.json`)?.modified.getTime() ?? 0;
+    vanished.set(
+      change.key,
+      Math.max(world.clock.now(), arrived > snapshot.taken + MINUTE ? arrived + DAY : 0),
+    );
+  }
   // A backup that vanishes whole leaves no evidence.
   for (const key of vanished.keys()) if (site.bucket.get(`${key}.json`) === undefined) vanished.delete(key);
 }

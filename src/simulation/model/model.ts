@@ -1,7 +1,7 @@
 import { KILLED } from '../machine/process.ts';
 import type { Disk } from '../openbao/disk.ts';
 import { secretsIn } from '../openbao/kv.ts';
-import type { Observation, Run } from '../world/observations.ts';
+import type { Observation, Observed, Run } from '../world/observations.ts';
 import { folderOf, type Site } from '../world/site.ts';
 import type { World } from '../world/world.ts';
 import { type Backup, Snapshots } from './backups.ts';
@@ -43,6 +43,8 @@ export class Model {
   readonly leakedKeys = new Set<string>();
   /** When a bucket last changed without a report to the operator. */
   changedOutsideAt = 0;
+  /** The Raft log that last had the live data. */
+  #liveLog: string | undefined;
   readonly #world: World;
   readonly #site: Site;
   /** When each secret was written, by any cluster. */
@@ -122,23 +124,18 @@ export class Model {
   /** Notes if kept disks have brought the live data back. */
   noteReturnedData(): void {
     const leader = this.#site.leader();
-    if (leader !== undefined && this.live.size > 0 && this.isOn(leader.disk)) this.isDataGone = false;
+    if (leader === undefined) return;
+    const log = leader.disk.replica?.log;
+    // Without any secret, only the log distinguishes them from an empty successor.
+    if ((this.live.size > 0 || log === this.#liveLog) && this.isOn(leader.disk)) this.isDataGone = false;
+    if (!this.isDataGone) this.#liveLog = log;
   }
 
   /** Learns from what happens. The checkers see it first. */
   observe(observation: Observation): void {
     const now = this.#world.clock.now();
     if (observation.type === 'snapshot') {
-      const { archive, server, by } = observation;
-      const origin = by.launch.env.BACKUP_ORIGIN;
-      const isOfProduction = this.#site.isProduction(server);
-      this.snapshots.add(archive, {
-        taken: now,
-        origin,
-        release: by.launch.owner === 'person' ? undefined : this.#site.settings.release,
-        isOfProduction,
-        isOfEmptySuccessor: this.isDataGone,
-      });
+      this.#noteSnapshot(observation);
     } else if (observation.type === 'restore' && this.#site.isProduction(observation.restore.leader)) {
       this.#replaceData(secretsIn(observation.restore.now));
     } else if (isUnreported(observation)) {
@@ -147,6 +144,19 @@ export class Model {
       this.#noteUnlisted(observation.run);
       if (observation.run.process.launch.env.BACKUP_TAKE_OVER !== undefined) this.takenOverAt = now;
     }
+  }
+
+  #noteSnapshot({ archive, server, by }: Observed<'snapshot'>): void {
+    const origin = by.launch.env.BACKUP_ORIGIN;
+    const isOfProduction = this.#site.isProduction(server);
+    if (isOfProduction && !this.isDataGone) this.#liveLog = server.disk.replica?.log;
+    this.snapshots.add(archive, {
+      taken: this.#world.clock.now(),
+      origin,
+      release: by.launch.owner === 'person' ? undefined : this.#site.settings.release,
+      isOfProduction,
+      isOfEmptySuccessor: this.isDataGone,
+    });
   }
 
   #noteUnlisted({ report }: Run): void {
