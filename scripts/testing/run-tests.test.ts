@@ -35,13 +35,23 @@ afterEach(() => rmSync(folder, { recursive: true }));
 const read = (path: string): string => readFileSync(join(folder, path), 'utf8');
 
 /** Writes a project in which each folder is a tier. */
-function writeProject(files: Readonly<Record<string, string>>, settings: object = {}, overall: object = {}): void {
+function writeProject(
+  files: Readonly<Record<string, string>>,
+  settings: object = {},
+  overall: object = {},
+): void {
   const projects = [...new Set(Object.keys(files).map(dirname))].map((tier) => ({
     displayName: tier,
     roots: [`<rootDir>/${tier}`],
     ...settings,
   }));
-  const config = { ...realConfig, projects, maxWorkers: 1, cacheDirectory: join(folder, 'cache'), ...overall };
+  const config = {
+    ...realConfig,
+    projects,
+    maxWorkers: 1,
+    cacheDirectory: join(folder, 'cache'),
+    ...overall,
+  };
   for (const [path, text] of Object.entries({ ...files, 'jest.config.json': JSON.stringify(config) })) {
     mkdirSync(dirname(join(folder, path)), { recursive: true });
     writeFileSync(join(folder, path), text);
