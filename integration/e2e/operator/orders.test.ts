@@ -46,6 +46,11 @@ test('a backup that a variable on the CronJob has sent elsewhere is no success',
   expect(message).toMatch(/went to .*trial.* instead of/);
   await space().kubectl('set', 'env', 'cronjob/bao-backup', 'BACKUP_PATH_PREFIX-');
   await untilCondition(space(), 'bao', { type: 'BackupReady', status: 'True' });
+
+  const { output } = await terminal().type('kubectl openbao restore --yes');
+  expect(output).toMatch(/nothing was restored.*latest\s+cannot\s+use/s);
+  expect(await backUp('corrected')).toMatchObject({ succeeded: true });
+  await untilCondition(space(), 'bao', { type: 'BackupHealthy', status: 'True' });
 });
 
 test('copies of a restore, of its Job and of its pod replace nothing', async () => {
