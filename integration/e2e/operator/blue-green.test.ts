@@ -12,6 +12,7 @@ import { StoreInCluster } from '../harness/stores/store.ts';
 const { openbao: before, nextOpenbao: after } = VERSIONS;
 const bao = ['bao-0', 'bao-1', 'bao-2'];
 const green = ['bao-green-0', 'bao-green-1', 'bao-green-2'];
+const waiting = [...bao, ...green.map((id) => `${id} without a vote`)];
 
 const space = shared(() => TestNamespace.create('blue-green'));
 const store = shared(() => StoreInCluster.open('s3'));
@@ -31,6 +32,14 @@ function change(blueGreen: object, more: SpecPatch = {}): Promise<void> {
 
 async function peers(who: ManagedCluster): Promise<string[]> {
   return (await who.peers()).map(({ node_id: id, voter }) => (voter ? id : `${id} without a vote`)).sort();
+}
+
+async function untilPeers(wanted: string[]): Promise<void> {
+  await until(
+    `the peers are ${wanted.join(', ')}`,
+    async () => String(await peers(cluster())) === String(wanted),
+    60_000,
+  );
 }
 
 /** What there is of members: their StatefulSets and their volumes. */
@@ -61,7 +70,7 @@ test('UPG-2: after a verified snapshot new members join without a vote, pass a c
   const blueGreen = { autoPromote: false, deadline: '5m', verification: { prePromotionHook } };
   await change(blueGreen, { version: after, image: null });
   await untilCondition(space(), 'bao', { type: 'Upgraded', status: 'False', reason: 'AwaitingPromotion' });
-  expect(await peers(cluster())).toEqual([...bao, ...green.map((id) => `${id} without a vote`)]);
+  await untilPeers(waiting);
   const { status } = await cluster().until(
     'has a snapshot',
     ({ upgrade }) => upgrade?.snapshot !== undefined,
@@ -72,6 +81,14 @@ test('UPG-2: after a verified snapshot new members join without a vote, pass a c
   // Times of objects are in whole seconds.
   const begun = Date.parse(joined?.metadata.creationTimestamp ?? '') + 999;
   expect(begun).toBeGreaterThan(Date.parse(snapshot?.time ?? ''));
+});
+
+test('a new member that got a vote from OpenBao loses it, and they still wait', async () => {
+  await cluster().write('sys/storage/raft/promote', { server_id: 'bao-green-0' });
+  await untilPeers(waiting.with(bao.length, 'bao-green-0'));
+  await change({ deadline: '6m' });
+  await untilPeers(waiting);
+  await untilCondition(space(), 'bao', { type: 'Upgraded', status: 'False', reason: 'AwaitingPromotion' });
 });
 
 test('UPG-2: they take over, clients hardly notice, and nothing is left of the old ones', async () => {

@@ -136,6 +136,12 @@ export function stepToLead(to: readonly string[], peers: readonly Peer[]): RaftS
   return rivals.length > 0 ? { action: 'demote', ids: rivals } : { action: 'step-down', ids: [] };
 }
 
+/** The step that takes the votes of the members `to` away while they may not take over; undefined when they have none. */
+export function stepToWait(to: readonly string[], peers: readonly Peer[]): RaftStep | undefined {
+  const voters = peers.filter(({ node_id: id, voter, leader }) => voter && !leader && to.includes(id));
+  return voters.length === 0 ? undefined : { action: 'demote', ids: voters.map(({ node_id: id }) => id) };
+}
+
 /** The peers that decide whether new members may lead: these and the leader. Others that are old may be down for long. */
 export function decidingPeers(to: readonly string[], peers: readonly Peer[]): Peer[] {
   return peers.filter(({ node_id: id, leader }) => leader || to.includes(id));

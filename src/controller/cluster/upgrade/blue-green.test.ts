@@ -134,11 +134,32 @@ describe('new members', () => {
       (kube) => kube.putMember('bao', 'bao-green-0', { ready: false }),
       { reason: 'RolledBack', message: expect.stringContaining('2 of 3 new members are ready') },
     ],
-  ])('get no votes before they %s', async (_what, blueGreen, change, reported) => {
-    const kube = await upgrading(blueGreen);
-    change(kube);
+  ])('have no votes before they %s, even if OpenBao gave one', async (_what, blueGreen, change, reported) => {
+    for (const voters of [[], ['bao-green-1']]) {
+      const kube = await upgrading(blueGreen);
+      for (const id of voters) kube.openbao.request('POST', 'sys/storage/raft/promote', { server_id: id });
+      change(kube);
+      await kube.reconcile('bao');
+      expect(upgraded(kube)).toMatchObject({ status: 'False', ...reported });
+      expect(kube.openbao.peers.filter(({ voter }) => voter).map(({ node_id: id }) => id)).toEqual(OLD);
+    }
+  });
+
+  test.each<[string, (kube: OperatorFixture) => unknown]>([
+    ['this operator', (kube) => kube.reconcile('bao')],
+    [
+      'an earlier operator',
+      ({ openbao }) => {
+        for (const id of NEW) openbao.request('POST', 'sys/storage/raft/promote', { server_id: id });
+        openbao.request('POST', 'sys/storage/raft/demote', { server_id: 'bao-1' });
+      },
+    ],
+  ])('take over in any case once %s has begun with it', async (_who, begin) => {
+    const kube = await upgrading();
+    await begin(kube);
+    kube.putMember('bao', 'bao-green-2', { ready: false });
     await kube.reconcile('bao');
-    expect(upgraded(kube)).toMatchObject({ status: 'False', ...reported });
-    expect(kube.openbao.peers.filter(({ voter }) => voter).map(({ node_id: id }) => id)).toEqual(OLD);
+    await kube.reconcile('bao');
+    expect(kube.openbao.writes).toContain('PUT sys/step-down');
   });
 });

@@ -8,7 +8,14 @@ import type { Peer } from '../../model/openbao.ts';
 import { isObserved } from '../../model/rollout.ts';
 import { TURN } from '../../../model/server-pod.ts';
 import { volumesOf } from '../../model/volumes.ts';
-import { decidingPeers, readPeers, stepToLead, stepToLeave, takeStep } from '../../openbao/raft.ts';
+import {
+  decidingPeers,
+  readPeers,
+  stepToLead,
+  stepToLeave,
+  stepToWait,
+  takeStep,
+} from '../../openbao/raft.ts';
 import { lagOf } from '../choose-member.ts';
 import { deleteMember } from '../replace.ts';
 import { deleteVolumes, markVolumes } from '../volumes.ts';
@@ -51,7 +58,7 @@ async function removeMembers(ctx: ClusterContext, others: ClusterNames): Promise
 }
 
 /**
- * Advances the incoming members by one step, until one of them leads. All checks must pass before the first one gets a vote. After that
+ * Advances the incoming members by one step, until one of them leads. All checks must pass before they get their votes. After that
  * they take over in any case: a cluster must not stay at twice its size.
  * @param backup the Job that reads a snapshot now
  */
@@ -62,15 +69,51 @@ export async function advanceIncomingSet(
 ): Promise<Phase> {
   const names = memberNames(incoming.names.members);
   try {
-    const peers = decidingPeers(names, await ctx.openbao.withSession(readPeers));
-    const hasVotes = peers.some(({ node_id: id, voter }) => voter && names.includes(id));
-    const obstacle = hasVotes ? undefined : await prepareTakeover(ctx, incoming, { backup, peers });
-    return obstacle ?? phase('takingOver', await promoteIncomingSet(ctx, incoming));
+    const peers = await ctx.openbao.withSession(readPeers);
+    if (!hasTakeoverBegun(ctx, names, peers)) {
+      const obstacle = await prepareTakeover(ctx, incoming, { backup, peers: decidingPeers(names, peers) });
+      if (obstacle !== undefined) {
+        await takeVotesAway(ctx, names, peers);
+        return obstacle;
+      }
+      await annotateSet(ctx, incoming.names, { [CHECKS_PASSED]: 'true' });
+    }
+    return phase('takingOver', await promoteIncomingSet(ctx, incoming));
   } catch (error) {
     ctx.signal.throwIfAborted();
     // They may have begun to take over, so they are not abandoned.
     return phase('joining', asFailure(error).message);
   }
+}
+
+/** Annotation of the incoming StatefulSet. It is written before the operator gives the first vote. */
+const CHECKS_PASSED = 'openbao.org/checks-passed';
+
+/**
+ * A vote alone does not show it: OpenBao sometimes forgets that a member has joined as a non-voter, and then promotes it.
+ * Operators before 0.3.0 wrote no annotation, so an old member without a vote counts too.
+ */
+function hasTakeoverBegun(
+  { sets }: ClusterContext,
+  names: readonly string[],
+  peers: readonly Peer[],
+): boolean {
+  const voters = peers.filter(({ node_id: id, voter }) => voter && names.includes(id));
+  if (voters.length === 0) return false;
+  return (
+    sets.other?.metadata.annotations?.[CHECKS_PASSED] !== undefined ||
+    voters.some(({ leader }) => leader) ||
+    peers.some(({ node_id: id, voter }) => !voter && !names.includes(id))
+  );
+}
+
+async function takeVotesAway(
+  { openbao }: ClusterContext,
+  names: readonly string[],
+  peers: readonly Peer[],
+): Promise<void> {
+  if (stepToWait(names, peers) === undefined) return;
+  await openbao.withSession((send) => takeStep(send, (now) => stepToWait(names, now)));
 }
 
 /** What is known before new members may take over. */
@@ -107,7 +150,7 @@ async function prepareTakeover(
   );
 }
 
-/** Replaces a new member that failed. None of them has a vote yet. */
+/** Replaces a new member that failed. The majority does not depend on them yet. */
 async function replaceFailedMember(
   ctx: ClusterContext,
   members: readonly Member[],
@@ -163,13 +206,19 @@ async function runVerification(ctx: ClusterContext, { names }: SecondSet): Promi
 
 /** Takes the next step that lets the incoming members lead. Once one of them does, they are the members that serve. */
 async function promoteIncomingSet(ctx: ClusterContext, { names }: SecondSet): Promise<string> {
-  const { operator, openbao, sets, signal } = ctx;
+  const { openbao, sets } = ctx;
   const to = memberNames(names.members);
   const step = await openbao.withSession((send) => takeStep(send, (peers) => stepToLead(to, peers)));
   if (step !== undefined) return step;
   await markVolumes(ctx, names, to);
-  const annotations = { [TURN]: String(sets.turn + 1) };
-  const set = { namespace: names.namespace, name: names.members };
-  await operator.client.patch(StatefulSet, set, { metadata: { annotations } }, signal);
+  await annotateSet(ctx, names, { [TURN]: String(sets.turn + 1) });
   return 'a new member is the leader';
+}
+
+async function annotateSet(
+  { operator, signal }: ClusterContext,
+  { namespace, members: name }: ClusterNames,
+  annotations: Readonly<Record<string, string>>,
+): Promise<void> {
+  await operator.client.patch(StatefulSet, { namespace, name }, { metadata: { annotations } }, signal);
 }
