@@ -127,3 +127,15 @@ test('a restore into a scratch server does not excuse another cluster ID of the 
   };
   expect([after('https://live'), after('https://scratch')]).toEqual([undefined, 'OtherCluster']);
 });
+
+test('an origin does not succeed a clone that ran beside it, once its first backups are deleted', () => {
+  const [own, clone, next] = [
+    { ...backup(1, 'A 700'), origin: 'production' },
+    { ...backup(2, 'A 710 900'), origin: 'clone' },
+    { ...backup(3, 'A 720'), origin: 'production' },
+  ];
+  const breaksOf = (backups: MarkedBackup[]) =>
+    findBreaks(historyOf(backups, { acceptances: [own] }), next, {}).map(({ kind }) => kind);
+  expect(breaksOf([clone, next])).toEqual(breaksOf([own, clone, next]));
+  expect(breaksOf([clone, next])).not.toContain('EntriesLost');
+});

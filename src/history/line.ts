@@ -46,7 +46,7 @@ export interface Line {
 export function lineOf(history: History, newest: ListedBackup, view: Viewpoint): Line {
   const backups = [...history.backups.filter(({ key }) => key !== newest.key), newest];
   const stored = new Map(backups.map(({ key, finished, stored: time = finished }) => [key, time]));
-  const whole = withPredecessors(inOrder(backups, stored), newest.origin);
+  const whole = withPredecessors(inOrder(backups, stored), newest.origin, history);
   const origins = new Set(whole.map(({ origin }) => origin));
   const stated = history.acceptances.filter(({ origin }) => origins.has(origin)).map(({ key }) => key);
   const parts = [view.accepted, ...stated].map((key) => ({ key, open: sinceAccepted(whole, key, stored) }));
@@ -56,14 +56,17 @@ export function lineOf(history: History, newest: ListedBackup, view: Viewpoint):
 }
 
 /** An origin succeeds that of the backup before its first one, unless that origin has gone on beside it. */
-function withPredecessors(ordered: readonly ListedBackup[], origin: string | undefined): ListedBackup[] {
+function withPredecessors(
+  ordered: readonly ListedBackup[],
+  origin: string | undefined,
+  past: Pick<History, 'acceptances'>,
+): ListedBackup[] {
   const own = ordered.filter((each) => each.origin === origin);
   const start = ordered.indexOf(own.find(isOrdinary) ?? (own.at(-1) as ListedBackup));
   const others = ordered.slice(0, start).filter((each) => each.origin !== origin);
   const alive = new Set(
     ordered
-      .slice(start)
-      .filter(isOrdinary)
+      .filter((each, at) => isOrdinary(each) && (at >= start || followsAccepted(each, origin, past)))
       .map((each) => each.origin),
   );
   const before = others.findLast((each) => isOrdinary(each) && !alive.has(each.origin));
@@ -72,9 +75,19 @@ function withPredecessors(ordered: readonly ListedBackup[], origin: string | und
     ...withPredecessors(
       others.filter((each) => !alive.has(each.origin)),
       before.origin,
+      past,
     ),
     ...own,
   ];
+}
+
+/** An acceptance still shows how long an origin has been there when retention has deleted its first backups. */
+function followsAccepted(
+  { key }: ListedBackup,
+  origin: string | undefined,
+  { acceptances }: Pick<History, 'acceptances'>,
+): boolean {
+  return acceptances.some((each) => each.origin === origin && backupName(each.key) < backupName(key));
 }
 
 /** By the position of the first backup that follows each. */

@@ -1136,3 +1136,35 @@
       - { do: repairStore }
       - { do: write, engine: apps, count: 1 }
       - { do: backUp }
+
+- id: comes-to-rest/writes
+  says: Once its first backups are deleted, production counts as the successor of a clone, and has lost its engine.
+  history:
+    site: servers
+    seed: 22
+    setup:
+      {
+        members: 3,
+        retention: { maxCount: 1 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: true,
+      }
+    steps:
+      - { do: write, engine: apps, count: 1 }
+      - { do: backUp }
+      - { do: verifyAll, asRoutine: true }
+      - { do: clone, ownOrigin: true, retention: { maxCount: 2, monthly: 3 } }
+      - { do: write, engine: apps, count: 12 }
+      - { do: write, engine: apps, count: 1 }
+      - { do: backUp }
+      - { do: verifyAll, asRoutine: true }
+      - { do: accept }
+      - { do: cloneBacksUp }
+      - { do: timersTogether, latencies: [37, 11, 10] }
+      - { do: accept }
+      - { do: cloneBacksUp }
+      - { do: pinExecutor, release: 2 }
+      - { do: cloneBacksUp }
+      - { do: backUpAndDie, writes: 5 }
