@@ -1,3 +1,12 @@
+/** The values of {@link Break.kind}. Marks store them. */
+export const BREAK_KINDS = [
+  'OtherCluster',
+  'OtherServers',
+  'LogWentBack',
+  'SharedFolder',
+  'EntriesLost',
+] as const;
+
 /** A point after which the backups may lack data that an earlier one has. */
 export interface Break {
   /**
@@ -7,7 +16,7 @@ export interface Break {
    * - `SharedFolder`: another cluster backs up into the same folder.
    * - `EntriesLost`: an engine, or the data as a whole, has vanished or halved.
    */
-  readonly kind: 'OtherCluster' | 'OtherServers' | 'LogWentBack' | 'SharedFolder' | 'EntriesLost';
+  readonly kind: (typeof BREAK_KINDS)[number];
   /** Names the first affected backup, what it lacks, and the last one before it. */
   readonly message: string;
   /** Key of the last backup before it. */
@@ -24,6 +33,11 @@ export interface Break {
   readonly engine?: { readonly id: string; readonly hasVanished: boolean } | undefined;
   /** Set if `lastGood` is of an earlier origin and cluster ID. Retention never deletes those, so it has nothing to hold. */
   readonly isOfPredecessor?: boolean;
+}
+
+/** Sorts the breaks that concern the whole cluster before the others. */
+export function byScope(a: Break, b: Break): number {
+  return Number(b.keepsAll) - Number(a.keepsAll);
 }
 
 /** What the mark `.keep` has of a break. */

@@ -2,7 +2,7 @@
 import { parseObjectKey } from '../snapshot/keys.ts';
 import { isAccepted } from './acceptance.ts';
 import { isOrdinary, type ListedBackup } from './backup.ts';
-import type { Break, StoredBreak } from './break.ts';
+import { byScope, type Break, type StoredBreak } from './break.ts';
 import { breakOfLoss, findLosses, isBack, isUndone, type Loss } from './content-breaks.ts';
 import { wasTest } from './earlier-releases.ts';
 import type { BreakMark, History } from './history.ts';
@@ -35,9 +35,7 @@ export function findBreaks(history: History, newest: ListedBackup, view: Viewpoi
   );
   const found = [...identity, ...shown];
   const kept = new Set(found.flatMap(({ withData }) => withData));
-  return [...found, ...stored.filter(({ lastGood }) => !kept.has(lastGood))].sort(
-    (a, b) => Number(b.keepsAll) - Number(a.keepsAll),
-  );
+  return [...found, ...stored.filter(({ lastGood }) => !kept.has(lastGood))].sort(byScope);
 }
 
 /** A loss of the whole has ended with those of its engines, however they came back. */

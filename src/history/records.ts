@@ -1,5 +1,6 @@
 /** The objects in a cluster's folder that store restores, acceptances and breaks. Each is written once. */
 import * as z from 'zod';
+import { BREAK_KINDS } from './break.ts';
 import type { Restore } from './history.ts';
 
 const line = z.string().regex(/^\P{Cc}+$/u);
@@ -36,7 +37,7 @@ export const endedSchema = z.object({
 export const acceptedSchema = z.object({ origin: z.string().optional() });
 
 const breakSchema = z.object({
-  kind: z.enum(['OtherCluster', 'OtherServers', 'LogWentBack', 'SharedFolder', 'EntriesLost']),
+  kind: z.enum(BREAK_KINDS),
   firstBad: line.optional(),
   keepsAll: z.boolean(),
   engine: z.object({ id: z.string(), hasVanished: z.boolean() }).optional(),

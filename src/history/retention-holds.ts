@@ -1,7 +1,7 @@
 /** What open breaks and restores make retention keep. */
 import { backupName } from './acceptance.ts';
 import { isOrdinary, type ListedBackup } from './backup.ts';
-import type { Break } from './break.ts';
+import { byScope, type Break } from './break.ts';
 import { findBreaks } from './breaks.ts';
 import { openRestores, restoredKey, type History } from './history.ts';
 import type { Line, Viewpoint } from './line.ts';
@@ -36,9 +36,7 @@ export function holdingBreaks(
   const breaks = views
     .flatMap((each) => findBreaks(each, newest, view))
     .filter(({ isOfPredecessor }) => isOfPredecessor !== true);
-  return [...new Map(breaks.map((each) => [each.message, each])).values()].sort(
-    (a, b) => Number(b.keepsAll) - Number(a.keepsAll),
-  );
+  return [...new Map(breaks.map((each) => [each.message, each])).values()].sort(byScope);
 }
 
 /** The first of these breaks as reports name it, with the number of the others. */

@@ -40,12 +40,10 @@ export interface Verdict {
 export function judge(history: History, query: LatestQuery): Verdict {
   const latest = latestBackup(history.backups, query.now, query);
   if (latest === undefined) return { latest, doubts: [], breaks: [], predecessors: [] };
-  const { before, accepted } = query;
+  const { before } = query;
   const backups = history.backups.filter(({ started }) => before === undefined || started < before);
   const past = { ...history, backups: backups.map(withoutLegacyCounts) };
-  const chosen = isChosenLater(history, latest, query)
-    ? { ...query, accepted: latest.key }
-    : { ...query, accepted };
+  const chosen = isChosenLater(history, latest, query) ? { ...query, accepted: latest.key } : query;
   const breaks = findBreaks(past, withoutLegacyCounts(latest), chosen);
   const doubts = [
     ...doubtsOfRestores(history, latest, restoresAgainst(history, latest, query)),
@@ -58,6 +56,13 @@ export function judge(history: History, query: LatestQuery): Verdict {
     breaks,
     predecessors: predecessorsOn(lineOf({ ...history, backups }, latest, chosen), latest),
   };
+}
+
+/** The messages of a verdict's doubts, without the one that a message about its predecessors replaces. */
+export function messagesBesidesPredecessors({ doubts, predecessors }: Verdict): string[] {
+  return doubts
+    .filter(({ reason }) => reason !== 'OtherCluster' || predecessors.length === 0)
+    .map(({ message }) => message);
 }
 
 /** With `before`: whether a person has since accepted the servers of this backup. It is then no empty successor and no clone. */

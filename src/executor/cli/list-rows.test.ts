@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals';
+import { judge } from '../../history/verdict.ts';
 import { backupTable } from '../../api/backup-rows.ts';
 import type { MemoryStore } from '../../simulation/store/memory-store.ts';
 import { ago, backup, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
@@ -9,7 +10,10 @@ const HOUR = 3_600_000;
 async function list(store: MemoryStore, accepted?: string): Promise<string> {
   const catalogue = await repositoryIn(store).list(new AbortController().signal);
   const viewer = { now: NOW, accepted };
-  return [backupTable(listRows(catalogue, viewer)), ...listNotes(catalogue, viewer)].join('\n');
+  const verdict = judge(catalogue, viewer);
+  return [backupTable(listRows(catalogue, viewer, verdict)), ...listNotes(catalogue, viewer, verdict)].join(
+    '\n',
+  );
 }
 
 test('a backup with lost data is marked until the loss is accepted', async () => {

@@ -7,7 +7,7 @@ import type { ListedBackup } from '../../history/backup.ts';
 import type { Catalogue, Unusable } from '../repository/catalogue.ts';
 import { findMisdated, isFuture, misdatedMessage } from '../../history/latest.ts';
 import { unusablePredecessorNote } from '../repository/predecessor.ts';
-import { judge, type LatestQuery } from '../../history/verdict.ts';
+import { messagesBesidesPredecessors, type Verdict, type LatestQuery } from '../../history/verdict.ts';
 import { findUnusable, futureBackups, mayBeRunning } from '../repository/unusable.ts';
 import { retentionMarks } from './retention-marks.ts';
 
@@ -21,8 +21,13 @@ const MARKS: Readonly<Record<Unusable['reason'], string>> = {
 };
 
 /** One row for everything that is named like a backup, oldest first. With a plan, each has its reason. */
-export function listRows(catalogue: Catalogue, viewer: LatestQuery, plan?: RetentionPlan): BackupRow[] {
-  const marksOf = marker(catalogue, viewer);
+export function listRows(
+  catalogue: Catalogue,
+  viewer: LatestQuery,
+  verdict: Verdict,
+  plan?: RetentionPlan,
+): BackupRow[] {
+  const marksOf = marker(catalogue, viewer, verdict);
   const fates = retentionMarks(plan);
   const usable = catalogue.backups.map((backup) => {
     const { key, finished, kind, bytes, raft, seal } = backup;
@@ -49,8 +54,11 @@ export function listRows(catalogue: Catalogue, viewer: LatestQuery, plan?: Reten
   }));
 }
 
-function marker(catalogue: Catalogue, viewer: LatestQuery): (backup: ListedBackup) => string[] {
-  const { latest, breaks, predecessors } = judge(catalogue, viewer);
+function marker(
+  catalogue: Catalogue,
+  viewer: LatestQuery,
+  { latest, breaks, predecessors }: Verdict,
+): (backup: ListedBackup) => string[] {
   const isAmbiguous = latest !== undefined && findMisdated(catalogue.backups, latest) !== undefined;
   const plainMark = isAmbiguous ? 'latest by date' : 'latest';
   const latestMark = findUnusable(catalogue, viewer) === undefined ? plainMark : 'latest usable';
@@ -66,7 +74,7 @@ function marker(catalogue: Catalogue, viewer: LatestQuery): (backup: ListedBacku
 }
 
 /** What the marks of {@link listRows} mean in each case. */
-export function listNotes(catalogue: Catalogue, viewer: LatestQuery): string[] {
+export function listNotes(catalogue: Catalogue, viewer: LatestQuery, verdict: Verdict): string[] {
   const { backups, orphans, withoutObject, invalid } = catalogue;
   return [
     ...orphans.map(({ key }) => `${key} has no manifest yet; the next backup run verifies it and writes one`),
@@ -74,13 +82,13 @@ export function listNotes(catalogue: Catalogue, viewer: LatestQuery): string[] {
       ({ key }) => `${key} has no snapshot: it was deleted, or has not been copied here yet`,
     ),
     ...invalid,
-    ...notesOnLatest(catalogue, viewer),
+    ...notesOnLatest(catalogue, viewer, verdict),
     ...futureBackups(backups, viewer.now).map(({ failure }) => failure.message),
   ];
 }
 
-function notesOnLatest(catalogue: Catalogue, viewer: LatestQuery): string[] {
-  const { latest, doubts, predecessors } = judge(catalogue, viewer);
+function notesOnLatest(catalogue: Catalogue, viewer: LatestQuery, verdict: Verdict): string[] {
+  const { latest, predecessors } = verdict;
   if (latest === undefined) return [];
   const misdated = findMisdated(catalogue.backups, latest);
   const ofPredecessors =
@@ -88,9 +96,7 @@ function notesOnLatest(catalogue: Catalogue, viewer: LatestQuery): string[] {
     'or keep the new data: set --accepted-backup to the key of its latest backup';
   return [
     misdated && misdatedMessage(latest, misdated),
-    ...doubts.map(({ reason, message }) =>
-      reason === 'OtherCluster' && predecessors.length > 0 ? undefined : message,
-    ),
+    ...messagesBesidesPredecessors(verdict),
     unusablePredecessorNote(catalogue, latest, viewer.accepted),
     predecessors.length > 0 ? ofPredecessors : undefined,
   ].filter((note) => note !== undefined);

@@ -4,6 +4,7 @@ import { byKey } from '../../base/paths.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
 import type { RetentionPlan, RetentionPolicy } from '../../history/retention.ts';
+import { judge } from '../../history/verdict.ts';
 import { hasLimit } from '../../history/retention-limits.ts';
 import { endOfAges, type Catalogue } from '../repository/catalogue.ts';
 import type { Changes } from '../repository/changes.ts';
@@ -166,7 +167,8 @@ function describeRest(
   ];
   const inventory = summarizeBackups(rest, query, { made, changes });
   // A restore runs on another machine, so the verdict goes by the store's clock and not by this one's.
-  const verdict = verdictOn(rest, { ...query, now: catalogue.lastModified });
+  const byStore = { ...query, now: catalogue.lastModified };
+  const verdict = verdictOn(rest, byStore, judge(rest, byStore));
   // A manifest without its snapshot is no backup.
   const count = deleted.filter((key) => parseObjectKey(key) !== undefined).length;
   return {

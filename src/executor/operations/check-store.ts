@@ -106,12 +106,13 @@ async function summarize(
   try {
     const catalogue = await repository.list(signal);
     const { backups, modified } = catalogue;
-    const { latest, doubts } = judge(catalogue, viewer);
+    const verdict = judge(catalogue, viewer);
+    const { latest, doubts } = verdict;
     const changes = await repository.readChanges(now, signal);
     return {
-      inventory: summarizeBackups(catalogue, viewer, { changes }),
+      inventory: summarizeBackups(catalogue, viewer, { changes, verdict }),
       latest: latest?.key,
-      verdict: verdictOn(catalogue, viewer),
+      verdict: verdictOn(catalogue, viewer, verdict),
       doubts: doubts.filter(({ reason }) => reason !== 'OtherCluster').map(({ message }) => message),
       recent: newestOf(backups, now, origin),
       missingPin: pinFailure(pinned, [...modified.keys()]),

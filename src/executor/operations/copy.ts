@@ -168,8 +168,8 @@ function missingPredecessor(run: Run): [string, Failure][] {
 
 /** A rebuilt cluster's backup is no substitute for the last one of an earlier cluster, until a person has decided. */
 function incompletePredecessor(run: Run): [string, Failure][] {
-  const { from, to, prefix, now, origin, accepted } = run;
-  const earlier = latestBackup(judge(from, { now, origin, accepted }).predecessors, now);
+  const { from, to, prefix, now, origin } = run;
+  const earlier = latestBackup(predecessorsInSource(run), now);
   if (earlier === undefined) return [];
   const id = parseObjectKey(earlier.key)?.clusterId;
   const present = new Set([...to.backups, ...to.archived].map(({ key }) => key));
@@ -197,7 +197,8 @@ async function copyWanted(run: Run, done: Done): Promise<Omit<Copied, 'copied'>>
   const leftOut = new Set(done.skipped.keys());
   const isPresent = ({ key }: ListedBackup): boolean => present.has(keyBelow(prefix, key));
   const offered = run.from.backups.filter(({ key }) => !leftOut.has(key));
-  const hasNewRecords = !dryRun && (await copyRecords(run, wantedBackups(run, leftOut)));
+  let wanted = wantedBackups(run, leftOut);
+  const hasNewRecords = !dryRun && (await copyRecords(run, wanted));
   const outdated = offered.filter((each) => isPresent(each) && lacksSidecars(run, each));
   for (const backup of dryRun ? [] : outdated) await copySidecars(run, backup);
   // Retention deletes no snapshot without a manifest, so one that an interrupted run has left is completed, wanted or not.
@@ -205,7 +206,6 @@ async function copyWanted(run: Run, done: Done): Promise<Omit<Copied, 'copied'>>
   const begun = offered.filter(({ key }) => orphans.has(keyBelow(prefix, key)));
   let isUnchanged = outdated.length === 0 && !hasNewRecords;
   for (;;) {
-    const wanted = wantedBackups(run, leftOut);
     const before = leftOut.size;
     const due = new Set([...begun.filter((each) => !wanted.includes(each)), ...wanted]);
     for (const backup of [...due].filter((each) => !isPresent(each) && !leftOut.has(each.key))) {
@@ -213,8 +213,9 @@ async function copyWanted(run: Run, done: Done): Promise<Omit<Copied, 'copied'>>
       if (await copyOne(run, backup, done)) present.add(keyBelow(prefix, backup.key));
       else leftOut.add(backup.key);
     }
-    // An older backup may take the place of one that was left out.
     if (leftOut.size === before) return { wanted, isUnchanged };
+    // An older backup may take the place of one that was left out.
+    wanted = wantedBackups(run, leftOut);
   }
 }
 
@@ -241,15 +242,16 @@ function withAdvice(
   failure: Failure,
   skipped: Done['skipped'],
 ): Failure {
-  const { from, now, origin, accepted } = run;
-  const own = judge(from, { now, origin, accepted }).predecessors.filter(
-    (each) => each.cluster.id === cluster.id,
-  );
+  const own = predecessorsInSource(run).filter((each) => each.cluster.id === cluster.id);
   const left = own.filter((each) => !skipped.has(each.key));
   const isLast = left.length === 1 && left[0]?.key === key;
   return isLast && isDamage(failure) ? predecessorFailure(run, failure) : failure;
 }
 
-function isLastOfPredecessor({ from, now, origin, accepted }: Run, key: string): boolean {
-  return summarizePredecessors(judge(from, { now, origin, accepted }).predecessors, now)?.newest === key;
+function isLastOfPredecessor(run: Run, key: string): boolean {
+  return summarizePredecessors(predecessorsInSource(run), run.now)?.newest === key;
+}
+
+function predecessorsInSource({ from, now, origin, accepted }: Run): readonly ListedBackup[] {
+  return judge(from, { now, origin, accepted }).predecessors;
 }

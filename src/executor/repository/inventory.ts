@@ -6,7 +6,7 @@ import { findMisdated, newestBackup } from '../../history/latest.ts';
 import { predecessorsOn } from '../../history/identity-breaks.ts';
 import { lineOf } from '../../history/line.ts';
 import { holdOf } from '../../history/retention-holds.ts';
-import { judge, type LatestQuery } from '../../history/verdict.ts';
+import { judge, type LatestQuery, type Verdict } from '../../history/verdict.ts';
 import { summarizePredecessors } from './predecessor.ts';
 import { neededSealKeys } from './seal-keys.ts';
 import { findUnusable } from './unusable.ts';
@@ -16,20 +16,22 @@ export interface InventoryOptions {
   /** The backup that it has made, which shows the live cluster. Otherwise the latest does. */
   readonly made?: BackupManifest;
   readonly changes?: Changes | undefined;
+  /** The verdict for the same query, if the run has it already. */
+  readonly verdict?: Verdict;
 }
 
 /** Counts backups, and points out a newer one that is unusable and those of a predecessor. */
 export function summarizeBackups(
   catalogue: Catalogue,
   query: LatestQuery,
-  { made, changes }: InventoryOptions = {},
+  { made, changes, verdict }: InventoryOptions = {},
 ): Inventory {
   const [{ backups }, { now }] = [catalogue, query];
   const unusable = findUnusable(catalogue, query);
   const own = backups.find(({ key }) => key === made?.key) ?? made;
   const earlier = own
     ? predecessorsOn(lineOf(catalogue, own, query), own)
-    : judge(catalogue, query).predecessors;
+    : (verdict ?? judge(catalogue, query)).predecessors;
   const predecessor = summarizePredecessors(earlier, now);
   // Archived backups, and those that are marked as damaged, have not vanished.
   const others = catalogue.unusable.filter(({ reason, backup }) => reason === 'archived' || backup);
@@ -51,8 +53,11 @@ export function summarizeBackups(
 }
 
 /** What `latest` means, with every reason for which `restore` refuses it. Other programs show this, and judge nothing themselves. */
-export function verdictOn(catalogue: Catalogue, query: LatestQuery): ReportedVerdict | undefined {
-  const { latest, doubts } = judge(catalogue, query);
+export function verdictOn(
+  catalogue: Catalogue,
+  query: LatestQuery,
+  { latest, doubts }: Verdict,
+): ReportedVerdict | undefined {
   if (latest === undefined) return undefined;
   const [unusable, misdated] = [findUnusable(catalogue, query), findMisdated(catalogue.backups, latest)];
   const [doubt] = [
@@ -64,8 +69,7 @@ export function verdictOn(catalogue: Catalogue, query: LatestQuery): ReportedVer
 }
 
 /** A lost engine that a listing shows, unless a restore of another backup has followed. A new cluster knows it from no run of its own. */
-export function listedHold(catalogue: Catalogue, query: LatestQuery): ReportedHold | undefined {
-  const { latest, doubts, breaks } = judge(catalogue, query);
+export function listedHold({ latest, doubts, breaks }: Verdict): ReportedHold | undefined {
   return latest && doubts[0]?.reason === 'EntriesLost' ? holdOf(breaks, latest) : undefined;
 }
 

@@ -1,11 +1,12 @@
 import { Failure } from '../../base/failure.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import type { BackupManifest } from '../../snapshot/manifest.ts';
-import type { ListedBackup } from '../../history/backup.ts';
+import { isOrdinary, type ListedBackup } from '../../history/backup.ts';
 import type { Catalogue, Unusable } from './catalogue.ts';
 import {
   doubtsOfRestores,
   judge,
+  messagesBesidesPredecessors,
   type Doubt,
   type LatestQuery,
   type Verdict,
@@ -118,8 +119,7 @@ export async function* backupsToTry(
 /** What speaks against a backup that an error offers: a restore by its key does not warn. */
 export function notesOnOffered(history: History, offered: ListedBackup): string[] {
   const next = history.backups.find(
-    ({ key, kind, cluster }) =>
-      key > offered.key && kind !== 'pre-restore' && cluster.id === offered.cluster.id,
+    (each) => each.key > offered.key && isOrdinary(each) && each.cluster.id === offered.cluster.id,
   );
   const restores = openRestores(history, offered).filter(
     (each) => next === undefined || !isAfter(each, next),
@@ -196,11 +196,11 @@ function selectLatest(
   return { ...found, doubts: verdict.doubts };
 }
 
-function reportDoubts({ latest, doubts, predecessors }: Verdict, { refusal, warn }: BackupSelector): void {
+function reportDoubts(verdict: Verdict, { refusal, warn }: BackupSelector): void {
+  const { latest, doubts } = verdict;
   const [first] = doubts;
   if (latest && first && refusal) throw refusal(latest.key, first);
-  for (const { reason, message } of doubts)
-    if (reason !== 'OtherCluster' || predecessors.length === 0) warn?.(message);
+  for (const message of messagesBesidesPredecessors(verdict)) warn?.(message);
 }
 
 function warnOfOthers(history: Catalogue, found: Candidate, selector: BackupSelector): void {
@@ -223,7 +223,7 @@ function noBackup(repository: Repository, history: BackupHistory, selector: Back
   if (newest?.reason === 'archived' || newest?.reason === 'unreadable') return newest.failure;
   const when = before === undefined ? '' : ` from before ${before.toISOString()}`;
   const where = `below ${repository.prefix} in ${repository.url}`;
-  const isTooEarly = before !== undefined && history.backups.some(({ kind }) => kind !== 'pre-restore');
+  const isTooEarly = before !== undefined && history.backups.some(isOrdinary);
   const fix = isTooEarly ? 'All backups are newer: give a later time.' : hintForEmpty(history);
   return new Failure('object-missing', `there is no backup${when} ${where}`, {
     hint:

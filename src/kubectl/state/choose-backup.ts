@@ -64,7 +64,7 @@ export function chooseBackup(
 }
 
 /**
- * Refuses the latest backup if another was restored after it. The operator checks that only if the OpenBaoRestore has no key.
+ * Refuses the latest backup if another was restored after it. Operators before 0.3.0 check that only for an OpenBaoRestore without a key.
  * @throws {Failure} `config`, with both backups
  */
 export function requireNotDiscarded(

@@ -213,7 +213,7 @@ export function withListedPredecessor(status: BackupStatus, clusterId: string | 
 }
 
 /** Whether a restore has brought another cluster's data, of which no backup has been made since. */
-export function wasReplaced({ lastSuccess }: BackupStatus, clusterId: string | undefined): boolean {
+function wasReplaced({ lastSuccess }: BackupStatus, clusterId: string | undefined): boolean {
   if (lastSuccess?.kind !== 'pre-restore' || clusterId === undefined) return false;
   return parseObjectKey(lastSuccess.key)?.clusterId !== undefined && !isOfCluster(lastSuccess.key, clusterId);
 }

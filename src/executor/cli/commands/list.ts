@@ -1,3 +1,4 @@
+import { judge } from '../../../history/verdict.ts';
 import { backupTable } from '../../../api/backup-rows.ts';
 import { RETENTION_SETTING_NAMES } from '../../../api/retention-settings.ts';
 import { hasLimit } from '../../../history/retention-limits.ts';
@@ -46,9 +47,10 @@ export const listCommand: Command = {
     const changes = await repository.readChanges(now(), signal);
     const planning = { ...viewer, repository, catalogue, policy, addresses: settings.address, signal };
     const plan = hasLimit(policy) || policy.pinned ? await previewPlan(planning) : undefined;
-    const rows = listRows(catalogue, viewer, plan);
+    const verdict = judge(catalogue, viewer);
+    const rows = listRows(catalogue, viewer, verdict, plan);
     const refusal = plan && missingPinFailure(plan);
-    const notes = [...listNotes(catalogue, viewer), ...(refusal ? [refusal.message] : [])];
+    const notes = [...listNotes(catalogue, viewer, verdict), ...(refusal ? [refusal.message] : [])];
     if (catalogue.hider !== undefined) notes.push(hiderHint(catalogue.hider));
     // A Job's location is not mistyped, and its report must not name other tenants.
     const isWide = rows.length === 0 && settings.jobName === undefined;
@@ -56,9 +58,9 @@ export const listCommand: Command = {
     notes.push(...(await describeForeignSnapshots(repository, isWide, signal)));
     return {
       data: {
-        inventory: summarizeBackups(catalogue, viewer, { changes }),
-        verdict: verdictOn(catalogue, viewer),
-        held: listedHold(catalogue, viewer),
+        inventory: summarizeBackups(catalogue, viewer, { changes, verdict }),
+        verdict: verdictOn(catalogue, viewer, verdict),
+        held: listedHold(verdict),
         recent: newestOf(backups, now(), settings.origin),
         ...(settings.quiet !== true && { backups }),
         unusable: catalogue.unusable.map(({ key, reason }) => ({ key, reason })),
