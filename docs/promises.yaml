@@ -122,3 +122,5 @@ ACCESS-1: An emergency token cannot be renewed, is readable only by its requeste
 ACCESS-2: An emergency login needs the right to edit the cluster, and gives no token without an event, which names the user where Kubernetes has verified the name.
 ACCESS-3: Setting emergencyLogin to false removes the login from OpenBao, and the operator does not bring it back without an administrator's token.
 ACCESS-4: An upgrade of the operator adds no rights in existing data; the emergency login is created when a person asks for it.
+ACCESS-5: An application in another namespace logs in with its ServiceAccount as docs/applications.md shows, also after a restore.
+ACCESS-6: The token of kubectl openbao login is revoked when its shell ends, and tokens that were created with it stay valid.

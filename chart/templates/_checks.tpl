@@ -73,6 +73,9 @@ checks only types, and does not see a value that a blank line or null has remove
 {{- range $index, $namespace := .Values.watchNamespaces -}}
 {{- include "openbao-operator.require" (list (printf "watchNamespaces[%d]" $index) $namespace $label "the name of a namespace: give each one an entry of its own, or write [] for all") -}}
 {{- end -}}
+{{- range $index, $cluster := .Values.kubernetesAuth -}}
+{{- include "openbao-operator.require" (list (printf "kubernetesAuth[%d]" $index) $cluster (printf "%s/%s" $label $label) "an OpenBaoCluster: write its namespace and name, like default/bao") -}}
+{{- end -}}
 {{- range $secret := include "openbao-operator.pullSecrets" . | fromYamlArray -}}
 {{- include "openbao-operator.require" (list "global.imagePullSecrets" $secret.name $name "the name of a Secret: write an entry like {name: registry}, or [] for none") -}}
 {{- end -}}

@@ -22,6 +22,18 @@ rules:
     verbs: [create]
 ---
 {{ include "openbao-operator.binding" $review }}
+{{- with .Values.kubernetesAuth }}
+---
+# A value of the chart, and no field of the cluster: an editor of a namespace must not be able to grant rights outside of it.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata: {{- include "openbao-operator.metadata" (dict "root" $ "name" (printf "%s-kubernetes-auth" $outside) "namespace" "") | nindent 2 }}
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ $review.name | quote }} }
+subjects:
+  {{- range . }}
+  - { kind: ServiceAccount, name: {{ base . | quote }}, namespace: {{ dir . | quote }} }
+  {{- end }}
+{{- end }}
 ---
 # The addresses of the Kubernetes API, for the network policies of profile Hardened. A Role in the namespace `default`, where that
 # EndpointSlice is, would make installation require write access there.

@@ -89,6 +89,10 @@ test.each(SECTIONS)('%j with only comments below gives all objects, or a plain r
 });
 
 test.each([
+  [
+    'kubernetesAuth: [bao]',
+    'kubernetesAuth[0]: "bao" is not an OpenBaoCluster: write its namespace and name',
+  ],
   ['watchNamespaces: [""]', 'watchNamespaces[0]: "" is not the name of a namespace'],
   ['watchNamespaces: [a, "b,c"]', 'watchNamespaces[1]: "b,c" is not the name of a namespace'],
   ['global: { imagePullSecrets: ["a,b"] }', 'global.imagePullSecrets: "a,b" is not the name of a Secret'],

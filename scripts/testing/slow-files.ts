@@ -116,6 +116,7 @@ export const SLOW_FILES: SlowFiles = {
   'integration/e2e/harness/stores/aws.test.ts': 2,
 
   'integration/e2e/disruption/release.test.ts': 2,
+  'integration/e2e/disruption/applications.test.ts': 2,
   'integration/e2e/disruption/node.test.ts': 1,
   'integration/e2e/disruption/token-keys.test.ts': 3,
   'integration/e2e/disruption/upgrade.test.ts': 4,

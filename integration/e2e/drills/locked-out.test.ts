@@ -1,33 +1,23 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import { IMAGES } from '../../../emulators/images.ts';
-import { copyFromImage } from '../../../scripts/kind/tools.ts';
 import { KubeEvent } from '../../../src/kube/kinds.ts';
 import { shared } from '../../servers/shared.ts';
 import { CPU_SHARE } from '../harness/cpu-share.ts';
 import { applyCluster, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
-import { Terminal, type Typed } from '../harness/terminal.ts';
+import { Terminal } from '../harness/terminal.ts';
 import { drill } from './drill.ts';
 
 const space = shared(() => TestNamespace.create('locked-out'));
-const terminal = shared(async () => {
-  const opened = await Terminal.open(space().name);
-  await copyFromImage(IMAGES.openbao, '/bin/bao', join(opened.folder, 'bao'));
-  return opened;
-});
+const terminal = shared(() => Terminal.withBao(space().name));
 
 const CONDITION = { type: 'EmergencyLoginReady' } as const;
 const SHELL = /leave it with exit/;
 const READ = 'bao read -field=value secret/greeting';
 const AS_ADMIN = 'export BAO_TOKEN=$(bao login -token-only -method=userpass username=admin password=new)';
 
-/** Runs commands with the real bao in a session of `kubectl openbao login`. */
-function session(flags: string, commands: string): Promise<Typed> {
-  const script = `PATH=$PWD:$PATH kubectl openbao login ${flags} -- bash -ec "$COMMANDS"`;
-  return terminal().type(script, { env: { COMMANDS: commands } });
-}
+const session = (flags: string, commands: string) => terminal().inLogin(flags, commands);
 
 const succeeds = (text = ''): object => ({ code: 0, output: expect.stringContaining(text) });
 const fails = (code: number, text: string): object => ({ code, output: expect.stringContaining(text) });
@@ -55,7 +45,7 @@ test('DRILL-12: with the password, its auth method and the policy admin gone, on
   expect(await session('--emergency', 'bao policy delete admin')).toEqual(succeeds());
   expect(await session('', READ)).toEqual(fails(13, 'add --emergency'));
 
-  const input = `PATH=$PWD:$PATH; ${READ}; printf %s "$BAO_TOKEN" > token; bao token renew; exit 0`;
+  const input = `${READ}; printf %s "$BAO_TOKEN" > token; bao token renew; exit 0`;
   const output = await drill(terminal(), 'No administrator can log in', {
     replies: [[SHELL, input]],
     verify: (shown) => {
@@ -143,7 +133,7 @@ test('ACCESS-3: the switch disarms a running session, and only an administrator 
   });
   expect(await session('--emergency', READ)).toEqual(fails(14, 'the operator lacks the rights'));
 
-  const give = message.slice(message.indexOf('bao print token'));
+  const give = message.slice(message.indexOf('bao token create -orphan -ttl=1h -field=token'));
   expect(await session('--connect-only', `${AS_ADMIN}; ${give}`)).toEqual(succeeds());
   expect(await session('--emergency', READ)).toEqual(succeeds('hello'));
 });

@@ -4,7 +4,9 @@ import { chmod, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
+import { IMAGES } from '../../../emulators/images.ts';
 import { bundlePrograms } from '../../../scripts/bundle.ts';
+import { copyFromImage } from '../../../scripts/kind/tools.ts';
 import { run } from '../../../scripts/run.ts';
 
 /** Node cannot open a pseudo-terminal. When this program is killed, the terminal closes and its processes get SIGHUP. */
@@ -55,6 +57,20 @@ export class Terminal implements AsyncDisposable {
     const context = ['config', 'set-context', '--current', `--namespace=${namespace}`];
     await run('kubectl', [`--kubeconfig=${kubeconfig}`, ...context]);
     return terminal;
+  }
+
+  /** A terminal that also has the real `bao`. */
+  static async withBao(namespace: string): Promise<Terminal> {
+    const terminal = await Terminal.open(namespace);
+    await copyFromImage(IMAGES.openbao, '/bin/bao', join(terminal.#home, 'bin/bao'));
+    return terminal;
+  }
+
+  /** Runs commands in the shell of `kubectl openbao login` with these arguments. */
+  inLogin(args: string, commands: string): Promise<Typed> {
+    return this.type(`kubectl openbao login ${args} -- bash -ec "$COMMANDS"`, {
+      env: { COMMANDS: commands },
+    });
   }
 
   /** Runs commands with `bash -e`, to their end. */

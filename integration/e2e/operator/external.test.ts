@@ -58,8 +58,7 @@ test('an OpenBao that others run is backed up after one manifest and the command
     reason: 'LoginRefused',
     status: 'False',
   });
-  const [, role = ''] = partsOf(refused.message).commands;
-  await type(role);
+  for (const command of partsOf(refused.message).commands) await type(command);
   await untilCondition(space(), 'backups', { type: 'BackupReady', status: 'True' });
 
   await space().kubectl('create', 'job', 'now', '--from=cronjob/backups-backup');

@@ -217,7 +217,7 @@ describe('the condition', () => {
       const found = await condition(cluster);
       expect(found).toMatchObject({
         status,
-        message: expect.stringContaining('bao print token | kubectl create'),
+        message: expect.stringContaining('bao token create -orphan -ttl=1h -field=token | kubectl create'),
       });
       await condition(cluster, {
         status: { conditions: [{ ...found, lastTransitionTime: '2026-12-18T10:00:00Z' }] },

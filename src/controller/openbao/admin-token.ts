@@ -22,11 +22,11 @@ export function adminTokenRef({ namespace, cluster }: Pick<ClusterNames, 'namesp
   return { namespace, name: `${cluster}-admin-token` };
 }
 
-/** The hint on how to give the operator access. */
+/** The hint on how to give the operator access. The token of a login may be revoked before the operator comes to use it. */
 export function adminTokenHint(names: Pick<ClusterNames, 'namespace' | 'cluster'>): string {
   const { namespace, name } = adminTokenRef(names);
   return (
-    'Give it the token of an administrator, which it uses once to create its login: bao print token | ' +
+    'Give it the token of an administrator, which it uses once to create its login: bao token create -orphan -ttl=1h -field=token | ' +
     `kubectl create secret generic ${name} --namespace=${namespace} --from-file=${ADMIN_TOKEN}=/dev/stdin`
   );
 }

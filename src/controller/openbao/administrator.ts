@@ -12,6 +12,9 @@ const LOOKUP_PATH = 'identity/lookup/entity';
 /** Marks the auth method as ours. The data decides, not the spec: a restore may bring it into any cluster. */
 const DESCRIPTION = 'First administrator, created by the OpenBao operator';
 
+/** Seconds for which a token is valid that was not revoked. OpenBao's default is 32 days. */
+const TOKEN_TTL = 12 * 3_600;
+
 const UNTIL_FIRST_LOGIN = `
 path "${USER_PATH}/password" { capabilities = ["update"] }
 path "${LOOKUP_PATH}" { capabilities = ["update"] }
@@ -34,7 +37,12 @@ export function administratorRequests(password: string): SelfInitRequest[] {
       path: `sys/policies/acl/${ADMIN.policy}`,
       policy: { policy: ALL_RIGHTS },
     },
-    { name: 'admin', operation, path: USER_PATH, data: { password, token_policies: [ADMIN.policy] } },
+    {
+      name: 'admin',
+      operation,
+      path: USER_PATH,
+      data: { password, token_policies: [ADMIN.policy], token_ttl: TOKEN_TTL },
+    },
     { name: 'first_login_policy', operation, path: POLICY_PATH, policy: { policy: UNTIL_FIRST_LOGIN } },
   ];
 }

@@ -30,7 +30,7 @@ export async function checkBackupRole(send: Send, role: string, backups: BackupI
   const response = roleSchema.safeParse(await send('GET', `auth/jwt/role/${role}`));
   const type = BACKUP_LOGIN;
   if (!response.success) {
-    const message = `spec.backup.jwtAuthRole: OpenBao has no role ${role} at auth/jwt. Create it as the manual shows under "The login of backups". If no person can log in, see "Log in" there`;
+    const message = `spec.backup.jwtAuthRole: OpenBao has no role ${role} at auth/jwt. Create it as the manual shows under "The login of backups"`;
     return { type, status: 'False', reason: 'RoleMissing', message };
   }
   const { audience } = backups;

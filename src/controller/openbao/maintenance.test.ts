@@ -41,7 +41,7 @@ test('a cluster that refuses the operator is left alone for some seconds', async
   const { findings } = await maintainRaft(ctx, around);
   expect(findings).toMatchObject([{ status: 'False', reason: 'LoginRefused' }]);
   expect(findings[0]?.message).toContain(
-    'bao print token | kubectl create secret generic bao-admin-token --namespace=',
+    'bao token create -orphan -ttl=1h -field=token | kubectl create secret generic bao-admin-token --namespace=',
   );
   expect(await maintainRaft(ctx, around)).toMatchObject({ findings: [], requeueAfter: 10_000 });
   expect(kube.openbao.writes).toEqual(['POST auth/openbao-operator/login operator']);

@@ -10,7 +10,7 @@ import { EMERGENCY_LOGIN } from '../../model/emergency-login.ts';
 import { identityOf } from './operator-login.ts';
 import { giveVotes, joinedFinding, readPeers, removePeers } from './raft.ts';
 import type { Send } from '../model/openbao.ts';
-import { fingerprint, updateOwnLogin, updateTokenKeys } from './token-keys.ts';
+import { configureEmptyJwtMethod, fingerprint, updateOwnLogin, updateTokenKeys } from './token-keys.ts';
 
 /** Milliseconds between two sessions while the operator or backups cannot log in: that may be fixed at any time, without an event. */
 const LOGIN_RETRY_INTERVAL = 10_000;
@@ -129,6 +129,11 @@ async function maintainLogins(
   const tokens = await operator.tokenIssuer.read(names.namespace, signal);
   await updateOwnLogin(send, identityOf(ctx, tokens), operator.now());
   const changed = await updateTokenKeys(send, tokens, cluster.status?.tokenKeys ?? []);
+  const role = isLoginTried(spec) ? undefined : spec.backup?.jwtAuthRole;
+  const { audience } = operator.settings;
+  const backups = { audience, namespace: names.namespace, account: names.backupAccount };
+  const logins = role === undefined ? [] : [await checkBackupRole(send, role, backups)];
+  if (logins[0]?.status === 'True' && (await configureEmptyJwtMethod(send, tokens))) changed.push('jwt');
   for (const mount of changed) {
     const note = `auth/${mount}: updated to the keys that this Kubernetes cluster now signs tokens with`;
     operator.events.record(cluster, {
@@ -138,10 +143,6 @@ async function maintainLogins(
       note,
     });
   }
-  const role = isLoginTried(spec) ? undefined : spec.backup?.jwtAuthRole;
-  const { audience } = operator.settings;
-  const backups = { audience, namespace: names.namespace, account: names.backupAccount };
-  const logins = role === undefined ? [] : [await checkBackupRole(send, role, backups)];
   return { logins, tokenKeys: tokens.keys.map(fingerprint) };
 }
 

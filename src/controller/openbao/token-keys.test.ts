@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { KubeFailure } from '../../kube/failure.ts';
 import { StatefulSet } from '../../kube/kinds.ts';
 import { OperatorFixture } from '../testing/operator-fixture.ts';
-import { updateOwnLogin, updateTokenKeys } from './token-keys.ts';
+import { configureEmptyJwtMethod, updateOwnLogin, updateTokenKeys } from './token-keys.ts';
 
 test('a cluster is made where the issuer of Kubernetes is no https URL, and its keys are unavailable', async () => {
   const kube = new OperatorFixture();
@@ -45,4 +45,21 @@ test('the canary is written once an hour, and with a new CA of Kubernetes', asyn
   // Without it the operator could not log in.
   await update('', '2026-12-20T09:00:00Z');
   expect(writes).toBe(3);
+});
+
+test.each([
+  [
+    'no configuration gets the keys',
+    undefined,
+    [{ bound_issuer: 'https://k', jwt_validation_pubkeys: ['key'] }],
+  ],
+  ['another issuer stays as it is', { data: { jwks_url: 'https://gitlab' } }, []],
+])('auth/jwt with %s', async (_what, config, expected) => {
+  const written: unknown[] = [];
+  const send = (method: string, _path: string, data?: unknown) => {
+    if (method === 'POST') written.push(data);
+    return Promise.resolve(config);
+  };
+  await configureEmptyJwtMethod(send, { issuer: 'https://k', keys: ['key'] });
+  expect(written).toEqual(expected);
 });

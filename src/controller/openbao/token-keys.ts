@@ -67,6 +67,17 @@ export async function updateTokenKeys(
   return changed;
 }
 
+/**
+ * Lets an `auth/jwt` without any configuration trust this Kubernetes cluster. Call it only if that method has a role for backups: else it
+ * may be meant for another issuer.
+ * @returns whether it had none
+ */
+export async function configureEmptyJwtMethod(send: Send, { issuer, keys }: TokenIssuer): Promise<boolean> {
+  if (keys.length === 0 || (await send('GET', 'auth/jwt/config')) !== undefined) return false;
+  await send('POST', 'auth/jwt/config', { bound_issuer: issuer, jwt_validation_pubkeys: keys });
+  return true;
+}
+
 /** A JWT auth method that is configured. */
 export interface JwtMethod {
   /** Its path below `auth/`. */

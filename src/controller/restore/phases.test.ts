@@ -158,7 +158,7 @@ test.each<[string, Partial<Observed>]>([
   ],
   [
     'Completed: restored a.snap. Log in again: users, policies and tokens are now the ones from the backup. The operator can no longer ' +
-      'log in. Give it the token of an administrator, which it uses once to create its login: bao print token | kubectl create secret ' +
+      'log in. Give it the token of an administrator, which it uses once to create its login: bao token create -orphan -ttl=1h -field=token | kubectl create secret ' +
       'generic bao-admin-token --namespace=team --from-file=token=/dev/stdin',
     { job: REPLACED, hasAccess: false },
   ],

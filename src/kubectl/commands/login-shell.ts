@@ -29,7 +29,7 @@ export async function runInSession(
   { env, signal }: { readonly env: NodeJS.ProcessEnv; readonly signal: AbortSignal },
 ): Promise<number> {
   const folder = await mkdtemp(join(tmpdir(), 'kubectl-openbao-'));
-  // Ctrl-\ reaches the program too. If it ended this process, an emergency token would stay valid.
+  // Ctrl-\ reaches the program too. If it ended this process, the token would stay valid.
   const ignore = (): undefined => undefined;
   process.on('SIGQUIT', ignore);
   try {

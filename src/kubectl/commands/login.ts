@@ -12,17 +12,17 @@ import { forwardTo, type Endpoint } from '../live/port-forward.ts';
 import { findCluster } from '../state/find-cluster.ts';
 import { clusterArgument, type Context } from './context.ts';
 import { passwordAdvice } from './login-emergency-advice.ts';
-import { REVOKE_TIMEOUT, revokeEmergencyToken, senderTo } from './login-emergency-session.ts';
 import { checkEmergencyLogin, requestEmergencyToken } from './login-emergency.ts';
+import { REVOKE_TIMEOUT, revokeAdminToken, revokeEmergencyToken, senderTo } from './login-session.ts';
 import { runInSession, type Session } from './login-shell.ts';
 import { logIn, NeedsMfa, readPassword } from './login-token.ts';
 import { openTunnel } from './login-tunnel.ts';
 
 const HELP = helpText({
   details:
-    'Forwards a port, logs in as the administrator, and starts your shell with BAO_ADDR, BAO_CACERT and BAO_TOKEN. The port is ' +
-    `closed when the shell exits. With --emergency, the operator gives you a token for ${EMERGENCY_MINUTES} minutes instead, and records an event ` +
-    'with your name. That token is revoked when the shell exits.',
+    'Forwards a port, logs in as the administrator, and starts your shell with BAO_ADDR, BAO_CACERT and BAO_TOKEN. When the shell ' +
+    `exits, the token is revoked and the port is closed. With --emergency, the operator gives you a token for ${EMERGENCY_MINUTES} minutes instead, and records an event ` +
+    'with your name.',
   examples: [
     { comment: 'Start a shell', command: 'kubectl openbao login' },
     { comment: 'Run one command', command: 'kubectl openbao login -- bao secrets list' },
@@ -121,17 +121,20 @@ async function login(
   const { log, signal } = context;
   const password = connectOnly ? undefined : await readPassword(access, cluster, secret, { log, signal });
   const tunnel = await connect(access, cluster, context);
+  let token: string | undefined;
   try {
     const warnOfMfa = (error: unknown): undefined => {
       if (!(error instanceof NeedsMfa)) throw error;
       log(`warning: ${error.message}`);
     };
-    const token = password && (await logIn(tunnel, password, signal).catch(warnOfMfa));
+    token = password && (await logIn(tunnel, password, signal).catch(warnOfMfa));
     const state = token === undefined ? 'Not logged in: run bao login' : `Logged in as ${ADMIN.username}`;
     log(`${cluster.metadata.name} is at ${tunnel.address}. ${state}.`);
     if (token === undefined && !connectOnly) for (const line of withoutPassword(access, cluster)) log(line);
     return await run(command, { ...tunnel, token }, context);
   } finally {
+    const warning = token && (await revokeAdminToken(tunnel, token));
+    if (warning) log(warning);
     tunnel.close();
   }
 }
@@ -156,12 +159,9 @@ async function emergencyLogin(
   { command }: Options,
   context: Context,
 ): Promise<number> {
-  const { log, signal } = context;
+  const { log } = context;
   await checkEmergencyLogin(access, cluster);
-  // The tunnel outlives an interruption, to revoke the token.
-  const late = new AbortController();
-  signal.addEventListener('abort', () => setTimeout(() => late.abort(signal.reason), REVOKE_TIMEOUT).unref());
-  const tunnel = await connect(access, cluster, { log, signal: late.signal });
+  const tunnel = await connect(access, cluster, context);
   let token: string | undefined;
   try {
     token = await requestEmergencyToken(access, cluster, context);
@@ -176,7 +176,8 @@ async function emergencyLogin(
   }
 }
 
-function connect(
+/** The tunnel outlives an interruption, to revoke the token. */
+async function connect(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
   { log, signal }: Progress,
@@ -185,10 +186,19 @@ function connect(
   const ready = cluster.status?.conditions?.find(({ type }) => type === 'Ready');
   if (ready?.status === 'False')
     log(`warning: the login needs a leader, and the cluster is not Ready: ${printable(ready.message)}`);
+  const late = new AbortController();
+  const end = (): void => late.abort(signal.reason);
   let first: Endpoint | undefined;
+  signal.throwIfAborted();
+  signal.addEventListener('abort', () =>
+    first === undefined ? end() : setTimeout(end, REVOKE_TIMEOUT).unref(),
+  );
   const forward = async (): Promise<Endpoint> => {
     // After an interruption there is no connection to Kubernetes to read the CA with.
-    const endpoint = await forwardTo(access, cluster, signal, { knownCa: first?.ca, ignoresAddress: true });
+    const endpoint = await forwardTo(access, cluster, late.signal, {
+      knownCa: first?.ca,
+      ignoresAddress: true,
+    });
     first ??= endpoint;
     return endpoint;
   };

@@ -4,7 +4,7 @@ import type { Stored } from '../../kube/object.ts';
 import { ADMIN } from '../../model/administrator.ts';
 import type { Access, Reader } from '../connection/access.ts';
 import type { Progress } from '../jobs/wait-for-job.ts';
-import type { Login } from '../live/session.ts';
+import { loginHint, type Login } from '../live/session.ts';
 import { logIn, NoAdminLogin, readPassword } from './login-token.ts';
 
 /**
@@ -12,10 +12,11 @@ import { logIn, NoAdminLogin, readPassword } from './login-token.ts';
  * @returns undefined if the cluster has no Secret with the administrator's password
  */
 export async function administratorLogin(
-  access: Pick<Access<Reader>, 'client'>,
+  access: Pick<Access<Reader>, 'client' | 'typed'>,
   cluster: Stored<OpenBaoCluster>,
   progress: Progress,
 ): Promise<Login | undefined> {
+  const withOwnHint = (error: unknown): never => reword(error, loginHint(access, cluster));
   const password = await readPassword(access, cluster, undefined, progress).catch(withOwnHint);
   if (password === undefined) return undefined;
   return (endpoint) => {
@@ -27,10 +28,10 @@ export async function administratorLogin(
 }
 
 /** The hints of `login` name flags that `recover` does not have. */
-function withOwnHint(error: unknown): never {
+function reword(error: unknown, hint: string): never {
   if (!(error instanceof NoAdminLogin)) throw error;
   throw new Failure(error.code, `you have no token for OpenBao, and ${error.message}`, {
     cause: error,
-    hint: 'Run bao login, or set BAO_TOKEN.',
+    hint,
   });
 }

@@ -130,7 +130,11 @@ function adviceOnLogin({ reason, message }: Condition, subject: Subject): Advice
   const says = withoutCommands(message);
   // Older operators do not report the audience, so only the commands in their message are right.
   if (says !== message && subject.loginAudience === undefined) return { says: message, commands: [] };
-  return { says, commands: loginCommandsFor(reason, subject) };
+  const commands = loginCommandsFor(reason, subject);
+  if (subject.spec.external !== undefined) return { says, commands };
+  const login = subject.kubectl(`openbao login ${subject.names.cluster}`);
+  const where = `Run these commands in the shell of \`${login}\`; if no administrator can log in, add --emergency`;
+  return { says: `${says.replace(/[.:]$/, '')}. ${where}`, commands };
 }
 
 /** @param canBackUp whether there is a leader: a first backup without one would only fail */

@@ -1,5 +1,6 @@
 import { isExternal, type OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { namespaceIn } from '../../recovery/kv-path.ts';
+import { ignoreForbidden } from '../../recovery/live/permissions.ts';
 import type { LiveServer } from '../../recovery/live/server.ts';
 import { Failure } from '../../base/failure.ts';
 import type { Stored } from '../../kube/object.ts';
@@ -10,7 +11,7 @@ import { unobeyedIn, variableIn, type Variable } from '../../openbao/environment
 import type { ClientOptions } from '../../openbao/route.ts';
 import { verifyToken } from '../../openbao/token.ts';
 import { OpenBaoNode } from '../../openbao/node.ts';
-import type { Access } from '../connection/access.ts';
+import { kubectlCommand, type Access } from '../connection/access.ts';
 import { forwardTo, type Endpoint } from './port-forward.ts';
 
 /** Milliseconds for each request. */
@@ -43,7 +44,7 @@ export async function withLiveServer<T>(
   const warn: Warn = (line) => log(`warning: ${line}`);
   for (const line of unobeyedIn(env)) warn(line);
   const namespace = namespaceIn(env);
-  const { given, token } = serverIn(env, isExternal(cluster), warn);
+  const { given, token, source } = serverIn(env, isExternal(cluster), warn);
   await using resources = new AsyncDisposableStack();
   const connect = ({ address, close, ...options }: Endpoint & ClientOptions): OpenBaoNode => {
     resources.defer(close);
@@ -55,10 +56,12 @@ export async function withLiveServer<T>(
     const node = connect(
       given === undefined ? await forwardTo(access, cluster, signal) : endpointAt(given, env, warn),
     );
+    if (given === undefined)
+      await requireAccepted(node, { token, source, hint: loginHint(access, cluster) }, signal);
     if (token !== '' || (await addsToken(node, signal)))
       return await work({ node, token, namespace, signal });
   }
-  const logIn = await requireLogin(cluster, input);
+  const logIn = await requireLogin(cluster, input, loginHint(access, cluster));
   // The password goes only to the cluster that it belongs to.
   if (given !== undefined) warn(`${given.name} is not obeyed: you have no token for it`);
   const endpoint = await forwardTo(access, cluster, signal);
@@ -67,10 +70,37 @@ export async function withLiveServer<T>(
   return await work({ node, token: own, namespace, signal });
 }
 
-async function requireLogin(cluster: Stored<OpenBaoCluster>, { findLogin }: LiveInput): Promise<Login> {
+/** How a user gets a token. Without the tunnel of `login`, `bao login` does not reach a managed cluster. */
+export function loginHint(access: Pick<Access, 'typed'>, cluster: OpenBaoCluster): string {
+  if (isExternal(cluster)) return 'Run bao login, or set BAO_TOKEN.';
+  const login = kubectlCommand(access, `openbao login ${cluster.metadata.name}`);
+  return `Set BAO_TOKEN, or repeat the command in the shell of \`${login}\`, which shows how to log in.`;
+}
+
+/** Without BAO_ADDR, nothing says that the token is meant for this cluster. */
+async function requireAccepted(
+  node: OpenBaoNode,
+  { token, source, hint }: { readonly token: string; readonly source: string; readonly hint: string },
+  signal: AbortSignal,
+): Promise<void> {
+  try {
+    // Every token with the policy `default` may do this, in any namespace.
+    await node.request('GET', 'auth/token/lookup-self', { token, signal });
+  } catch (error) {
+    ignoreForbidden(error);
+    const message = `this cluster does not accept the token from ${source}: it has expired, or is of another server`;
+    throw new Failure('server-forbidden', message, { hint, cause: error });
+  }
+}
+
+async function requireLogin(
+  cluster: Stored<OpenBaoCluster>,
+  { findLogin }: LiveInput,
+  hint: string,
+): Promise<Login> {
   const logIn = isExternal(cluster) ? undefined : await findLogin?.();
   if (logIn !== undefined) return logIn;
-  throw new Failure('config', 'you have no token for OpenBao', { hint: 'Run bao login, or set BAO_TOKEN.' });
+  throw new Failure('config', 'you have no token for OpenBao', { hint });
 }
 
 /** If this fails, the token expires unused: no other process has it. */
@@ -84,13 +114,13 @@ function serverIn(
   env: NodeJS.ProcessEnv,
   isExternalCluster: boolean,
   warn: Warn,
-): { readonly given: Variable | undefined; readonly token: string } {
+): { readonly given: Variable | undefined; readonly token: string; readonly source: string } {
   const [address, agent] = [variableIn(env, 'ADDR'), variableIn(env, 'AGENT_ADDR')];
-  const token = tokenIn(env, address?.value ?? DEFAULT_ADDRESS)?.value ?? '';
-  if (agent === undefined) return { given: address, token };
-  if (token === '' || (address === undefined && isExternalCluster)) return { given: agent, token };
+  const { value: token = '', name: source = '' } = tokenIn(env, address?.value ?? DEFAULT_ADDRESS) ?? {};
+  if (agent === undefined) return { given: address, token, source };
+  if (token === '' || (address === undefined && isExternalCluster)) return { given: agent, token, source };
   warn(`${agent.name} is not obeyed: you have a token of your own`);
-  return { given: address, token };
+  return { given: address, token, source };
 }
 
 function endpointAt({ name, value }: Variable, env: NodeJS.ProcessEnv, warn: Warn): Endpoint & ClientOptions {

@@ -16,7 +16,7 @@ function argumentsOf(command: string): string[] {
 test.each(['backup token_policies=admin #', 'a;echo b', '$(echo a)', "it's"])(
   'the role %s stays one argument',
   (jwtAuthRole) => {
-    const [, command = ''] = loginCommands({
+    const [, , command = ''] = loginCommands({
       names,
       backup: { authPath: 'k;s', jwtAuthRole },
       audience: 'a',
@@ -34,4 +34,20 @@ test('a line break in a role or in the words of a server adds no command', () =>
     description: 'refused: x echo c:',
     commands,
   });
+});
+
+test.each([
+  [
+    'is missing',
+    'false',
+    [
+      'auth enable -path=k s kubernetes',
+      'write auth/k s/config kubernetes_host=https://kubernetes.default.svc',
+    ],
+  ],
+  ['exists', 'true', []],
+])('an auth method that %s is enabled and configured only then', (_state, read, expected) => {
+  const [command = ''] = loginCommands({ names, backup: { authPath: 'k s' }, audience: 'a' });
+  const script = `bao() { if [ "$1" = read ]; then ${read}; else echo "$@"; fi; }; ${command}`;
+  expect(execFileSync('sh', ['-ec', script]).toString().split('\n')).toEqual([...expected, '']);
 });

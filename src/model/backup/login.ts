@@ -53,11 +53,16 @@ export function loginCommands({ names, backup, audience }: LoginInput): string[]
     return [WRITE_POLICY, 'bao token create -orphan -period=168h -policy=backup -field=token'];
   if (backup.certAuthRole !== undefined) {
     const role = `auth/${path}/certs/${backup.certAuthRole}`;
-    return [WRITE_POLICY, bao('write', role, 'certificate=@tls.crt', 'token_policies=backup')];
+    return [
+      enable('cert', path),
+      WRITE_POLICY,
+      bao('write', role, 'certificate=@tls.crt', 'token_policies=backup'),
+    ];
   }
   if (backup.appRoleSecretRef !== undefined) {
     const role = `auth/${path}/role/backup`;
     return [
+      enable('approle', path),
       WRITE_POLICY,
       bao('write', role, 'token_policies=backup'),
       bao('read', '-field=role_id', `${role}/role-id`),
@@ -66,20 +71,35 @@ export function loginCommands({ names, backup, audience }: LoginInput): string[]
   }
   const { namespace, backupAccount: account } = names;
   const role = `auth/${path}/role/${backup.jwtAuthRole ?? 'backup'}`;
-  // The type of the auth method is guessed from its path.
-  const binding = /jwt|oidc/i.test(path)
-    ? [
-        'role_type=jwt',
-        'user_claim=sub',
-        `bound_audiences=${audience}`,
-        `bound_subject=${subjectOf({ namespace, account })}`,
-      ]
-    : [
-        `audience=${audience}`,
-        `bound_service_account_names=${account}`,
-        `bound_service_account_namespaces=${namespace}`,
-      ];
-  return [WRITE_POLICY, bao('write', role, ...binding, 'token_policies=backup')];
+  const writeRole = (...binding: string[]): string => bao('write', role, ...binding, 'token_policies=backup');
+  // The type of the auth method is guessed from its path. A JWT method needs keys, which these commands cannot know.
+  if (/jwt|oidc/i.test(path)) {
+    const subject = `bound_subject=${subjectOf({ namespace, account })}`;
+    return [
+      WRITE_POLICY,
+      writeRole('role_type=jwt', 'user_claim=sub', `bound_audiences=${audience}`, subject),
+    ];
+  }
+  return [
+    enable(
+      'kubernetes',
+      path,
+      bao('write', `auth/${path}/config`, 'kubernetes_host=https://kubernetes.default.svc'),
+    ),
+    WRITE_POLICY,
+    writeRole(
+      `audience=${audience}`,
+      `bound_service_account_names=${account}`,
+      `bound_service_account_namespaces=${namespace}`,
+    ),
+  ];
+}
+
+/** Enables and configures an auth method. One that exists stays as it is. */
+function enable(type: string, path: string, configure?: string): string {
+  const command = bao('auth', 'enable', `-path=${path}`, type);
+  const exists = `${bao('read', `sys/auth/${path}`)} >/dev/null 2>&1`;
+  return `${exists} || ${configure === undefined ? command : `{ ${command} && ${configure}; }`}`;
 }
 
 /** Reasons of `BackupReady` that {@link commandsToFixLogin} has commands for. */
@@ -92,7 +112,9 @@ export const LOGIN_REASONS: readonly string[] = [
 
 /** The commands for one of {@link LOGIN_REASONS}. */
 export function commandsToFixLogin(reason: string, input: LoginInput): string[] {
-  return reason === 'PolicyMissing' ? [WRITE_POLICY] : loginCommands(input);
+  if (reason === 'PolicyMissing') return [WRITE_POLICY];
+  // This reason comes only where the operator has a login, and so can set the keys.
+  return [...(reason === 'RoleMissing' ? [enable('jwt', 'jwt')] : []), ...loginCommands(input)];
 }
 
 /** A command on one line. Tenants choose path and role, and an administrator pastes it. */

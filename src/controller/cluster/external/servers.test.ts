@@ -200,6 +200,7 @@ test('a login that is refused is named with the commands that create it, and tri
   expect(description).toContain('invalid role name "backup"');
   expect(kube.get(OpenBaoClusters, 'backups')?.status?.backup?.loginAudience).toBe('openbao-internal');
   expect(commands).toEqual([
+    expect.stringContaining('bao auth enable -path=kubernetes kubernetes'),
     expect.stringContaining('bao policy write backup -'),
     'bao write auth/kubernetes/role/backup audience=openbao-internal ' +
       'bound_service_account_names=backups-backup-serviceaccount bound_service_account_namespaces=team token_policies=backup',
