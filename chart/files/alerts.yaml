@@ -131,7 +131,7 @@ groups:
           max by (namespace, name, reason) (
             openbao_cluster_condition{type="Ready", status="False"}
             or openbao_cluster_condition{type="Ready", status="Unknown", reason!="Unreachable"}
-            or openbao_cluster_condition{type="Stalled", status="True", reason!~"Downgrade|ForeignData|RolledBack|StorageCannotGrow"}
+            or openbao_cluster_condition{type="Stalled", status="True", reason!~"Downgrade|ForeignData|RolledBack|ScheduleNotValid|StorageCannotGrow"}
           )
         for: 15m
         labels: { severity: critical }

@@ -17,7 +17,8 @@ export const BACKUP_CONDITIONS = {
         'The last run failed, or could not delete old backups: see its [failure code](../troubleshooting.md#failure-codes).',
       Late: 'A scheduled backup is missing ten minutes after `timeout`: see the [runbook](../runbooks/backup-late.md).',
       PodStuck: 'The pod of a run cannot start. Run `kubectl describe pod` for the pod in the message.',
-      ScheduleNotValid: '`schedule` or `timeZone` is not valid, so only backups on demand work. Correct it.',
+      ScheduleNotValid:
+        '`schedule` or `timeZone` is not valid, so the last valid schedule runs, if there was one. Correct it.',
       NoBackupYet:
         'This cluster has made no backup that it could restore. Those of an earlier cluster with its name count only if they hold ' +
         'the same data. Back up on demand.',

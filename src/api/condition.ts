@@ -36,3 +36,12 @@ export interface ConditionType {
   readonly description: string;
   readonly reasons: Reasons;
 }
+
+/** The condition `Stalled` if members wait for a person. A schedule that is not valid stops nothing. */
+export function blockingStall<T extends Pick<Condition, 'type' | 'status' | 'reason'>>(
+  conditions: readonly T[] = [],
+): T | undefined {
+  return conditions.find(
+    ({ type, status, reason }) => type === 'Stalled' && status === 'True' && reason !== 'ScheduleNotValid',
+  );
+}

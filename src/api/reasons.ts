@@ -44,6 +44,8 @@ export const CLUSTER_CONDITIONS = {
       Progressing: 'No manual action is needed.',
       NeedsAttention:
         'The message names the field or object to correct. Until then the operator makes no changes.',
+      ScheduleNotValid:
+        'Correct the schedule or the time zone in the message. Until then the last valid schedule runs.',
       InitBlocked: '`spec.initFrom` cannot continue. `Initialized` has the reason.',
       SetUpFailed:
         'OpenBao rejected a request of `selfInit`. The message has the request and the error. Correct it and apply again: ' +

@@ -35,6 +35,8 @@ export interface ApplierOptions {
   readonly annotation: string;
   /** Caches of the applied kinds. Objects of a kind without an informer are read each time, and never deleted. */
   readonly informers: readonly Informer<KubeObject>[];
+  /** Called before objects are created. It rejects if their owner is gone: Kubernetes would delete them again at once. */
+  readonly confirmOwner?: (owner: Stored<KubeObject>, signal: AbortSignal) => Promise<void>;
 }
 
 /**
@@ -63,6 +65,7 @@ export class Applier {
     const changes: string[] = [];
     const wanted = new Set<string>();
     const due: Desired[] = [];
+    const missing: Desired[] = [];
     for (const one of objects) {
       const { kind, object } = one;
       const name = `${kind.kind} ${keyOf(object.metadata)}`;
@@ -70,9 +73,11 @@ export class Applier {
       const marked = this.#mark(owner, object);
       await unlessRefused(one, signal, async () => {
         const there = await this.#find(owner, one, signal);
+        if (there === undefined) missing.push(one);
         if (there === undefined || !matches(there, marked)) due.push({ ...one, object: marked });
       });
     }
+    if (missing.length > 0) await this.#options.confirmOwner?.(owner, signal);
     // Check ownership of all objects first: applying only some of them might do harm.
     for (const one of due) {
       const { kind, object } = one;
@@ -189,4 +194,19 @@ export function matches(actual: unknown, wanted: unknown): boolean {
   const fields = (actual ?? {}) as Record<string, unknown>;
   if (Array.isArray(wanted) && wanted.length !== (fields.length ?? 0)) return false;
   return Object.entries(wanted).every(([name, part]) => matches(fields[name], part));
+}
+
+/** An {@link ApplierOptions.confirmOwner} that asks the API server, since a cache may still have an owner that was deleted. */
+export function ownerCheck(
+  client: KubeClient,
+  kind: Kind<KubeObject>,
+): NonNullable<ApplierOptions['confirmOwner']> {
+  return async ({ metadata }, signal) => {
+    if ((await client.get(kind, metadata, signal))?.metadata.uid === metadata.uid) return;
+    throw KubeFailure.refused(`create objects of ${kind.kind} ${keyOf(metadata)}`, {
+      code: 409,
+      reason: 'Conflict',
+      message: 'it was deleted',
+    });
+  };
 }

@@ -1168,3 +1168,66 @@
       - { do: pinExecutor, release: 2 }
       - { do: cloneBacksUp }
       - { do: backUpAndDie, writes: 5 }
+
+- id: backups-resume/not-retried
+  says: A nightly backup that an outage has cost is not tried again.
+  history:
+    site: kubernetes
+    seed: 1
+    setup:
+      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: storeOutage }
+      - { do: nights, count: 1 }
+      - { do: repairStore }
+      - { do: wait, minutes: 180 }
+
+- id: no-busy-loop/writes
+  says: While its cache still has a cluster that was created again, the operator writes all its objects in a loop.
+  history:
+    site: kubernetes
+    seed: 1
+    setup:
+      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: loseAllVolumes }
+      - { do: cacheLags, kind: OpenBaoCluster, seconds: 15 }
+      - { do: createAgain }
+
+- id: ends/busy-program
+  says: While the store is down, the operator runs one inventory Job after another for days.
+  history:
+    site: kubernetes
+    seed: 1
+    setup:
+      { members: 3, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: storeOutage }
+      - { do: nights, count: 1 }
+      - { do: nights, count: 1 }
+
+- id: comes-to-rest/writes
+  says: After all snapshots have vanished, a run with nothing to do writes the index once more.
+  history:
+    site: servers
+    seed: 546634964
+    setup:
+      {
+        members: 3,
+        retention: { maxCount: 3 },
+        hasCopy: true,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: moveBucket }
+      - { do: nights, count: 1 }
+      - { do: backUp }
+      - { do: write, engine: secret, count: 12 }
+      - { do: clone, ownOrigin: true, retention: { maxAgeDays: 2 } }
+      - { do: backUp }
+      - { do: nights, count: 3 }
+      - { do: lifecycleRule, days: 0, onlyLarge: true }
+      - { do: moveBucket }
+      - { do: rebuildServers, sameAddresses: true }

@@ -195,3 +195,15 @@
       - { do: deleteSecret }
       - { do: changePrefix }
       - { do: recover }
+
+- id: backups-resume/not-retried
+  says: A failed backup is never repeated.
+  plant:
+    file: controller/cluster/backup/retry.ts
+    replace: if (now < time ||
+    with: if (now > 0 ||
+  history:
+    site: kubernetes
+    seed: 1
+    setup: *keepsAll
+    steps: [{ do: storeOutage }, { do: nights, count: 1 }, { do: repairStore }, { do: wait, minutes: 180 }]

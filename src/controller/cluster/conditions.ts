@@ -1,6 +1,7 @@
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { sentence, type Failure } from '../../base/failure.ts';
 import type { Finding } from '../../kube/conditions.ts';
+import { scheduleProblem } from '../../model/backup/schedule.ts';
 import type { ReadContext } from '../model/context.ts';
 import { isObserved } from '../model/rollout.ts';
 import { waitingFinding } from '../openbao/maintenance.ts';
@@ -41,7 +42,20 @@ export function conditionsOf(
     ...modeFindings(observed.mode),
     ...lastCopyWhilePaused(observed),
   ];
-  return consistent(findings, observed.running?.setUp.done);
+  const consistentFindings = consistent(findings, observed.running?.setUp.done);
+  return [...consistentFindings, ...scheduleFindings(ctx, consistentFindings)];
+}
+
+/** A schedule that is not valid has to be corrected, but stops nothing: members still change. */
+function scheduleFindings({ spec: { backup } }: ReadContext, others: readonly Finding[]): Finding[] {
+  if (backup === undefined || others.findLast(({ type }) => type === 'Stalled')?.status === 'True') return [];
+  const { timeZone, rehearsal } = backup;
+  const message =
+    scheduleProblem(backup) ??
+    scheduleProblem({ schedule: rehearsal?.schedule, timeZone }, 'spec.backup.rehearsal.schedule');
+  return message === undefined
+    ? []
+    : [{ type: 'Stalled', status: 'True', reason: 'ScheduleNotValid', message }];
 }
 
 /** The conditions of a cluster in a namespace where the operator has no permissions. */

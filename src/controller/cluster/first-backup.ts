@@ -13,20 +13,30 @@ import type { Step } from './backup/steps.ts';
  * Starts a backup ahead of the schedule if the location has none. Manifests that name a login wait for their schedule, as they always
  * have. The caller checks that backups are not suspended, as they are while a restore is pending.
  */
-export function firstBackupSteps(
-  { cluster, names }: ReadContext,
-  { spec, secrets, backups, jobs }: ObservedBackups,
-  status: BackupStatus,
-): Step[] {
+export function firstBackupSteps(ctx: ReadContext, observed: ObservedBackups, status: BackupStatus): Step[] {
+  const { cluster, names } = ctx;
+  const { spec, backups, jobs } = observed;
   const target = targetUrl(spec.target);
-  // One name for each location, so that a run that fails is not repeated.
+  // One name for each location, so that a run that fails is repeated only after its delay.
   const name = `${names.cluster}-first-${digestOf(`${cluster.metadata.uid} ${target}`)}`;
-  const isWanted = hasDefaultLogins(cluster) && spec.schedule !== undefined && !spec.suspend;
-  const isPossible = secrets.problem === undefined && isTrue(cluster.status?.conditions, BACKUP_LOGIN);
   const isStarted = backups.some(isActive) || jobs.some(({ metadata }) => metadata.name === name);
-  return isWanted && isPossible && !isStarted && isEmpty(status, target)
+  // Kubernetes deletes the first Job once three retries have failed.
+  const hasFailed =
+    (status.consecutiveFailures ?? 0) > 0 && status.lastFailure?.job.startsWith(names.backup) === true;
+  return isFirstBackupOwed(ctx, observed, status) && !isStarted && !hasFailed
     ? [{ action: 'startRun', from: 'backup', name }]
     : [];
+}
+
+/** Whether a backup is to be made ahead of the schedule, and could be made now. */
+export function isFirstBackupOwed(
+  { cluster }: ReadContext,
+  { spec, secrets }: ObservedBackups,
+  status: BackupStatus,
+): boolean {
+  const isWanted = hasDefaultLogins(cluster) && spec.schedule !== undefined && !spec.suspend;
+  const isPossible = secrets.problem === undefined && isTrue(cluster.status?.conditions, BACKUP_LOGIN);
+  return isWanted && isPossible && isEmpty(status, targetUrl(spec.target));
 }
 
 /**

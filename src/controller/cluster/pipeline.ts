@@ -35,5 +35,6 @@ async function runPass(ctx: ClusterContext, mode: Mode, old?: OldVolumes): Promi
     fields: { ...report.fields, oldVolumes: old?.status },
     findings: [...report.findings, ...(old?.findings ?? [])],
   });
+  if (reconciled.done.members) ctx.operator.maintenanceSchedule.markStored(ctx.cluster.metadata);
   return requeueAfter(reconciled, report, status);
 }

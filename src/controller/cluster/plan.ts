@@ -5,8 +5,9 @@ import type { ReadContext } from '../model/context.ts';
 import { isProgressing, isRollingOut } from '../model/rollout.ts';
 import type { ObservedBackups } from './backup/observe.ts';
 import { planBackups, type BackupFacts, type BackupPlan } from './backup/plan.ts';
+import { retrySteps, retryTime } from './backup/retry.ts';
 import { isClosed } from './external/servers.ts';
-import { firstBackupSteps } from './first-backup.ts';
+import { firstBackupSteps, isFirstBackupOwed } from './first-backup.ts';
 import type { Observed } from './observe.ts';
 import { planScale, type ScalePlan } from './scale.ts';
 import { planUpgrade, type UpgradePlan } from './upgrade/plan.ts';
@@ -55,8 +56,13 @@ export function planFor(ctx: ReadContext, observed: Observed): Plan {
 
 function planAllBackups(ctx: ReadContext, observed: ObservedBackups, facts: BackupFacts): BackupPlan {
   const plan = planBackups(ctx, observed, facts);
-  if (facts.mode.name !== 'running' || facts.backupsSuspended) return plan;
-  return { ...plan, backupSteps: [...plan.backupSteps, ...firstBackupSteps(ctx, observed, plan.status)] };
+  if (facts.mode.name === 'paused' || facts.backupsSuspended) return plan;
+  const { status } = plan;
+  const isRunning = facts.mode.name === 'running';
+  const first = isRunning ? firstBackupSteps(ctx, observed, status) : [];
+  const retryAt = retryTime(observed, status, isRunning && isFirstBackupOwed(ctx, observed, status));
+  const starts = first.length > 0 || retryAt === undefined ? first : retrySteps(ctx, status, retryAt);
+  return { ...plan, retryAt, backupSteps: [...plan.backupSteps, ...starts] };
 }
 
 function planMembers(ctx: ReadContext, { members, isSetUp }: Observed): MembersPlan {

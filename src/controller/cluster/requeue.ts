@@ -1,4 +1,5 @@
 import type { ClusterStatus } from '../../api/cluster/status.ts';
+import { blockingStall } from '../../api/condition.ts';
 import { isTrue } from '../../kube/conditions.ts';
 import type { Member } from '../../model/members.ts';
 import { RESYNC_INTERVAL } from '../model/maintenance-schedule.ts';
@@ -63,7 +64,7 @@ function waitsForOpenBao({ phase, wait, isStuck }: MembersDone): boolean {
 function isSettled({ conditions, initialized = false }: ClusterStatus): boolean {
   return (
     (isTrue(conditions, 'Ready') || !initialized) &&
-    !isTrue(conditions, 'Stalled') &&
+    blockingStall(conditions) === undefined &&
     isTrue(conditions, UPGRADED)
   );
 }

@@ -1,5 +1,5 @@
 import { PERMIT } from '../../api/permit.ts';
-import { controllerReference } from '../../kube/apply.ts';
+import { controllerReference, matches } from '../../kube/apply.ts';
 import { isRefusal } from '../../kube/failure.ts';
 import { Job, Pod } from '../../kube/kinds.ts';
 import { keyOf, type KubeManifest, type Stored } from '../../kube/object.ts';
@@ -28,7 +28,7 @@ export async function replaceJob(
 ): Promise<void> {
   const { operator, cluster, signal } = ctx;
   const { metadata } = job;
-  const old = previous ?? leftoverOf(cluster, operator.jobs.get(keyOf(metadata)));
+  const old = previous ?? leftoverOf(cluster, job, operator.jobs.get(keyOf(metadata)));
   if (old === undefined)
     await createJob(ctx, {
       ...job,
@@ -37,13 +37,15 @@ export async function replaceJob(
   else await operator.client.delete(Job, metadata, { uid: old.metadata.uid }, signal);
 }
 
-/** A Job left by an earlier cluster with the same name. Any other Job may be a manual backup, and must stay. */
+/** A Job left by an earlier cluster with the same name, also as an orphan. Any other Job may be a manual backup, and must stay. */
 function leftoverOf(
   { kind, metadata: { name } }: ClusterContext['cluster'],
+  wanted: KubeManifest<Job>,
   job: Stored<Job> | undefined,
 ): Stored<Job> | undefined {
-  const isLeft = job?.metadata.ownerReferences?.some((owner) => owner.kind === kind && owner.name === name);
-  return isLeft === true ? job : undefined;
+  const { ownerReferences: owners = [], labels } = job?.metadata ?? {};
+  const isOrphan = owners.length === 0 && matches(labels, wanted.metadata.labels);
+  return isOrphan || owners.some((owner) => owner.kind === kind && owner.name === name) ? job : undefined;
 }
 
 /** Lets one pod start that replaces or deletes data. Fails if another pod has taken its name. */

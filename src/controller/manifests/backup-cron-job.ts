@@ -4,6 +4,7 @@ import type { KubeManifest } from '../../kube/object.ts';
 import { scheduleProblem } from '../../model/backup/schedule.ts';
 import { targetUrl, TARGET } from '../../model/backup/target.ts';
 import { labelsOf, type ClusterNames } from '../../model/names.ts';
+import { withDigest } from '../model/job-digest.ts';
 import { executorJob, type ExecutorInput } from './executor-pod.ts';
 import { notifyVariables } from './notify-variables.ts';
 
@@ -38,6 +39,11 @@ export function backupCronJob(
   const labels = labelsOf(names.cluster, 'backup');
   const schedule = scheduleProblem(backup) === undefined ? backup.schedule : undefined;
   const extras = { env: notifyVariables('backup', names.backup, backup.notifySecretRef) };
+  // Whether runs are suspended is not part of the digest.
+  const { metadata, spec } = withDigest({
+    metadata: { labels, annotations: { [TARGET]: targetUrl(backup.target) } },
+    spec: executorJob({ ...input, extras }, 'backup'),
+  });
   return {
     metadata: { name: names.backup, namespace: names.namespace, labels },
     spec: {
@@ -53,11 +59,11 @@ export function backupCronJob(
         metadata: {
           labels,
           annotations: {
-            [TARGET]: targetUrl(backup.target),
+            ...metadata.annotations,
             ...(backupsSuspended && { [SUSPENDED_BY_OPERATOR]: 'true' }),
           },
         },
-        spec: { ...executorJob({ ...input, extras }, 'backup'), suspend: backupsSuspended },
+        spec: { ...spec, suspend: backupsSuspended },
       },
     },
   };

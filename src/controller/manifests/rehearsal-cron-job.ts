@@ -1,3 +1,4 @@
+import { withDigest } from '../model/job-digest.ts';
 import { rehearsalSchema, SERVER_ENV } from '../../api/cluster/rehearsal.ts';
 import { SETTINGS } from '../../api/settings.ts';
 import type { CronJob, Job, ServiceAccount } from '../../kube/kinds.ts';
@@ -40,6 +41,11 @@ export function rehearsalCronJob(input: RehearsalInput): KubeManifest<CronJob> {
   const isValid = scheduleProblem({ schedule: rehearsal.schedule, timeZone }) === undefined;
   const schedule = isValid ? rehearsal.schedule : undefined;
   const labels = labelsOf(names.cluster, 'rehearsal');
+  // What changes with each run is not part of the digest.
+  const { metadata } = withDigest({
+    metadata: { labels, annotations: { [TARGET]: targetUrl(backup.target) } },
+    spec: rehearsalJob({ ...input, bytes: undefined, verifiedLast: undefined }),
+  });
   return {
     metadata: { name: names.rehearsal, namespace: names.namespace, labels },
     spec: {
@@ -50,10 +56,7 @@ export function rehearsalCronJob(input: RehearsalInput): KubeManifest<CronJob> {
       startingDeadlineSeconds: 3_600,
       successfulJobsHistoryLimit: 3,
       failedJobsHistoryLimit: 3,
-      jobTemplate: {
-        metadata: { labels, annotations: { [TARGET]: targetUrl(backup.target) } },
-        spec: rehearsalJob(input),
-      },
+      jobTemplate: { metadata, spec: rehearsalJob(input) },
     },
   };
 }

@@ -140,6 +140,13 @@ export function waitsForRoom(run: Run, now: Date): boolean {
   );
 }
 
+/** Whether Kubernetes has tried to start a run, and something stands in the way. */
+export function isStuck(run: Run, now: Date): boolean {
+  const isLate = now.getTime() - Date.parse(run.job.status?.startTime ?? '') > START;
+  // A missing Secret shows only in events.
+  return isActive(run) && whyNotStarted(run, now, isLate ? 'late' : undefined) !== undefined;
+}
+
 function whyNotStarted({ job, pod }: Run, now: Date, otherwise: string | undefined): string | undefined {
   if (pod !== undefined)
     return pod.status?.phase === 'Pending' ? (startProblemOf(pod) ?? otherwise) : undefined;

@@ -1,4 +1,5 @@
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import type { Finding } from '../../kube/conditions.ts';
 import type { Stored } from '../../kube/object.ts';
 
 type Metadata = Stored<OpenBaoCluster>['metadata'];
@@ -12,9 +13,17 @@ export const RESYNC_INTERVAL = 10 * 60_000;
 /** Milliseconds after which an entry that is overdue is dropped: its cluster is gone. */
 const KEPT = 50 * 60_000;
 
+/** What a maintenance has found out for the status. It may have further fields. */
+export interface MaintenanceResult {
+  readonly findings: readonly Finding[];
+  /** Members are never removed on an earlier result. */
+  readonly mayShrink: false;
+}
+
 /** Remembers when each cluster was maintained, so that not every change of a pod causes a login. */
 export class MaintenanceSchedule {
   readonly #last = new Map<string, { readonly due: number; readonly generation: number }>();
+  readonly #unstored = new Map<string, MaintenanceResult>();
   /** Clusters, by uid, in which the operator may not revoke its tokens: they expire. */
   readonly expiring = new Set<string>();
 
@@ -27,12 +36,28 @@ export class MaintenanceSchedule {
   /** Makes the next maintenance due, because the data in OpenBao has changed. */
   forget({ uid }: Metadata): void {
     this.#last.delete(uid);
+    this.#unstored.delete(uid);
     this.expiring.delete(uid);
   }
 
   /** Records a maintenance, after which the next one is due in `period` milliseconds. */
-  record({ uid, generation }: Metadata, now: Date, period: number): void {
+  record({ uid, generation }: Metadata, now: Date, period: number, result?: MaintenanceResult): void {
+    if (result !== undefined) this.#unstored.set(uid, result);
     this.#last.set(uid, { due: now.getTime() + period, generation });
-    for (const [old, { due }] of this.#last) if (now.getTime() - due > KEPT) this.#last.delete(old);
+    for (const [old, { due }] of this.#last) {
+      if (now.getTime() - due <= KEPT) continue;
+      this.#last.delete(old);
+      this.#unstored.delete(old);
+    }
+  }
+
+  /** The result of the last maintenance, if its reconcile has failed before it wrote the status. */
+  unstored({ uid }: Metadata): MaintenanceResult | undefined {
+    return this.#unstored.get(uid);
+  }
+
+  /** Records that the status has the result of the last maintenance. */
+  markStored({ uid }: Metadata): void {
+    this.#unstored.delete(uid);
   }
 }

@@ -1,4 +1,4 @@
-import type { Condition } from '../../api/condition.ts';
+import { blockingStall, type Condition } from '../../api/condition.ts';
 import type { StatefulSet } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import type { Member } from '../../model/members.ts';
@@ -45,6 +45,6 @@ function startOf({ conditions = [], now }: RolloutProgress): number {
   const isTrue = (wanted: string): Condition | undefined =>
     conditions.find(({ type, status }) => type === wanted && status === 'True');
   // A stalled cluster makes no progress, however recent the condition is.
-  if (isTrue('Stalled')) return 0;
+  if (blockingStall(conditions) !== undefined) return 0;
   return new Date(isTrue('Reconciling')?.lastTransitionTime ?? now).getTime();
 }

@@ -43,6 +43,7 @@ test('a cluster that refuses the operator is left alone for some seconds', async
   expect(findings[0]?.message).toContain(
     'bao token create -orphan -ttl=1h -field=token | kubectl create secret generic bao-admin-token --namespace=',
   );
+  kube.operator.maintenanceSchedule.markStored(ctx.cluster.metadata);
   expect(await maintainRaft(ctx, around)).toMatchObject({ findings: [], requeueAfter: 10_000 });
   expect(kube.openbao.writes).toEqual(['POST auth/openbao-operator/login operator']);
 });

@@ -53,7 +53,8 @@ export async function maintainRaft(ctx: ClusterContext, input: MaintenanceInput)
   const { operator, cluster } = ctx;
   const now = operator.now();
   const wait = operator.maintenanceSchedule.dueIn(cluster.metadata, now);
-  if (!input.shrinks && wait > 0) return { ...NOTHING_DUE, requeueAfter: wait };
+  if (!input.shrinks && wait > 0)
+    return { ...NOTHING_DUE, ...operator.maintenanceSchedule.unstored(cluster.metadata), requeueAfter: wait };
   const work = () => ctx.openbao.withSession((send) => maintain(ctx, send, input));
   const maintenance = await work()
     .catch(async (error: unknown) => {
@@ -66,7 +67,10 @@ export async function maintainRaft(ctx: ClusterContext, input: MaintenanceInput)
     ({ type, status }) => status === 'True' || type === EMERGENCY_LOGIN,
   );
   const { requeueAfter = isWell ? RESYNC_INTERVAL : LOGIN_RETRY_INTERVAL } = maintenance;
-  operator.maintenanceSchedule.record(cluster.metadata, now, requeueAfter);
+  operator.maintenanceSchedule.record(cluster.metadata, now, requeueAfter, {
+    ...maintenance,
+    mayShrink: false,
+  });
   return { ...maintenance, requeueAfter };
 }
 

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { Applier } from '../../kube/apply.ts';
+import { Applier, ownerCheck } from '../../kube/apply.ts';
 import { KubeClient } from '../../kube/client.ts';
 import { connect } from '../../kube/connection.ts';
 import { runController } from '../../kube/controller.ts';
@@ -37,6 +37,7 @@ import { TokenIssuerReader } from '../model/token-issuer.ts';
 import { OpenBaoClient } from '../openbao/client.ts';
 import { reconcileRestore } from '../restore/reconcile.ts';
 import { registerClusterMetrics } from './metrics.ts';
+import { slowWhenQuiet } from './quiet.ts';
 import { clusterSource, restoreSources } from './sources.ts';
 
 const OURS = 'app.kubernetes.io/managed-by=openbao-operator';
@@ -78,6 +79,7 @@ export async function runOperator(env: NodeJS.ProcessEnv, log: Logger, signal: A
     name: 'cluster',
     annotation: 'openbao.org/applied',
     informers: applied,
+    confirmOwner: ownerCheck(client, OpenBaoClusters),
   });
   // The informers are needed until the last backup is resumed.
   const ended = new AbortController();
@@ -131,7 +133,7 @@ export async function runOperator(env: NodeJS.ProcessEnv, log: Logger, signal: A
               name: 'cluster',
               ...common,
               sources: [clusterSource(operator, owned)],
-              reconcile: (key, stopped) => reconcileCluster(leader, key, stopped),
+              reconcile: slowWhenQuiet(leader, (key, stopped) => reconcileCluster(leader, key, stopped)),
             },
             leading,
           ),

@@ -1,4 +1,5 @@
 import type { ApiServer } from '../../simulation/kubernetes/api-server.ts';
+import { syncCronJobs } from '../../simulation/kubernetes/controllers/cron-jobs.ts';
 import { collectGarbage } from '../../simulation/kubernetes/controllers/garbage.ts';
 import { syncJobs } from '../../simulation/kubernetes/controllers/jobs.ts';
 import { syncStatefulSets } from '../../simulation/kubernetes/controllers/stateful-sets.ts';
@@ -8,7 +9,7 @@ import type { Runtime } from '../../simulation/kubernetes/kubelet/runtime.ts';
 import { TokenSigner } from '../../simulation/kubernetes/tokens.ts';
 import type { SimulatedClock } from '../../simulation/machine/clock.ts';
 
-/** Runs the simulated controllers and kubelet at the API server of a fixture, in the second after each change. CronJobs start nothing. */
+/** Runs the simulated controllers and kubelet at the API server of a fixture, in the second after each change. */
 export function runControllers(api: ApiServer, clock: SimulatedClock, runtime: Runtime): void {
   const kubelet = new Kubelet({ api, clock, runtime, tokens: new TokenSigner(clock) });
   const planned = new Set<number>();
@@ -17,7 +18,8 @@ export function runControllers(api: ApiServer, clock: SimulatedClock, runtime: R
     planned.add(time);
     clock.after(time - clock.now(), () => {
       const context = { api, now: clock.now(), wakeAt, suffix: () => String(api.version) };
-      for (const sync of [collectGarbage, syncJobs, syncStatefulSets, syncVolumes]) sync(context);
+      for (const sync of [collectGarbage, syncCronJobs, syncJobs, syncStatefulSets, syncVolumes])
+        sync(context);
       kubelet.sync();
     });
   };

@@ -118,7 +118,9 @@ export async function runMaintenance(input: MaintenanceInput): Promise<Maintenan
   await requireReadable(made, signal);
   await step('retention', retain, isGrowing);
   if (catalogue !== undefined) {
-    done.notes.push(...(await updateIndex(repository, catalogue, done.deleted, signal)));
+    done.notes.push(
+      ...(await updateIndex(repository, catalogue, { deleted: done.deleted, hasAdded: true }, signal)),
+    );
     await step('listing', () => repository.requireStillListed(made.key, signal));
   }
   if (failures[0]?.cause instanceof Unlisted) await noteUnlisted(repository, made.key, signal);

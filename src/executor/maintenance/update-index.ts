@@ -8,15 +8,18 @@ import { isReliedOn } from './plan-checks.ts';
  * Stores a new manifest index if that is due. It first checks the backups that a later deletion would rely on, so that one run does
  * not have to check them all. Never rejects: an outdated index only costs requests.
  * @param deleted keys that were deleted since the catalogue was read
+ * @param hasAdded whether this run has stored a backup
  * @returns notes about a failure
  */
 export async function updateIndex(
   repository: Repository,
   { backups }: Catalogue,
-  deleted: readonly string[],
+  { deleted, hasAdded }: { readonly deleted: readonly string[]; readonly hasAdded: boolean },
   signal: AbortSignal,
 ): Promise<string[]> {
-  if (!repository.isIndexOutdated) return [];
+  // A run with nothing to do writes nothing, unless later runs would be misled.
+  const mayWrite = hasAdded || deleted.length > 0 || repository.isIndexWrong;
+  if (!mayWrite || !repository.isIndexOutdated) return [];
   const gone = new Set(deleted);
   const kept = backups.filter(({ key, archived }) => !gone.has(key) && archived !== true).reverse();
   try {

@@ -131,7 +131,9 @@ export async function retainCopy(run: Transfer & CopyPlanning, done: Copied): Pr
     if (isOnlyProtected(cause)) notes.push(`retention: not permitted (${cause.message})`);
     else failure = retentionFailure(cause);
   }
-  notes.push(...(await updateIndex(repository, checked.catalogue, deleted, signal)));
+  notes.push(
+    ...(await updateIndex(repository, checked.catalogue, { deleted, hasAdded: !done.isUnchanged }, signal)),
+  );
   const before = new Date(endOfAges(catalogue, now).getTime() - policy.abandonedAfter);
   await repository.abortStaleUploads(before, signal).catch((error: unknown) => {
     notes.push(`abandoned uploads: ${asFailure(error).message}`);

@@ -36,7 +36,9 @@ export async function prune(input: PruneInput): Promise<PruneResult> {
     if (!isOnlyProtected(failure)) throw error;
     notes.push(`retention: not permitted (${failure.message})`);
   }
-  notes.push(...(await updateIndex(repository, catalogue, [...deleted], signal)));
+  notes.push(
+    ...(await updateIndex(repository, catalogue, { deleted: [...deleted], hasAdded: false }, signal)),
+  );
   const abandoned = new Date(endOfAges(catalogue, input.now).getTime() - input.policy.abandonedAfter);
   notes.push(...(await sweepLeftovers(repository, abandoned, signal)));
   return { ...plan, delete: plan.delete.filter(({ key }) => deleted.has(key)), notes };

@@ -35,7 +35,6 @@ export class ManifestIndex {
   #listing: Listing | undefined;
   /** How many entries the stored index has. */
   #stored = 0;
-  /** Whether the stored index has a passed check that has failed since. */
   #isWrong = false;
 
   constructor(store: ObjectStore, prefix: string) {
@@ -124,6 +123,11 @@ export class ManifestIndex {
   get isOutdated(): boolean {
     const entries = [...this.#entries.values()];
     return this.#stored > 2 * entries.length + MIN_BACKUPS || this.#isWorthSaving(entries);
+  }
+
+  /** Whether the stored index has a passed check that has failed since. */
+  get isWrong(): boolean {
+    return this.#isWrong;
   }
 
   /** Stores a new index and deletes old ones, as far as the credentials permit. */

@@ -244,6 +244,11 @@ export class Repository implements AsyncDisposable {
     return this.#index.isOutdated;
   }
 
+  /** Whether later runs would be misled without {@link saveIndex}. */
+  get isIndexWrong(): boolean {
+    return this.#index.isWrong;
+  }
+
   /** Stores what this run has read, for later runs. */
   saveIndex(signal: AbortSignal): Promise<void> {
     return this.#index.save(signal);

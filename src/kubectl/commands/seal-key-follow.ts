@@ -1,3 +1,4 @@
+import { blockingStall } from '../../api/condition.ts';
 import { specOf, type OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { RotationStatus } from '../../api/cluster/unseal-rotation.ts';
 import { Failure } from '../../base/failure.ts';
@@ -105,7 +106,7 @@ async function logSteps(
 
 function describeProgress(cluster: Cluster, to: string): string {
   const { conditions = [], sealKeyRotation: rotation } = cluster.status ?? {};
-  const stalled = conditions.find(({ type, status }) => type === 'Stalled' && status === 'True');
+  const stalled = blockingStall(conditions);
   if (stalled !== undefined) return `Waiting: the cluster is stalled: ${stalled.message}`;
   if (rotation === undefined || isFinal(rotation.phase)) return 'Waiting for the operator';
   const step = `${rotation.phase}: ${rotation.message}`;

@@ -1,5 +1,5 @@
 import { isInitProgressing } from '../../api/cluster/init-from.ts';
-import type { Condition } from '../../api/condition.ts';
+import { blockingStall, type Condition } from '../../api/condition.ts';
 import { isTrue } from '../../kube/conditions.ts';
 import { LOGIN_REASONS, withoutCommands } from '../../model/backup/login.ts';
 import type { Member } from '../../model/members.ts';
@@ -94,7 +94,7 @@ function adviceOnCluster(
   subject: Subject,
   { members, now, lacksKey }: MemberFacts,
 ): Advice[] {
-  const condition = conditions.get('Stalled');
+  const condition = blockingStall([...conditions.values()]);
   const stalled = adviceOn(condition, 'True', subject);
   // Advice on members restarts or deletes them.
   if (lacksKey || DATA_AT_RISK.has(condition?.reason)) return stalled;

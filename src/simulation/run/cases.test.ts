@@ -33,9 +33,7 @@ test.each(known.map(({ id, needs = [] }) => [id, needs] as const))(
 );
 
 test('each checker has a planted fault', () => {
-  // The product has this fault by itself, so none can be planted.
-  const open = known.filter(({ id }) => id === 'backups-resume/not-retried');
-  const caught = new Set([...planted, ...open].map(({ id }) => id.split('/')[0]));
+  const caught = new Set(planted.map(({ id }) => id.split('/')[0]));
   expect(CHECKERS.map(({ name }) => name).filter((name) => !caught.has(name))).toEqual([]);
 });
 

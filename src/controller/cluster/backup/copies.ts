@@ -20,13 +20,12 @@ import type { History } from './history.ts';
 import { executorInput } from './objects.ts';
 import type { ObservedCopy } from './observe-copies.ts';
 import type { ObservedBackups } from './observe.ts';
+import { retryDelay } from './retry.ts';
 import { cleanUpSteps, type Step } from './steps.ts';
 
 /** Annotation of a copy's Job: the newest backup of the first store when it was created. */
 const UP_TO = 'openbao.org/copies-up-to';
 
-/** Milliseconds before a failed run is repeated: doubled with each failure, up to the maximum. */
-const [FIRST_RETRY, MAX_RETRY] = [60_000, 3_600_000];
 /** Milliseconds after which a copy runs without a new backup, to replace what it has lost. */
 const RECHECK = 24 * 3_600_000;
 
@@ -194,5 +193,5 @@ function isDue(
 
 function intervalAfter({ lastFailure, consecutiveFailures = 1 }: Partial<CopyStatus> = {}): number {
   if (lastFailure === undefined || lastFailure.code === EXECUTOR_TOO_OLD) return RECHECK;
-  return Math.min(FIRST_RETRY * 2 ** (consecutiveFailures - 1), MAX_RETRY);
+  return retryDelay(consecutiveFailures);
 }

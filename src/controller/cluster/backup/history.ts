@@ -25,6 +25,7 @@ import { isOverlapped, outcomesOf } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { lossEvents, predecessorEvents, runEvents } from './events.ts';
 import { failedAtServer } from './login.ts';
+import { backupInForce } from './objects.ts';
 import type { ObservedBackups } from './observe.ts';
 import { rulesFields } from './old-executor.ts';
 
@@ -52,7 +53,7 @@ export function updateHistory(ctx: ReadContext, observed: ObservedBackups): Hist
     clusterId,
     metadata.annotations?.[ACCEPTED],
   );
-  const { nextRun, dueSince } = timesOf(observed.spec, status, ctx.operator.now());
+  const { nextRun, dueSince } = timesOf(backupInForce(ctx, observed.spec), status, ctx.operator.now());
   // The restore may have looked for another key or in another bucket, so only a listing can decide.
   const misses = outcomesOf(observed.restores).filter(foundNoBackup);
   const listedTime = uncountedOutcomes(before, misses).length > 0 ? undefined : status.listedTime;

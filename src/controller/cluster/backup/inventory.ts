@@ -21,8 +21,8 @@ import type { Step } from './steps.ts';
 /** Milliseconds after which a login that OpenBao has refused is tried again. */
 const LOGIN_RETRY_INTERVAL = 30_000;
 
-/** Seconds for which a finished inventory Job stays. One that failed at the store is repeated only after that. */
-const INVENTORY_TTL = 300;
+/** Seconds for which a finished inventory Job stays, at least and at most. One that failed is repeated only after that. */
+const [INVENTORY_TTL, MAX_TTL] = [300, 3_600];
 
 /** Milliseconds over which the listings after a start of the operator are spread, so that their pods do not all start at once. */
 const START_SPREAD = 3 * 60_000;
@@ -126,7 +126,17 @@ function inventoryJob(
     },
     spec: { ...executorJob(executorInput(ctx, spec), command), ttlSecondsAfterFinished: INVENTORY_TTL },
   };
-  return withDigest(job, secrets.version);
+  const marked = withDigest(job, secrets.version);
+  return { ...marked, spec: { ...marked.spec, ttlSecondsAfterFinished: ttlOf(ctx) } };
+}
+
+/** The longer a store has been failing, the less often it is tried. Other settings or credentials are tried at once. */
+function ttlOf({ operator, cluster }: ReadContext): number {
+  const { conditions = [], backup } = cluster.status ?? {};
+  const ready = conditions.find(({ type, status }) => type === 'BackupReady' && status === 'False');
+  if (ready === undefined || backup?.targetFailure === undefined) return INVENTORY_TTL;
+  const seconds = (operator.now().getTime() - Date.parse(ready.lastTransitionTime)) / 1_000;
+  return Math.min(Math.max(INVENTORY_TTL, Math.round(seconds / 4)), MAX_TTL);
 }
 
 /** Results of a backup that show whether its login works. Other failures, such as a missing leader, are temporary. */

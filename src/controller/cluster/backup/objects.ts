@@ -4,8 +4,9 @@ import { desired, type Desired } from '../../../kube/apply.ts';
 import { CronJob, ServiceAccount } from '../../../kube/kinds.ts';
 import { usingCopy } from '../../../model/backup/copies.ts';
 import { ACCEPTED } from '../../../model/backup/history.ts';
+import { scheduleProblem } from '../../../model/backup/schedule.ts';
 import { imageIn } from '../../../model/server-pod.ts';
-import { backupAccount, backupCronJob } from '../../manifests/backup-cron-job.ts';
+import { backupAccount, backupCronJob, NEVER } from '../../manifests/backup-cron-job.ts';
 import type { ExecutorInput } from '../../manifests/executor-pod.ts';
 import { rehearsalAccount, rehearsalCronJob } from '../../manifests/rehearsal-cron-job.ts';
 import type { ReadContext } from '../../model/context.ts';
@@ -29,6 +30,26 @@ export function executorInput(
   };
 }
 
+type Schedule = Pick<BackupSpec, 'schedule' | 'timeZone'>;
+
+/** The schedule by which a CronJob runs: the wanted one, or else the one that it has. A typo must not stop backups. */
+export function scheduleInForce(
+  { operator, names }: ReadContext,
+  of: 'backup' | 'rehearsal',
+  wanted: Schedule,
+): Schedule {
+  const { schedule = NEVER, timeZone = 'Etc/UTC' } =
+    operator.cronJobs.get(`${names.namespace}/${names[of]}`)?.spec ?? {};
+  return scheduleProblem(wanted) === undefined || schedule === NEVER
+    ? { schedule: wanted.schedule, timeZone: wanted.timeZone }
+    : { schedule, timeZone };
+}
+
+/** `spec.backup` with its {@link scheduleInForce}. */
+export function backupInForce(ctx: ReadContext, backup: BackupSpec): BackupSpec {
+  return { ...backup, ...scheduleInForce(ctx, 'backup', backup) };
+}
+
 /** An object of backups or rehearsals, with the condition that reports its refusal. */
 export interface BackupObject extends Desired {
   readonly condition: Refusal['type'];
@@ -41,7 +62,7 @@ export function backupObjects(ctx: ReadContext, backupsSuspended: boolean): Back
   const input = executorInput(ctx, backup);
   const objects = [
     desired(ServiceAccount, backupAccount(ctx.names, backup)),
-    desired(CronJob, backupCronJob({ ...input, backupsSuspended })),
+    desired(CronJob, backupCronJob({ ...input, backup: backupInForce(ctx, backup), backupsSuspended })),
   ];
   return [
     ...objects.map((object) => ({ ...object, condition: 'BackupReady' }) as const),
@@ -54,10 +75,14 @@ function rehearsalObjects(ctx: ReadContext, executor: ExecutorInput): Desired[] 
   if (rehearsal === undefined) return [];
   const { lastSuccess, recent = [], rehearsal: last } = ctx.cluster.status?.backup ?? {};
   const { bytes } = lastSuccess ?? recent[0] ?? {};
+  const { schedule, timeZone } = scheduleInForce(ctx, 'rehearsal', {
+    ...executor.backup,
+    schedule: rehearsal.schedule,
+  });
   const input = {
     ...executor,
-    backup: usingCopy(executor.backup, rehearsal.copy, 'spec.backup.rehearsal.copy'),
-    rehearsal,
+    backup: { ...usingCopy(executor.backup, rehearsal.copy, 'spec.backup.rehearsal.copy'), timeZone },
+    rehearsal: { ...rehearsal, schedule },
     server: serverImage(ctx, rehearsal),
     bytes,
     verifiedLast: last?.older?.backup,

@@ -7,6 +7,7 @@ import { updateHistory, type History } from './history.ts';
 import { planInventory } from './inventory.ts';
 import type { ObservedBackups } from './observe.ts';
 import { addRehearsals, planRehearsals } from './rehearsals.ts';
+import { outdatedSteps, outlivedSteps } from './stale-jobs.ts';
 import { cleanUpSteps, resumeSteps, type Step } from './steps.ts';
 
 /** What the plan for backups needs to know about the cluster. */
@@ -23,6 +24,8 @@ export interface BackupFacts {
 export interface BackupPlan extends History {
   /** The result of the last Job that tried the login; undefined if the operator checks the role itself. */
   readonly triedLogin: Finding | undefined;
+  /** When a backup that was missed is made, in milliseconds since 1970. */
+  readonly retryAt?: number | undefined;
   readonly backupSteps: readonly Step[];
   readonly rehearsalSteps: readonly Step[];
   readonly copySteps: readonly Step[];
@@ -45,6 +48,8 @@ export function planBackups(ctx: ReadContext, observed: ObservedBackups, facts: 
     backupSteps: [
       ...(backupsSuspended ? [] : [...resumeCronJob, ...resumeSteps(observed.jobs)]),
       ...cleanUpSteps(ctx, [...observed.backups, ...observed.inventories]),
+      ...outdatedSteps(ctx, 'backup', observed.backups),
+      ...outlivedSteps(ctx, observed.backups, history.status.lastSuccess?.time),
       ...(backupsSuspended || isClosed ? [] : inventory.steps),
     ],
     rehearsalSteps: planRehearsals(ctx, observed, history.status, mode),

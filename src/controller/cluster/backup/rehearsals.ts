@@ -10,7 +10,9 @@ import { isActive, isOverlapped, isRunning, outcomesOf, waitsForRoom } from '../
 import type { ReadContext } from '../../model/context.ts';
 import type { Mode } from '../mode.ts';
 import { withLoss, type History } from './history.ts';
+import { scheduleInForce } from './objects.ts';
 import type { ObservedBackups } from './observe.ts';
+import { outdatedSteps, outlivedSteps } from './stale-jobs.ts';
 import { cleanUpSteps, resumeSteps, type Step } from './steps.ts';
 
 /** The history plus all rehearsals that have ended since the status was written. */
@@ -53,7 +55,8 @@ function withTimes(
   { spec }: ObservedBackups,
   { nextRun, dueSince, ...rest }: RehearsalStatus = {},
 ): RehearsalStatus {
-  const schedule = { schedule: spec.rehearsal?.schedule, timeZone: spec.timeZone, suspend: ctx.spec.paused };
+  const wanted = { schedule: spec.rehearsal?.schedule, timeZone: spec.timeZone };
+  const schedule = { ...scheduleInForce(ctx, 'rehearsal', wanted), suspend: ctx.spec.paused };
   const lastSuccess = rest.time === undefined ? undefined : { time: rest.time };
   return { ...rest, ...timesOf(schedule, { nextRun, dueSince, lastSuccess }, ctx.operator.now()) };
 }
@@ -81,6 +84,12 @@ export function planRehearsals(
   if (observed.spec.rehearsal === undefined) return [];
   const steps: Step[] = [
     ...cleanUpSteps(ctx, observed.rehearsals),
+    ...outdatedSteps(ctx, 'rehearsal', observed.rehearsals),
+    ...outlivedSteps(
+      ctx,
+      observed.rehearsals,
+      status.rehearsal?.lastFailure ? undefined : status.rehearsal?.time,
+    ),
     // The scheduler counts a terminating pod for anti-affinity, so it would block every later rehearsal and `recover`. Deleting it
     // is safe even if it still runs: it writes only to its own volume.
     ...observed.lostPods.map((pod) => ({ action: 'forceDeletePod', pod }) as const),

@@ -110,13 +110,13 @@ export function backupReport(
   ];
   const isBlocked = [ready.status === 'False', refused.length > 0, isCopyPending(status)].includes(true);
   const loginAudience = LOGIN_REASONS.includes(ready.reason) ? operator.settings.audience : undefined;
-  const untilListing = untilListingAfterStart(ctx, status);
+  const waits = [untilListingAfterStart(ctx, status), (plan.retryAt ?? 0) - operator.now().getTime()];
   return {
     status: { ...status, loginAudience },
     events,
     findings,
     needsPolling: isBlocked || [...backups, ...inventories, ...rehearsals].some(isActive),
-    ...(untilListing > 0 && { requeueAfter: untilListing }),
+    requeueAfter: Math.min(...waits.filter((wait) => wait > 0)),
   };
 }
 

@@ -1,0 +1,51 @@
+import type { BackupStatus } from '../../../model/backup/history.ts';
+import type { ReadContext } from '../../model/context.ts';
+import type { ObservedBackups } from './observe.ts';
+import type { Step } from './steps.ts';
+
+const MINUTE = 60_000;
+
+/** Milliseconds for which the CronJob has to start a run that is due. */
+const START = 2 * MINUTE;
+/** Milliseconds before the next scheduled run in which no other one starts: Kubernetes would let both run at once. */
+const MARGIN = 5 * MINUTE;
+
+/** Milliseconds before a Job is repeated that has failed so many times in a row: from a minute to an hour. */
+export function retryDelay(failures: number): number {
+  return Math.min(MINUTE * 2 ** (failures - 1), 60 * MINUTE);
+}
+
+/**
+ * When to start a backup that the schedule has asked for, and that was not made; undefined if none is to start.
+ * @param isFirstOwed whether the first backup, which comes ahead of the schedule, is still to be made
+ */
+export function retryTime(
+  { secrets, backups }: Pick<ObservedBackups, 'secrets' | 'backups'>,
+  status: BackupStatus,
+  isFirstOwed: boolean,
+): number | undefined {
+  if (secrets.problem !== undefined || backups.some(({ outcome }) => outcome === undefined)) return undefined;
+  const { dueSince, lastAttemptTime = '' } = status;
+  if (dueSince === undefined) return isFirstOwed ? afterFailure(status) : undefined;
+  const due = Date.parse(dueSince);
+  return Date.parse(lastAttemptTime) >= due ? afterFailure(status) : due + START;
+}
+
+function afterFailure({ consecutiveFailures = 0, lastFailure }: BackupStatus): number | undefined {
+  // That run has stored its backup, in a wrong place. Another one would do the same.
+  if (consecutiveFailures === 0 || lastFailure === undefined || lastFailure.code === 'backup-unusable')
+    return undefined;
+  return Date.parse(lastFailure.time) + retryDelay(consecutiveFailures);
+}
+
+/** Starts the backup of a {@link retryTime} that has come. */
+export function retrySteps(
+  { operator, names }: ReadContext,
+  { nextRun = '' }: BackupStatus,
+  time: number,
+): Step[] {
+  const now = operator.now().getTime();
+  if (now < time || !(Date.parse(nextRun) - now > MARGIN)) return [];
+  // Named like the CronJob's own runs, so that executors of all releases store and report it as scheduled.
+  return [{ action: 'startRun', from: 'backup', name: `${names.backup}-${Math.floor(time / MINUTE)}` }];
+}
