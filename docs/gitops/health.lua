@@ -10,9 +10,12 @@ end
 local function isTrue(type)
   return conditions[type] ~= nil and conditions[type].status == "True"
 end
+local backups = (status.backup or {}).summary or { state = "Healthy" }
 
 if isTrue("Stalled") then
   return { status = "Degraded", message = conditions.Stalled.message }
+elseif backups.state ~= "Healthy" and backups.state ~= "Pending" then
+  return { status = "Degraded", message = "backups: " .. backups.message }
 elseif obj.spec and obj.spec.paused then
   return { status = "Suspended", message = "spec.paused is true" }
 end
@@ -20,6 +23,9 @@ end
 local goal = isTrue("Reconciling") and "Reconciling" or conditions.Complete and "Complete" or "Ready"
 local health = { status = "Progressing", message = (conditions[goal] or {}).message or "" }
 if goal ~= "Reconciling" and isTrue(goal) then
+  if backups.state == "Pending" then
+    return { status = "Progressing", message = "backups: " .. backups.message }
+  end
   health.status = "Healthy"
 end
 return health

@@ -1,3 +1,5 @@
+import { BACKUP_ALARMS } from '../../src/api/backup-state.ts';
+
 /** Label matchers for the dashboard's variables. */
 const CHOSEN = 'namespace=~"$namespace", name=~"$name"';
 
@@ -19,6 +21,17 @@ export interface Panel {
 const each = (query: string, labels = 'namespace, name'): string => `max by (${labels}) (${query})`;
 const backup = (metric: string): string => each(`openbao_backup_${metric}{${CHOSEN}}`);
 const rehearsal = (metric: string): string => each(`openbao_cluster_rehearsal_${metric}{${CHOSEN}}`);
+const condition = (matchers: string): string => `openbao_cluster_condition{${matchers}, ${CHOSEN}}`;
+const WITH_BACKUPS = each(condition('type="BackupHealthy", reason!="NotWanted"'));
+const ALARMS = [
+  ...BACKUP_ALARMS.map(({ type, status }) => `type="${type}", status="${status}"`),
+  'reason="NoBackupYet"',
+]
+  .map(condition)
+  .join(' or ');
+/** Counts clusters. It has no value without any metrics: a 0 would look like good news. */
+const count = (query: string): string =>
+  `count(${each(query)}) or 0 * count(openbao_cluster_condition{${CHOSEN}})`;
 const CLUSTER = '{{namespace}}/{{name}}';
 
 /** Panels by their rows. */
@@ -27,7 +40,7 @@ export const PANELS: Readonly<Record<string, readonly Panel[]>> = {
     {
       title: 'Clusters that are not ready',
       description: 'Members are missing or sealed.',
-      query: `count(${each(`openbao_cluster_condition{type="Ready", status!="True", ${CHOSEN}}`)}) or vector(0)`,
+      query: count(condition('type="Ready", status!="True"')),
       legend: 'clusters',
       unit: 'none',
       kind: 'now',
@@ -35,8 +48,8 @@ export const PANELS: Readonly<Record<string, readonly Panel[]>> = {
     },
     {
       title: 'Clusters without healthy backups',
-      description: 'The last run failed, a scheduled one is missing, or there is no backup yet.',
-      query: `count(${each(`openbao_cluster_condition{type="BackupHealthy", status!="True", reason!="NotWanted", ${CHOSEN}}`)}) or vector(0)`,
+      description: 'Backups fail, are missing or cannot be restored, a copy fails, or a decision is needed.',
+      query: count(ALARMS),
       legend: 'clusters',
       unit: 'none',
       kind: 'now',
@@ -44,14 +57,23 @@ export const PANELS: Readonly<Record<string, readonly Panel[]>> = {
     },
     {
       title: 'Largest possible data loss',
-      description: 'Age of the latest backup, for the cluster where it is oldest.',
-      query: `max(time() - ${backup('last_success_timestamp_seconds')})`,
+      description:
+        'Age of the latest backup, for the cluster where it is oldest. Without a backup, that of the cluster.',
+      query: `max(time() - (${backup('last_success_timestamp_seconds')} or ${each(`openbao_cluster_created_timestamp_seconds{${CHOSEN}}`)} and ${WITH_BACKUPS}))`,
       legend: 'age',
       unit: 's',
       kind: 'now',
     },
   ],
   Backups: [
+    {
+      title: 'What needs attention',
+      description: 'By condition and reason. kubectl openbao status has the commands.',
+      query: `${each(ALARMS, 'namespace, name, type, reason')} or on (namespace, name) 0 * ${WITH_BACKUPS}`,
+      legend: `${CLUSTER} {{type}} {{reason}}`,
+      unit: 'none',
+      bad: 1,
+    },
     {
       title: 'Age of the latest verified backup',
       description: 'Changes since then would be lost in a restore.',
@@ -221,16 +243,27 @@ function variable(name: string, label: string, query: string): object {
 
 function panelOf({ title, description, query, legend, unit, kind, bad }: Panel): object {
   const isNow = kind === 'now';
-  const steps = [
-    { color: 'green', value: null },
-    ...(bad === undefined ? [] : [{ color: 'red', value: bad }]),
-  ];
+  // A value without a threshold is neither good nor bad.
+  const steps =
+    bad === undefined
+      ? [{ color: 'text', value: null }]
+      : [
+          { color: 'green', value: null },
+          { color: 'red', value: bad },
+        ];
+  const missing = isNow && {
+    noValue: 'no data',
+    mappings: [{ type: 'special', options: { match: 'null', result: { text: 'no data', color: 'red' } } }],
+  };
   return {
     type: isNow ? 'stat' : 'timeseries',
     title,
     description,
     datasource: DATASOURCE,
     targets: [{ refId: 'A', datasource: DATASOURCE, expr: query, legendFormat: legend, instant: isNow }],
-    fieldConfig: { defaults: { unit, min: 0, thresholds: { mode: 'absolute', steps } }, overrides: [] },
+    fieldConfig: {
+      defaults: { unit, min: 0, ...missing, thresholds: { mode: 'absolute', steps } },
+      overrides: [],
+    },
   };
 }

@@ -1,14 +1,12 @@
-import { readFileSync } from 'node:fs';
 import { expect, test } from '@jest/globals';
-import { LuaFactory } from 'wasmoon';
 import type { OpenBaoTenant } from '../../src/api/tenant.ts';
 import type { OpenBaoRestore } from '../../src/api/restore.ts';
 import type { Condition } from '../../src/api/condition.ts';
 import type { Stored } from '../../src/kube/object.ts';
 import { statusAfter } from '../../src/controller/restore/reconcile.ts';
 import { statusOf } from '../../src/provisioner/tenant.ts';
+import { argo } from './argo.ts';
 
-const RULE = readFileSync('docs/gitops/health.lua', 'utf8');
 const NOW = new Date('2026-12-18T10:00:00Z');
 
 interface Watched {
@@ -18,17 +16,6 @@ interface Watched {
     readonly observedGeneration?: number;
     readonly conditions?: readonly Partial<Condition>[];
   };
-}
-
-/** What Argo CD shows of an object. */
-async function argo(object: Watched): Promise<{ readonly status: string; readonly message: string }> {
-  const lua = await new LuaFactory().createEngine();
-  try {
-    lua.global.set('obj', object);
-    return (await lua.doString(RULE)) as { status: string; message: string };
-  } finally {
-    lua.global.close();
-  }
 }
 
 /** What Flux and `kubectl wait`-like tools make of it: `GetStatus` of sigs.k8s.io/cli-utils, pkg/kstatus/status, as far as it is about any kind. */

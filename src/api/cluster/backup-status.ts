@@ -129,6 +129,13 @@ const copy = z.object({
 
 /** `status.backup` of an OpenBaoCluster. */
 export const backupStatusSchema = z.object({
+  summary: z
+    .object({
+      state: z.string().describe('Healthy, Pending, or what needs attention.'),
+      message: z.string().describe('State in words.'),
+    })
+    .optional()
+    .describe('All conditions of backups in one.'),
   target: z.string().optional().describe('Location of the backups that this status describes.'),
   targetFailure: z.object(failure).optional().describe('Why the new target could not be listed.'),
   earlierTargets: z

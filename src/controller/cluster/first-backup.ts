@@ -9,13 +9,12 @@ import { BACKUP_LOGIN } from '../openbao/backup-role.ts';
 import type { ObservedBackups } from './backup/observe.ts';
 import type { Step } from './backup/steps.ts';
 
-/**
- * Starts a backup ahead of the schedule if the location has none. Manifests that name a login wait for their schedule, as they always
- * have. The caller checks that backups are not suspended, as they are while a restore is pending.
- */
-export function firstBackupSteps(ctx: ReadContext, observed: ObservedBackups, status: BackupStatus): Step[] {
-  const { cluster, names } = ctx;
-  const { spec, backups, jobs } = observed;
+/** Starts the backup of {@link isFirstBackupOwed}. The caller checks that backups are not suspended, as while a restore is pending. */
+export function firstBackupSteps(
+  { cluster, names }: ReadContext,
+  { spec, backups, jobs }: ObservedBackups,
+  status: BackupStatus,
+): Step[] {
   const target = targetUrl(spec.target);
   // One name for each location, so that a run that fails is repeated only after its delay.
   const name = `${names.cluster}-first-${digestOf(`${cluster.metadata.uid} ${target}`)}`;
@@ -23,12 +22,13 @@ export function firstBackupSteps(ctx: ReadContext, observed: ObservedBackups, st
   // Kubernetes deletes the first Job once three retries have failed.
   const hasFailed =
     (status.consecutiveFailures ?? 0) > 0 && status.lastFailure?.job.startsWith(names.backup) === true;
-  return isFirstBackupOwed(ctx, observed, status) && !isStarted && !hasFailed
-    ? [{ action: 'startRun', from: 'backup', name }]
-    : [];
+  return !isStarted && !hasFailed ? [{ action: 'startRun', from: 'backup', name }] : [];
 }
 
-/** Whether a backup is to be made ahead of the schedule, and could be made now. */
+/**
+ * Whether a backup is to be made ahead of the schedule, since the location has none. Manifests that name a login wait for their
+ * schedule, as they always have.
+ */
 export function isFirstBackupOwed(
   { cluster }: ReadContext,
   { spec, secrets }: ObservedBackups,

@@ -56,13 +56,13 @@ export function planFor(ctx: ReadContext, observed: Observed): Plan {
 
 function planAllBackups(ctx: ReadContext, observed: ObservedBackups, facts: BackupFacts): BackupPlan {
   const plan = planBackups(ctx, observed, facts);
-  if (facts.mode.name === 'paused' || facts.backupsSuspended) return plan;
   const { status } = plan;
-  const isRunning = facts.mode.name === 'running';
-  const first = isRunning ? firstBackupSteps(ctx, observed, status) : [];
-  const retryAt = retryTime(observed, status, isRunning && isFirstBackupOwed(ctx, observed, status));
+  const isFirstOwed = facts.mode.name === 'running' && isFirstBackupOwed(ctx, observed, status);
+  if (facts.mode.name === 'paused' || facts.backupsSuspended) return { ...plan, isFirstOwed };
+  const first = isFirstOwed ? firstBackupSteps(ctx, observed, status) : [];
+  const retryAt = retryTime(observed, status, isFirstOwed);
   const starts = first.length > 0 || retryAt === undefined ? first : retrySteps(ctx, status, retryAt);
-  return { ...plan, retryAt, backupSteps: [...plan.backupSteps, ...starts] };
+  return { ...plan, isFirstOwed, retryAt, backupSteps: [...plan.backupSteps, ...starts] };
 }
 
 function planMembers(ctx: ReadContext, { members, isSetUp }: Observed): MembersPlan {

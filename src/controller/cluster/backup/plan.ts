@@ -26,6 +26,8 @@ export interface BackupPlan extends History {
   readonly triedLogin: Finding | undefined;
   /** When a backup that was missed is made, in milliseconds since 1970. */
   readonly retryAt?: number | undefined;
+  /** Whether the operator makes a first backup ahead of the schedule. */
+  readonly isFirstOwed?: boolean;
   readonly backupSteps: readonly Step[];
   readonly rehearsalSteps: readonly Step[];
   readonly copySteps: readonly Step[];

@@ -1,3 +1,4 @@
+import { backupSummary } from '../../../api/backup-state.ts';
 import type { Finding } from '../../../kube/conditions.ts';
 import { isFailing } from '../../../model/backup/copies.ts';
 import { ACCEPTED, type BackupStatus } from '../../../model/backup/history.ts';
@@ -51,6 +52,7 @@ export function unwantedReport({ cluster }: Pick<ReadContext, 'cluster'>): Backu
   // Otherwise backups that are turned on again would be late from the start.
   const status = {
     ...before,
+    summary: undefined,
     nextRun: undefined,
     dueSince: undefined,
     rehearsal: undefined,
@@ -110,9 +112,10 @@ export function backupReport(
   ];
   const isBlocked = [ready.status === 'False', refused.length > 0, isCopyPending(status)].includes(true);
   const loginAudience = LOGIN_REASONS.includes(ready.reason) ? operator.settings.audience : undefined;
+  const isUnderWay = [ready.status === 'Unknown', plan.isFirstOwed, backups.some(isActive)].includes(true);
   const waits = [untilListingAfterStart(ctx, status), (plan.retryAt ?? 0) - operator.now().getTime()];
   return {
-    status: { ...status, loginAudience },
+    status: { ...status, loginAudience, summary: backupSummary(findings, isUnderWay) },
     events,
     findings,
     needsPolling: isBlocked || [...backups, ...inventories, ...rehearsals].some(isActive),
