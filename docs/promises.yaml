@@ -90,12 +90,14 @@ DRILL-12: With the password, its auth method and the policy admin gone, one comm
 DRILL-13: When backups have stopped, doctor names the cause, and the next backup has the secrets.
 DRILL-14: When the bucket is emptied and the data is lost, one command restores it from the versions of the bucket.
 DRILL-15: When the provider is gone and the data is lost, one command restores it from the copy.
+DRILL-16: After the loss of the namespace, kept disks start again with their last write.
 INIT-1: A cluster with initFrom generates no seal key, is not ready and makes no backup while it waits for key, store or version, and continues by itself.
 INIT-2: initFrom never replaces or deletes data, whatever was lost of status, labels and objects.
 INIT-3: A cluster with initFrom starts empty only with ifNone Initialize, and only if neither the store nor a copy has a trace of a backup.
 INIT-4: A cluster with initFrom waits if the old cluster has made a backup since it was created.
 INIT-5: After a restore, only the JWT logins that trusted the old Kubernetes cluster are changed to trust the new one.
 INIT-6: If a cluster starts from initFrom.source while its own folder could not be checked for later backups, its status keeps reporting that.
+INIT-7: Old disks never serve beside restored data, and a person chooses between the two without losing either.
 RESCUE-1: A rescue changes nothing while there is a quorum, a member may come back, the survivors are behind, or the seal key is missing.
 RESCUE-2: Lost members cannot return with their old data, and their disks are kept.
 RESCUE-3: A rescue that is interrupted after any write is finished by running it again.

@@ -71,6 +71,7 @@ export const SLOW_FILES: SlowFiles = {
   'integration/monitoring/alerts.test.ts': 2,
 
   'integration/e2e/operator/restore.test.ts': 1,
+  'integration/e2e/drills/kept-disks.test.ts': 2,
   'integration/e2e/operator/kills.test.ts': 2,
   'integration/e2e/operator/lifecycle.test.ts': 3,
   'integration/e2e/operator/backups.test.ts': 'always',

@@ -65,6 +65,8 @@ export const CLUSTER_CONDITIONS = {
       OldVolume:
         'A member has a volume that may be from before a rescue, and is kept stopped. ' +
         '[Give it an empty one](../quorum.md#an-old-disk-returns).',
+      OtherData:
+        'The disk of a member has other data than the cluster, and the member is kept stopped. [Decide which to keep](../restore.md#kept-disks).',
       NotJoined: 'See `MembersJoined`.',
       ForeignData:
         'A volume contains data of an OpenBao that this cluster did not initialize. Delete the volume and its pod if you do not ' +

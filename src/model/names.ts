@@ -28,6 +28,8 @@ export interface ClusterNames {
   readonly verification: string;
   /** The Job that lists the backups in the target. */
   readonly inventory: string;
+  /** The Job that looks for the backup of `spec.initFrom`. */
+  readonly search: string;
   /** The CronJob that rehearses restores. */
   readonly rehearsal: string;
   /** The CronJob that `recover` and `compare` take their pod from if there are no rehearsals. It never runs. */
@@ -75,6 +77,7 @@ export function namesOf(
     backup: `${name}-backup`,
     preUpgrade: `${name}-pre-upgrade`,
     verification: `${name}-verification`,
+    search: `${name}-find`,
     inventory: `${name}-inventory`,
     rehearsal: `${name}-rehearsal`,
     reader: `${name}-reader`,

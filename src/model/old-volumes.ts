@@ -8,7 +8,7 @@ type Claim = Stored<PersistentVolumeClaim>;
 
 /** Annotation of the claims of a rescued cluster: its {@link RescueRecord} as JSON. */
 export const RESCUED = 'openbao.org/rescued';
-/** Annotation with which a user states that the volume of a claim has no data from before a rescue. */
+/** Annotation with which a user states that the volume of a claim has the data of the cluster, and none from before a rescue. */
 export const ACCEPT_VOLUME = 'openbao.org/accept-volume';
 /** Kubernetes sets it on a claim that did not name its volume. */
 const BOUND_BY_CONTROLLER = 'pv.kubernetes.io/bound-by-controller';
@@ -44,6 +44,11 @@ export function isBound({ spec }: Claim): boolean {
   return Boolean(spec?.volumeName);
 }
 
+/** Whether a claim has a volume that was made for it, and empty. Only the disk itself shows what any other has. */
+export function startedEmpty(claim: Claim): boolean {
+  return claim.spec?.volumeName === `pvc-${claim.metadata.uid}` && !bringsData(claim);
+}
+
 /** Whether a claim has a volume that a rescue has left behind, or may have its data under another name. */
 export function isOldVolume(claim: Claim, record: RescueRecord | undefined): boolean {
   const { annotations = {}, creationTimestamp } = claim.metadata;
@@ -55,7 +60,7 @@ export function isOldVolume(claim: Claim, record: RescueRecord | undefined): boo
 }
 
 /** Whether a claim was bound by hand or to the volume of another claim, or filled from a snapshot or another claim. */
-function bringsData(claim: Claim): boolean {
+export function bringsData(claim: Claim): boolean {
   const { metadata, spec = {} } = claim;
   const isBoundByHand = isBound(claim) && metadata.annotations?.[BOUND_BY_CONTROLLER] === undefined;
   const [, madeFor = metadata.uid] = PROVISIONED_FOR.exec(spec.volumeName ?? '') ?? [];

@@ -130,8 +130,15 @@ export function sealKeysOf(spec: ClusterSpec, secret: Stored<Secret> | undefined
 
 const RESTART_NONE = 'Restart no member: running members may have the only copy';
 
-/** Why the keys would not open a backup, with the fix; undefined if they would, or cannot be checked. */
-export function missingSealKey(keys: SealKeys, backup: BackupMade | undefined): string | undefined {
+/**
+ * Why the keys would not open a backup, with the fix; undefined if they would, or cannot be checked.
+ * @param isInherited whether the backup is from before the cluster, whose members then never had its key
+ */
+export function missingSealKey(
+  keys: SealKeys,
+  backup: BackupMade | undefined,
+  isInherited = false,
+): string | undefined {
   if (keys.state === 'elsewhere') return undefined;
   if (keys.state === 'missing') {
     return (
@@ -142,9 +149,12 @@ export function missingSealKey(keys: SealKeys, backup: BackupMade | undefined): 
   const { key = '', sealKeyId, rootSealKeyId } = backup ?? {};
   const lacking = [...new Set([sealKeyId, rootSealKeyId])].filter((id) => id && !keys.ids.includes(id));
   if (lacking.length === 0) return undefined;
+  const problem = `${key} needs seal key ${lacking.join(' and ')}, but the cluster has ${keys.ids.join(' and ')}`;
+  if (isInherited)
+    return `${problem}. That backup is from before this cluster. Load its key file if you have it, or else back up now`;
   const fix =
     rootSealKeyId !== undefined && lacking.includes(rootSealKeyId)
       ? `Key ${rootSealKeyId} still encrypts the root key, so new backups need it too: set it as previous_key in spec.unseal.config`
       : 'Put the key back with kubectl openbao seal-key load. To replace it afterwards, use seal-key rotate';
-  return `${key} needs seal key ${lacking.join(' and ')}, but the cluster has ${keys.ids.join(' and ')}. ${RESTART_NONE}. ${fix}`;
+  return `${problem}. ${RESTART_NONE}. ${fix}`;
 }

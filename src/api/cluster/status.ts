@@ -44,7 +44,7 @@ const oldVolume = z.object({
   volume: z.string().optional().describe('Name of its PersistentVolume, once it is bound.'),
 });
 
-/** A member whose volume may be from before a rescue. */
+/** A member whose volume has other data than the cluster, or may be from before a rescue. */
 export type OldVolume = z.output<typeof oldVolume>;
 
 /** `status` of an OpenBaoCluster. */
@@ -79,7 +79,10 @@ export const clusterStatusSchema = z.object({
     .array(unusableSecret)
     .optional()
     .describe('Secrets of backups or of the seal key that are missing or have the wrong content.'),
-  oldVolumes: z.array(oldVolume).optional().describe('Members whose volumes may be from before a rescue.'),
+  oldVolumes: z
+    .array(oldVolume)
+    .optional()
+    .describe('Members that are stopped for the data on their volumes.'),
   backup: backupStatusSchema.optional().describe('State of the backups.'),
   sealKeyRotation: rotationStatusSchema
     .optional()

@@ -21,7 +21,7 @@ import type { MembersPlan, Plan } from './plan.ts';
 import { readerObjects } from './reader.ts';
 import { replaceOutdated } from './replace.ts';
 import { rotateSealKey, type RotationProgress } from './rotation/rotate.ts';
-import { scaleMembers, type Scaled } from './scale.ts';
+import { hasUncheckedDisk, scaleMembers, type Scaled } from './scale.ts';
 import { continueSetUp } from './set-up.ts';
 import { advanceIncomingSet, removeOutgoingSet } from './upgrade/blue-green.ts';
 import { takeSnapshot } from './upgrade/jobs.ts';
@@ -176,7 +176,9 @@ async function markData(
   members: readonly Member[],
   secrets: ClusterSecrets,
 ): Promise<void> {
-  const ready = members.filter((member) => member.ready).map(({ pod }) => pod);
+  const ready = members
+    .filter((member) => member.ready && !hasUncheckedDisk(ctx, member.pod))
+    .map(({ pod }) => pod);
   const version = members.find(({ active }) => active)?.version;
   await markVolumes(ctx, ctx.names, ready, { version });
   await markSealKeys(ctx, members, secrets);

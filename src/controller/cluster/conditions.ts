@@ -101,13 +101,17 @@ function serverFindings(ctx: ReadContext, observed: Observed, done: Done, parts:
     ...running.splitBrain,
     ...done.members.volumes,
     ...running.setUp.findings,
+    ...(running.keyProblem === undefined ? [] : [needsAttention(running.keyProblem)]),
     ...done.members.maintenance.findings,
   ];
 }
 
+function needsAttention(message: string): Finding {
+  return { type: 'Stalled', status: 'True', reason: 'NeedsAttention', message };
+}
+
 function modeFindings(mode: Mode): Finding[] {
-  if (mode.name === 'stalled')
-    return [{ type: 'Stalled', status: 'True', reason: 'NeedsAttention', message: sentence(mode.failure) }];
+  if (mode.name === 'stalled') return [needsAttention(sentence(mode.failure))];
   const message = 'spec.paused is true: reconciliation is paused';
   return mode.name === 'paused' ? [{ type: 'Reconciling', status: 'False', reason: 'Paused', message }] : [];
 }

@@ -18,7 +18,7 @@ import { readServerStates } from './external/servers.ts';
 import { checkMissingPods, type MissingPods } from './missing-pods.ts';
 import type { Mode } from './mode.ts';
 import { withRaftState } from './quorum.ts';
-import { hasData, SealKeyFailure } from './seal-key.ts';
+import { hasData, keptKeyProblem, SealKeyFailure } from './seal-key.ts';
 import { checkCertificates } from './served-certificate.ts';
 import { observeSetUp, type SetUp } from './set-up.ts';
 
@@ -60,6 +60,8 @@ export interface ObservedRunning {
   /** Set if several members lead different Raft clusters. */
   readonly splitBrain: readonly Finding[];
   readonly missingPods: MissingPods;
+  /** Why the disks do not open. It stops nothing, since members have to be replaced once the key is there. */
+  readonly keyProblem: string | undefined;
 }
 
 /** Reads the state of a cluster from Kubernetes and OpenBao. */
@@ -75,7 +77,7 @@ export async function observe(
   const backups = hasBackups ? await observeBackups(ctx, backup, mode) : undefined;
   const unusableSecrets = [
     ...(backups?.secrets.unusable ?? []),
-    ...(await unusableSealKey(ctx, mode, sealKeys)),
+    ...(await unusableSealKey(ctx, sealKeys, isKeyWrong(mode, servers))),
   ];
   return {
     ...servers,
@@ -112,6 +114,7 @@ async function observeServers(
     setUp,
     splitBrain: await findSplitBrain(ctx, members),
     missingPods: await checkMissingPods(ctx),
+    keyProblem: await keptKeyProblem(ctx),
   };
   return { ...common, isSetUp: setUp.done, members, running };
 }
@@ -148,9 +151,18 @@ export async function readKubernetesApi({
   return { called, endpoints };
 }
 
-async function unusableSealKey(ctx: ReadContext, mode: Mode, { state }: SealKeys): Promise<UnusableSecret[]> {
+function isKeyWrong(mode: Mode, { running }: ObservedServers): boolean {
+  return (
+    (mode.name === 'stalled' && mode.failure instanceof SealKeyFailure) || running?.keyProblem !== undefined
+  );
+}
+
+async function unusableSealKey(
+  ctx: ReadContext,
+  { state }: SealKeys,
+  isWrong: boolean,
+): Promise<UnusableSecret[]> {
   const isMissing = state === 'missing' && hasData(ctx);
-  const isWrong = mode.name === 'stalled' && mode.failure instanceof SealKeyFailure;
   if (!isMissing && !isWrong) return [];
   const name = ctx.names.unsealKey;
   const exists = (await ctx.secrets.get(name)) !== undefined;

@@ -8,6 +8,7 @@ import { isPartOf, memberNames, memberSets, volumeOf } from '../../model/names.t
 import { ACCEPT_VOLUME, isBound, isOldVolume, RESCUED, rescueRecordOf } from '../../model/old-volumes.ts';
 import { SERVER } from '../../model/server-pod.ts';
 import type { ClusterContext, ReadContext } from '../model/context.ts';
+import { findingOn, isConfirmed } from '../model/volumes.ts';
 import type { Mode } from './mode.ts';
 
 /**
@@ -22,7 +23,7 @@ interface Slot {
   readonly pod: Stored<Pod> | undefined;
 }
 
-/** Members that have a volume from before a rescue. */
+/** Members that have a volume from before a rescue, or with other data than the cluster. */
 export interface OldVolumes {
   readonly status: OldVolume[];
   /** Stalls the cluster: scaling or an upgrade could delete these volumes. */
@@ -32,22 +33,27 @@ export interface OldVolumes {
 }
 
 /**
- * Stops members that have a volume from before a rescue, and lets them start again once they have another. It deletes no volume, and
- * changes nothing in a paused cluster or one that was never rescued.
+ * Stops members that have a volume from before a rescue or with other data, and lets them start again once they have another. It deletes
+ * no volume, and changes nothing in a paused cluster.
  */
 export async function guardVolumes(ctx: ClusterContext, mode: Mode): Promise<OldVolumes | undefined> {
   if (ctx.spec.external !== undefined) return undefined;
   const cached = slotsOf(ctx);
   const record = rescueRecordOf(cached.flatMap(({ claim }) => claim ?? []));
-  if (record === undefined && !cached.some(({ pod }) => isStopped(pod))) return undefined;
+  if (record === undefined && !cached.some((slot) => isStopped(slot.pod) || hasOtherData(slot)))
+    return undefined;
   const slots = await Promise.all(cached.map((slot) => withCurrentClaim(ctx, slot)));
-  const old = slots.filter(({ claim }) => claim !== undefined && isOldVolume(claim, record));
-  if (mode.name === 'paused') return describe(old, 'spec.paused is true');
+  const old = slots.filter(
+    (slot) => hasOtherData(slot) || (slot.claim !== undefined && isOldVolume(slot.claim, record)),
+  );
+  if (mode.name === 'paused') return describe(slots, old, 'spec.paused is true');
   const refusals = await Promise.all(old.map((slot) => stop(ctx, slot)));
   for (const slot of slots.filter((one) => !old.includes(one)))
     await admit(ctx, slot, JSON.stringify(record));
-  return describe(old, refusals.find(Boolean));
+  return describe(slots, old, refusals.find(Boolean));
 }
+
+const hasOtherData = ({ claim }: Slot): boolean => findingOn(claim) === 'other';
 
 /** The members of both sets. Another cluster may be named like the second one. */
 function slotsOf({ operator, names }: ReadContext): Slot[] {
@@ -89,7 +95,7 @@ async function stop(
     );
     const patch = { metadata: { uid }, spec: { containers } };
     await operator.client.patch(Pod, pod.metadata, patch, signal);
-    operator.log.warn({ pod: name }, 'stopped a member with a volume from before a rescue');
+    operator.log.warn({ pod: name }, 'stopped a member with an old volume');
     return undefined;
   } catch (error) {
     if (!(error instanceof KubeFailure)) throw error;
@@ -112,15 +118,26 @@ async function admit(
   await operator.client.patch(PersistentVolumeClaim, claim.metadata, { metadata }, signal);
 }
 
+const namesOf = (slots: readonly Slot[]): string => slots.map(({ member }) => member).join(' and ');
+
 /** @param notStopped why these members may still run */
-function describe(old: readonly Slot[], notStopped: string | undefined): OldVolumes | undefined {
+function describe(
+  all: readonly Slot[],
+  old: readonly Slot[],
+  notStopped: string | undefined,
+): OldVolumes | undefined {
   if (old.length === 0) return undefined;
   const state = notStopped === undefined ? 'kept stopped' : `not stopped (${notStopped})`;
-  const message =
-    `${old.map(({ member }) => member).join(' and ')}: ${state}. The volume may be from before a rescue, and members would then have ` +
-    'different secrets. Set the reclaim policy of its PersistentVolume to Retain, then delete claim and pod. If it has no such ' +
-    `data, annotate the claim with ${ACCEPT_VOLUME}=true instead. See the manual under "An old disk returns"`;
-  const finding = { reason: 'OldVolume', message } as const;
+  const isOther = old.every(hasOtherData);
+  const serving = all.filter(({ claim }) => claim !== undefined && isConfirmed(claim));
+  const why = isOther
+    ? `The disk has other data than ${namesOf(serving)}, maybe with later writes than any backup. Decide which data to keep. For the ` +
+      'members with the other, set the reclaim policy of the PersistentVolume to Retain, then delete claim and pod. See the manual under "Kept disks"'
+    : 'The volume may be from before a rescue, and members would then have different secrets. Set the reclaim policy of its ' +
+      'PersistentVolume to Retain, then delete claim and pod. If it has no such data, annotate the claim with ' +
+      `${ACCEPT_VOLUME}=true instead. See the manual under "An old disk returns"`;
+  const message = `${namesOf(old)}: ${state}. ${why}`;
+  const finding = { reason: isOther ? 'OtherData' : 'OldVolume', message } as const;
   return {
     status: old.map(({ member, claim }) => ({ member, volume: claim?.spec?.volumeName })),
     failure: new Failure('config', message),

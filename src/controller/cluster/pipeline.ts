@@ -1,5 +1,6 @@
 import type { ClusterContext } from '../model/context.ts';
 import { act } from './act.ts';
+import { checkDisks } from './check-disks.ts';
 import { ensureSecrets } from './ensure-secrets.ts';
 import { runInit } from './init/pipeline.ts';
 import { awaitsData } from './init/state.ts';
@@ -12,13 +13,15 @@ import { RECHECK_INTERVAL, requeueAfter } from './requeue.ts';
 import { writeStatus } from './status.ts';
 
 /**
- * One pass over a cluster, the same in every mode: observe, plan, act, report. Only `guardVolumes`, `ensureSecrets`, `act` and `writeStatus` get a
+ * One pass over a cluster, the same in every mode: observe, plan, act, report. Only `checkDisks`, `guardVolumes`, `ensureSecrets`, `act` and `writeStatus` get a
  * context that can write. Secrets come first, since nothing about members can be decided without the seal key.
  * @returns milliseconds after which to reconcile again
  */
 export async function runPipeline(ctx: ClusterContext, mode: Mode): Promise<number> {
+  const hasUnchecked = mode.name === 'running' && (await checkDisks(ctx));
   const old = await guardVolumes(ctx, mode);
-  if (old === undefined) return runPass(ctx, mode);
+  if (old === undefined)
+    return Math.min(hasUnchecked ? RECHECK_INTERVAL : Infinity, await runPass(ctx, mode));
   const stalled: Mode = mode.name === 'paused' ? mode : { name: 'stalled', failure: old.failure };
   return Math.min(RECHECK_INTERVAL, await runPass(ctx, stalled, old));
 }

@@ -46,8 +46,8 @@ test('wherever a reconcile is interrupted, no further member finds anything to s
     kube.put(Secret, { metadata: { name: 'bao-bootstrap' } });
     kube.putSealKey('bao');
   });
-  expect(scenes).toContainEqual({ members: 3, setsUp: false });
-  expect(scenes).not.toContainEqual({ members: 3, setsUp: true });
+  expect(scenes).toContainEqual({ members: 2, setsUp: false });
+  expect(scenes.filter(({ members, setsUp }) => members > 1 && setsUp)).toEqual([]);
 });
 
 test('the volumes of all members that are ready are marked as set up', async () => {

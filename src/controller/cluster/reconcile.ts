@@ -5,6 +5,7 @@ import { refOf, type Key } from '../../kube/object.ts';
 import { contextOf, type ClusterContext } from '../model/context.ts';
 import type { Operator } from '../model/operator.ts';
 import { SecretCache } from '../model/secret-cache.ts';
+import { adoptClaims } from './adopt-claims.ts';
 import { unobservedConditions, unservedConditions } from './conditions.ts';
 import { finalizeCluster, followDeletionPolicy } from './deletion.ts';
 import { removeEarlierOwners } from './earlier-owners.ts';
@@ -19,6 +20,9 @@ import { deleteStrayJobs } from './stray-jobs.ts';
 const PERMISSIONS_POLL_INTERVAL = 10_000;
 /** Milliseconds for which missing permissions of a new cluster are not reported: the provisioner is about to grant them. */
 const GRACE_PERIOD = 5_000;
+
+/** Milliseconds for a claim that was just labelled to reach the cache. */
+const ADOPTION_DELAY = 1_000;
 
 /** What a reconcile has even if the spec is invalid. */
 type Subject = Pick<ClusterContext, 'operator' | 'cluster' | 'secrets' | 'signal'>;
@@ -46,6 +50,7 @@ export async function reconcileCluster(
     const ctx = contextOf(operator, cluster, signal, { secrets });
     await serveEmergencyLogin(ctx);
     await deleteStrayJobs(ctx);
+    if (await adoptClaims(ctx)) return { requeueAfter: ADOPTION_DELAY };
     return { requeueAfter: await runPipeline(ctx, modeOf(ctx)) };
   } catch (error) {
     return handleFailure(subject, error);

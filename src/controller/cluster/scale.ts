@@ -2,7 +2,8 @@ import type { Finding } from '../../kube/conditions.ts';
 import type { ClusterContext, ReadContext } from '../model/context.ts';
 import type { Member } from '../../model/members.ts';
 import { memberNames, volumeOf } from '../../model/names.ts';
-import { keptMembers } from '../model/volumes.ts';
+import { isBound } from '../../model/old-volumes.ts';
+import { claimOf, findingOn, isConfirmed, isUnchecked, keptMembers, volumesOf } from '../model/volumes.ts';
 import { beforeRemoval, waitingFinding, type Maintenance } from '../openbao/maintenance.ts';
 import { deleteVolumes } from './volumes.ts';
 
@@ -17,6 +18,8 @@ export interface ScalePlan {
   readonly ready: readonly string[];
   /** Whether surplus members leave the Raft cluster now, and their volumes are deleted. */
   readonly removes: boolean;
+  /** The number of members to run next, if none is removed. */
+  readonly next?: number;
   /** What scaling waits for. */
   readonly waitsFor?: string;
   /** Whether to check again soon whether that is over. */
@@ -29,14 +32,17 @@ export function planScale(ctx: ReadContext, members: readonly Member[]): ScalePl
   // A cluster that is recreated with fewer members needs all old ones first, for its quorum.
   const size = sets.active?.spec?.replicas ?? keptMembers(operator, names);
   const wanted = memberNames(names.members, spec.replicas);
-  const well = members.filter(({ pod, ready, leaving }) => wanted.includes(pod) && ready && !leaving);
+  const well = members.filter(
+    ({ pod, ready, leaving }) => wanted.includes(pod) && ready && !leaving && !hasUncheckedDisk(ctx, pod),
+  );
   // With several leaders it is not known yet whose data to keep.
   const isSplit = members.filter(({ active }) => active).length > 1;
   const ready = isSplit ? [] : well.map(({ pod }) => pod);
   if (size <= spec.replicas) {
     const leaving = volumeBeingDeleted(ctx);
     const waitsFor = `waiting for ${leaving ?? ''} to be deleted before adding members`;
-    return { size, ready, removes: false, ...(leaving !== undefined && { waitsFor, isPolled: true }) };
+    const next = nextSize(ctx, members, size);
+    return { size, ready, removes: false, next, ...(leaving !== undefined && { waitsFor, isPolled: true }) };
   }
   const losing = members.filter(({ volumeLeaving }) => volumeLeaving).map(({ pod }) => pod);
   // While a remaining member is unavailable, the cluster may need the surplus ones for its quorum.
@@ -44,6 +50,44 @@ export function planScale(ctx: ReadContext, members: readonly Member[]): ScalePl
   if (missing === undefined) return { size, ready, removes: true };
   const event = losing.includes(missing) ? `${missing} to get a new volume` : `${missing} to become ready`;
   return { size, ready, removes: false, waitsFor: beforeRemoval(event) };
+}
+
+/** Whether the volume of a member may have other data than the cluster. */
+export function hasUncheckedDisk({ operator, cluster, names }: ReadContext, member: string): boolean {
+  return isUnchecked(claimOf(operator, names, member), cluster);
+}
+
+/**
+ * Adds a member only once the disks of all others are known: one old disk does no harm, but two elect a leader of their own.
+ */
+function nextSize(ctx: ReadContext, members: readonly Member[], size: number): number {
+  const { operator, cluster, names, spec } = ctx;
+  const isLeaderless = members.length > 0 && !members.some(({ active }) => active);
+  // The reconcile that ends the set-up has not marked its volume yet.
+  if (cluster.status?.initialized === true && !volumesOf(operator, names).some(isConfirmed))
+    return sizeForKeptDisks(ctx, members, size);
+  // Only a leader can confirm a disk.
+  if (isLeaderless && members.every(({ settled, serves }) => settled && serves)) return spec.replicas;
+  const unknown = memberNames(names.members, spec.replicas).findIndex((member) => {
+    const claim = claimOf(operator, names, member);
+    return claim === undefined || !(isConfirmed(claim) || isBound(claim)) || hasUncheckedDisk(ctx, member);
+  });
+  return unknown < 0 ? spec.replicas : Math.max(size, unknown + 1);
+}
+
+/** Members that kept disks need at least to elect a leader, if one alone cannot. They are also a majority of five. */
+const KEPT_QUORUM = 3;
+
+/** Without data to protect, all members start at once: kept disks need each other. */
+function sizeForKeptDisks(
+  { operator, names, spec }: ReadContext,
+  members: readonly Member[],
+  size: number,
+): number {
+  if (!volumesOf(operator, names).some((claim) => findingOn(claim) === 'kept')) return spec.replicas;
+  // It may lack its seal key, and a kubelet serves a replaced Secret anew only once no pod on its node has it.
+  if (!members.some(({ serves }) => serves)) return Math.max(size, 1);
+  return Math.max(spec.replicas, members.some(({ active }) => active) ? 0 : KEPT_QUORUM);
 }
 
 /** A volume that is being deleted and that a new member would reuse. */
@@ -70,7 +114,7 @@ export async function scaleMembers(
   maintenance: Maintenance,
 ): Promise<Scaled> {
   const { names, spec } = ctx;
-  const { size, removes, waitsFor, isPolled } = plan;
+  const { size, removes, next = spec.replicas, waitsFor, isPolled } = plan;
   if (waitsFor !== undefined) {
     const waiting = withFinding(maintenance, waitingFinding(waitsFor));
     return {
@@ -78,7 +122,7 @@ export async function scaleMembers(
       replicas: size,
     };
   }
-  if (!removes) return { maintenance, replicas: spec.replicas };
+  if (!removes) return { maintenance, replicas: next };
   if (!maintenance.mayShrink) return { maintenance, replicas: size };
   const all = memberNames(names.members);
   const [go, stay] = [all.slice(spec.replicas), all.slice(0, spec.replicas)];

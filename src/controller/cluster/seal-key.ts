@@ -115,6 +115,23 @@ async function isMarkRefuted(ctx: ReadContext): Promise<boolean> {
   return !pods.some(isReady) || ctx.openbao.knowsSealKey();
 }
 
+/** Why kept disks do not open, if that is so: nothing has recorded which key they need. */
+export async function keptKeyProblem(ctx: ReadContext): Promise<string | undefined> {
+  const { names, spec } = ctx;
+  const pods = podsOf(ctx);
+  if (spec.unseal.type !== 'static' || !hasData(ctx) || readMarks(ctx).keys.length > 0) return undefined;
+  if (
+    pods.some(isReady) ||
+    !pods.every((pod) => isConfigured(ctx, pod)) ||
+    !(await cannotUnsealData(ctx, pods))
+  )
+    return undefined;
+  return (
+    `the disk of ${pods.map(({ metadata }) => metadata.name).join(' and ')} has data that the key in Secret ${names.unsealKey} does not open. ` +
+    'Load the saved key with kubectl openbao seal-key load FILE. If the disk is of another cluster, see the manual under "Kept disks"'
+  );
+}
+
 /** Whether a member has never unsealed although it has data. An empty one is sealed with any key. */
 async function cannotUnsealData(ctx: ReadContext, pods: readonly Stored<Pod>[]): Promise<boolean> {
   const sealed = pods

@@ -1,6 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { PersistentVolumeClaim, Pod, Secret, StatefulSet } from '../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
+import { labelsOf } from '../../model/names.ts';
 import { afterEachWrite, OperatorFixture } from '../testing/operator-fixture.ts';
 import { hasRestarted } from './set-up.ts';
 
@@ -31,7 +32,8 @@ const learnsLate = (changed: object, now: object) => (kube: OperatorFixture) => 
   const { client } = kube.operator;
   const get = client.get.bind(client) as (kind: object, ref: object) => Promise<object>;
   Object.assign(client, {
-    get: (kind: object, ref: object) => (kind === changed ? Promise.resolve(now) : get(kind, ref)),
+    get: (kind: object, ref: { name: string }) =>
+      kind === changed && !ref.name.includes('green') ? Promise.resolve(now) : get(kind, ref),
   });
 };
 
@@ -103,7 +105,10 @@ test.each<[string, (kube: OperatorFixture) => void]>([
     (kube) => kube.putVolume('bao', 'bao-0', {}, { creationTimestamp: '2026-12-17T09:00:00Z' }),
   ],
   ['the cluster was set up a moment ago', learnsLate(OpenBaoClusters, { status: { initialized: true } })],
-  ['its volume was marked a moment ago', learnsLate(PersistentVolumeClaim, { metadata: { labels: SET_UP } })],
+  [
+    'its volume was marked a moment ago',
+    learnsLate(PersistentVolumeClaim, { metadata: { labels: { ...labelsOf('bao', 'server'), ...SET_UP } } }),
+  ],
 ])('a set-up does not start over if %s', async (_where, prepare) => {
   expect(isThere(await halfSetUp(prepare))).toEqual([true, true]);
 });
@@ -132,6 +137,11 @@ describe('a first member that is ready', () => {
     kube.putSealKey('bao');
     await kube.reconcile('bao');
     kube.putVolume('bao', 'bao-0');
+    const { metadata } = kube.get(PersistentVolumeClaim, 'data-bao-0') ?? { metadata: { name: '', uid: '' } };
+    kube.api.patch(PersistentVolumeClaim, metadata, {
+      metadata: { annotations: { 'pv.kubernetes.io/bound-by-controller': 'yes' } },
+      spec: { volumeName: `pvc-${metadata.uid}` },
+    });
     kube.putMember('bao', 'bao-0', { ready: true });
     kube.openbao.serve(['bao-0']);
     change(kube);
@@ -150,8 +160,8 @@ describe('a first member that is ready', () => {
   test('is marked before others join it, and they find nothing to set up, wherever a reconcile is interrupted', async () => {
     const scenes = await afterEachWrite(firstReady, look);
     expect(scenes[0]).toEqual({ members: 1, setsUp: true, isMarked: false });
-    expect(scenes.at(-1)).toEqual({ members: 3, setsUp: false, isMarked: true });
-    expect(scenes.filter(({ members, setsUp, isMarked }) => members === 3 && (setsUp || !isMarked))).toEqual(
+    expect(scenes.at(-1)).toEqual({ members: 2, setsUp: false, isMarked: true });
+    expect(scenes.filter(({ members, setsUp, isMarked }) => members !== 1 && (setsUp || !isMarked))).toEqual(
       [],
     );
   });

@@ -6,8 +6,9 @@ import type { Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import type { ClusterContext, ReadContext } from '../model/context.ts';
 import { isReady, serverOf } from '../../model/members.ts';
-import { memberNames, volumeOf } from '../../model/names.ts';
-import { isSetUp, volumesOf } from '../model/volumes.ts';
+import { addressOf, memberNames, volumeOf } from '../../model/names.ts';
+import { bringsData } from '../../model/old-volumes.ts';
+import { isSetUp, isUnchecked, volumesOf } from '../model/volumes.ts';
 import { accessFinding } from '../openbao/maintenance.ts';
 import { failureOf, isPartiallyInitialized, mayHangSince } from './set-up-failure.ts';
 import { markVolumes } from './volumes.ts';
@@ -20,6 +21,9 @@ const START_TIMEOUT = 20_000;
 /** Milliseconds after the creation of the volume in which new pods are stopped for that. Later ones may just be slow to start. */
 const STOP_PERIOD = 3 * 60_000;
 
+/** Milliseconds in which a server with data of its own unseals and leads, if it can do that alone. */
+const ELECTION_TIMEOUT = 30_000;
+
 /** The state of a cluster's initial set-up. */
 export interface SetUp {
   readonly done: boolean;
@@ -29,7 +33,7 @@ export interface SetUp {
   readonly needsPolling: boolean;
   /** The next write: see {@link continueSetUp}. */
   readonly next?:
-    | { readonly action: 'mark'; readonly member: string }
+    | { readonly action: 'mark' | 'keep'; readonly member: string }
     | { readonly action: 'stop'; readonly pod: Stored<Pod> }
     | { readonly action: 'restart'; readonly first: First; readonly message: string };
 }
@@ -58,7 +62,25 @@ async function observeFirstMember(ctx: ReadContext): Promise<SetUp> {
   const first = { pod, volume };
   // A hanging server reports its failure only while its pod terminates.
   if (isDeleted(pod) && (isDeleted(volume) || !isPartiallyInitialized(pod))) return UNDER_WAY;
-  return observeFailure(ctx, first) ?? (isReady(pod) ? observeLogin(ctx, first) : observeStart(ctx, first));
+  return observeFailure(ctx, first) ?? observeServer(ctx, first);
+}
+
+async function observeServer(ctx: ReadContext, first: First): Promise<SetUp> {
+  const { pod, volume } = first;
+  const mayBeKept = isUnchecked(volume, ctx.cluster) && serverOf(pod)?.state?.running !== undefined;
+  if (mayBeKept && (await hasKeptData(ctx, pod)))
+    return { ...DONE, next: { action: 'keep', member: pod.metadata.name } };
+  const found = isReady(pod) ? await observeLogin(ctx, first) : observeStart(ctx, first);
+  return mayBeKept && !found.done && found.findings.length === 0 ? { ...found, needsPolling: true } : found;
+}
+
+/** Whether a server has data that it cannot serve alone: it lacks the other members, or the seal key. A new one responds only once it leads. */
+async function hasKeptData({ operator, names, openbao }: ReadContext, pod: Stored<Pod>): Promise<boolean> {
+  const started = Date.parse(serverOf(pod)?.state?.running?.startedAt ?? '');
+  if (operator.now().getTime() - started < ELECTION_TIMEOUT) return false;
+  const own = addressOf(names, pod.metadata.name);
+  const { role } = (await openbao.readStates()).find(({ address }) => address.startsWith(own)) ?? {};
+  return role === 'standby' || role === 'sealed';
 }
 
 const isDeleted = ({ metadata }: First['pod' | 'volume']): boolean =>
@@ -131,6 +153,8 @@ function failedSetUp({ cluster, operator }: ReadContext, first: First, failure: 
   const { name } = first.volume.metadata;
   if (isOlderThanCluster(first.volume, cluster))
     return foreign(first, `${message}. Volume ${name} is older than this OpenBaoCluster`);
+  if (bringsData(first.volume) && failure === undefined)
+    return foreign(first, `${message}. Volume ${name} may have had data before`);
   const isRetried = failure === undefined || isDue(cluster, operator.now());
   return {
     ...stalled('SetUpFailed', message),
@@ -138,9 +162,10 @@ function failedSetUp({ cluster, operator }: ReadContext, first: First, failure: 
   };
 }
 
-/** Marks the volume of a finished set-up, stops a hanging server, or deletes the remains of a failed set-up. */
+/** Marks the volume of a finished set-up or with kept data, stops a hanging server, or deletes the remains of a failed set-up. */
 export async function continueSetUp(ctx: ClusterContext, { next }: SetUp): Promise<void> {
   if (next?.action === 'mark') await markVolumes(ctx, ctx.names, [next.member]);
+  if (next?.action === 'keep') await markVolumes(ctx, ctx.names, [next.member], { disk: 'kept' });
   if (next?.action === 'stop') {
     const { metadata } = next.pod;
     await ctx.operator.client.delete(Pod, metadata, { uid: metadata.uid }, ctx.signal);

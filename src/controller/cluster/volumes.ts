@@ -6,17 +6,24 @@ import { PersistentVolumeClaim } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import type { ClusterContext, ReadContext } from '../model/context.ts';
 import { KEPT, memberNames, volumeOf, type ClusterNames } from '../../model/names.ts';
-import { SET_UP, volumesOfMembers, WRITTEN_BY, type SetNames } from '../model/volumes.ts';
+import {
+  DISK,
+  SET_UP,
+  volumesOfMembers,
+  WRITTEN_BY,
+  type DiskFinding,
+  type SetNames,
+} from '../model/volumes.ts';
 
 /**
  * Marks the volumes of some members as initialized, so that their data is recognized even if the status is lost.
- * @param facts the version of the leader, if known
+ * @param facts the version of the leader, if known, and what is still in doubt about the disks
  */
 export async function markVolumes(
   { operator, signal }: ClusterContext,
   names: ClusterNames,
   members: readonly string[],
-  { version }: { readonly version?: string | undefined } = {},
+  { version, disk }: { readonly version?: string | undefined; readonly disk?: DiskFinding } = {},
 ): Promise<void> {
   const annotations = {
     ...KEPT,
@@ -24,10 +31,9 @@ export async function markVolumes(
   };
   const metadata = { labels: { [SET_UP]: 'true' }, annotations };
   for (const volume of volumesOfMembers(operator, names, members)) {
-    if (matches(volume.metadata, metadata)) continue;
-    operator.claims.learn(
-      await operator.client.patch(PersistentVolumeClaim, volume.metadata, { metadata }, signal),
-    );
+    if (matches(volume.metadata, metadata) && volume.metadata.annotations?.[DISK] === disk) continue;
+    const patch = { metadata: { ...metadata, annotations: { ...annotations, [DISK]: disk ?? null } } };
+    operator.claims.learn(await operator.client.patch(PersistentVolumeClaim, volume.metadata, patch, signal));
   }
 }
 

@@ -1,13 +1,23 @@
 import { isOlder } from '../../base/version.ts';
 import type { PersistentVolumeClaim } from '../../kube/kinds.ts';
-import type { Stored } from '../../kube/object.ts';
+import type { KubeObject, Stored } from '../../kube/object.ts';
 import { isPartOf, memberNames, volumeOf, type ClusterNames } from '../../model/names.ts';
+import { ACCEPT_VOLUME, isBound, startedEmpty } from '../../model/old-volumes.ts';
 import type { ReadOperator } from './operator.ts';
 
 /** Label of a volume whose cluster was fully initialized. */
 export const SET_UP = 'openbao.org/set-up';
 /** Annotation of such a volume: the version of OpenBao that led last, and so has written the data. */
 export const WRITTEN_BY = 'openbao.org/written-by';
+
+/** Annotation of a volume with data that is not known to be the cluster's: see {@link DiskFinding}. */
+export const DISK = 'openbao.org/disk';
+
+/**
+ * - `kept`: it had data before this cluster, and no leader has confirmed it yet
+ * - `other`: its data is not that of the cluster's leader
+ */
+export type DiskFinding = 'kept' | 'other';
 
 /** What identifies the volumes of a set of members. */
 export type SetNames = Pick<ClusterNames, 'namespace' | 'cluster' | 'members'>;
@@ -45,6 +55,37 @@ function claimsOf({ claims }: Pick<ReadOperator, 'claims'>, { namespace, members
 /** Whether a volume has the data of a fully initialized cluster. */
 export function isSetUp({ metadata }: Stored<PersistentVolumeClaim>): boolean {
   return metadata.labels?.[SET_UP] === 'true';
+}
+
+/** The annotation {@link DISK} of a claim. */
+export function findingOn(claim: Stored<PersistentVolumeClaim> | undefined): DiskFinding | undefined {
+  const { [DISK]: found, [ACCEPT_VOLUME]: accepted } = claim?.metadata.annotations ?? {};
+  return accepted !== 'true' && (found === 'kept' || found === 'other') ? found : undefined;
+}
+
+/** Whether a volume is known to have the data that the cluster serves. */
+export function isConfirmed(claim: Stored<PersistentVolumeClaim>): boolean {
+  return isSetUp(claim) && findingOn(claim) === undefined;
+}
+
+/** Whether a volume may have data that the cluster has not written, and its server has to be asked. */
+export function isUnchecked(
+  claim: Stored<PersistentVolumeClaim> | undefined,
+  cluster: Stored<KubeObject>,
+): boolean {
+  if (claim === undefined || !isBound(claim) || isConfirmed(claim)) return false;
+  const { annotations, creationTimestamp } = claim.metadata;
+  if (annotations?.[ACCEPT_VOLUME] === 'true') return false;
+  return !startedEmpty(claim) || creationTimestamp < cluster.metadata.creationTimestamp;
+}
+
+/** The cached claim of a member, also while it is being deleted. */
+export function claimOf(
+  { claims }: Pick<ReadOperator, 'claims'>,
+  { namespace }: Pick<ClusterNames, 'namespace'>,
+  member: string,
+): Stored<PersistentVolumeClaim> | undefined {
+  return claims.get(`${namespace}/${volumeOf(member)}`);
 }
 
 /** Members of a set whose volumes are being deleted. Kubernetes keeps each until its pod is gone. */

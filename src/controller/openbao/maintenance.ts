@@ -94,9 +94,10 @@ async function maintain(
   { ready, shrinks, keepAdministrator }: MaintenanceInput,
 ): Promise<Maintenance> {
   const { names, spec, openbao } = ctx;
-  const waits = shrinks
-    ? await removePeers(send, names, spec.replicas, (time) => openbao.wait(time))
-    : undefined;
+  const waits =
+    shrinks || hasAllMembers(ctx, ready)
+      ? await removePeers(send, names, spec.replicas, (time) => openbao.wait(time))
+      : undefined;
   if (shrinks && waits === undefined) {
     // Their pods must be deleted even if the remaining steps fail, so leave those to the next session.
     return { findings: [accessFinding(undefined)], mayShrink: true, requeueAfter: SHRINK_POLL_INTERVAL };
@@ -122,6 +123,11 @@ async function maintain(
         findings: [...maintenance.findings, waitingFinding(beforeRemoval(waits))],
         requeueAfter: SHRINK_POLL_INTERVAL,
       };
+}
+
+/** Then a further peer has no pod and never gets one, as on kept disks of more members. */
+function hasAllMembers({ sets, spec }: ClusterContext, ready: readonly string[]): boolean {
+  return sets.active?.spec?.replicas === spec.replicas && ready.length === spec.replicas;
 }
 
 /** Keeps the keys of logins current, and checks whether backups can log in. */

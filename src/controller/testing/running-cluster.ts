@@ -1,11 +1,12 @@
 import { X509Certificate } from 'node:crypto';
 import { rootCertificates } from 'node:tls';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
-import { Pod, Secret } from '../../kube/kinds.ts';
+import { PersistentVolumeClaim, Pod, Secret } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
-import { memberNames } from '../../model/names.ts';
+import { memberNames, volumeOf } from '../../model/names.ts';
 import type { Container, ContainerStart } from '../../simulation/kubernetes/kubelet/runtime.ts';
+import { PersistentVolume } from '../../simulation/kubernetes/objects.ts';
 import type { Disk } from '../../simulation/openbao/disk.ts';
 import { bundleProgram } from '../../simulation/programs/bundle.ts';
 import { Program } from '../../simulation/programs/program.ts';
@@ -88,6 +89,16 @@ export class RunningCluster extends OperatorFixture {
     await this.run(3);
     this.restarted.length = 0;
     return this;
+  }
+
+  /** Gives a member a claim without labels for a volume that exists, as a person does who has kept a disk. */
+  keepVolume(member: string): void {
+    const volumeName = `kept-${member}`;
+    this.api.create(PersistentVolume, {
+      metadata: { name: volumeName },
+      spec: { persistentVolumeReclaimPolicy: 'Retain' },
+    });
+    this.put(PersistentVolumeClaim, { metadata: { name: volumeOf(member) }, spec: { volumeName } });
   }
 
   /** Changes fields of the spec. */

@@ -6,7 +6,7 @@ import { helpText } from '../../base/help.ts';
 import { isRefusal } from '../../kube/failure.ts';
 import { LOADED } from '../../model/seal-keys.ts';
 import { kubectlCommand, type Access } from '../connection/access.ts';
-import { keysAfterEmptyReturn, keysAfterLoad } from '../diagnosis/seal-key-load.ts';
+import { KeyLacking, keysAfterEmptyReturn, keysAfterLoad } from '../diagnosis/seal-key-load.ts';
 import {
   idsIn,
   inKnownEncoding,
@@ -23,6 +23,7 @@ import { readSealKeyState, type KeyOwner, type SealKeyState } from '../state/sea
 import { managerOf } from '../state/secret-manager.ts';
 import type { Context } from './context.ts';
 import { notifyOperator, untilKeyNoticed } from './seal-key-notify.ts';
+import { showOlderBackups } from './seal-key-older.ts';
 import { storeForMembers, storeSealKeys } from './seal-key-secret.ts';
 
 /** The flags of `seal-key load`. `--cluster` is taken: it is a global flag of kubectl. */
@@ -63,7 +64,13 @@ export function sealKeyLoadCommand({ connect, output, log, signal }: Context): C
       const access = await connect('change');
       const readMember = memberKeyReader(access, signal);
       const state = await readSealKeyState(access, await findKeyOwner(access, flags.for, file), readMember);
-      const loaded = await loadSealKeys(access, state, file ?? readMember, flags.add === true);
+      const loaded = await loadSealKeys(access, state, file ?? readMember, flags.add === true).catch(
+        async (error: unknown) => {
+          if (file && error instanceof KeyLacking)
+            await showOlderBackups(access, state, inKnownEncoding(state, file), { log, signal });
+          throw error;
+        },
+      );
       for (const warning of loaded.warnings) log(`warning: ${warning}`);
       output(loaded, () => describeLoad(loaded, state, (command) => kubectlCommand(access, command)));
       if (state.cluster !== undefined && !(await untilKeyNoticed(access, state.cluster, signal)))

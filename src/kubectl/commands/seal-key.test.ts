@@ -363,6 +363,13 @@ describe('load', () => {
     });
   });
 
+  test('a file that has retired the current key makes its own the current one', async () => {
+    const { keys, load } = scene({ secret: { key: right.key }, members: [{ key: right.key }] });
+    const rotated = { key: newer.key, ...retired(right) };
+    expect((await load(rotated)).text).toContain(`re-encrypts the data with ${newer.id}`);
+    expect(keys()).toEqual(rotated);
+  });
+
   test('a file that is newer than the data starts a re-encryption', async () => {
     const { keys, load } = scene({});
     expect((await load({ key: newer.key, previous: right.key })).text).toContain(

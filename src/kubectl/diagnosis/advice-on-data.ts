@@ -1,7 +1,7 @@
 import type { UnusableSecret } from '../../api/cluster/status.ts';
 import type { Condition } from '../../api/condition.ts';
 import { shellWord } from '../../base/shell.ts';
-import { acceptCommand, predecessorCommands } from '../../model/backup/history.ts';
+import { acceptCommand, isInherited, predecessorCommands } from '../../model/backup/history.ts';
 import { withoutCommands } from '../../model/backup/login.ts';
 import type { Member } from '../../model/members.ts';
 import { missingSealKey } from '../../model/seal-keys.ts';
@@ -18,10 +18,18 @@ export function adviceOnSealKey(state: ClusterState, members: readonly Member[],
   const says = sealKeyProblem(state);
   if (says === undefined) return [];
   const fromFile = loadKeyCommand(subject, 'FILE');
+  if (hasInheritedBackup(state) && hasSealSecret(state) && stalledByKey(state) === undefined)
+    return [
+      { says, commands: [fromFile, subject.kubectl(`openbao backup ${subject.names.cluster} --wait`)] },
+    ];
   const mayServe = members.some(({ serves }) => serves) || state.unseen.includes('pods');
   if (!mayServe) return [{ says, commands: [fromFile] }];
   // Members may have received the wrong key too.
   return [{ says, commands: [loadKeyCommand(subject), ...(hasSealSecret(state) ? [fromFile] : [])] }];
+}
+
+function hasInheritedBackup({ cluster: { status } }: ClusterState): boolean {
+  return isInherited(status?.backup ?? {}, status?.initFrom?.backup);
 }
 
 /** Why the seal key is gone or wrong. The Secret takes precedence over the conditions, which may lag. */
@@ -30,7 +38,7 @@ export function sealKeyProblem(state: ClusterState): string | undefined {
   const { conditions = [], backup } = cluster.status ?? {};
   const problem =
     typeof sealKeys === 'object'
-      ? missingSealKey(sealKeys, backup?.lastSuccess)
+      ? missingSealKey(sealKeys, backup?.lastSuccess, hasInheritedBackup(state))
       : conditions.find(({ reason }) => reason === 'SealKeyMissing')?.message;
   return problem ?? stalledByKey(state)?.message;
 }

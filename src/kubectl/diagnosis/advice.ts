@@ -9,7 +9,7 @@ import { adviceOnPredecessor, adviceOnRetention, adviceOnSealKey, stalledByKey }
 import { adviceOnEmptyStart, adviceOnInit, adviceOnUnchecked, pendingInit } from './advice-on-init.ts';
 import { adviceOnMembers } from './advice-on-members.ts';
 import { adviceOnListing, adviceOnLoss, withLostStore } from './bucket.ts';
-import { commandsFor, loginCommandsFor, rehearsalCommandsFor } from './commands-by-reason.ts';
+import { commandsFor, keepOldVolumes, loginCommandsFor, rehearsalCommandsFor } from './commands-by-reason.ts';
 import { adviceOnRotation } from './hints.ts';
 import { adviceOnRestores } from './restores.ts';
 import { adviceOnStaleness } from './staleness.ts';
@@ -85,6 +85,7 @@ const DATA_AT_RISK: ReadonlySet<string | undefined> = new Set([
   'QuorumLost',
   'LastCopy',
   'OldVolume',
+  'OtherData',
   'DataMissing',
   'NeedsAttention',
 ]);
@@ -95,7 +96,7 @@ function adviceOnCluster(
   { members, now, lacksKey }: MemberFacts,
 ): Advice[] {
   const condition = blockingStall([...conditions.values()]);
-  const stalled = adviceOn(condition, 'True', subject);
+  const stalled = adviceOnStall(condition, members, subject);
   // Advice on members restarts or deletes them.
   if (lacksKey || DATA_AT_RISK.has(condition?.reason)) return stalled;
   const onMembers = adviceOnMembers(members, subject, now);
@@ -111,6 +112,19 @@ function adviceOnCluster(
     : ['Ready', 'OperatorAccess'].flatMap((type) =>
         adviceOn(afterGracePeriod(conditions.get(type), now), 'False', subject),
       );
+}
+
+/** Of two kinds of data, only a person knows which is right. */
+function adviceOnStall(stall: Condition | undefined, members: readonly Member[], subject: Subject): Advice[] {
+  const advice = adviceOn(stall, 'True', subject);
+  const others = members
+    .map(({ pod }) => pod)
+    .filter((pod) => !subject.oldVolumes.some(({ member }) => member === pod));
+  if (stall?.reason !== 'OtherData' || others.length === 0) return advice;
+  return advice.map(({ says, commands }) => ({
+    says: `${says}. The first command continues with the data of the stopped members, the second with the data that is served now. Both keep all disks.`,
+    commands: [keepOldVolumes(subject, others), ...commands],
+  }));
 }
 
 function afterGracePeriod(condition: Condition | undefined, now: Date): Condition | undefined {

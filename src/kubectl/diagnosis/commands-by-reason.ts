@@ -54,16 +54,37 @@ function fixSecret({ field, name, exists, missingKeys = [] }: UnusableSecret, { 
   return `patch secret ${shellWord(name)} --patch ${shellWord(JSON.stringify({ stringData }))}`;
 }
 
-/** One command, so that no claim is deleted unless its disk is retained. */
-const replaceOldVolumes: Commands = (subject) => {
-  const { kubectl, oldVolumes } = subject;
-  const bound = oldVolumes.flatMap(({ member, volume }) => (volume === undefined ? [] : { member, volume }));
-  if (bound.length === 0) return describe(subject);
+/** Gives members empty volumes. One command, so that no claim is deleted unless its disk is retained. */
+function replaceVolumes({ kubectl }: Subject, members: readonly string[], disks: string): string {
   const retain = shellWord(JSON.stringify({ spec: { persistentVolumeReclaimPolicy: 'Retain' } }));
+  const objects = members.flatMap((member) => [`pvc/${volumeOf(member)}`, `pod/${member}`]).map(shellWord);
+  return `${kubectl(`patch pv ${disks} --patch ${retain}`)} && ${kubectl(`delete ${objects.join(' ')}`)}`;
+}
+
+const replaceOldVolumes: Commands = (subject) => {
+  const bound = subject.oldVolumes.flatMap(({ member, volume }) =>
+    volume === undefined ? [] : { member, volume },
+  );
+  if (bound.length === 0) return describe(subject);
   const disks = bound.map(({ volume }) => shellWord(volume)).join(' ');
-  const objects = bound.flatMap(({ member }) => [`pvc/${volumeOf(member)}`, `pod/${member}`]).map(shellWord);
-  return [`${kubectl(`patch pv ${disks} --patch ${retain}`)} && ${kubectl(`delete ${objects.join(' ')}`)}`];
+  return [
+    replaceVolumes(
+      subject,
+      bound.map(({ member }) => member),
+      disks,
+    ),
+  ];
 };
+
+/** The command that gives up the data of the members that serve, in favour of that on the other disks. */
+export function keepOldVolumes(subject: Subject, serving: readonly string[]): string {
+  const claims = serving.map((member) => shellWord(volumeOf(member))).join(' ');
+  return replaceVolumes(
+    subject,
+    serving,
+    `$(${subject.kubectl(`get pvc ${claims} --output=jsonpath={..volumeName}`)})`,
+  );
+}
 
 /** The commands for a reason of `BackupReady` that is about the login. */
 export function loginCommandsFor(reason: string, subject: Subject): readonly string[] {
@@ -92,6 +113,7 @@ const COMMANDS: Readonly<Record<string, Commands>> = {
   BackupDamaged: backUp,
   QuorumLost: ({ kubectl, names }) => [kubectl(`openbao rescue ${names.cluster}`)],
   OldVolume: replaceOldVolumes,
+  OtherData: replaceOldVolumes,
   NoBackupYet: backUp,
   PodStuck: describeAll('jobs,pods', 'backup'),
   LoginRefused: ({ kubectl }) => [kubectl('openbao logs --from=operator')],

@@ -52,6 +52,17 @@ test('RESCUE-6: status keeps an old disk before it deletes the claim, and delete
   ]);
 });
 
+test('a disk with other data leaves the choice to a person, and both commands keep all disks', () => {
+  const oldVolumes = [{ member: 'prod-1', volume: 'old' }];
+  const { attention } = day({ conditions: [condition('Stalled', 'True', 'OtherData')], oldVolumes });
+  expect(attention.flatMap(({ commands }) => commands)).toEqual([
+    expect.stringMatching(
+      /^kubectl patch pv \$\(kubectl get pvc data-prod-0 .*Retain.* && kubectl delete pvc\/data-prod-0 pod\/prod-0/,
+    ),
+    expect.stringMatching(/^kubectl patch pv old .*Retain.* && kubectl delete pvc\/data-prod-1 pod\/prod-1/),
+  ]);
+});
+
 test('KEYFILE-5: without a member that serves, the seal key has to come from a file', () => {
   const { attention } = day({}, { pods: [], sealKeys: { state: 'missing' } });
   expect(commandsOf(attention)).toEqual(['openbao seal-key load FILE --for=prod']);

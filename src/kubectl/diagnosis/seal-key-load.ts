@@ -28,7 +28,7 @@ export function keysAfterLoad(state: SealKeyState, found: FoundKeys, onlyAdd: bo
   requireComplete(state, found, missing);
   if (present === undefined) return withUsable(state, withRetired({ ...others, ...found.keys }, others));
   requireDecidable(state, found, present);
-  const current = newerOf(state, present.key, found.keys.key);
+  const current = newerOf(state, present, found);
   return withUsable(state, withRetired({ ...others, ...found.keys, key: current }, present, found.keys));
 }
 
@@ -62,9 +62,12 @@ function generatedKey({ secret, spec, needed, hasData }: SealKeyState): Buffer |
   return isOwn && key !== undefined && needed.join() === digestOf(key) ? key : undefined;
 }
 
-/** The volumes name the newer key last. If they name neither, the loaded one wins. */
-function newerOf({ needed }: SealKeyState, present: Buffer, loaded: Buffer): Buffer {
-  return needed.indexOf(digestOf(present)) > needed.indexOf(digestOf(loaded)) ? present : loaded;
+/** A file knows which keys it has retired. Otherwise the volumes name the newer key last, and if they name neither, the loaded one wins. */
+function newerOf(state: SealKeyState, present: KeyEntries, found: FoundKeys): Buffer {
+  const rank = ({ key }: KeyEntries): number => state.needed.indexOf(digestOf(key));
+  return !isSuccessor(state, present, found) && rank(present) > rank(found.keys)
+    ? present.key
+    : found.keys.key;
 }
 
 /** Whether the Secret is right, a new cluster is being initialized with it, or the file is from before its rotation. */
@@ -75,17 +78,25 @@ function staysCurrent(
   missing: readonly string[],
 ): boolean {
   const { hasData, members, needed, spec } = state;
-  if (missing.length > 0) return false;
+  if (missing.length > 0 || isSuccessor(state, present, found)) return false;
   if (!hasData) return members.length > 0 || isOlder(found.keys, present);
   if (needed.length === 0) return members.some(({ serves }) => serves);
   // With the user's own key options, the operator does not fall back on a retired key.
   return spec === undefined || manualKeyField(spec) === undefined || needed.includes(digestOf(present.key));
 }
 
-/** The key of an older file may have been retired because it leaked. */
-function isOlder(loaded: KeyEntries, present: KeyEntries): boolean {
-  return RETIRED_PREFIX + digestOf(loaded.key) in present && !keysById(loaded).has(digestOf(present.key));
+/** Whether `other` has retired the current key of `one`, maybe because it leaked. */
+function isOlder(one: KeyEntries, other: KeyEntries): boolean {
+  return RETIRED_PREFIX + digestOf(one.key) in other && !keysById(one).has(digestOf(other.key));
 }
+
+/** Whether a file has retired the current key. The operator then moves the data to the file's key, unless users configure keys themselves. */
+function isSuccessor({ spec }: SealKeyState, present: KeyEntries, { keys }: FoundKeys): boolean {
+  return isOlder(present, keys) && (spec === undefined || manualKeyField(spec) === undefined);
+}
+
+/** The keys lack one that is needed. */
+export class KeyLacking extends Failure {}
 
 function requireComplete(state: SealKeyState, { keys, source }: FoundKeys, missing: readonly string[]): void {
   const still = lacking(missing, keys);
@@ -96,7 +107,7 @@ function requireComplete(state: SealKeyState, { keys, source }: FoundKeys, missi
   const fromMember = members.some(({ serves }) => serves)
     ? ' Restart no member, and run this without a file to take the key from one.'
     : '';
-  throw new Failure('config', message, {
+  throw new KeyLacking('config', message, {
     hint: `Nothing was changed. Find the file with that key: its first lines name the IDs.${fromMember}`,
   });
 }

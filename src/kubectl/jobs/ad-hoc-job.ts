@@ -40,7 +40,15 @@ export function adHocJob(
   seconds: number,
   command: Pick<Container, 'command' | 'args' | 'env'>,
 ): KubeManifest<Job> {
-  const job = jobFromCronJob(cronJob, name);
+  return withCommand(jobFromCronJob(cronJob, name), seconds, command);
+}
+
+/** The same from another Job. */
+export function withCommand(
+  job: KubeManifest<Job>,
+  seconds: number,
+  command: Pick<Container, 'command' | 'args' | 'env'>,
+): KubeManifest<Job> {
   const { template } = job.spec ?? {};
   const containers = template?.spec?.containers.map((container) =>
     container.name === EXECUTOR ? { ...container, ...command } : container,

@@ -8,12 +8,14 @@ import { byKey } from '../../base/paths.ts';
 import type { CronJob, Job } from '../../kube/kinds.ts';
 import type { KubeManifest, Stored } from '../../kube/object.ts';
 import { executorIn } from '../../model/backup/job-failure.ts';
+import { jobFromCronJob } from '../../model/backup/job-from-cron-job.ts';
 import { parseObjectKey } from '../../snapshot/keys.ts';
 import { findById, isShortId, shortId } from '../../snapshot/short-id.ts';
 import type { Access } from '../connection/access.ts';
 import { findBackupCronJob } from '../state/cron-jobs.ts';
-import { adHocJob, stampOf } from './ad-hoc-job.ts';
+import { stampOf, withCommand } from './ad-hoc-job.ts';
 import { runForReport } from './check.ts';
+import { readSourceJob } from './list-source.ts';
 import { withCopy, type CopyFlag } from './use-copy.ts';
 import { failureOf, type Progress } from './wait-for-job.ts';
 
@@ -33,11 +35,15 @@ export function listJob(
   cluster: string,
   flags: readonly string[] = [],
 ): KubeManifest<Job> {
+  return asListing(jobFromCronJob(cronJob, cluster), cluster, flags);
+}
+
+function asListing(job: KubeManifest<Job>, cluster: string, flags: readonly string[]): KubeManifest<Job> {
   const name = `${cluster}-list-${stampOf(new Date())}`;
-  const { env = [] } = executorIn(cronJob.spec.jobTemplate) ?? {};
+  const { env = [] } = executorIn(job) ?? {};
   // Without the manifests, a long history fits the log. It is a variable because older executors refuse the flag.
   const quiet = { name: SETTINGS.quiet.env, value: 'true' };
-  return adHocJob(cronJob, name, DEADLINE_SECONDS, {
+  return withCommand({ ...job, metadata: { ...job.metadata, name } }, DEADLINE_SECONDS, {
     args: ['list', '--output=json', ...flags],
     env: [...env.filter((one) => one.name !== quiet.name), quiet],
   });
@@ -53,8 +59,17 @@ export async function listBackups(
   progress: Progress & CopyFlag,
   flags: readonly string[] = [],
 ): Promise<BackupList> {
-  const job = listJob(await findBackupCronJob(access, cluster), cluster.metadata.name, flags);
-  const outcome = await runForReport(access, withCopy(job, cluster, progress), progress);
+  const { name } = cluster.metadata;
+  const source = await readSourceJob(access, cluster);
+  const job = source
+    ? asListing(source.job, name, [
+        ...source.flags.filter((flag) => flags.length === 0 || !flag.startsWith('--as-of')),
+        ...flags,
+      ])
+    : listJob(await findBackupCronJob(access, cluster), name, flags);
+  // The search may read another store than the first.
+  const isAsGiven = source !== undefined && progress.copy === undefined;
+  const outcome = await runForReport(access, isAsGiven ? job : withCopy(job, cluster, progress), progress);
   const failure = failureOf(outcome);
   if (failure !== undefined) throw failure;
   return readList(outcome.report);

@@ -27,7 +27,7 @@ export async function findBackupCronJob(
     status?.conditions?.find(({ type, status: is }) => type === wanted && is !== 'True');
   if (unmet('Initialized') !== undefined) {
     throw new Failure('config', `${cluster.metadata.name} still waits for the data of spec.initFrom`, {
-      hint: 'kubectl openbao status shows what it waits for. To list the backups meanwhile, use backup-executor list.',
+      hint: 'kubectl openbao status shows what it waits for.',
     });
   }
   const readiness = unmet('BackupReady');

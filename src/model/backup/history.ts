@@ -252,6 +252,14 @@ export function withEarlierBackup(status: BackupStatus, clusterId: string | unde
   return isOfCluster(newest.key, clusterId) ? { ...status, lastSuccess: newest } : status;
 }
 
+/** Whether the latest backup was made before the cluster started with the data of an older one. */
+export function isInherited(
+  { lastSuccess, lastAttemptTime }: BackupStatus,
+  startedWith: string | undefined,
+): boolean {
+  return lastAttemptTime === undefined && startedWith !== undefined && lastSuccess?.key !== startedWith;
+}
+
 /** What a run saw of the target. */
 function found(before: BackupStatus, { report, target, ended }: Outcome): BackupStatus {
   const made = report?.backup && madeOf(report.backup);

@@ -45,6 +45,7 @@ export class Model {
   changedOutsideAt = 0;
   /** The Raft log that last had the live data. */
   #liveLog: string | undefined;
+  #takesKeptData = false;
   readonly #world: World;
   readonly #site: Site;
   /** When each secret was written, by any cluster. */
@@ -115,6 +116,12 @@ export class Model {
     this.acceptedAt = this.#world.clock.now();
   }
 
+  /** Notes that a person prefers the data of kept disks to what is served. */
+  giveUpServedData(): void {
+    this.#takesKeptData = true;
+    this.isDataGone = true;
+  }
+
   /** Whether a disk has all the live data. */
   isOn({ replica }: Disk): boolean {
     const secrets = secretsIn(replica?.entries ?? new Map());
@@ -126,6 +133,10 @@ export class Model {
     const leader = this.#site.leader();
     if (leader === undefined) return;
     const log = leader.disk.replica?.log;
+    if (this.#takesKeptData && leader.replica !== undefined) {
+      this.#setLive(secretsIn(leader.replica.entries));
+      [this.#takesKeptData, this.isDataGone] = [false, false];
+    }
     // Without any secret, only the log distinguishes them from an empty successor.
     if ((this.live.size > 0 || log === this.#liveLog) && this.isOn(leader.disk)) this.isDataGone = false;
     if (!this.isDataGone) this.#liveLog = log;

@@ -1,5 +1,6 @@
-import { CronJob, Job } from '../../kube/kinds.ts';
+import { CronJob, Job, PersistentVolumeClaim, Pod } from '../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
+import { PersistentVolume } from '../kubernetes/objects.ts';
 import { bestOf } from '../model/better-backup.ts';
 import type { Scene } from '../model/scene.ts';
 import { type KubernetesSite, PRODUCTION } from '../world/kubernetes-site.ts';
@@ -22,6 +23,7 @@ const ACTIONS: readonly (readonly [begins: string, Action])[] = [
   ['kubectl annotate', annotate],
   ['kubectl delete job', deleteJob],
   ['kubectl create job', createJob],
+  ['kubectl patch pv', replaceVolumes],
 ];
 
 /** Whether a printed command changes something. */
@@ -69,6 +71,22 @@ function annotate({ site, model }: InKubernetes, words: readonly string[]): unde
   site.kubernetes.api.patch(OpenBaoClusters, PRODUCTION, { metadata: { annotations: { [name]: value } } });
   if (name === 'openbao.org/accepted-backup') model.accept();
   else if (name.startsWith('openbao.org/init-from')) model.orders = [value ?? ''];
+  return undefined;
+}
+
+/** Retains the disks of the claims that the command names, and deletes these and their pods. */
+function replaceVolumes({ site, model }: InKubernetes, words: readonly string[]): undefined {
+  const { api } = site.kubernetes;
+  for (const word of words.filter((one) => one.startsWith('pod/'))) {
+    const name = word.slice('pod/'.length);
+    const claim = api.get(PersistentVolumeClaim, { namespace: NAMESPACE, name: `data-${name}` });
+    const volume = claim?.spec?.volumeName;
+    if (claim === undefined || volume === undefined) continue;
+    api.patch(PersistentVolume, { name: volume }, { spec: { persistentVolumeReclaimPolicy: 'Retain' } });
+    api.delete(PersistentVolumeClaim, claim.metadata);
+    api.delete(Pod, { namespace: NAMESPACE, name });
+    if (site.diskOf(volume) === site.leader()?.disk) model.giveUpServedData();
+  }
   return undefined;
 }
 

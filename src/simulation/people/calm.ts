@@ -103,6 +103,9 @@ function chooseAmong(scene: Scene<KubernetesSite>, status: Status | undefined): 
   const commands =
     status?.attention.map((advice) => advice.commands.filter(isAction)).find(({ length }) => length > 0) ??
     [];
+  // Of two kinds of disks, the person keeps those with the live data.
+  if (commands[0]?.startsWith('kubectl patch pv'))
+    return scene.model.isDataGone ? commands.slice(0, 1) : commands.slice(-1);
   const restore = commands.findIndex((command) => command.startsWith('kubectl openbao restore'));
   if (restore < 0) return commands;
   if (!scene.model.isDataGone || wantedBackup(scene) === undefined) return commands.slice(-1);

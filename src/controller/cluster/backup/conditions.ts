@@ -10,6 +10,7 @@ import {
   predecessorCommands,
   failedRuns,
   hasSeveralPredecessors,
+  isInherited,
   type BackupStatus,
 } from '../../../model/backup/history.ts';
 import { unusableBackup } from '../../../model/backup/losses.ts';
@@ -102,7 +103,7 @@ export function healthFinding(backup: BackupSpec, status: BackupStatus, seen: He
   const { lastSuccess, count = 0 } = status;
   const unusable = unusableBackup(status);
   const problems = {
-    SealKeyMissing: missingSealKey(seen.sealKeys, lastSuccess),
+    SealKeyMissing: missingSealKey(seen.sealKeys, lastSuccess, isInherited(status, seen.startedWith)),
     ...(unusable && { [unusable.reason]: unusable.message }),
     PodStuck: seen.stuck,
     LastRunFailed: (lastSuccess && nameProblem(backup)) ?? failureMessage(status, seen.storageHint),

@@ -7,7 +7,7 @@ import { networkObjects } from '../../manifests/network-policies.ts';
 import { commonObjects, memberObjects } from '../../manifests/objects.ts';
 import type { ClusterContext } from '../../model/context.ts';
 import { wantedImage } from '../../model/settings.ts';
-import { SET_UP } from '../../model/volumes.ts';
+import { DISK, SET_UP } from '../../model/volumes.ts';
 import { ensureSecrets } from '../ensure-secrets.ts';
 import { readKubernetesApi } from '../observe.ts';
 import { deleteMember } from '../replace.ts';
@@ -76,8 +76,12 @@ export const ACTS: Readonly<Record<InitPlan['act'], Act>> = {
   },
 
   finish: async (ctx, seen) => {
-    if (seen.data.is !== 'restored' && seen.data.is !== 'older') return;
-    await markVolume(ctx, seen, { labels: { [SET_UP]: 'true' }, annotations: { [PLACEHOLDER]: null } });
+    const { is } = seen.data;
+    if (is !== 'restored' && is !== 'older' && is !== 'kept') return;
+    await markVolume(ctx, seen, {
+      labels: { [SET_UP]: 'true' },
+      annotations: { [PLACEHOLDER]: null, [DISK]: is === 'kept' ? is : null },
+    });
   },
 };
 

@@ -28,7 +28,9 @@ export type Data =
   /** It does not respond yet. `setUp` is absent once a restore may have begun. */
   | { readonly is: 'unknown'; readonly setUp?: SetUp }
   | { readonly is: 'placeholder'; readonly id: string }
-  | { readonly is: 'restored' | 'older' };
+  | { readonly is: 'restored' | 'older' }
+  /** Data that it cannot serve alone. */
+  | { readonly is: 'kept' };
 
 /** Everything that the next step of `spec.initFrom` depends on. */
 export interface ObservedInit {
@@ -97,6 +99,7 @@ async function readData(
 async function readAfterStart(ctx: InitReadContext): Promise<Data> {
   const setUp = await observeSetUp(ctx);
   if (!setUp.done) return { is: 'unknown', setUp };
+  if (setUp.next?.action === 'keep') return { is: 'kept' };
   const id = await readPlaceholderId(ctx.openbao);
   return id === undefined ? { is: 'older' } : { is: 'placeholder', id };
 }

@@ -44,6 +44,7 @@ export function planInit(ctx: ReadContext, seen: ObservedInit): InitPlan {
     case 'restored':
       return { act: 'finish', verdict: restored(ctx, seen) };
     case 'older':
+    case 'kept':
       return {
         act: 'finish',
         verdict: { reason: 'HadData', message: 'the volume had data: nothing was restored' },

@@ -36,7 +36,7 @@ export async function observeSearches(ctx: ReadContext): Promise<Search[]> {
   const { names, spec } = ctx;
   if (spec.initFrom === undefined) return [];
   const named = sourceOf(ctx);
-  const first = await observeSearch(ctx, named, `${names.cluster}-find`);
+  const first = await observeSearch(ctx, named, names.search);
   const others = (isUnused(first) ? besidesUnused(ctx, named) : besidesUsed(ctx, first))
     .map((source) => ({ source, field: named.field }))
     .filter(
@@ -44,7 +44,7 @@ export async function observeSearches(ctx: ReadContext): Promise<Search[]> {
         locationOf(ctx, other) !== locationOf(ctx, named) ||
         (foundBy(first) !== undefined && isPinned(named.source)),
     )
-    .map((other, index) => observeSearch(ctx, other, `${names.cluster}-find-${index + 1}`));
+    .map((other, index) => observeSearch(ctx, other, `${names.search}-${index + 1}`));
   return [first, ...(await Promise.all(others))];
 }
 

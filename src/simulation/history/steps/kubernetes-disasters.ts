@@ -77,8 +77,12 @@ export const KUBERNETES_DISASTER_STEPS = [
   }),
   step('loseNamespace', {
     weight: 3,
-    parameters: { keepsVolumes: fc.boolean(), loadsKey: oneOf('after', 'before', 'later') },
-    async run(scene, { keepsVolumes, loadsKey }) {
+    parameters: {
+      keepsVolumes: fc.boolean(),
+      loadsKey: oneOf('after', 'before', 'later'),
+      losesDisk: oneOf(-1, -1, 0, 1),
+    },
+    async run(scene, { keepsVolumes, loadsKey, losesDisk }) {
       const { world, site, model } = scene;
       const { api } = site.kubernetes;
       const changeVolumes = (spec: object): void => {
@@ -86,6 +90,12 @@ export const KUBERNETES_DISASTER_STEPS = [
           api.patch(PersistentVolume, metadata, { spec });
       };
       changeVolumes({ persistentVolumeReclaimPolicy: keepsVolumes ? 'Retain' : 'Delete' });
+      const lost = api.get(PersistentVolumeClaim, {
+        namespace: NAMESPACE,
+        name: `data-${CLUSTER}-${losesDisk}`,
+      })?.spec?.volumeName;
+      if (lost !== undefined)
+        api.patch(PersistentVolume, { name: lost }, { spec: { persistentVolumeReclaimPolicy: 'Delete' } });
       Object.assign(model, { isDataGone: true, orders: [] });
       model.hasKeptDisks ||= keepsVolumes;
       api.delete(Namespace, { name: NAMESPACE });
@@ -96,12 +106,13 @@ export const KUBERNETES_DISASTER_STEPS = [
       if (loadsKey === 'before') await loadKey(scene);
       site.apply();
       if (loadsKey === 'after') await site.settle().then(() => loadKey(scene));
+      const kept = `, but its volumes${lost === undefined ? '' : ` except that of member ${losesDisk}`} are kept and reserved again`;
       const key = {
         before: 'loads the key, and applies the manifest',
         after: 'applies the manifest, and loads the key',
         later: 'applies the manifest',
       };
-      return `The namespace is lost${keepsVolumes ? ', but its volumes are kept and reserved again' : ''}. A person ${key[loadsKey]}.`;
+      return `The namespace is lost${keepsVolumes ? kept : ''}. A person ${key[loadsKey]}.`;
     },
   }),
   step('createAgain', {

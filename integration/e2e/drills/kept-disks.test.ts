@@ -1,0 +1,106 @@
+import { expect, test } from '@jest/globals';
+import { PersistentVolumeClaim } from '../../../src/kube/kinds.ts';
+import { shared } from '../../servers/shared.ts';
+import { CPU_SHARE } from '../harness/cpu-share.ts';
+import { saveSealKey, writeManifests } from '../harness/git.ts';
+import { untilCondition } from '../harness/managed.ts';
+import { TestNamespace } from '../harness/namespace.ts';
+import { StoreInCluster } from '../harness/stores/store.ts';
+import { Terminal } from '../harness/terminal.ts';
+import { drill } from './drill.ts';
+
+const space = shared(() => TestNamespace.create('kept-disks'));
+const s3 = shared(() => StoreInCluster.open('s3'));
+const terminal = shared(() => Terminal.withBao(space().name));
+let backup = {};
+
+const succeeds = (text = ''): object => ({ code: 0, output: expect.stringContaining(text) });
+const untilReady = () => untilCondition(space(), 'bao', { type: 'Ready', status: 'True' });
+const asAdmin = (commands: string) => terminal().inLogin('--emergency', commands);
+const READ = 'bao read -field=value secret/precious';
+
+const manifest = (more: object = {}) =>
+  writeManifests(terminal(), { replicas: 3, resources: CPU_SHARE, backup, ...more } as never, s3());
+
+/** Deletes the namespace and makes it again. The disks of these members stay, and their names are returned. */
+async function loseNamespace(...kept: readonly number[]): Promise<string> {
+  const claims = await Promise.all(
+    kept.map((member) =>
+      space().client.get(PersistentVolumeClaim, { namespace: space().name, name: `data-bao-${member}` }),
+    ),
+  );
+  const volumes = claims.map((claim) => claim?.spec?.volumeName ?? '');
+  await space().kubectl(
+    'patch',
+    'pv',
+    ...volumes,
+    '--patch={"spec":{"persistentVolumeReclaimPolicy":"Retain"}}',
+  );
+  // An exact name deletes the namespace first.
+  (await TestNamespace.create(space().name, { exactName: true })).client.close();
+  return volumes.join(' ');
+}
+
+test('DRILL-16: three kept disks start again after the loss of the namespace, with the write after the last backup', async () => {
+  backup = { target: (await s3().backupFrom(space())).target };
+  await manifest();
+  expect(await terminal().type('kubectl apply --filename=manifests/')).toEqual(succeeds());
+  await untilReady();
+  expect(
+    await asAdmin('bao secrets enable -path=secret kv; bao write secret/precious value=backed-up'),
+  ).toEqual(succeeds());
+  expect(await terminal().type('kubectl openbao backup --wait')).toEqual(succeeds());
+  expect(await asAdmin('bao write secret/precious value=last-write')).toEqual(succeeds());
+  await saveSealKey(space(), terminal());
+  const volumes = await loseNamespace(0, 1, 2);
+
+  await manifest({ initFrom: {} });
+  await drill(terminal(), 'The namespace is lost, and its disks are kept', {
+    env: { volumes },
+    verify: async () => {
+      await untilReady();
+      expect(await asAdmin(READ)).toEqual(succeeds('last-write'));
+    },
+  });
+  await untilCondition(space(), 'bao', { type: 'Initialized', status: 'True', reason: 'HadData' });
+}, 900_000);
+
+test('INIT-7: without the first disk, the others do not serve beside restored data, and the printed command continues with them', async () => {
+  const volumes = await loseNamespace(1, 2);
+  const start = `kubectl patch pv ${volumes} --type=json --patch='[{"op":"remove","path":"/spec/claimRef/uid"}]'
+    kubectl apply --filename=manifests/
+    kubectl openbao seal-key load bao-seal-key.yaml`;
+  expect(await terminal().type(start)).toEqual(succeeds());
+  await untilCondition(space(), 'bao', { type: 'Stalled', status: 'True', reason: 'OtherData' });
+  expect(await space().kubectl('get', 'pods', '--selector=openbao-active=true', '--output=name')).toBe(
+    'pod/bao-0',
+  );
+  expect(await asAdmin(READ)).toEqual(succeeds('backed-up'));
+
+  const { output } = await terminal().type('kubectl openbao status');
+  const [first = ''] = output.match(/^ +kubectl patch pv (.*\\\n)*.*$/m) ?? [];
+  expect(await terminal().type(first)).toEqual(succeeds('data-bao-0'));
+  await untilReady();
+  expect(await asAdmin(READ)).toEqual(succeeds('last-write'));
+}, 900_000);
+
+test('kept disks that came back before their key ask for it, and start with it', async () => {
+  const volumes = await loseNamespace(0, 1, 2);
+  await manifest();
+  const start = `kubectl patch pv ${volumes} --type=json --patch='[{"op":"remove","path":"/spec/claimRef/uid"}]'
+    kubectl apply --filename=manifests/`;
+  expect(await terminal().type(start)).toEqual(succeeds());
+  await untilCondition(space(), 'bao', { type: 'Stalled', status: 'True', reason: 'NeedsAttention' });
+  expect((await terminal().type('kubectl openbao status')).output).toContain(
+    'kubectl openbao seal-key load FILE',
+  );
+  expect(await terminal().type('kubectl openbao seal-key load bao-seal-key.yaml')).toEqual(succeeds());
+  await untilReady();
+  expect(await asAdmin(READ)).toEqual(succeeds('last-write'));
+  await space().kubectl(
+    'patch',
+    'pv',
+    ...volumes.split(' '),
+    '--patch={"spec":{"persistentVolumeReclaimPolicy":"Delete"}}',
+  );
+}, 900_000);

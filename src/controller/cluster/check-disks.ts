@@ -1,0 +1,113 @@
+/**
+ * A claim can get any disk: one that has outlived its namespace, or a copy of one. So a member counts only once the leader knows it, unless
+ * its volume was made for its claim.
+ */
+import { Failure } from '../../base/failure.ts';
+import { PersistentVolumeClaim } from '../../kube/kinds.ts';
+import type { Stored } from '../../kube/object.ts';
+import { addressOf, isPartOf, memberNames, memberSets } from '../../model/names.ts';
+import { isOldVolume, rescueRecordOf } from '../../model/old-volumes.ts';
+import type { ServerState } from '../../openbao/state.ts';
+import type { ClusterContext } from '../model/context.ts';
+import { claimOf, DISK, findingOn, isSetUp, isUnchecked, SET_UP } from '../model/volumes.ts';
+import { isLockedOut } from '../openbao/logins.ts';
+import { readPeers } from '../openbao/raft.ts';
+import { markVolumes } from './volumes.ts';
+
+/**
+ * Asks the servers on unchecked volumes whose data they have, and records that on their claims.
+ * @returns whether there were any
+ */
+export async function checkDisks(ctx: ClusterContext): Promise<boolean> {
+  const { operator, cluster, names } = ctx;
+  // Another cluster may be named like the second set.
+  const members = memberSets(names.cluster)
+    .flatMap((set) => memberNames(set))
+    .filter((member) => isPartOf(names.cluster, claimOf(operator, names, member)));
+  const claims = members.flatMap((member) => claimOf(operator, names, member) ?? []);
+  if (!claims.some(isSetUp)) await forgetOthers(ctx, claims);
+  const rescues = rescueRecordOf(claims);
+  // A volume from before a rescue may look like one of the cluster. It stalls the cluster anyway.
+  if (cluster.status?.initialized !== true || claims.some((claim) => isOldVolume(claim, rescues)))
+    return false;
+  const open = members.filter((member) => {
+    const claim = claimOf(operator, names, member);
+    const hasPod = operator.pods.get(`${names.namespace}/${member}`) !== undefined;
+    return hasPod && isUnchecked(claim, cluster) && findingOn(claim) !== 'other';
+  });
+  if (open.length > 0) await compareWithLeader(ctx, members, open);
+  return open.length > 0;
+}
+
+/** Without exactly one leader, nothing is known. */
+async function compareWithLeader(
+  ctx: ClusterContext,
+  members: readonly string[],
+  open: readonly string[],
+): Promise<void> {
+  const { operator, names, openbao } = ctx;
+  const states = await openbao.readStates();
+  const stateOf = (member: string): ServerState | undefined =>
+    states.find(({ address }) => address.startsWith(addressOf(names, member)));
+  const leaders = members.filter((member) => stateOf(member)?.role === 'active');
+  const [leader] = leaders;
+  if (leader === undefined || leaders.length > 1) return;
+  // After the states: a member that has joined in between is a peer before it has data.
+  const peers = await readPeerNames(ctx, members);
+  if (peers === undefined) return;
+  const found = Map.groupBy(open, (member) =>
+    ownerOf(stateOf(member), stateOf(leader), peers.includes(member)),
+  );
+  const own = memberNames(names.members).filter((member) => found.get('cluster')?.includes(member));
+  // First, or the finding on the others would be forgotten.
+  await markVolumes(ctx, names, own);
+  for (const member of found.get('other') ?? []) await record(ctx, claimOf(operator, names, member), 'other');
+}
+
+/** Whose data a server has; undefined while it has none, or that is not known. */
+function ownerOf(
+  state: ServerState | undefined,
+  leader: ServerState | undefined,
+  isPeer: boolean,
+): 'cluster' | 'other' | undefined {
+  const { role = 'unknown', clusterId } = state ?? {};
+  if (role === 'unknown' || role === 'uninitialized') return undefined;
+  if (!isPeer) return 'other';
+  // A member is sealed for a moment after it has joined.
+  if (clusterId === undefined) return undefined;
+  return clusterId === leader?.clusterId ? 'cluster' : 'other';
+}
+
+/** @returns all members if the operator may not log in, so that only cluster IDs count; undefined if the leader does not respond */
+async function readPeerNames(
+  { openbao }: ClusterContext,
+  all: readonly string[],
+): Promise<readonly string[] | undefined> {
+  try {
+    return (await openbao.withSession(readPeers)).map(({ node_id: id }) => id);
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error;
+    return isLockedOut(error) ? all : undefined;
+  }
+}
+
+/** Once a person has deleted the volumes that a disk was compared with, it may have the only data. */
+async function forgetOthers(
+  ctx: ClusterContext,
+  claims: readonly Stored<PersistentVolumeClaim>[],
+): Promise<void> {
+  for (const claim of claims) if (findingOn(claim) === 'other') await record(ctx, claim, null);
+}
+
+async function record(
+  { operator, signal }: ClusterContext,
+  claim: Stored<PersistentVolumeClaim> | undefined,
+  finding: 'other' | null,
+): Promise<void> {
+  if (claim === undefined) return;
+  // Its data is not the cluster's, so neither are its marks.
+  const metadata = { uid: claim.metadata.uid, labels: { [SET_UP]: null }, annotations: { [DISK]: finding } };
+  operator.claims.learn(
+    await operator.client.patch(PersistentVolumeClaim, claim.metadata, { metadata }, signal),
+  );
+}
