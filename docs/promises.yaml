@@ -88,9 +88,11 @@ DRILL-10: When the Secret with the seal key is deleted, one command brings it ba
 DRILL-11: After the seal key has leaked, one command replaces it.
 DRILL-12: With the password, its auth method and the policy admin gone, one command gives an administrator's login.
 DRILL-13: When backups have stopped, doctor names the cause, and the next backup has the secrets.
-DRILL-14: When the bucket is emptied and the data is lost, one command restores it from the versions of the bucket.
-DRILL-15: When the provider is gone and the data is lost, one command restores it from the copy.
+DRILL-14: When the bucket is emptied and the volumes are lost, the commands of the manual start it from the versions of the bucket.
+DRILL-15: When the provider is gone and the volumes are lost, the commands of the manual start it from the copy.
 DRILL-16: After the loss of the namespace, kept disks start again with their last write.
+DRILL-17: When all volumes are lost, restore refuses, and the commands that status prints bring back the latest backup.
+DRILL-18: A cluster that came back empty gets its data with the commands that status prints.
 INIT-1: A cluster with initFrom generates no seal key, is not ready and makes no backup while it waits for key, store or version, and continues by itself.
 INIT-2: initFrom never replaces or deletes data, whatever was lost of status, labels and objects.
 INIT-3: A cluster with initFrom starts empty only with ifNone Initialize, and only if neither the store nor a copy has a trace of a backup.

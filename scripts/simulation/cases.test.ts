@@ -10,9 +10,9 @@ describe('the known violations', () => {
   const stories = replayed('known');
 
   // If one is gone, move it to fixed-violations.yaml.
-  test.each(known.map(({ id }, index) => [id, index] as const))('%s still occurs', (id, index) => {
-    expect(stories[index]).toContain(`OCCURS ${id}`);
-    expect(newIn(stories[index])).toEqual([]);
+  test('all still occur', () => {
+    const results = known.map((_case, index) => stories[index]?.match(/^(NEW|OCCURS|GONE) .*/gm));
+    expect(results).toEqual(known.map(({ id }) => [`OCCURS ${id}`]));
   });
 });
 

@@ -52,7 +52,7 @@ export const CLUSTER_CONDITIONS = {
         'initialization starts over with an empty volume.',
       DataMissing:
         'The volumes of all members were lost. Recover them, or ' +
-        '[rebuild the cluster from a backup](../restore.md#the-cluster-does-not-come-back). Save the seal key before you delete anything.',
+        '[rebuild the cluster from a backup](../disasters.md#all-volumes-are-lost).',
       QuorumLost:
         'Most members have lost their data, so no leader can be elected. The message names the member that still has it. Delete no ' +
         'volume: run [`kubectl openbao rescue`](../quorum.md).',

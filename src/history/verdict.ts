@@ -47,7 +47,9 @@ export function judge(history: History, query: LatestQuery): Verdict {
   const breaks = findBreaks(past, withoutLegacyCounts(latest), chosen);
   const doubts = [
     ...doubtsOfRestores(history, latest, restoresAgainst(history, latest, query)),
-    ...breaks.map((each) => doubtOfBreak(each, latest)),
+    ...breaks
+      .filter((each) => !isRestoredSince(history, each, latest))
+      .map((each) => doubtOfBreak(each, latest)),
     ...doubtsOfOrigins({ ...history, backups }, latest, chosen),
   ];
   return {
@@ -123,6 +125,22 @@ export function doubtsOfRestores(
             restore === last &&
             replacesCluster(last, latest) && { isReplaced: true }),
         },
+  );
+}
+
+/** Whether a loss shows only in a pre-restore backup, and its restore has brought `latest` back. The break ends with the next backup. */
+function isRestoredSince(
+  history: History,
+  { kind, lastGood, firstBad }: Break,
+  latest: ListedBackup,
+): boolean {
+  const bad = history.backups.find(({ key }) => key === firstBad);
+  if (kind !== 'EntriesLost' || lastGood !== latest.key || bad === undefined) return false;
+  return openRestores(history, bad).some(
+    (restore) =>
+      restore.clusterId !== undefined &&
+      !wasTest(restore, latest) &&
+      restoredKey(history.backups, restore) === latest.key,
   );
 }
 

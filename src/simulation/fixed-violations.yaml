@@ -1347,3 +1347,39 @@
       - { do: loseNamespace, keepsVolumes: true, loadsKey: after }
       - { do: write, engine: apps, count: 3 }
       - { do: scale }
+
+- id: reaches-health/DataMissing
+  says: When the volumes are lost, no command that status prints leads back.
+  history:
+    site: kubernetes
+    seed: 186
+    setup:
+      {
+        members: 1,
+        retention: { monthly: 12 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: true,
+        isLarge: true,
+      }
+    steps:
+      - { do: loseVolume, member: 0 }
+
+- id: reaches-health/Undecided
+  says: After two losses of the namespace, the printed commands never end the hold for a predecessor's backups.
+  history:
+    site: kubernetes
+    seed: 61
+    setup:
+      {
+        members: 1,
+        retention: { monthly: 12 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: true,
+      }
+    steps:
+      - { do: loseNamespace, keepsVolumes: false, loadsKey: later }
+      - { do: changePrefix }
+      - { do: loseNamespace, keepsVolumes: false, loadsKey: after }

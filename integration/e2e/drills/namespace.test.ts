@@ -8,7 +8,7 @@ import { shared } from '../../servers/shared.ts';
 import { CPU_SHARE } from '../harness/cpu-share.ts';
 import { saveSealKey, writeManifests } from '../harness/git.ts';
 import { endOf } from '../harness/job.ts';
-import { untilCondition } from '../harness/managed.ts';
+import { untilCondition, type SpecInput } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 import { Terminal } from '../harness/terminal.ts';
@@ -71,6 +71,10 @@ test('INIT-1: a namespace that is created again waits for the right seal key, an
   );
   await untilWaiting('WrongSealKey');
   expect(await space().kubectl('get', 'pvc', '--output=name')).toBe('');
+  expect(await terminal().type('kubectl openbao list')).toEqual({
+    code: 0,
+    output: expect.stringContaining('(latest)'),
+  });
 });
 
 test('DRILL-6: after the loss of the namespace, the saved seal key brings back data, administrator and backups', async () => {
@@ -101,3 +105,22 @@ test('INIT-2: a cluster that is created again keeps what its volume has, even wi
   expect(await asAdmin('bao read -field=value secret/precious')).toBe('newer');
   expect(await space().kubectl('get', 'openbaorestores', '--output=name')).toBe('');
 });
+
+test('DRILL-18: a cluster that came back empty gets its data with the commands that status prints', async () => {
+  await backUp('last');
+  const { spec } =
+    (await space().client.get(OpenBaoClusters, { namespace: space().name, name: 'bao' })) ?? {};
+  (await TestNamespace.create(space().name, { exactName: true })).client.close();
+  await writeManifests(terminal(), { ...(spec as SpecInput), initFrom: undefined }, s3());
+  await sync();
+  await untilCondition(space(), 'bao', { type: 'PredecessorBackups', status: 'True' });
+  const { output } = await terminal().type('kubectl openbao status');
+  expect(output).toMatch(/kubectl openbao seal-key load FILE[^]*kubectl openbao restore/);
+  const [, backup = ''] = /--backup=(\S+)/.exec(output) ?? [];
+
+  await drill(terminal(), 'The cluster came back empty', {
+    env: { backup },
+    verify: async () => expect(await asAdmin('bao read -field=value secret/precious')).toBe('newer'),
+  });
+  await untilCondition(space(), 'bao', { type: 'PredecessorBackups', status: 'False' });
+}, 900_000);

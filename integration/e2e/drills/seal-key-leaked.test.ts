@@ -1,8 +1,8 @@
-import { readFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { beforeAll, expect, test } from '@jest/globals';
-import { keysById, parseSealKeyFile } from '../../../src/api/seal-key-file.ts';
+import { formatSealKeyFile, keysById, parseSealKeyFile } from '../../../src/api/seal-key-file.ts';
 import {
   RECOVERY_MOUNT,
   RECOVERY_ROLE,
@@ -13,11 +13,13 @@ import { desired } from '../../../src/kube/apply.ts';
 import { ConfigMap, CronJob, Job, Secret } from '../../../src/kube/kinds.ts';
 import type { KubeManifest } from '../../../src/kube/object.ts';
 import { jobFromCronJob } from '../../../src/model/backup/job-from-cron-job.ts';
+import { OpenBaoClusters } from '../../../src/model/clusters.ts';
 import { digestOf } from '../../../src/model/seal-keys.ts';
 import { jsonOf } from '../../servers/openbao-client.ts';
 import { shared } from '../../servers/shared.ts';
+import { CPU_SHARE } from '../harness/cpu-share.ts';
 import { endOf } from '../harness/job.ts';
-import { ManagedCluster } from '../harness/managed.ts';
+import { applyCluster, ManagedCluster, untilCondition, type SpecInput } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { restore } from '../harness/restored.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
@@ -97,6 +99,36 @@ test('DRILL-11, ROTATE-1: after a rotation the leaked key neither logs in nor op
   expect(entries).not.toContain('core/upgrade/');
   expect(await bao().read('sys/key-status')).toMatchObject({ term: 2 });
 }, 660_000);
+
+test('with only the old key file, the plugin shows the backups that it opens, and a cluster without spec.backup starts with one', async () => {
+  const { spec } = await bao().until('is there', () => true);
+  const source = { cluster: 'bao', target: (spec as SpecInput).backup?.target };
+  await applyCluster(space(), 'second', {
+    replicas: 1,
+    resources: CPU_SHARE,
+    initFrom: { source },
+  });
+  await untilCondition(space(), 'second', { type: 'Initialized', status: 'False', reason: 'SealKeyMissing' });
+  await writeFile(
+    join(terminal().folder, 'old.yaml'),
+    formatSealKeyFile('bao-unseal-key', { key: known.leaked }),
+  );
+  const load = 'kubectl openbao seal-key load old.yaml --for=second';
+  const { code, output } = await terminal().type(load);
+  const [choose = ''] = /kubectl annotate .*/.exec(output) ?? [];
+  expect({ code, choose }).toEqual({ code: 2, choose: expect.stringContaining(known.earlier) });
+
+  expect(await terminal().type(choose)).toMatchObject({ code: 0 });
+  await space().until(
+    OpenBaoClusters,
+    'second',
+    'has found it',
+    ({ status }) => status?.initFrom?.backup === known.earlier,
+  );
+  expect(await terminal().type(load)).toMatchObject({ code: 0 });
+  await using second = await ManagedCluster.reach(space(), 'second', 1);
+  expect(await second.secret('precious')).toBe('before');
+}, 600_000);
 
 test('ROTATE-3: a backup from before is restored with its own key, and the login of that key is closed again', async () => {
   const status = await restore(space(), 'earlier', {

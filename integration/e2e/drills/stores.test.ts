@@ -48,6 +48,26 @@ async function expectInBackup(output: string, value: string): Promise<void> {
   expect(read).toEqual({ code: 0, output: expect.stringContaining(`"${value}"`) });
 }
 
+/** Destroys the only volume, and writes the manifest from which the cluster is to come back. */
+async function loseVolume(source?: object): Promise<void> {
+  const { apiVersion, kind, spec } = await bao().until('is there', () => true);
+  const manifest = {
+    apiVersion,
+    kind,
+    metadata: { name: 'bao' },
+    spec: { ...(spec as SpecInput), initFrom: { source } },
+  };
+  await writeFile(join(terminal().folder, 'bao.yaml'), JSON.stringify(manifest));
+  await space().kubectl('delete', 'pvc/data-bao-0', 'pod/bao-0');
+}
+
+/** Expects the secret in the cluster that has come back, and removes its `initFrom.source` as the manual asks. */
+async function expectBack(value: string): Promise<void> {
+  await untilCondition(space(), 'bao', { type: 'Ready', status: 'True' });
+  expect(await bao().secret('greeting')).toBe(value);
+  await bao().change({ initFrom: { source: null } } as never);
+}
+
 test('DRILL-13: backups have stopped, doctor names the cause, and the next backup has the secret', async () => {
   await untilCondition(space(), 'bao', { type: 'BackupReady', status: 'True' });
   await bao().setSecret('greeting', 'resumed');
@@ -66,7 +86,19 @@ test('DRILL-13: backups have stopped, doctor names the cause, and the next backu
   });
 });
 
-test('DRILL-14: the bucket is emptied and the data is lost, and the versions of the bucket bring it back', async () => {
+test('DRILL-17: all volumes are lost, restore refuses, and the cluster is created again from its backup', async () => {
+  await bao().setSecret('greeting', 'before the loss');
+  await backUp();
+  await loseVolume();
+  await untilCondition(space(), 'bao', { type: 'Stalled', status: 'True', reason: 'DataMissing' });
+  const refused = await terminal().type('kubectl openbao restore --yes --wait');
+  expect(refused).toEqual({ code: 2, output: expect.stringContaining('volumes of bao are lost') });
+  expect(await status()).toContain('--filename=MANIFEST');
+
+  await drill(terminal(), 'All volumes are lost', { verify: () => expectBack('before the loss') });
+}, 600_000);
+
+test('DRILL-14: the bucket is emptied and the volumes are lost, and the versions of the bucket bring the data back', async () => {
   await bao().setSecret('greeting', 'before the attack');
   await backUp();
   await bao().request('DELETE', 'secret/greeting');
@@ -75,11 +107,17 @@ test('DRILL-14: the bucket is emptied and the data is lost, and the versions of 
   await untilCondition(space(), 'bao', { type: 'BackupsIntact', status: 'False' });
   const [, time = ''] = /--as-of=(\S+)/.exec(await status()) ?? [];
 
-  await drill(terminal(), 'The bucket is emptied, and the data is lost', {
-    env: { time },
-    verify: async () => expect(await bao().secret('greeting')).toBe('before the attack'),
+  expect(await terminal().type(`kubectl openbao restore --as-of=${time} --yes --wait`)).toMatchObject({
+    code: 0,
   });
-});
+  expect(await bao().secret('greeting')).toBe('before the attack');
+
+  await s3().empty(bucket);
+  await loseVolume({ asOf: time });
+  await drill(terminal(), 'The bucket is emptied, and the data is lost', {
+    verify: () => expectBack('before the attack'),
+  });
+}, 600_000);
 
 test('DRILL-8: the bucket is emptied, and a new backup has the secret', async () => {
   await bao().setSecret('greeting', 'refilled');
@@ -94,7 +132,7 @@ test('DRILL-8: the bucket is emptied, and a new backup has the secret', async ()
   });
 });
 
-test('DRILL-15: the provider is gone and the data is lost, and the copy brings it back', async () => {
+test('DRILL-15: the provider is gone and the volumes are lost, and the copy brings the data back', async () => {
   const { spec } = await bao().until('is there', () => true);
   const copies = [{ name: 'offsite', target: (await azure().backupFrom(space())).target }];
   await bao().change({ backup: { ...(spec as SpecInput).backup, copies } } as SpecInput);
@@ -104,10 +142,16 @@ test('DRILL-15: the provider is gone and the data is lost, and the copy brings i
   await bao().request('DELETE', 'secret/greeting');
   await s3().cutOff(bucket);
 
-  await drill(terminal(), 'The provider is gone, and the data is lost', {
-    verify: async () => expect(await bao().secret('greeting')).toBe('survived'),
+  expect(await terminal().type('kubectl openbao restore --copy=offsite --yes --wait')).toMatchObject({
+    code: 0,
   });
-});
+  expect(await bao().secret('greeting')).toBe('survived');
+
+  await loseVolume({ copy: 'offsite' });
+  await drill(terminal(), 'The provider is gone, and the data is lost', {
+    verify: () => expectBack('survived'),
+  });
+}, 600_000);
 
 test('DRILL-9: the provider is gone, and a backup in another bucket has the secret', async () => {
   await bao().setSecret('greeting', 'moved');

@@ -95,8 +95,8 @@ const DATA_MISSING: Finding = {
   status: 'True',
   reason: 'DataMissing',
   message:
-    'all members are empty although the cluster was initialized: their volumes were lost. Recover the volumes, or restore the ' +
-    'latest backup as the manual shows under "The cluster does not come back". Save the seal key before you delete anything',
+    'all members are empty although the cluster was initialized: their volumes were lost. Recover the volumes if you can. Otherwise add ' +
+    'initFrom: {} to the spec in the manifest, and create the cluster again, as the manual shows under "All volumes are lost"',
 };
 
 /** The conditions of a cluster with running members that are not in its Raft cluster. */

@@ -6,6 +6,7 @@ const healthy = { type: 'BackupHealthy', status: 'True', reason: 'Proven', messa
 const target = { bucket: 'b' };
 const whole = {
   profile: 'Hardened',
+  initFrom: {},
   unseal: { type: 'awskms' },
   resources: { requests: { memory: '1Gi' } },
   backup: { schedule: '@daily', jwtAuthRole: 'backup', target },
@@ -13,6 +14,13 @@ const whole = {
 
 test('a cluster from which nothing is missing is ready for production', () => {
   expect(productionFinding(clusterSpecSchema.parse(whole), [healthy])).toMatchObject({ status: 'True' });
+});
+
+test('a cluster that would come back empty is not', () => {
+  const { message } = productionFinding(clusterSpecSchema.parse({ ...whole, initFrom: undefined }), [
+    healthy,
+  ]);
+  expect(message).toMatch(/^spec.initFrom: /);
 });
 
 test('what is missing is listed with its field and what to do about it', () => {

@@ -21,6 +21,10 @@ const FOR_SERVERS: readonly Recommendation[] = [
     'deletionPolicy: set Retain to keep the data when the cluster is deleted',
   ],
   [
+    ({ initFrom, backup }) => backup !== undefined && initFrom === undefined,
+    'initFrom: set {}, so that the cluster comes back with its latest backup after a loss, and not empty',
+  ],
+  [
     ({ resources }) => resources?.requests === undefined,
     'resources.requests: set them, or members are evicted first',
   ],

@@ -16,7 +16,7 @@ export function whyRefused(seen: Observed): string | undefined {
   const { key } = verified;
   const restored = describe(laterRestore(seen, key));
   const doubt = restored === undefined ? doubtIn(verified) : { reason: 'Restored', alternative: restored };
-  const cause = doubt ? describeDoubt(doubt) : otherThanShown(seen, key);
+  const cause = doubt ? describeDoubt(doubt, key) : otherThanShown(seen, key);
   return (
     cause &&
     `the latest backup, ${key}, ${cause}. Name the one that you want: with --backup, or in source.key of a new OpenBaoRestore`

@@ -2,10 +2,10 @@ import { Failure } from '../../base/failure.ts';
 import { isProbeKey } from '../../snapshot/keys.ts';
 import { openRepository } from '../config/repository.ts';
 import type { Repository } from '../repository/repository.ts';
-import { LATEST } from '../repository/select.ts';
+import { AmbiguousLatest, LATEST } from '../repository/select.ts';
 import type { CommandInput, CommandResult } from './command.ts';
 
-/** Runs a command on a backup. If `latest` finds none, the report has `unused` where the location has no trace of any. */
+/** Runs a command on a backup. If `latest` fails, the report has `unused` where the location has no trace of any, or `ambiguous`. */
 export async function reportingUnused(
   input: CommandInput,
   run: (input: CommandInput) => Promise<CommandResult>,
@@ -13,6 +13,7 @@ export async function reportingUnused(
   try {
     return await run(input);
   } catch (error) {
+    if (error instanceof AmbiguousLatest) return { data: { ambiguous: true }, text: '', failure: error };
     if (!(error instanceof Failure) || error.code !== 'object-missing' || input.argument !== LATEST)
       throw error;
     await using repository = await openRepository(input.settings);

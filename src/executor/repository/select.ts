@@ -233,6 +233,9 @@ function noBackup(repository: Repository, history: BackupHistory, selector: Back
   });
 }
 
+/** Several backups could be the latest, so one has to be named. */
+export class AmbiguousLatest extends Failure {}
+
 /** A cluster that was created again makes backups of its empty data before the old data is restored. No command takes those in silence. */
 function requireDecided(
   history: Catalogue,
@@ -250,14 +253,14 @@ function requireDecided(
     ' If the earlier data is no longer needed, set --accepted-backup (the annotation ' +
     `openbao.org/accepted-backup of the OpenBaoCluster) to ${latest.key}.`;
   const hint = NAME_ONE + (restored ? '' : accept);
-  throw new Failure('config', message, { hint });
+  throw new AmbiguousLatest('config', message, { hint });
 }
 
 /** The data of a cluster that a restore has replaced with another's is most likely that of an empty successor. */
 function requireNotReplaced({ doubts }: Verdict, { ignorePredecessor, refusal }: BackupSelector): void {
   const { message } = doubts.find(({ isReplaced }) => isReplaced) ?? {};
   if (message !== undefined && ignorePredecessor !== true && refusal === undefined)
-    throw new Failure('config', `${message}, which is of another cluster`, { hint: NAME_ONE });
+    throw new AmbiguousLatest('config', `${message}, which is of another cluster`, { hint: NAME_ONE });
 }
 
 /** An error offers this backup, and a restore by its key does not warn. */
@@ -275,7 +278,7 @@ function warnOfOffered(history: Catalogue, offered: ListedBackup, selector: Back
 function requireOrder({ backups }: BackupHistory, selected: ListedBackup, { before }: BackupSelector): void {
   const misdated = findMisdated(backups, selected, before);
   if (misdated === undefined) return;
-  throw new Failure('config', misdatedMessage(selected, misdated), {
+  throw new AmbiguousLatest('config', misdatedMessage(selected, misdated), {
     hint: 'A clock was probably wrong. Name the key of the one that you want, or make a new backup.',
   });
 }

@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import { isExternal, type OpenBaoCluster } from '../../api/cluster/resource.ts';
+import { blockingStall } from '../../api/condition.ts';
 import type { OpenBaoRestore } from '../../api/restore.ts';
 import { Failure } from '../../base/failure.ts';
 import { helpText } from '../../base/help.ts';
@@ -64,6 +65,7 @@ export function restoreCommand({ connect, output, process, log, signal }: Contex
       const access = await connect('change');
       const cluster = await findAppliedCluster(access, name, { log, signal });
       requireLogin(cluster, options);
+      requireServer(access, cluster);
       // The question and the OpenBaoRestore name the key.
       const backup =
         options.backup &&
@@ -104,6 +106,14 @@ export function requireLogin(cluster: Pick<OpenBaoCluster, 'spec'>, { tokenSecre
       hint: 'Name a Secret that has, under the key token, an OpenBao token with the capability update on sys/storage/raft/snapshot.',
     },
   );
+}
+
+/** @throws {Failure} `config` if no member has data: the restore would wait for a leader that never comes */
+function requireServer(access: Access, { metadata: { name }, status }: Stored<OpenBaoCluster>): void {
+  if (blockingStall(status?.conditions)?.reason !== 'DataMissing') return;
+  throw new Failure('config', `the volumes of ${name} are lost, and a restore needs a running OpenBao`, {
+    hint: `Create the cluster again with spec.initFrom, whose source takes key, before, asOf and copy. ${kubectlCommand(access, `openbao status ${name}`)} prints the command.`,
+  });
 }
 
 /** Asks for the name of the cluster, so that a habitual yes replaces nothing. */

@@ -46,7 +46,7 @@ export function emptyLocation(cluster: Cluster): string | undefined {
 
 /** What to do if {@link emptyLocation} was the wrong one. */
 export const IF_DATA_EXPECTED =
-  'If you expected data, check the bucket, pathPrefix, and the names of namespace and cluster, and create the cluster again: see "The cluster does not come back" in the manual.';
+  'If you expected data, check the bucket, pathPrefix, and the names of namespace and cluster, and correct them. Then see "The cluster came back empty" in the manual.';
 
 /** Advice on data that may not be the latest. Removing `spec.initFrom.source` acknowledges it. */
 export function adviceOnUnchecked(state: ClusterState, subject: Subject): Advice[] {
@@ -59,6 +59,22 @@ export function adviceOnEmptyStart({ cluster }: ClusterState, { spec }: Subject)
   if (location === undefined || spec.initFrom?.ifNone !== 'Initialize') return [];
   const says = `The cluster started EMPTY: there was no backup in ${location}. ${IF_DATA_EXPECTED} Otherwise remove spec.initFrom.ifNone.`;
   return [{ says, commands: [] }];
+}
+
+/** A hint for a cluster with backups that would come back empty. */
+export function hintOnInitFrom({ cluster }: ClusterState, { spec, kubectl, names }: Subject): Advice[] {
+  if ((spec.initFrom ?? spec.external) !== undefined || spec.backup === undefined) return [];
+  if (cluster.status?.backup?.lastSuccess === undefined) return [];
+  const says =
+    'After a loss, this cluster would come back empty. Add initFrom: {} to the spec of its manifest, and it starts with its latest backup:';
+  return [
+    {
+      says,
+      commands: [
+        kubectl(`patch openbaocluster ${names.cluster} --type=merge --patch='{"spec":{"initFrom":{}}}'`),
+      ],
+    },
+  ];
 }
 
 /** Hints on a cluster that may have started with other data than expected. */

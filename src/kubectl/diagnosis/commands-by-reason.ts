@@ -86,6 +86,17 @@ export function keepOldVolumes(subject: Subject, serving: readonly string[]): st
   );
 }
 
+/** One command, so that nothing is deleted unless the seal key stays. */
+const createAgain: Commands = ({ kubectl, names: { cluster } }) => {
+  const steps = [
+    `patch openbaocluster ${cluster} --type=merge --patch='{"spec":{"deletionPolicy":"Retain"}}'`,
+    `delete openbaocluster ${cluster}`,
+    `delete pvc --selector=app.kubernetes.io/name=openbao,app.kubernetes.io/instance=${cluster}`,
+    'apply --filename=MANIFEST',
+  ];
+  return [steps.map(kubectl).join(' && ')];
+};
+
 /** The commands for a reason of `BackupReady` that is about the login. */
 export function loginCommandsFor(reason: string, subject: Subject): readonly string[] {
   const { names, spec, loginAudience: audience = DEFAULT_AUDIENCE } = subject;
@@ -112,6 +123,7 @@ const COMMANDS: Readonly<Record<string, Commands>> = {
   BackupMissing: (subject) => [...backUp(subject), ...doctor(subject)],
   BackupDamaged: backUp,
   QuorumLost: ({ kubectl, names }) => [kubectl(`openbao rescue ${names.cluster}`)],
+  DataMissing: createAgain,
   OldVolume: replaceOldVolumes,
   OtherData: replaceOldVolumes,
   NoBackupYet: backUp,

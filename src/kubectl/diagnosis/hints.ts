@@ -7,7 +7,7 @@ import { restoreAfter } from '../../model/restores.ts';
 import { isFinal } from '../../model/seal-key-rotation.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import { hintOnEarlierKeys } from './advice-on-data.ts';
-import { adviceOnInit, hintsOnStart, pendingInit } from './advice-on-init.ts';
+import { adviceOnInit, hintOnInitFrom, hintsOnStart, pendingInit } from './advice-on-init.ts';
 import { adviceSubject, type Advice, type Subject } from './subject.ts';
 
 /** Milliseconds after which an unfinished rotation needs attention. One takes a few minutes. */
@@ -27,6 +27,7 @@ export function hintsFor(state: ClusterState): Advice[] {
     ...hintOnPause(subject),
     ...hintOnSchedule(subject),
     ...hintOnLogin(state, subject),
+    ...hintOnInitFrom(state, subject),
   ];
 }
 

@@ -30,7 +30,9 @@ function linesOf(card: Card, now: Date, gap: readonly string[]): string[] {
       );
   const olderKeys = olderKeysIn(card);
   const doubt =
-    card.mayBeEmpty === true ? MAY_BE_EMPTY : card.doubt && `WARNING: it ${describeDoubt(card.doubt)}.`;
+    card.mayBeEmpty === true
+      ? MAY_BE_EMPTY
+      : card.doubt && `WARNING: it ${describeDoubt(card.doubt, card.backup.key)}.`;
   const back = kubernetesStepOf(card);
   return [
     `RECOVERY CARD of the OpenBao cluster ${cluster}`.padEnd(WIDTH - 10) + now.toISOString().slice(0, 10),

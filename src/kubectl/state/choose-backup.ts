@@ -153,7 +153,7 @@ function doubtAboutLatest(status: BackupStatus): string | undefined {
   const held = lossIn(status);
   if (held !== undefined) return `the latest backup may have lost data: ${held.message}`;
   if (verdict?.doubt !== undefined)
-    return `the latest backup, ${verdict.latest}, ${describeDoubt(verdict.doubt)}`;
+    return `the latest backup, ${verdict.latest}, ${describeDoubt(verdict.doubt, verdict.latest)}`;
   if (isReportLost(status))
     return 'the report of the last run was lost: the latest backup may be missing below, or may have lost data';
   if (failedRuns(status).cause === 'backup-unusable')

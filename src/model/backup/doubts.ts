@@ -1,4 +1,5 @@
 import type { ReportedDoubt } from '../../api/report.ts';
+import { backupName } from '../../history/acceptance.ts';
 
 const CAUSES: Readonly<Record<string, (other: string) => string>> = {
   Restored: (other) => `may have data that was discarded: ${other} was restored after it`,
@@ -13,8 +14,15 @@ const CAUSES: Readonly<Record<string, (other: string) => string>> = {
   Misdated: (other) => `has the later date, but ${other} was stored later`,
 };
 
+/** Whether it is a later pre-restore backup that has lost data, and not the latest one. Keys of one folder sort by time. */
+export function isLostLater({ reason, alternative = '' }: ReportedDoubt, latest: string): boolean {
+  return reason === 'EntriesLost' && backupName(alternative) > backupName(latest);
+}
+
 /** What an executor has found against the latest backup. It follows that backup's key in a sentence. */
-export function describeDoubt({ reason, alternative = 'another backup' }: ReportedDoubt): string {
+export function describeDoubt(doubt: ReportedDoubt, latest: string): string {
+  const { reason, alternative = 'another backup' } = doubt;
+  if (isLostLater(doubt, latest)) return `has data that the later ${alternative} lacks`;
   return CAUSES[reason]?.(alternative) ?? `is in doubt (${reason}): ${alternative} may have the live data`;
 }
 

@@ -4,7 +4,8 @@ import { PersistentVolume } from '../kubernetes/objects.ts';
 import { bestOf } from '../model/better-backup.ts';
 import type { Scene } from '../model/scene.ts';
 import { type KubernetesSite, PRODUCTION } from '../world/kubernetes-site.ts';
-import { NAMESPACE } from '../world/site.ts';
+import { CLUSTER, NAMESPACE } from '../world/site.ts';
+import { createAgain } from './deletions.ts';
 import { restoreByPlugin } from './restores.ts';
 import { noteRecovered } from './secrets.ts';
 
@@ -24,6 +25,7 @@ const ACTIONS: readonly (readonly [begins: string, Action])[] = [
   ['kubectl delete job', deleteJob],
   ['kubectl create job', createJob],
   ['kubectl patch pv', replaceVolumes],
+  [`kubectl patch openbaocluster ${CLUSTER} --type=merge --patch='{"spec":{"deletionPolicy"`, createAgain],
 ];
 
 /** Whether a printed command changes something. */

@@ -108,8 +108,14 @@ function chooseAmong(scene: Scene<KubernetesSite>, status: Status | undefined): 
     return scene.model.isDataGone ? commands.slice(0, 1) : commands.slice(-1);
   const restore = commands.findIndex((command) => command.startsWith('kubectl openbao restore'));
   if (restore < 0) return commands;
-  if (!scene.model.isDataGone || wantedBackup(scene) === undefined) return commands.slice(-1);
+  if (!scene.model.isDataGone || !opensLostData(scene)) return commands.slice(-1);
   return commands.slice(0, restore + 1).filter((command) => !command.startsWith('kubectl openbao recover'));
+}
+
+/** Whether the keys at hand open a backup from before the loss. */
+function opensLostData(scene: Scene<KubernetesSite>): boolean {
+  const wanted = wantedBackup(scene);
+  return scene.model.backups().some(({ key, snapshot }) => key === wanted && !snapshot.isOfEmptySuccessor);
 }
 
 /** A person restores lost data, and then backs up and accepts what the report names, until a backup reports success. */

@@ -14,7 +14,7 @@ test.each([
   [['restore'], false, false],
   [['clone', 'restore'], true, false],
 ])('after %j, with ordinary life %s, it is %s that a case excuses its ID', (kinds, isOrdinary, expected) => {
-  const cases = known
+  const cases = planted
     .slice(0, 1)
     .map((one) => ({ ...one, id: 'a/b', needs: ['clone', ['restore', 'restoreByExecutor']] }));
   const violation = { id: 'a/b', says: '', steps: 1, events: 1, kinds, isOrdinary };
@@ -22,15 +22,14 @@ test.each([
   expect(isKnown({ ...violation, id: 'a/c' }, cases)).toBe(false);
 });
 
-test.each(known.map(({ id, needs = [] }) => [id, needs] as const))(
-  'the known %s needs a step that is no ordinary life',
-  (_id, needs) => {
-    const kindsOf = (need: string | readonly string[]) =>
-      KINDS.filter(({ name }) => [need].flat().includes(name));
-    expect(needs.flat().filter((name) => kindsOf(name).length === 0)).toEqual([]);
-    expect(needs.some((need) => kindsOf(need).every(({ isOrdinary }) => !isOrdinary))).toBe(true);
-  },
-);
+test('each known case needs a step that is no ordinary life', () => {
+  const kindsOf = (need: string | readonly string[]) =>
+    KINDS.filter(({ name }) => [need].flat().includes(name));
+  const isValid = (needs: readonly (string | readonly string[])[]): boolean =>
+    needs.flat().every((name) => kindsOf(name).length > 0) &&
+    needs.some((need) => kindsOf(need).every(({ isOrdinary }) => !isOrdinary));
+  expect(known.filter(({ needs = [] }) => !isValid(needs)).map(({ id }) => id)).toEqual([]);
+});
 
 test('each checker has a planted fault', () => {
   const caught = new Set(planted.map(({ id }) => id.split('/')[0]));

@@ -214,9 +214,9 @@ export function predecessorFinding(
   const { count, time } = predecessor;
   const what = hasSeveralPredecessors(status)
     ? 'the bucket has backups of several earlier clusters with this name and other data. If this cluster should have the data of one, ' +
-      'the first command lists the backups to choose from. The restore needs the seal key of that cluster. Otherwise run the second'
+      'restore lists the backups to choose from. It needs the seal key of that cluster. To keep the present data instead, run only the last command'
     : `the bucket has ${count} backup(s) of an earlier cluster with this name and other data, the latest from ${time}. If this cluster ` +
-      'should have that data, restore it with the first command, which needs the seal key of that cluster. Otherwise run the second';
+      'should have that data, restore it, which needs the seal key of that cluster. To keep the present data instead, run only the last command';
   const commands = predecessorCommands(status, cluster, `--namespace=${namespace}`).map(
     (each) => `kubectl ${each}`,
   );

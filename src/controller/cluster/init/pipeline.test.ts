@@ -154,6 +154,14 @@ describe('INIT-3: a cluster starts empty only if asked to, and only if there nev
   });
 
   test.each([
+    ['a wrong region', {}, false],
+    ['several candidates', { ambiguous: true }, true],
+  ])('after %s, a choice of the backup is offered only if it can help', async (_cause, more, isOffered) => {
+    const kube = await searched({ ...failure('config'), ...more });
+    expect(condition(kube)?.message.includes(`${CHOSEN_BACKUP}=KEY`)).toBe(isOffered);
+  });
+
+  test.each([
     [{ verified: BACKUP }, `copy offsite has ${KEY}`],
     [failure('store-unreachable'), 'copy offsite: it is store-unreachable'],
   ])('it waits if a copy reports %j', async (report, message) => {
@@ -489,4 +497,15 @@ describe('INIT-2: data is never replaced or deleted', () => {
     expect(kube.get(OpenBaoRestores, 'bao-init')?.status?.phase).toBe(phase);
     expect(kube.get(Job, 'bao-init-restore') !== undefined).toBe(data === 'placeholder');
   });
+});
+
+test('a cluster without spec.backup starts from initFrom.source.target', async () => {
+  const kube = new OperatorFixture();
+  kube.putCluster('bao', {
+    replicas: 1,
+    initFrom: { source: { key: KEY, target: { bucket: 'elsewhere' } } },
+  });
+  kube.putSealKey('bao');
+  await find(kube, { verified: BACKUP });
+  expect([reason(kube), kube.get(StatefulSet, 'bao')?.spec?.replicas]).toEqual(['Restoring', 1]);
 });

@@ -6,7 +6,7 @@ import type { Stored } from '../../../kube/object.ts';
 import { problemOf } from '../../../model/backup/job-outcome.ts';
 import { versionOf } from '../../../model/image-version.ts';
 import { LOADED, type SealKeys } from '../../../model/seal-keys.ts';
-import { describeDoubt, doubtIn } from '../../../model/backup/doubts.ts';
+import { describeDoubt, doubtIn, isLostLater } from '../../../model/backup/doubts.ts';
 import { backupName } from '../../../history/acceptance.ts';
 import { describeMisfit } from '../../../snapshot/describe-fit.ts';
 import { fitOf } from '../../../snapshot/fit.ts';
@@ -60,6 +60,7 @@ export function verdictOf(ctx: ReadContext, searches: readonly Search[], keys: S
 
 /** A copy that cannot be searched is no cause for doubt while the folder that it is made from has backups. */
 function withoutFailedCopies(ctx: ReadContext, first: Search, others: readonly Search[]): readonly Search[] {
+  if (ctx.spec.backup === undefined) return others;
   const own = locationOf(ctx, { ...first, source: {} });
   if (![first, ...others].some((search) => foundBy(search) && locationOf(ctx, search) === own)) return others;
   return others.filter((search) => {
@@ -73,8 +74,12 @@ function withoutFailedCopies(ctx: ReadContext, first: Search, others: readonly S
 function doubtObstacle(ctx: ReadContext, backup: FoundBackup): Verdict | undefined {
   const doubt = doubtIn(backup);
   if (doubt === undefined) return undefined;
-  const which = doubt.reason === 'Restored' ? 'the restored one' : 'the second';
-  const message = `${backup.key} ${describeDoubt(doubt)}. Name one of the two. To start with ${which}: ${chooseCommand(ctx, doubt.alternative ?? 'KEY')}`;
+  const other = [
+    doubt.reason === 'Restored' ? 'the restored one' : 'the second',
+    doubt.alternative ?? 'KEY',
+  ] as const;
+  const [which, key] = isLostLater(doubt, backup.key) ? ['the first', backup.key] : other;
+  const message = `${backup.key} ${describeDoubt(doubt, backup.key)}. Name one of the two. To start with ${which}: ${chooseCommand(ctx, key)}`;
   return { reason: 'SourceUnusable', message };
 }
 
@@ -184,7 +189,7 @@ function unfinished(ctx: ReadContext, search: Search): Verdict {
   const failure = problemOf(run.outcome) ?? { code: 'report-lost', message: 'its report names no backup' };
   const cause = withoutStop(sentence(withStorageHint(failure, storageHint(ctx.spec))));
   const store = search.source.copy === undefined ? '' : `copy ${search.source.copy}: `;
-  return { reason: 'SourceUnusable', message: `${store}${cause}. ${adviceFor(ctx, failure.code)}` };
+  return { reason: 'SourceUnusable', message: `${store}${cause}. ${adviceFor(ctx, search, failure.code)}` };
 }
 
 /** Failures after which another backup of the same store may do. */
@@ -194,8 +199,15 @@ function hasBackups(search: Search): boolean {
   return ABOUT_ONE_BACKUP.has(failureCode(search) ?? '');
 }
 
-function adviceFor(ctx: ReadContext, code: string): string {
-  if (ABOUT_ONE_BACKUP.has(code)) return `To start with a particular backup: ${chooseCommand(ctx, 'KEY')}`;
+/** `config` is also the code of a wrong region or of malformed credentials. An earlier executor does not report which it is. */
+function mayChooseAnother({ spec }: ReadContext, { run }: Search, code: string): boolean {
+  if (code !== 'config') return ABOUT_ONE_BACKUP.has(code);
+  return run?.outcome?.report?.ambiguous === true || spec.backup?.executorImage !== undefined;
+}
+
+function adviceFor(ctx: ReadContext, search: Search, code: string): string {
+  if (mayChooseAnother(ctx, search, code))
+    return `To start with a particular backup: ${chooseCommand(ctx, 'KEY')}`;
   const { copies = [], executorImage } = ctx.spec.backup ?? {};
   const advice = [
     `${isChosen(ctx) ? `the annotation ${choiceAnnotation(ctx.cluster.metadata)}` : 'spec.initFrom.source'} selects the backup`,

@@ -1,44 +1,14 @@
 import * as fc from 'fast-check';
-import { Namespace, PersistentVolumeClaim, Pod, Secret } from '../../../kube/kinds.ts';
-import type { KubeObject } from '../../../kube/object.ts';
-import { OpenBaoClusters } from '../../../model/clusters.ts';
-import { OpenBaoRestores } from '../../../model/restores.ts';
-import { isTerminating, PersistentVolume } from '../../kubernetes/objects.ts';
+import { Namespace, PersistentVolumeClaim, Secret } from '../../../kube/kinds.ts';
+import { PersistentVolume } from '../../kubernetes/objects.ts';
 import type { Scene } from '../../model/scene.ts';
-import { type KubernetesSite, PRODUCTION } from '../../world/kubernetes-site.ts';
+import { claimsOf, createAgain, deleteClaims, untilGone } from '../../people/deletions.ts';
+import type { KubernetesSite } from '../../world/kubernetes-site.ts';
 import { CLUSTER, NAMESPACE } from '../../world/site.ts';
-import { MINUTE } from '../../world/world.ts';
 import { oneOf, stepsFor } from '../step.ts';
 
 const step = stepsFor<KubernetesSite>();
 type InKubernetes = Scene<KubernetesSite>;
-
-const claimsOf = ({ site }: InKubernetes): string[] =>
-  site.kubernetes.api
-    .list(PersistentVolumeClaim, { namespace: NAMESPACE })
-    .map(({ metadata }) => metadata.name);
-
-/** Deletes claims and the pods that mount them. The data is gone unless a volume is retained, or another member has it. */
-async function deleteClaims(scene: InKubernetes, claims: readonly string[]): Promise<void> {
-  const { api } = scene.site.kubernetes;
-  for (const name of claims) {
-    api.delete(PersistentVolumeClaim, { namespace: NAMESPACE, name });
-    const pod = api.get(Pod, { namespace: NAMESPACE, name: name.replace(/^data-/, '') });
-    if (pod !== undefined) api.delete(Pod, pod.metadata);
-  }
-  await scene.world.clock.run(2_000);
-}
-
-/** Waits for a deletion. If finalizers hold it up, the person removes them. */
-async function untilGone({ world, site }: InKubernetes, find: () => unknown): Promise<void> {
-  if (await world.clock.run(5 * MINUTE, () => find() === undefined)) return;
-  const { api } = site.kubernetes;
-  for (const kind of [OpenBaoClusters, OpenBaoRestores]) {
-    for (const { metadata } of api.list<KubeObject>(kind).filter(isTerminating))
-      api.patch<KubeObject>(kind, metadata, { metadata: { finalizers: null } });
-  }
-  await world.clock.run(5 * MINUTE, () => find() === undefined);
-}
 
 async function loadKey({ site }: InKubernetes): Promise<void> {
   await site.plugin(['seal-key', 'load', site.keys.fileAtHand ?? '', `--for=${CLUSTER}`]);
@@ -120,14 +90,8 @@ export const KUBERNETES_DISASTER_STEPS = [
     weight: 3,
     async run(scene) {
       const { site, model } = scene;
-      const { api } = site.kubernetes;
       if (!model.isDataGone || site.resource === undefined) return undefined;
-      model.orders = [];
-      api.delete(OpenBaoClusters, PRODUCTION);
-      await untilGone(scene, () => site.resource);
-      await deleteClaims(scene, claimsOf(scene));
-      site.cluster = { ...site.cluster, hasInitFrom: true };
-      site.apply();
+      await createAgain(scene);
       await loadKey(scene);
       return 'A person deletes the cluster and its claims, applies it with initFrom, and loads the key, as the manual says.';
     },

@@ -1,0 +1,27 @@
+import { expect, test } from '@jest/globals';
+import { aManifest } from '../snapshot/testing/manifest.ts';
+import { attempt, contentsOf, DAY, keyOf } from './testing/days.ts';
+import { historyOf } from './testing/past.ts';
+import { judge } from './verdict.ts';
+
+const backupOf = (day: number, more: object) =>
+  aManifest({
+    key: keyOf(day),
+    raft: { index: day + 1, term: 1 },
+    started: new Date(day * DAY),
+    finished: new Date(day * DAY),
+    ...more,
+  });
+
+test.each([
+  ['has brought the good backup back', aManifest().cluster.id, []],
+  ['was not confirmed', undefined, ['EntriesLost']],
+])('the doubts after a pre-restore backup with a loss, whose restore %s', (_what, clusterId, reasons) => {
+  const backups = [backupOf(0, { contents: contentsOf('a:9') }), backupOf(1, attempt('a:0'))];
+  const time = new Date(DAY + 60_000);
+  const restores = [
+    { record: 'restored', restored: keyOf(0), time, received: time, takesOver: true, clusterId },
+  ];
+  const { latest, doubts } = judge(historyOf(backups, { restores }), { now: new Date(2 * DAY) });
+  expect([latest?.key, doubts.map(({ reason }) => reason)]).toEqual([keyOf(0), reasons]);
+});
