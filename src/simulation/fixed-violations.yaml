@@ -1383,3 +1383,160 @@
       - { do: loseNamespace, keepsVolumes: false, loadsKey: later }
       - { do: changePrefix }
       - { do: loseNamespace, keepsVolumes: false, loadsKey: after }
+
+- id: retention/month
+  says: While the cluster is stalled, the old retention deletes what the new one keeps.
+  history:
+    site: kubernetes
+    seed: 562445561
+    setup:
+      {
+        members: 3,
+        retention: { maxCount: 1, minAgeDays: 2 },
+        hasCopy: false,
+        isVersioned: true,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: loseKeySecret }
+      - { do: lifecycleRule, days: 1, onlyLarge: false }
+      - { do: backUp }
+      - { do: lifecycleRule, days: 1, onlyLarge: false }
+      - { do: chooseFirstData }
+      - { do: setRetention, retention: { maxCount: 2, monthly: 3 } }
+      - { do: backUp }
+      - { do: nights, count: 1 }
+      - { do: nights, count: 3 }
+
+- id: latest/older-data
+  says: The backup of an earlier executor makes the status forget a predecessor.
+  history:
+    site: kubernetes
+    seed: 562445506
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 2, monthly: 3 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: recover }
+      - { do: loseNamespace, keepsVolumes: false, loadsKey: before, losesDisk: 0 }
+      - { do: write, engine: apps, count: 3 }
+      - { do: pinBackup, row: -1 }
+      - { do: verifyAll, asRoutine: false }
+      - { do: followStatus, line: 0 }
+      - { do: loseNamespace, keepsVolumes: false, loadsKey: later, losesDisk: -1 }
+      - { do: backUp }
+      - { do: backUp }
+      - { do: write, engine: secret, count: 3 }
+      - { do: pinExecutor, release: 2 }
+      - { do: backUp }
+      - { do: pinExecutor, release: 1 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: backUp }
+
+- id: reaches-health/kept-disks
+  says: With initFrom and no usable backup, nothing leads to the kept disks.
+  history:
+    site: kubernetes
+    seed: 562445481
+    setup:
+      {
+        members: 3,
+        retention: { maxAgeDays: 2 },
+        hasCopy: false,
+        isVersioned: true,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: loseNamespace, keepsVolumes: true, loadsKey: later, losesDisk: 1 }
+      - { do: recover }
+      - { do: lifecycleRule, days: 1, onlyLarge: true }
+      - { do: write, engine: secret, count: 3 }
+      - { do: recover }
+      - { do: backUp }
+      - { do: backUp }
+      - { do: followStatus, line: 1 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: setRetention, retention: { monthly: 12 } }
+      - { do: storeFull }
+      - { do: loseNamespace, keepsVolumes: false, loadsKey: before, losesDisk: 1 }
+      - { do: followStatus, line: 2 }
+      - { do: verifyAll, asRoutine: false }
+      - { do: loseNamespace, keepsVolumes: false, loadsKey: after, losesDisk: -1 }
+      - { do: followStatus, line: 0 }
+      - { do: createAgain }
+      - { do: chooseFirstData }
+      - { do: createAgain }
+      - { do: write, engine: apps, count: 1 }
+      - { do: backUp }
+      - { do: verifyAll, asRoutine: true }
+      - { do: followStatus, line: 2 }
+      - { do: backUp }
+      - { do: createAgain }
+      - { do: verifyAll, asRoutine: false }
+      - { do: backUp }
+      - { do: loseNamespace, keepsVolumes: true, loadsKey: after, losesDisk: 1 }
+      - { do: write, engine: secret, count: 12 }
+      - { do: backUp }
+      - { do: backUp }
+      - { do: write, engine: secret, count: 12 }
+      - { do: setRetention, retention: { maxAgeDays: 2 } }
+      - { do: write, engine: apps, count: 1 }
+      - { do: verifyAll, asRoutine: false }
+      - { do: backUp }
+      - { do: lifecycleRule, days: 0, onlyLarge: true }
+      - { do: loseNamespace, keepsVolumes: true, loadsKey: later, losesDisk: 1 }
+
+- id: last-copy/not-served
+  says: A person chooses kept disks over the data that is served.
+  history:
+    site: kubernetes
+    seed: 562445502
+    setup:
+      {
+        members: 3,
+        retention: { maxCount: 1 },
+        hasCopy: false,
+        isVersioned: true,
+        isPrepared: false,
+        isLarge: true,
+      }
+    steps:
+      - { do: backUp }
+      - { do: rotateKey, mislaysFile: false }
+      - { do: loseNamespace, keepsVolumes: false, loadsKey: before, losesDisk: -1 }
+      - { do: write, engine: apps, count: 3 }
+      - { do: moveBucket }
+      - { do: rotateKey, mislaysFile: true }
+      - { do: followStatus, line: 1 }
+      - { do: chooseFirstData }
+      - { do: write, engine: secret, count: 1 }
+      - { do: verifyAll, asRoutine: false }
+      - { do: createAgain }
+      - { do: backUp }
+      - { do: verifyAll, asRoutine: false }
+      - { do: rotateKey, mislaysFile: false }
+      - { do: loseNamespace, keepsVolumes: true, loadsKey: after, losesDisk: 0 }
+      - { do: recover }
+      - { do: followStatus, line: 2 }
+      - { do: backUp }
+      - { do: verifyAll, asRoutine: false }
+      - { do: loseNamespace, keepsVolumes: true, loadsKey: later, losesDisk: 0 }
+      - { do: backUp }
+      - { do: createAgain }
+      - { do: backUp }
+      - { do: createAgain }
+      - { do: write, engine: secret, count: 1 }
+      - { do: rotateKey, mislaysFile: true }
+      - { do: restoreByExecutor, row: 2, onTerminal: false }
+      - { do: createAgain }
+      - { do: verifyAll, asRoutine: false }
+      - { do: backUp }
+      - { do: followStatus, line: 0 }

@@ -61,6 +61,21 @@ export function adviceOnEmptyStart({ cluster }: ClusterState, { spec }: Subject)
   return [{ says, commands: [] }];
 }
 
+/** No member starts until a backup is found, so the operator has not seen whether its disk has data. */
+export function hintOnKeptDisks(init: Condition | undefined, { kubectl, names }: Subject): Advice[] {
+  if (init === undefined || !['SourceUnusable', 'NoBackup'].includes(init.reason)) return [];
+  const says =
+    'If you have kept the disks of the lost cluster, it needs no backup. Without them, this starts it empty:';
+  return [
+    {
+      says,
+      commands: [
+        kubectl(`patch openbaocluster ${names.cluster} --type=merge --patch='{"spec":{"initFrom":null}}'`),
+      ],
+    },
+  ];
+}
+
 /** A hint for a cluster with backups that would come back empty. */
 export function hintOnInitFrom({ cluster }: ClusterState, { spec, kubectl, names }: Subject): Advice[] {
   if ((spec.initFrom ?? spec.external) !== undefined || spec.backup === undefined) return [];

@@ -326,3 +326,10 @@ test('status shows the restore that runs, else the next one, else the one that e
   const shown = restores.map((_, from) => day({}, { restores: restores.slice(from) }).restore?.name);
   expect(shown).toEqual(['runs', 'next', 'waits', 'ended-last', 'init', undefined]);
 });
+
+test('a cluster that would come back empty is told to add initFrom', () => {
+  const { cluster } = stateOf('prod');
+  const spec = { ...(cluster.spec as object), initFrom: undefined };
+  const { state, hints } = day({}, { cluster: { ...cluster, spec } });
+  expect([state, commandsOf(hints)]).toEqual(['healthy', [expect.stringContaining('{"initFrom":{}}')]]);
+});

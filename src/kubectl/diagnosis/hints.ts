@@ -7,7 +7,13 @@ import { restoreAfter } from '../../model/restores.ts';
 import { isFinal } from '../../model/seal-key-rotation.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import { hintOnEarlierKeys } from './advice-on-data.ts';
-import { adviceOnInit, hintOnInitFrom, hintsOnStart, pendingInit } from './advice-on-init.ts';
+import {
+  adviceOnInit,
+  hintOnInitFrom,
+  hintOnKeptDisks,
+  hintsOnStart,
+  pendingInit,
+} from './advice-on-init.ts';
 import { adviceSubject, type Advice, type Subject } from './subject.ts';
 
 /** Milliseconds after which an unfinished rotation needs attention. One takes a few minutes. */
@@ -20,6 +26,7 @@ export function hintsFor(state: ClusterState): Advice[] {
   const rotation = unfinishedRotation(state);
   return [
     ...(init && isInitProgressing(init) ? [adviceOnInit(init, subject)] : []),
+    ...hintOnKeptDisks(init, subject),
     ...hintsOnStart(state, subject),
     ...hintOnRestore(state, subject),
     ...(rotation && !isOverdue(rotation, state) ? [describeRotation(rotation, subject)] : []),

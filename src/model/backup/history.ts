@@ -67,8 +67,9 @@ function warningsIn(report: ReportedResult): BackupStatus {
   return {
     retentionHeld: retentionHeldIn(report),
     unusable: unusable === undefined ? undefined : { reason: 'BackupDamaged', backup: unusable },
-    // A run that could not list knows nothing about a predecessor.
-    ...(report.inventory && { predecessor: predecessorIn(report) }),
+    // A run that could not list knows nothing about a predecessor, and an executor without a verdict may overlook one.
+    ...(report.inventory &&
+      (report.verdict ?? report.inventory.predecessor) && { predecessor: predecessorIn(report) }),
   };
 }
 

@@ -45,7 +45,8 @@ export class Model {
   changedOutsideAt = 0;
   /** The Raft log that last had the live data. */
   #liveLog: string | undefined;
-  #takesKeptData = false;
+  /** The Raft log that a person has given up in favour of kept disks. */
+  #givenUpLog: string | undefined;
   readonly #world: World;
   readonly #site: Site;
   /** When each secret was written, by any cluster. */
@@ -117,8 +118,8 @@ export class Model {
   }
 
   /** Notes that a person prefers the data of kept disks to what is served. */
-  giveUpServedData(): void {
-    this.#takesKeptData = true;
+  giveUpServedData({ replica }: Disk): void {
+    this.#givenUpLog = replica?.log;
     this.isDataGone = true;
   }
 
@@ -133,13 +134,19 @@ export class Model {
     const leader = this.#site.leader();
     if (leader === undefined) return;
     const log = leader.disk.replica?.log;
-    if (this.#takesKeptData && leader.replica !== undefined) {
-      this.#setLive(secretsIn(leader.replica.entries));
-      [this.#takesKeptData, this.isDataGone] = [false, false];
+    if (this.#givenUpLog !== undefined) {
+      this.#takeKeptData(leader.disk);
+      return;
     }
     // Without any secret, only the log distinguishes them from an empty successor.
     if ((this.live.size > 0 || log === this.#liveLog) && this.isOn(leader.disk)) this.isDataGone = false;
     if (!this.isDataGone) this.#liveLog = log;
+  }
+
+  #takeKeptData({ replica }: Disk): void {
+    if (replica === undefined || replica.log === this.#givenUpLog) return;
+    this.#setLive(secretsIn(replica.entries));
+    [this.#givenUpLog, this.#liveLog, this.isDataGone] = [undefined, replica.log, false];
   }
 
   /** Learns from what happens. The checkers see it first. */

@@ -7,6 +7,7 @@ import type { World } from '../world/world.ts';
 export interface Status {
   readonly state: 'healthy' | 'not ready yet' | 'needs attention';
   readonly attention: readonly { readonly commands: readonly string[] }[];
+  readonly hints: Status['attention'];
 }
 
 /** What a program takes for `latest`. */

@@ -14,6 +14,9 @@ type InKubernetes = Scene<KubernetesSite>;
 /** Runs a command, given its words after the pattern that it begins with. */
 type Action = (scene: InKubernetes, words: readonly string[]) => Promise<unknown> | undefined;
 
+/** How the command begins that lets a cluster start on kept disks. */
+export const REMOVE_INIT_FROM = `kubectl patch openbaocluster ${CLUSTER} --type=merge --patch='{"spec":{"initFrom":null`;
+
 /** The commands that change something. All others, such as `describe` and `edit`, leave a person to find the way alone. */
 const ACTIONS: readonly (readonly [begins: string, Action])[] = [
   ['kubectl openbao restore', (scene, words) => restoreByPlugin(scene, withSource(scene, words))],
@@ -25,6 +28,7 @@ const ACTIONS: readonly (readonly [begins: string, Action])[] = [
   ['kubectl delete job', deleteJob],
   ['kubectl create job', createJob],
   ['kubectl patch pv', replaceVolumes],
+  [REMOVE_INIT_FROM, removeInitFrom],
   [`kubectl patch openbaocluster ${CLUSTER} --type=merge --patch='{"spec":{"deletionPolicy"`, createAgain],
 ];
 
@@ -84,11 +88,17 @@ function replaceVolumes({ site, model }: InKubernetes, words: readonly string[])
     const claim = api.get(PersistentVolumeClaim, { namespace: NAMESPACE, name: `data-${name}` });
     const volume = claim?.spec?.volumeName;
     if (claim === undefined || volume === undefined) continue;
+    if (site.diskOf(volume) === site.leader()?.disk) model.giveUpServedData(site.diskOf(volume));
     api.patch(PersistentVolume, { name: volume }, { spec: { persistentVolumeReclaimPolicy: 'Retain' } });
     api.delete(PersistentVolumeClaim, claim.metadata);
     api.delete(Pod, { namespace: NAMESPACE, name });
-    if (site.diskOf(volume) === site.leader()?.disk) model.giveUpServedData();
   }
+  return undefined;
+}
+
+function removeInitFrom({ site }: InKubernetes): undefined {
+  site.cluster = { ...site.cluster, hasInitFrom: false };
+  site.apply();
   return undefined;
 }
 

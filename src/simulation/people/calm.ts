@@ -5,7 +5,7 @@ import type { Replica } from '../openbao/disk.ts';
 import { KubernetesSite } from '../world/kubernetes-site.ts';
 import type { ServerSite } from '../world/server-site.ts';
 import { DAY, HOUR, MINUTE } from '../world/world.ts';
-import { isAction, runPrinted, wantedBackup } from './advice.ts';
+import { isAction, REMOVE_INIT_FROM, runPrinted, wantedBackup } from './advice.ts';
 import { CONSENT, restoreByExecutor } from './restores.ts';
 
 /** Begins the next sentence of the story. */
@@ -54,7 +54,7 @@ export async function calmInKubernetes(scene: Scene<KubernetesSite>, tell: Tell)
     if (status?.state === 'healthy' && !site.isRotating) return { outcome: 'healthy' };
     if (isHopeless(scene)) return { outcome: 'hopeless' };
     if (round === ROUNDS) return { outcome: 'stuck', at: causeOfStall(scene) };
-    const commands = chooseAmong(scene, status);
+    const commands = forKeptDisks(scene, status) ?? chooseAmong(scene, status);
     for (const command of commands) {
       tell(`A person runs: ${command}`);
       await runPrinted(scene, command);
@@ -96,6 +96,15 @@ function obstacleIn(site: KubernetesSite): string {
     bad.find(([condition, status]) => condition?.status === status)?.[0]?.reason ??
     (site.isRotating ? 'rotation' : 'no-condition')
   );
+}
+
+/** A person who has kept disks with the live data follows the note about them. */
+function forKeptDisks(
+  { site, model }: Scene<KubernetesSite>,
+  status: Status | undefined,
+): readonly string[] | undefined {
+  if (!model.hasKeptDisks || !site.disks().some((disk) => model.isOn(disk))) return undefined;
+  return status?.hints.find(({ commands }) => commands[0]?.startsWith(REMOVE_INIT_FROM))?.commands;
 }
 
 /** The commands of the first advice that has any. Where it offers a restore or an acceptance, the person knows which is right. */

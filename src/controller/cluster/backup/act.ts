@@ -9,6 +9,7 @@ import type { BackupPlan } from './plan.ts';
 import type { Refusal } from './refusals.ts';
 import { resumeCronJob, resumeJob } from './resume.ts';
 import type { Step } from './steps.ts';
+import { stopOutdatedRetention } from './unapplied.ts';
 
 const SUSPEND = { metadata: { annotations: { [SUSPENDED_BY_OPERATOR]: 'true' } }, spec: { suspend: true } };
 
@@ -50,15 +51,22 @@ async function performAll(
   return refused;
 }
 
+const ON_CRON_JOB = {
+  resumeBackupCronJob: resumeCronJob,
+  stopRetention: stopOutdatedRetention,
+  suspendRehearsalCronJob,
+} as const;
+
+function isOnCronJob(step: Step): step is Extract<Step, { action: keyof typeof ON_CRON_JOB }> {
+  return step.action in ON_CRON_JOB;
+}
+
 async function perform(ctx: ClusterContext, step: Step): Promise<unknown> {
   const { operator, signal } = ctx;
   const { client } = operator;
   if ('pod' in step) return performOnPod(ctx, step);
+  if (isOnCronJob(step)) return ON_CRON_JOB[step.action](ctx);
   switch (step.action) {
-    case 'resumeBackupCronJob':
-      return resumeCronJob(ctx);
-    case 'suspendRehearsalCronJob':
-      return suspendRehearsalCronJob(ctx);
     case 'resumeJob':
       return resumeJob(ctx, step.job);
     case 'suspendJob':

@@ -48,6 +48,9 @@ export function planBackups(ctx: ReadContext, observed: ObservedBackups, facts: 
     ...history,
     triedLogin: inventory.triedLogin,
     backupSteps: [
+      ...(observed.unapplied === undefined || appliesObjects(mode)
+        ? []
+        : [{ action: 'stopRetention' } as const]),
       ...(backupsSuspended ? [] : [...resumeCronJob, ...resumeSteps(observed.jobs)]),
       ...cleanUpSteps(ctx, [...observed.backups, ...observed.inventories]),
       ...outdatedSteps(ctx, 'backup', observed.backups),

@@ -1,11 +1,13 @@
 import type { BackupSpec } from '../../../api/cluster/backup.ts';
+import { RETENTION_SETTINGS } from '../../../api/retention-settings.ts';
 import { SETTINGS, type Setting } from '../../../api/settings.ts';
 import { CronJob } from '../../../kube/kinds.ts';
+import { executorIn } from '../../../model/backup/job-failure.ts';
 import { redirectedTo, REDIRECTION_HINT } from '../../../model/backup/redirected.ts';
 import { TARGET } from '../../../model/backup/target.ts';
 import type { Stored } from '../../../kube/object.ts';
 import { backupCronJob } from '../../manifests/backup-cron-job.ts';
-import type { ReadContext } from '../../model/context.ts';
+import type { ClusterContext, ReadContext } from '../../model/context.ts';
 import { appliesObjects, type Mode } from '../mode.ts';
 import { executorInput } from './objects.ts';
 
@@ -29,8 +31,40 @@ export async function readUnapplied(
     found === undefined ? 'is missing' : 'has another target, login, schedule or retention than spec.backup';
   const fix = mode.name === 'paused' ? 'Set spec.paused to false' : 'Fix the cause in the condition Stalled';
   const effect =
-    found === undefined ? '' : ' Backups are still made and deleted by its old settings, without new pins.';
+    found === undefined
+      ? ''
+      : ' Backups are still made by its old settings. If retention has changed, none is deleted.';
   return `CronJob ${names.backup} ${problem}, and is not updated while the cluster is ${mode.name}.${effect} ${fix}`;
+}
+
+const OF_RETENTION: ReadonlySet<string> = new Set(Object.values(RETENTION_SETTINGS).map(({ env }) => env));
+
+function retentionIn({ spec }: Pick<Stored<CronJob>, 'spec'>): string {
+  const { env = [] } = executorIn(spec.jobTemplate) ?? {};
+  const variables = env.filter(({ name }) => OF_RETENTION.has(name));
+  return variables
+    .map(({ name, value = '' }) => `${name}=${value}`)
+    .sort()
+    .join();
+}
+
+/** Takes the rules out of a CronJob that is not updated, if they are not those of the spec: they may delete what that keeps. */
+export async function stopOutdatedRetention(ctx: ClusterContext): Promise<void> {
+  const { operator, names, spec, signal } = ctx;
+  const found = operator.cronJobs.get(`${names.namespace}/${names.backup}`);
+  if (found === undefined || spec.backup === undefined) return;
+  const wanted = backupCronJob({ ...executorInput(ctx, spec.backup), backupsSuspended: false });
+  if (['', retentionIn(wanted)].includes(retentionIn(found))) return;
+  const {
+    metadata,
+    spec: { jobTemplate },
+  } = found;
+  const containers = jobTemplate.spec?.template.spec?.containers.map((container) => ({
+    ...container,
+    env: container.env?.filter(({ name }) => !OF_RETENTION.has(name)),
+  }));
+  const patch = { spec: { jobTemplate: { spec: { template: { spec: { containers } } } } } };
+  await operator.client.patch(CronJob, metadata, patch, signal);
 }
 
 function redirection({ operator, names }: ReadContext): string | undefined {
