@@ -89,6 +89,7 @@ export const SLOW_FILES: SlowFiles = {
   'integration/e2e/operator/last-copy.test.ts': 2,
   'integration/e2e/samples.test.ts': 1,
   'integration/e2e/operator/blue-green.test.ts': 1,
+  'integration/e2e/operator/retry.test.ts': 3,
   'integration/e2e/operator/hardened.test.ts': 2,
   'integration/e2e/operator/set-up.test.ts': 3,
   'integration/e2e/backup-job.test.ts': 'always',
