@@ -8,7 +8,7 @@ import { applyCluster, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { CHART, installOperator } from '../harness/release.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
-import { Terminal } from '../harness/terminal.ts';
+import { succeeds, Terminal } from '../harness/terminal.ts';
 
 const space = shared(() => TestNamespace.create('applications'));
 const shop = shared(() => TestNamespace.create('shop', { exactName: true }));
@@ -16,8 +16,6 @@ const s3 = shared(() => StoreInCluster.open('s3'));
 const terminal = shared(() => Terminal.withBao(space().name));
 
 afterAll(() => installOperator());
-
-const succeeds = (text = ''): object => ({ code: 0, output: expect.stringContaining(text) });
 
 /** The commands of the page, for this cluster's namespace and the images that the node has. */
 async function blocksOfPage(): Promise<string[]> {

@@ -6,7 +6,7 @@ import { saveSealKey, writeManifests } from '../harness/git.ts';
 import { untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
-import { Terminal } from '../harness/terminal.ts';
+import { succeeds, Terminal } from '../harness/terminal.ts';
 import { drill } from './drill.ts';
 
 const space = shared(() => TestNamespace.create('kept-disks'));
@@ -14,7 +14,6 @@ const s3 = shared(() => StoreInCluster.open('s3'));
 const terminal = shared(() => Terminal.withBao(space().name));
 let backup = {};
 
-const succeeds = (text = ''): object => ({ code: 0, output: expect.stringContaining(text) });
 const untilReady = () => untilCondition(space(), 'bao', { type: 'Ready', status: 'True' });
 const asAdmin = (commands: string) => terminal().inLogin('--emergency', commands);
 const READ = 'bao read -field=value secret/precious';

@@ -6,7 +6,7 @@ import { shared } from '../../servers/shared.ts';
 import { CPU_SHARE } from '../harness/cpu-share.ts';
 import { applyCluster, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
-import { Terminal } from '../harness/terminal.ts';
+import { succeeds, Terminal } from '../harness/terminal.ts';
 import { drill } from './drill.ts';
 
 const space = shared(() => TestNamespace.create('locked-out'));
@@ -19,7 +19,6 @@ const AS_ADMIN = 'export BAO_TOKEN=$(bao login -token-only -method=userpass user
 
 const session = (flags: string, commands: string) => terminal().inLogin(flags, commands);
 
-const succeeds = (text = ''): object => ({ code: 0, output: expect.stringContaining(text) });
 const fails = (code: number, text: string): object => ({ code, output: expect.stringContaining(text) });
 
 /** Tries the token that a session has left in the file `token`. */

@@ -4,6 +4,7 @@ import { chmod, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
+import { expect } from '@jest/globals';
 import { IMAGES } from '../../../emulators/images.ts';
 import { bundlePrograms } from '../../../scripts/bundle.ts';
 import { copyFromImage } from '../../../scripts/kind/tools.ts';
@@ -31,6 +32,9 @@ export interface Typed {
   /** Everything on the screen, without colours. */
   readonly output: string;
 }
+
+/** Matches a {@link Typed} with exit code 0 and this text in its output. */
+export const succeeds = (text = ''): object => ({ code: 0, output: expect.stringContaining(text) });
 
 /** An administrator's terminal: kubectl with the bundled plugin, set to one namespace, and no login to OpenBao. */
 export class Terminal implements AsyncDisposable {

@@ -5,7 +5,7 @@
 import { Failure } from '../../base/failure.ts';
 import { PersistentVolumeClaim } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
-import { addressOf, isPartOf, memberNames, memberSets } from '../../model/names.ts';
+import { isPartOf, memberNames, memberSets } from '../../model/names.ts';
 import { isOldVolume, rescueRecordOf } from '../../model/old-volumes.ts';
 import type { ServerState } from '../../openbao/state.ts';
 import type { ClusterContext } from '../model/context.ts';
@@ -13,6 +13,7 @@ import { claimOf, DISK, findingOn, isSetUp, isUnchecked, SET_UP } from '../model
 import { isLockedOut } from '../openbao/logins.ts';
 import { readPeers } from '../openbao/raft.ts';
 import { markVolumes } from './volumes.ts';
+import { stateOfMember } from '../model/openbao.ts';
 
 /**
  * Asks the servers on unchecked volumes whose data they have, and records that on their claims.
@@ -47,8 +48,7 @@ async function compareWithLeader(
 ): Promise<void> {
   const { operator, names, openbao } = ctx;
   const states = await openbao.readStates();
-  const stateOf = (member: string): ServerState | undefined =>
-    states.find(({ address }) => address.startsWith(addressOf(names, member)));
+  const stateOf = (member: string): ServerState | undefined => stateOfMember(states, names, member);
   const leaders = members.filter((member) => stateOf(member)?.role === 'active');
   const [leader] = leaders;
   if (leader === undefined || leaders.length > 1) return;

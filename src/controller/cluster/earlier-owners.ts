@@ -1,8 +1,9 @@
 import { PersistentVolumeClaim, Secret, StatefulSet } from '../../kube/kinds.ts';
 import type { Kind, KubeObject, Stored } from '../../kube/object.ts';
-import { isPartOf, memberNames, memberSets, namesOf, volumeOf } from '../../model/names.ts';
+import { isPartOf, memberNames, memberSets, namesOf } from '../../model/names.ts';
 import type { ClusterContext } from '../model/context.ts';
 import { keptSecretNames } from './kept-secrets.ts';
+import { claimOf } from '../model/volumes.ts';
 
 /** The spec is not needed, and may be invalid. */
 type Subject = Pick<ClusterContext, 'operator' | 'cluster' | 'secrets' | 'signal'>;
@@ -37,7 +38,7 @@ async function retainVolumes(subject: Subject, name: string): Promise<void> {
     const spec = { persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Retain' } };
     statefulSets.learn(await client.patch(StatefulSet, set.metadata, { spec }, signal));
   }
-  const volumes = memberNames(name).flatMap((member) => claims.get(`${namespace}/${volumeOf(member)}`) ?? []);
+  const volumes = memberNames(name).flatMap((member) => claimOf({ claims }, { namespace }, member) ?? []);
   for (const claim of volumes.filter(isOurs)) {
     const changed = await disown(subject, PersistentVolumeClaim, claim, { kind: StatefulSet.kind, name });
     if (changed !== undefined) claims.learn(changed);

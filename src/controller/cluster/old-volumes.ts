@@ -8,7 +8,7 @@ import { isPartOf, memberNames, memberSets, volumeOf } from '../../model/names.t
 import { ACCEPT_VOLUME, isBound, isOldVolume, RESCUED, rescueRecordOf } from '../../model/old-volumes.ts';
 import { SERVER } from '../../model/server-pod.ts';
 import type { ClusterContext, ReadContext } from '../model/context.ts';
-import { findingOn, isConfirmed } from '../model/volumes.ts';
+import { claimOf, findingOn, isConfirmed } from '../model/volumes.ts';
 import type { Mode } from './mode.ts';
 
 /**
@@ -63,7 +63,7 @@ function slotsOf({ operator, names }: ReadContext): Slot[] {
     .flatMap((set) => memberNames(set))
     .map((member) => ({
       member,
-      claim: own(operator.claims.get(`${names.namespace}/${volumeOf(member)}`)),
+      claim: own(claimOf(operator, names, member)),
       pod: own(operator.pods.get(`${names.namespace}/${member}`)),
     }));
 }

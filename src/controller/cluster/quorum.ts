@@ -1,7 +1,7 @@
 import type { Finding } from '../../kube/conditions.ts';
 import type { ReadContext } from '../model/context.ts';
 import type { Member } from '../../model/members.ts';
-import { addressOf } from '../../model/names.ts';
+import { stateOfMember } from '../model/openbao.ts';
 
 /** The members that are missing from the quorum, and those that still have the data. */
 interface LostQuorum {
@@ -30,7 +30,7 @@ export async function withRaftState(
   if (!mayBeLost && !mayBeSealed) return members;
   const states = await openbao.readStates();
   return members.map((member) => {
-    const state = states.find(({ address }) => address.startsWith(addressOf(names, member.pod)));
+    const state = stateOfMember(states, names, member.pod);
     return {
       ...member,
       active: member.active && state?.role !== 'standby',

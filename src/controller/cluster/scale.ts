@@ -1,7 +1,7 @@
 import type { Finding } from '../../kube/conditions.ts';
 import type { ClusterContext, ReadContext } from '../model/context.ts';
 import type { Member } from '../../model/members.ts';
-import { memberNames, volumeOf } from '../../model/names.ts';
+import { memberNames } from '../../model/names.ts';
 import { isBound } from '../../model/old-volumes.ts';
 import { claimOf, findingOn, isConfirmed, isUnchecked, keptMembers, volumesOf } from '../model/volumes.ts';
 import { beforeRemoval, waitingFinding, type Maintenance } from '../openbao/maintenance.ts';
@@ -94,7 +94,7 @@ function sizeForKeptDisks(
 function volumeBeingDeleted({ operator, names, sets, spec }: ReadContext): string | undefined {
   return memberNames(names.members)
     .slice(sets.active?.spec?.replicas ?? Infinity, spec.replicas)
-    .map((member) => operator.claims.get(`${names.namespace}/${volumeOf(member)}`)?.metadata)
+    .map((member) => claimOf(operator, names, member)?.metadata)
     .find((claim) => claim?.deletionTimestamp !== undefined)?.name;
 }
 

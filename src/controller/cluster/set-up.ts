@@ -6,12 +6,13 @@ import type { Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import type { ClusterContext, ReadContext } from '../model/context.ts';
 import { isReady, serverOf } from '../../model/members.ts';
-import { addressOf, memberNames, volumeOf } from '../../model/names.ts';
+import { memberNames } from '../../model/names.ts';
 import { bringsData } from '../../model/old-volumes.ts';
-import { isSetUp, isUnchecked, volumesOf } from '../model/volumes.ts';
+import { claimOf, isSetUp, isUnchecked, volumesOf } from '../model/volumes.ts';
 import { accessFinding } from '../openbao/maintenance.ts';
 import { failureOf, isPartiallyInitialized, mayHangSince } from './set-up-failure.ts';
 import { markVolumes } from './volumes.ts';
+import { stateOfMember } from '../model/openbao.ts';
 
 /** Milliseconds after which a failed set-up is retried although the spec is unchanged. */
 const RETRY_INTERVAL = 5 * 60_000;
@@ -56,7 +57,7 @@ export async function observeSetUp(ctx: ReadContext): Promise<SetUp> {
 async function observeFirstMember(ctx: ReadContext): Promise<SetUp> {
   const { operator, names } = ctx;
   const [member = ''] = memberNames(names.members, 1);
-  const volume = operator.claims.get(`${names.namespace}/${volumeOf(member)}`);
+  const volume = claimOf(operator, names, member);
   const pod = operator.pods.get(`${names.namespace}/${member}`);
   if (volume === undefined || pod === undefined) return UNDER_WAY;
   const first = { pod, volume };
@@ -78,8 +79,7 @@ async function observeServer(ctx: ReadContext, first: First): Promise<SetUp> {
 async function hasKeptData({ operator, names, openbao }: ReadContext, pod: Stored<Pod>): Promise<boolean> {
   const started = Date.parse(serverOf(pod)?.state?.running?.startedAt ?? '');
   if (operator.now().getTime() - started < ELECTION_TIMEOUT) return false;
-  const own = addressOf(names, pod.metadata.name);
-  const { role } = (await openbao.readStates()).find(({ address }) => address.startsWith(own)) ?? {};
+  const { role } = stateOfMember(await openbao.readStates(), names, pod.metadata.name) ?? {};
   return role === 'standby' || role === 'sealed';
 }
 

@@ -7,12 +7,13 @@ import type { Stored } from '../../kube/object.ts';
 import type { ClusterContext, ReadContext } from '../model/context.ts';
 import { KEPT, memberNames, volumeOf, type ClusterNames } from '../../model/names.ts';
 import {
+  claimOf,
   DISK,
+  type DiskFinding,
   SET_UP,
+  type SetNames,
   volumesOfMembers,
   WRITTEN_BY,
-  type DiskFinding,
-  type SetNames,
 } from '../model/volumes.ts';
 
 /**
@@ -71,7 +72,7 @@ export async function deleteVolumes(
 export async function growVolumes({ operator, names, spec, signal }: ClusterContext): Promise<Finding[]> {
   const { size } = spec.storage;
   const small = memberNames(names.members, spec.replicas)
-    .map((member) => operator.claims.get(`${names.namespace}/${volumeOf(member)}`))
+    .map((member) => claimOf(operator, names, member))
     .filter((claim) => claim !== undefined)
     .filter((claim) => bytesOf(sizeOf(claim) ?? size) < bytesOf(size));
   for (const claim of small) {
@@ -91,7 +92,7 @@ export async function growVolumes({ operator, names, spec, signal }: ClusterCont
 export function shrinkFinding({ operator, names, spec }: ReadContext): Finding | undefined {
   const { size } = spec.storage;
   const large = memberNames(names.members, spec.replicas)
-    .map((member) => operator.claims.get(`${names.namespace}/${volumeOf(member)}`))
+    .map((member) => claimOf(operator, names, member))
     .find((claim) => claim !== undefined && isLarger(claim, size));
   if (large === undefined) return undefined;
   const message =

@@ -6,7 +6,7 @@ import type { Stored } from '../../kube/object.ts';
 import type { ClusterAccess } from '../../openbao/node.ts';
 import type { ServerState } from '../../openbao/state.ts';
 import type { RestoreMarker } from '../../openbao/restore-marker.ts';
-import type { ClusterNames } from '../../model/names.ts';
+import { addressOf, type ClusterNames } from '../../model/names.ts';
 import type { SecretCache } from './secret-cache.ts';
 
 /** Sends a request to the leader with the operator's token; undefined for an empty response. */
@@ -111,4 +111,13 @@ export interface OpenBaoTarget {
   readonly addresses: readonly string[];
   readonly secrets: SecretCache;
   readonly signal: AbortSignal;
+}
+
+/** The state of a member, among those that were read from the servers. */
+export function stateOfMember(
+  states: readonly ServerState[],
+  names: ClusterNames,
+  member: string,
+): ServerState | undefined {
+  return states.find(({ address }) => address.startsWith(addressOf(names, member)));
 }

@@ -47,7 +47,7 @@ export function foreignVolume(operator: Pick<ReadOperator, 'claims'>, names: Set
 
 function claimsOf({ claims }: Pick<ReadOperator, 'claims'>, { namespace, members }: SetNames) {
   return memberNames(members)
-    .map((member) => claims.get(`${namespace}/${volumeOf(member)}`))
+    .map((member) => claimOf({ claims }, { namespace }, member))
     .filter((claim) => claim !== undefined)
     .filter(({ metadata }) => metadata.deletionTimestamp === undefined);
 }
@@ -94,7 +94,7 @@ export function membersLosingVolume(
   { namespace, members }: SetNames,
 ): ReadonlySet<string> {
   const isLosing = (member: string): boolean =>
-    claims.get(`${namespace}/${volumeOf(member)}`)?.metadata.deletionTimestamp !== undefined;
+    claimOf({ claims }, { namespace }, member)?.metadata.deletionTimestamp !== undefined;
   return new Set(memberNames(members).filter(isLosing));
 }
 

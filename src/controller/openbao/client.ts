@@ -8,7 +8,14 @@ import type { ClusterAccess, StandIn } from '../../openbao/node.ts';
 import type { ServerState } from '../../openbao/state.ts';
 import { leaveMarker, type RestoreMarker } from '../../openbao/restore-marker.ts';
 import { addressOf } from '../../model/names.ts';
-import type { Lagging, OpenBao, OpenBaoTarget, Replication, Send } from '../model/openbao.ts';
+import {
+  type Lagging,
+  type OpenBao,
+  type OpenBaoTarget,
+  type Replication,
+  type Send,
+  stateOfMember,
+} from '../model/openbao.ts';
 import type { Operator } from '../model/operator.ts';
 import { readSealKey } from '../model/secrets.ts';
 import { createLogins } from './admin-token.ts';
@@ -46,9 +53,7 @@ export class OpenBaoClient implements OpenBao {
     const { names, signal } = this.#target;
     const addresses = members.map((member) => addressOf(names, member));
     const states = await readLagging({ ...(await this.access()), addresses }, signal);
-    const stateOf = (member: string): ServerState | undefined =>
-      states.find(({ address }) => address.startsWith(addressOf(names, member)));
-    const found = members.map((member) => [member, stateOf(member)] as const);
+    const found = members.map((member) => [member, stateOfMember(states, names, member)] as const);
     return new Map(found.filter((one): one is [string, ServerState] => one[1] !== undefined));
   }
 

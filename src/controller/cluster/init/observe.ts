@@ -4,13 +4,13 @@ import { nameTaken } from '../../../kube/apply.ts';
 import type { PersistentVolumeClaim } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
 import type { Member } from '../../../model/members.ts';
-import { isPartOf, memberNames, memberSets, volumeOf } from '../../../model/names.ts';
+import { isPartOf, memberNames, memberSets } from '../../../model/names.ts';
 import { hasEnded, initRestoreName, isInitRestore, OpenBaoRestores } from '../../../model/restores.ts';
 import { digestOf, type SealKeys } from '../../../model/seal-keys.ts';
 import type { ReadContext } from '../../model/context.ts';
 import type { OpenBao } from '../../model/openbao.ts';
 import { readSealKeys } from '../../model/secrets.ts';
-import { isSetUp } from '../../model/volumes.ts';
+import { claimOf, isSetUp } from '../../model/volumes.ts';
 import { readMembers } from '../observe.ts';
 import { observeSetUp, type SetUp } from '../set-up.ts';
 import { readPlaceholderId } from './placeholder.ts';
@@ -75,7 +75,7 @@ async function readRestore({ operator, names, signal }: ReadContext): Promise<Ob
 function leavingVolume({ operator, names }: ReadContext): string | undefined {
   return memberSets(names.cluster)
     .flatMap((set) => memberNames(set))
-    .flatMap((member) => operator.claims.get(`${names.namespace}/${volumeOf(member)}`) ?? [])
+    .flatMap((member) => claimOf(operator, names, member) ?? [])
     .find((claim) => isPartOf(names.cluster, claim) && isSetUp(claim))?.metadata.name;
 }
 

@@ -4,10 +4,10 @@ import type { RestoreSource } from '../../../api/restore-source.ts';
 import type { PersistentVolumeClaim } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
 import { targetUrl } from '../../../model/backup/target.ts';
-import { volumeOf } from '../../../model/names.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { sourceInput, type NamedSource } from '../backup/source-job.ts';
 import { hasData } from '../seal-key.ts';
+import { claimOf } from '../../model/volumes.ts';
 
 /** The condition of `spec.initFrom`. */
 export const INITIALIZED = 'Initialized';
@@ -40,7 +40,7 @@ export function firstMember({ names }: ReadContext): string {
 
 /** Its volume, also while that is being deleted. */
 export function firstVolume(ctx: ReadContext): Stored<PersistentVolumeClaim> | undefined {
-  return ctx.operator.claims.get(`${ctx.names.namespace}/${volumeOf(firstMember(ctx))}`);
+  return claimOf(ctx.operator, ctx.names, firstMember(ctx));
 }
 
 /** The annotation {@link PLACEHOLDER} of a volume. */

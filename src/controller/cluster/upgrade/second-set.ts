@@ -1,8 +1,9 @@
 import { observeMembers, type Member } from '../../../model/members.ts';
-import { memberNames, memberSets, namesOf, volumeOf, type ClusterNames } from '../../../model/names.ts';
+import { memberNames, memberSets, namesOf, type ClusterNames } from '../../../model/names.ts';
 import { imageIn } from '../../../model/server-pod.ts';
 import type { MembersNow } from '../../manifests/objects.ts';
 import type { ReadContext } from '../../model/context.ts';
+import { claimOf } from '../../model/volumes.ts';
 
 /** A second set of members during a blue/green upgrade: the incoming one, which is to take over, or the outgoing one. */
 export interface SecondSet {
@@ -47,7 +48,7 @@ function outgoingSet(ctx: ReadContext): SecondSet | undefined {
   const isGone = memberNames(others.members).every(
     (member) =>
       operator.pods.get(`${names.namespace}/${member}`) === undefined &&
-      operator.claims.get(`${names.namespace}/${volumeOf(member)}`) === undefined,
+      claimOf(operator, names, member) === undefined,
   );
   if (now.replicas === 0 && isGone) return undefined;
   return { names: others, now, members: membersOf(ctx, others), isIncoming: false };
